@@ -42,7 +42,7 @@ QStringList AntiAffinity::avoidedInstances() const
     return names;
 }
 
-QStringList AntiAffinity::higherPriorityInstances() const
+QStringList AntiAffinity::instancesToYieldTo() const
 {
     const auto rank = [this](const QString &name) {
         return std::pair(m_settingsByInstance.value(name).isFailbackEnabled, name);

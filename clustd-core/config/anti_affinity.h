@@ -32,7 +32,7 @@ public:
     [[nodiscard]] QStringList avoidedInstances() const;
     /// The subset of avoidedInstances() that takes precedence over this instance. If such an
     /// instance has its master on the same machine, this instance switches over.
-    [[nodiscard]] QStringList higherPriorityInstances() const;
+    [[nodiscard]] QStringList instancesToYieldTo() const;
 
 private:
     /// Whether instance @p from avoids instance @p to, directly or through a chain of others.

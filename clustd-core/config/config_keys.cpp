@@ -117,7 +117,7 @@ template <auto... kPath> QString describeSettingChange(const Config &old, const 
         return u"changed"_s; // The value may be secret, or too long for one line.
 }
 
-template <auto... kPath> void copyMember(Config &config, const Config &from)
+template <auto... kPath> void copyValue(Config &config, const Config &from)
 {
     nestedMember<kPath...>(config) = nestedMember<kPath...>(from);
 }
@@ -127,14 +127,14 @@ template <auto... kPath> void copyMember(Config &config, const Config &from)
 /// keyTable() row that contains the Setting.
 template <auto... kPath> Setting settingWithChangeReport(const QString &key = {})
 {
-    return {key, &describeSettingChange<kPath...>, &copyMember<kPath...>};
+    return {key, &describeSettingChange<kPath...>, &copyValue<kPath...>};
 }
 
 /// Creates a Setting whose changes are not listed in the report of a configuration reload. Use it
 /// if another Setting, or the code that applies the value, already reports the change.
 template <auto... kPath> Setting settingWithoutChangeReport()
 {
-    return {{}, nullptr, &copyMember<kPath...>};
+    return {{}, nullptr, &copyValue<kPath...>};
 }
 
 template <auto kMember> Setting etcdSetting()
@@ -144,7 +144,7 @@ template <auto kMember> Setting etcdSetting()
             return old.cluster.etcd.*kMember == updated.cluster.etcd.*kMember ? QString()
                                                                               : u"changed"_s;
         },
-        &copyMember<&Config::cluster, &Cluster::etcd, kMember>};
+        &copyValue<&Config::cluster, &Cluster::etcd, kMember>};
 }
 
 QList<KeyRow> fillMissingSettingKeys(QList<KeyRow> rows)
@@ -301,7 +301,7 @@ void takeKeys(KeyRow::TakesEffect applies, Config &config, const Config &from)
     for (const KeyRow &row : keyTable()) {
         if (row.applies == applies) {
             for (const Setting &setting : row.settings)
-                setting.copyMember(config, from);
+                setting.copyValue(config, from);
         }
     }
 }

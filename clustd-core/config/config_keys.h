@@ -16,7 +16,7 @@ struct Setting
     /// empty string if the value is unchanged. The pointer is null if other code reports changes of
     /// this key.
     QString (*change)(const Config &old, const Config &updated);
-    void (*copyMember)(Config &config, const Config &from);
+    void (*copyValue)(Config &config, const Config &from);
 };
 
 /// Describes one configuration key: its documentation, and the members of Config that it sets. The

@@ -48,7 +48,7 @@ concept IsRow = requires
 namespace detail {
 
 template <typename Row, typename... Value>
-consteval bool coversAllMembers(const std::tuple<Field<Row, Value>...> & /*fields*/)
+consteval bool fieldsCoverAllRowMembers(const std::tuple<Field<Row, Value>...> & /*fields*/)
 {
     // Aggregate initialization accepts at most one value per member. If Row accepts an extra value
     // after the listed fields, it has a member that fields() omits.
@@ -66,6 +66,6 @@ consteval bool coversAllMembers(const std::tuple<Field<Row, Value>...> & /*field
 
 /// True if the fields() of @p Row list all of its members, in declaration order.
 template <typename Row>
-inline constexpr bool kFieldsCoverAllMembers = detail::coversAllMembers(Row::fields());
+inline constexpr bool kFieldsCoverAllMembers = detail::fieldsCoverAllRowMembers(Row::fields());
 
 } // namespace clustd::control

@@ -22,8 +22,8 @@ mastership::RoleSettings MasterSuitability::now() const
     if (driver == nullptr)
         return result;
     const auto data = driver->type->data(driver->own);
-    result.data
-        = election::DataRules{data->isSynchronous, data->maxLagBytes, dataLocationHash(*driver)};
+    result.data = election::DataRules{
+        data->isSynchronous, data->candidateLagBytesMax, dataLocationHash(*driver)};
     const std::vector<control::DriverRow> drivers = m_services.drivers();
     result.isDataLate = !m_isSynchronous && m_self.clock.now() >= m_dataLossAcceptedUntil
         && std::any_of(drivers.begin(), drivers.end(),

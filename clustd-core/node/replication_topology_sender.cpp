@@ -20,7 +20,7 @@ bool ReplicationTopologySender::note(const election::Situation &situation)
     m_hasSeenConflictingDatabases = m_hasSeenConflictingDatabases || situation.hasRivals;
     const bool hasTokenChanged
         = situation.masterToken != Term{} && situation.masterToken != m_sentTopology.fencingToken;
-    return hasTokenChanged || situation.aloneSince != m_sentTopology.commitAloneReportSequence;
+    return hasTokenChanged || situation.aloneSince != m_sentTopology.reportApprovedForCommitAlone;
 }
 
 void ReplicationTopologySender::sendCommitRule(const election::Situation &situation)
@@ -57,8 +57,8 @@ void ReplicationTopologySender::tell()
     }
     const election::Situation situation = m_election.situation();
     topology.fencingToken = situation.masterToken;
-    topology.commitAloneReportSequence = situation.aloneSince;
-    topology.isMasterDataChosenByOperator = m_hasSeenConflictingDatabases;
+    topology.reportApprovedForCommitAlone = situation.aloneSince;
+    topology.didOperatorChooseMasterDatabase = m_hasSeenConflictingDatabases;
     bool hasData = master == m_self.nodeId() || topology.fencingToken != Term{};
     if (const HeardPeer *known = m_peers.find(master)) {
         for (const control::DriverRow &driver : known->detail.drivers) {

@@ -71,7 +71,7 @@ void ServiceControl::thawIfGuarded()
 void ServiceControl::endSuspension(Suspension::End how)
 {
     if (m_suspended)
-        m_suspended->control->requestEnd(how);
+        m_suspended->control->requestResumeOrKill(how);
     m_suspended.reset();
 }
 

@@ -71,7 +71,7 @@ Result<void> askForMissingServiceSettings(
     for (const TypeOption &option : typeOptions()) {
         if (const QString value = cluster.optionValues.value(option.name); !value.isEmpty())
             cluster.detectedKeys.insert(
-                option.name, option.driverType->provisioning().detectDriverConfigYaml(value));
+                option.name, option.driverType->provisioning().configYamlFromRunningService(value));
     }
     if (!cluster.services.isEmpty() && !cluster.address.isEmpty() && !cluster.areServicesEverywhere
         && !arguments.isSet(u"once"_s))

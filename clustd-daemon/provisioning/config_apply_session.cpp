@@ -67,8 +67,8 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
             u"remove cluster.id; to rename a machine, copy the file yourself"_s);
     if (proposed.drivers != previous.drivers) {
         for (const Finding &one : examineDrivers(proposed)) {
-            if (one.health == Health::Fault && !one.isUncertain && !one.isMissingFile
-                && !one.isResourceInUse)
+            if (one.health == Health::Fault && !one.isFaultUncertain && !one.isMissingFile
+                && !one.isRequiredResourceBusy)
                 return fail(ErrorCode::Refused, {}, one.what, one.remedy);
         }
     }

@@ -54,7 +54,7 @@ QString describeServiceDifference(
 {
     for (const drivers::DriverConfig &driver : config.drivers) {
         if (driver.type == option.driverType
-            && driver.type->provisioning().runsRequestedService(driver, value))
+            && driver.type->provisioning().runsServiceNamedByInitOption(driver, value))
             return {};
     }
     return u"no driver runs the %1 %2"_s.arg(option.serviceKindLabel, value);

@@ -35,7 +35,7 @@ QList<Finding> examineDrivers(const config::Config &config)
     const auto resolve = [&self] { return addressTowards(self).value_or(QString()); };
     for (const drivers::DriverConfig &driver : config.drivers)
         findings += driver.type->examine(driver, scope)
-            + driver.type->provisioning().checkClusterAddressConflict(driver, self.host(), resolve);
+            + driver.type->provisioning().checkOwnAddressNotManaged(driver, self.host(), resolve);
     if (config.lastResort == config::LastResort::Reset)
         findings.removeIf([](const Finding &finding) { return finding.isForLastResort; });
     return findings;

@@ -11,7 +11,8 @@ const QList<TypeOption> &typeOptions()
     static const QList<TypeOption> sorted = [] {
         QList<TypeOption> options;
         for (const drivers::DriverType *type : drivers::driverTypes()) {
-            if (const std::optional<drivers::InitOption> option = type->provisioning().initOption())
+            if (const std::optional<drivers::InitOption> option
+                = type->provisioning().initCommandOption())
                 options += TypeOption{*option, type};
         }
         std::stable_sort(options.begin(), options.end(),
@@ -25,7 +26,7 @@ std::unique_ptr<drivers::LocalData> localDataOf(const config::Config &config)
 {
     const drivers::ProcessScope scope = config::scopeOf(config);
     for (const drivers::DriverConfig &driver : config.drivers) {
-        if (auto data = driver.type->provisioning().localData(driver, scope))
+        if (auto data = driver.type->provisioning().createLocalDataAccess(driver, scope))
             return data;
     }
     return nullptr;

@@ -10,16 +10,16 @@ using namespace Qt::Literals::StringLiterals;
 bool handServicesBackToSystem(const config::Config &config, const ProgressCallback &report)
 {
     const std::vector<drivers::InterfaceAddress> virtualIps = floatingAddressesOf(config);
-    const drivers::HandBackContext context{.scope = config::scopeOf(config),
-        .clientHost = virtualIps.empty() ? config.server.remoteAddress.host()
-                                         : virtualIps.front().address.section(u'/', 0, 0),
+    const drivers::HandBackContext context{.processScope = config::scopeOf(config),
+        .serviceAddress = virtualIps.empty() ? config.server.remoteAddress.host()
+                                             : virtualIps.front().address.section(u'/', 0, 0),
         .areVipsManagedByKeepalived = !addressOfKeepalived(config).isEmpty() && isKeepalivedOn()};
     std::vector<Result<QString>> results;
     results.reserve(config.drivers.size());
     for (const drivers::DriverConfig &driver : config.drivers)
         results.push_back(driver.runOn == drivers::RunOn::Others
                 ? Result<QString>(u"stays stopped"_s)
-                : driver.type->provisioning().handBackToSystem(driver, context));
+                : driver.type->provisioning().handServiceBackToOs(driver, context));
     bool haveAllSucceeded = true;
     for (std::size_t i = 0; i < results.size(); ++i) {
         const drivers::DriverConfig &driver = config.drivers[i];
@@ -27,7 +27,8 @@ bool handServicesBackToSystem(const config::Config &config, const ProgressCallba
         // Verify each service only after all drivers have been handed back. A service may need a
         // virtual IP that belongs to a later driver.
         if (result && driver.runOn != drivers::RunOn::Others) {
-            if (const auto verified = driver.type->provisioning().verifyHandBack(driver, context);
+            if (const auto verified
+                = driver.type->provisioning().verifyServiceStillReachable(driver, context);
                 !verified)
                 result = fail(verified.error());
         }
@@ -44,7 +45,7 @@ void keepServicesStopped(const config::Config &config, const ProgressCallback &r
         return;
     for (const drivers::DriverConfig &driver : config.drivers) {
         const bool runs = driver.runOn == drivers::RunOn::All
-            && driver.type->provisioning().restartAfterLeavingCluster(driver);
+            && driver.type->provisioning().tryRestartAfterLeavingCluster(driver);
         report(driver.type->describe(driver)
             + (runs ? u" keeps running"_s
                     : u" stays down here, since another machine may have it"_s));

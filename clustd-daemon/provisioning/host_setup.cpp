@@ -176,7 +176,7 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
             return fail(m_progressRecord.failure(started.error()));
         if (config.cluster.role != election::MachineRole::Witness) {
             for (const drivers::DriverConfig &driver : config.drivers)
-                driver.type->provisioning().cleanUpAfterTakingControl(driver);
+                driver.type->provisioning().cleanUpAfterAdoptingService(driver);
         }
     }
     Unfinished::removeAllForConfigFile(m_configFile.path());

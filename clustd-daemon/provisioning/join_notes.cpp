@@ -25,7 +25,7 @@ JoinNotes JoinNotes::ofThisHost(const config::Config &config)
     const auto database = managedDataOf(config);
     if (!database)
         return {};
-    JoinNotes notes{database->accessRules(), !database->hasUserData()};
+    JoinNotes notes{database->clientAccessRules(), !database->hasUserData()};
     // Send no access rules at all if they are too long. A truncated list could admit clients that
     // the complete list rejects.
     if (notes.accessRules.join(u'\n').size() > kAccessRulesLengthMax)

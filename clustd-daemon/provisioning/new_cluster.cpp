@@ -82,7 +82,7 @@ QString driverYamlForUnits(const NewCluster &cluster)
         if (cluster.areServicesEverywhere)
             text += kRunOnAllYaml;
         else if (isServiceUnit(unit)) // Suspension freezes processes, so it needs a .service unit.
-            text += drivers::suspendSettingYaml();
+            text += drivers::yamlLineAllowingSuspension();
     }
     return text;
 }

@@ -39,7 +39,7 @@ struct NewCluster
     bool areServicesEverywhere = false; ///< Else on the master alone
     /// The values of the options that driver types declare, by option name. No value is empty.
     QMap<QString, QString> optionValues;
-    /// The result of TypeProvisioning::detectDriverConfigYaml() for each of these options.
+    /// The result of TypeProvisioning::configYamlFromRunningService() for each of these options.
     QMap<QString, QString> detectedKeys;
     QStringList preferred; ///< Machines that should be master, the best first
     QString stateDir; ///< Empty: beside the file

@@ -45,7 +45,8 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Syst
         && std::ranges::all_of(dropIn.requiredCapabilities, isGranted))
         return {};
     const QString dropInDirectory = u"/etc/systemd/system/%1.d"_s.arg(unit);
-    const QString path = dropInDirectory + u'/' + QFileInfo(dropIn.sourceTreePath).fileName();
+    const QString path
+        = dropInDirectory + u'/' + QFileInfo(dropIn.pathInClustdRepository).fileName();
     // If the drop-in is a symbolic link, replace the link instead of writing to its target.
     // Administrators disable a drop-in by linking it to /dev/null.
     if (QFileInfo(path).isSymLink())
@@ -55,7 +56,7 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Syst
         || file.write(dropIn.content) < 0 || !file.commit())
         return fail(ErrorCode::System, file.fileName(),
             u"cannot be written: "_s + file.errorString(),
-            u"the drivers need it: copy %1 there"_s.arg(dropIn.sourceTreePath));
+            u"the drivers need it: copy %1 there"_s.arg(dropIn.pathInClustdRepository));
     return runSystemctlForUnit(unit, {u"daemon-reload"_s});
 }
 

@@ -53,7 +53,7 @@ bool canHostWebServer(const config::Config &config)
 {
     return config.cluster.role != election::MachineRole::Witness
         && std::any_of(config.drivers.begin(), config.drivers.end(),
-            [](const auto &driver) { return driver.type->provisioning().canHostWebServer(); });
+            [](const auto &driver) { return driver.type->provisioning().mayServeHttp(); });
 }
 
 } // namespace

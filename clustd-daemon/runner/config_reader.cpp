@@ -15,7 +15,7 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &conf
     , m_serviceControl(services)
     , m_worker(worker)
     , m_lastAcceptedRead{configCache.latest(),
-          drivers::serializeRunRecord(started.drivers, services.scope())}
+          drivers::serializeNamesForNextRun(started.drivers, services.scope())}
     , m_driversInUse(started.drivers)
 {
     // Use the configuration that was parsed at startup, not the one from configCache.latest(). That
@@ -79,7 +79,7 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
     if (request.isDryRun)
         return reading;
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
-    reading.driversFileContent = drivers::serializeRunRecord(loaded.config->drivers, scope);
+    reading.driversFileContent = drivers::serializeNamesForNextRun(loaded.config->drivers, scope);
     for (const DriverConfigs &old : replaced) {
         if (const Result<void> fits = runner::canReplace(old, loaded.config->drivers, scope); !fits)
             answer.driversRefusal = fits.error().what;

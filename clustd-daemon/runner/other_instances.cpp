@@ -128,7 +128,7 @@ void OtherInstances::InstanceScan::readAntiAffinityRules()
     }
     const config::AntiAffinity avoidance(self, files);
     avoidedInstances = avoidance.avoidedInstances();
-    higherPriorityInstances = avoidance.higherPriorityInstances();
+    higherPriorityInstances = avoidance.instancesToYieldTo();
 }
 
 QString OtherInstances::InstanceScan::configFileOfInstance(const QString &name) const

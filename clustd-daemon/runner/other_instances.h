@@ -41,7 +41,7 @@ public:
     /// daemon of any change. Call it when this instance becomes master or steps down.
     ///
     /// A follower ranks last if one of `avoidedInstances` is master on this machine. A master ranks
-    /// last only if one of `higherPriorityInstances` is. Thus, when two masters share a machine,
+    /// last only if one of `instancesToYieldTo` is. Thus, when two masters share a machine,
     /// only the one with the lower priority moves away.
     void weigh();
 
@@ -57,7 +57,7 @@ private:
         /// config::AntiAffinity::avoidedInstances().
         QStringList avoidedInstances = {};
         /// If one of these instances is master on the same machine as this instance, this instance
-        /// moves to another machine. See config::AntiAffinity::higherPriorityInstances().
+        /// moves to another machine. See config::AntiAffinity::instancesToYieldTo().
         QStringList higherPriorityInstances = {};
         QMap<QString, QString> urisByInstance = {}; ///< The URI of each other instance, by name.
         /// The control socket of each instance in `avoidedInstances` that is running but not yet

@@ -40,7 +40,7 @@ public:
         else if (const auto *topology = std::get_if<drivers::Topology>(&order))
             asked += QStringLiteral("follow %1 at %2 of %3, alone since %4")
                          .arg(topology->master, topology->host, topology->machines.join(u' '))
-                         .arg(topology->commitAloneReportSequence);
+                         .arg(topology->reportApprovedForCommitAlone);
         else if (const auto *rule = std::get_if<drivers::CommitRule>(&order))
             commitRule = *rule;
         else if (const auto *read = std::get_if<drivers::ReadData>(&order))

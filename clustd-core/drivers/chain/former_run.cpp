@@ -47,7 +47,8 @@ void killLeftoverProcesses(const ProcessScope &scope, const QString &driver)
 
 } // namespace
 
-QByteArray serializeRunRecord(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
+QByteArray serializeNamesForNextRun(
+    const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
     QJsonObject names;
     for (const DriverConfig &driver : drivers)
@@ -67,7 +68,8 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);
     const QJsonObject record
-        = QJsonDocument::fromJson(text.value_or(serializeRunRecord(drivers, previous))).object();
+        = QJsonDocument::fromJson(text.value_or(serializeNamesForNextRun(drivers, previous)))
+              .object();
     previous.cluster = record[u"cluster"_s].toString();
     previous.node = record[u"machine"_s].toString();
     previous.place = record[u"state_dir"_s].toString();
@@ -81,7 +83,7 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
         for (const DriverConfig &driver : drivers) {
             const QString identity = driverResourceIdentity(driver);
             if (!isStillConfigured && !identity.isEmpty() && identity == names[name].toString())
-                DriverStateFile::renameAllForDriver(scope, name, driver.name);
+                DriverStateFile::moveToNewDriverName(scope, name, driver.name);
         }
     }
 }
@@ -92,7 +94,7 @@ void transferDriverStateFiles(
     const QString identity = driverResourceIdentity(added);
     if (previous.name != added.name && !identity.isEmpty()
         && identity == driverResourceIdentity(previous))
-        DriverStateFile::renameAllForDriver(scope, previous.name, added.name);
+        DriverStateFile::moveToNewDriverName(scope, previous.name, added.name);
 }
 
 } // namespace clustd::drivers

@@ -20,7 +20,7 @@ inline constexpr auto kRunRecordName = "drivers.json";
 
 /// Returns the JSON for this run's record: the names of the cluster, the machine, the state
 /// directory and the drivers.
-[[nodiscard]] QByteArray serializeRunRecord(
+[[nodiscard]] QByteArray serializeNamesForNextRun(
     const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
 /// Cleans up after the previous run of clustd, using its run record. Kills leftover processes that

@@ -39,8 +39,8 @@ MissingPrerequisites lackingFor(
             isNeeded ? driver.type->examine(driver, scope) : QList<Finding>()) {
             const bool mayResolveAtStart
                 = (one.isMissingFile && (mayFilesAppear || !driver.waitFor.empty()))
-                || (one.isResourceInUse && mayOthersStop);
-            if (one.health != Health::Fault || one.isUncertain || mayResolveAtStart)
+                || (one.isRequiredResourceBusy && mayOthersStop);
+            if (one.health != Health::Fault || one.isFaultUncertain || mayResolveAtStart)
                 continue;
             faults += one.remedy.isEmpty() ? one.what : one.what + u"; "_s + one.remedy;
             isSilence = isSilence && one.isSilence;
@@ -62,7 +62,7 @@ MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, Proces
     : QObject(parent)
     , m_drivers(std::move(drivers))
     , m_processScope(std::move(scope))
-    , m_additionalCheck(std::move(additionalCheck))
+    , m_findNonDriverFault(std::move(additionalCheck))
     , m_pendingCheck(this)
     , m_nextCheckTimer(this)
 {
@@ -76,7 +76,7 @@ MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, Proces
 void MachineExamination::setDrivers(const std::vector<DriverConfig> &drivers)
 {
     m_drivers = drivers;
-    m_reportedFaults.reset();
+    m_lastReportedFaultText.reset();
     if (!m_isServiceRunning)
         m_nextCheckTimer.start(0);
 }
@@ -108,13 +108,13 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
                 });
         });
     const bool isAnyLeaving = newOrChanged.size() + m_drivers.size() > drivers.size();
-    checkOnWorker(newOrChanged, isAnyLeaving, false,
+    checkPrerequisitesOnWorker(newOrChanged, isAnyLeaving, false,
         [this, newOrChanged, isAnyLeaving](const MissingPrerequisites &first) {
-            if (!first.isInconclusive) {
+            if (!first.isCheckInconclusive) {
                 Q_EMIT freshExamined(first.what);
                 return;
             }
-            checkOnWorker(newOrChanged, isAnyLeaving, false,
+            checkPrerequisitesOnWorker(newOrChanged, isAnyLeaving, false,
                 [this](const MissingPrerequisites &second) { Q_EMIT freshExamined(second.what); });
         });
 }
@@ -124,11 +124,11 @@ void MachineExamination::startCheck()
     m_pendingCheck.forget();
     const bool mayOthersStop = std::any_of(m_drivers.begin(), m_drivers.end(),
         [](const DriverConfig &driver) { return driver.runOn == RunOn::Others; });
-    checkOnWorker(m_drivers, mayOthersStop, true,
+    checkPrerequisitesOnWorker(m_drivers, mayOthersStop, true,
         m_pendingCheck.whileOn([this, since = clusterNow()](const MissingPrerequisites &found) {
             if (m_isServiceRunning)
                 return;
-            const QString other = m_additionalCheck ? m_additionalCheck() : QString();
+            const QString other = m_findNonDriverFault ? m_findNonDriverFault() : QString();
             const MissingPrerequisites combined{
                 found.what.isEmpty() ? other : found.what + u"; "_s + other, false};
             handleResult(other.isEmpty() ? found : combined, clusterNow() - since);
@@ -138,25 +138,26 @@ void MachineExamination::startCheck()
 void MachineExamination::handleResult(const MissingPrerequisites &missing, Duration took)
 {
     m_consecutiveInconclusiveChecks
-        = missing.isInconclusive ? m_consecutiveInconclusiveChecks + 1 : 0;
-    const bool isNewFault = !missing.what.isEmpty() && m_reportedFaults == QString();
-    const bool isTolerated = missing.isInconclusive
+        = missing.isCheckInconclusive ? m_consecutiveInconclusiveChecks + 1 : 0;
+    const bool isNewFault = !missing.what.isEmpty() && m_lastReportedFaultText == QString();
+    const bool isTolerated = missing.isCheckInconclusive
         && m_consecutiveInconclusiveChecks < kInconclusiveChecksMax
-        && m_reportedFaults != missing.what;
-    if (isTolerated || (isNewFault && !std::exchange(m_isFaultUnconfirmed, true))) {
+        && m_lastReportedFaultText != missing.what;
+    if (isTolerated || (isNewFault && !std::exchange(m_isAwaitingFaultRecheck, true))) {
         m_nextCheckTimer.start(kPreflightRecheckDelay);
         return;
     }
-    m_isFaultUnconfirmed = false;
+    m_isAwaitingFaultRecheck = false;
     m_nextCheckTimer.start(timerSpan(nextPreflightDelay(!missing.what.isEmpty(), took)));
-    if (m_reportedFaults != missing.what) {
-        m_reportedFaults = missing.what;
+    if (m_lastReportedFaultText != missing.what) {
+        m_lastReportedFaultText = missing.what;
         Q_EMIT examined(missing.what);
     }
 }
 
-void MachineExamination::checkOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
-    bool areDriversInUse, std::function<void(const MissingPrerequisites &)> then)
+void MachineExamination::checkPrerequisitesOnWorker(const std::vector<DriverConfig> &drivers,
+    bool mayOthersStop, bool areDriversInUse,
+    std::function<void(const MissingPrerequisites &)> then)
 {
     ProcessScope scope = m_processScope;
     scope.isReadOnly = !areDriversInUse;

@@ -19,11 +19,11 @@ struct MissingPrerequisites
 {
     QString what; ///< The faults and their remedies; empty if none was found.
     /// True if the only faults are unanswered queries, for example to a busy systemd.
-    bool isInconclusive = false;
+    bool isCheckInconclusive = false;
 };
 /// Runs the drivers' preflight checks and returns the missing prerequisites. This may take seconds.
 /// The result omits:
-/// - faults that the check cannot confirm (Finding::isUncertain);
+/// - faults that the check cannot confirm (Finding::isFaultUncertain);
 /// - missing files that may appear at startup, for example when a driver mounts a file system;
 /// - faults of drivers with `on_failure: ignore`.
 /// @param mayOthersStop true if running drivers will be stopped before @p drivers start. A busy
@@ -71,20 +71,20 @@ Q_SIGNALS:
 private:
     void startCheck();
     void handleResult(const MissingPrerequisites &missing, Duration took);
-    void checkOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
+    void checkPrerequisitesOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
         bool areDriversInUse, std::function<void(const MissingPrerequisites &)> then);
 
     std::vector<DriverConfig> m_drivers;
     const ProcessScope m_processScope;
-    const std::function<QString()> m_additionalCheck;
+    const std::function<QString()> m_findNonDriverFault;
     /// Tracks the running preflight check, so that the results of older checks are discarded.
     PendingAction m_pendingCheck;
     bool m_isServiceRunning = false;
     /// True if the last preflight check found a new fault, which a second check must confirm.
-    bool m_isFaultUnconfirmed = false;
+    bool m_isAwaitingFaultRecheck = false;
     /// The number of consecutive preflight checks that failed only because a query got no answer.
     int m_consecutiveInconclusiveChecks = 0;
-    std::optional<QString> m_reportedFaults;
+    std::optional<QString> m_lastReportedFaultText;
     QTimer m_nextCheckTimer;
     /// Runs the checks. It is the last member, so that its destructor waits for a running check
     /// before the other members are destroyed.

@@ -93,14 +93,14 @@ void ManagedDriver::createOrRemoveHealthCheck()
 
 // ---- Status and reports
 
-bool ManagedDriver::isStartAPromotion() const
+bool ManagedDriver::doesStartPromoteService() const
 {
     return config().runOn == RunOn::Promotable && m_activation.isOfMaster();
 }
 
 control::DriverRow ManagedDriver::row() const
 {
-    const bool isUpPromoted = m_phase == Phase::Started && isStartAPromotion();
+    const bool isUpPromoted = m_phase == Phase::Started && doesStartPromoteService();
     control::DriverRow row{name(), m_driver->typeName(),
         toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_statusDetail,
         m_failureOutput};
@@ -159,10 +159,10 @@ void ManagedDriver::reportEvent(const QString &event, Action action, const QStri
     QString verb;
     switch (action) {
     case Action::Start:
-        verb = isStartAPromotion() ? u"promote"_s : u"start"_s;
+        verb = doesStartPromoteService() ? u"promote"_s : u"start"_s;
         break;
     case Action::Stop:
-        verb = isStartAPromotion() && m_activation.isRoleEnding ? u"demote"_s : u"stop"_s;
+        verb = doesStartPromoteService() && m_activation.isRoleEnding ? u"demote"_s : u"stop"_s;
         break;
     case Action::Fence:
         verb = u"fence"_s;

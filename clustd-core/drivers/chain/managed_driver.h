@@ -165,7 +165,7 @@ private:
         const QString &output = {}, std::optional<Duration> took = {});
     /// Returns true if starting the driver promotes its service, for example from replica to
     /// primary. That is the case on the master, for a driver with RunOn::Promotable.
-    [[nodiscard]] bool isStartAPromotion() const;
+    [[nodiscard]] bool doesStartPromoteService() const;
 
     const Clock &m_clock;
     std::unique_ptr<Driver> m_driver;

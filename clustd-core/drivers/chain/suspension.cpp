@@ -73,18 +73,19 @@ Result<QList<QByteArray>> cgroupsToFreeze(const std::vector<ManagedDriver *> &dr
     return all;
 }
 
-void Suspension::requestEnd(End how)
+void Suspension::requestResumeOrKill(End how)
 {
     const std::lock_guard lock(m_mutex);
-    m_requestedEnd = m_requestedEnd.value_or(how);
+    m_requestedResumeOrKill = m_requestedResumeOrKill.value_or(how);
     m_endRequestedCondition.notify_one();
 }
 
 std::optional<Suspension::End> Suspension::waitForEndRequest(std::chrono::milliseconds timeout)
 {
     std::unique_lock lock(m_mutex);
-    m_endRequestedCondition.wait_for(lock, timeout, [this] { return m_requestedEnd.has_value(); });
-    return m_requestedEnd;
+    m_endRequestedCondition.wait_for(
+        lock, timeout, [this] { return m_requestedResumeOrKill.has_value(); });
+    return m_requestedResumeOrKill;
 }
 
 Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &drivers,

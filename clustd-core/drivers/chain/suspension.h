@@ -33,11 +33,11 @@ public:
 
     /// Ends the suspension by resuming or killing the service, which makes run() return. Only the
     /// first call has an effect. Thread: any.
-    void requestEnd(End how);
+    void requestResumeOrKill(End how);
 
     /// Freezes the cgroups, suspends the drivers and calls `onSuspended`. Then blocks until another
-    /// thread calls requestEnd(). On return, the service either runs again or has been sent
-    /// SIGKILL. Thread: the driver thread. Errors: the service could not be frozen, or another
+    /// thread calls requestResumeOrKill(). On return, the service either runs again or has been
+    /// sent SIGKILL. Thread: the driver thread. Errors: the service could not be frozen, or another
     /// program thawed it. The service is then killed.
     [[nodiscard]] Result<End> run(const std::vector<ManagedDriver *> &drivers,
         const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
@@ -49,7 +49,7 @@ private:
 
     std::mutex m_mutex;
     std::condition_variable m_endRequestedCondition;
-    std::optional<End> m_requestedEnd;
+    std::optional<End> m_requestedResumeOrKill;
 };
 
 } // namespace clustd::drivers

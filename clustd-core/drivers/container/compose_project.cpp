@@ -57,7 +57,7 @@ ComposeProject ComposeProject::parse(const QStringList &lines)
         project.services += Service{
             name, keys.value(u"image"_s), keys.contains(u"build"_s), keys.contains(u"profiles"_s)};
         if (const QString mode = keys.value(u"network_mode"_s); mode.startsWith(u"service:"))
-            project.services.last().networkModeServiceName = mode.section(u':', 1);
+            project.services.last().sharesNetworkWith = mode.section(u':', 1);
         project.mightUseSharedStorage |= keys.contains(u"volume_driver"_s);
     }
     for (const QString &kind : {u"network"_s, u"volume"_s}) {

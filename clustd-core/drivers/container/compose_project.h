@@ -22,7 +22,7 @@ struct ComposeProject
         /// `docker compose config` lists such a service only if one of its profiles is active.
         bool belongsToProfile = false;
         /// The NAME in `network_mode: service:NAME`: the service whose network this one shares.
-        QString networkModeServiceName = {};
+        QString sharesNetworkWith = {};
     };
     /// A network or volume that Compose expects to exist and does not create.
     struct ExternalResource

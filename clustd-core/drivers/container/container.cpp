@@ -37,7 +37,7 @@ Containers containersWithStaleNamespaces(const Containers &containers)
     Containers stranded = runningContainersOf(containers);
     stranded.removeIf([&containers](const Container &one) {
         return std::none_of(containers.begin(), containers.end(), [&one](const Container &host) {
-            return host.isRunning() && one.namespaceOwnerIds.contains(host.id)
+            return host.isRunning() && one.namespaceOwnerContainerIds.contains(host.id)
                 && host.startedAt > one.startedAt;
         });
     });

@@ -45,7 +45,7 @@ struct Container
     std::optional<Duration> stopGracePeriod = {};
     int stopSignal = SIGTERM;
     /// IDs of the containers whose network, IPC or PID namespace this container shares.
-    QStringList namespaceOwnerIds = {};
+    QStringList namespaceOwnerContainerIds = {};
 
     [[nodiscard]] bool isRunning() const { return pid > 0; }
 };

@@ -50,7 +50,8 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
 {
     connect(&m_processPollTimer, &QTimer::timeout, this, &ContainerDriver::pollContainerProcesses);
     connect(&m_healthProbe, &ServiceProbe::output, this, &Driver::checkOutput);
-    connect(&m_docker, &Docker::listRetryRequested, this, &ContainerDriver::refreshContainers);
+    connect(
+        &m_docker, &Docker::containerListRetryRequested, this, &ContainerDriver::refreshContainers);
     connect(&m_dockerEvents, &DockerEvents::containerStateChanged, this,
         &ContainerDriver::refreshContainers);
     connect(&m_dockerEvents, &DockerEvents::containerCreatedOrStarted, this,
@@ -58,7 +59,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_dockerEvents, &DockerEvents::disconnected, this, [this] {
         // Treat container exits as failures from now on, without waiting for replacements. The lost
         // connection suggests that the Docker engine is shutting down and stopping the containers.
-        m_containerReplacementDeadline = {};
+        m_manualChangeGraceEnd = {};
         refreshContainers();
     });
     connect(&m_dockerEvents, &DockerEvents::containerSignalled, this,
@@ -68,7 +69,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
                     return one.id == id && (signal == SIGKILL || signal == one.stopSignal);
                 });
             if (isStopSignal && isSupervisingContainers() && !m_restartingIds.contains(id))
-                m_containerReplacementDeadline = clusterNow() + kContainerReplacementTimeout;
+                m_manualChangeGraceEnd = clusterNow() + kContainerReplacementTimeout;
         });
     connect(
         &m_systemdBus, &SystemdBus::ready, this, &ContainerDriver::ensureDockerStopsAfterClustd);
@@ -106,8 +107,8 @@ void ContainerDriver::finishStartOrStop(const Outcome &outcome)
     if (outcome.isOk)
         m_step = wasStop ? Step::Down : Step::Up;
     else
-        m_step = std::exchange(m_isStoppingUnauthorized, false) ? Step::Down : Step::Unknown;
-    m_isStoppingUnauthorized = false;
+        m_step = std::exchange(m_isStoppingStrayContainers, false) ? Step::Down : Step::Unknown;
+    m_isStoppingStrayContainers = false;
     m_pendingStartOrStop.answer(outcome);
 }
 
@@ -144,13 +145,13 @@ void ContainerDriver::onActionTimeout()
 
 void ContainerDriver::start(const Activation &activation, Done done)
 {
-    m_mustFinishStopBeforeStart = std::exchange(m_isStoppingUnauthorized, false);
+    m_mustFinishStopBeforeStart = std::exchange(m_isStoppingStrayContainers, false);
     beginStartOrStop(Step::Preparing, std::move(done));
     m_activation = activation;
     m_hasTriedCreatingContainers = m_areServiceNetworksChecked = false;
     m_restartCountByContainerId.clear();
     m_alreadyRunningIds.clear();
-    m_containerReplacementDeadline = {};
+    m_manualChangeGraceEnd = {};
     m_startupCheckFailure.clear();
     m_startupCheckOutput.clear();
     m_startRequestedAt = QDateTime::currentDateTimeUtc();
@@ -243,7 +244,8 @@ void ContainerDriver::prepareStart()
         disableRestartPolicies(m_containers, [this] {
             m_step = Step::AwaitingGuard;
             m_projectLock.release();
-            const bool isPlanned = std::exchange(m_idsInFirstFencePlan, {}) == idsOf(m_containers);
+            const bool isPlanned
+                = std::exchange(m_containerIdsAlreadyInFencePlan, {}) == idsOf(m_containers);
             // Emit runningChanged() to add the containers to the guard's fence plan. onPlanHeld()
             // then starts them. Start them at once if the plan already lists them, or if
             // runningChanged() has no receiver, as in `clustd driver test`, which has no guard.
@@ -311,8 +313,8 @@ void ContainerDriver::startContainers()
     m_isDockerStartInFlight = true;
     const Duration left = m_startDeadline - clusterNow();
     if (containerSettings().isComposeProject() && !std::exchange(m_areServiceNetworksChecked, true)
-        && isNetworkModeCheckNeeded(containerSettings().projectDirectory)) {
-        m_docker.repairServiceNetworkModes(withoutOneOffContainers(m_containers), left,
+        && mayNeedNetworkModeRepair(containerSettings().projectDirectory)) {
+        m_docker.repairSharedNetworkNamespaces(withoutOneOffContainers(m_containers), left,
             m_pendingCallbacks.whileOn([this](const Result<bool> &changed) {
                 if (!changed)
                     return finishStartOrStop(Outcome::failed(
@@ -330,7 +332,7 @@ void ContainerDriver::startContainers()
     m_docker.start(withoutOneOffContainers(m_containers), left,
         m_pendingCallbacks.whileOn([this](const Result<void> &started) {
             listContainers([this, started](const Result<Containers> &found) {
-                startRemainingContainers(started, found ? *found : m_containers);
+                startContainersComposeSkipped(started, found ? *found : m_containers);
             });
         }));
 }
@@ -338,7 +340,8 @@ void ContainerDriver::startContainers()
 /// Starts containers that `docker compose start` skipped because an operator created them with
 /// another profile or Compose file. Selects those with a restart policy, because Docker would start
 /// them at boot without clustd. If nothing would run otherwise, selects all of them.
-void ContainerDriver::startRemainingContainers(const Result<void> &started, const Containers &found)
+void ContainerDriver::startContainersComposeSkipped(
+    const Result<void> &started, const Containers &found)
 {
     Containers left = withoutOneOffContainers(found);
     left.removeIf([this](const Container &one) {
@@ -360,7 +363,7 @@ void ContainerDriver::startRemainingContainers(const Result<void> &started, cons
     // If the call below starts all the skipped containers, ignore an error from the earlier `docker
     // compose start`. Compose 1 reports an error even if it merely had nothing to start.
     const bool areAllSelected = others.size() == left.size();
-    m_docker.startByServiceName(others, m_startDeadline - clusterNow(),
+    m_docker.startComposeServices(others, m_startDeadline - clusterNow(),
         m_pendingCallbacks.whileOn([this, started, areAllSelected](
                                        const Result<void> &explicitStart) {
             listContainers([this, all = explicitStart && !areAllSelected ? started : explicitStart](
@@ -393,12 +396,12 @@ void ContainerDriver::onContainersStarted(const Result<void> &started, const Con
 
 void ContainerDriver::probeUntilHealthy()
 {
-    if (containerSettings().check.isEmpty()) {
+    if (containerSettings().healthCheck.isEmpty()) {
         finishStartOrStop(Outcome::ok());
         return;
     }
     const Duration within = config().timeouts.check;
-    m_healthProbe.start(containerSettings().check, healthCheckChildSpec(), within,
+    m_healthProbe.start(containerSettings().healthCheck, healthCheckChildSpec(), within,
         m_pendingCallbacks.whileOn([this](const Outcome &outcome) {
             if (outcome.isOk) {
                 finishStartOrStop(Outcome::ok());
@@ -416,7 +419,7 @@ void ContainerDriver::probeUntilHealthy()
 void ContainerDriver::pollContainerProcesses()
 {
     if (m_step == Step::Stopping) {
-        if (m_isDockerStartInFlight || m_isStopAwaitingDocker || m_isRefreshingContainers
+        if (m_isDockerStartInFlight || m_isWaitingForDockerDuringStop || m_isRefreshingContainers
             || m_processes.isAnyAlive())
             return;
         if (std::exchange(m_sawNewContainerDuringStop, false))
@@ -447,7 +450,7 @@ void ContainerDriver::cutShort()
 {
     abortHealthCheck();
     m_healthProbe.cutShort();
-    if (!m_pendingStartOrStop.isOn() || m_isStoppingUnauthorized)
+    if (!m_pendingStartOrStop.isOn() || m_isStoppingStrayContainers)
         return;
     m_docker.cancelPendingCalls();
     const QString what = m_step == Step::Stopping ? u"stop"_s : u"start"_s;
@@ -457,8 +460,7 @@ void ContainerDriver::cutShort()
 
 Result<QList<QByteArray>> ContainerDriver::cgroupsToFreeze() const
 {
-    if (m_step != Step::Up || isStartOrRestartInFlight()
-        || clusterNow() < m_containerReplacementDeadline)
+    if (m_step != Step::Up || isStartOrRestartInFlight() || clusterNow() < m_manualChangeGraceEnd)
         return fail(ErrorCode::System, {}, u"a container is starting or stopping"_s);
     const QList<QByteArray> groups = m_processes.cgroups();
     if (groups.contains(QByteArray()))
@@ -473,12 +475,12 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
     // Remember the containers in the tenure's first fence plan, so that prepareStart() can skip
     // updating the plan if they have not changed. The first plan is the one that is built while the
     // driver is stopped and not yet queued to start.
-    m_idsInFirstFencePlan
+    m_containerIdsAlreadyInFencePlan
         = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
     // Return early unless a start is imminent or in progress. During a start, the fence plan must
     // also run `docker stop`: Docker completes the start even if clustd dies, so a container could
     // appear after the guard has killed the known processes.
-    if (m_idsInFirstFencePlan.isEmpty() && m_step != Step::AwaitingGuard
+    if (m_containerIdsAlreadyInFencePlan.isEmpty() && m_step != Step::AwaitingGuard
         && !isStartOrRestartInFlight())
         return true;
     std::vector<std::string> argv{"docker", "stop", "-t", "0"};

@@ -73,7 +73,7 @@ private:
         Up,
         /// The driver has reported that the service ended. An operator may start the containers
         /// again.
-        ExitReported,
+        ServiceExited,
         Stopping,
         Down
     };
@@ -99,7 +99,7 @@ private:
     {
         return one.startedAt >= m_startRequestedAt || m_alreadyRunningIds.contains(one.id);
     }
-    void startRemainingContainers(const Result<void> &started, const Containers &found);
+    void startContainersComposeSkipped(const Result<void> &started, const Containers &found);
     void onContainersStarted(const Result<void> &started, const Containers &found);
     void probeUntilHealthy();
 
@@ -120,7 +120,7 @@ private:
     void restartToRejoinNamespaces(const Containers &stale);
     void onContainersRestarted(const QStringList &ids);
     void reportServiceEnded(const QString &why);
-    void stopUnauthorizedContainers(const Containers &running);
+    void stopStrayContainers(const Containers &running);
     [[nodiscard]] bool isStartOrRestartInFlight() const
     {
         return m_isDockerStartInFlight || !m_restartingIds.isEmpty();
@@ -144,7 +144,7 @@ private:
     Containers m_containers; ///< The containers as Docker last described them.
     /// IDs of the containers in the tenure's first fence plan, as recorded by addFence(). If the
     /// start finds the same containers, it need not send the guard a new plan.
-    mutable QStringList m_idsInFirstFencePlan;
+    mutable QStringList m_containerIdsAlreadyInFencePlan;
 
     Step m_step = Step::Unknown;
     PendingAction m_pendingStartOrStop; ///< The start or stop in progress.
@@ -167,7 +167,7 @@ private:
     /// True once the current start has tried to create the missing containers.
     bool m_hasTriedCreatingContainers = false;
     /// True once the current start has checked whether containers with `network_mode: service:NAME`
-    /// must be recreated. See Docker::repairServiceNetworkModes().
+    /// must be recreated. See Docker::repairSharedNetworkNamespaces().
     bool m_areServiceNetworksChecked = false;
     /// The reason why the most recent health check failed while the containers were starting.
     QString m_startupCheckFailure;
@@ -179,11 +179,11 @@ private:
     /// and ignores the containers' own grace periods.
     bool m_isStopForced = false;
     /// True while the current stop waits for Docker to list or stop further containers.
-    bool m_isStopAwaitingDocker = false;
+    bool m_isWaitingForDockerDuringStop = false;
     bool m_sawNewContainerDuringStop
         = false; ///< True if a container was created or started during the stop.
     /// True while the driver is stopping containers that someone started without clustd.
-    bool m_isStoppingUnauthorized = false;
+    bool m_isStoppingStrayContainers = false;
     /// True if start() interrupted a stop of containers that were running without clustd's
     /// permission. The driver must finish that stop before it starts any container.
     bool m_mustFinishStopBeforeStart = false;
@@ -194,7 +194,7 @@ private:
 
     /// Until this time, the driver assumes that an operator is replacing containers with Docker
     /// commands, and does not treat a stopped container as a failure.
-    Instant m_containerReplacementDeadline{};
+    Instant m_manualChangeGraceEnd{};
     /// Times of the recent container restarts, within the period that `restarts.within` configures.
     QList<Instant> m_restartTimes;
     /// Number of restarts by container ID, for the exponential back-off.

@@ -357,12 +357,12 @@ private:
         // The node learns of it only when a container needs it, so mark the fault as uncertain.
         addFault(u"%1 %2 is missing"_s.arg(kind, name),
             u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
-            .isUncertain
+            .isFaultUncertain
             = m_isInSwarm && kind == u"network";
     }
 
     /// Returns the containers that the driver would start on becoming master. The selection matches
-    /// ContainerDriver::startRemainingContainers().
+    /// ContainerDriver::startContainersComposeSkipped().
     [[nodiscard]] Containers containersToStart() const
     {
         Containers declared = m_containers;
@@ -381,7 +381,7 @@ private:
         const Containers containers = containersToStart();
         const auto describe = [&] {
             return waitForReply<Result<QList<ContainerRequirements>>>([&](const auto &then) {
-                m_docker.inspectRequirements(containers, m_docker.replyTimeout(), then);
+                m_docker.queryRequiredHostResources(containers, m_docker.replyTimeout(), then);
             });
         };
         Result<QList<ContainerRequirements>> all = describe();
@@ -402,7 +402,7 @@ private:
         }
         for (const ContainerRequirements &one : std::as_const(*all)) {
             for (const ContainerRequirements::MissingNetwork &network : one.missingNetworks) {
-                if (isReconnecting && !network.isRecreated)
+                if (isReconnecting && !network.hasBeenRecreated)
                     recordMissingDockerObject(u"network"_s, network.name);
             }
             checkHostRequirements(one);
@@ -419,7 +419,7 @@ private:
                 addFault(u"port %1/%2 is already in use"_s.arg(port.number).arg(port.protocol),
                     u"stop what 'ss -lp --%1 sport = %2' shows"_s.arg(port.protocol)
                         .arg(port.number))
-                    .isResourceInUse
+                    .isRequiredResourceBusy
                     = true;
         }
         for (const QString &file : requirements.requiredHostPaths) {

@@ -17,7 +17,7 @@ namespace {
 class ContainerProvisioning final : public TypeProvisioning
 {
 public:
-    [[nodiscard]] std::optional<InitOption> initOption() const override
+    [[nodiscard]] std::optional<InitOption> initCommandOption() const override
     {
         return InitOption{.name = u"compose"_s,
             .description
@@ -36,10 +36,10 @@ public:
 
     [[nodiscard]] QString driverConfigYaml(const QString &value) const override
     {
-        return u"    compose: %1\n"_s.arg(yamlQuoted(value)) + suspendSettingYaml();
+        return u"    compose: %1\n"_s.arg(yamlQuoted(value)) + yamlLineAllowingSuspension();
     }
 
-    [[nodiscard]] QString detectDriverConfigYaml(const QString &value) const override
+    [[nodiscard]] QString configYamlFromRunningService(const QString &value) const override
     {
         QStringList options = detectComposeOptions(value);
         for (QString &option : options)
@@ -47,13 +47,13 @@ public:
         return options.isEmpty() ? QString() : u"    options: [%1]\n"_s.arg(options.join(u", "_s));
     }
 
-    [[nodiscard]] bool runsRequestedService(
+    [[nodiscard]] bool runsServiceNamedByInitOption(
         const DriverConfig &driver, const QString &value) const override
     {
         return driver.own.as<ContainerSettings>().projectDirectory == QDir::cleanPath(value);
     }
 
-    [[nodiscard]] bool canHostWebServer() const override { return true; }
+    [[nodiscard]] bool mayServeHttp() const override { return true; }
 
     [[nodiscard]] std::optional<SystemdDropIn> systemdDropIn() const override
     {
@@ -63,10 +63,10 @@ public:
 
     /// Returns control of the containers to Docker by restoring their original restart policies.
     /// clustd had disabled those policies and saved them in a file (OriginalRestartPolicies).
-    [[nodiscard]] Result<QString> handBackToSystem(
+    [[nodiscard]] Result<QString> handServiceBackToOs(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
-        const DriverStateFile policies(context.scope, driver.name, u"containers"_s);
+        const DriverStateFile policies(context.processScope, driver.name, u"containers"_s);
         const QStringList lines
             = QString::fromUtf8(policies.readAll()).split(u'\n', Qt::SkipEmptyParts);
         for (const QString &line : lines) {

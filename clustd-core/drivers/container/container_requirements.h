@@ -15,10 +15,10 @@ struct ContainerRequirements
         QString name;
         /// True if a network of the same name was created again. The container still refers to the
         /// ID of the removed network.
-        bool isRecreated = false;
+        bool hasBeenRecreated = false;
         /// Options for `docker network connect` that restore the container's settings on this
         /// network.
-        QStringList connectOptions;
+        QStringList dockerNetworkConnectOptions;
     };
     struct PublishedPort
     {

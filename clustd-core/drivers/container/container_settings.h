@@ -15,7 +15,7 @@ struct ContainerSettings
     QStringList composeOptions;
     /// The name of the container, if the driver runs a single container and not a Compose project.
     QString containerName;
-    ServiceCheck check;
+    ServiceCheck healthCheck;
     /// True if the configuration sets `timeouts.stop`. If it does not, the stop timeout is the
     /// default plus the containers' own grace periods.
     bool isStopTimeoutConfigured = false;

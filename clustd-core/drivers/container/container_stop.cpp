@@ -21,9 +21,9 @@ constexpr std::chrono::milliseconds kStopPollInterval = 10ms;
 void ContainerDriver::stop(const Activation &activation, Done done)
 {
     m_activation = activation;
-    m_isStoppingUnauthorized = false;
+    m_isStoppingStrayContainers = false;
     const bool isKnown = m_step != Step::Unknown && !isStartOrRestartInFlight()
-        && !m_isRefreshingContainers && clusterNow() >= m_containerReplacementDeadline;
+        && !m_isRefreshingContainers && clusterNow() >= m_manualChangeGraceEnd;
     beginStop(stopTimeout(), kKillWithin, std::move(done));
     if (!isKnown)
         listAndStopRunningContainers();
@@ -49,8 +49,8 @@ void ContainerDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {
     m_activation = activation;
-    m_isStoppingUnauthorized = false;
-    const bool isManualChange = clusterNow() < m_containerReplacementDeadline;
+    m_isStoppingStrayContainers = false;
+    const bool isManualChange = clusterNow() < m_manualChangeGraceEnd;
     const Duration killAfter = std::min(within / 2, kForcedStopGracePeriodMax);
     beginStop(killAfter, within - killAfter + killWithin, std::move(done));
     m_isStopForced = true;
@@ -61,7 +61,7 @@ void ContainerDriver::fence(
 
 void ContainerDriver::sweep(Duration killWithin, Done done)
 {
-    m_isStoppingUnauthorized = false;
+    m_isStoppingStrayContainers = false;
     m_dockerEvents.ensureListening();
     beginStop(std::min(killWithin / 2, kForcedStopGracePeriodMax), killWithin, std::move(done));
     m_isStopForced = true;
@@ -74,7 +74,7 @@ void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done do
     m_killTimeout = killWithin;
     m_wasSigkillSent = false;
     m_isStopForced = false;
-    m_isStopAwaitingDocker = false;
+    m_isWaitingForDockerDuringStop = false;
     m_sawNewContainerDuringStop = false;
     setActionTimeout(killAfter);
     m_processPollTimer.start(kStopPollInterval);
@@ -84,7 +84,7 @@ void ContainerDriver::beginStop(Duration killAfter, Duration killWithin, Done do
 /// driver's own list may be incomplete.
 void ContainerDriver::listAndStopRunningContainers()
 {
-    m_isStopAwaitingDocker = true;
+    m_isWaitingForDockerDuringStop = true;
     listContainers([this](const Result<Containers> &found) {
         if (found) {
             m_containers = *found;
@@ -99,8 +99,8 @@ void ContainerDriver::listAndStopRunningContainers()
                 // until the start has finished and then stops it.
                 const Containers affected
                     = m_isDockerStartInFlight ? m_containers : runningContainersOf(m_containers);
-                m_isStopAwaitingDocker = !affected.isEmpty();
-                if (m_isStopAwaitingDocker)
+                m_isWaitingForDockerDuringStop = !affected.isEmpty();
+                if (m_isWaitingForDockerDuringStop)
                     stopContainers(affected);
             });
         } else if (m_isDockerStartInFlight) {
@@ -111,7 +111,7 @@ void ContainerDriver::listAndStopRunningContainers()
             // Those IDs are sufficient, because no new container can start while Docker is down.
             m_processes.trackByScanningProc(m_restartPolicies.containerIds());
             m_processes.sendStopSignal();
-            m_isStopAwaitingDocker = false;
+            m_isWaitingForDockerDuringStop = false;
         }
     });
 }
@@ -121,7 +121,7 @@ void ContainerDriver::stopContainers(const Containers &containers)
     m_docker.stop(containers, stopTimeout() + kKillWithin,
         m_pendingCallbacks.whileOn([this](const Result<void> &stopped) {
             if (stopped)
-                m_isDockerStartInFlight = m_isStopAwaitingDocker = false;
+                m_isDockerStartInFlight = m_isWaitingForDockerDuringStop = false;
             else
                 QTimer::singleShot(kDockerRetryInterval, this,
                     m_pendingCallbacks.whileOn([this] { listAndStopRunningContainers(); }));

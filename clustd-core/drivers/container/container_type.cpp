@@ -56,7 +56,7 @@ public:
         else if (section.has(u"compose"_s) && section.has(u"container"_s))
             section.fault(u"container"_s, u"stands beside compose"_s,
                 u"make two drivers of them, or remove one line"_s);
-        containerSettings.check = readServiceCheck(section, reading);
+        containerSettings.healthCheck = readServiceCheck(section, reading);
         containerSettings.isStopTimeoutConfigured
             = reading.lines.contains(section.path(u"timeouts.stop"_s));
         return Settings(containerSettings);

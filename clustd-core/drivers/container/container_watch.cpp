@@ -33,7 +33,7 @@ void ContainerDriver::refreshContainers()
         m_needsAnotherRefresh = true;
         return;
     }
-    if (!isSupervisingContainers() && m_step != Step::Down && m_step != Step::ExitReported)
+    if (!isSupervisingContainers() && m_step != Step::Down && m_step != Step::ServiceExited)
         return;
     m_isRefreshingContainers = true;
     listContainers([this](const Result<Containers> &found) {
@@ -59,7 +59,7 @@ void ContainerDriver::handleContainerList(const Containers &containers)
         // Disable Docker's policies on every refresh, because a recreated container has its
         // original policy again.
         disableRestartPolicies(containers, [this] { applyRestartPolicies(); });
-    } else if (m_step == Step::ExitReported && !running.isEmpty() && !hasUnexpectedExit()) {
+    } else if (m_step == Step::ServiceExited && !running.isEmpty() && !hasUnexpectedExit()) {
         m_step = Step::Up;
         Q_EMIT runningChanged();
         Q_EMIT revived();
@@ -67,7 +67,7 @@ void ContainerDriver::handleContainerList(const Containers &containers)
     } else if (m_step == Step::Down && !isPaused()) {
         disableRestartPolicies(containers, [this, running] {
             if (!running.isEmpty())
-                stopUnauthorizedContainers(running);
+                stopStrayContainers(running);
         });
     }
 }
@@ -97,7 +97,7 @@ void ContainerDriver::applyRestartPolicies()
 {
     const Containers ended = exitedContainers();
     const bool isAnyRunning = !runningContainersOf(m_containers).isEmpty();
-    const Duration manualChangeLeft = m_containerReplacementDeadline - clusterNow();
+    const Duration manualChangeLeft = m_manualChangeGraceEnd - clusterNow();
     if (manualChangeLeft > Duration::zero() && (!ended.isEmpty() || !isAnyRunning)) {
         QTimer::singleShot(timerSpan(manualChangeLeft), this,
             m_pendingCallbacks.whileOn([this] { refreshContainers(); }));
@@ -204,11 +204,11 @@ void ContainerDriver::reportServiceEnded(const QString &why)
         finishStartOrStop(Outcome::failed(u"start: "_s + why));
         return;
     }
-    m_step = Step::ExitReported;
+    m_step = Step::ServiceExited;
     Q_EMIT ended(why);
 }
 
-void ContainerDriver::stopUnauthorizedContainers(const Containers &running)
+void ContainerDriver::stopStrayContainers(const Containers &running)
 {
     const QString what = u"%1 was started here by somebody else, although it must not run"_s.arg(
         joinContainerNames(running));
@@ -216,7 +216,7 @@ void ContainerDriver::stopUnauthorizedContainers(const Containers &running)
         Q_EMIT intruderStopped(outcome.isOk ? what + u" -> stopped"_s
                                             : what + u"; it does not stop: "_s + outcome.why);
     });
-    m_isStoppingUnauthorized = true;
+    m_isStoppingStrayContainers = true;
     stopContainers(running);
 }
 
@@ -236,10 +236,10 @@ void ContainerDriver::check(const Activation &activation, Done done)
         if (unhealthy != known.end())
             m_pendingHealthCheck.answer(Outcome::failed(
                 unhealthy->name + u" is unhealthy"_s, unhealthy->healthCheckOutput));
-        else if (containerSettings().check.isEmpty())
+        else if (containerSettings().healthCheck.isEmpty())
             m_pendingHealthCheck.answer(Outcome::ok());
         else
-            m_healthProbe.start(containerSettings().check, healthCheckChildSpec(),
+            m_healthProbe.start(containerSettings().healthCheck, healthCheckChildSpec(),
                 config().timeouts.check, m_pendingHealthCheck.answerer());
     });
 }

@@ -92,7 +92,7 @@ Container parseContainer(const QStringList &fields)
     const QStringList modes = fields[17].split(u' ');
     for (const QString &mode : modes) {
         if (mode.startsWith("container:"_L1))
-            one.namespaceOwnerIds += mode.section(u':', 1);
+            one.namespaceOwnerContainerIds += mode.section(u':', 1);
     }
     return one;
 }
@@ -169,16 +169,16 @@ Docker::Docker(const ContainerSettings &settings, QObject *parent)
     : QObject(parent)
     , m_settings(settings)
     , m_listRetryTimer(this)
-    , m_pendingCalls(this)
+    , m_pendingCallbackTracker(this)
 {
-    m_pendingCalls.forget();
+    m_pendingCallbackTracker.forget();
     m_listRetryTimer.setSingleShot(true);
-    connect(&m_listRetryTimer, &QTimer::timeout, this, &Docker::listRetryRequested);
+    connect(&m_listRetryTimer, &QTimer::timeout, this, &Docker::containerListRetryRequested);
 }
 
 void Docker::cancelPendingCalls()
 {
-    m_pendingCalls.forget();
+    m_pendingCallbackTracker.forget();
     for (ToolRun *tool : findChildren<ToolRun *>(Qt::FindDirectChildrenOnly))
         tool->cancel();
 }
@@ -188,7 +188,7 @@ void Docker::runCommand(
 {
     auto *tool = new ToolRun(this);
     tool->start(std::move(spec), u"docker"_s, timeout,
-        [tool, then = m_pendingCalls.whileOn(then)](const Result<QStringList> &lines) {
+        [tool, then = m_pendingCallbackTracker.whileOn(then)](const Result<QStringList> &lines) {
             tool->deleteLater();
             then(lines);
         });
@@ -214,13 +214,13 @@ bool Docker::belongsToDriver(const Container &one, const QStringList &known) con
 {
     return (one.isRunning() && known.contains(one.id))
         || (m_settings.isComposeProject() ? m_declaredContainerIds.contains(one.id)
-                    || isUndeclaredProjectMember(one) || isPreStartHookContainer(one)
+                    || isComposeOrphan(one) || runsComposePreStartHook(one)
                                           : one.name == m_settings.containerName);
 }
 
 /// Returns true if the container belongs to the Compose project, but the default Compose files do
 /// not declare its service.
-bool Docker::isUndeclaredProjectMember(const Container &one) const
+bool Docker::isComposeOrphan(const Container &one) const
 {
     return !m_composeProjectName.isEmpty() && one.composeProject == m_composeProjectName
         && !m_declaredContainerIds.contains(one.id)
@@ -230,7 +230,7 @@ bool Docker::isUndeclaredProjectMember(const Container &one) const
 /// Returns true if the container runs a `pre_start` hook of this project. Compose 5.3 omits such
 /// containers from `compose ps`, so they are recognised by their labels: they have project and
 /// service labels, but no directory label.
-bool Docker::isPreStartHookContainer(const Container &one) const
+bool Docker::runsComposePreStartHook(const Container &one) const
 {
     return !m_composeProjectName.isEmpty() && one.composeProject == m_composeProjectName
         && !m_declaredContainerIds.contains(one.id) && one.composeWorkingDirectory.isEmpty()
@@ -284,7 +284,7 @@ void Docker::listContainers(const QStringList &known, const ListCallback &then)
                     [&](const Container &one) { return !belongsToDriver(one, known); });
                 m_composeOptionsFromLabels.clear();
                 for (Container &one : managed) {
-                    one.isOneOff = one.isOneOff || isPreStartHookContainer(one);
+                    one.isOneOff = one.isOneOff || runsComposePreStartHook(one);
                     one.isDeclaredInComposeFiles
                         = !m_settings.isComposeProject() || m_declaredContainerIds.contains(one.id);
                     // Derive the Compose options from the newest regular container. The list is in
@@ -298,10 +298,11 @@ void Docker::listContainers(const QStringList &known, const ListCallback &then)
                 then(managed);
             };
             const bool isAnyNew = std::any_of(all.begin(), all.end(), [this](const Container &one) {
-                return !one.composeProject.isEmpty() && !m_idsCheckedWithCompose.contains(one.id);
+                return !one.composeProject.isEmpty()
+                    && !m_containerIdsCheckedForProject.contains(one.id);
             });
             if (m_settings.isComposeProject() && isAnyNew)
-                queryDeclaredContainerIds(all, answer);
+                queryComposeFileContainerIds(all, answer);
             else
                 answer();
         });
@@ -310,7 +311,7 @@ void Docker::listContainers(const QStringList &known, const ListCallback &then)
 /// Asks Compose which containers belong to the project. The containers' labels are not enough, for
 /// two reasons. Only Compose knows the project's name, which may come from the directory, the files
 /// or `.env`. Also, a project in another directory may have the same name.
-void Docker::queryDeclaredContainerIds(const Containers &all, const std::function<void()> &then)
+void Docker::queryComposeFileContainerIds(const Containers &all, const std::function<void()> &then)
 {
     runCommand(composeContainerIdsCommand(m_settings.projectDirectory, m_settings.composeOptions),
         kComposeListTimeout, [this, all, then](const Result<QStringList> &ids) {
@@ -320,11 +321,11 @@ void Docker::queryDeclaredContainerIds(const Containers &all, const std::functio
                 return;
             }
             m_declaredContainerIds = QSet<QString>(ids->begin(), ids->end());
-            m_idsCheckedWithCompose.clear();
+            m_containerIdsCheckedForProject.clear();
             m_composeProjectName.clear();
             m_declaredServiceNames.clear();
             for (const Container &one : all) {
-                m_idsCheckedWithCompose += one.id;
+                m_containerIdsCheckedForProject += one.id;
                 if (m_declaredContainerIds.contains(one.id)) {
                     m_composeProjectName = one.composeProject;
                     m_declaredServiceNames += one.composeService;
@@ -339,8 +340,8 @@ void Docker::queryDeclaredContainerIds(const Containers &all, const std::functio
 /// labels of the project's newest container that is not yet in the set.
 void Docker::queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then)
 {
-    const auto last = std::find_if(all.rbegin(), all.rend(),
-        [this](const Container &one) { return isUndeclaredProjectMember(one); });
+    const auto last = std::find_if(
+        all.rbegin(), all.rend(), [this](const Container &one) { return isComposeOrphan(one); });
     if (last == all.rend()) {
         then();
         return;
@@ -371,7 +372,7 @@ void Docker::start(const Containers &containers, Duration timeout, const ResultC
         timeout, then);
 }
 
-void Docker::startByServiceName(
+void Docker::startComposeServices(
     const Containers &containers, Duration timeout, const ResultCallback &then)
 {
     QStringList services;

@@ -59,7 +59,7 @@ public:
     void findComposeOptionsFromLabels(const std::function<void(const QStringList &)> &then);
     /// Creates the project's missing containers, and leaves existing ones unchanged.
     void createMissingContainers(ImagePolicy images, Duration timeout, const ResultCallback &then);
-    void inspectRequirements(
+    void queryRequiredHostResources(
         const Containers &containers, Duration timeout, const RequirementsCallback &then);
     /// Reconnects stopped containers to networks that were removed, creating the networks again
     /// where possible.
@@ -68,14 +68,14 @@ public:
     /// Recreates the containers that have `network_mode: service:X` but are not on the network of
     /// X. Compose 1 puts such a container on the default network if X is not running, so this
     /// function starts X first. The callback receives true if any container was affected.
-    void repairServiceNetworkModes(const Containers &containers, Duration timeout,
+    void repairSharedNetworkNamespaces(const Containers &containers, Duration timeout,
         const std::function<void(const Result<bool> &)> &then);
     /// Starts the stopped containers in dependency order. For a project, starts only the services
     /// that `docker compose start` selects.
     void start(const Containers &containers, Duration timeout, const ResultCallback &then);
     /// Starts the given containers of a Compose project, including those that `docker compose
     /// start` would skip, such as the containers of an inactive profile.
-    void startByServiceName(
+    void startComposeServices(
         const Containers &containers, Duration timeout, const ResultCallback &then);
     /// Starts one container that has exited.
     void startExitedContainer(
@@ -99,7 +99,7 @@ public:
 Q_SIGNALS:
     /// Emitted some time after Compose failed to list the project's containers. The receiver should
     /// call listContainers() again.
-    void listRetryRequested();
+    void containerListRetryRequested();
 
 private:
     void runCommand(ChildSpec spec, Duration timeout,
@@ -109,11 +109,11 @@ private:
         const QList<ChildSpec> &commands, Duration timeout, const std::function<void()> &then);
     [[nodiscard]] ChildSpec containerCreationCommand(
         ImagePolicy images, const QStringList &services) const;
-    void queryDeclaredContainerIds(const Containers &all, const std::function<void()> &then);
+    void queryComposeFileContainerIds(const Containers &all, const std::function<void()> &then);
     void queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then);
     [[nodiscard]] bool shouldUseCompose(const Containers &containers) const;
-    [[nodiscard]] bool isUndeclaredProjectMember(const Container &one) const;
-    [[nodiscard]] bool isPreStartHookContainer(const Container &one) const;
+    [[nodiscard]] bool isComposeOrphan(const Container &one) const;
+    [[nodiscard]] bool runsComposePreStartHook(const Container &one) const;
     [[nodiscard]] bool belongsToDriver(const Container &one, const QStringList &known) const;
 
     static constexpr Duration kReplyTimeoutMin = std::chrono::seconds(5);
@@ -121,7 +121,7 @@ private:
     const ContainerSettings m_settings;
     Duration m_replyTimeout = kReplyTimeoutMin;
     /// IDs of the containers whose project membership has already been checked with Compose.
-    QSet<QString> m_idsCheckedWithCompose;
+    QSet<QString> m_containerIdsCheckedForProject;
     /// IDs of the containers whose services the Compose files declare.
     QSet<QString> m_declaredContainerIds;
     /// Names of the services that the Compose files declare and that have a container.
@@ -133,12 +133,13 @@ private:
     QStringList m_composeOptionsFromLabels;
     QTimer m_listRetryTimer;
     /// Tracks the callbacks of pending Docker commands, so that cancelPendingCalls() can drop them.
-    PendingAction m_pendingCalls;
+    PendingAction m_pendingCallbackTracker;
 };
 
-/// Returns true if the project may need Docker::repairServiceNetworkModes(), which is slow. Only a
-/// project that runs under Compose 1 and has `network_mode: service:` in a YAML file may need it.
-[[nodiscard]] bool isNetworkModeCheckNeeded(const QString &directory);
+/// Returns true if the project may need Docker::repairSharedNetworkNamespaces(), which is slow.
+/// Only a project that runs under Compose 1 and has `network_mode: service:` in a YAML file may
+/// need it.
+[[nodiscard]] bool mayNeedNetworkModeRepair(const QString &directory);
 
 /// Returns true if the Compose files in the directory were modified after the newest of the given
 /// containers was created.

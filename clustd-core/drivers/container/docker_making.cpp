@@ -27,7 +27,7 @@ void Docker::createMissingContainers(
 {
     // Make the next listContainers() ask Compose again which containers belong to the project. The
     // project's name may have changed since Compose was last asked.
-    m_idsCheckedWithCompose.clear();
+    m_containerIdsCheckedForProject.clear();
     runDiscardingOutput(containerCreationCommand(images, {}), timeout,
         [this, timeout, then](const Result<void> &created) {
             if (created) {
@@ -45,7 +45,7 @@ void Docker::createMissingContainers(
         });
 }
 
-void Docker::inspectRequirements(
+void Docker::queryRequiredHostResources(
     const Containers &containers, Duration timeout, const RequirementsCallback &then)
 {
     runCommand(dockerScriptCommand(
@@ -66,16 +66,17 @@ void Docker::inspectRequirements(
 void Docker::reconnectNetworks(
     const Containers &containers, Duration timeout, const std::function<void()> &then)
 {
-    inspectRequirements(containers, timeout,
+    queryRequiredHostResources(containers, timeout,
         [this, timeout, then](const Result<QList<ContainerRequirements>> &all) {
             QStringList services;
             QList<ChildSpec> commands;
             for (const ContainerRequirements &one : all.value_or(QList<ContainerRequirements>())) {
                 for (const ContainerRequirements::MissingNetwork &network : one.missingNetworks) {
-                    if (!network.isRecreated && !services.contains(one.composeService))
+                    if (!network.hasBeenRecreated && !services.contains(one.composeService))
                         services += one.composeService;
                     commands += dockerCommand(QStringList{u"network"_s, u"connect"_s}
-                        + network.connectOptions + QStringList{network.name, one.containerId});
+                        + network.dockerNetworkConnectOptions
+                        + QStringList{network.name, one.containerId});
                 }
             }
             if (m_settings.isComposeProject() && !services.isEmpty())
@@ -84,7 +85,7 @@ void Docker::reconnectNetworks(
         });
 }
 
-void Docker::repairServiceNetworkModes(const Containers &containers, Duration timeout,
+void Docker::repairSharedNetworkNamespaces(const Containers &containers, Duration timeout,
     const std::function<void(const Result<bool> &)> &then)
 {
     runCommand(projectComposeCommand({u"config"_s}), timeout,
@@ -95,13 +96,13 @@ void Docker::repairServiceNetworkModes(const Containers &containers, Duration ti
             for (const ComposeProject::Service &service : project.services) {
                 const auto isMisplaced = [&service](const Container &one) {
                     return one.composeService == service.name && !one.isRunning()
-                        && one.namespaceOwnerIds.isEmpty();
+                        && one.namespaceOwnerContainerIds.isEmpty();
                 };
-                if (service.networkModeServiceName.isEmpty()
+                if (service.sharesNetworkWith.isEmpty()
                     || std::ranges::none_of(containers, isMisplaced))
                     continue;
                 misplaced += service.name;
-                providers += service.networkModeServiceName;
+                providers += service.sharesNetworkWith;
             }
             if (misplaced.isEmpty())
                 return then(false);
@@ -119,7 +120,7 @@ void Docker::repairServiceNetworkModes(const Containers &containers, Duration ti
         });
 }
 
-bool isNetworkModeCheckNeeded(const QString &directory)
+bool mayNeedNetworkModeRepair(const QString &directory)
 {
     static const QRegularExpression mode(u"network_mode:\\s*[\"']?service:"_s);
     if (hasComposeV2OrLater())

@@ -50,7 +50,7 @@ void DriverStateFile::remove() const
     QFile::remove(m_path);
 }
 
-void DriverStateFile::renameAllForDriver(
+void DriverStateFile::moveToNewDriverName(
     const ProcessScope &scope, const QString &from, const QString &to)
 {
     if (scope.place.isEmpty())

@@ -25,7 +25,7 @@ public:
     void remove() const;
 
     /// Renames all state files of a driver after the driver was renamed in the configuration.
-    static void renameAllForDriver(
+    static void moveToNewDriverName(
         const ProcessScope &scope, const QString &from, const QString &to);
 
 private:

@@ -17,7 +17,7 @@ struct Finding
     QString remedy; ///< What the operator can do; empty if nothing is wrong.
     /// True if the check only suspects a fault, so that a start may still succeed. For example, a
     /// check cannot tell for certain which program a shell command will run.
-    bool isUncertain = false;
+    bool isFaultUncertain = false;
     /// True if the fault is a missing file, which a later mount may provide.
     bool isMissingFile = false;
     /// True if the fault is that a program, such as Docker, did not respond. The program might be
@@ -31,7 +31,7 @@ struct Finding
     QString enabledUnit = {};
     /// True if the fault is that a required resource, such as a port, is in use. This may be
     /// harmless if another driver has the resource and will stop first.
-    bool isResourceInUse = false;
+    bool isRequiredResourceBusy = false;
     /// A program's output. It may contain a password, so only `clustd doctor` shows it.
     QString programOutput = {};
 };

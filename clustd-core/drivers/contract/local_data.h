@@ -36,7 +36,7 @@ public:
     [[nodiscard]] virtual QString accessFileName() const { return {}; }
     /// Returns the client access rules that a joining machine must add to its own database, one
     /// line each.
-    [[nodiscard]] virtual QStringList accessRules() const { return {}; }
+    [[nodiscard]] virtual QStringList clientAccessRules() const { return {}; }
     /// Takes the client access rules of the inviting machine, and returns the ones that are missing
     /// on this machine.
     [[nodiscard]] virtual QStringList missingAccessRules(const QStringList & /*rules*/) const

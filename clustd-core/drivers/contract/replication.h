@@ -25,7 +25,7 @@ struct Topology
     /// Identifies the CaughtUpReplicasReport for which a majority has allowed the master to commit
     /// alone (rule D4). 0 if the master has no such approval. An approval is valid only while its
     /// report is the latest one.
-    quint64 commitAloneReportSequence = 0;
+    quint64 reportApprovedForCommitAlone = 0;
     /// The password with which the database servers authenticate to each other; letters and digits
     /// only.
     QByteArray password;
@@ -33,13 +33,13 @@ struct Topology
     qint64 masterWritePosition = 0;
     /// True if the machines had unrelated databases at the first start, and an operator has chosen
     /// to keep the master's database (rule D8).
-    bool isMasterDataChosenByOperator = false;
+    bool didOperatorChooseMasterDatabase = false;
 
     /// The serialized fields. The password is omitted, because the runner already has it.
     [[nodiscard]] auto fields()
     {
-        return std::tie(master, host, fencingToken, machines, commitAloneReportSequence,
-            masterWritePosition, isMasterDataChosenByOperator);
+        return std::tie(master, host, fencingToken, machines, reportApprovedForCommitAlone,
+            masterWritePosition, didOperatorChooseMasterDatabase);
     }
     friend bool operator==(const Topology &, const Topology &) = default;
 };
@@ -96,7 +96,7 @@ struct DataKept
 {
     bool isSynchronous = false;
     /// With asynchronous replication, the largest lag at which a replica can still become master.
-    quint64 maxLagBytes = 0;
+    quint64 candidateLagBytesMax = 0;
     /// True if the driver reports a replication lag whenever its replica accepts read queries. The
     /// HTTP health checks then treat a replica that reports no lag as still starting.
     bool saysLag = false;

@@ -100,9 +100,9 @@ StrayAddresses::FoundAddresses StrayAddresses::scanInterfaces() const
         // neighbours cannot reach it. For example, servers behind a load balancer often have the
         // virtual IP on the loopback interface.
         if (name == address->interface)
-            found.onConfiguredInterface += text;
+            found.ipsOnConfiguredInterface += text;
         else if (on->mac)
-            found.onOtherInterfaces += text;
+            found.ipsOnOtherInterfaces += text;
     });
     return found;
 }
@@ -110,7 +110,8 @@ StrayAddresses::FoundAddresses StrayAddresses::scanInterfaces() const
 void StrayAddresses::checkAddresses()
 {
     const FoundAddresses found = scanInterfaces();
-    const bool isAny = !found.onConfiguredInterface.isEmpty() || !found.onOtherInterfaces.isEmpty();
+    const bool isAny
+        = !found.ipsOnConfiguredInterface.isEmpty() || !found.ipsOnOtherInterfaces.isEmpty();
     const Instant now = clusterNow();
     const bool isTolerated = m_driver.isPaused() || m_driver.isAwaited();
     if (isAny && (isTolerated || now - m_lastRemovalAt < Duration(kRemovalIntervalMin))) {
@@ -118,17 +119,17 @@ void StrayAddresses::checkAddresses()
         return;
     }
     QStringList problems;
-    if (!found.onConfiguredInterface.isEmpty()) {
+    if (!found.ipsOnConfiguredInterface.isEmpty()) {
         m_lastRemovalAt = now;
         const QString removalError = m_removeAddresses();
         if (removalError.isEmpty())
             Q_EMIT m_driver.intruderStopped(
                 u"somebody added %1 here, although only the master may have it -> removed"_s.arg(
-                    joinFirstFew(found.onConfiguredInterface, u", "_s)));
+                    joinFirstFew(found.ipsOnConfiguredInterface, u", "_s)));
         else
             problems += removalError;
     }
-    for (const QString &one : found.onOtherInterfaces)
+    for (const QString &one : found.ipsOnOtherInterfaces)
         problems += u"this machine is not master and has %1, so some clients reach it: run 'ip "
                     u"address del %1'"_s.arg(one);
     setAlarm(joinFirstFew(problems, u"; "_s));

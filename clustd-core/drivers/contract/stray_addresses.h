@@ -45,9 +45,9 @@ private:
     struct FoundAddresses
     {
         /// The virtual IPs that were found on the interface that the configuration names.
-        QStringList onConfiguredInterface;
+        QStringList ipsOnConfiguredInterface;
         /// The virtual IPs that were found on other interfaces, such as "10.0.0.100/24 dev eth1".
-        QStringList onOtherInterfaces;
+        QStringList ipsOnOtherInterfaces;
     };
 
     void handleNetlinkMessages();

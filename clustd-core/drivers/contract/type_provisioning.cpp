@@ -12,7 +12,7 @@ const TypeProvisioning &DriverType::provisioning() const
     return defaults;
 }
 
-std::optional<InitOption> TypeProvisioning::initOption() const
+std::optional<InitOption> TypeProvisioning::initCommandOption() const
 {
     return std::nullopt;
 }
@@ -27,12 +27,12 @@ QString TypeProvisioning::driverConfigYaml(const QString & /*value*/) const
     return {};
 }
 
-QString TypeProvisioning::detectDriverConfigYaml(const QString & /*value*/) const
+QString TypeProvisioning::configYamlFromRunningService(const QString & /*value*/) const
 {
     return {};
 }
 
-bool TypeProvisioning::runsRequestedService(
+bool TypeProvisioning::runsServiceNamedByInitOption(
     const DriverConfig & /*driver*/, const QString & /*value*/) const
 {
     return false;
@@ -48,18 +48,18 @@ std::vector<InterfaceAddress> TypeProvisioning::virtualIps(const DriverConfig & 
     return {};
 }
 
-bool TypeProvisioning::canHostWebServer() const
+bool TypeProvisioning::mayServeHttp() const
 {
     return false;
 }
 
-std::unique_ptr<LocalData> TypeProvisioning::localData(
+std::unique_ptr<LocalData> TypeProvisioning::createLocalDataAccess(
     const DriverConfig & /*driver*/, const ProcessScope & /*scope*/) const
 {
     return nullptr;
 }
 
-QList<Finding> TypeProvisioning::checkClusterAddressConflict(const DriverConfig & /*driver*/,
+QList<Finding> TypeProvisioning::checkOwnAddressNotManaged(const DriverConfig & /*driver*/,
     const QString & /*host*/, const std::function<QString()> & /*resolve*/) const
 {
     return {};
@@ -76,23 +76,23 @@ std::optional<SystemdDropIn> TypeProvisioning::systemdDropIn() const
     return std::nullopt;
 }
 
-void TypeProvisioning::cleanUpAfterTakingControl(const DriverConfig & /*driver*/) const
+void TypeProvisioning::cleanUpAfterAdoptingService(const DriverConfig & /*driver*/) const
 {
 }
 
-Result<QString> TypeProvisioning::handBackToSystem(
+Result<QString> TypeProvisioning::handServiceBackToOs(
     const DriverConfig & /*driver*/, const HandBackContext & /*context*/) const
 {
     return u"is stopped, since only clustd started it"_s;
 }
 
-Result<void> TypeProvisioning::verifyHandBack(
+Result<void> TypeProvisioning::verifyServiceStillReachable(
     const DriverConfig & /*driver*/, const HandBackContext & /*context*/) const
 {
     return {};
 }
 
-bool TypeProvisioning::restartAfterLeavingCluster(const DriverConfig & /*driver*/) const
+bool TypeProvisioning::tryRestartAfterLeavingCluster(const DriverConfig & /*driver*/) const
 {
     return false;
 }
@@ -102,7 +102,7 @@ QString yamlQuoted(const QString &value)
     return u'\'' + QString(value).replace(u'\'', u"''"_s) + u'\'';
 }
 
-QString suspendSettingYaml()
+QString yamlLineAllowingSuspension()
 {
     return u"    suspend: true  # during a network outage, freeze it instead of killing it\n"_s;
 }

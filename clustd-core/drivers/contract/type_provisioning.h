@@ -42,7 +42,7 @@ struct InitOption
 struct SystemdDropIn
 {
     /// The drop-in's path in the source tree. The installed file gets the same file name.
-    QString sourceTreePath;
+    QString pathInClustdRepository;
     QByteArray content;
     /// The drop-in is skipped if the unit has all of these capabilities, such as "cap_chown". If
     /// the list is empty, the drop-in is always installed.
@@ -53,9 +53,9 @@ struct SystemdDropIn
 /// machine leaves the cluster.
 struct HandBackContext
 {
-    ProcessScope scope;
+    ProcessScope processScope;
     /// The address at which clients connect: the first virtual IP, or else this machine's own.
-    QString clientHost;
+    QString serviceAddress;
     bool areVipsManagedByKeepalived = false;
 };
 
@@ -75,7 +75,7 @@ public:
     // The next hooks implement the type's option of `clustd init`, such as --postgresql. The
     // parameter `value` is always the value that the user gave for that option.
 
-    [[nodiscard]] virtual std::optional<InitOption> initOption() const;
+    [[nodiscard]] virtual std::optional<InitOption> initCommandOption() const;
     /// Returns true if @p word is a valid value for this type's option, such as "15/main" for
     /// --postgresql. Interactive `clustd init` uses this hook to infer the driver type from the
     /// user's answer. The hook is called only for words that contain a slash.
@@ -85,10 +85,10 @@ public:
     [[nodiscard]] virtual QString driverConfigYaml(const QString &value) const;
     /// Inspects the running service, and returns additional YAML lines for the new driver's
     /// configuration entry.
-    [[nodiscard]] virtual QString detectDriverConfigYaml(const QString &value) const;
+    [[nodiscard]] virtual QString configYamlFromRunningService(const QString &value) const;
     /// Returns true if the driver already runs the service that the option's value names. Used by
     /// `clustd init --if-needed`.
-    [[nodiscard]] virtual bool runsRequestedService(
+    [[nodiscard]] virtual bool runsServiceNamedByInitOption(
         const DriverConfig &driver, const QString &value) const;
 
     // The next hooks describe what an already configured driver runs.
@@ -100,10 +100,10 @@ public:
         const DriverConfig &driver) const;
     /// Returns true if drivers of this type may run a web server. `clustd join` then compares the
     /// page that this machine serves with the page at the virtual IP.
-    [[nodiscard]] virtual bool canHostWebServer() const;
+    [[nodiscard]] virtual bool mayServeHttp() const;
     /// Returns an object through which `clustd join` inspects and protects the driver's local data.
     /// Returns null if the driver does not replicate data.
-    [[nodiscard]] virtual std::unique_ptr<LocalData> localData(
+    [[nodiscard]] virtual std::unique_ptr<LocalData> createLocalDataAccess(
         const DriverConfig &driver, const ProcessScope &scope) const;
 
     // Preflight checks that depend on how the machines reach each other.
@@ -111,7 +111,7 @@ public:
     /// Checks that the driver does not manage this machine's own cluster address, through which the
     /// other machines reach it.
     /// @param resolve returns the IP address of `host`, or an empty string. It may be slow.
-    [[nodiscard]] virtual QList<Finding> checkClusterAddressConflict(const DriverConfig &driver,
+    [[nodiscard]] virtual QList<Finding> checkOwnAddressNotManaged(const DriverConfig &driver,
         const QString &host, const std::function<QString()> &resolve) const;
     /// Warns if the driver's virtual IPs and the cluster's heartbeats use different network
     /// interfaces. If only the interface of the virtual IPs fails, the heartbeats continue, so the
@@ -127,19 +127,19 @@ public:
     /// init` and `clustd join` install it before they start clustd.
     [[nodiscard]] virtual std::optional<SystemdDropIn> systemdDropIn() const;
     /// Cleans up after clustd has started and has taken the service over.
-    virtual void cleanUpAfterTakingControl(const DriverConfig &driver) const;
+    virtual void cleanUpAfterAdoptingService(const DriverConfig &driver) const;
     /// Makes the operating system run the service, now and at boot, after the last machine has left
     /// the cluster. Returns a phrase for the user, which is printed after the service's name.
     /// Errors: System.
-    [[nodiscard]] virtual Result<QString> handBackToSystem(
+    [[nodiscard]] virtual Result<QString> handServiceBackToOs(
         const DriverConfig &driver, const HandBackContext &context) const;
-    /// Checks that clients can still reach the service. Called after handBackToSystem() has
+    /// Checks that clients can still reach the service. Called after handServiceBackToOs() has
     /// returned all services to the operating system. Errors: System.
-    [[nodiscard]] virtual Result<void> verifyHandBack(
+    [[nodiscard]] virtual Result<void> verifyServiceStillReachable(
         const DriverConfig &driver, const HandBackContext &context) const;
     /// Restarts a service with `run_on: all` after this machine has left a cluster that still has
     /// other machines. Returns false if the service stays stopped.
-    [[nodiscard]] virtual bool restartAfterLeavingCluster(const DriverConfig &driver) const;
+    [[nodiscard]] virtual bool tryRestartAfterLeavingCluster(const DriverConfig &driver) const;
 };
 
 /// Returns a YAML scalar that means exactly @p value.
@@ -147,6 +147,6 @@ public:
 
 /// Returns the YAML line `suspend: true`, which `clustd init` adds to a driver's entry to allow
 /// suspension of its service.
-[[nodiscard]] QString suspendSettingYaml();
+[[nodiscard]] QString yamlLineAllowingSuspension();
 
 } // namespace clustd::drivers

@@ -17,16 +17,16 @@ constexpr int kOcfRunningPromoted = 8;
 
 PromotableDriver::PromotableDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : ExecDriver(std::move(config), std::move(scope), parent)
-    , m_possibleStates(unknownStateRange())
+    , m_currentStateBounds(fullStateRange())
 {
     connect(this, &Driver::inDoubt, this,
-        [this] { m_possibleStates.lowest = PromotionState::Stopped; });
+        [this] { m_currentStateBounds.lowest = PromotionState::Stopped; });
     connect(this, &Driver::ended, this, [this] {
-        m_possibleStates = {PromotionState::Stopped, PromotionState::Stopped};
+        m_currentStateBounds = {PromotionState::Stopped, PromotionState::Stopped};
     });
 }
 
-PromotionStateRange PromotableDriver::unknownStateRange() const
+PossibleServiceStates PromotableDriver::fullStateRange() const
 {
     return {PromotionState::Stopped,
         isPromotable() ? PromotionState::Promoted : PromotionState::Started};
@@ -39,18 +39,18 @@ void PromotableDriver::start(const Activation &activation, Done done)
     if (!isPromotable())
         // Assume that the service might not be running, which forces the `start` command to run.
         // Without a promotion step, only that command's success shows that the service has started.
-        m_possibleStates.lowest = PromotionState::Stopped;
+        m_currentStateBounds.lowest = PromotionState::Stopped;
     const bool isMaster = isPromotable() && activation.isOfMaster();
-    beginRoleAction({{.goal = isMaster ? RoleGoal::Promoted : RoleGoal::Started,
-                         .canQueryState = saysLevel()},
+    beginRoleTransition({{.goal = isMaster ? PromotionGoal::Promoted : PromotionGoal::Started,
+                             .canQueryState = saysLevel()},
         activation, {config().timeouts.start, kTerminateGrace, kKillWithin}, std::move(done), {}});
 }
 
 void PromotableDriver::stop(const Activation &activation, Done done)
 {
     const bool keepsRunning = isPromotable() && activation.isOfMaster() && activation.isRoleEnding;
-    beginRoleAction({{.goal = keepsRunning ? RoleGoal::Demoted : RoleGoal::Stopped,
-                         .canQueryState = saysLevel()},
+    beginRoleTransition({{.goal = keepsRunning ? PromotionGoal::Demoted : PromotionGoal::Stopped,
+                             .canQueryState = saysLevel()},
         activation, {config().timeouts.stop, kTerminateGrace, kKillWithin}, std::move(done), {}});
 }
 
@@ -58,20 +58,20 @@ void PromotableDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {
     const bool keepsRunning = isPromotable() && activation.isOfMaster() && activation.isRoleEnding;
-    beginRoleAction(
-        {{.goal = keepsRunning ? RoleGoal::Demoted : RoleGoal::Stopped, .isFencing = true},
-            activation, {within, Duration::zero(), killWithin}, std::move(done), {}});
+    beginRoleTransition({{.goal = keepsRunning ? PromotionGoal::Demoted : PromotionGoal::Stopped,
+                             .isPartOfFencing = true},
+        activation, {within, Duration::zero(), killWithin}, std::move(done), {}});
 }
 
 void PromotableDriver::sweep(Duration killWithin, Done done)
 {
-    m_possibleStates.lowest = PromotionState::Stopped;
+    m_currentStateBounds.lowest = PromotionState::Stopped;
     ExecDriver::sweep(killWithin, std::move(done));
 }
 
 void PromotableDriver::killNow()
 {
-    m_possibleStates.lowest = PromotionState::Stopped;
+    m_currentStateBounds.lowest = PromotionState::Stopped;
     ExecDriver::killNow();
 }
 
@@ -83,7 +83,7 @@ void PromotableDriver::cutShort()
 
 // ---- the steps of a start, stop or fence
 
-void PromotableDriver::beginRoleAction(Action action)
+void PromotableDriver::beginRoleTransition(RoleTransitionRequest action)
 {
     m_action = std::move(action);
     m_isActionAborted = false;
@@ -97,22 +97,22 @@ void PromotableDriver::beginRoleAction(Action action)
 void PromotableDriver::runNextStep()
 {
     if (m_isActionAborted)
-        return finishRoleAction(Outcome::failed(u"was cut short"_s));
-    const RoleStep step = nextRoleStep(m_action.transition, m_possibleStates);
+        return finishRoleTransition(Outcome::failed(u"was cut short"_s));
+    const RoleStep step = nextRoleStep(m_action.transition, m_currentStateBounds);
     if (step == RoleStep::GiveUp)
-        return finishRoleAction(m_action.demoteFailure);
-    const bool isStarting = m_action.transition.goal == RoleGoal::Promoted
-        || m_action.transition.goal == RoleGoal::Started;
-    if (isStarting && step != RoleStep::QueryState)
+        return finishRoleTransition(m_action.failedDemoteOutcome);
+    const bool isStarting = m_action.transition.goal == PromotionGoal::Promoted
+        || m_action.transition.goal == PromotionGoal::Started;
+    if (isStarting && step != RoleStep::QueryServiceState)
         m_isStarted = true;
     if (step == RoleStep::Done) {
         // Report success through the event loop. If no command had to run, a direct call would
         // invoke the callback before start(), stop() or fence() has returned.
         QMetaObject::invokeMethod(
-            this, [this] { finishRoleAction(Outcome::ok()); }, Qt::QueuedConnection);
+            this, [this] { finishRoleTransition(Outcome::ok()); }, Qt::QueuedConnection);
         return;
     }
-    m_possibleStates = possibleStatesDuringStep(step, m_possibleStates);
+    m_currentStateBounds = possibleStatesDuringStep(step, m_currentStateBounds);
     runStep(step);
 }
 
@@ -122,7 +122,7 @@ void PromotableDriver::runStep(RoleStep step)
     const Activation &activation = m_action.activation;
     CommandLimits &limits = m_action.limits;
     switch (step) {
-    case RoleStep::QueryState:
+    case RoleStep::QueryServiceState:
         ExecDriver::check(activation, then);
         return;
     case RoleStep::Start:
@@ -132,13 +132,13 @@ void PromotableDriver::runStep(RoleStep step)
         runCommand(roleCommand(u"promote"_s), "promote", activation, limits, then);
         return;
     case RoleStep::Demote:
-        if (m_action.transition.isFencing)
+        if (m_action.transition.isPartOfFencing)
             limits.within /= 2; // Keep half of the time for a stop, in case demotion fails.
         runCommand(roleCommand(u"demote"_s), "demote", activation, limits, then);
         return;
     case RoleStep::Stop:
         m_isStarted = false;
-        if (m_action.transition.isFencing)
+        if (m_action.transition.isPartOfFencing)
             ExecDriver::fence(activation, limits.within, limits.killWithin, then);
         else
             ExecDriver::stop(activation, then);
@@ -152,22 +152,22 @@ void PromotableDriver::runStep(RoleStep step)
 void PromotableDriver::onStepEnded(RoleStep step, const Outcome &outcome)
 {
     RoleTransition &transition = m_action.transition;
-    if (step == RoleStep::QueryState) {
+    if (step == RoleStep::QueryServiceState) {
         transition.canQueryState = false;
         updatePossibleStates(checkCode());
     } else if (outcome.isOk) {
-        m_possibleStates = possibleStatesAfterStep(step, m_possibleStates);
+        m_currentStateBounds = possibleStatesAfterStep(step, m_currentStateBounds);
         transition.hasStopSucceeded = step == RoleStep::Stop;
     } else if (step == RoleStep::Demote) {
         transition.hasDemoteFailed = true;
-        m_action.demoteFailure = outcome;
+        m_action.failedDemoteOutcome = outcome;
     } else {
-        return finishRoleAction(outcome);
+        return finishRoleTransition(outcome);
     }
     runNextStep();
 }
 
-void PromotableDriver::finishRoleAction(const Outcome &outcome)
+void PromotableDriver::finishRoleTransition(const Outcome &outcome)
 {
     if (const Done done = std::exchange(m_action.done, {}))
         done(outcome);
@@ -198,12 +198,13 @@ void PromotableDriver::check(const Activation &activation, Done done)
 void PromotableDriver::demoteInBackground(const Activation &activation, const Done &done)
 {
     m_isCheckOrDemotionRunning = true;
-    m_possibleStates = possibleStatesDuringStep(RoleStep::Demote, m_possibleStates);
+    m_currentStateBounds = possibleStatesDuringStep(RoleStep::Demote, m_currentStateBounds);
     runCommand(roleCommand(u"demote"_s), "demote", activation,
         {config().timeouts.start, kTerminateGrace, kKillWithin},
         [this, done](const Outcome &outcome) {
             if (outcome.isOk)
-                m_possibleStates = possibleStatesAfterStep(RoleStep::Demote, m_possibleStates);
+                m_currentStateBounds
+                    = possibleStatesAfterStep(RoleStep::Demote, m_currentStateBounds);
             m_isCheckOrDemotionRunning = false;
             done(outcome);
             startQueuedAction();
@@ -224,13 +225,13 @@ void PromotableDriver::updatePossibleStates(int monitorCode)
         // The check was aborted or timed out, so it says nothing about the service's state.
         return;
     if (monitorCode == kOcfRunning)
-        m_possibleStates = {PromotionState::Started, PromotionState::Started};
+        m_currentStateBounds = {PromotionState::Started, PromotionState::Started};
     else if (monitorCode == kOcfRunningPromoted)
-        m_possibleStates = {PromotionState::Promoted, PromotionState::Promoted};
+        m_currentStateBounds = {PromotionState::Promoted, PromotionState::Promoted};
     else if (monitorCode == kOcfNotRunning)
-        m_possibleStates = {PromotionState::Stopped, PromotionState::Stopped};
+        m_currentStateBounds = {PromotionState::Stopped, PromotionState::Stopped};
     else
-        m_possibleStates = unknownStateRange();
+        m_currentStateBounds = fullStateRange();
 }
 
 Command PromotableDriver::roleCommand(const QString &action) const

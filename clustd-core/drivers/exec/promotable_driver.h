@@ -49,31 +49,31 @@ protected:
     [[nodiscard]] bool isStarted() const { return m_isStarted; }
 
 private:
-    struct Action
+    struct RoleTransitionRequest
     {
         RoleTransition transition;
         Activation activation;
         CommandLimits limits;
         Done done;
         /// The failed result of the `demote` command, if that command failed.
-        Outcome demoteFailure;
+        Outcome failedDemoteOutcome;
     };
 
-    void beginRoleAction(Action action);
+    void beginRoleTransition(RoleTransitionRequest action);
     void runNextStep();
     void runStep(RoleStep step);
     void onStepEnded(RoleStep step, const Outcome &outcome);
-    void finishRoleAction(const Outcome &outcome);
+    void finishRoleTransition(const Outcome &outcome);
     void startQueuedAction();
     void updatePossibleStates(int monitorCode);
-    [[nodiscard]] PromotionStateRange unknownStateRange() const;
+    [[nodiscard]] PossibleServiceStates fullStateRange() const;
 
     /// The range of states (stopped, started, promoted) that the service may be in. Initially every
     /// state is possible, because a previous clustd process may have left the service in any of
     /// them.
-    PromotionStateRange m_possibleStates;
+    PossibleServiceStates m_currentStateBounds;
     /// The current or most recent start, stop or fence.
-    Action m_action;
+    RoleTransitionRequest m_action;
     /// True if the current start, stop or fence was aborted.
     bool m_isActionAborted = false;
     /// True if a start, stop or fence is waiting for a running check or demotion to end.

@@ -28,7 +28,7 @@ void ReplicatedDriver::start(const Activation &activation, Done done)
     PromotableDriver::start(activation, [this, activation, done](const Outcome &outcome) {
         m_isStartOrStopRunning = false;
         if (outcome.isOk && activation.isOfMaster())
-            recordLastWriterTerm(activation.token);
+            storeTermOfLastDataWriter(activation.token);
         done(outcome);
         followCurrentMaster();
     });
@@ -76,7 +76,7 @@ void ReplicatedDriver::followCurrentMaster()
     if (m_followedMasterHost == m_topology.host) {
         // The service already replicates from this master. Store the master's term anyway, because
         // the master may have been re-elected and now write under a higher term.
-        recordLastWriterTerm(m_topology.fencingToken);
+        storeTermOfLastDataWriter(m_topology.fencingToken);
         return;
     }
     if (isCheckOrDemotionRunning()) {
@@ -87,7 +87,7 @@ void ReplicatedDriver::followCurrentMaster()
     demoteInBackground(m_activation, [this, to = m_topology](const Outcome &outcome) {
         if (outcome.isOk) {
             m_followedMasterHost = to.host;
-            recordLastWriterTerm(to.fencingToken);
+            storeTermOfLastDataWriter(to.fencingToken);
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, to.master);
         } else {
@@ -98,7 +98,7 @@ void ReplicatedDriver::followCurrentMaster()
     });
 }
 
-void ReplicatedDriver::recordLastWriterTerm(Term token)
+void ReplicatedDriver::storeTermOfLastDataWriter(Term token)
 {
     if (token == Term{} || token == m_lastWriterTerm)
         return;
@@ -110,7 +110,7 @@ void ReplicatedDriver::readData(const DataRead &then)
 {
     if (own().position.isEmpty() || m_positionCommand)
         return;
-    m_positionOutput.clear();
+    m_positionCommandOutput.clear();
     m_positionCommand = new CommandRun(this);
     m_positionCommand->start(
         spec(own().position, "position", m_activation, config().timeouts.check), u"position"_s,
@@ -118,7 +118,7 @@ void ReplicatedDriver::readData(const DataRead &then)
         [this, then](const Outcome &outcome) {
             std::exchange(m_positionCommand, nullptr)->deleteLater();
             bool isNumber = false;
-            const quint64 offset = m_positionOutput.trimmed().toULongLong(&isNumber);
+            const quint64 offset = m_positionCommandOutput.trimmed().toULongLong(&isNumber);
             if (outcome.isOk && isNumber) {
                 m_lastReplicaState = DataCopy{m_lastWriterTerm, offset, true};
                 m_lastReplicaState->isReplicating
@@ -127,7 +127,8 @@ void ReplicatedDriver::readData(const DataRead &then)
                 return;
             }
             qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(config().name,
-                outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionOutput) : outcome.why);
+                outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionCommandOutput)
+                             : outcome.why);
             // The `position` command failed. Report nothing if it has never returned a position and
             // no master is known to have written the local data. clustd then cannot tell whether
             // this machine has any data. This happens at the first start (rule D8).
@@ -141,7 +142,7 @@ void ReplicatedDriver::readData(const DataRead &then)
         });
     if (OutputReader *output = m_positionCommand->output())
         connect(output, &OutputReader::line, this,
-            [this](const QString &line) { m_positionOutput = line; });
+            [this](const QString &line) { m_positionCommandOutput = line; });
 }
 
 void ReplicatedDriver::complete(ChildSpec &spec, const char * /*action*/, Duration /*within*/) const

@@ -30,7 +30,7 @@ protected:
 
 private:
     void followCurrentMaster();
-    void recordLastWriterTerm(Term token);
+    void storeTermOfLastDataWriter(Term token);
 
     /// The fencing token and lease that were passed to the last start().
     Activation m_activation;
@@ -43,7 +43,7 @@ private:
     /// the one that it replicated from.
     Term m_lastWriterTerm;
     std::optional<DataCopy> m_lastReplicaState;
-    QString m_positionOutput; ///< The last line that the `position` command printed.
+    QString m_positionCommandOutput; ///< The last line that the `position` command printed.
     CommandRun *m_positionCommand = nullptr;
 };
 

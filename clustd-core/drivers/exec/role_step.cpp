@@ -4,17 +4,17 @@
 
 namespace clustd::drivers {
 
-RoleStep nextRoleStep(const RoleTransition &transition, const PromotionStateRange &possible)
+RoleStep nextRoleStep(const RoleTransition &transition, const PossibleServiceStates &possible)
 {
     const bool mayBePromoted = possible.highest == PromotionState::Promoted;
-    if (transition.goal == RoleGoal::Promoted || transition.goal == RoleGoal::Started) {
+    if (transition.goal == PromotionGoal::Promoted || transition.goal == PromotionGoal::Started) {
         // Start the service if it may be stopped. If it may also be running, query its state first,
         // because starting it twice could do harm.
         if (possible.lowest == PromotionState::Stopped)
             return transition.canQueryState && possible.highest != PromotionState::Stopped
-                ? RoleStep::QueryState
+                ? RoleStep::QueryServiceState
                 : RoleStep::Start;
-        if (transition.goal == RoleGoal::Promoted)
+        if (transition.goal == PromotionGoal::Promoted)
             return possible.lowest == PromotionState::Promoted ? RoleStep::Done : RoleStep::Promote;
         if (!mayBePromoted)
             return RoleStep::Done;
@@ -22,13 +22,14 @@ RoleStep nextRoleStep(const RoleTransition &transition, const PromotionStateRang
     }
     if (mayBePromoted && !transition.hasDemoteFailed) {
         const bool isSure = possible.lowest == PromotionState::Promoted;
-        return transition.canQueryState && !transition.isFencing && !isSure ? RoleStep::QueryState
-                                                                            : RoleStep::Demote;
+        return transition.canQueryState && !transition.isPartOfFencing && !isSure
+            ? RoleStep::QueryServiceState
+            : RoleStep::Demote;
     }
-    if (transition.goal == RoleGoal::Demoted && !transition.hasStopSucceeded) {
+    if (transition.goal == PromotionGoal::Demoted && !transition.hasStopSucceeded) {
         if (!mayBePromoted)
             return RoleStep::Done;
-        if (!transition.isFencing)
+        if (!transition.isPartOfFencing)
             return RoleStep::GiveUp;
     }
     // Run the `stop` command even if the service is known to be stopped. Only that command ensures
@@ -36,7 +37,7 @@ RoleStep nextRoleStep(const RoleTransition &transition, const PromotionStateRang
     return transition.hasStopSucceeded ? RoleStep::Done : RoleStep::Stop;
 }
 
-PromotionStateRange possibleStatesDuringStep(RoleStep step, PromotionStateRange before)
+PossibleServiceStates possibleStatesDuringStep(RoleStep step, PossibleServiceStates before)
 {
     switch (step) {
     case RoleStep::Start:
@@ -46,7 +47,7 @@ PromotionStateRange possibleStatesDuringStep(RoleStep step, PromotionStateRange 
     case RoleStep::Demote:
     case RoleStep::Stop:
         return {PromotionState::Stopped, before.highest};
-    case RoleStep::QueryState:
+    case RoleStep::QueryServiceState:
     case RoleStep::Done:
     case RoleStep::GiveUp:
         break;
@@ -54,7 +55,7 @@ PromotionStateRange possibleStatesDuringStep(RoleStep step, PromotionStateRange 
     return before;
 }
 
-PromotionStateRange possibleStatesAfterStep(RoleStep step, PromotionStateRange before)
+PossibleServiceStates possibleStatesAfterStep(RoleStep step, PossibleServiceStates before)
 {
     switch (step) {
     case RoleStep::Start:
@@ -65,7 +66,7 @@ PromotionStateRange possibleStatesAfterStep(RoleStep step, PromotionStateRange b
         return {PromotionState::Started, PromotionState::Started};
     case RoleStep::Stop:
         return {PromotionState::Stopped, PromotionState::Stopped};
-    case RoleStep::QueryState:
+    case RoleStep::QueryServiceState:
     case RoleStep::Done:
     case RoleStep::GiveUp:
         break;

@@ -10,15 +10,15 @@ enum class PromotionState : std::uint8_t { Stopped, Started, Promoted };
 
 /// The range of states (stopped, started, promoted) that a service may be in when its exact state
 /// is unknown. Both bounds are inclusive.
-struct PromotionStateRange
+struct PossibleServiceStates
 {
     PromotionState lowest = PromotionState::Stopped;
     PromotionState highest = PromotionState::Promoted;
 
-    friend bool operator==(const PromotionStateRange &, const PromotionStateRange &) = default;
+    friend bool operator==(const PossibleServiceStates &, const PossibleServiceStates &) = default;
 };
 
-enum class RoleGoal : std::uint8_t {
+enum class PromotionGoal : std::uint8_t {
     Promoted, ///< Running and promoted, as on the master.
     Started, ///< Running as a replica, and not promoted.
     /// Demote the service if it is promoted. Unlike `Started`, this goal does not start a stopped
@@ -29,7 +29,7 @@ enum class RoleGoal : std::uint8_t {
 
 enum class RoleStep : std::uint8_t {
     /// Ask the service whether it is stopped, started or promoted.
-    QueryState,
+    QueryServiceState,
     Start,
     Promote,
     Demote,
@@ -41,10 +41,10 @@ enum class RoleStep : std::uint8_t {
 /// The goal and progress of one operation that starts, stops or fences a promotable service.
 struct RoleTransition
 {
-    RoleGoal goal = RoleGoal::Stopped;
+    PromotionGoal goal = PromotionGoal::Stopped;
     /// True if the transition fences the service. The service is then not asked for its state, and
     /// it is stopped if it cannot be demoted.
-    bool isFencing = false;
+    bool isPartOfFencing = false;
     /// True if the service can report whether it is promoted, and has not been asked yet.
     bool canQueryState = false;
     bool hasDemoteFailed = false;
@@ -52,13 +52,13 @@ struct RoleTransition
 };
 
 [[nodiscard]] RoleStep nextRoleStep(
-    const RoleTransition &transition, const PromotionStateRange &possible);
+    const RoleTransition &transition, const PossibleServiceStates &possible);
 
 /// Returns the range of states that the service may be in while a step runs or after it has failed.
-[[nodiscard]] PromotionStateRange possibleStatesDuringStep(
-    RoleStep step, PromotionStateRange before);
+[[nodiscard]] PossibleServiceStates possibleStatesDuringStep(
+    RoleStep step, PossibleServiceStates before);
 /// Returns the range of states that the service may be in after a step has succeeded.
-[[nodiscard]] PromotionStateRange possibleStatesAfterStep(
-    RoleStep step, PromotionStateRange before);
+[[nodiscard]] PossibleServiceStates possibleStatesAfterStep(
+    RoleStep step, PossibleServiceStates before);
 
 } // namespace clustd::drivers

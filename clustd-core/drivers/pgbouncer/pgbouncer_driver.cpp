@@ -30,8 +30,8 @@ PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObjec
         : pgbouncerSettings().databasesToPause;
     for (const QString &address : pgbouncerSettings().connectionStrings) {
         for (const QString &database : databases)
-            m_pauseSessions.push_back(
-                std::make_unique<PauseSession>(PauseSession{address, database, {}, false, {}}));
+            m_pauseCommandConnections.push_back(std::make_unique<PauseCommandConnection>(
+                PauseCommandConnection{address, database, {}, false, {}}));
     }
     connect(&m_settingsPollTimer, &QTimer::timeout, this, &PgbouncerDriver::pollPoolerSettings);
 }
@@ -39,7 +39,7 @@ PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObjec
 /// Lets the switchover proceed when PAUSE has timed out, although some transactions are still open.
 void PgbouncerDriver::onPauseTimeout()
 {
-    for (const auto &pooler : m_pauseSessions) {
+    for (const auto &pooler : m_pauseCommandConnections) {
         if (pooler->psql && pooler->psql->isRunning())
             qCInfo(lcDrivers).noquote()
                 << u"%1: transactions go on in the pooler at %2 -> not waited for"_s.arg(
@@ -96,10 +96,10 @@ void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const QString
             texts += u"the pooler at %1 %2"_s.arg(
                 poolerHostAndPort(otherAddress), advice.join(u"; it "_s));
     }
-    setSettingsAlarm(texts.join(u"; "_s));
+    setMisconfigurationAlarm(texts.join(u"; "_s));
 }
 
-void PgbouncerDriver::setSettingsAlarm(const QString &what)
+void PgbouncerDriver::setMisconfigurationAlarm(const QString &what)
 {
     if (std::exchange(m_settingsAlarmText, what) != what)
         Q_EMIT alarmed(u"pooler-settings"_s, what);
@@ -109,10 +109,10 @@ void PgbouncerDriver::stopPollingSettings()
 {
     m_settingsPollTimer.stop();
     m_adminConsoles.clear();
-    setSettingsAlarm({});
+    setMisconfigurationAlarm({});
 }
 
-void PgbouncerDriver::sendCommand(PauseSession &pooler, const QString &command)
+void PgbouncerDriver::sendCommand(PauseCommandConnection &pooler, const QString &command)
 {
     const ChildSpec spec = adminConsoleCommand(pooler.connectionString,
         pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
@@ -142,24 +142,25 @@ void PgbouncerDriver::sendCommand(PauseSession &pooler, const QString &command)
 /// Completes the pending stop or check once no command to a pooler is running.
 void PgbouncerDriver::finishActionIfAllReplied()
 {
-    const bool isBusy = std::any_of(m_pauseSessions.begin(), m_pauseSessions.end(),
-        [](const auto &pooler) { return pooler->psql && pooler->psql->isRunning(); });
+    const bool isBusy
+        = std::any_of(m_pauseCommandConnections.begin(), m_pauseCommandConnections.end(),
+            [](const auto &pooler) { return pooler->psql && pooler->psql->isRunning(); });
     if (isBusy)
         return;
     QStringList errors;
-    for (const auto &pooler : m_pauseSessions) {
+    for (const auto &pooler : m_pauseCommandConnections) {
         if (!pooler->lastCommandError.isEmpty())
             errors += u"the pooler at %1: %2"_s.arg(
                 poolerHostAndPort(pooler->connectionString), pooler->lastCommandError);
     }
-    m_pendingAction.answerLater(m_isPendingActionACheck && !errors.isEmpty()
+    m_pendingAction.answerLater(m_isLatestActionHealthCheck && !errors.isEmpty()
             ? Outcome::failed(errors.join(u"; "_s))
             : Outcome::ok());
 }
 
 void PgbouncerDriver::resumePausedDatabases()
 {
-    for (const auto &pooler : m_pauseSessions) {
+    for (const auto &pooler : m_pauseCommandConnections) {
         if (pooler->isPossiblyPaused && !(pooler->psql && pooler->psql->isRunning()))
             sendCommand(*pooler, u"RESUME"_s);
     }
@@ -168,9 +169,9 @@ void PgbouncerDriver::resumePausedDatabases()
 void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
 {
     m_isStarted = true;
-    m_isPendingActionACheck = false;
+    m_isLatestActionHealthCheck = false;
     m_mustResumeAtNextCheck = true;
-    for (const auto &pooler : m_pauseSessions)
+    for (const auto &pooler : m_pauseCommandConnections)
         sendCommand(*pooler, u"RESUME"_s);
     m_settingsPollTimer.start(kSettingsPollInterval);
     pollPoolerSettings();
@@ -181,7 +182,7 @@ void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
 void PgbouncerDriver::stop(const Activation &activation, Done done)
 {
     m_pendingAction.begin(std::move(done));
-    m_isPendingActionACheck = false;
+    m_isLatestActionHealthCheck = false;
     if (!std::exchange(m_isStarted, false) || !activation.isRoleEnding) {
         stopPollingSettings();
         m_pendingAction.answerLater(Outcome::ok());
@@ -190,7 +191,7 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
     m_pendingAction.limit(
         config().timeouts.stop / 10 * 9, // Finish before the stop timeout expires.
         [this] { onPauseTimeout(); });
-    for (const auto &pooler : m_pauseSessions) {
+    for (const auto &pooler : m_pauseCommandConnections) {
         // Skip PAUSE if several PgBouncer processes share the port. The later RESUME might reach a
         // different process, and the first would stay paused.
         if (!m_adminConsoles[pooler->connectionString].config.sharesPortWithOtherProcesses())
@@ -219,12 +220,12 @@ void PgbouncerDriver::sweep(Duration /*killWithin*/, Done done)
 
 void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
 {
-    m_isPendingActionACheck = true;
+    m_isLatestActionHealthCheck = true;
     m_pendingAction.begin(std::move(done));
     // Send RESUME once more after becoming master. A slow PgBouncer may have received the previous
     // master's PAUSE after this machine's first RESUME.
     if (std::exchange(m_mustResumeAtNextCheck, false)) {
-        for (const auto &pooler : m_pauseSessions)
+        for (const auto &pooler : m_pauseCommandConnections)
             pooler->isPossiblyPaused = true;
     }
     resumePausedDatabases();
@@ -233,7 +234,7 @@ void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
 
 void PgbouncerDriver::cutShort()
 {
-    for (const auto &pooler : m_pauseSessions)
+    for (const auto &pooler : m_pauseCommandConnections)
         pooler->psql.reset();
     m_pendingAction.answerLater(Outcome::failed(u"was cut short"_s));
 }

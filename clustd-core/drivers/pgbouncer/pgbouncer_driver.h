@@ -59,7 +59,7 @@ private:
     };
     /// The connection that pauses and resumes one database in one PgBouncer. Each database needs
     /// its own connection, because PAUSE blocks until that database's transactions have ended.
-    struct PauseSession
+    struct PauseCommandConnection
     {
         QString connectionString;
         /// The name of the database to pause. An empty name means all databases.
@@ -77,14 +77,14 @@ private:
         const QString &address, const QString &command) const;
     void pollPoolerSettings();
     void onPoolerSettingsRead(const QString &address, const QStringList &lines);
-    void setSettingsAlarm(const QString &what);
+    void setMisconfigurationAlarm(const QString &what);
     void stopPollingSettings();
-    void sendCommand(PauseSession &pooler, const QString &command);
+    void sendCommand(PauseCommandConnection &pooler, const QString &command);
     void resumePausedDatabases();
     void finishActionIfAllReplied();
     void onPauseTimeout();
 
-    std::vector<std::unique_ptr<PauseSession>> m_pauseSessions;
+    std::vector<std::unique_ptr<PauseCommandConnection>> m_pauseCommandConnections;
     /// The connections to PgBouncer's admin console, by address. They exist while this machine is
     /// master.
     std::map<QString, AdminConsole> m_adminConsoles;
@@ -93,7 +93,7 @@ private:
     /// True if the driver was started. Only then does a stop send PAUSE.
     bool m_isStarted = false;
     PendingAction m_pendingAction; ///< The driver action that has not completed yet.
-    bool m_isPendingActionACheck = false;
+    bool m_isLatestActionHealthCheck = false;
     /// True from when this machine becomes master until its first check, which sends RESUME again.
     bool m_mustResumeAtNextCheck = false;
 };

@@ -155,7 +155,7 @@ std::optional<QString> LocalDatabase::readHbaFile() const
     return QString::fromLatin1(file.readAll());
 }
 
-QStringList LocalDatabase::accessRules() const
+QStringList LocalDatabase::clientAccessRules() const
 {
     const QStringList rules = portableHbaRules(readHbaFile().value_or(QString()));
     // Return only the operator's rules, without the two that clustd adds at the top of pg_hba.conf.

@@ -28,7 +28,7 @@ public:
 
     [[nodiscard]] QString accessFileName() const override;
     /// Returns the rules in pg_hba.conf, except those that clustd adds itself.
-    [[nodiscard]] QStringList accessRules() const override;
+    [[nodiscard]] QStringList clientAccessRules() const override;
     /// Returns the entries of @p rules that the local pg_hba.conf lacks. The result is empty if
     /// pg_hba.conf is inside the data directory, because a base backup will replace it with the
     /// primary's file.

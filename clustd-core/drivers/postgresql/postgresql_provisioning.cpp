@@ -15,7 +15,7 @@ namespace {
 class PostgresqlProvisioning final : public TypeProvisioning
 {
 public:
-    [[nodiscard]] std::optional<InitOption> initOption() const override
+    [[nodiscard]] std::optional<InitOption> initCommandOption() const override
     {
         return InitOption{.name = u"postgresql"_s,
             .description
@@ -39,13 +39,13 @@ public:
             value.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s, yamlQuoted(value));
     }
 
-    [[nodiscard]] bool runsRequestedService(
+    [[nodiscard]] bool runsServiceNamedByInitOption(
         const DriverConfig &driver, const QString &value) const override
     {
         return LocalDatabase(driver).name() == QDir::cleanPath(value);
     }
 
-    [[nodiscard]] std::unique_ptr<LocalData> localData(
+    [[nodiscard]] std::unique_ptr<LocalData> createLocalDataAccess(
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
         return std::make_unique<LocalDatabase>(driver, scope);
@@ -57,12 +57,12 @@ public:
             {u"cap_dac_override"_s, u"cap_chown"_s}};
     }
 
-    void cleanUpAfterTakingControl(const DriverConfig &driver) const override
+    void cleanUpAfterAdoptingService(const DriverConfig &driver) const override
     {
         LocalDatabase(driver).resetFailedSystemdUnit();
     }
 
-    [[nodiscard]] Result<QString> handBackToSystem(
+    [[nodiscard]] Result<QString> handServiceBackToOs(
         const DriverConfig &driver, const HandBackContext & /*context*/) const override
     {
         if (const Result<void> done = LocalDatabase(driver).returnControlToSystemd(); !done)
@@ -70,10 +70,10 @@ public:
         return u"runs as a primary, started by the system"_s;
     }
 
-    [[nodiscard]] Result<void> verifyHandBack(
+    [[nodiscard]] Result<void> verifyServiceStillReachable(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
-        return LocalDatabase(driver).waitUntilAcceptingConnections(context.clientHost);
+        return LocalDatabase(driver).waitUntilAcceptingConnections(context.serviceAddress);
     }
 };
 

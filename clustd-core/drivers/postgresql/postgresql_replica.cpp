@@ -187,7 +187,7 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
         .hasUsableData = hasUsableData(),
         .isUnrelatedDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
         .databaseKind = m_inspectedDataPosition ? surveyed : DatabaseKind::Managed,
-        .isMasterChosenByOperator = m_topology.isMasterDataChosenByOperator,
+        .isMasterChosenByOperator = m_topology.didOperatorChooseMasterDatabase,
         .isServerStartDeferred = m_step == Step::ShutDownAwaitingMaster};
     using ExistingData = BaseBackupJob::LocalDataState;
     const QString otherDatabase = u"it holds another database than the master"_s;

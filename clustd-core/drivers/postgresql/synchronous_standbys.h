@@ -35,7 +35,7 @@ public:
 
     void setTopology(const Topology &topology)
     {
-        m_commitAloneReportSequence = topology.commitAloneReportSequence;
+        m_commitAloneReportSequence = topology.reportApprovedForCommitAlone;
     }
     /// Sets which replicas a commit waits for, and how many. A running primary applies the change
     /// without a restart.

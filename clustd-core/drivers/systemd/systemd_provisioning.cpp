@@ -18,21 +18,21 @@ public:
         return configured == unit || configured == unit + u".service"_s;
     }
 
-    [[nodiscard]] bool canHostWebServer() const override { return true; }
+    [[nodiscard]] bool mayServeHttp() const override { return true; }
 
-    [[nodiscard]] Result<QString> handBackToSystem(
+    [[nodiscard]] Result<QString> handServiceBackToOs(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
         const auto &settings = driver.own.as<SystemdSettings>();
         if (settings.isOfUser)
-            return TypeProvisioning::handBackToSystem(driver, context);
+            return TypeProvisioning::handServiceBackToOs(driver, context);
         Result<QString> done = systemctl({u"enable"_s, u"--now"_s, settings.unit});
         if (done)
             done = systemctl({u"is-active"_s, settings.unit});
         return done ? u"keeps running, and is enabled"_s : done;
     }
 
-    [[nodiscard]] bool restartAfterLeavingCluster(const DriverConfig &driver) const override
+    [[nodiscard]] bool tryRestartAfterLeavingCluster(const DriverConfig &driver) const override
     {
         const auto &settings = driver.own.as<SystemdSettings>();
         return !settings.isOfUser && systemctl({u"is-enabled"_s, settings.unit})

@@ -72,7 +72,7 @@ public:
 
     /// Reports a fault if a virtual IP is also the address at which the other machines reach this
     /// one. The configuration parser misses that case if the machine is listed by host name.
-    [[nodiscard]] QList<Finding> checkClusterAddressConflict(const DriverConfig &driver,
+    [[nodiscard]] QList<Finding> checkOwnAddressNotManaged(const DriverConfig &driver,
         const QString &host, const std::function<QString()> &resolve) const override
     {
         const auto &settings = driver.own.as<VipSettings>();
@@ -116,7 +116,7 @@ public:
             {u"cap_net_admin"_s, u"cap_net_raw"_s}};
     }
 
-    [[nodiscard]] Result<QString> handBackToSystem(
+    [[nodiscard]] Result<QString> handServiceBackToOs(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
         for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {

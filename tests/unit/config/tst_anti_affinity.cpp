@@ -30,7 +30,7 @@ private:
         for (auto it = before.begin(); it != before.end(); ++it) {
             const AntiAffinity own(it.key(), files);
             if (!files[it.key()].isFailbackEnabled
-                || !isBeside(own.higherPriorityInstances(), before, it.value()))
+                || !isBeside(own.instancesToYieldTo(), before, it.value()))
                 continue;
             for (int machine = machines - 1; machine >= 0; --machine) {
                 if (machine != it.value() && !isBeside(own.avoidedInstances(), before, machine))

@@ -16,14 +16,15 @@ namespace {
 struct Goal
 {
     const char *name;
-    RoleGoal goal;
+    PromotionGoal goal;
     bool isForced;
 };
 
-constexpr std::array kGoals{Goal{"master", RoleGoal::Promoted, false},
-    Goal{"replica", RoleGoal::Started, false}, Goal{"role ends", RoleGoal::Demoted, false},
-    Goal{"stop", RoleGoal::Stopped, false}, Goal{"role ends by force", RoleGoal::Demoted, true},
-    Goal{"fence", RoleGoal::Stopped, true}};
+constexpr std::array kGoals{Goal{"master", PromotionGoal::Promoted, false},
+    Goal{"replica", PromotionGoal::Started, false},
+    Goal{"role ends", PromotionGoal::Demoted, false}, Goal{"stop", PromotionGoal::Stopped, false},
+    Goal{"role ends by force", PromotionGoal::Demoted, true},
+    Goal{"fence", PromotionGoal::Stopped, true}};
 
 QString text(RoleStep step)
 {
@@ -115,10 +116,11 @@ private Q_SLOTS:
 
 private:
     static void transition(
-        const Goal &goal, PromotionStateRange known, PromotionState real, bool canQueryLevel)
+        const Goal &goal, PossibleServiceStates known, PromotionState real, bool canQueryLevel)
     {
         RoleTransition transition{goal.goal, goal.isForced, canQueryLevel, false, false};
-        const bool isUp = goal.goal == RoleGoal::Promoted || goal.goal == RoleGoal::Started;
+        const bool isUp
+            = goal.goal == PromotionGoal::Promoted || goal.goal == PromotionGoal::Started;
         for (int count = 0; count < 5; ++count) {
             const RoleStep step = nextRoleStep(transition, known);
             if (step == RoleStep::GiveUp) { // Only where nothing could be asked.
@@ -126,14 +128,14 @@ private:
                 return;
             }
             if (step == RoleStep::Done) {
-                QVERIFY(goal.goal != RoleGoal::Promoted || real == PromotionState::Promoted);
-                QVERIFY(goal.goal != RoleGoal::Started || real == PromotionState::Started);
-                QVERIFY(goal.goal != RoleGoal::Demoted || real != PromotionState::Promoted);
-                QVERIFY(goal.goal != RoleGoal::Stopped || real == PromotionState::Stopped);
+                QVERIFY(goal.goal != PromotionGoal::Promoted || real == PromotionState::Promoted);
+                QVERIFY(goal.goal != PromotionGoal::Started || real == PromotionState::Started);
+                QVERIFY(goal.goal != PromotionGoal::Demoted || real != PromotionState::Promoted);
+                QVERIFY(goal.goal != PromotionGoal::Stopped || real == PromotionState::Stopped);
                 return;
             }
             QVERIFY(isUp || (step != RoleStep::Start && step != RoleStep::Promote));
-            if (step == RoleStep::QueryState) {
+            if (step == RoleStep::QueryServiceState) {
                 known = {real, real};
                 transition.canQueryState = false;
                 continue;

@@ -60,21 +60,21 @@ public:
     }
     [[nodiscard]] const drivers::TypeProvisioning &provisioning() const override { return *this; }
 
-    [[nodiscard]] std::unique_ptr<drivers::LocalData> localData(
+    [[nodiscard]] std::unique_ptr<drivers::LocalData> createLocalDataAccess(
         const drivers::DriverConfig &, const drivers::ProcessScope &) const override
     {
         return std::make_unique<LedgerData>(calls);
     }
-    [[nodiscard]] Result<QString> handBackToSystem(
+    [[nodiscard]] Result<QString> handServiceBackToOs(
         const drivers::DriverConfig &driver, const drivers::HandBackContext &) const override
     {
         calls += u"hand back "_s + driver.name;
         return u"is handed back"_s;
     }
-    [[nodiscard]] Result<void> verifyHandBack(
+    [[nodiscard]] Result<void> verifyServiceStillReachable(
         const drivers::DriverConfig &driver, const drivers::HandBackContext &context) const override
     {
-        calls += u"verify %1 at %2"_s.arg(driver.name, context.clientHost);
+        calls += u"verify %1 at %2"_s.arg(driver.name, context.serviceAddress);
         if (driver.name == u"broken")
             return fail(ErrorCode::System, {}, u"no answer"_s);
         return {};
