@@ -33,7 +33,7 @@ QString normalizedHbaRule(QString line)
 
 } // namespace
 
-QStringList portableHbaRules(const QString &text)
+QStringList selfContainedHbaRules(const QString &text)
 {
     static const QRegularExpression namesFile(u"^include|[ ,]@"_s);
     QStringList rules;

@@ -10,7 +10,7 @@ namespace clustd::drivers {
 /// Returns the pg_hba.conf rules in @p text that can be copied to another host, in order and
 /// without comments. Rules that refer to other files are omitted, because a server does not start
 /// if such a file is missing.
-[[nodiscard]] QStringList portableHbaRules(const QString &text);
+[[nodiscard]] QStringList selfContainedHbaRules(const QString &text);
 
 struct MergedHbaRules
 {

@@ -108,7 +108,7 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
     const PrimaryLayout &layout)
 {
     BaseBackupDirectories directories;
-    directories.m_versionDirectoryName = layout.versionDirectoryName;
+    directories.m_tablespaceSubdirectoryName = layout.tablespaceSubdirectoryName;
     directories.m_ownerAccount = owner;
     if (!QFileInfo::exists(dataDirectory)) {
         const auto actingAccount
@@ -143,7 +143,7 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
     }
     const ScopedFileSystemUser fsUser(owner);
     for (const Tablespace &one : std::as_const(directories.m_primaryTablespaces)) {
-        const QStringList existingEntries = directories.listDatabaseEntries(one.path);
+        const QStringList existingEntries = directories.listDataFilesAndDirectories(one.path);
         if (!directories.m_oldTablespacePaths.contains(one.path) && !existingEntries.isEmpty())
             return pathError(one.path,
                 u"a tablespace of the master belongs here, but there is %1, which clustd does not "
@@ -163,11 +163,11 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
 
 /// Lists the database's entries in @p directory, without clustd's staging and trash directories. In
 /// a tablespace, only this PostgreSQL version's subdirectory belongs to the database.
-QStringList BaseBackupDirectories::listDatabaseEntries(const QString &directory) const
+QStringList BaseBackupDirectories::listDataFilesAndDirectories(const QString &directory) const
 {
     const bool isTablespace = directory != m_dataDirectory && directory != m_walDirectory;
     QStringList names = QDir(directory).entryList(
-        isTablespace ? QStringList{m_versionDirectoryName} : QStringList(),
+        isTablespace ? QStringList{m_tablespaceSubdirectoryName} : QStringList(),
         QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
     for (const QString &path : {stagingSubdirectory(directory), trashSubdirectory(directory),
              directory + u"/lost+found"_s})
@@ -275,7 +275,7 @@ Result<void> BaseBackupDirectories::moveOldDataToTrash() const
     if (!m_walDirectory.isEmpty())
         directories += m_walDirectory;
     for (const QString &directory : std::as_const(directories)) {
-        const QStringList names = listDatabaseEntries(directory);
+        const QStringList names = listDataFilesAndDirectories(directory);
         if (names.isEmpty())
             continue;
         Result<void> done = createDirectory(trashSubdirectory(directory), m_ownerAccount);
@@ -295,7 +295,7 @@ Result<QString> BaseBackupDirectories::preserveOldData() const
     const std::optional<Account> actingAccount
         = safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount);
     const ScopedFileSystemUser fsUser(actingAccount);
-    if (listDatabaseEntries(m_dataDirectory).isEmpty())
+    if (listDataFilesAndDirectories(m_dataDirectory).isEmpty())
         return QString();
     const QString kept = data.fileName() + u".replaced-"_s
         + QDateTime::currentDateTimeUtc().toString(u"yyyyMMdd-HHmmss"_s);
@@ -386,7 +386,7 @@ QStringList BaseBackupDirectories::stagingAndTrashPaths() const
     return found;
 }
 
-QStringList BaseBackupDirectories::listOlderPreservedData(const QString &newest) const
+QStringList BaseBackupDirectories::listOlderReplacedDataDirectories(const QString &newest) const
 {
     QStringList found;
     const QFileInfo data(m_dataDirectory);

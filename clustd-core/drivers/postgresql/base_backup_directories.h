@@ -40,7 +40,7 @@ public:
         /// The subdirectory that holds the database's files in each tablespace, such as
         /// "PG_15_202209061". A tablespace may also contain subdirectories of other PostgreSQL
         /// versions.
-        QString versionDirectoryName;
+        QString tablespaceSubdirectoryName;
     };
 
     /// Determines the local directories that a base backup will use, and creates missing ones.
@@ -83,7 +83,7 @@ public:
     [[nodiscard]] QStringList stagingAndTrashPaths() const;
     /// Lists the directories that preserveOldData() has created, except @p newest. Only those with
     /// the same system identifier as the current database are listed.
-    [[nodiscard]] QStringList listOlderPreservedData(const QString &newest) const;
+    [[nodiscard]] QStringList listOlderReplacedDataDirectories(const QString &newest) const;
 
 private:
     BaseBackupDirectories() = default;
@@ -101,14 +101,14 @@ private:
     /// std::nullopt means root
     [[nodiscard]] Result<void> createDirectory(
         const QString &path, const std::optional<Account> &actingAccount) const;
-    [[nodiscard]] QStringList listDatabaseEntries(const QString &directory) const;
+    [[nodiscard]] QStringList listDataFilesAndDirectories(const QString &directory) const;
 
     QString m_dataDirectory; ///< The canonical path, without symbolic links.
     QString m_walDirectory; ///< Empty if the WAL is inside the data directory.
     QList<Tablespace> m_primaryTablespaces;
     /// The tablespace paths that the local database uses now, or was last recorded to use.
     QStringList m_oldTablespacePaths;
-    QString m_versionDirectoryName;
+    QString m_tablespaceSubdirectoryName;
     qint64 m_primaryDataSizeBytes
         = 0; ///< The size of the primary's data outside external tablespaces.
     std::optional<Account> m_ownerAccount;

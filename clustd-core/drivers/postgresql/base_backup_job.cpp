@@ -25,17 +25,17 @@ constexpr Duration kBackupTimeout = 7 * 24h;
 } // namespace
 
 BaseBackupJob::BaseBackupJob(PostgresqlSettings settings,
-    PersistentReplicationState &persistentState, PsqlSession &master, ToolSpecFactory spec,
+    PersistentReplicationState &persistentState, PsqlSession &master, ChildSpecFactory spec,
     const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_settings(std::move(settings))
     , m_persistentState(persistentState)
-    , m_masterSession(master)
-    , m_makeToolSpec(std::move(spec))
+    , m_sessionToMaster(master)
+    , m_childSpecFactory(std::move(spec))
     , m_applicationName(u"clustd-copy-"_s + scope.node)
     , m_driverName(std::move(driver))
     , m_toolRunner(this)
-    , m_leftoverCleanupRunner(this)
+    , m_oldDataCleanupRunner(this)
     , m_retryTimer(this)
     , m_progressTimer(this)
 {
@@ -102,7 +102,7 @@ void BaseBackupJob::prepareDirectories()
         reportProblemAndRetry({u"a server runs in "_s + m_settings.dataDirectory});
         return;
     }
-    m_masterSession.runQuery(queries::tablespaceLayout(), 30s,
+    m_sessionToMaster.runQuery(queries::tablespaceLayout(), 30s,
         [this](const Result<BaseBackupDirectories::PrimaryLayout> &layout) {
             if (!m_isRunning || m_isCancelled)
                 return;
@@ -118,7 +118,7 @@ void BaseBackupJob::prepareDirectories()
                 return;
             }
             m_directories = *directories;
-            m_leftoverCleanupRunner.cancel();
+            m_oldDataCleanupRunner.cancel();
             removePaths(
                 m_directories->stagingAndTrashPaths(), [this] { freeDiskSpaceAndRunBackup(); });
         });
@@ -151,7 +151,7 @@ void BaseBackupJob::freeDiskSpaceAndRunBackup()
                 u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
     } else {
         m_persistentState.setDataUnusable(true);
-        if (!trashOrPreserveOldData(hasRoom))
+        if (!tryMoveOldDataAside(hasRoom))
             return;
         removePaths(m_directories->stagingAndTrashPaths(), [this] {
             if (m_directories->hasFreeSpaceForBackup())
@@ -218,7 +218,7 @@ void BaseBackupJob::installBackup()
 {
     // Mark the local data as unusable until the backup is fully installed.
     m_persistentState.setDataUnusable(true);
-    if (!m_isOldDataMovedAway && !trashOrPreserveOldData(true))
+    if (!m_isOldDataMovedAway && !tryMoveOldDataAside(true))
         return;
     if (const Result<void> installed = m_directories->installStagedBackup(); !installed) {
         retryAfterError(installed.error());
@@ -228,11 +228,11 @@ void BaseBackupJob::installBackup()
     m_isLastBackupUnverified = true;
     removePaths(m_preservedOldDataPath.isEmpty()
             ? QStringList()
-            : m_directories->listOlderPreservedData(m_preservedOldDataPath),
+            : m_directories->listOlderReplacedDataDirectories(m_preservedOldDataPath),
         [this] { finish(true); });
 }
 
-bool BaseBackupJob::trashOrPreserveOldData(bool hasRoom)
+bool BaseBackupJob::tryMoveOldDataAside(bool hasRoom)
 {
     m_preservedOldDataPath.clear();
     Result<void> done;
@@ -262,17 +262,17 @@ void BaseBackupJob::recordReplicaStreaming()
     m_consecutiveFailures = 0;
 }
 
-void BaseBackupJob::startLeftoverCleanup()
+void BaseBackupJob::startOldDataCleanup()
 {
     m_persistentState.setTablespacePaths(
         BaseBackupDirectories::readTablespacePaths(m_settings.dataDirectory));
     const Result<BaseBackupDirectories> directories = BaseBackupDirectories::resolveAndCreate(
         m_settings.dataDirectory, m_settings.ownerAccount, m_persistentState.tablespacePaths(), {});
     const QStringList left = directories ? directories->stagingAndTrashPaths() : QStringList();
-    if (!left.isEmpty() && !m_leftoverCleanupRunner.isRunning())
-        m_leftoverCleanupRunner.start(
-            m_makeToolSpec(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s, kBackupTimeout,
-            [](const auto &) {});
+    if (!left.isEmpty() && !m_oldDataCleanupRunner.isRunning())
+        m_oldDataCleanupRunner.start(
+            m_childSpecFactory(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s,
+            kBackupTimeout, [](const auto &) {});
 }
 
 void BaseBackupJob::removePaths(const QStringList &paths, const std::function<void()> &then)
@@ -285,7 +285,7 @@ void BaseBackupJob::removePaths(const QStringList &paths, const std::function<vo
 
 void BaseBackupJob::pollProgress()
 {
-    m_masterSession.runQuery(queries::backupProgress(m_applicationName), 5s,
+    m_sessionToMaster.runQuery(queries::backupProgress(m_applicationName), 5s,
         [this](const Result<queries::BackupProgress> &backup) {
             if (!backup || !backup->isRunning || !m_progressTimer.isActive())
                 return;
@@ -308,7 +308,7 @@ void BaseBackupJob::setProgress(const std::optional<control::CopyRow> &progress)
 void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
     const std::function<void()> &then, const QList<QByteArray> &environment, bool isPgBasebackup)
 {
-    ChildSpec spec = m_makeToolSpec(argv);
+    ChildSpec spec = m_childSpecFactory(argv);
     spec.environment = withEnvironment(spec.environment, environment);
     m_toolRunner.start(spec, what, kBackupTimeout,
         [this, what, then, isPgBasebackup](const Result<QStringList> &lines) {

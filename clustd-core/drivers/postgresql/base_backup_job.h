@@ -29,7 +29,7 @@ class BaseBackupJob : public QObject
     Q_OBJECT
 public:
     /// Builds the process specification for running a PostgreSQL tool.
-    using ToolSpecFactory = std::function<ChildSpec(const QStringList &argv)>;
+    using ChildSpecFactory = std::function<ChildSpec(const QStringList &argv)>;
 
     /// Describes the data that the base backup replaces.
     enum class LocalDataState {
@@ -46,7 +46,7 @@ public:
     /// @p master and @p persistentState must outlive this object.
     /// @param master a session with the master's PostgreSQL server
     BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &persistentState,
-        PsqlSession &master, ToolSpecFactory spec, const ProcessScope &scope, QString driver,
+        PsqlSession &master, ChildSpecFactory spec, const ProcessScope &scope, QString driver,
         QObject *parent);
 
     struct MasterEndpoint
@@ -79,10 +79,10 @@ public:
     void recordReplicaStreaming();
 
     /// Deletes the remains of earlier backups and replaced data in the background.
-    void startLeftoverCleanup();
-    /// Aborts the background deletion that startLeftoverCleanup() started. The next call of
-    /// startLeftoverCleanup() deletes the remaining files.
-    void cancelLeftoverCleanup() { m_leftoverCleanupRunner.cancel(); }
+    void startOldDataCleanup();
+    /// Aborts the background deletion that startOldDataCleanup() started. The next call of
+    /// startOldDataCleanup() deletes the remaining files.
+    void cancelOldDataCleanup() { m_oldDataCleanupRunner.cancel(); }
 
 Q_SIGNALS:
     void ended(bool isBackupInstalled);
@@ -96,7 +96,7 @@ private:
     void runBackup();
     void detectChecksumFailure();
     void installBackup();
-    [[nodiscard]] bool trashOrPreserveOldData(bool hasRoom);
+    [[nodiscard]] bool tryMoveOldDataAside(bool hasRoom);
     void removePaths(const QStringList &paths, const std::function<void()> &then);
     void pollProgress();
     void setProgress(const std::optional<control::CopyRow> &progress);
@@ -109,8 +109,8 @@ private:
 
     const PostgresqlSettings m_settings;
     PersistentReplicationState &m_persistentState;
-    PsqlSession &m_masterSession;
-    const ToolSpecFactory m_makeToolSpec;
+    PsqlSession &m_sessionToMaster;
+    const ChildSpecFactory m_childSpecFactory;
     /// The application_name by which this base backup is found in the master's statistics views.
     const QString m_applicationName;
     const QString m_driverName;
@@ -127,7 +127,7 @@ private:
     bool m_isLastBackupUnverified = false;
     quint64 m_consecutiveFailures = 0;
     ToolRun m_toolRunner;
-    ToolRun m_leftoverCleanupRunner;
+    ToolRun m_oldDataCleanupRunner;
     QTimer m_retryTimer;
     QTimer m_progressTimer;
     Instant m_backupStartedAt{};

@@ -55,10 +55,10 @@ struct CommitWaitInputs
     bool isAnyReplicaNearlyCaughtUp = false;
     /// The sequence number of the driver's latest report to the election. Each report lists the
     /// up-to-date replicas.
-    quint64 latestReportNumber = 0;
+    quint64 latestReplicaReportNumber = 0;
     /// A majority approves committing alone based on one report of up-to-date replicas. This is
     /// the sequence number of that report; 0 if there is no approval.
-    quint64 approvedReportNumber = 0;
+    quint64 approvedReplicaReportNumber = 0;
 };
 
 enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
@@ -70,8 +70,8 @@ enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
                                                 : CommitWaitStep::NoChange;
     // Ignore the approval if the driver has since sent the election a newer list of up-to-date
     // replicas. A replica on that list could become master and lose the unreplicated commits.
-    const bool isPermitted
-        = facts.approvedReportNumber != 0 && facts.approvedReportNumber == facts.latestReportNumber;
+    const bool isPermitted = facts.approvedReplicaReportNumber != 0
+        && facts.approvedReplicaReportNumber == facts.latestReplicaReportNumber;
     return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas
                                                             : CommitWaitStep::NoChange;
 }

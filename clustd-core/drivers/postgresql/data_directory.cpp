@@ -226,7 +226,7 @@ void DataDirectory::removeUnusedTimelineHistories(quint32 currentTimeline) const
     }
 }
 
-std::optional<Account> accountForEditingFile(
+std::optional<Account> chooseFileEditingAccount(
     const QString &file, const QString &configFile, const std::optional<Account> &owner)
 {
     const QFileInfo info(file);

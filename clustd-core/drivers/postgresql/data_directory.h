@@ -115,7 +115,7 @@ private:
 /// Otherwise returns @p owner, the database's user. The conditions prevent that user from making
 /// root edit an arbitrary file.
 /// @param configFile the path of postgresql.conf, taken from clustd's own configuration
-[[nodiscard]] std::optional<Account> accountForEditingFile(
+[[nodiscard]] std::optional<Account> chooseFileEditingAccount(
     const QString &file, const QString &configFile, const std::optional<Account> &owner);
 
 /// Changes Debian's start.conf from 'auto' to 'manual', so that the system does not start a second

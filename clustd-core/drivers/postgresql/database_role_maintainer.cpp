@@ -42,10 +42,10 @@ QString DatabaseRoleMaintainer::storeWriteHistorySql(const WriteHistory &history
 void DatabaseRoleMaintainer::setPassword(const QByteArray &password)
 {
     if (std::exchange(m_password, password) != password)
-        m_expectedRoleDigest.clear();
+        m_expectedRoleDefinitionHash.clear();
 }
 
-void DatabaseRoleMaintainer::startMaintaining(const WriteHistory &history)
+void DatabaseRoleMaintainer::startMaintainingLoginRole(const WriteHistory &history)
 {
     m_writeHistory = history;
     m_pollTimer.start(kReplicationRolePollInterval);
@@ -56,7 +56,7 @@ void DatabaseRoleMaintainer::startMaintaining(const WriteHistory &history)
 /// and pg_stat_statements are disabled first, so that neither records the password.
 void DatabaseRoleMaintainer::createOrRestoreRole()
 {
-    m_expectedRoleDigest.clear();
+    m_expectedRoleDefinitionHash.clear();
     const QString sql
         = u"SET log_statement = 'none'; SET log_min_duration_statement = -1; SET "
           u"log_min_duration_sample = -1; SET log_transaction_sample_rate = 0; SET "
@@ -67,11 +67,11 @@ void DatabaseRoleMaintainer::createOrRestoreRole()
           u"EXECUTE ON FUNCTION %3 TO clustd; GRANT SELECT ON pg_roles, pg_db_role_setting, "
           u"pg_settings TO clustd; "_s.arg(storeWriteHistorySql(m_writeHistory),
               sqlLiteral(QString::fromLatin1(m_password)), kFunctionsGrantedToRole);
-    const Query<QString> query = prependStatements(sql, queries::replicationRoleDigest());
+    const Query<QString> query = prependStatements(sql, queries::clustdDatabaseUserDigest());
     m_localSession.runQuery(
         query, 1min, [this, password = m_password](const Result<QString> &digest) {
             if (digest && password == m_password)
-                m_expectedRoleDigest = *digest;
+                m_expectedRoleDefinitionHash = *digest;
             else if (!digest && m_pollTimer.isActive())
                 qCWarning(lcDrivers).noquote() << u"%1: replicas cannot be let in: %2"_s.arg(
                     m_driverName, digest.error().text());
@@ -83,10 +83,10 @@ void DatabaseRoleMaintainer::restoreRoleIfChanged()
     if (!m_localSession.isIdle())
         return;
     m_localSession.runQuery(
-        queries::replicationRoleDigest(), 5s, [this](const Result<QString> &digest) {
-            if (!digest || !m_pollTimer.isActive() || *digest == m_expectedRoleDigest)
+        queries::clustdDatabaseUserDigest(), 5s, [this](const Result<QString> &digest) {
+            if (!digest || !m_pollTimer.isActive() || *digest == m_expectedRoleDefinitionHash)
                 return;
-            if (!m_expectedRoleDigest.isEmpty())
+            if (!m_expectedRoleDefinitionHash.isEmpty())
                 qCWarning(lcDrivers).noquote() << u"%1: somebody has changed the role clustd, by "
                                                   u"which replicas get in -> make it "
                                                   u"again"_s.arg(m_driverName);

@@ -23,8 +23,8 @@ public:
     [[nodiscard]] static QString storeWriteHistorySql(const WriteHistory &history);
 
     void setPassword(const QByteArray &password);
-    void startMaintaining(const WriteHistory &history);
-    void stopMaintaining() { m_pollTimer.stop(); }
+    void startMaintainingLoginRole(const WriteHistory &history);
+    void stopMaintainingLoginRole() { m_pollTimer.stop(); }
 
 private:
     void createOrRestoreRole();
@@ -36,7 +36,7 @@ private:
     WriteHistory m_writeHistory;
     /// The hash of the database role's definition right after clustd set the role up; empty if the
     /// setup has not succeeded yet.
-    QString m_expectedRoleDigest;
+    QString m_expectedRoleDefinitionHash;
     QTimer m_pollTimer;
 };
 

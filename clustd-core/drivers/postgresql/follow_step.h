@@ -14,11 +14,11 @@ namespace clustd::drivers {
 /// master's database.
 struct FollowDecisionInputs
 {
-    enum class DatabaseKind {
+    enum class ManagementState {
         /// clustd has run this database before, or the database is already a standby.
         Managed,
-        UnmanagedEmpty, ///< clustd has never run this database, and it holds no user data.
-        UnmanagedWithUserData ///< clustd has never run this database, and it holds user data.
+        NeverManagedEmpty, ///< clustd has never run this database, and it holds no user data.
+        NeverManagedWithUserData ///< clustd has never run this database, and it holds user data.
     };
 
     /// True if an operator has run `clustd rebuild` or `clustd join --replace-data`.
@@ -26,7 +26,7 @@ struct FollowDecisionInputs
     /// False if the data directory is empty or broken, for example by an interrupted pg_rewind.
     bool hasUsableData = true;
     bool isUnrelatedDatabase = false; ///< The system identifier differs from the master's.
-    DatabaseKind databaseKind = DatabaseKind::Managed;
+    ManagementState managementState = ManagementState::Managed;
     /// The machines had unrelated databases at the cluster's first start, and an operator chose to
     /// keep the master's database.
     bool isMasterChosenByOperator = false;
@@ -39,10 +39,10 @@ enum class FollowStep {
     CloneBecauseNoUsableData, ///< Take a base backup, because there are no usable data.
     /// Replace the local database with a base backup. The local database is unrelated to the
     /// master's and holds no user data.
-    CloneOverEmptyDatabase,
+    CloneBecauseDatabaseEmpty,
     /// Move the local database aside and take a base backup. The local database is unrelated to the
     /// master's and may hold user data, so no backup is taken if it cannot be kept.
-    CloneAndKeepOldData,
+    MoveDataAsideAndClone,
     AwaitOperator, ///< Leave the data untouched and raise an alarm.
     /// Start the server as a replica, because the write histories can only be compared while it
     /// runs.
@@ -53,7 +53,7 @@ enum class FollowStep {
 
 [[nodiscard]] constexpr FollowStep decideFollowStep(const FollowDecisionInputs &facts)
 {
-    using DatabaseKind = FollowDecisionInputs::DatabaseKind;
+    using DatabaseKind = FollowDecisionInputs::ManagementState;
     if (facts.isRebuildRequested)
         return FollowStep::CloneOnRequest;
     if (!facts.hasUsableData)
@@ -61,13 +61,13 @@ enum class FollowStep {
     if (!facts.isUnrelatedDatabase)
         return facts.isServerStartDeferred ? FollowStep::StartReplica
                                            : FollowStep::CompareWriteHistories;
-    if (facts.databaseKind == DatabaseKind::UnmanagedEmpty)
-        return FollowStep::CloneOverEmptyDatabase;
+    if (facts.managementState == DatabaseKind::NeverManagedEmpty)
+        return FollowStep::CloneBecauseDatabaseEmpty;
     // Only an operator may decide to replace an unrelated database that holds user data (D8).
-    if (facts.databaseKind == DatabaseKind::UnmanagedWithUserData
+    if (facts.managementState == DatabaseKind::NeverManagedWithUserData
         && !facts.isMasterChosenByOperator)
         return FollowStep::AwaitOperator;
-    return FollowStep::CloneAndKeepOldData;
+    return FollowStep::MoveDataAsideAndClone;
 }
 
 /// The write histories of a running replica and of its master, which hold the same database.
@@ -87,17 +87,18 @@ struct HistoryComparisonInputs
 
 struct HistoryComparisonResult
 {
-    enum class Action { Follow, Wait, Rewind, Clone };
+    enum class ReplicaAction { Follow, Wait, Rewind, Clone };
 
-    Action action = Action::Follow;
-    /// For Action::Rewind, the WAL position at which the replica diverged; 0 if it is unknown.
+    ReplicaAction action = ReplicaAction::Follow;
+    /// For ReplicaAction::Rewind, the WAL position at which the replica diverged; 0 if it is
+    /// unknown.
     quint64 divergenceLsn = 0;
 };
 
 [[nodiscard]] inline HistoryComparisonResult compareWriteHistories(
     const HistoryComparisonInputs &facts)
 {
-    using Action = HistoryComparisonResult::Action;
+    using Action = HistoryComparisonResult::ReplicaAction;
     if (!facts.recordedDivergenceLsn) {
         if (facts.localHistory.isPrefixOf(facts.masterHistory, facts.localEndLsn))
             return {Action::Follow};

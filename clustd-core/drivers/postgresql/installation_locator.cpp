@@ -13,7 +13,8 @@ using namespace Qt::Literals::StringLiterals;
 int InstallationLocator::detectMajorVersion(const QString &dataDirectory) const
 {
     const QByteArray version
-        = readUntrustedFile(m_pathPrefix + dataDirectory + u"/PG_VERSION"_s).value_or(QByteArray());
+        = readUntrustedFile(m_fileSystemRoot + dataDirectory + u"/PG_VERSION"_s)
+              .value_or(QByteArray());
     return version.isEmpty() ? dataDirectory.section(u'/', -2, -2).toInt()
                              : version.trimmed().toInt();
 }
@@ -23,7 +24,7 @@ QMap<int, QString> InstallationLocator::binDirectoriesByVersion() const
     QMap<int, QString> found;
     const auto add = [this, &found](const QString &directory, const QString &before) {
         const QStringList names
-            = QDir(m_pathPrefix + directory).entryList({before + u"[0-9]*"_s}, QDir::Dirs);
+            = QDir(m_fileSystemRoot + directory).entryList({before + u"[0-9]*"_s}, QDir::Dirs);
         for (const QString &name : names)
             found.insert(name.sliced(before.size()).toInt(), directory + u'/' + name + u"/bin"_s);
     };
@@ -41,7 +42,7 @@ QString InstallationLocator::findBinDirectory(const QString &dataDirectory) cons
     if (version == 0 && !all.isEmpty())
         return all.last();
     // Red Hat's own packages install only one version, in /usr/bin.
-    if (QFileInfo(m_pathPrefix + u"/usr/bin/postgres"_s).isExecutable())
+    if (QFileInfo(m_fileSystemRoot + u"/usr/bin/postgres"_s).isExecutable())
         return u"/usr/bin"_s;
     return u"/usr/lib/postgresql/%1/bin"_s.arg(version);
 }
@@ -58,7 +59,7 @@ QString InstallationLocator::redHatSystemdUnit(const QString &dataDirectory)
 
 bool InstallationLocator::isUnitEnabled(const QString &unit) const
 {
-    return QFileInfo(m_pathPrefix + u"/etc/systemd/system/multi-user.target.wants/"_s + unit)
+    return QFileInfo(m_fileSystemRoot + u"/etc/systemd/system/multi-user.target.wants/"_s + unit)
         .isSymLink();
 }
 

@@ -14,7 +14,7 @@ class InstallationLocator
 public:
     /// @param root a prefix for all paths, for tests
     explicit InstallationLocator(QString root = {})
-        : m_pathPrefix(std::move(root))
+        : m_fileSystemRoot(std::move(root))
     {
     }
 
@@ -35,7 +35,7 @@ private:
     /// The program directories by major version.
     [[nodiscard]] QMap<int, QString> binDirectoriesByVersion() const;
 
-    QString m_pathPrefix;
+    QString m_fileSystemRoot;
 };
 
 } // namespace clustd::drivers

@@ -33,9 +33,9 @@ LocalDatabase::LocalDatabase(const DriverConfig &driver, ProcessScope scope)
 
 QString LocalDatabase::name() const
 {
-    return m_settings.externalConfigFile.isEmpty()
+    return m_settings.configFileOutsideDataDirectory.isEmpty()
         ? m_settings.dataDirectory
-        : m_settings.externalConfigFile.section(u'/', 3, 4);
+        : m_settings.configFileOutsideDataDirectory.section(u'/', 3, 4);
 }
 
 bool LocalDatabase::hasUserData() const
@@ -86,8 +86,9 @@ Result<void> LocalDatabase::returnControlToSystemd() const
     QList<QStringList> commands{asOwner
         + QStringList{
             u"sh"_s, u"-c"_s, u"rm -rf \"$0\"/pg_replslot/clustd_*"_s, dataDirectory.path()}};
-    const bool isDebianCluster = !m_settings.externalConfigFile.isEmpty();
-    const QString startFile = QFileInfo(m_settings.externalConfigFile).path() + u"/start.conf"_s;
+    const bool isDebianCluster = !m_settings.configFileOutsideDataDirectory.isEmpty();
+    const QString startFile
+        = QFileInfo(m_settings.configFileOutsideDataDirectory).path() + u"/start.conf"_s;
     if (isDebianCluster && QFileInfo::exists(startFile))
         commands += asOwner + QStringList{u"sed"_s, u"-i"_s, u"s/^manual/auto/"_s, startFile};
     if (!m_systemdUnit.isEmpty()) {
@@ -139,15 +140,15 @@ QString LocalDatabase::accessFileName() const
     return u"pg_hba.conf"_s;
 }
 
-std::optional<Account> LocalDatabase::hbaFileAccount() const
+std::optional<Account> LocalDatabase::accountForHbaFileAccess() const
 {
-    return accountForEditingFile(
-        m_settings.hbaFile, m_settings.externalConfigFile, m_settings.ownerAccount);
+    return chooseFileEditingAccount(
+        m_settings.hbaFile, m_settings.configFileOutsideDataDirectory, m_settings.ownerAccount);
 }
 
 std::optional<QString> LocalDatabase::readHbaFile() const
 {
-    const ScopedFileSystemUser fsUser(hbaFileAccount());
+    const ScopedFileSystemUser fsUser(accountForHbaFileAccess());
     QFile file(m_settings.hbaFile);
     if (!QFileInfo(file).isFile() || !file.open(QIODevice::ReadOnly))
         return std::nullopt;
@@ -157,10 +158,10 @@ std::optional<QString> LocalDatabase::readHbaFile() const
 
 QStringList LocalDatabase::clientAccessRules() const
 {
-    const QStringList rules = portableHbaRules(readHbaFile().value_or(QString()));
+    const QStringList rules = selfContainedHbaRules(readHbaFile().value_or(QString()));
     // Return only the operator's rules, without the two that clustd adds at the top of pg_hba.conf.
     // To detect those two, compare only the second. The first contains a user name that varies.
-    const QStringList clustdRules = portableHbaRules(requiredHbaRules(u"postgres"_s));
+    const QStringList clustdRules = selfContainedHbaRules(requiredHbaRules(u"postgres"_s));
     return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
                                                                      : rules;
 }
@@ -179,7 +180,7 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
     if (!before || missingAccessRules(rules).isEmpty())
         return {};
     const QByteArray text = mergeHbaRules(*before, rules).fileContent.toLatin1();
-    const std::optional<Account> account = hbaFileAccount();
+    const std::optional<Account> account = accountForHbaFileAccess();
     const ScopedFileSystemUser fsUser(account);
     const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());
     QSaveFile file(present.filePath());

@@ -48,7 +48,7 @@ public:
 
 private:
     /// The account with whose privileges pg_hba.conf is read and written; std::nullopt means root.
-    [[nodiscard]] std::optional<Account> hbaFileAccount() const;
+    [[nodiscard]] std::optional<Account> accountForHbaFileAccess() const;
     [[nodiscard]] std::optional<QString> readHbaFile() const;
 
     ProcessScope m_scope;

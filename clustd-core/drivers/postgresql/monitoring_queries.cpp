@@ -51,7 +51,7 @@ Query<PendingRestartInfo> pendingRestartInfo()
         result.runningVersion = rows.at(0);
         RowReader pending(rows.at(1));
         result.changedSettingNames = pending.readText();
-        result.lowersHotStandbyParameter = !pending.skipIfNull() && pending.readBoolean();
+        result.wouldLowerHotStandbyLimit = !pending.skipIfNull() && pending.readBoolean();
         RowReader age(rows.at(2));
         if (!age.skipIfNull())
             result.oldestReplicaConnectionAge = std::chrono::seconds(age.readInteger());
@@ -82,7 +82,7 @@ Query<PrimaryHealth> primaryHealth()
         result.checksumFailures = failures.readInteger();
         result.scopesWithWeakSyncCommit = rows.mid(2);
         if (rows.size() > 2 && rows.constLast().startsWith(u'/'))
-            result.fileWithWeakSyncCommit = result.scopesWithWeakSyncCommit.takeLast();
+            result.configFileWeakeningSyncCommit = result.scopesWithWeakSyncCommit.takeLast();
         return failures.valueIfFullyParsed(result);
     };
     return {sql, parse};
@@ -190,7 +190,7 @@ Query<QStringList> createSlotAndListFailoverSlots(const QString &name)
     return {sql, parse};
 }
 
-Query<SynchronizedStandbySlotsUpdate> synchronizedStandbySlotsUpdate()
+Query<SynchronizedStandbySlotsUpdate> computeSynchronizedStandbySlots()
 {
     const QString sql
         = u"SELECT wanted FROM (SELECT coalesce(string_agg(slot_name, ', ' ORDER BY slot_name), "

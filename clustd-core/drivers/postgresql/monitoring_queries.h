@@ -17,7 +17,7 @@ struct PendingRestartInfo
     QString changedSettingNames; ///< The settings that a restart would change, separated by commas.
     /// True if the restart would lower a setting such as max_connections. PostgreSQL requires such
     /// a setting to be at least as large on a replica as on its primary.
-    bool lowersHotStandbyParameter = false;
+    bool wouldLowerHotStandbyLimit = false;
     /// The age of the oldest connection from a replica; empty if no replica is connected.
     std::optional<std::chrono::seconds> oldestReplicaConnectionAge;
 };
@@ -34,7 +34,7 @@ struct PrimaryHealth
     QStringList scopesWithWeakSyncCommit;
     /// The configuration file that sets synchronous_commit to a level weaker than `on`; empty if no
     /// file does.
-    QString fileWithWeakSyncCommit;
+    QString configFileWeakeningSyncCommit;
 };
 [[nodiscard]] Query<PrimaryHealth> primaryHealth();
 
@@ -87,6 +87,6 @@ struct SynchronizedStandbySlotsUpdate
 /// Checks whether synchronized_standby_slots needs an update. The setting should list the slots of
 /// the replicas that are streaming now. If the user has added a slot that does not belong to
 /// clustd, the result is that no update is needed.
-[[nodiscard]] Query<SynchronizedStandbySlotsUpdate> synchronizedStandbySlotsUpdate();
+[[nodiscard]] Query<SynchronizedStandbySlotsUpdate> computeSynchronizedStandbySlots();
 
 } // namespace clustd::drivers::queries

@@ -21,12 +21,12 @@ constexpr std::array<std::pair<PersistentReplicationState::Role, const char *>, 
 PersistentReplicationState::PersistentReplicationState(
     const ProcessScope &scope, const QString &driver)
     : m_roleAndHistoryFile(scope, driver, u"history"_s)
-    , m_positionBeforeRepairFile(scope, driver, u"touched"_s)
+    , m_preRepairPositionFile(scope, driver, u"touched"_s)
     , m_divergenceLsnFile(scope, driver, u"parted"_s)
     , m_unusableDataMarker(scope, driver, u"rewinding"_s)
-    , m_hasEverHadDataMarker(scope, driver, u"copy"_s)
+    , m_everHadDataMarkerFile(scope, driver, u"copy"_s)
     , m_tablespacePathsFile(scope, driver, u"tablespaces"_s)
-    , m_replacementRequestMarker(scope, driver, u"replace"_s)
+    , m_dataReplacementRequestMarker(scope, driver, u"replace"_s)
 {
     // The history file holds the replication role, the system identifier and the write history, for
     // example "replica 7721968849635991634 5@50331648,7@83886080". Each history entry is a master's
@@ -38,8 +38,8 @@ PersistentReplicationState::PersistentReplicationState(
     }
     m_systemId = QString::fromLatin1(fields.value(1));
     m_writeHistory = WriteHistory::fromText(QString::fromLatin1(fields.value(2)));
-    if (m_positionBeforeRepairFile.exists()) {
-        const QList<QByteArray> words = m_positionBeforeRepairFile.readAll().split(' ');
+    if (m_preRepairPositionFile.exists()) {
+        const QList<QByteArray> words = m_preRepairPositionFile.readAll().split(' ');
         m_positionBeforeRepair
             = DataCopy{Term{words.value(0).toULongLong()}, words.value(1).toULongLong(), false};
     }
@@ -50,9 +50,9 @@ PersistentReplicationState::PersistentReplicationState(
 void PersistentReplicationState::setDataReplacementRequested(bool isRequested)
 {
     if (isRequested)
-        m_replacementRequestMarker.write();
+        m_dataReplacementRequestMarker.write();
     else
-        m_replacementRequestMarker.remove();
+        m_dataReplacementRequestMarker.remove();
 }
 
 void PersistentReplicationState::recordRoleAndHistory(
@@ -60,8 +60,8 @@ void PersistentReplicationState::recordRoleAndHistory(
 {
     if (role == Role::RepairedReplica || role == Role::Primary)
         setDataReplacementRequested(false);
-    if (!m_hasEverHadDataMarker.exists())
-        m_hasEverHadDataMarker.write();
+    if (!m_everHadDataMarkerFile.exists())
+        m_everHadDataMarkerFile.write();
     if (role == m_recordedRole && system == m_systemId && history == m_writeHistory)
         return;
     m_recordedRole = role;
@@ -79,11 +79,11 @@ void PersistentReplicationState::recordPositionBeforeRepair(DataCopy position)
         return;
     position.isWhole = false;
     m_positionBeforeRepair = position;
-    m_positionBeforeRepairFile.write(
+    m_preRepairPositionFile.write(
         QByteArray::number(position.token.value()) + ' ' + QByteArray::number(position.offset));
 }
 
-void PersistentReplicationState::capPositionBeforeRepair(const DataCopy &end)
+void PersistentReplicationState::limitPositionBeforeRepairTo(const DataCopy &end)
 {
     if (!m_positionBeforeRepair
         || std::pair(m_positionBeforeRepair->token, m_positionBeforeRepair->offset)
@@ -95,7 +95,7 @@ void PersistentReplicationState::capPositionBeforeRepair(const DataCopy &end)
 
 void PersistentReplicationState::clearPositionBeforeRepair()
 {
-    m_positionBeforeRepairFile.remove();
+    m_preRepairPositionFile.remove();
     m_positionBeforeRepair.reset();
 }
 

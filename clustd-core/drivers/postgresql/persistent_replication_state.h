@@ -36,7 +36,7 @@ public:
     /// Whether clustd has already run the database with the system identifier @p system on this
     /// machine. Older releases recorded no identifier. If none is recorded, any database therefore
     /// counts as managed, provided that hasEverHadData() is true.
-    [[nodiscard]] bool isManagedDatabase(const QString &system) const
+    [[nodiscard]] bool isManagedSystemId(const QString &system) const
     {
         return m_recordedRole == Role::Unknown ? hasEverHadData() : system == m_systemId;
     }
@@ -57,7 +57,7 @@ public:
     void clearPositionBeforeRepair();
     /// Limits positionBeforeRepair() to at most @p end, the master's data position. The lowered
     /// position still covers every acknowledged commit, because the master has all of them.
-    void capPositionBeforeRepair(const DataCopy &end);
+    void limitPositionBeforeRepairTo(const DataCopy &end);
 
     /// The WAL position at which the local database diverged because it was promoted outside
     /// clustd. Empty if no such promotion is recorded; 0 if one is, but its position is unknown.
@@ -73,7 +73,7 @@ public:
     /// the primary.
     [[nodiscard]] bool isDataReplacementRequested() const
     {
-        return m_replacementRequestMarker.exists();
+        return m_dataReplacementRequestMarker.exists();
     }
     void setDataReplacementRequested(bool isRequested);
 
@@ -82,16 +82,16 @@ public:
     void setTablespacePaths(const QStringList &paths);
 
     /// Whether this machine has had data, and so may have acknowledged commits.
-    [[nodiscard]] bool hasEverHadData() const { return m_hasEverHadDataMarker.exists(); }
+    [[nodiscard]] bool hasEverHadData() const { return m_everHadDataMarkerFile.exists(); }
 
 private:
     const DriverStateFile m_roleAndHistoryFile;
-    const DriverStateFile m_positionBeforeRepairFile;
+    const DriverStateFile m_preRepairPositionFile;
     const DriverStateFile m_divergenceLsnFile;
     const DriverStateFile m_unusableDataMarker;
-    const DriverStateFile m_hasEverHadDataMarker;
+    const DriverStateFile m_everHadDataMarkerFile;
     const DriverStateFile m_tablespacePathsFile;
-    const DriverStateFile m_replacementRequestMarker;
+    const DriverStateFile m_dataReplacementRequestMarker;
     Role m_recordedRole = Role::Unknown;
     QString m_systemId;
     WriteHistory m_writeHistory;

@@ -56,47 +56,47 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     : ExecDriver(std::move(config), std::move(scope), parent)
     , m_dataDirectory(settings().dataDirectory, settings().ownerAccount)
     , m_persistentState(this->scope(), this->config().name)
-    , m_currentStepCallbacks(this)
+    , m_currentStepAction(this)
     , m_runningAction(this)
     , m_standbySignalWatcher(this)
     , m_localSession(this)
-    , m_slowQuerySession(this)
+    , m_longRunningQuerySession(this)
     , m_offlineToolRunner(this)
     , m_onlineToolRunner(this)
     , m_serverHealthMonitor(
-          m_slowQuerySession,
+          m_longRunningQuerySession,
           [this] {
               return makeToolChildSpec({settings().binDirectory + u"/postgres"_s, u"--version"_s});
           },
           settings(), this)
     , m_diskProbe(settings().dataDirectory, this)
     , m_shutdownStallMonitor(m_dataDirectory, m_diskProbe, this->config().name, this)
-    , m_masterSession(this)
-    , m_masterPollSession(this)
+    , m_sessionToMaster(this)
+    , m_pollSessionToMaster(this)
     , m_masterPortFile(this->scope(), this->config().name, u"port"_s)
     , m_masterPort(settings().port)
-    , m_pendingMasterQuery(this)
+    , m_pendingMasterStateQuery(this)
     , m_masterPollTimer(this)
     , m_replicaLagMonitor(this->scope(), this->config().name, settings().maxLagBytes, this)
-    , m_replayUnblocker(m_localSession, this)
-    , m_databaseRoleMaintainer(m_slowQuerySession, this->config().name, this)
-    , m_thirdPartySlotMonitor(m_slowQuerySession, this->scope(), this->config().name, this)
+    , m_blockingQueryTerminator(m_localSession, this)
+    , m_databaseRoleMaintainer(m_longRunningQuerySession, this->config().name, this)
+    , m_thirdPartySlotMonitor(m_longRunningQuerySession, this->scope(), this->config().name, this)
     , m_standbySlotsUpdater(m_localSession, this)
     , m_primarySettingsSync(
-          m_slowQuerySession, m_dataDirectory, this->scope(), this->config().name, this)
-    , m_synchronousStandbys(m_localSession, m_slowQuerySession, this->config().name, this)
+          m_longRunningQuerySession, m_dataDirectory, this->scope(), this->config().name, this)
+    , m_synchronousStandbys(m_localSession, m_longRunningQuerySession, this->config().name, this)
     , m_repair(
-          settings(), m_dataDirectory, m_persistentState, m_masterSession,
+          settings(), m_dataDirectory, m_persistentState, m_sessionToMaster,
           [this](const QStringList &argv) { return makeToolChildSpec(argv); }, this->scope(),
           this->config().name, this)
 {
-    setStep(Step::Down);
+    setStep(Step::StoppedOrFailed);
     m_masterPollTimer.setSingleShot(true);
     connect(&m_masterPollTimer, &QTimer::timeout, this, &PostgresqlDriver::pollMaster);
     connect(this, &Driver::ended, this, &PostgresqlDriver::onServerExited);
     connect(this, &Driver::output, this, &PostgresqlDriver::recordStartupOutput);
     connect(&m_standbySignalWatcher, &QFileSystemWatcher::fileChanged, this, [this] {
-        if (m_step == Step::Replica && !m_dataDirectory.hasStandbySignal())
+        if (m_step == Step::RunningAsReplica && !m_dataDirectory.hasStandbySignal())
             onUnexpectedPromotion();
     });
     connect(&m_replicaLagMonitor, &ReplicaLagMonitor::lagChanged, this, &Driver::rowChanged);
@@ -123,8 +123,8 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
             report.ruleAcks = replicas.enforcedCommitRule.requiredAckCount;
             Q_EMIT said(ServiceReport(report));
         });
-    connect(&m_synchronousStandbys, &SynchronousStandbys::standbyNamesRestored,
-        &m_serverHealthMonitor, &ServerHealthMonitor::recordStandbyNamesRestored);
+    connect(&m_synchronousStandbys, &SynchronousStandbys::standbyNamesSettingRestored,
+        &m_serverHealthMonitor, &ServerHealthMonitor::recordStandbyNamesEditReverted);
     connect(&m_synchronousStandbys, &SynchronousStandbys::commitsBlockedChanged, this,
         [this](bool isDelayed) {
             Q_EMIT alarmed(u"no-synchronous-standby"_s,
@@ -155,9 +155,9 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
     row.writtenBytes = m_replicaLagMonitor.primaryWalPosition();
     row.isLate = m_replicaLagMonitor.isMaxLagExceeded();
     row.isDelayed = m_replicaLagMonitor.hasApplyDelay()
-        || (m_step == Step::Replica && m_serverHealthMonitor.hasCollationMismatch());
+        || (m_step == Step::RunningAsReplica && m_serverHealthMonitor.hasCollationMismatch());
     row.copy = m_repair.baseBackupProgress();
-    if (m_step == Step::ShutDownAwaitingMaster && row.isUp() && row.detail.isEmpty()) {
+    if (m_step == Step::StoppedUntilMasterKnown && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
         row.detail = m_topology.master.isEmpty()
             ? u"shut down until a master is elected"_s
@@ -179,8 +179,8 @@ Result<bool> PostgresqlDriver::ensureRequiredHbaRules() const
 {
     const PostgresqlSettings &pgSettings = settings();
     return addRequiredHbaRules(pgSettings.hbaFile, serverUserName(),
-        accountForEditingFile(
-            pgSettings.hbaFile, pgSettings.externalConfigFile, pgSettings.ownerAccount));
+        chooseFileEditingAccount(pgSettings.hbaFile, pgSettings.configFileOutsideDataDirectory,
+            pgSettings.ownerAccount));
 }
 
 /// Returns whether the starting server is making progress, judged by its CPU usage. The start does
@@ -204,22 +204,22 @@ bool PostgresqlDriver::isGettingOn()
 
 void PostgresqlDriver::setStep(Step step)
 {
-    if (step == Step::Primary && m_step != Step::Primary)
+    if (step == Step::RunningAsPrimary && m_step != Step::RunningAsPrimary)
         m_primarySince = clusterNow();
-    if ((std::exchange(m_step, step) == Step::ShutDownAwaitingMaster)
-        != (step == Step::ShutDownAwaitingMaster))
+    if ((std::exchange(m_step, step) == Step::StoppedUntilMasterKnown)
+        != (step == Step::StoppedUntilMasterKnown))
         Q_EMIT rowChanged();
     m_shutdownStallMonitor.stopPolling();
-    m_currentStepCallbacks.forget();
+    m_currentStepAction.forget();
 }
 
-void PostgresqlDriver::scheduleUnlessStepChanges(
+void PostgresqlDriver::continueStepAfterDelay(
     std::chrono::milliseconds after, const Continuation &next)
 {
-    m_currentStepCallbacks.limit(after, next);
+    m_currentStepAction.limit(after, next);
 }
 
-void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &next)
+void PostgresqlDriver::queueStartOrStop(Done done, bool isStop, const Continuation &next)
 {
     m_masterPollTimer.stop();
     const auto answer = [this, done = std::move(done)](
@@ -227,22 +227,22 @@ void PostgresqlDriver::queueAction(Done done, bool isStop, const Continuation &n
     // A stop aborts whatever work is in progress. Other actions wait for that work to end, unless
     // it is a repair (pg_rewind or a base backup), which may take hours.
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
-    if (!isOperationOrRepairRunning())
+    if (!isBlockingWorkRunning())
         runQueuedAction();
     else if (m_queuedAction->preemptsRunningOperation)
-        abortOperationOrRepair();
+        abortBlockingWork();
 }
 
 void PostgresqlDriver::runQueuedAction()
 {
-    if (!m_queuedAction || isOperationOrRepairRunning())
+    if (!m_queuedAction || isBlockingWorkRunning())
         return;
     const QueuedAction command = *std::exchange(m_queuedAction, std::nullopt);
     m_runningAction.begin(command.completionCallback);
     command.run();
 }
 
-void PostgresqlDriver::abortOperationOrRepair()
+void PostgresqlDriver::abortBlockingWork()
 {
     if (m_repair.isRunning())
         m_repair.cancel();
@@ -255,7 +255,7 @@ void PostgresqlDriver::abortOperationOrRepair()
 /// Passes @p outcome to the callback of the action in progress, such as start() or stop(). If no
 /// action is in progress, reports a failure with the signal ended(), which means that the service
 /// has stopped unexpectedly.
-void PostgresqlDriver::finishAction(const Outcome &outcome)
+void PostgresqlDriver::finishRunningAction(const Outcome &outcome)
 {
     if (m_runningAction.isOn())
         m_runningAction.answer(outcome);
@@ -263,21 +263,21 @@ void PostgresqlDriver::finishAction(const Outcome &outcome)
         Q_EMIT ended(outcome.why, outcome.output);
 }
 
-void PostgresqlDriver::failAction(const QString &why, const QString &output)
+void PostgresqlDriver::failRunningAction(const QString &why, const QString &output)
 {
-    setStep(Step::Down);
-    finishAction(Outcome::failed(why, output));
+    setStep(Step::StoppedOrFailed);
+    finishRunningAction(Outcome::failed(why, output));
 }
 
 void PostgresqlDriver::cutShort()
 {
     if (m_queuedAction) {
         m_runningAction.begin(std::exchange(m_queuedAction, std::nullopt)->completionCallback);
-        finishAction(Outcome::failed(u"was cut short"_s));
+        finishRunningAction(Outcome::failed(u"was cut short"_s));
     } else if (m_runningAction.isOn()) {
-        if (isOperationOrRepairRunning())
-            abortOperationOrRepair();
-        failAction(u"was cut short"_s);
+        if (isBlockingWorkRunning())
+            abortBlockingWork();
+        failRunningAction(u"was cut short"_s);
     }
 }
 
@@ -285,27 +285,27 @@ void PostgresqlDriver::cutShort()
 
 void PostgresqlDriver::start(const Activation &activation, Done done)
 {
-    queueAction(std::move(done), false, [this, activation] {
+    queueStartOrStop(std::move(done), false, [this, activation] {
         m_activation = activation;
         m_wasStartEverRequested = true;
         const bool isOfMaster = activation.isOfMaster();
-        if (m_diskProbe.isDiskHung() && (isOfMaster || m_step != Step::Replica)) {
-            failAction(m_diskProbe.hangDescription());
+        if (m_diskProbe.isDiskHung() && (isOfMaster || m_step != Step::RunningAsReplica)) {
+            failRunningAction(m_diskProbe.hangDescription());
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
             // Fail before a base backup can fill the data directory. If the configuration file is
             // missing, the operator must run pg_createcluster while that directory is still empty.
-            failAction(missing);
+            failRunningAction(missing);
         } else if (!hasUsableData() && isOfMaster) {
-            failAction(
+            failRunningAction(
                 u"%1 holds no complete database: create one with initdb or pg_createcluster"_s.arg(
                     m_dataDirectory.path()));
-        } else if (m_step == Step::Replica && isOfMaster) {
+        } else if (m_step == Step::RunningAsReplica && isOfMaster) {
             promote();
-        } else if (!hasUsableData() || m_step == Step::Replica
+        } else if (!hasUsableData() || m_step == Step::RunningAsReplica
             || (m_isRebuildRequested && !isOfMaster && !m_topology.master.isEmpty())) {
             // Report success without starting the local server. Either it already runs as a
             // replica, or it needs a base backup from the master first.
-            finishAction(Outcome::ok());
+            finishRunningAction(Outcome::ok());
             scheduleMasterPoll(0ms);
         } else {
             prepareStart();
@@ -315,12 +315,12 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
 
 void PostgresqlDriver::onServerExited()
 {
-    if (m_step == Step::Down)
+    if (m_step == Step::StoppedOrFailed)
         return;
     stopMonitorsAndCloseSessions();
-    setStep(Step::Down);
+    setStep(Step::StoppedOrFailed);
     if (m_runningAction.isOn())
-        finishAction(Outcome::failed(u"the server has ended"_s, lastFatalLogLine()));
+        finishRunningAction(Outcome::failed(u"the server has ended"_s, lastFatalLogLine()));
 }
 
 void PostgresqlDriver::stopMonitorsAndCloseSessions()
@@ -333,20 +333,20 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
     m_synchronousStandbys.stop();
     m_serverHealthMonitor.stopPolling();
     m_diskProbe.stopProbing();
-    m_replayUnblocker.stopPolling();
-    m_databaseRoleMaintainer.stopMaintaining();
+    m_blockingQueryTerminator.stopPolling();
+    m_databaseRoleMaintainer.stopMaintainingLoginRole();
     m_thirdPartySlotMonitor.clearAlarms();
     m_standbySlotsUpdater.stopPolling();
     m_primarySettingsSync.clearAlarm();
-    if (m_step == Step::Primary && !m_diskProbe.isDiskHung())
+    if (m_step == Step::RunningAsPrimary && !m_diskProbe.isDiskHung())
         m_thirdPartySlotMonitor.recordLocalPrimarySlots(m_dataDirectory.slotNames());
     m_localSession.close(u"the server has stopped"_s);
-    m_slowQuerySession.close(u"the server has stopped"_s);
+    m_longRunningQuerySession.close(u"the server has stopped"_s);
     // Each session with the remote master runs a psql process on this machine. End those processes,
     // so that they are not mistaken for leftover processes of the local server.
-    m_masterSession.close(u"the server here has stopped"_s);
-    m_masterPollSession.close(u"the server here has stopped"_s);
-    m_repair.cancelLeftoverCleanup();
+    m_sessionToMaster.close(u"the server here has stopped"_s);
+    m_pollSessionToMaster.close(u"the server here has stopped"_s);
+    m_repair.cancelOldDataCleanup();
     if (!m_diskProbe.isDiskHung() && m_dataDirectory.hasData())
         m_persistentState.setTablespacePaths(
             BaseBackupDirectories::readTablespacePaths(m_dataDirectory.path()));
@@ -358,18 +358,18 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
 Driver::Done PostgresqlDriver::beginStopOperation()
 {
     return beginBlockingOperation([this](const Outcome &outcome) {
-        setStep(Step::Down);
+        setStep(Step::StoppedOrFailed);
         const QList<FoundProcess> left = outcome.isOk ? QList<FoundProcess>() : processesLeft();
         const bool isHarmless = !outcome.isOk && m_diskProbe.isDiskHung()
             && std::all_of(left.begin(), left.end(),
                 [](const FoundProcess &process) { return isKilled(process.pid); });
-        finishAction(isHarmless ? Outcome::ok() : outcome);
+        finishRunningAction(isHarmless ? Outcome::ok() : outcome);
     });
 }
 
 void PostgresqlDriver::stop(const Activation &activation, Done done)
 {
-    queueAction(std::move(done), true, [this, activation] {
+    queueStartOrStop(std::move(done), true, [this, activation] {
         stopMonitorsAndCloseSessions();
         setStep(Step::Stopping);
         stopUnmanagedServer(clusterNow() + config().timeouts.stop, [this, activation] {
@@ -390,8 +390,8 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
 /// the downtime.
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
-    if (m_step == Step::Primary && !m_diskProbe.isDiskHung())
-        m_slowQuerySession.runQuery(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
+    if (m_step == Step::RunningAsPrimary && !m_diskProbe.isDiskHung())
+        m_longRunningQuerySession.runQuery(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
             [this, then](const auto &) { awaitReplicasAfterPromotion(then); });
     else
         then();
@@ -403,11 +403,12 @@ void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 /// that is down never connects.
 void PostgresqlDriver::awaitReplicasAfterPromotion(const Continuation &then)
 {
-    if (m_step != Step::Primary || clusterNow() - m_primarySince >= kReplicasConnectTimeout) {
+    if (m_step != Step::RunningAsPrimary
+        || clusterNow() - m_primarySince >= kReplicasConnectTimeout) {
         then();
         return;
     }
-    m_slowQuerySession.runQuery(queries::streamingStatus(), kReplicasConnectTimeout,
+    m_longRunningQuerySession.runQuery(queries::streamingStatus(), kReplicasConnectTimeout,
         [this, then](const Result<queries::StreamingStatus> &standbys) {
             QStringList missing = m_topology.machines;
             missing.removeAll(scope().node);
@@ -446,7 +447,7 @@ void PostgresqlDriver::stopUnmanagedServer(Instant until, const Continuation &th
 
 void PostgresqlDriver::awaitUnmanagedServerExit(Instant until, const Continuation &then)
 {
-    scheduleUnlessStepChanges(kServerProcessPollInterval, [this, until, then] {
+    continueStepAfterDelay(kServerProcessPollInterval, [this, until, then] {
         if (isUnmanagedServerRunning() && clusterNow() < until)
             awaitUnmanagedServerExit(until, then);
         else
@@ -457,7 +458,7 @@ void PostgresqlDriver::awaitUnmanagedServerExit(Instant until, const Continuatio
 void PostgresqlDriver::fence(
     const Activation &activation, Duration /*within*/, Duration killWithin, Done done)
 {
-    queueAction(std::move(done), true, [this, activation, killWithin] {
+    queueStartOrStop(std::move(done), true, [this, activation, killWithin] {
         stopMonitorsAndCloseSessions();
         setStep(Step::Stopping);
         ExecDriver::fence(activation, Duration::zero(),
@@ -468,7 +469,7 @@ void PostgresqlDriver::fence(
 
 void PostgresqlDriver::sweep(Duration killWithin, Done done)
 {
-    queueAction(std::move(done), true, [this, killWithin] {
+    queueStartOrStop(std::move(done), true, [this, killWithin] {
         stopMonitorsAndCloseSessions();
         setStep(Step::Stopping);
         ExecDriver::sweep(killWithin, beginStopOperation());

@@ -68,7 +68,10 @@ public:
     void requestReplicaRebuild();
 
 protected:
-    [[nodiscard]] const ExecSettings &own() const override { return settings().serverExecSettings; }
+    [[nodiscard]] const ExecSettings &own() const override
+    {
+        return settings().serverProcessSettings;
+    }
     [[nodiscard]] std::chrono::milliseconds probeInterval() const override;
     [[nodiscard]] bool isProbed() const override { return true; }
     void checkStart(const Activation &activation, Done done) override;
@@ -82,15 +85,15 @@ protected:
 
 private:
     enum class Step {
-        Down, ///< No server runs, or the last action has failed.
-        Preparing, ///< The data directory is being inspected before a start.
+        StoppedOrFailed, ///< No server runs, or the last action has failed.
+        InspectingDataDirectory, ///< The data directory is being inspected before a start.
         /// The data directory is consistent, but the server stays shut down until a master is
         /// known.
-        ShutDownAwaitingMaster,
+        StoppedUntilMasterKnown,
         Launching,
-        Replica,
+        RunningAsReplica,
         Promoting,
-        Primary,
+        RunningAsPrimary,
         Repairing, ///< The server is being restarted, rewound or replaced by a base backup.
         Stopping
     };
@@ -117,9 +120,9 @@ private:
     void setStep(Step step);
     /// Wraps the callback @p then. The returned callback does nothing if setStep() has been called
     /// in the meantime.
-    template <typename Then> [[nodiscard]] auto unlessStepChanges(Then then)
+    template <typename Then> [[nodiscard]] auto bindToCurrentStep(Then then)
     {
-        return m_currentStepCallbacks.whileOn(then);
+        return m_currentStepAction.whileOn(then);
     }
     /// Makes actions such as start() and stop() wait until an operation on the server or its data
     /// has ended. Returns the callback with which the operation must report its end.
@@ -127,24 +130,24 @@ private:
     /// aborted.
     template <typename Then> [[nodiscard]] auto beginBlockingOperation(Then then)
     {
-        m_isOperationRunning = true;
-        return [this, then = unlessStepChanges(then)](const auto &...results) {
-            m_isOperationRunning = false;
+        m_isBlockingOperationRunning = true;
+        return [this, then = bindToCurrentStep(then)](const auto &...results) {
+            m_isBlockingOperationRunning = false;
             if (!m_queuedAction || !m_queuedAction->preemptsRunningOperation)
                 then(results...);
             runQueuedAction();
         };
     }
-    void queueAction(Done done, bool isStop, const Continuation &next);
-    [[nodiscard]] bool isOperationOrRepairRunning() const
+    void queueStartOrStop(Done done, bool isStop, const Continuation &next);
+    [[nodiscard]] bool isBlockingWorkRunning() const
     {
-        return m_isOperationRunning || m_repair.isRunning();
+        return m_isBlockingOperationRunning || m_repair.isRunning();
     }
     void runQueuedAction();
-    void abortOperationOrRepair();
-    void finishAction(const Outcome &outcome);
-    void failAction(const QString &why, const QString &output = {});
-    void scheduleUnlessStepChanges(std::chrono::milliseconds after, const Continuation &next);
+    void abortBlockingWork();
+    void finishRunningAction(const Outcome &outcome);
+    void failRunningAction(const QString &why, const QString &output = {});
+    void continueStepAfterDelay(std::chrono::milliseconds after, const Continuation &next);
     void onServerExited();
     void stopMonitorsAndCloseSessions();
     [[nodiscard]] Done beginStopOperation();
@@ -174,7 +177,7 @@ private:
     [[nodiscard]] Result<void> writeConfigFilesForLaunch(ServerStartMode as);
     void onServerLaunched(ServerStartMode as);
     [[nodiscard]] bool hasWeakSyncCommitSettings() const;
-    void restartIfSettingsTooLow();
+    void restartIfLimitsBelowPrimary();
     void compareSettingsWithPrimary(const std::function<void(bool isTooSmall)> &then);
     [[nodiscard]] ServerConfig loadServerConfig() const;
     void recordStartupOutput(const QString &line);
@@ -186,24 +189,24 @@ private:
     // The primary: postgresql_primary.cpp
     void promote();
     void readPositionAndPromote();
-    void promoteAtPosition(const LocalDataPosition &position);
+    void recordPositionAndPromote(const LocalDataPosition &position);
     void awaitPromotion(Instant until);
-    /// Returns the SQL that updates `synchronous_standby_names` to match m_commitRule, or an empty
-    /// string if the setting is up to date. The caller must run the SQL, because this function
-    /// already records the new value as applied.
-    [[nodiscard]] QString commitRuleUpdateSql();
+    /// Returns the SQL that updates `synchronous_standby_names` to match m_synchronousCommitRule,
+    /// or an empty string if the setting is up to date. The caller must run the SQL, because this
+    /// function already records the new value as applied.
+    [[nodiscard]] QString standbyNamesUpdateSql();
     void recordTenureInWriteHistory();
-    [[nodiscard]] bool restartToResetRaisedSettings();
+    [[nodiscard]] bool restartWithConfiguredSettings();
     void enterPrimaryRole();
 
     // The replica: postgresql_replica.cpp
     void onUnexpectedPromotion();
     void pollMaster();
-    void configureMasterSessions();
-    void switchToAlternateMasterPort();
+    void pointSessionsAtMaster();
+    void tryOtherPortOfMaster();
     void recordMasterPort(quint16 port);
-    void decideHowToFollowMaster(const queries::MasterState &master);
-    void followMasterOrRepair(const LocalDataPosition &local, const WriteHistory &master);
+    void decideHowToFollowMaster(const queries::MasterServerState &master);
+    void followMasterOrRepairReplica(const LocalDataPosition &local, const WriteHistory &master);
     void startFollowingMaster(const WriteHistory &master);
     void prepareReplicationSlots();
     void configureReplication(const QString &extraSql);
@@ -234,7 +237,7 @@ private:
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readStoppedServerPosition(const DataRead &then);
     void readPositionFromWalOnDisk(const DataRead &then);
-    [[nodiscard]] DataCopy toDataCopy(const LocalDataPosition &position) const;
+    [[nodiscard]] DataCopy toReportedPosition(const LocalDataPosition &position) const;
     /// Whether the data directory contains a database that can be started. Returns false if the
     /// directory is empty or marked as broken, for example after an interrupted pg_rewind.
     [[nodiscard]] bool hasUsableData() const
@@ -248,16 +251,16 @@ private:
     Activation m_activation;
     bool m_wasStartEverRequested = false;
     Topology m_topology;
-    CommitRule m_commitRule;
+    CommitRule m_synchronousCommitRule;
 
-    Step m_step = Step::Down;
+    Step m_step = Step::StoppedOrFailed;
     Instant m_primarySince{}; ///< When the server last became the primary.
     /// Cancels the pending callbacks and timers of the current step when m_step changes.
-    PendingAction m_currentStepCallbacks;
+    PendingAction m_currentStepAction;
     /// Holds the completion callback of the action in progress, such as start() or stop().
     PendingAction m_runningAction;
     /// The server is starting or stopping, or a tool is working on the data directory.
-    bool m_isOperationRunning = false;
+    bool m_isBlockingOperationRunning = false;
     struct QueuedAction
     {
         Done completionCallback;
@@ -276,9 +279,9 @@ private:
     /// The database's system identifier if inspectInSingleUserMode() found user data or a write
     /// history; otherwise 0. The election receives it as DataCopy::origin, and uses it to recognize
     /// unrelated databases.
-    quint64 m_userDataSystemId = 0;
+    quint64 m_systemIdIfNotEmpty = 0;
     /// The end of the WAL that was on disk before the server's last start.
-    std::optional<quint64> m_walEndBeforeLaunch;
+    std::optional<quint64> m_walEndBeforeServerStart;
     /// The command-line options that the driver added at the server's last start.
     QStringList m_serverCommandLineOptions;
     /// True if the server was started with the command-line options for synchronous replication.
@@ -291,12 +294,12 @@ private:
     bool m_needsMasterWalToStart = false;
     /// True if clustd raised settings such as max_connections to the primary's values when it
     /// started the replica.
-    bool m_hasRaisedSettings = false;
-    /// True while restartToResetRaisedSettings() is restarting the newly promoted server.
+    bool m_areLimitsRaisedToMatchPrimary = false;
+    /// True while restartWithConfiguredSettings() is restarting the newly promoted server.
     bool m_isRestartingToResetSettings = false;
-    /// The election term in which restartToResetRaisedSettings() last restarted the server. It
+    /// The election term in which restartWithConfiguredSettings() last restarted the server. It
     /// limits these restarts to one per term.
-    Term m_termOfLastSettingsReset;
+    Term m_termOfLastRestartForSettings;
     /// The text of the alarm `settings-differ`; empty while the alarm is not raised.
     QString m_settingsMismatchMessage;
     Instant m_settingsComparedAt{};
@@ -310,9 +313,9 @@ private:
     /// The server has been launched since clustd's runner started.
     bool m_wasServerLaunched = false;
     /// True if the primary was restarted while this machine remained master.
-    bool m_isPrimaryRestartedInSameTerm = false;
+    bool m_isRestartWithinTenure = false;
     PsqlSession m_localSession;
-    PsqlSession m_slowQuerySession; ///< A second local session, for slow statements.
+    PsqlSession m_longRunningQuerySession; ///< A second local session, for slow statements.
     /// Runs programs, such as pg_controldata, that need the server to be stopped.
     ToolRun m_offlineToolRunner;
     /// Runs programs, such as pg_waldump, that may run while the server is running.
@@ -324,9 +327,9 @@ private:
     ShutdownStallMonitor m_shutdownStallMonitor;
 
     // Replication
-    PsqlSession m_masterSession; ///< A session with the master's server.
+    PsqlSession m_sessionToMaster; ///< A session with the master's server.
     /// A second session with the master's server, for periodic checks.
-    PsqlSession m_masterPollSession;
+    PsqlSession m_pollSessionToMaster;
     /// Stores on disk the TCP port on which a primary was last reached.
     const DriverStateFile m_masterPortFile;
     /// The TCP port for connections to the master's server. It is normally the local server's port,
@@ -345,10 +348,10 @@ private:
     bool m_wasRewindAttempted = false;
     bool m_isRebuildRequested = false;
     /// Tracks the latest query to the master, so that results of earlier queries are ignored.
-    PendingAction m_pendingMasterQuery;
+    PendingAction m_pendingMasterStateQuery;
     QTimer m_masterPollTimer;
     ReplicaLagMonitor m_replicaLagMonitor;
-    WalReplayUnblocker m_replayUnblocker;
+    WalReplayUnblocker m_blockingQueryTerminator;
     DatabaseRoleMaintainer m_databaseRoleMaintainer;
     ThirdPartySlotMonitor m_thirdPartySlotMonitor;
     StandbySlotsUpdater m_standbySlotsUpdater;

@@ -33,10 +33,11 @@ void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 /// hangs is detected by `timeouts.start` instead.
 void PostgresqlDriver::check(const Activation &activation, Done done)
 {
-    if (m_step != Step::Replica && m_step != Step::Primary) {
-        if (m_step == Step::ShutDownAwaitingMaster && isUnmanagedServerRunning())
+    if (m_step != Step::RunningAsReplica && m_step != Step::RunningAsPrimary) {
+        if (m_step == Step::StoppedUntilMasterKnown && isUnmanagedServerRunning())
             stopUnmanagedServer(clusterNow() + config().timeouts.stop, [this] { prepareStart(); });
-        if (m_step == Step::ShutDownAwaitingMaster || (m_step == Step::Down && !hasUsableData()))
+        if (m_step == Step::StoppedUntilMasterKnown
+            || (m_step == Step::StoppedOrFailed && !hasUsableData()))
             m_replicaLagMonitor.updateStreamingAlarm(false);
         reportOutcomeAsync(done, Outcome::ok());
         return;
@@ -76,14 +77,14 @@ void PostgresqlDriver::onReplicationProgress(const queries::ReplicationProgress 
     if (progress.isStreaming && progress.primaryWalEnd > 0)
         m_repair.recordReplicaStreaming();
     restoreHbaRulesIfFileChanged();
-    if (m_step != Step::Replica)
+    if (m_step != Step::RunningAsReplica)
         return;
-    if (m_commitRule.isSynchronous() && (isInConflict || isPaused))
-        m_replayUnblocker.startPolling(m_topology.host);
+    if (m_synchronousCommitRule.isSynchronous() && (isInConflict || isPaused))
+        m_blockingQueryTerminator.startPolling(m_topology.host);
     if (!progress.isReplica)
         onUnexpectedPromotion();
-    else if (isPaused || m_hasRaisedSettings || !m_settingsMismatchMessage.isEmpty())
-        restartIfSettingsTooLow();
+    else if (isPaused || m_areLimitsRaisedToMatchPrimary || !m_settingsMismatchMessage.isEmpty())
+        restartIfLimitsBelowPrimary();
 }
 
 /// Restores clustd's lines in pg_hba.conf, which a configuration management tool may have replaced.
@@ -127,19 +128,19 @@ void PostgresqlDriver::syncSlotsAndSettingsFromPrimary()
     // Skip this poll if the disk is slow, because reading files would block this thread.
     if (m_diskProbe.pendingWriteAge() > 1s)
         return;
-    if (m_step == Step::Primary)
-        m_thirdPartySlotMonitor.syncFromPrimary(scope().node, m_slowQuerySession);
+    if (m_step == Step::RunningAsPrimary)
+        m_thirdPartySlotMonitor.syncFromPrimary(scope().node, m_longRunningQuerySession);
     const bool isFollowing = m_followedMasterConninfo == masterConninfo()
         && m_followedMasterTerm == m_topology.fencingToken;
-    if (m_step != Step::Replica || !isFollowing || !m_masterPollSession.isIdle())
+    if (m_step != Step::RunningAsReplica || !isFollowing || !m_pollSessionToMaster.isIdle())
         return;
-    m_thirdPartySlotMonitor.syncFromPrimary(m_topology.master, m_masterPollSession);
-    m_primarySettingsSync.syncFromPrimary(m_topology.master, m_masterPollSession);
+    m_thirdPartySlotMonitor.syncFromPrimary(m_topology.master, m_pollSessionToMaster);
+    m_primarySettingsSync.syncFromPrimary(m_topology.master, m_pollSessionToMaster);
     // Queue an empty query, whose callback runs after the queries above have finished. The callback
     // closes the session, to free a connection on the master.
-    m_masterPollSession.runQuery(QString(), 5s, [this](const auto &) {
-        if (m_masterPollSession.isIdle())
-            m_masterPollSession.close({});
+    m_pollSessionToMaster.runQuery(QString(), 5s, [this](const auto &) {
+        if (m_pollSessionToMaster.isIdle())
+            m_pollSessionToMaster.close({});
     });
 }
 

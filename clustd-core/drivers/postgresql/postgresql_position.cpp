@@ -38,14 +38,14 @@ std::optional<PostgresqlDriver::LocalDataPosition> PostgresqlDriver::positionFro
     const quint64 received = row.receivedPosition;
     const quint64 replayed = row.replayedPosition;
     const WriteHistory &known = row.writeHistory;
-    if (isReplica && received == 0 && !m_walEndBeforeLaunch) {
+    if (isReplica && received == 0 && !m_walEndBeforeServerStart) {
         // The replica has received no WAL since it started, but its disk may hold unreplayed WAL
         // from an earlier run. Report no position until the end of that WAL has been found.
-        findWalEnd([this](quint64 end) { m_walEndBeforeLaunch = end; });
+        findWalEnd([this](quint64 end) { m_walEndBeforeServerStart = end; });
         return std::nullopt;
     }
     const quint64 end = isReplica
-        ? std::max(replayed, received > 0 ? received : *m_walEndBeforeLaunch)
+        ? std::max(replayed, received > 0 ? received : *m_walEndBeforeServerStart)
         : replayed;
     const WriteHistory recorded
         = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
@@ -79,9 +79,9 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
                                  settings().binDirectory + u"/pg_waldump"_s,
                                  m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
         u"pg_waldump"_s, kWalDumpTimeout,
-        unlessStepChanges([this, file, then](const Result<QStringList> &lines) {
+        bindToCurrentStep([this, file, then](const Result<QStringList> &lines) {
             const auto end = lines
-                ? file.recordEndLsnFromWaldump(lines->value(0), m_controlData->walPageSize)
+                ? file.parseWaldumpRecordEndLsn(lines->value(0), m_controlData->walPageSize)
                 : std::nullopt;
             if (end)
                 then(*end);
@@ -93,19 +93,20 @@ void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(
         }));
 }
 
-DataCopy PostgresqlDriver::toDataCopy(const LocalDataPosition &position) const
+DataCopy PostgresqlDriver::toReportedPosition(const LocalDataPosition &position) const
 {
     // An empty database has no write history and no user data. Report the placeholder 1 as its WAL
     // position, so that elections rank it above a machine with no database (position 0) and below
     // every database with user data (D8).
-    const bool isEmpty = position.writeHistory.lastEntryTerm() == Term{} && m_userDataSystemId == 0;
+    const bool isEmpty
+        = position.writeHistory.lastEntryTerm() == Term{} && m_systemIdIfNotEmpty == 0;
     return {position.writeHistory.lastEntryTerm(), isEmpty ? 1 : position.walEndLsn, true,
-        m_userDataSystemId};
+        m_systemIdIfNotEmpty};
 }
 
 void PostgresqlDriver::readData(const DataRead &then)
 {
-    if (m_step != Step::Replica && m_step != Step::Primary) {
+    if (m_step != Step::RunningAsReplica && m_step != Step::RunningAsPrimary) {
         readStoppedServerPosition([then](DataCopy dataPosition) {
             dataPosition.isReplicating = false;
             then(dataPosition);
@@ -113,21 +114,21 @@ void PostgresqlDriver::readData(const DataRead &then)
         return;
     }
     queryRunningServerPosition(
-        unlessStepChanges([this, then](const std::optional<LocalDataPosition> &position) {
+        bindToCurrentStep([this, then](const std::optional<LocalDataPosition> &position) {
             if (!position)
                 return;
-            DataCopy dataPosition = toDataCopy(*position);
+            DataCopy dataPosition = toReportedPosition(*position);
             // On a hung disk, a replica cannot be promoted, so report it as unfit to become master.
-            dataPosition.isWhole = m_step == Step::Primary || !m_diskProbe.isDiskHung();
-            dataPosition.isReplicating = m_step == Step::Primary
+            dataPosition.isWhole = m_step == Step::RunningAsPrimary || !m_diskProbe.isDiskHung();
+            dataPosition.isReplicating = m_step == Step::RunningAsPrimary
                 || (position->hasReceivedWalSinceStart
                     && m_followedMasterConninfo == masterConninfo()
                     && m_followedMasterTerm == m_topology.fencingToken);
-            const RunningPositionChoice vote
-                = chooseRunningServerPosition({.currentPosition = dataPosition,
+            const RunningServerPosition vote
+                = chooseVotePositionWhileRunning({.currentPosition = dataPosition,
                     .positionBeforeRepair = m_persistentState.positionBeforeRepair(),
                     .hasDiverged = m_persistentState.divergenceLsn().has_value()});
-            if (vote.isRepairComplete)
+            if (vote.hasRepairedReplicaCaughtUp)
                 m_persistentState.clearPositionBeforeRepair();
             then(vote.positionToReport);
         }));
@@ -140,10 +141,10 @@ void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
     StoppedServerFacts facts;
     facts.isUnderRepair = m_persistentState.positionBeforeRepair().has_value();
     facts.isDataDirectoryUsable = !facts.isUnderRepair && hasUsableData();
-    facts.isReplicationSynchronous = m_commitRule.isSynchronous();
+    facts.isReplicationSynchronous = m_synchronousCommitRule.isSynchronous();
     facts.hasEverHadData = facts.isReplicationSynchronous && m_persistentState.hasEverHadData();
     facts.isWalReadable
-        = (m_step == Step::ShutDownAwaitingMaster || m_step == Step::Launching) && m_controlData;
+        = (m_step == Step::StoppedUntilMasterKnown || m_step == Step::Launching) && m_controlData;
     facts.isRestoredBackup = facts.isDataDirectoryUsable && facts.isWalReadable
         && m_dataDirectory.isPointInTimeRecoveryPending();
     facts.isWriteHistoryAvailable = m_inspectedDataPosition
@@ -151,30 +152,30 @@ void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
             && m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
                     .lastEntryTerm()
                 != Term{});
-    switch (chooseStoppedServerPosition(facts)) {
-    case StoppedPositionChoice::Unknown:
+    switch (chooseVotePositionWhileStopped(facts)) {
+    case StoppedServerPosition::Unknown:
         return;
-    case StoppedPositionChoice::SavedBeforeRepair:
+    case StoppedServerPosition::PositionSavedBeforeRepair:
         return then(*m_persistentState.positionBeforeRepair());
-    case StoppedPositionChoice::NoData:
+    case StoppedServerPosition::NoData:
         return then({{}, 0, true, 0});
-    case StoppedPositionChoice::LowestRanking:
-        return then({{}, 1, true, m_userDataSystemId});
-    case StoppedPositionChoice::EndOfWal:
+    case StoppedServerPosition::MinimalPosition:
+        return then({{}, 1, true, m_systemIdIfNotEmpty});
+    case StoppedServerPosition::EndOfWal:
         return readPositionFromWalOnDisk(then);
     }
 }
 
 void PostgresqlDriver::readPositionFromWalOnDisk(const DataRead &then)
 {
-    const bool isResting = m_step == Step::ShutDownAwaitingMaster;
+    const bool isResting = m_step == Step::StoppedUntilMasterKnown;
     const WriteHistory recorded
         = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const auto report = [this, then, recorded, isResting](quint64 end) {
-        m_walEndBeforeLaunch = end;
+        m_walEndBeforeServerStart = end;
         DataCopy dataPosition
-            = toDataCopy({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
-                                                  : recorded.truncatedAt(end),
+            = toReportedPosition({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
+                                                          : recorded.truncatedAt(end),
                 end});
         // Let a former primary win a tie against its replicas, because they lack the contents of
         // unlogged tables. To break the tie, add 1 to its position. This applies only if its server
@@ -185,8 +186,8 @@ void PostgresqlDriver::readPositionFromWalOnDisk(const DataRead &then)
         dataPosition.isWhole = isResting;
         then(dataPosition);
     };
-    if (m_walEndBeforeLaunch)
-        report(*m_walEndBeforeLaunch);
+    if (m_walEndBeforeServerStart)
+        report(*m_walEndBeforeServerStart);
     else
         findWalEnd(report);
 }

@@ -46,11 +46,11 @@ void PostgresqlDriver::promote()
 void PostgresqlDriver::readPositionAndPromote()
 {
     queryRunningServerPosition(
-        unlessStepChanges([this](const std::optional<LocalDataPosition> &position) {
+        bindToCurrentStep([this](const std::optional<LocalDataPosition> &position) {
             // Retry if there is no position yet. Right after a start, the driver is still searching
             // for the end of the WAL on disk.
             if (!position)
-                scheduleUnlessStepChanges(
+                continueStepAfterDelay(
                     kPromotionPollInterval, [this] { readPositionAndPromote(); });
             else if (position->isReplayPaused)
                 compareSettingsWithPrimary([this, position](bool isTooSmall) {
@@ -59,17 +59,17 @@ void PostgresqlDriver::readPositionAndPromote()
                     if (isTooSmall)
                         restartServer(u"the former primary had larger settings"_s);
                     else
-                        promoteAtPosition(*position);
+                        recordPositionAndPromote(*position);
                 });
             else
-                promoteAtPosition(*position);
+                recordPositionAndPromote(*position);
         }));
 }
 
 /// Promotes the replica. First adds this tenure to the write history in clustd's state files. Later
 /// writes are then attributed to this master even if the power fails before the history in the
 /// database is updated.
-void PostgresqlDriver::promoteAtPosition(const LocalDataPosition &position)
+void PostgresqlDriver::recordPositionAndPromote(const LocalDataPosition &position)
 {
     WriteHistory history = position.writeHistory;
     if (history.lastEntryTerm() != m_activation.token)
@@ -79,22 +79,23 @@ void PostgresqlDriver::promoteAtPosition(const LocalDataPosition &position)
     // Remove recovery.signal, which an earlier clustd release may have left behind. With that file,
     // the promoted server would enter recovery again.
     (void)m_dataDirectory.removeRecoverySignal();
-    m_localSession.runQuery(commitRuleUpdateSql() + u"SELECT pg_promote(false);"_s,
-        config().timeouts.check, unlessStepChanges([this](const Result<QStringList> &result) {
+    m_localSession.runQuery(standbyNamesUpdateSql() + u"SELECT pg_promote(false);"_s,
+        config().timeouts.check, bindToCurrentStep([this](const Result<QStringList> &result) {
             if (result)
                 awaitPromotion(clusterNow() + config().timeouts.start);
             else
-                failAction(u"cannot be promoted: "_s + result.error().text(), lastFatalLogLine());
+                failRunningAction(
+                    u"cannot be promoted: "_s + result.error().text(), lastFatalLogLine());
         }));
 }
 
 /// Returns no SQL if `synchronous_standby_names` is unchanged. This avoids a configuration reload,
 /// which would delay a running promotion by wal_retrieve_retry_interval.
-QString PostgresqlDriver::commitRuleUpdateSql()
+QString PostgresqlDriver::standbyNamesUpdateSql()
 {
-    const QString rule = SynchronousStandbys::formatStandbyNames(m_commitRule);
+    const QString rule = SynchronousStandbys::formatStandbyNames(m_synchronousCommitRule);
     const bool isPresent = std::exchange(m_appliedStandbyNames, rule) == rule;
-    return isPresent ? QString() : SynchronousStandbys::setStandbyNamesSql(rule);
+    return isPresent ? QString() : SynchronousStandbys::buildStandbyNamesSql(rule);
 }
 
 /// Polls until the server has left recovery, and terminates queries that block the replay.
@@ -105,16 +106,16 @@ void PostgresqlDriver::awaitPromotion(Instant until)
     const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGracePeriod;
     const QString end = isGraceOver ? terminateBlockingQueriesSql() + u';' : QString();
     m_localSession.runQuery(prependStatements(end, queries::isInRecovery()),
-        config().timeouts.check, unlessStepChanges([this, until](const Result<bool> &isInRecovery) {
+        config().timeouts.check, bindToCurrentStep([this, until](const Result<bool> &isInRecovery) {
             const bool isPastDeadline = clusterNow() >= until;
             if (!isInRecovery)
-                failAction(isInRecovery.error().text(), lastFatalLogLine());
+                failRunningAction(isInRecovery.error().text(), lastFatalLogLine());
             else if (!*isInRecovery)
                 recordTenureInWriteHistory();
             else if (isPastDeadline && !isGettingOn())
-                failAction(u"is still a replica"_s);
+                failRunningAction(u"is still a replica"_s);
             else
-                scheduleUnlessStepChanges(kPromotionPollInterval, [=, this] {
+                continueStepAfterDelay(kPromotionPollInterval, [=, this] {
                     awaitPromotion(isPastDeadline ? clusterNow() + config().timeouts.start : until);
                 });
         }));
@@ -125,11 +126,12 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 /// wait as usual.
 void PostgresqlDriver::recordTenureInWriteHistory()
 {
-    m_localSession.runQuery(prependStatements(commitRuleUpdateSql(), queries::tenureStart()),
+    m_localSession.runQuery(
+        prependStatements(standbyNamesUpdateSql(), queries::tenureStartPosition()),
         config().timeouts.check,
-        unlessStepChanges([this](const Result<queries::TenureStart> &tenure) {
+        bindToCurrentStep([this](const Result<queries::TenureStartPosition> &tenure) {
             if (!tenure) {
-                failAction(tenure.error().text(), lastFatalLogLine());
+                failRunningAction(tenure.error().text(), lastFatalLogLine());
                 return;
             }
             // The promotion has replayed all WAL, so the write history in the database is up to
@@ -146,9 +148,9 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                 history.add({token, tenure->walPosition});
             m_localSession.runQuery(DatabaseRoleMaintainer::storeWriteHistorySql(history),
                 config().timeouts.check,
-                unlessStepChanges([this, history](const Result<QStringList> &written) {
+                bindToCurrentStep([this, history](const Result<QStringList> &written) {
                     if (!written) {
-                        failAction(written.error().text(), lastFatalLogLine());
+                        failRunningAction(written.error().text(), lastFatalLogLine());
                         return;
                     }
                     m_persistentState.recordRoleAndHistory(
@@ -156,7 +158,7 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                         history);
                     m_persistentState.setDivergenceLsn({});
                     m_persistentState.clearPositionBeforeRepair();
-                    if (!restartToResetRaisedSettings())
+                    if (!restartWithConfiguredSettings())
                         enterPrimaryRole();
                 }));
         }));
@@ -167,14 +169,14 @@ void PostgresqlDriver::recordTenureInWriteHistory()
 /// would inherit the raised values, and they could never be lowered. The server has no clients yet,
 /// so a restart is cheapest now.
 /// @return whether a restart has begun
-bool PostgresqlDriver::restartToResetRaisedSettings()
+bool PostgresqlDriver::restartWithConfiguredSettings()
 {
     // Do not restart if clustd has raised max_prepared_transactions. The data may hold more
     // prepared transactions than the configured value allows, and the server would then fail to
     // start.
-    if (!m_hasRaisedSettings
+    if (!m_areLimitsRaisedToMatchPrimary
         || !m_serverCommandLineOptions.filter(u"max_prepared_transactions="_s).isEmpty()
-        || std::exchange(m_termOfLastSettingsReset, m_activation.token) == m_activation.token)
+        || std::exchange(m_termOfLastRestartForSettings, m_activation.token) == m_activation.token)
         return false;
     qCInfo(lcDrivers).noquote() << config().name
             + u": it runs with the larger settings of the former primary -> restart it with its own"_s;
@@ -188,19 +190,19 @@ bool PostgresqlDriver::restartToResetRaisedSettings()
 
 void PostgresqlDriver::enterPrimaryRole()
 {
-    const bool isNew = !m_isPrimaryRestartedInSameTerm || m_isRestartingToResetSettings;
-    m_isPrimaryRestartedInSameTerm = m_isRestartingToResetSettings = false;
+    const bool isNew = !m_isRestartWithinTenure || m_isRestartingToResetSettings;
+    m_isRestartWithinTenure = m_isRestartingToResetSettings = false;
     if (!std::exchange(m_settingsMismatchMessage, {}).isEmpty())
         Q_EMIT alarmed(u"settings-differ"_s, {});
-    setStep(Step::Primary);
+    setStep(Step::RunningAsPrimary);
     m_followedMasterConninfo.clear();
     reportRepairProblem({});
-    finishAction(Outcome::ok());
-    m_databaseRoleMaintainer.startMaintaining(
+    finishRunningAction(Outcome::ok());
+    m_databaseRoleMaintainer.startMaintainingLoginRole(
         m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier));
     // A rewound replica cannot start until the new primary has run a checkpoint.
-    m_slowQuerySession.runQuery(u"CHECKPOINT;"_s, 1h,
-        unlessStepChanges([this](const auto &) { m_repair.startLeftoverCleanup(); }));
+    m_longRunningQuerySession.runQuery(u"CHECKPOINT;"_s, 1h,
+        bindToCurrentStep([this](const auto &) { m_repair.startOldDataCleanup(); }));
     m_onlineToolRunner.cancel();
     m_onlineToolRunner.start(
         makeToolChildSpec({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kRestorePartialWalScript),
@@ -211,7 +213,7 @@ void PostgresqlDriver::enterPrimaryRole()
         m_standbySlotsUpdater.startPolling();
     m_serverHealthMonitor.startPolling(true);
     // Update `synchronous_standby_names` if commits must now wait for different replicas.
-    if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
+    if (const QString statements = standbyNamesUpdateSql(); !statements.isEmpty())
         m_localSession.runQuery(statements, config().timeouts.check, [](const auto &) {});
     if (isNew)
         m_synchronousStandbys.startForNewTenure();

@@ -42,9 +42,10 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     m_databaseRoleMaintainer.setPassword(topology.password);
     if (!hasMasterChanged || topology.master.isEmpty())
         return;
-    configureMasterSessions();
-    if (m_step == Step::Replica && m_commitRule.isSynchronous() && topology.master != scope().node)
-        m_replayUnblocker.startPolling(topology.host);
+    pointSessionsAtMaster();
+    if (m_step == Step::RunningAsReplica && m_synchronousCommitRule.isSynchronous()
+        && topology.master != scope().node)
+        m_blockingQueryTerminator.startPolling(topology.host);
     m_wasRewindAttempted = false;
     // If the server was launched before the master was known and needs the master's WAL to start,
     // give it the master's address now.
@@ -63,15 +64,15 @@ void PostgresqlDriver::setTopology(const Topology &topology)
 /// `synchronous_standby_names` at once. If that fails, the update is repeated at promotion.
 void PostgresqlDriver::setCommitRule(const CommitRule &rule)
 {
-    if (std::exchange(m_commitRule, rule) == rule)
+    if (std::exchange(m_synchronousCommitRule, rule) == rule)
         return;
     m_synchronousStandbys.setCommitRule(rule);
     m_serverHealthMonitor.setSynchronous(rule.isSynchronous());
-    if (m_step != Step::Replica)
+    if (m_step != Step::RunningAsReplica)
         return;
     if (hasWeakSyncCommitSettings())
         restartServer(u"replication is synchronous, and its settings would weaken that"_s);
-    else if (const QString statements = commitRuleUpdateSql(); !statements.isEmpty())
+    else if (const QString statements = standbyNamesUpdateSql(); !statements.isEmpty())
         m_localSession.runQuery(
             statements, config().timeouts.check, [this](const Result<QStringList> &result) {
                 if (!result)
@@ -79,12 +80,12 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
             });
 }
 
-void PostgresqlDriver::configureMasterSessions()
+void PostgresqlDriver::pointSessionsAtMaster()
 {
     const ChildSpec psql = makeToolChildSpec(
         psqlCommand(settings().binDirectory, masterConninfo() + u" dbname=postgres"_s));
-    m_masterSession.setPsqlCommand(psql);
-    m_masterPollSession.setPsqlCommand(psql);
+    m_sessionToMaster.setPsqlCommand(psql);
+    m_pollSessionToMaster.setPsqlCommand(psql);
 }
 
 /// Switches to the other port on which the master's PostgreSQL may listen. The two candidates are:
@@ -92,11 +93,11 @@ void PostgresqlDriver::configureMasterSessions()
 /// - the port on which a primary was last reached.
 /// They can differ after a major upgrade on Debian. The replica's new server gets the next free
 /// port, while the upgraded primary keeps its old port.
-void PostgresqlDriver::switchToAlternateMasterPort()
+void PostgresqlDriver::tryOtherPortOfMaster()
 {
     const quint16 recorded = m_masterPortFile.readAll().toUShort();
     m_masterPort = m_masterPort == settings().port && recorded != 0 ? recorded : settings().port;
-    configureMasterSessions();
+    pointSessionsAtMaster();
 }
 
 void PostgresqlDriver::recordMasterPort(quint16 port)
@@ -133,9 +134,9 @@ void PostgresqlDriver::pollMaster()
 {
     const bool shouldFollow = !m_topology.master.isEmpty() && m_topology.master != scope().node
         && m_wasStartEverRequested && !m_activation.isOfMaster() && !m_repair.isRunning();
-    const bool canFollow = m_step == Step::Replica
-        || (m_step == Step::ShutDownAwaitingMaster && !m_isOperationRunning)
-        || (m_step == Step::Down && (!hasUsableData() || m_isRebuildRequested));
+    const bool canFollow = m_step == Step::RunningAsReplica
+        || (m_step == Step::StoppedUntilMasterKnown && !m_isBlockingOperationRunning)
+        || (m_step == Step::StoppedOrFailed && (!hasUsableData() || m_isRebuildRequested));
     if (!shouldFollow || !canFollow || !settings().pathValidationError().isEmpty())
         return;
     if (m_diskProbe.isDiskHung()) { // Any statement on the local server would hang too.
@@ -143,20 +144,21 @@ void PostgresqlDriver::pollMaster()
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
-    const bool isFollowing = m_step == Step::Replica && m_followedMasterConninfo == masterConninfo()
+    const bool isFollowing = m_step == Step::RunningAsReplica
+        && m_followedMasterConninfo == masterConninfo()
         && m_followedMasterTerm == m_topology.fencingToken && !m_isRebuildRequested;
     if (isFollowing && m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax) {
         scheduleMasterPoll(kMasterPollInterval);
         return;
     }
-    m_pendingMasterQuery.forget();
-    m_masterSession.runQuery(queries::masterState(), 5s,
-        unlessStepChanges(m_pendingMasterQuery.whileOn(
-            [this, isFollowing](const Result<queries::MasterState> &state) {
+    m_pendingMasterStateQuery.forget();
+    m_sessionToMaster.runQuery(queries::masterServerState(), 5s,
+        bindToCurrentStep(m_pendingMasterStateQuery.whileOn(
+            [this, isFollowing](const Result<queries::MasterServerState> &state) {
                 if (!state)
                     m_replicaLagMonitor.setNotStreamingReason(state.error().text());
                 if (!state && !isFollowing)
-                    switchToAlternateMasterPort();
+                    tryOtherPortOfMaster();
                 if (!state || !state->isPromoted)
                     scheduleMasterPoll(state ? kMasterPollRetryDelay : kMasterPollInterval);
                 else if (isFollowing)
@@ -166,7 +168,7 @@ void PostgresqlDriver::pollMaster()
             })));
 }
 
-void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &master)
+void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterServerState &master)
 {
     const WriteHistory masterHistory = master.writeHistory;
     // Retry shortly if the master is promoted but has not yet added its own term to the write
@@ -177,18 +179,19 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
     }
     m_masterWriteHistory = masterHistory;
     m_masterSystemId = master.systemIdentifier;
-    m_persistentState.capPositionBeforeRepair(
+    m_persistentState.limitPositionBeforeRepairTo(
         {masterHistory.lastEntryTerm(), master.flushedPosition});
-    using DatabaseKind = FollowDecisionInputs::DatabaseKind;
-    const DatabaseKind surveyed = m_userDataSystemId == 0 ? DatabaseKind::UnmanagedEmpty
-                                                          : DatabaseKind::UnmanagedWithUserData;
+    using DatabaseKind = FollowDecisionInputs::ManagementState;
+    const DatabaseKind surveyed = m_systemIdIfNotEmpty == 0
+        ? DatabaseKind::NeverManagedEmpty
+        : DatabaseKind::NeverManagedWithUserData;
     const FollowDecisionInputs facts{.isRebuildRequested
         = m_isRebuildRequested || m_persistentState.isDataReplacementRequested(),
         .hasUsableData = hasUsableData(),
         .isUnrelatedDatabase = m_controlData && m_controlData->systemIdentifier != m_masterSystemId,
-        .databaseKind = m_inspectedDataPosition ? surveyed : DatabaseKind::Managed,
+        .managementState = m_inspectedDataPosition ? surveyed : DatabaseKind::Managed,
         .isMasterChosenByOperator = m_topology.didOperatorChooseMasterDatabase,
-        .isServerStartDeferred = m_step == Step::ShutDownAwaitingMaster};
+        .isServerStartDeferred = m_step == Step::StoppedUntilMasterKnown};
     using ExistingData = BaseBackupJob::LocalDataState;
     const QString otherDatabase = u"it holds another database than the master"_s;
     switch (decideFollowStep(facts)) {
@@ -196,9 +199,9 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
         return takeBaseBackup(u"a new copy was asked for"_s, ExistingData::Diverged);
     case FollowStep::CloneBecauseNoUsableData:
         return takeBaseBackup(u"there are no data yet"_s, ExistingData::MissingOrBehind);
-    case FollowStep::CloneOverEmptyDatabase:
+    case FollowStep::CloneBecauseDatabaseEmpty:
         return takeBaseBackup(otherDatabase, ExistingData::Diverged);
-    case FollowStep::CloneAndKeepOldData:
+    case FollowStep::MoveDataAsideAndClone:
         return takeBaseBackup(otherDatabase, ExistingData::UnrelatedDatabase);
     case FollowStep::AwaitOperator:
         return reportRepairProblem({u"%1 holds a database in use, and not that of %2"_s.arg(
@@ -209,16 +212,16 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterState &maste
         return launchServer(ServerStartMode::Replica);
     case FollowStep::CompareWriteHistories:
         return queryRunningServerPosition(
-            unlessStepChanges([this, masterHistory](const std::optional<LocalDataPosition> &local) {
+            bindToCurrentStep([this, masterHistory](const std::optional<LocalDataPosition> &local) {
                 if (local)
-                    followMasterOrRepair(*local, masterHistory);
+                    followMasterOrRepairReplica(*local, masterHistory);
                 else
                     scheduleMasterPoll(kMasterPollRetryDelay);
             }));
     }
 }
 
-void PostgresqlDriver::followMasterOrRepair(
+void PostgresqlDriver::followMasterOrRepairReplica(
     const LocalDataPosition &local, const WriteHistory &master)
 {
     const HistoryComparisonResult step = compareWriteHistories({.localHistory = local.writeHistory,
@@ -230,14 +233,14 @@ void PostgresqlDriver::followMasterOrRepair(
         .isStreaming = m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax,
         .wasRewindAttempted = m_wasRewindAttempted});
     switch (step.action) {
-    case HistoryComparisonResult::Action::Follow:
+    case HistoryComparisonResult::ReplicaAction::Follow:
         return startFollowingMaster(master);
-    case HistoryComparisonResult::Action::Wait:
+    case HistoryComparisonResult::ReplicaAction::Wait:
         return scheduleMasterPoll(kMasterPollInterval);
-    case HistoryComparisonResult::Action::Clone:
+    case HistoryComparisonResult::ReplicaAction::Clone:
         return takeBaseBackup(u"pg_rewind did not bring it back to the master's history"_s,
             BaseBackupJob::LocalDataState::Diverged);
-    case HistoryComparisonResult::Action::Rewind:
+    case HistoryComparisonResult::ReplicaAction::Rewind:
         m_wasRewindAttempted = true;
         return stopAndRepair(u"it has writes that the master does not have"_s, [this, step] {
             m_repair.startRewind({m_topology.host, masterConninfo()}, step.divergenceLsn);
@@ -284,8 +287,8 @@ QString PostgresqlDriver::computeReplicationSlotName() const
 void PostgresqlDriver::prepareReplicationSlots()
 {
     const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_replicationSlotName);
-    m_masterSession.runQuery(
-        query, 5s, unlessStepChanges([this](const Result<QStringList> &failoverSlots) {
+    m_sessionToMaster.runQuery(
+        query, 5s, bindToCurrentStep([this](const Result<QStringList> &failoverSlots) {
             if (!failoverSlots) {
                 m_replicaLagMonitor.setNotStreamingReason(failoverSlots.error().text());
                 scheduleMasterPoll(kMasterPollInterval);
@@ -307,9 +310,9 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
 {
     // Set `synchronous_standby_names` while the server is still a replica. Even its first commit
     // after a promotion then waits for the other replicas.
-    const QString names = SynchronousStandbys::formatStandbyNames(m_commitRule);
+    const QString names = SynchronousStandbys::formatStandbyNames(m_synchronousCommitRule);
     const QString rule
-        = names.isEmpty() ? QString() : SynchronousStandbys::setStandbyNamesSql(names);
+        = names.isEmpty() ? QString() : SynchronousStandbys::buildStandbyNamesSql(names);
     // Reload the settings in the same query, so that streaming starts without delay. Synchronous
     // commits on the master may be blocked until this replica streams.
     m_localSession.runQuery(extraSql
@@ -318,7 +321,7 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
                   m_replicationSlotName, sqlLiteral(replicationConninfo(scope().node)))
             + rule,
         config().timeouts.check,
-        unlessStepChanges([this, names, address = masterConninfo(),
+        bindToCurrentStep([this, names, address = masterConninfo(),
                               token = m_topology.fencingToken](const Result<QStringList> &result) {
             if (!result) {
                 scheduleMasterPoll(kMasterPollRetryDelay);
@@ -329,7 +332,7 @@ void PostgresqlDriver::configureReplication(const QString &extraSql)
             if (!names.isEmpty())
                 m_appliedStandbyNames = names;
             m_wasRewindAttempted = false;
-            m_masterSession.close({}); // Free the connection slot on the master.
+            m_sessionToMaster.close({}); // Free the connection slot on the master.
             qCInfo(lcDrivers).noquote()
                 << u"%1: replicates from %2"_s.arg(config().name, m_topology.master);
             reportRepairProblem({});
@@ -350,14 +353,14 @@ void PostgresqlDriver::diagnoseStalledStream()
         return;
     }
     m_onlineToolRunner.start(
-        spec, u"psql"_s, 10s, unlessStepChanges([this](const Result<QStringList> &lines) {
+        spec, u"psql"_s, 10s, bindToCurrentStep([this](const Result<QStringList> &lines) {
             if (!lines) {
                 m_replicaLagMonitor.setNotStreamingReason(lines.error().text());
                 scheduleMasterPoll(kMasterPollInterval);
                 return;
             }
             queryRunningServerPosition(
-                unlessStepChanges([this](const std::optional<LocalDataPosition> &local) {
+                bindToCurrentStep([this](const std::optional<LocalDataPosition> &local) {
                     if (!local) {
                         scheduleMasterPoll(kMasterPollRetryDelay);
                         return;
@@ -367,8 +370,8 @@ void PostgresqlDriver::diagnoseStalledStream()
                             * m_controlData->walSegmentSize,
                         m_controlData->walSegmentSize};
                     const Query<bool> query = queries::hasWalFile(next.name().right(16));
-                    m_masterSession.runQuery(
-                        query, 5s, unlessStepChanges([this](const Result<bool> &hasWal) {
+                    m_sessionToMaster.runQuery(
+                        query, 5s, bindToCurrentStep([this](const Result<bool> &hasWal) {
                             const bool isWaitingForArchive
                                 = !loadServerConfig().value(u"restore_command"_s).isEmpty()
                                 && m_replicaLagMonitor.receiveStallDuration()
@@ -390,7 +393,7 @@ void PostgresqlDriver::verifyReplicationSettings()
     m_localSession.runQuery(
         queries::doSettingsMatch({{u"primary_slot_name"_s, m_replicationSlotName},
             {u"primary_conninfo"_s, replicationConninfo(scope().node)}}),
-        config().timeouts.check, unlessStepChanges([this](const Result<bool> &isConfigured) {
+        config().timeouts.check, bindToCurrentStep([this](const Result<bool> &isConfigured) {
             // Configure replication again if the settings were changed. Also do so if the replica
             // uses a slot, which may have to be created again. The master drops the slot of a
             // replica that stays disconnected for a long time.
@@ -422,21 +425,21 @@ void PostgresqlDriver::scheduleStaggeredRestart(const QString &why)
 {
     const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(scope().node), 0);
     QTimer::singleShot(turn * kMasterPollInterval, this,
-        unlessStepChanges([this, why] { restartIfAllReplicasAreStreaming(why); }));
+        bindToCurrentStep([this, why] { restartIfAllReplicasAreStreaming(why); }));
 }
 
 /// Restarts this replica only if all replicas are streaming. A setting that prevents the server
 /// from starting then cannot take all replicas down.
 void PostgresqlDriver::restartIfAllReplicasAreStreaming(const QString &why)
 {
-    if (m_step != Step::Replica || isPaused() || m_topology.master.isEmpty())
+    if (m_step != Step::RunningAsReplica || isPaused() || m_topology.master.isEmpty())
         return;
-    m_masterSession.runQuery(queries::areAllReplicasStreaming(m_topology.machines), 5s,
-        unlessStepChanges([this, why](const Result<bool> &areAllStreaming) {
+    m_sessionToMaster.runQuery(queries::areAllReplicasStreaming(m_topology.machines), 5s,
+        bindToCurrentStep([this, why](const Result<bool> &areAllStreaming) {
             if (areAllStreaming && *areAllStreaming)
                 restartServer(why);
             else
-                m_masterSession.close({});
+                m_sessionToMaster.close({});
         }));
 }
 
@@ -465,7 +468,7 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
         ExecDriver::stop(
             m_activation, beginBlockingOperation([repair](const Outcome &) { repair(); }));
     };
-    if (m_step != Step::Replica) {
+    if (m_step != Step::RunningAsReplica) {
         // A machine that never had data has acknowledged no commits, so it votes with an empty
         // position during the repair.
         if (!m_persistentState.hasEverHadData())
@@ -476,12 +479,12 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
     // Save the current WAL position. The machine votes with the saved position until the repaired
     // replica has caught up (D5).
     queryRunningServerPosition(
-        unlessStepChanges([this, stop](const std::optional<LocalDataPosition> &position) {
+        bindToCurrentStep([this, stop](const std::optional<LocalDataPosition> &position) {
             if (!position) {
                 scheduleMasterPoll(kMasterPollRetryDelay);
                 return;
             }
-            m_persistentState.recordPositionBeforeRepair(toDataCopy(*position));
+            m_persistentState.recordPositionBeforeRepair(toReportedPosition(*position));
             stop();
         }));
 }
@@ -498,7 +501,7 @@ void PostgresqlDriver::takeBaseBackup(
 /// Requests a new base backup. A base backup that is in progress starts over.
 void PostgresqlDriver::requestReplicaRebuild()
 {
-    if (m_step == Step::Primary || m_step == Step::Promoting)
+    if (m_step == Step::RunningAsPrimary || m_step == Step::Promoting)
         return;
     m_isRebuildRequested = true;
     if (m_repair.isRunning()) {
@@ -507,7 +510,7 @@ void PostgresqlDriver::requestReplicaRebuild()
         // The server is still starting, and may wait forever for WAL that no longer exists. Abort
         // that start. Mark the data as unusable, so that a base backup replaces them.
         m_persistentState.setDataUnusable(true);
-        abortOperationOrRepair();
+        abortBlockingWork();
     } else {
         scheduleMasterPoll(0ms);
     }
@@ -529,7 +532,7 @@ void PostgresqlDriver::onRepairFinished(bool isRepaired)
     else if (hasUsableData())
         prepareStart();
     else {
-        setStep(Step::Down);
+        setStep(Step::StoppedOrFailed);
         scheduleMasterPoll(0ms);
     }
 }

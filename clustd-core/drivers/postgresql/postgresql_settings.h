@@ -14,8 +14,8 @@ struct PostgresqlSettings
     QString dataDirectory;
     QString
         binDirectory; ///< The directory that contains postgres, pg_rewind and the other programs.
-    QString
-        externalConfigFile; ///< The path of postgresql.conf; empty if it is in the data directory.
+    QString configFileOutsideDataDirectory; ///< The path of postgresql.conf; empty if it is in the
+                                            ///< data directory.
     QString hbaFile; ///< The path of pg_hba.conf.
     quint16 port = 5432;
     bool isSynchronous = false;
@@ -29,26 +29,29 @@ struct PostgresqlSettings
     /// The system account that owns the data directory. If unset, clustd's own account is used.
     std::optional<Account> ownerAccount;
     ExecSettings
-        serverExecSettings; ///< The command, account and stop signal of the server process.
+        serverProcessSettings; ///< The command, account and stop signal of the server process.
 
     /// The path of postgresql.conf.
     [[nodiscard]] QString postgresqlConfPath() const
     {
-        return externalConfigFile.isEmpty() ? dataDirectory + QStringLiteral("/postgresql.conf")
-                                            : externalConfigFile;
+        return configFileOutsideDataDirectory.isEmpty()
+            ? dataDirectory + QStringLiteral("/postgresql.conf")
+            : configFileOutsideDataDirectory;
     }
 
     /// Returns an error message if the configured postgresql.conf does not exist, which means that
     /// pg_createcluster has not been run on this machine. Otherwise returns an empty string.
     [[nodiscard]] QString missingConfigFileError() const
     {
-        if (externalConfigFile.isEmpty() || QFileInfo::exists(externalConfigFile))
+        if (configFileOutsideDataDirectory.isEmpty()
+            || QFileInfo::exists(configFileOutsideDataDirectory))
             return {};
         // The path has the form "/etc/postgresql/15/main/postgresql.conf".
         return QStringLiteral(
             "%1 is missing; run 'pg_createcluster %2' here, with the --port that it "
             "has on the other machines, then 'clustd reload'")
-            .arg(externalConfigFile, externalConfigFile.section(u'/', 3, 4).replace(u'/', u' '));
+            .arg(configFileOutsideDataDirectory,
+                configFileOutsideDataDirectory.section(u'/', 3, 4).replace(u'/', u' '));
     }
 
     /// Returns an error message if postgresql.conf is missing or the data directory is unsafe to
@@ -60,8 +63,8 @@ struct PostgresqlSettings
     /// ownerAccount.
     [[nodiscard]] QString pathValidationError() const
     {
-        if (!missingConfigFileError().isEmpty() || externalConfigFile.isEmpty() || !ownerAccount
-            || untrustedLinkOrFileOwner(externalConfigFile) == 0)
+        if (!missingConfigFileError().isEmpty() || configFileOutsideDataDirectory.isEmpty()
+            || !ownerAccount || findUserControllingPath(configFileOutsideDataDirectory) == 0)
             return missingConfigFileError();
         QFileInfo existingPath(dataDirectory);
         while (!existingPath.exists() && !existingPath.isRoot())
@@ -70,7 +73,7 @@ struct PostgresqlSettings
             return {};
         return QStringLiteral("%1 names the data directory %2, which does not belong to the owner "
                               "of that file; if it is right, run 'install -d -m 700 -o %3 %2'")
-            .arg(externalConfigFile, dataDirectory, QString::number(ownerAccount->uid));
+            .arg(configFileOutsideDataDirectory, dataDirectory, QString::number(ownerAccount->uid));
     }
 
     friend bool operator==(const PostgresqlSettings &, const PostgresqlSettings &) = default;

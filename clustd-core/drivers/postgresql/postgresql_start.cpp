@@ -71,7 +71,7 @@ ServerConfig PostgresqlDriver::loadServerConfig() const
 
 void PostgresqlDriver::prepareStart()
 {
-    setStep(Step::Preparing);
+    setStep(Step::InspectingDataDirectory);
     m_offlineToolRunner.start(makeToolChildSpec({settings().binDirectory + u"/pg_controldata"_s,
                                   u"-D"_s, m_dataDirectory.path()}),
         u"pg_controldata"_s, kControlDataTimeout,
@@ -80,7 +80,7 @@ void PostgresqlDriver::prepareStart()
             if (control)
                 onControlDataRead(*control);
             else
-                failAction(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
+                failRunningAction(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
                     lines ? u"pg_controldata says nothing of use"_s : lines.error().text()));
         }));
 }
@@ -88,7 +88,7 @@ void PostgresqlDriver::prepareStart()
 void PostgresqlDriver::onControlDataRead(const ControlData &control)
 {
     m_controlData = control;
-    m_walEndBeforeLaunch.reset();
+    m_walEndBeforeServerStart.reset();
     if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSingleUserInspection())
         detectManualPromotion();
     switch (decideStartStep(collectStartDecisionInputs())) {
@@ -109,7 +109,7 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
 /// clustd has never run it and it is not a standby, for example after pg_upgrade.
 bool PostgresqlDriver::needsSingleUserInspection() const
 {
-    return !m_persistentState.isManagedDatabase(m_controlData->systemIdentifier)
+    return !m_persistentState.isManagedSystemId(m_controlData->systemIdentifier)
         && !m_inspectedDataPosition && !m_dataDirectory.hasStandbySignal();
 }
 
@@ -132,8 +132,8 @@ StartDecisionInputs PostgresqlDriver::collectStartDecisionInputs() const
         dataState = written == m_activation.token ? DataState::PrimaryInCurrentTenure
                                                   : DataState::PrimaryInEarlierTenure;
     else if (isUntouched && m_inspectedDataPosition)
-        dataState = m_userDataSystemId == 0 ? DataState::UnmanagedEmpty
-                                            : DataState::UnmanagedWithUserData;
+        dataState = m_systemIdIfNotEmpty == 0 ? DataState::NeverManagedEmpty
+                                              : DataState::NeverManagedWithUserData;
     const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
     const MasterLocation master = m_activation.isOfMaster() ? MasterLocation::ThisMachine
         : isElsewhere                                       ? MasterLocation::OtherMachine
@@ -148,8 +148,8 @@ void PostgresqlDriver::inspectInSingleUserMode(const QString &database)
 {
     QStringList argv{
         settings().binDirectory + u"/postgres"_s, u"--single"_s, u"-D"_s, m_dataDirectory.path()};
-    if (!settings().externalConfigFile.isEmpty())
-        argv += {u"-c"_s, u"config_file="_s + settings().externalConfigFile};
+    if (!settings().configFileOutsideDataDirectory.isEmpty())
+        argv += {u"-c"_s, u"config_file="_s + settings().configFileOutsideDataDirectory};
     argv += serverCommandLineOptions(
         ServerStartMode::Primary, settings(), loadServerConfig(), *m_controlData);
     for (const char *setting : {"lc_messages=C", "log_destination=stderr", "logging_collector=off",
@@ -173,7 +173,7 @@ void PostgresqlDriver::inspectInSingleUserMode(const QString &database)
             else if (lines)
                 onDatabaseInspected(*lines);
             else
-                failAction(lines.error().text());
+                failRunningAction(lines.error().text());
         }),
         create + account + queries::inspectStoppedDatabase().sql.toUtf8());
 }
@@ -183,12 +183,12 @@ void PostgresqlDriver::onDatabaseInspected(const QStringList &lines)
     const std::optional<queries::DatabaseInspection> found
         = queries::inspectStoppedDatabase().parse(lines);
     if (!found) {
-        failAction(
+        failRunningAction(
             u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
         return;
     }
     m_inspectedDataPosition = LocalDataPosition{found->writeHistory, 0};
-    m_userDataSystemId = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
+    m_systemIdIfNotEmpty = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
         ? m_controlData->systemIdentifier.toULongLong()
         : 0;
     prepareStart(); // The inspection has changed pg_control, so read it again.
@@ -223,13 +223,13 @@ void PostgresqlDriver::detectManualPromotion()
 
 void PostgresqlDriver::deferStartUntilMasterKnown()
 {
-    setStep(Step::ShutDownAwaitingMaster);
-    finishAction(Outcome::ok());
+    setStep(Step::StoppedUntilMasterKnown);
+    finishRunningAction(Outcome::ok());
     scheduleMasterPoll(0ms);
     const bool wasManagedPrimary
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary;
     if (wasManagedPrimary && !m_dataDirectory.isPointInTimeRecoveryPending())
-        scheduleUnlessStepChanges(
+        continueStepAfterDelay(
             kFormerPrimaryElectionTimeout, [this] { launchServer(ServerStartMode::Replica); });
 }
 
@@ -242,28 +242,28 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     m_lastCpuTicks = 0;
     m_startupOutput.clear();
     if (const Result<void> written = writeConfigFilesForLaunch(as); !written) {
-        failAction(written.error().text());
+        failRunningAction(written.error().text());
         return;
     }
     // Use synchronous replication if the cluster has agreed on it, even if this machine's
     // configuration file does not enable it. Safety must not depend on a local file (J1).
     PostgresqlSettings effective = settings();
-    effective.isSynchronous = effective.isSynchronous || m_commitRule.isSynchronous();
+    effective.isSynchronous = effective.isSynchronous || m_synchronousCommitRule.isSynchronous();
     m_hasSyncCommitOverrides = effective.isSynchronous;
     m_serverCommandLineOptions
         = serverCommandLineOptions(as, effective, loadServerConfig(), *m_controlData);
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_dataDirectory.majorVersion() >= kAllowAlterSystemVersionMin)
         m_serverCommandLineOptions += {u"-c"_s, u"allow_alter_system=on"_s};
-    m_hasRaisedSettings = as == ServerStartMode::Replica
-        && !describeSettingsBelowPrimary(loadServerConfig(), *m_controlData).isEmpty();
+    m_areLimitsRaisedToMatchPrimary = as == ServerStartMode::Replica
+        && !describeSettingsLowerThanPrimary(loadServerConfig(), *m_controlData).isEmpty();
     m_replicationSlotName = computeReplicationSlotName();
     ExecDriver::start(m_activation, beginBlockingOperation([this, as](const Outcome &outcome) {
         const QString fatalLine = outcome.isOk ? QString() : lastFatalLogLine();
         if (outcome.isOk)
             onServerLaunched(as);
         else
-            failAction(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
+            failRunningAction(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
     }));
 }
 
@@ -282,11 +282,11 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
         : QString();
     DataDirectory::AutoConfSettings changes = autoConfChangesForParameters(settings());
     changes[u"primary_conninfo"_s] = from;
-    changes.insert(autoConfChangesToResetSlots(isReplica, loadServerConfig()));
+    changes.insert(slotSettingsToReset(isReplica, loadServerConfig()));
     const QString standbys = loadServerConfig().value(u"synchronous_standby_names"_s);
-    if (m_commitRule.isSynchronous())
+    if (m_synchronousCommitRule.isSynchronous())
         changes[u"synchronous_standby_names"_s]
-            = SynchronousStandbys::formatStandbyNames(m_commitRule);
+            = SynchronousStandbys::formatStandbyNames(m_synchronousCommitRule);
     else if (standbys.isEmpty() || SynchronousStandbys::isFormattedByClustd(standbys))
         changes[u"synchronous_standby_names"_s] = QString();
     m_appliedStandbyNames = changes.value(u"synchronous_standby_names"_s);
@@ -300,11 +300,13 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
     if (done && isReplica)
         m_dataDirectory.removeUnusedTimelineHistories(m_controlData->timeline);
     const Result<bool> admitted = done ? ensureRequiredHbaRules() : Result<bool>(false);
-    const QString startFile = QFileInfo(settings().externalConfigFile).path() + u"/start.conf"_s;
-    const Result<bool> isAutostartDisabled = admitted && !settings().externalConfigFile.isEmpty()
+    const QString startFile
+        = QFileInfo(settings().configFileOutsideDataDirectory).path() + u"/start.conf"_s;
+    const Result<bool> isAutostartDisabled
+        = admitted && !settings().configFileOutsideDataDirectory.isEmpty()
         ? disableDebianAutoStart(startFile,
-            accountForEditingFile(
-                startFile, settings().externalConfigFile, settings().ownerAccount))
+            chooseFileEditingAccount(
+                startFile, settings().configFileOutsideDataDirectory, settings().ownerAccount))
         : Result<bool>(false);
     for (const Result<bool> &step : {admitted, isAutostartDisabled}) {
         if (done && !step)
@@ -326,7 +328,7 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
 /// take effect only at the server's next start.
 void PostgresqlDriver::onAdjusted()
 {
-    if (m_step != Step::Replica && m_step != Step::Primary)
+    if (m_step != Step::RunningAsReplica && m_step != Step::RunningAsPrimary)
         return;
     if (const Result<void> written
         = m_dataDirectory.updateAutoConf(autoConfChangesForParameters(settings()));
@@ -350,24 +352,24 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
     m_startupOutput.clear();
     const auto server = m_dataDirectory.readPostmasterInfo();
     if (!server) {
-        failAction(u"the server has ended"_s, lastFatalLogLine());
+        failRunningAction(u"the server has ended"_s, lastFatalLogLine());
         return;
     }
     ChildSpec spec = makeToolChildSpec(psqlCommand(settings().binDirectory,
         u"host='%1' port=%2 user='%3' dbname=postgres"_s.arg(
             server->socketDirectory, QString::number(server->port), serverUserName())));
     m_localSession.setPsqlCommand(spec);
-    m_slowQuerySession.setPsqlCommand(spec);
+    m_longRunningQuerySession.setPsqlCommand(spec);
     m_diskProbe.startProbing(config().timeouts.check);
     if (hasWeakSyncCommitSettings()) {
         restartServer(u"replication became synchronous while it started"_s);
     } else if (as == ServerStartMode::Primary) {
         setStep(Step::Promoting);
-        m_isPrimaryRestartedInSameTerm
+        m_isRestartWithinTenure
             = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
                   .lastEntryTerm()
             == m_activation.token;
-        if (m_isPrimaryRestartedInSameTerm)
+        if (m_isRestartWithinTenure)
             enterPrimaryRole();
         else
             recordTenureInWriteHistory();
@@ -375,17 +377,17 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
         setStep(Step::Promoting);
         awaitPromotion(clusterNow() + config().timeouts.start);
     } else {
-        setStep(Step::Replica);
+        setStep(Step::RunningAsReplica);
         m_standbySignalWatcher.addPath(m_dataDirectory.standbySignalPath());
         m_serverHealthMonitor.startPolling(false);
         // Restart the alarm's delay, so that the replica has time to connect to the master.
         m_replicaLagMonitor.updateStreamingAlarm(true);
-        restartIfSettingsTooLow();
+        restartIfLimitsBelowPrimary();
         if (m_activation.isOfMaster()) {
             promote();
         } else {
-            finishAction(Outcome::ok());
-            m_repair.startLeftoverCleanup();
+            finishRunningAction(Outcome::ok());
+            m_repair.startOldDataCleanup();
             scheduleMasterPoll(0ms);
         }
     }
@@ -397,7 +399,7 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
 /// because clustd overrides both settings on the command line.
 bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 {
-    if (!m_commitRule.isSynchronous() || m_hasSyncCommitOverrides)
+    if (!m_synchronousCommitRule.isSynchronous() || m_hasSyncCommitOverrides)
         return false;
     const ServerConfig config = loadServerConfig();
     const QString commit = config.value(u"synchronous_commit"_s).toLower();
@@ -408,7 +410,7 @@ bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 
 /// Restarts the replica if settings such as max_connections are below the primary's. PostgreSQL
 /// pauses WAL replay in that case.
-void PostgresqlDriver::restartIfSettingsTooLow()
+void PostgresqlDriver::restartIfLimitsBelowPrimary()
 {
     const Instant now = clusterNow();
     if (m_onlineToolRunner.isRunning() || now - m_settingsComparedAt < kSettingsCompareInterval)
@@ -426,13 +428,14 @@ void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool 
     m_onlineToolRunner.start(makeToolChildSpec({settings().binDirectory + u"/pg_controldata"_s,
                                  u"-D"_s, m_dataDirectory.path()}),
         u"pg_controldata"_s, kControlDataTimeout,
-        unlessStepChanges([this, then](const Result<QStringList> &lines) {
+        bindToCurrentStep([this, then](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
             if (!control) {
                 then(false);
                 return;
             }
-            const QStringList smaller = describeSettingsBelowPrimary(loadServerConfig(), *control);
+            const QStringList smaller
+                = describeSettingsLowerThanPrimary(loadServerConfig(), *control);
             const QString text = smaller.isEmpty() ? QString()
                                                    : smaller.join(u", "_s)
                     + u" -> the replica runs with the larger value. To fix: set it here too, or "
@@ -440,7 +443,7 @@ void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool 
             if (std::exchange(m_settingsMismatchMessage, text) != text)
                 Q_EMIT alarmed(u"settings-differ"_s, text);
             if (smaller.isEmpty()) {
-                if (m_hasRaisedSettings)
+                if (m_areLimitsRaisedToMatchPrimary)
                     scheduleStaggeredRestart(
                         u"it needs no larger settings than its own any more"_s);
                 then(false);
@@ -448,7 +451,7 @@ void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool 
             }
             m_localSession.runQuery(
                 queries::isAnySettingBelowMinimum(control->minHotStandbySettings),
-                config().timeouts.check, unlessStepChanges([then](const Result<bool> &isBelow) {
+                config().timeouts.check, bindToCurrentStep([then](const Result<bool> &isBelow) {
                     then(isBelow && *isBelow);
                 }));
         }));

@@ -126,7 +126,7 @@ public:
         // Debian's pg_createcluster has yet to run, and will put both files in the same directory.
         const QDir directory(pgSettings.missingConfigFileError().isEmpty()
                 ? pgSettings.dataDirectory
-                : QFileInfo(pgSettings.externalConfigFile).path());
+                : QFileInfo(pgSettings.configFileOutsideDataDirectory).path());
         pgSettings.hbaFile
             = directory.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
         pgSettings.port = quint16(section.integer(u"port"_s, 1, 65535)
@@ -145,7 +145,7 @@ public:
         }
         pgSettings.extraConninfo = readConnectionOptions(section);
         pgSettings.customCloneCommand = readCommand(section, u"copy"_s, reading);
-        pgSettings.serverExecSettings = buildExecSettings(pgSettings);
+        pgSettings.serverProcessSettings = buildExecSettings(pgSettings);
         return Settings(pgSettings);
     }
 
@@ -163,7 +163,8 @@ public:
     [[nodiscard]] QList<ExclusiveResource> owned(const Settings &settings) const override
     {
         const auto &pgSettings = settings.as<PostgresqlSettings>();
-        const QString key = pgSettings.externalConfigFile.isEmpty() ? u"data_dir"_s : u"cluster"_s;
+        const QString key
+            = pgSettings.configFileOutsideDataDirectory.isEmpty() ? u"data_dir"_s : u"cluster"_s;
         QList<ExclusiveResource> resources{ownedPath(pgSettings.dataDirectory, key),
             {ExclusiveResource::Kind::Port, QString::number(pgSettings.port), u"port"_s}};
         if (const QString unit = packagedSystemdUnit(pgSettings); !unit.isEmpty())
@@ -281,10 +282,10 @@ private:
     static QString packagedSystemdUnit(const PostgresqlSettings &pgSettings)
     {
         // The path has the form "/etc/postgresql/15/main/postgresql.conf".
-        return pgSettings.externalConfigFile.isEmpty()
+        return pgSettings.configFileOutsideDataDirectory.isEmpty()
             ? InstallationLocator::redHatSystemdUnit(pgSettings.dataDirectory)
             : u"postgresql@%1.service"_s.arg(
-                pgSettings.externalConfigFile.section(u'/', 3, 4).replace(u'/', u'-'));
+                pgSettings.configFileOutsideDataDirectory.section(u'/', 3, 4).replace(u'/', u'-'));
     }
 
     static ServerConfig readServerConfig(const PostgresqlSettings &pgSettings)
@@ -345,11 +346,13 @@ private:
             return;
         }
         const QString directory = u"/%1/%2"_s.arg(match.captured(1), match.captured(2));
-        pgSettings.externalConfigFile = u"/etc/postgresql"_s + directory + u"/postgresql.conf"_s;
+        pgSettings.configFileOutsideDataDirectory
+            = u"/etc/postgresql"_s + directory + u"/postgresql.conf"_s;
         pgSettings.binDirectory = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
         const ScopedFileSystemUser asOwner(
-            findNonRootAccount(untrustedLinkOrFileOwner(pgSettings.externalConfigFile)));
-        const QString data = ServerConfig(pgSettings.externalConfigFile).value(u"data_directory"_s);
+            findNonRootAccount(findUserControllingPath(pgSettings.configFileOutsideDataDirectory)));
+        const QString data
+            = ServerConfig(pgSettings.configFileOutsideDataDirectory).value(u"data_directory"_s);
         pgSettings.dataDirectory = data.isEmpty() ? u"/var/lib/postgresql"_s + directory : data;
     }
 
@@ -372,11 +375,11 @@ private:
     ///    witness.
     static void resolveServerAccount(PostgresqlSettings &pgSettings)
     {
-        uid_t uid = pgSettings.externalConfigFile.isEmpty()
+        uid_t uid = pgSettings.configFileOutsideDataDirectory.isEmpty()
             ? 0
-            : untrustedLinkOrFileOwner(pgSettings.externalConfigFile);
+            : findUserControllingPath(pgSettings.configFileOutsideDataDirectory);
         if (uid == 0)
-            uid = untrustedLinkOrFileOwner(pgSettings.dataDirectory);
+            uid = findUserControllingPath(pgSettings.dataDirectory);
         pgSettings.ownerAccount = findNonRootAccount(uid);
         if (uid != 0 || ::geteuid() != 0)
             return;
@@ -395,8 +398,9 @@ private:
         // Up to PostgreSQL 14, keep the statistics files in the data directory. Debian's
         // configuration puts them in a directory under /run that only pg_ctlcluster creates.
         constexpr int kFirstWithoutStatsFiles = 15;
-        if (!pgSettings.externalConfigFile.isEmpty()
-            && pgSettings.externalConfigFile.section(u'/', 3, 3).toInt() < kFirstWithoutStatsFiles)
+        if (!pgSettings.configFileOutsideDataDirectory.isEmpty()
+            && pgSettings.configFileOutsideDataDirectory.section(u'/', 3, 3).toInt()
+                < kFirstWithoutStatsFiles)
             parameters.emplace_back(u"stats_temp_directory"_s, u"pg_stat_tmp"_s);
         std::erase_if(parameters, [&pgSettings](const auto &usual) {
             return std::any_of(pgSettings.serverParameters.begin(),
@@ -405,8 +409,8 @@ private:
                 });
         });
         parameters.emplace_back(u"lc_messages"_s, u"C"_s); // clustd parses the server's messages.
-        if (!pgSettings.externalConfigFile.isEmpty())
-            parameters.emplace_back(u"config_file"_s, pgSettings.externalConfigFile);
+        if (!pgSettings.configFileOutsideDataDirectory.isEmpty())
+            parameters.emplace_back(u"config_file"_s, pgSettings.configFileOutsideDataDirectory);
         parameters.emplace_back(u"port"_s, QString::number(pgSettings.port));
         ExecSettings server;
         server.run.argv

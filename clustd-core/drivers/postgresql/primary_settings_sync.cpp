@@ -72,18 +72,18 @@ PrimarySettingsSync::PrimarySettingsSync(PsqlSession &server, const DataDirector
     , m_localSession(server)
     , m_dataDirectory(dataDirectory)
     , m_driverName(std::move(driver))
-    , m_primaryAutoConfSnapshot(scope, m_driverName, u"settings"_s)
+    , m_lastReadPrimarySettings(scope, m_driverName, u"settings"_s)
 {
 }
 
 void PrimarySettingsSync::recordAutoConfBaseline(const QString &master)
 {
-    m_primaryAutoConfSnapshot.write(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
+    m_lastReadPrimarySettings.write(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
 }
 
 void PrimarySettingsSync::clearAlarm()
 {
-    updateDifferenceAlarm({});
+    updateSettingsMismatchAlarm({});
 }
 
 void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &primary)
@@ -110,7 +110,7 @@ void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &pr
 void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
-    const QByteArray snapshot = m_primaryAutoConfSnapshot.readAll();
+    const QByteArray snapshot = m_lastReadPrimarySettings.readAll();
     if (snapshot == head + file)
         return;
     const DataDirectory::AutoConfSettings changes = snapshot.startsWith(head)
@@ -126,7 +126,7 @@ void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByt
             m_driverName, master, changes.keys().join(u", "_s));
         m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     }
-    m_primaryAutoConfSnapshot.write(head + file);
+    m_lastReadPrimarySettings.write(head + file);
 }
 
 void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSettings &onPrimary,
@@ -160,12 +160,12 @@ void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSett
         texts += settings.join(u", "_s)
             + u". To fix: make postgresql.conf identical on all machines, then run 'clustd "
               u"reload' and 'SELECT pg_reload_conf()'"_s;
-    updateDifferenceAlarm(texts.join(u"; "_s));
+    updateSettingsMismatchAlarm(texts.join(u"; "_s));
 }
 
-void PrimarySettingsSync::updateDifferenceAlarm(const QString &what)
+void PrimarySettingsSync::updateSettingsMismatchAlarm(const QString &what)
 {
-    if (std::exchange(m_differenceAlarmText, what) != what)
+    if (std::exchange(m_settingsMismatchAlarmText, what) != what)
         Q_EMIT alarmed(u"differs-from-primary"_s, what);
 }
 

@@ -50,16 +50,16 @@ private:
     void applyAutoConfChanges(const QString &master, const QByteArray &file);
     void compareWithPrimary(const queries::FailoverRelevantSettings &onPrimary,
         const queries::FailoverRelevantSettings &local);
-    void updateDifferenceAlarm(const QString &what);
+    void updateSettingsMismatchAlarm(const QString &what);
 
     PsqlSession &m_localSession;
     const DataDirectory &m_dataDirectory;
     const QString m_driverName;
     /// A state file with the master's name on the first line, followed by the master's
     /// postgresql.auto.conf as it was last read.
-    const DriverStateFile m_primaryAutoConfSnapshot;
+    const DriverStateFile m_lastReadPrimarySettings;
     QStringList m_loadedHbaRules; ///< The rules in the local pg_hba.conf at the last reload.
-    QString m_differenceAlarmText;
+    QString m_settingsMismatchAlarmText;
 };
 
 } // namespace clustd::drivers

@@ -97,7 +97,7 @@ Result<void> PsqlSession::open()
 
 void PsqlSession::runQuery(const QString &sql, Duration timeout, RowsCallback then)
 {
-    const QByteArray endMarker = "clustd-" + QByteArray::number(++m_queryCount);
+    const QByteArray endMarker = "clustd-" + QByteArray::number(++m_lastQuerySequenceNumber);
     const bool isFirst = m_stdioSocket < 0;
     if (isFirst) {
         if (const Result<void> opened = open(); !opened) {

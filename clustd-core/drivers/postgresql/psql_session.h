@@ -96,7 +96,7 @@ private:
     std::unique_ptr<QSocketNotifier> m_socketNotifier;
     int m_stdioSocket = -1;
     std::deque<PendingQuery> m_pendingQueries;
-    quint64 m_queryCount = 0;
+    quint64 m_lastQuerySequenceNumber = 0;
     QByteArray m_partialLine;
     qsizetype m_currentResultBytes = 0; ///< The bytes received so far for the oldest pending query.
     QStringList m_currentResultLines; ///< The lines received so far for the oldest pending query.

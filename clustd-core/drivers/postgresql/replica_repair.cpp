@@ -40,14 +40,14 @@ std::optional<quint64> parseDivergenceLsn(const QStringList &output)
 
 ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &dataDirectory,
     PersistentReplicationState &persistentState, PsqlSession &master,
-    const BaseBackupJob::ToolSpecFactory &spec, const ProcessScope &scope, const QString &driver,
+    const BaseBackupJob::ChildSpecFactory &spec, const ProcessScope &scope, const QString &driver,
     QObject *parent)
     : QObject(parent)
     , m_settings(settings)
     , m_dataDirectory(dataDirectory)
     , m_persistentState(persistentState)
-    , m_masterSession(master)
-    , m_makeToolSpec(spec)
+    , m_sessionToMaster(master)
+    , m_childSpecFactory(spec)
     , m_driverName(driver)
     , m_rewindRunner(this)
     , m_retryTimer(this)
@@ -63,7 +63,7 @@ ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirec
     connect(&m_baseBackup, &BaseBackupJob::problemOccurred, this, &ReplicaRepair::problemOccurred);
 }
 
-void ReplicaRepair::enterRunningState(const MasterEndpoint &source)
+void ReplicaRepair::markRepairStarted(const MasterEndpoint &source)
 {
     m_masterEndpoint = source;
     m_isRunning = true;
@@ -97,14 +97,14 @@ void ReplicaRepair::retryAfter(std::chrono::milliseconds after, const std::funct
 
 void ReplicaRepair::startRewind(const MasterEndpoint &source, quint64 divergence)
 {
-    enterRunningState(source);
+    markRepairStarted(source);
     awaitMasterCheckpoint(divergence);
 }
 
 void ReplicaRepair::startBaseBackup(
     const MasterEndpoint &source, BaseBackupJob::LocalDataState existingData)
 {
-    enterRunningState(source);
+    markRepairStarted(source);
     m_baseBackup.start(source, existingData);
 }
 
@@ -120,7 +120,7 @@ void ReplicaRepair::setMasterEndpoint(const MasterEndpoint &source)
 
 void ReplicaRepair::awaitMasterCheckpoint(quint64 divergence)
 {
-    m_masterSession.runQuery(
+    m_sessionToMaster.runQuery(
         queries::isReadyAsRewindSource(), 5s, [this, divergence](const Result<bool> &isReady) {
             if (!m_isRunning || m_isCancelled)
                 return;
@@ -141,13 +141,13 @@ void ReplicaRepair::dryRunRewind(quint64 divergence)
 {
     QStringList argv{m_settings.binDirectory + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
         u"--source-server"_s, m_masterEndpoint.conninfoWithKeepalives() + u" dbname=postgres"_s};
-    if (!m_settings.externalConfigFile.isEmpty()
+    if (!m_settings.configFileOutsideDataDirectory.isEmpty()
         && m_dataDirectory.majorVersion() >= kRewindConfigFileVersionMin)
-        argv += u"--config-file="_s + m_settings.externalConfigFile;
+        argv += u"--config-file="_s + m_settings.configFileOutsideDataDirectory;
     // Remove standby.signal, because that file would prevent the crash recovery that pg_rewind
     // runs.
     (void)m_dataDirectory.setStandbySignal(false);
-    m_rewindRunner.start(m_makeToolSpec(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s,
+    m_rewindRunner.start(m_childSpecFactory(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s,
         kRewindTimeout, [=, this](const Result<QStringList> &lines) {
             const quint64 from = lines ? parseDivergenceLsn(*lines).value_or(0) : 0;
             const QString reason = lines ? lines->value(lines->size() - 1) : lines.error().text();
@@ -163,7 +163,7 @@ void ReplicaRepair::dryRunRewind(quint64 divergence)
                 if (size == 0 || hasRestoreCommand())
                     rewind();
                 else
-                    requireWalOrTakeBaseBackup(next.name().right(16), rewind);
+                    takeBaseBackupIfMasterLacksWal(next.name().right(16), rewind);
             } else if (!lines && reason.contains("connection to server"_L1)) {
                 // pg_rewind could not connect to the master. Retry the rewind, because a base
                 // backup may have to copy terabytes.
@@ -179,7 +179,7 @@ void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
 {
     m_persistentState.setDataUnusable(true);
     m_walBackup.emplace(m_dataDirectory.path(), m_settings.ownerAccount);
-    m_rewindRunner.start(m_makeToolSpec(argv), u"pg_rewind"_s, kRewindTimeout,
+    m_rewindRunner.start(m_childSpecFactory(argv), u"pg_rewind"_s, kRewindTimeout,
         [this, divergence](const Result<QStringList> &lines) {
             if (lines)
                 m_walBackup->restoreDeletedSegments(divergence, m_dataDirectory.walSegmentSize());
@@ -187,7 +187,7 @@ void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
             if (m_isCancelled)
                 finish(false);
             else if (lines)
-                checkWalForRecovery();
+                checkWalAvailableAfterRewind();
             else
                 fallBackToBaseBackup(lines.error().text());
         });
@@ -196,7 +196,7 @@ void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
 /// Checks that the first WAL file that the rewound server must replay is available, and takes a
 /// base backup if it is not. Replay starts at the last checkpoint before the divergence point.
 /// Without that file, the server would wait forever.
-void ReplicaRepair::checkWalForRecovery()
+void ReplicaRepair::checkWalAvailableAfterRewind()
 {
     const auto start = [this] {
         m_persistentState.setDataUnusable(false);
@@ -207,7 +207,7 @@ void ReplicaRepair::checkWalForRecovery()
         || QFileInfo::exists(m_dataDirectory.path() + u"/pg_wal/"_s + first))
         start();
     else
-        requireWalOrTakeBaseBackup(first, start);
+        takeBaseBackupIfMasterLacksWal(first, start);
 }
 
 bool ReplicaRepair::hasRestoreCommand() const
@@ -215,16 +215,16 @@ bool ReplicaRepair::hasRestoreCommand() const
     return !ServerConfig(m_settings.postgresqlConfPath()).value(u"restore_command"_s).isEmpty();
 }
 
-void ReplicaRepair::requireWalOrTakeBaseBackup(
+void ReplicaRepair::takeBaseBackupIfMasterLacksWal(
     const QString &nameEnd, const std::function<void()> &then)
 {
-    m_masterSession.runQuery(
+    m_sessionToMaster.runQuery(
         queries::hasWalFile(nameEnd), 5s, [=, this](const Result<bool> &hasWal) {
             if (!m_isRunning || m_isCancelled)
                 return;
             if (!hasWal)
-                retryAfter(
-                    kRewindRetryDelay, [=, this] { requireWalOrTakeBaseBackup(nameEnd, then); });
+                retryAfter(kRewindRetryDelay,
+                    [=, this] { takeBaseBackupIfMasterLacksWal(nameEnd, then); });
             else if (*hasWal)
                 then();
             else

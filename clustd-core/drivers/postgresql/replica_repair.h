@@ -19,7 +19,7 @@ public:
     /// @param master a session with the master's PostgreSQL server
     ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &dataDirectory,
         PersistentReplicationState &persistentState, PsqlSession &master,
-        const BaseBackupJob::ToolSpecFactory &spec, const ProcessScope &scope,
+        const BaseBackupJob::ChildSpecFactory &spec, const ProcessScope &scope,
         const QString &driver, QObject *parent);
 
     using MasterEndpoint = BaseBackupJob::MasterEndpoint;
@@ -40,8 +40,8 @@ public:
         return m_baseBackup.progress();
     }
     void recordReplicaStreaming() { m_baseBackup.recordReplicaStreaming(); }
-    void startLeftoverCleanup() { m_baseBackup.startLeftoverCleanup(); }
-    void cancelLeftoverCleanup() { m_baseBackup.cancelLeftoverCleanup(); }
+    void startOldDataCleanup() { m_baseBackup.startOldDataCleanup(); }
+    void cancelOldDataCleanup() { m_baseBackup.cancelOldDataCleanup(); }
 
 Q_SIGNALS:
     /// Emitted when the repair has finished or was cancelled.
@@ -51,16 +51,16 @@ Q_SIGNALS:
     void problemOccurred(const clustd::drivers::RepairProblem &problem);
 
 private:
-    void enterRunningState(const MasterEndpoint &source);
+    void markRepairStarted(const MasterEndpoint &source);
     void awaitMasterCheckpoint(quint64 divergence);
     void dryRunRewind(quint64 divergence);
     void runRewind(const QStringList &argv, quint64 divergence);
-    void checkWalForRecovery();
+    void checkWalAvailableAfterRewind();
     [[nodiscard]] bool hasRestoreCommand() const;
     /// Calls @p then if the master still has a WAL file whose name ends with @p nameEnd. Otherwise
     /// takes a base backup.
     /// @param nameEnd a WAL file name. Omit its timeline prefix to match any timeline.
-    void requireWalOrTakeBaseBackup(const QString &nameEnd, const std::function<void()> &then);
+    void takeBaseBackupIfMasterLacksWal(const QString &nameEnd, const std::function<void()> &then);
     void fallBackToBaseBackup(const QString &reason);
     void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);
     void finish(bool isRepaired);
@@ -68,8 +68,8 @@ private:
     const PostgresqlSettings m_settings;
     const DataDirectory &m_dataDirectory;
     PersistentReplicationState &m_persistentState;
-    PsqlSession &m_masterSession;
-    const BaseBackupJob::ToolSpecFactory m_makeToolSpec;
+    PsqlSession &m_sessionToMaster;
+    const BaseBackupJob::ChildSpecFactory m_childSpecFactory;
     const QString m_driverName;
     MasterEndpoint m_masterEndpoint;
     /// Keeps pg_rewind from destroying WAL files that the replica needs. Set only while pg_rewind

@@ -55,7 +55,7 @@ Query<LocalWalState> localWalState()
     return {sql, parse};
 }
 
-Query<MasterState> masterState()
+Query<MasterServerState> masterServerState()
 {
     const QString sql
         = u"SELECT %1, NOT pg_is_in_recovery(), system_identifier, coalesce(CASE WHEN NOT "
@@ -64,7 +64,7 @@ Query<MasterState> masterState()
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
         return row.valueIfFullyParsed(
-            MasterState{.writeHistory = WriteHistory::fromText(row.readText()),
+            MasterServerState{.writeHistory = WriteHistory::fromText(row.readText()),
                 .isPromoted = row.readBoolean(),
                 .systemIdentifier = QString::number(row.readInteger()),
                 .flushedPosition = row.readWalPosition()});
@@ -72,14 +72,14 @@ Query<MasterState> masterState()
     return {sql, parse};
 }
 
-Query<TenureStart> tenureStart()
+Query<TenureStartPosition> tenureStartPosition()
 {
     const QString sql
         = u"SELECT coalesce(pg_last_wal_replay_lsn(), pg_current_wal_lsn()) - '0/0', %1;"_s.arg(
             kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
-        return row.valueIfFullyParsed(TenureStart{.walPosition = row.readWalPosition(),
+        return row.valueIfFullyParsed(TenureStartPosition{.walPosition = row.readWalPosition(),
             .writeHistory = WriteHistory::fromText(row.readRestOfRow())});
     };
     return {sql, parse};
@@ -144,7 +144,7 @@ Query<BaseBackupDirectories::PrimaryLayout> tablespaceLayout()
         if (rows.size() < 2 || !directory.match(rows.constFirst()).hasMatch())
             return std::nullopt;
         BaseBackupDirectories::PrimaryLayout result;
-        result.versionDirectoryName = rows.constFirst();
+        result.tablespaceSubdirectoryName = rows.constFirst();
         for (qsizetype i = 1; i < rows.size(); ++i) {
             RowReader row(rows.at(i));
             const qint64 size = row.skipIfNull() ? 0 : row.readInteger();
@@ -184,7 +184,7 @@ Query<quint64> checkpointAndReadPosition()
     return {u"CHECKPOINT; SELECT pg_current_wal_flush_lsn() - '0/0';"_s, parse};
 }
 
-Query<QString> replicationRoleDigest()
+Query<QString> clustdDatabaseUserDigest()
 {
     const QString sql
         = u"SELECT md5(concat((SELECT concat(a, has_database_privilege(a.oid, 'postgres', "
@@ -248,7 +248,7 @@ Query<bool> areAllReplicasStreaming(const QStringList &machines)
             .arg(names.join(u", "_s)));
 }
 
-Query<bool> unblockReplay(const QString &host)
+Query<bool> unblockReplayUnlessStreamingFrom(const QString &host)
 {
     const QString notStreamingSql
         = u"NOT EXISTS (SELECT FROM pg_stat_wal_receiver WHERE %1 AND sender_host = %2)"_s.arg(

@@ -41,7 +41,7 @@ struct LocalWalState
 [[nodiscard]] Query<LocalWalState> localWalState();
 
 /// The state of the master's server, as a replica reads it.
-struct MasterState
+struct MasterServerState
 {
     WriteHistory writeHistory;
     bool isPromoted = false;
@@ -49,16 +49,16 @@ struct MasterState
     /// The WAL position that the master has flushed; 0 until its server is promoted.
     quint64 flushedPosition = 0;
 };
-[[nodiscard]] Query<MasterState> masterState();
+[[nodiscard]] Query<MasterServerState> masterServerState();
 
 /// The database's WAL position and write history at the start of a tenure. The new master's writes
 /// begin at that position.
-struct TenureStart
+struct TenureStartPosition
 {
     quint64 walPosition = 0;
     WriteHistory writeHistory;
 };
-[[nodiscard]] Query<TenureStart> tenureStart();
+[[nodiscard]] Query<TenureStartPosition> tenureStartPosition();
 
 struct StreamingStatus
 {
@@ -103,7 +103,7 @@ struct BackupProgress
 [[nodiscard]] Query<quint64> checkpointAndReadPosition();
 /// Returns a hash of the database role `clustd`, used to detect changes to that role. The hash
 /// covers the role's attributes, its privileges, and the write history stored in its settings.
-[[nodiscard]] Query<QString> replicationRoleDigest();
+[[nodiscard]] Query<QString> clustdDatabaseUserDigest();
 
 [[nodiscard]] Query<bool> isInRecovery();
 /// Whether the server is promoted and has had a checkpoint since. Before that checkpoint, pg_rewind
@@ -121,6 +121,6 @@ struct BackupProgress
 /// its replay before it can follow a new master. Changes nothing if the replica already streams
 /// from the master. Returns whether replay is still blocked.
 /// @param host the master's address
-[[nodiscard]] Query<bool> unblockReplay(const QString &host);
+[[nodiscard]] Query<bool> unblockReplayUnlessStreamingFrom(const QString &host);
 
 } // namespace clustd::drivers::queries

@@ -17,7 +17,7 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 RewindWalBackup::RewindWalBackup(const QString &dataDirectory, std::optional<Account> owner)
-    : m_serverAccount(std::move(owner))
+    : m_serverOsAccount(std::move(owner))
     , m_walDirectory(QFileInfo(dataDirectory + u"/pg_wal"_s).canonicalFilePath())
 {
     if (m_walDirectory.isEmpty())
@@ -25,16 +25,16 @@ RewindWalBackup::RewindWalBackup(const QString &dataDirectory, std::optional<Acc
     const QString data = QFileInfo(dataDirectory).canonicalFilePath();
     m_hardLinkDirectory
         = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
-    m_hardLinkDirectoryCreator
-        = safeAccountToModifyDirectory(QFileInfo(m_hardLinkDirectory).path(), m_serverAccount);
-    if (const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryCreator);
+    m_hardLinkDirectoryAccount
+        = safeAccountToModifyDirectory(QFileInfo(m_hardLinkDirectory).path(), m_serverOsAccount);
+    if (const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryAccount);
         !QDir().mkpath(m_hardLinkDirectory)
-        || (m_serverAccount && !m_hardLinkDirectoryCreator
-            && ::lchown(QFile::encodeName(m_hardLinkDirectory).constData(), m_serverAccount->uid,
-                   m_serverAccount->gid)
+        || (m_serverOsAccount && !m_hardLinkDirectoryAccount
+            && ::lchown(QFile::encodeName(m_hardLinkDirectory).constData(), m_serverOsAccount->uid,
+                   m_serverOsAccount->gid)
                 != 0))
         return;
-    const ScopedFileSystemUser fileSystemUser(m_serverAccount);
+    const ScopedFileSystemUser fileSystemUser(m_serverOsAccount);
     for (const QString &name : QDir(m_walDirectory).entryList(QDir::Files)) {
         if (WalFile::startLsnFromName(name, 1))
             std::ignore = ::link(QFile::encodeName(m_walDirectory + u'/' + name).constData(),
@@ -46,12 +46,12 @@ RewindWalBackup::~RewindWalBackup()
 {
     if (m_hardLinkDirectory.isEmpty())
         return;
-    if (const ScopedFileSystemUser fileSystemUser(m_serverAccount);
+    if (const ScopedFileSystemUser fileSystemUser(m_serverOsAccount);
         QDir(m_hardLinkDirectory).removeRecursively())
         return;
     // The database's user may lack the permission to remove the backup directory itself. Try again
     // as the account with which the constructor created that directory.
-    const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryCreator);
+    const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryAccount);
     ::rmdir(QFile::encodeName(m_hardLinkDirectory).constData());
 }
 
@@ -59,7 +59,7 @@ void RewindWalBackup::restoreDeletedSegments(quint64 divergencePoint, quint64 fi
 {
     if (m_hardLinkDirectory.isEmpty())
         return;
-    const ScopedFileSystemUser fileSystemUser(m_serverAccount);
+    const ScopedFileSystemUser fileSystemUser(m_serverOsAccount);
     for (const QString &name : QDir(m_hardLinkDirectory).entryList(QDir::Files)) {
         const auto begin = WalFile::startLsnFromName(name, fileSize);
         if (begin && *begin + fileSize <= divergencePoint

@@ -27,12 +27,12 @@ public:
     void restoreDeletedSegments(quint64 divergencePoint, quint64 fileSize) const;
 
 private:
-    const std::optional<Account> m_serverAccount;
+    const std::optional<Account> m_serverOsAccount;
     QString m_walDirectory;
     QString m_hardLinkDirectory; ///< The directory with the hard links; empty if there is none.
     /// The account with whose privileges m_hardLinkDirectory is created and removed; std::nullopt
     /// means root.
-    std::optional<Account> m_hardLinkDirectoryCreator;
+    std::optional<Account> m_hardLinkDirectoryAccount;
 };
 
 } // namespace clustd::drivers

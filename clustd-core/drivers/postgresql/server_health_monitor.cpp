@@ -93,16 +93,16 @@ void ServerHealthMonitor::startPolling(bool isPrimary)
 void ServerHealthMonitor::stopPolling()
 {
     m_pollTimer.stop();
-    m_standbyNamesRestoredAt.reset();
+    m_standbyNamesEditRevertedAt.reset();
     QStringList codes = m_reportedAlarms.keys();
     codes.removeAll(u"disk-nearly-full"_s);
     for (const QString &code : std::as_const(codes))
         reportAlarm(code, {});
 }
 
-void ServerHealthMonitor::recordStandbyNamesRestored()
+void ServerHealthMonitor::recordStandbyNamesEditReverted()
 {
-    m_standbyNamesRestoredAt = clusterNow();
+    m_standbyNamesEditRevertedAt = clusterNow();
     checkSynchronousCommit({});
 }
 
@@ -179,7 +179,7 @@ void ServerHealthMonitor::checkCollations()
 void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInfo &pending)
 {
     const QString running = pending.runningVersion;
-    m_mustRestartBeforeReplicas = pending.lowersHotStandbyParameter;
+    m_mustPrimaryRestartFirst = pending.wouldLowerHotStandbyLimit;
     m_oldestReplicaConnectionAge = pending.oldestReplicaConnectionAge;
     QStringList waiting;
     if (!pending.changedSettingNames.isEmpty())
@@ -197,7 +197,7 @@ void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInf
             waiting += u"the server runs with libraries that were upgraded since"_s;
     }
     if (!isReplaced) {
-        checkPendingRestart(waiting);
+        handleRestartReasons(waiting);
         return;
     }
     if (m_versionProcess.isRunning())
@@ -209,7 +209,7 @@ void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInf
             // If postgres printed no version, its package is only partly installed. Wait for the
             // next poll.
             if (m_pollTimer.isActive() && !installed.isEmpty())
-                checkPendingRestart(
+                handleRestartReasons(
                     waiting + QStringList{describeVersionChange(running, installed)});
         });
 }
@@ -218,7 +218,7 @@ void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInf
 /// (on a primary). Acts only when two consecutive polls agree, because a package upgrade or a file
 /// edit may still be in progress.
 /// @param waiting the reasons why the server needs a restart; empty if it needs none
-void ServerHealthMonitor::checkPendingRestart(const QStringList &waiting)
+void ServerHealthMonitor::handleRestartReasons(const QStringList &waiting)
 {
     const QString what = waiting.join(u", and "_s);
     if (std::exchange(m_pendingRestartReasons, what) != what) {
@@ -230,7 +230,7 @@ void ServerHealthMonitor::checkPendingRestart(const QStringList &waiting)
             Q_EMIT replicaRestartRequested(what);
         return;
     }
-    const QString remedy = what.isEmpty() ? QString() : pendingRestartRemedy();
+    const QString remedy = what.isEmpty() ? QString() : adviceForPendingRestart();
     if (what.isEmpty() || !remedy.isEmpty())
         reportAlarm(
             u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
@@ -239,11 +239,11 @@ void ServerHealthMonitor::checkPendingRestart(const QStringList &waiting)
 /// Returns the advice for the operator when the primary needs a restart, usually to switch over.
 /// Returns an empty string while the replicas may still be restarting, because a switchover helps
 /// only once the replicas run with the new settings or version.
-QString ServerHealthMonitor::pendingRestartRemedy() const
+QString ServerHealthMonitor::adviceForPendingRestart() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
     const auto server = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo();
-    if (m_mustRestartBeforeReplicas && server)
+    if (m_mustPrimaryRestartFirst && server)
         return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
                u"%1' "
                u"here, and clustd starts the server again"_s.arg(server->pid);
@@ -293,17 +293,17 @@ void ServerHealthMonitor::checkArchiving(const QString &failing)
 void ServerHealthMonitor::checkSynchronousCommit(const queries::PrimaryHealth &health)
 {
     QStringList problems;
-    if (m_standbyNamesRestoredAt
-        && clusterNow() - *m_standbyNamesRestoredAt < kUnsafeCommitsAlarmDuration)
+    if (m_standbyNamesEditRevertedAt
+        && clusterNow() - *m_standbyNamesEditRevertedAt < kUnsafeCommitsAlarmDuration)
         problems += u"synchronous_standby_names was changed, so that commits did not wait for "
                     u"replicas; clustd has set it again. Do not change this setting"_s;
     for (const QString &scope : health.scopesWithWeakSyncCommit)
         problems
             += u"sessions of %1 do not wait for replicas, so that what they commit may be lost. "
                u"To fix: reset synchronous_commit there"_s.arg(scope);
-    if (!health.fileWithWeakSyncCommit.isEmpty())
+    if (!health.configFileWeakeningSyncCommit.isEmpty())
         problems += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs more. "
-                    u"To fix: remove it there"_s.arg(health.fileWithWeakSyncCommit);
+                    u"To fix: remove it there"_s.arg(health.configFileWeakeningSyncCommit);
     reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? problems.join(u"; "_s) : QString());
 }
 

@@ -44,7 +44,7 @@ public:
     void setSynchronous(bool isSynchronous) { m_isSynchronous = isSynchronous; }
     /// Raises the alarm `unsafe-commits` for a limited time, if replication is synchronous. Call
     /// this after clustd has reverted someone else's change to synchronous_standby_names.
-    void recordStandbyNamesRestored();
+    void recordStandbyNamesEditReverted();
     /// Whether this machine's collation version differs from the one that built the indexes.
     [[nodiscard]] bool hasCollationMismatch() const
     {
@@ -63,9 +63,9 @@ private:
     void poll();
     void checkDiskSpace();
     void collectRestartReasons(const queries::PendingRestartInfo &pending);
-    void checkPendingRestart(const QStringList &waiting);
+    void handleRestartReasons(const QStringList &waiting);
     void checkCollations();
-    [[nodiscard]] QString pendingRestartRemedy() const;
+    [[nodiscard]] QString adviceForPendingRestart() const;
     void checkArchiving(const QString &failing);
     void checkSynchronousCommit(const queries::PrimaryHealth &health);
     void reportAlarm(const QString &code, const QString &what);
@@ -78,12 +78,12 @@ private:
     bool m_isSynchronous = false;
     bool m_isPrimary = false;
     Instant m_archivingLastWorkedAt{}; ///< When archiving was last seen to work.
-    std::optional<Instant> m_standbyNamesRestoredAt;
+    std::optional<Instant> m_standbyNamesEditRevertedAt;
     QString m_pendingRestartReasons; ///< Why a restart was pending at the last poll.
     Instant m_restartPendingSince{};
     /// True if the primary must restart before its replicas do. This applies when a setting such as
     /// max_connections is being lowered, because a replica's value must be at least the primary's.
-    bool m_mustRestartBeforeReplicas = false;
+    bool m_mustPrimaryRestartFirst = false;
     /// The age of the oldest connection from a replica; empty if no replica is connected.
     std::optional<Duration> m_oldestReplicaConnectionAge;
     QMap<QString, QString> m_reportedAlarms; ///< The text of each raised alarm, by alarm code.

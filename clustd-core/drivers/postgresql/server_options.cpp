@@ -77,7 +77,7 @@ QStringList serverCommandLineOptions(ServerStartMode as, const PostgresqlSetting
     return options;
 }
 
-QStringList describeSettingsBelowPrimary(const ServerConfig &config, const ControlData &control)
+QStringList describeSettingsLowerThanPrimary(const ServerConfig &config, const ControlData &control)
 {
     QStringList names;
     for (auto it = control.minHotStandbySettings.begin(); it != control.minHotStandbySettings.end();

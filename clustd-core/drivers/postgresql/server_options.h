@@ -26,7 +26,7 @@ enum class ServerStartMode {
 
 /// Returns a message for each setting, such as max_connections, that is lower here than on the
 /// primary. PostgreSQL does not run a replica with such a value.
-[[nodiscard]] QStringList describeSettingsBelowPrimary(
+[[nodiscard]] QStringList describeSettingsLowerThanPrimary(
     const ServerConfig &config, const ControlData &control);
 
 } // namespace clustd::drivers

@@ -75,8 +75,7 @@ DataDirectory::AutoConfSettings autoConfChangesForParameters(const PostgresqlSet
     return lines;
 }
 
-DataDirectory::AutoConfSettings autoConfChangesToResetSlots(
-    bool isReplica, const ServerConfig &config)
+DataDirectory::AutoConfSettings slotSettingsToReset(bool isReplica, const ServerConfig &config)
 {
     DataDirectory::AutoConfSettings lines;
     lines[u"primary_slot_name"_s] = u""_s; // A previous replication manager may have set it.

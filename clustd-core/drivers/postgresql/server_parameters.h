@@ -17,7 +17,7 @@ namespace clustd::drivers {
 /// Returns the changes to postgresql.auto.conf that clear `primary_slot_name` and
 /// `sync_replication_slots`. On a replica, they also clear `synchronized_standby_slots` if it names
 /// clustd's slots. Apply them before the server starts, because the slots may no longer exist.
-[[nodiscard]] DataDirectory::AutoConfSettings autoConfChangesToResetSlots(
+[[nodiscard]] DataDirectory::AutoConfSettings slotSettingsToReset(
     bool isReplica, const ServerConfig &config);
 
 } // namespace clustd::drivers

@@ -29,7 +29,7 @@ void StandbySlotsUpdater::startPolling()
 
 void StandbySlotsUpdater::updateSynchronizedStandbySlots()
 {
-    m_localSession.runQuery(queries::synchronizedStandbySlotsUpdate(), 5s,
+    m_localSession.runQuery(queries::computeSynchronizedStandbySlots(), 5s,
         [this](const Result<queries::SynchronizedStandbySlotsUpdate> &change) {
             if (!change || !change->isNeeded || !m_pollTimer.isActive())
                 return;

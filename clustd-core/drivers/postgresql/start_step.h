@@ -8,8 +8,8 @@ struct StartDecisionInputs
     enum class DataState {
         /// clustd has never run this database and has not inspected its contents yet.
         NotInspected,
-        UnmanagedEmpty, ///< clustd has never run this database, and it holds no user data.
-        UnmanagedWithUserData, ///< clustd has never run this database, and it holds user data.
+        NeverManagedEmpty, ///< clustd has never run this database, and it holds no user data.
+        NeverManagedWithUserData, ///< clustd has never run this database, and it holds user data.
         /// An operator has restored a backup into the data directory for recovery.
         RestoredBackup,
         /// clustd treats the database as a replica. This state includes a database under repair,
@@ -67,7 +67,7 @@ enum class StartStep {
     // tools such as pg_upgrade need a primary's data directory.
     const bool mustWaitForMaster
         = facts.masterLocation == StartDecisionInputs::MasterLocation::Unknown
-        || facts.dataState == DataState::UnmanagedWithUserData;
+        || facts.dataState == DataState::NeverManagedWithUserData;
     return mustWaitForMaster && (!facts.wasServerStartedByThisRunner || facts.isClusterPaused)
         ? StartStep::StayShutDown
         : StartStep::StartAsReplica;

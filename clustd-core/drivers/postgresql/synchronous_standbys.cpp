@@ -30,7 +30,7 @@ SynchronousStandbys::SynchronousStandbys(
     PsqlSession &localSession, PsqlSession &slowSession, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(localSession)
-    , m_slowQuerySession(slowSession)
+    , m_longRunningQuerySession(slowSession)
     , m_driverName(std::move(driver))
     , m_pollTimer(this)
 {
@@ -53,7 +53,7 @@ bool SynchronousStandbys::isFormattedByClustd(const QString &value)
     return form.match(value).hasMatch();
 }
 
-QString SynchronousStandbys::setStandbyNamesSql(const QString &names)
+QString SynchronousStandbys::buildStandbyNamesSql(const QString &names)
 {
     return u"ALTER SYSTEM SET synchronous_standby_names = %1; SELECT pg_reload_conf(); "_s.arg(
         sqlLiteral(names));
@@ -61,7 +61,7 @@ QString SynchronousStandbys::setStandbyNamesSql(const QString &names)
 
 void SynchronousStandbys::setCommitRule(const CommitRule &rule)
 {
-    const CommitRule before = std::exchange(m_commitRule, rule);
+    const CommitRule before = std::exchange(m_synchronousCommitRule, rule);
     if (before == rule)
         return;
     // When synchronous replication is turned on, commits always start out waiting for replicas. Any
@@ -71,11 +71,11 @@ void SynchronousStandbys::setCommitRule(const CommitRule &rule)
         m_doCommitsWaitForReplicas = doCommitsWait;
         return;
     }
-    m_wereStandbyNamesEverLoaded = false;
+    m_hasServerEverUsedStandbyNames = false;
     m_commitsLastUnblockedAt = clusterNow();
     m_pollTimer.start(kReplicaPollInterval);
     m_doCommitsWaitForReplicas = doCommitsWait;
-    applyStandbyNames(doCommitsWait);
+    setCommitsWaitForReplicas(doCommitsWait);
 }
 
 void SynchronousStandbys::startForNewTenure()
@@ -96,10 +96,10 @@ void SynchronousStandbys::resumeAfterServerRestart()
         return;
     }
     m_isPrimary = true;
-    if (!m_commitRule.isSynchronous())
+    if (!m_synchronousCommitRule.isSynchronous())
         return;
     m_commitsLastUnblockedAt = clusterNow();
-    m_areStandbyNamesLoaded = m_wereStandbyNamesEverLoaded = false;
+    m_areStandbyNamesLoaded = m_hasServerEverUsedStandbyNames = false;
     m_pollTimer.start(kReplicaPollInterval);
     awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
 }
@@ -109,17 +109,17 @@ void SynchronousStandbys::stop()
     m_isPrimary = false;
     m_pollTimer.stop();
     ++m_queryGeneration;
-    if (std::exchange(m_areCommitsReportedBlocked, false))
+    if (std::exchange(m_isCommitsBlockedAlarmRaised, false))
         Q_EMIT commitsBlockedChanged(false);
 }
 
-void SynchronousStandbys::applyStandbyNames(bool doCommitsWait)
+void SynchronousStandbys::setCommitsWaitForReplicas(bool doCommitsWait)
 {
     const bool before = std::exchange(m_doCommitsWaitForReplicas, doCommitsWait);
     m_areStandbyNamesLoaded = false;
     m_synchronousCommitStartLsn.reset();
     ++m_queryGeneration;
-    m_localSession.runQuery(setStandbyNamesSql(wantedStandbyNames()), kQueryTimeout,
+    m_localSession.runQuery(buildStandbyNamesSql(wantedStandbyNames()), kQueryTimeout,
         [this, before, generation = m_queryGeneration](const Result<QStringList> &result) {
             if (generation != m_queryGeneration)
                 return;
@@ -139,7 +139,7 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
     m_synchronousCommitStartLsn.reset();
     const Query<bool> query
         = queries::doSettingsMatch({{u"synchronous_standby_names"_s, wantedStandbyNames()}});
-    m_slowQuerySession.runQuery(
+    m_longRunningQuerySession.runQuery(
         query, kQueryTimeout, [this, generation, until](const Result<bool> &isApplied) {
             if (generation != m_queryGeneration)
                 return;
@@ -154,11 +154,11 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
                 });
                 return;
             }
-            m_areStandbyNamesLoaded = m_wereStandbyNamesEverLoaded = true;
-            if (!m_doCommitsWaitForReplicas || !m_commitRule.isSynchronous())
+            m_areStandbyNamesLoaded = m_hasServerEverUsedStandbyNames = true;
+            if (!m_doCommitsWaitForReplicas || !m_synchronousCommitRule.isSynchronous())
                 return;
-            m_slowQuerySession.runQuery(queries::checkpointAndReadPosition(), kCheckpointTimeout,
-                [this, generation, until](const Result<quint64> &end) {
+            m_longRunningQuerySession.runQuery(queries::checkpointAndReadPosition(),
+                kCheckpointTimeout, [this, generation, until](const Result<quint64> &end) {
                     if (generation != m_queryGeneration)
                         return;
                     if (end)
@@ -180,15 +180,15 @@ void SynchronousStandbys::restoreStandbyNames()
     // The server's `synchronous_standby_names` differs from the intended value. If the server has
     // never had the intended value, the cause is a new commit rule, not a change outside clustd. In
     // that case, write the value without a warning.
-    if (!m_wereStandbyNamesEverLoaded) {
-        applyStandbyNames(m_doCommitsWaitForReplicas);
+    if (!m_hasServerEverUsedStandbyNames) {
+        setCommitsWaitForReplicas(m_doCommitsWaitForReplicas);
         return;
     }
     qCWarning(lcDrivers).noquote()
         << u"%1: synchronous_standby_names is not as clustd has set it -> set it again"_s.arg(
                m_driverName);
-    applyStandbyNames(m_doCommitsWaitForReplicas);
-    Q_EMIT standbyNamesRestored();
+    setCommitsWaitForReplicas(m_doCommitsWaitForReplicas);
+    Q_EMIT standbyNamesSettingRestored();
 }
 
 void SynchronousStandbys::pollReplicas()
@@ -203,7 +203,7 @@ void SynchronousStandbys::pollReplicas()
 void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &standbys)
 {
     if (m_areStandbyNamesLoaded
-        && !m_commitRule.isSynchronous()) { // Synchronous replication has ended.
+        && !m_synchronousCommitRule.isSynchronous()) { // Synchronous replication has ended.
         m_pollTimer.stop();
         updateCommitsBlockedAlarm(true);
         m_lastCaughtUpReport = {m_lastCaughtUpReport.sequenceNumber + 1, {}};
@@ -215,9 +215,9 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
         return;
     }
     const ReplicaSummary replicas
-        = summarizeReplicas(standbys, m_commitRule.members, m_synchronousCommitStartLsn);
+        = summarizeReplicas(standbys, m_synchronousCommitRule.members, m_synchronousCommitStartLsn);
     updateCommitsBlockedAlarm(replicas.isAnyNearlyCaughtUp);
-    const CommitRule obeyed = m_synchronousCommitStartLsn ? m_commitRule : CommitRule();
+    const CommitRule obeyed = m_synchronousCommitStartLsn ? m_synchronousCommitRule : CommitRule();
     if (replicas.caughtUpMachines != m_lastCaughtUpReport.caughtUpMachines
         || obeyed != m_lastCaughtUpReport.enforcedCommitRule) {
         m_lastCaughtUpReport
@@ -227,8 +227,8 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
     const CommitWaitStep step
         = nextCommitWaitStep({.areCommitsSynchronous = m_doCommitsWaitForReplicas,
             .isAnyReplicaNearlyCaughtUp = replicas.isAnyNearlyCaughtUp,
-            .latestReportNumber = m_lastCaughtUpReport.sequenceNumber,
-            .approvedReportNumber = m_commitAloneReportSequence});
+            .latestReplicaReportNumber = m_lastCaughtUpReport.sequenceNumber,
+            .approvedReplicaReportNumber = m_reportApprovedForCommitAlone});
     if (step == CommitWaitStep::NoChange)
         return;
     const bool isBack = step == CommitWaitStep::WaitForReplicas;
@@ -237,7 +237,7 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
                     ? u": a replica is back -> commits wait for it again"_s
                     : u": no replica has the data, and no other machine can become master -> "
                       u"synchronous replication is suspended; commits are on this machine only"_s);
-    applyStandbyNames(isBack);
+    setCommitsWaitForReplicas(isBack);
 }
 
 /// Emits commitsBlockedChanged() when commits become blocked by missing replicas, and when they are
@@ -248,7 +248,7 @@ void SynchronousStandbys::updateCommitsBlockedAlarm(bool isAnyNearlyCaughtUp)
     if (isAnyNearlyCaughtUp || !m_doCommitsWaitForReplicas)
         m_commitsLastUnblockedAt = now;
     const bool isDelayed = now - m_commitsLastUnblockedAt >= kCommitsBlockedAlarmDelay;
-    if (std::exchange(m_areCommitsReportedBlocked, isDelayed) != isDelayed)
+    if (std::exchange(m_isCommitsBlockedAlarmRaised, isDelayed) != isDelayed)
         Q_EMIT commitsBlockedChanged(isDelayed);
 }
 

@@ -31,11 +31,11 @@ public:
     /// may still have such a value after synchronous replication has been turned off.
     [[nodiscard]] static bool isFormattedByClustd(const QString &value);
     /// Returns the SQL that sets `synchronous_standby_names` to @p names and reloads.
-    [[nodiscard]] static QString setStandbyNamesSql(const QString &names);
+    [[nodiscard]] static QString buildStandbyNamesSql(const QString &names);
 
     void setTopology(const Topology &topology)
     {
-        m_commitAloneReportSequence = topology.reportApprovedForCommitAlone;
+        m_reportApprovedForCommitAlone = topology.reportApprovedForCommitAlone;
     }
     /// Sets which replicas a commit waits for, and how many. A running primary applies the change
     /// without a restart.
@@ -55,10 +55,10 @@ Q_SIGNALS:
     void commitsBlockedChanged(bool isDelayed);
     /// Emitted after clustd has restored `synchronous_standby_names`, which someone else had
     /// changed. Commits made in the meantime may not have waited for replicas.
-    void standbyNamesRestored();
+    void standbyNamesSettingRestored();
 
 private:
-    void applyStandbyNames(bool doCommitsWait);
+    void setCommitsWaitForReplicas(bool doCommitsWait);
     void awaitStandbyNamesLoaded(Instant until);
     void restoreStandbyNames();
     void pollReplicas();
@@ -66,16 +66,16 @@ private:
     void updateCommitsBlockedAlarm(bool isAnyNearlyCaughtUp);
     [[nodiscard]] QString wantedStandbyNames() const
     {
-        return m_doCommitsWaitForReplicas ? formatStandbyNames(m_commitRule) : QString();
+        return m_doCommitsWaitForReplicas ? formatStandbyNames(m_synchronousCommitRule) : QString();
     }
 
     PsqlSession &m_localSession;
-    PsqlSession &m_slowQuerySession;
+    PsqlSession &m_longRunningQuerySession;
     const QString m_driverName;
-    CommitRule m_commitRule;
+    CommitRule m_synchronousCommitRule;
     /// Identifies the CaughtUpReplicasReport on whose basis a majority has allowed the primary to
     /// commit alone (D4). A newer report invalidates that approval. 0 if there is no approval.
-    quint64 m_commitAloneReportSequence = 0;
+    quint64 m_reportApprovedForCommitAlone = 0;
     bool m_isPrimary
         = false; ///< True from startForNewTenure() or resumeAfterServerRestart() until stop().
     /// True if commits wait for replicas; false while the primary commits alone (D4).
@@ -84,7 +84,7 @@ private:
     bool m_areStandbyNamesLoaded = false;
     /// True if the server has loaded the intended `synchronous_standby_names` at least once. If the
     /// value differs later, someone has changed it outside clustd.
-    bool m_wereStandbyNamesEverLoaded = false;
+    bool m_hasServerEverUsedStandbyNames = false;
     quint64 m_queryGeneration = 0; ///< Incremented to discard the results of earlier queries.
     /// The WAL position after which every commit has waited for replicas. A replica that has
     /// reached this position has every acknowledged commit.
@@ -97,7 +97,7 @@ private:
     /// The last time at which commits were not blocked by missing replicas. The delay before the
     /// alarm about blocked commits is measured from this time.
     Instant m_commitsLastUnblockedAt{};
-    bool m_areCommitsReportedBlocked = false;
+    bool m_isCommitsBlockedAlarmRaised = false;
     QTimer m_pollTimer;
 };
 

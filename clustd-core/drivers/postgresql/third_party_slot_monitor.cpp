@@ -88,11 +88,11 @@ void ThirdPartySlotMonitor::syncFromPrimary(const QString &master, PsqlSession &
         [this, master, isLocalPrimary = &primary == &m_localSession](
             const Result<QList<queries::ReplicationSlot>> &rows) {
             if (rows)
-                handlePrimarySlots(master, *rows, isLocalPrimary);
+                mirrorSlotsAndUpdateAlarms(master, *rows, isLocalPrimary);
         });
 }
 
-void ThirdPartySlotMonitor::handlePrimarySlots(
+void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
     const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary)
 {
     const Instant now = clusterNow();

@@ -40,7 +40,7 @@ Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);
 
 private:
-    void handlePrimarySlots(
+    void mirrorSlotsAndUpdateAlarms(
         const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
     void reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
     void storePrimarySlotNames(const QString &master, const QSet<QString> &names);

@@ -23,7 +23,7 @@ std::optional<QByteArray> readUntrustedFile(const QString &path)
     return bytes.size() <= kUntrustedFileBytesMax ? std::optional(bytes) : std::nullopt;
 }
 
-uid_t untrustedLinkOrFileOwner(const QString &path)
+uid_t findUserControllingPath(const QString &path)
 {
     constexpr int kLinksMax = 40;
     QStringList names = path.split(u'/', Qt::SkipEmptyParts);

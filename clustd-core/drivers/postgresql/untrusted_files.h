@@ -21,6 +21,6 @@ inline constexpr qsizetype kUntrustedFileBytesMax = qsizetype{1024} * 1024;
 /// Returns the owner of the first symbolic link in @p path that does not belong to root. That user
 /// can redirect the path. If there is no such link, returns the owner of the file. For a missing
 /// file, the owner of its nearest existing parent directory is used.
-[[nodiscard]] uid_t untrustedLinkOrFileOwner(const QString &path);
+[[nodiscard]] uid_t findUserControllingPath(const QString &path);
 
 } // namespace clustd::drivers

@@ -10,7 +10,7 @@
 // acknowledged commits up to that position (D5 of docs/RULES.md).
 namespace clustd::drivers {
 
-/// The inputs from which chooseRunningServerPosition() chooses the WAL position that a running
+/// The inputs from which chooseVotePositionWhileRunning() chooses the WAL position that a running
 /// server reports to the election.
 struct RunningServerFacts
 {
@@ -21,15 +21,15 @@ struct RunningServerFacts
     bool hasDiverged = false;
 };
 
-struct RunningPositionChoice
+struct RunningServerPosition
 {
     DataCopy positionToReport;
     /// True if the repaired replica has caught up, so its saved position from before the repair can
     /// be deleted.
-    bool isRepairComplete = false;
+    bool hasRepairedReplicaCaughtUp = false;
 };
 
-[[nodiscard]] inline RunningPositionChoice chooseRunningServerPosition(
+[[nodiscard]] inline RunningServerPosition chooseVotePositionWhileRunning(
     const RunningServerFacts &facts)
 {
     if (!facts.positionBeforeRepair)
@@ -62,35 +62,35 @@ struct StoppedServerFacts
     bool isWriteHistoryAvailable = false;
 };
 
-enum class StoppedPositionChoice {
+enum class StoppedServerPosition {
     Unknown, ///< Report no position.
-    SavedBeforeRepair, ///< Report the position that was recorded before the repair.
+    PositionSavedBeforeRepair, ///< Report the position that was recorded before the repair.
     NoData, ///< Report that this machine has no data.
     /// Report a minimal position, so that every database with user data ranks higher.
-    LowestRanking,
+    MinimalPosition,
     EndOfWal ///< Report the end of the WAL on disk.
 };
 
-[[nodiscard]] constexpr StoppedPositionChoice chooseStoppedServerPosition(
+[[nodiscard]] constexpr StoppedServerPosition chooseVotePositionWhileStopped(
     const StoppedServerFacts &facts)
 {
     if (facts.isUnderRepair)
-        return StoppedPositionChoice::SavedBeforeRepair;
+        return StoppedServerPosition::PositionSavedBeforeRepair;
     // With synchronous replication, a machine that has lost its data reports no position and so
     // does not vote. It may have acknowledged commits, and voting as an empty machine could elect a
     // master that lacks those commits.
     if (!facts.isDataDirectoryUsable)
         return facts.isReplicationSynchronous && facts.hasEverHadData
-            ? StoppedPositionChoice::Unknown
-            : StoppedPositionChoice::NoData;
+            ? StoppedServerPosition::Unknown
+            : StoppedServerPosition::NoData;
     if (!facts.isWalReadable)
-        return StoppedPositionChoice::Unknown;
+        return StoppedServerPosition::Unknown;
     // A restored backup ranks below every database in use, so its machine becomes master only if an
     // operator chooses it.
     if (facts.isRestoredBackup)
-        return StoppedPositionChoice::LowestRanking;
-    return facts.isWriteHistoryAvailable ? StoppedPositionChoice::EndOfWal
-                                         : StoppedPositionChoice::Unknown;
+        return StoppedServerPosition::MinimalPosition;
+    return facts.isWriteHistoryAvailable ? StoppedServerPosition::EndOfWal
+                                         : StoppedServerPosition::Unknown;
 }
 
 } // namespace clustd::drivers

@@ -85,7 +85,7 @@ QString WalFile::name() const
         .toUpper();
 }
 
-std::optional<quint64> WalFile::recordEndLsnFromWaldump(const QString &line, quint64 page) const
+std::optional<quint64> WalFile::parseWaldumpRecordEndLsn(const QString &line, quint64 page) const
 {
     if (page == 0)
         page = kDefaultWalPageBytes;

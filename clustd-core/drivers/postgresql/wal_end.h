@@ -30,7 +30,7 @@ struct WalFile
     /// The end position of the record that pg_waldump describes in @p line; nothing if the line
     /// describes no record.
     /// @param page the WAL page size in bytes; 0 means the default
-    [[nodiscard]] std::optional<quint64> recordEndLsnFromWaldump(
+    [[nodiscard]] std::optional<quint64> parseWaldumpRecordEndLsn(
         const QString &line, quint64 page = 0) const;
 };
 

@@ -36,8 +36,8 @@ void WalReplayUnblocker::terminateBlockingQueries()
 {
     if (std::exchange(m_isQueryPending, true))
         return;
-    m_localSession.runQuery(
-        queries::unblockReplay(m_masterHost), 5s, [this](const Result<bool> &isBlocked) {
+    m_localSession.runQuery(queries::unblockReplayUnlessStreamingFrom(m_masterHost), 5s,
+        [this](const Result<bool> &isBlocked) {
             m_isQueryPending = false;
             if (!isBlocked || (!*isBlocked && clusterNow() >= m_pollAtLeastUntil))
                 stopPolling();

@@ -18,7 +18,8 @@ class TestAccessRules : public QObject
 private Q_SLOTS:
     void readsOnlyRulesThatWorkElsewhere()
     {
-        QCOMPARE(drivers::portableHbaRules(u"# TYPE\n\nlocal\tall   all peer # own\n"
+        QCOMPARE(
+            drivers::selfContainedHbaRules(u"# TYPE\n\nlocal\tall   all peer # own\n"
                                            u"host \"a  #b\" all \\\n 10.0.0.0/24 md5\n"
                                            u"include more.conf\nhost all @admins all trust\n"_s),
             (QStringList{u"local all all peer"_s, u"host \"a  #b\" all 10.0.0.0/24 md5"_s}));
@@ -44,11 +45,12 @@ private Q_SLOTS:
         QFETCH(QString, theirs);
         QFETCH(QString, merged);
         const drivers::MergedHbaRules once
-            = drivers::mergeHbaRules(own, drivers::portableHbaRules(theirs));
-        QCOMPARE(drivers::portableHbaRules(once.fileContent), drivers::portableHbaRules(merged));
+            = drivers::mergeHbaRules(own, drivers::selfContainedHbaRules(theirs));
+        QCOMPARE(drivers::selfContainedHbaRules(once.fileContent),
+            drivers::selfContainedHbaRules(merged));
         QVERIFY(once.fileContent.endsWith(u'\n'));
         const drivers::MergedHbaRules twice
-            = drivers::mergeHbaRules(once.fileContent, drivers::portableHbaRules(theirs));
+            = drivers::mergeHbaRules(once.fileContent, drivers::selfContainedHbaRules(theirs));
         QCOMPARE(twice.fileContent, once.fileContent);
         QCOMPARE(twice.addedRules, QStringList());
     }

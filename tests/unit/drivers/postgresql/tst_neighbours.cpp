@@ -76,11 +76,11 @@ private Q_SLOTS:
     {
         const QString name = u"synchronized_standby_slots"_s;
         const auto ours = ServerConfig::fromText("synchronized_standby_slots = 'clustd_cm_2'\n");
-        const DataDirectory::AutoConfSettings lines = autoConfChangesToResetSlots(true, ours);
+        const DataDirectory::AutoConfSettings lines = slotSettingsToReset(true, ours);
         QVERIFY(lines.contains(name) && lines.value(name).isNull());
-        QVERIFY(!autoConfChangesToResetSlots(false, ours).contains(name));
+        QVERIFY(!slotSettingsToReset(false, ours).contains(name));
         const auto users = ServerConfig::fromText("synchronized_standby_slots = 'barman'\n");
-        QVERIFY(!autoConfChangesToResetSlots(true, users).contains(name));
+        QVERIFY(!slotSettingsToReset(true, users).contains(name));
     }
 
     void onlyARemedyAsksTheOperatorToAct()

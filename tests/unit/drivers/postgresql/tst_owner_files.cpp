@@ -46,9 +46,9 @@ private Q_SLOTS:
         QVERIFY(QFile::link(path(u"planted"_s), path(u"of-root"_s)));
         if (!give(u"file"_s, kVictim) || !give(u"planted"_s, kDatabase))
             QSKIP("only root can give files away");
-        QCOMPARE(untrustedLinkOrFileOwner(path(u"file"_s)), kVictim);
-        QCOMPARE(untrustedLinkOrFileOwner(path(u"planted"_s)), kDatabase);
-        QCOMPARE(untrustedLinkOrFileOwner(path(u"of-root"_s)), kDatabase);
+        QCOMPARE(findUserControllingPath(path(u"file"_s)), kVictim);
+        QCOMPARE(findUserControllingPath(path(u"planted"_s)), kDatabase);
+        QCOMPARE(findUserControllingPath(path(u"of-root"_s)), kDatabase);
     }
 
     void rootMakesNoDirectoryThatTheDatabaseUserNames()
@@ -58,7 +58,7 @@ private Q_SLOTS:
         if (!give(u"conf"_s, kDatabase) || !give(u"own"_s, kDatabase))
             QSKIP("only root can give files away");
         PostgresqlSettings settings;
-        settings.externalConfigFile = path(u"conf"_s);
+        settings.configFileOutsideDataDirectory = path(u"conf"_s);
         settings.ownerAccount = Account();
         settings.ownerAccount->uid = kDatabase;
         settings.dataDirectory = path(u"own/15/main"_s);

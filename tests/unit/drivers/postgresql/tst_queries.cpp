@@ -52,13 +52,13 @@ QString shown(const queries::LocalWalState &row)
         row.writeHistory.toText(), row.isReplayPaused);
 }
 
-QString shown(const queries::MasterState &row)
+QString shown(const queries::MasterServerState &row)
 {
     return joined(
         row.writeHistory.toText(), row.isPromoted, row.systemIdentifier, row.flushedPosition);
 }
 
-QString shown(const queries::TenureStart &row)
+QString shown(const queries::TenureStartPosition &row)
 {
     return joined(row.walPosition, row.writeHistory.toText());
 }
@@ -81,7 +81,7 @@ QString shown(const queries::StreamingStatus &row)
 
 QString shown(const BaseBackupDirectories::PrimaryLayout &row)
 {
-    QString text = row.versionDirectoryName;
+    QString text = row.tablespaceSubdirectoryName;
     for (const BaseBackupDirectories::Tablespace &tablespace : row.tablespaces)
         text += u'+' + joined(tablespace.path, tablespace.sizeBytes);
     return text;
@@ -94,7 +94,7 @@ QString shown(const queries::BackupProgress &row)
 
 QString shown(const queries::PendingRestartInfo &row)
 {
-    return joined(row.runningVersion, row.changedSettingNames, row.lowersHotStandbyParameter,
+    return joined(row.runningVersion, row.changedSettingNames, row.wouldLowerHotStandbyLimit,
         row.oldestReplicaConnectionAge ? QString::number(row.oldestReplicaConnectionAge->count())
                                        : u"none"_s);
 }
@@ -102,7 +102,7 @@ QString shown(const queries::PendingRestartInfo &row)
 QString shown(const queries::PrimaryHealth &row)
 {
     return joined(row.failingArchiveCommand, row.checksumFailures,
-        shown(row.scopesWithWeakSyncCommit), row.fileWithWeakSyncCommit);
+        shown(row.scopesWithWeakSyncCommit), row.configFileWeakeningSyncCommit);
 }
 
 QString shown(const queries::FailoverRelevantSettings &row)
@@ -155,7 +155,7 @@ private Q_SLOTS:
         addRows("boolean", queries::isInRecovery(),
             {{"t\n", "true"}, {"f\n", "false"}, {"", kMalformed}, {"\n", kMalformed},
                 {"t|t\n", kMalformed}, {"t\nt\n", kMalformed}});
-        addRows("after statements", queries::unblockReplay(u"a"_s),
+        addRows("after statements", queries::unblockReplayUnlessStreamingFrom(u"a"_s),
             {{"t\n\nf\n", "false"}, {"t\n", "true"}, {"", kMalformed}, {"t\n\n", kMalformed}});
         addRows("progress", queries::replicationProgress(),
             {{"t|f|3|2|4|t|f|f\n", "true;false;3;2;4;true;false;false"},
@@ -166,11 +166,11 @@ private Q_SLOTS:
             {{"t|9|8|5@1,7@6|f\n", "true;9;8;5@1,7@6;false"},
                 {"f|0|18446744073709551615||f\n", "false;0;18446744073709551615;;false"},
                 {"t||8||f\n", kMalformed}, {"t|-1|8||f\n", kMalformed}});
-        addRows("master", queries::masterState(),
+        addRows("master", queries::masterServerState(),
             {{"5@1|t|7400000000000000001|9\n", "5@1;true;7400000000000000001;9"},
                 {"|f|-5|0\n", ";false;-5;0"}, {"5@1|t||9\n", kMalformed},
                 {"5@1|t|7\n", kMalformed}});
-        addRows("tenure", queries::tenureStart(),
+        addRows("tenure", queries::tenureStartPosition(),
             {{"9|5@1\n", "9;5@1"}, {"9|\n", "9;"}, {"9\n", kMalformed}, {"|5@1\n", kMalformed}});
         addRows("standbys", queries::streamingStatus(),
             {{"9|\n", "9;"}, {"9|ANY 1 (\"a\")\n8|a\n7|x|y,a=9\n", "9;ANY 1 (\"a\")+a;8+x|y,a=9;7"},
@@ -185,7 +185,7 @@ private Q_SLOTS:
             {{"", "false;0;0"}, {"1|2\n", "true;1;2"}, {"0|\n", "true;0;0"}, {"1\n", kMalformed}});
         addRows("checkpoint", queries::checkpointAndReadPosition(),
             {{"42\n", "42"}, {"", kMalformed}, {"\n", kMalformed}});
-        addRows("digest", queries::replicationRoleDigest(),
+        addRows("digest", queries::clustdDatabaseUserDigest(),
             {{"d41d8cd98f00b204e9800998ecf8427e\n", "d41d8cd98f00b204e9800998ecf8427e"},
                 {"", kMalformed}});
         addRows("pending", queries::pendingRestartInfo(),
@@ -211,7 +211,7 @@ private Q_SLOTS:
                 {"a|physical\n", kMalformed}, {"a|other||\n", kMalformed}});
         addRows("failover slots", queries::createSlotAndListFailoverSlots(u"clustd_a"_s),
             {{"", ""}, {"(clustd_a,0/3A)\nhas b\nhas c\n", "b+c"}, {"has b\n", "b"}});
-        addRows("standby slots", queries::synchronizedStandbySlotsUpdate(),
+        addRows("standby slots", queries::computeSynchronizedStandbySlots(),
             {{"", "false;"}, {"\n", "true;"}, {"clustd_a, clustd_b\n", "true;clustd_a, clustd_b"},
                 {"clustd_a; x\n", kMalformed}, {"\n\n", kMalformed}});
     }

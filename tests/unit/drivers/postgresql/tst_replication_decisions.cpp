@@ -18,7 +18,7 @@ class TestReplicationDecisions : public QObject
 private Q_SLOTS:
     void dataDirectory_data()
     {
-        using DatabaseKind = FollowDecisionInputs::DatabaseKind;
+        using DatabaseKind = FollowDecisionInputs::ManagementState;
         QTest::addColumn<FollowDecisionInputs>("facts");
         QTest::addColumn<FollowStep>("step");
         const auto row = [](const char *name, const FollowDecisionInputs &facts, FollowStep step) {
@@ -27,7 +27,8 @@ private Q_SLOTS:
         row("running", {}, FollowStep::CompareWriteHistories);
         row("resting", {.isServerStartDeferred = true}, FollowStep::StartReplica);
         row("same database, in use",
-            {.databaseKind = DatabaseKind::UnmanagedWithUserData, .isServerStartDeferred = true},
+            {.managementState = DatabaseKind::NeverManagedWithUserData,
+                .isServerStartDeferred = true},
             FollowStep::StartReplica);
         row("no data", {.hasUsableData = false}, FollowStep::CloneBecauseNoUsableData);
         row("unusable other database", {.hasUsableData = false, .isUnrelatedDatabase = true},
@@ -37,23 +38,23 @@ private Q_SLOTS:
         row("rebuild of a database in use",
             {.isRebuildRequested = true,
                 .isUnrelatedDatabase = true,
-                .databaseKind = DatabaseKind::UnmanagedWithUserData},
+                .managementState = DatabaseKind::NeverManagedWithUserData},
             FollowStep::CloneOnRequest);
         row("other database, managed", {.isUnrelatedDatabase = true},
-            FollowStep::CloneAndKeepOldData);
+            FollowStep::MoveDataAsideAndClone);
         row("other database, empty",
-            {.isUnrelatedDatabase = true, .databaseKind = DatabaseKind::UnmanagedEmpty},
-            FollowStep::CloneOverEmptyDatabase);
+            {.isUnrelatedDatabase = true, .managementState = DatabaseKind::NeverManagedEmpty},
+            FollowStep::CloneBecauseDatabaseEmpty);
         row("other database, in use",
             {.isUnrelatedDatabase = true,
-                .databaseKind = DatabaseKind::UnmanagedWithUserData,
+                .managementState = DatabaseKind::NeverManagedWithUserData,
                 .isServerStartDeferred = true},
             FollowStep::AwaitOperator);
         row("other database, in use, master chosen",
             {.isUnrelatedDatabase = true,
-                .databaseKind = DatabaseKind::UnmanagedWithUserData,
+                .managementState = DatabaseKind::NeverManagedWithUserData,
                 .isMasterChosenByOperator = true},
-            FollowStep::CloneAndKeepOldData);
+            FollowStep::MoveDataAsideAndClone);
     }
 
     void dataDirectory()
@@ -103,7 +104,7 @@ private Q_SLOTS:
                     facts.isStreaming = isStreaming;
                     const HistoryComparisonResult step = compareWriteHistories(facts);
                     found += QLatin1Char("FWRC"[int(step.action)]);
-                    if (step.action == HistoryComparisonResult::Action::Rewind)
+                    if (step.action == HistoryComparisonResult::ReplicaAction::Rewind)
                         QCOMPARE(step.divergenceLsn, quint64(divergence));
                 }
             }
@@ -133,21 +134,21 @@ private Q_SLOTS:
         QFETCH(bool, hasDiverged);
         QFETCH(bool, isComplete);
         const DataCopy current{Term{std::uint64_t(term)}, quint64(offset), true, 42};
-        const RunningPositionChoice vote
-            = chooseRunningServerPosition({current, DataCopy{Term{5}, 200, false}, hasDiverged});
+        const RunningServerPosition vote
+            = chooseVotePositionWhileRunning({current, DataCopy{Term{5}, 200, false}, hasDiverged});
         const DataCopy notReplicating{Term{5}, 200, false, 0, false};
-        QCOMPARE(vote.isRepairComplete, isComplete);
+        QCOMPARE(vote.hasRepairedReplicaCaughtUp, isComplete);
         QCOMPARE(vote.positionToReport, isComplete ? current : notReplicating);
 
-        const RunningPositionChoice withoutRepair
-            = chooseRunningServerPosition({current, std::nullopt, hasDiverged});
+        const RunningServerPosition withoutRepair
+            = chooseVotePositionWhileRunning({current, std::nullopt, hasDiverged});
         QCOMPARE(withoutRepair.positionToReport, current);
-        QVERIFY(!withoutRepair.isRepairComplete);
+        QVERIFY(!withoutRepair.hasRepairedReplicaCaughtUp);
     }
 
     void positionWithoutServer_data()
     {
-        using Position = StoppedPositionChoice;
+        using Position = StoppedServerPosition;
         QTest::addColumn<StoppedServerFacts>("facts");
         QTest::addColumn<Position>("position");
         const auto row = [](const char *name, const StoppedServerFacts &facts, Position result) {
@@ -158,10 +159,10 @@ private Q_SLOTS:
                 .isDataDirectoryUsable = false,
                 .isReplicationSynchronous = true,
                 .hasEverHadData = true},
-            Position::SavedBeforeRepair);
+            Position::PositionSavedBeforeRepair);
         row("starting after a rewind",
             {.isUnderRepair = true, .isWalReadable = true, .isWriteHistoryAvailable = true},
-            Position::SavedBeforeRepair);
+            Position::PositionSavedBeforeRepair);
         row("new machine", {.isDataDirectoryUsable = false, .isReplicationSynchronous = true},
             Position::NoData);
         row("data lost, asynchronous", {.isDataDirectoryUsable = false, .hasEverHadData = true},
@@ -175,7 +176,7 @@ private Q_SLOTS:
             Position::Unknown);
         row("restored",
             {.isWalReadable = true, .isRestoredBackup = true, .isWriteHistoryAvailable = true},
-            Position::LowestRanking);
+            Position::MinimalPosition);
         row("history only in the tables", {.isWalReadable = true}, Position::Unknown);
         row("starting", {.isWalReadable = true, .isWriteHistoryAvailable = true},
             Position::EndOfWal);
@@ -184,8 +185,8 @@ private Q_SLOTS:
     void positionWithoutServer()
     {
         QFETCH(StoppedServerFacts, facts);
-        QFETCH(StoppedPositionChoice, position);
-        QCOMPARE(chooseStoppedServerPosition(facts), position);
+        QFETCH(StoppedServerPosition, position);
+        QCOMPARE(chooseVotePositionWhileStopped(facts), position);
     }
 
     /// Each letter is a step: keep (-), commit Alone or Wait. In the first group commits wait, and

@@ -151,8 +151,8 @@ private Q_SLOTS:
             = u"rmgr: Heap        len (rec/tot):     59/%1, tx:        724, lsn: %2, "
               u"prev 0/01B377E8, desc: %3 off 108 flags 0x00"_s.arg(size, 6)
                   .arg(from, kind);
-        QCOMPARE(file.recordEndLsnFromWaldump(line), std::optional(end));
-        QVERIFY(!file.recordEndLsnFromWaldump(u"first record is after 0/1000000, at 0/1000028"_s));
+        QCOMPARE(file.parseWaldumpRecordEndLsn(line), std::optional(end));
+        QVERIFY(!file.parseWaldumpRecordEndLsn(u"first record is after 0/1000000, at 0/1000028"_s));
     }
 
     void whatAReplicaCannotLiveWithIsOutweighed()
@@ -174,9 +174,9 @@ private Q_SLOTS:
         const QStringList restored = serverCommandLineOptions(
             ServerStartMode::PointInTimeRecovery, settings, config, control(200));
         QVERIFY(!restored.contains(u"recovery_target_time="_s));
-        QCOMPARE(describeSettingsBelowPrimary(config, control(200)),
+        QCOMPARE(describeSettingsLowerThanPrimary(config, control(200)),
             QStringList{u"max_connections is 100 here and 200 on the primary"_s});
-        QVERIFY(describeSettingsBelowPrimary(config, control(50)).isEmpty());
+        QVERIFY(describeSettingsLowerThanPrimary(config, control(50)).isEmpty());
         config.set(u"synchronous_commit"_s, u"remote_apply"_s);
         QVERIFY(serverCommandLineOptions(ServerStartMode::Primary, settings, config, control(1))
                     .contains(u"synchronous_commit=remote_apply"_s));

@@ -105,7 +105,7 @@ private Q_SLOTS:
         QVERIFY(loaded.config);
         const auto &settings = loaded.config->drivers.front().own.as<PostgresqlSettings>();
         QCOMPARE(
-            settings.serverExecSettings.run.argv.contains(u"stats_temp_directory=pg_stat_tmp"_s),
+            settings.serverProcessSettings.run.argv.contains(u"stats_temp_directory=pg_stat_tmp"_s),
             isSet);
     }
 };

@@ -20,8 +20,9 @@ private Q_SLOTS:
         QTest::addColumn<DataState>("copy");
         QTest::addColumn<QByteArray>("steps");
         QTest::newRow("unknown") << DataState::NotInspected << QByteArray("SSSS SSSS SSSS");
-        QTest::newRow("empty") << DataState::UnmanagedEmpty << QByteArray("RPRP RRRR R-RR");
-        QTest::newRow("used") << DataState::UnmanagedWithUserData << QByteArray("RPRP R-RR R-RR");
+        QTest::newRow("empty") << DataState::NeverManagedEmpty << QByteArray("RPRP RRRR R-RR");
+        QTest::newRow("used") << DataState::NeverManagedWithUserData
+                              << QByteArray("RPRP R-RR R-RR");
         QTest::newRow("restored") << DataState::RestoredBackup << QByteArray("BBBB ---- ----");
         QTest::newRow("replica") << DataState::Replica << QByteArray("RRRR RRRR RRRR");
         QTest::newRow("primary") << DataState::PrimaryInEarlierTenure
