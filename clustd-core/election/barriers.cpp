@@ -4,27 +4,28 @@
 
 namespace clustd::election {
 
-void Barriers::requestPollingUntil(Instant until)
+void Barriers::keepPollingPrimaryUntil(Instant until)
 {
-    m_pollingRequestedUntil = std::max(m_pollingRequestedUntil, until);
+    m_pollPrimaryPositionUntil = std::max(m_pollPrimaryPositionUntil, until);
 }
 
-void Barriers::add(const DataPosition &position, Instant requestedAt)
+void Barriers::recordPrimaryPosition(const DataPosition &position, Instant requestedAt)
 {
-    m_positionSamples.push_back({position, requestedAt});
+    m_primaryPositionSamples.push_back({position, requestedAt});
 }
 
-void Barriers::dropSamplesRequestedBefore(Instant time)
+void Barriers::dropPositionsRequestedBefore(Instant time)
 {
-    std::erase_if(m_positionSamples,
-        [time](const PrimaryPositionSample &reading) { return reading.requestedAt < time; });
+    std::erase_if(m_primaryPositionSamples,
+        [time](const WritePositionSample &reading) { return reading.requestedAt < time; });
 }
 
 std::optional<DataPosition> Barriers::firstPositionRequestedSince(Instant time) const
 {
-    const auto found = std::find_if(m_positionSamples.begin(), m_positionSamples.end(),
-        [time](const PrimaryPositionSample &reading) { return reading.requestedAt >= time; });
-    return found == m_positionSamples.end() ? std::nullopt : std::optional(found->position);
+    const auto found
+        = std::find_if(m_primaryPositionSamples.begin(), m_primaryPositionSamples.end(),
+            [time](const WritePositionSample &reading) { return reading.requestedAt >= time; });
+    return found == m_primaryPositionSamples.end() ? std::nullopt : std::optional(found->position);
 }
 
 } // namespace clustd::election

@@ -18,25 +18,25 @@ class Barriers
 public:
     /// Requests that the master keep polling the primary's write position, at least until the given
     /// time.
-    void requestPollingUntil(Instant until);
-    [[nodiscard]] bool areRequested(Instant now) const { return now < m_pollingRequestedUntil; }
+    void keepPollingPrimaryUntil(Instant until);
+    [[nodiscard]] bool areRequested(Instant now) const { return now < m_pollPrimaryPositionUntil; }
 
     /// Records a position of the primary.
     /// @param requestedAt the time at which the read was requested
-    void add(const DataPosition &position, Instant requestedAt);
-    void dropSamplesRequestedBefore(Instant time);
+    void recordPrimaryPosition(const DataPosition &position, Instant requestedAt);
+    void dropPositionsRequestedBefore(Instant time);
 
     /// Returns the oldest barrier whose read was requested at or after @p time, if there is one.
     [[nodiscard]] std::optional<DataPosition> firstPositionRequestedSince(Instant time) const;
 
 private:
-    struct PrimaryPositionSample
+    struct WritePositionSample
     {
         DataPosition position;
         Instant requestedAt;
     };
-    std::deque<PrimaryPositionSample> m_positionSamples;
-    Instant m_pollingRequestedUntil = Instant::min();
+    std::deque<WritePositionSample> m_primaryPositionSamples;
+    Instant m_pollPrimaryPositionUntil = Instant::min();
 };
 
 } // namespace clustd::election

@@ -35,7 +35,7 @@ struct DataRules
     std::uint64_t candidateLagMax = 0;
     /// Identifies which data the service uses, as a hash of the driver type and the data directory.
     /// If a reload changes the hash, a new election is required (D9).
-    std::uint64_t dataLocationHash = 0;
+    std::uint64_t dataDirectoryHash = 0;
 
     friend bool operator==(const DataRules &, const DataRules &) = default;
 };

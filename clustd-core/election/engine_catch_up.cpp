@@ -106,7 +106,7 @@ void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
     if (m_machine.data) {
-        m_mandate->barriers.requestPollingUntil(m_now + m_timing.failoverWithin);
+        m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
         floor = m_mandate->barriers.firstPositionRequestedSince(m_mandate->endsSynchronousSince);
     }
     if (floor)
@@ -118,7 +118,7 @@ void ElectionEngine::endSynchronous()
 
 void ElectionEngine::readBarrier()
 {
-    m_mandate->barriers.dropSamplesRequestedBefore(
+    m_mandate->barriers.dropPositionsRequestedBefore(
         m_now - kBarrierAgeMaxFactor * m_timing.failoverWithin);
     if (m_machine.data && m_mandate->barriers.areRequested(m_now))
         m_effects.isDataWanted = true;
@@ -146,7 +146,7 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
     // A peer without a database cannot catch up. Such a peer leaves this std::optional empty.
     if (!peer.membership.wantsSynchronous)
         return false;
-    m_mandate->barriers.requestPollingUntil(m_now + m_timing.failoverWithin);
+    m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
     const std::optional<DataPosition> barrier
         = m_mandate->barriers.firstPositionRequestedSince(std::max(since, peer.incarnationSince));
     return barrier && peer.reached && peer.reached->token == barrier->token

@@ -43,7 +43,7 @@ void ElectionEngine::on(const DataRead &event)
     m_dataRead = event;
     if (isLeading() && event.isWhole && event.isReplicating
         && event.position.token == m_mandate->token)
-        m_mandate->barriers.add(event.position, event.askedAt);
+        m_mandate->barriers.recordPrimaryPosition(event.position, event.askedAt);
     trackRestart(event);
     ServiceRecord &service = m_machine.service;
     const DataPosition counted = countedPosition(event.position);

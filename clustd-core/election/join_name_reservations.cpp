@@ -15,7 +15,7 @@ std::string lowerCaseMachineName(std::string name)
 
 } // namespace
 
-std::optional<std::string> JoinNameReservations::reserveOrFindConflict(
+std::optional<std::string> JoinNameReservations::reserveOrGetHolderAddress(
     const std::string &name, const std::string &address, Instant now)
 {
     std::erase_if(

@@ -22,7 +22,7 @@ public:
     /// Reserves a machine name for the joining host at the given address.
     /// @return nothing on success, or the address of another host that has already reserved the
     /// name
-    [[nodiscard]] std::optional<std::string> reserveOrFindConflict(
+    [[nodiscard]] std::optional<std::string> reserveOrGetHolderAddress(
         const std::string &name, const std::string &address, Instant now);
     /// Records the role of the joining host that reserved @p name. Call this when the host is about
     /// to write its configuration file.

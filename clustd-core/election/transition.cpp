@@ -10,7 +10,7 @@ namespace clustd::election {
 
 Transition::Transition(
     const std::optional<DurableState> &stored, const std::string &elector, NodeId self)
-    : m_switchedMachines{std::move(self)}
+    : m_machinesOnNewElectionMethod{std::move(self)}
 {
     if (!stored || stored->commitment.elector == elector || mutated(Mutation::NoTransition))
         return;
@@ -21,13 +21,13 @@ Transition::Transition(
         for (const Member &member : m_previousVoters->members())
             m_previousMachines.push_back(member.id);
     }
-    endIfEnoughMachinesSwitched();
+    endIfNewElectionMethodAdopted();
 }
 
 bool Transition::usesNewElectionMethod(const NodeId &id) const
 {
-    return std::find(m_switchedMachines.begin(), m_switchedMachines.end(), id)
-        != m_switchedMachines.end()
+    return std::find(m_machinesOnNewElectionMethod.begin(), m_machinesOnNewElectionMethod.end(), id)
+        != m_machinesOnNewElectionMethod.end()
         || std::find(m_machinesDeclaredGone.begin(), m_machinesDeclaredGone.end(), id)
         != m_machinesDeclaredGone.end();
 }
@@ -36,22 +36,22 @@ void Transition::noteHere(const NodeId &id)
 {
     if (isOver() || usesNewElectionMethod(id))
         return;
-    m_switchedMachines.push_back(id);
-    endIfEnoughMachinesSwitched();
+    m_machinesOnNewElectionMethod.push_back(id);
+    endIfNewElectionMethodAdopted();
 }
 
 void Transition::noteGone(const NodeId &id)
 {
-    std::erase(m_switchedMachines, id);
+    std::erase(m_machinesOnNewElectionMethod, id);
 }
 
 void Transition::giveUp(const std::vector<NodeId> &gone)
 {
     m_machinesDeclaredGone.insert(m_machinesDeclaredGone.end(), gone.begin(), gone.end());
-    endIfEnoughMachinesSwitched();
+    endIfNewElectionMethodAdopted();
 }
 
-void Transition::endIfEnoughMachinesSwitched()
+void Transition::endIfNewElectionMethodAdopted()
 {
     const auto hasSwitched = [this](const NodeId &id) { return this->usesNewElectionMethod(id); };
     const bool haveEnoughSwitched = m_previousVoters

@@ -47,7 +47,7 @@ public:
 
 private:
     [[nodiscard]] bool usesNewElectionMethod(const NodeId &id) const;
-    void endIfEnoughMachinesSwitched();
+    void endIfNewElectionMethodAdopted();
 
     /// The election method that the cluster used before the change. Empty once the transition is
     /// over.
@@ -55,7 +55,7 @@ private:
     /// The voter set before the change. Null unless the previous setting was `election: quorum`.
     SharedVoterSet m_previousVoters;
     std::vector<NodeId> m_previousMachines;
-    std::vector<NodeId> m_switchedMachines;
+    std::vector<NodeId> m_machinesOnNewElectionMethod;
     std::vector<NodeId> m_machinesDeclaredGone;
 };
 

@@ -19,7 +19,7 @@ qintptr Link::socketDescriptor() const
 void Link::watchProgress(std::shared_ptr<LossMeter> loss)
 {
     m_loss = std::move(loss);
-    markAsControlTraffic(socketDescriptor());
+    setHighPacketPriority(socketDescriptor());
 }
 
 /// Checks whether the network still delivers data to the peer. Link calls this before sending a

@@ -56,7 +56,7 @@ std::optional<TcpCounters> tcpCounters(qintptr socket)
         info.tcpi_total_retrans - std::min(info.tcpi_dsack_dups, info.tcpi_total_retrans)};
 }
 
-void markAsControlTraffic(qintptr socket)
+void setHighPacketPriority(qintptr socket)
 {
     const auto set = [socket](int level, int option, int value) {
         setsockopt(static_cast<int>(socket), level, option, &value, sizeof value);

@@ -38,7 +38,7 @@ struct TcpCounters
 
 /// Marks the packets of @p socket as network control traffic, for the queues of this machine
 /// (SO_PRIORITY) and for those of switches and routers (DSCP CS6). Thread: any.
-void markAsControlTraffic(qintptr socket);
+void setHighPacketPriority(qintptr socket);
 
 /// Tells the kernel that its ARP or neighbour cache entry for the route to @p address is still
 /// valid. No packet is sent. This keeps the entry from expiring during a network outage. The kernel

@@ -143,7 +143,7 @@ void MembershipApprovals::decideJoin(const ApprovalRequest &request, const servi
 {
     if (const QString why = nameConflictError(request.id, request.addresses); !why.isEmpty())
         return refuse(reply, u"refused"_s, why);
-    const std::optional<std::string> holder = m_nameReservations.reserveOrFindConflict(
+    const std::optional<std::string> holder = m_nameReservations.reserveOrGetHolderAddress(
         request.id.toStdString(), request.addresses.value(0).toStdString(), m_self.clock.now());
     if (holder)
         return refuse(reply, u"refused"_s,

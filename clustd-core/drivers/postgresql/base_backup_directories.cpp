@@ -112,7 +112,7 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
     directories.m_ownerAccount = owner;
     if (!QFileInfo::exists(dataDirectory)) {
         const auto actingAccount
-            = safeAccountToModifyDirectory(nearestExistingPath(dataDirectory), owner);
+            = chooseSymlinkSafeAccount(nearestExistingPath(dataDirectory), owner);
         if (const Result<void> made = directories.createDirectory(dataDirectory, actingAccount);
             !made)
             return fail(made.error());
@@ -217,7 +217,7 @@ bool BaseBackupDirectories::canPreserveOldData() const
     // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
     // real user id and not the account to which ScopedFileSystemUser switches.
     const ScopedFileSystemUser fsUser(
-        safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount));
+        chooseSymlinkSafeAccount(dataDirectoryParent(), m_ownerAccount));
     const QByteArray trial = QFile::encodeName(m_dataDirectory + u".clustd-trial"_s);
     // Remove the test directory that a killed process may have left behind.
     (void)::rmdir(trial.constData());
@@ -293,7 +293,7 @@ Result<QString> BaseBackupDirectories::preserveOldData() const
 {
     const QFileInfo data(m_dataDirectory);
     const std::optional<Account> actingAccount
-        = safeAccountToModifyDirectory(dataDirectoryParent(), m_ownerAccount);
+        = chooseSymlinkSafeAccount(dataDirectoryParent(), m_ownerAccount);
     const ScopedFileSystemUser fsUser(actingAccount);
     if (listDataFilesAndDirectories(m_dataDirectory).isEmpty())
         return QString();

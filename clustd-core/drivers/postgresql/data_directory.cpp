@@ -231,7 +231,7 @@ std::optional<Account> chooseFileEditingAccount(
 {
     const QFileInfo info(file);
     const bool isBeside = !configFile.isEmpty() && info.path() == QFileInfo(configFile).path();
-    return isBeside && !info.isSymLink() ? safeAccountToModifyDirectory(info.path(), owner) : owner;
+    return isBeside && !info.isSymLink() ? chooseSymlinkSafeAccount(info.path(), owner) : owner;
 }
 
 Result<bool> disableDebianAutoStart(

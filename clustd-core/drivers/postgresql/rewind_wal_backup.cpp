@@ -26,7 +26,7 @@ RewindWalBackup::RewindWalBackup(const QString &dataDirectory, std::optional<Acc
     m_hardLinkDirectory
         = (m_walDirectory.startsWith(data + u'/') ? data : m_walDirectory) + u".clustd-wal"_s;
     m_hardLinkDirectoryAccount
-        = safeAccountToModifyDirectory(QFileInfo(m_hardLinkDirectory).path(), m_serverOsAccount);
+        = chooseSymlinkSafeAccount(QFileInfo(m_hardLinkDirectory).path(), m_serverOsAccount);
     if (const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryAccount);
         !QDir().mkpath(m_hardLinkDirectory)
         || (m_serverOsAccount && !m_hardLinkDirectoryAccount

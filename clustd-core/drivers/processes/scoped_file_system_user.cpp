@@ -17,9 +17,11 @@ ScopedFileSystemUser::ScopedFileSystemUser(const std::optional<Account> &user)
     if (!user)
         return;
     m_hasSwitchedUser = true;
-    m_previousGroups.groups.resize(std::size_t(std::max(0, ::getgroups(0, nullptr))));
-    if (::getgroups(int(m_previousGroups.groups.size()), m_previousGroups.groups.data()) < 0)
-        m_previousGroups.groups.clear();
+    m_accountWithPreviousGroups.groups.resize(std::size_t(std::max(0, ::getgroups(0, nullptr))));
+    if (::getgroups(int(m_accountWithPreviousGroups.groups.size()),
+            m_accountWithPreviousGroups.groups.data())
+        < 0)
+        m_accountWithPreviousGroups.groups.clear();
     // Changing the file system UID clears the process's dumpable flag. Without that flag, clustd
     // could not read its own files in /proc/self. Save the flag here, and restore it below.
     static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
@@ -37,11 +39,11 @@ ScopedFileSystemUser::~ScopedFileSystemUser()
     const int isDumpable = ::prctl(PR_GET_DUMPABLE);
     ::setfsuid(m_previousUid);
     ::setfsgid(m_previousGid);
-    (void)takeGroups(m_previousGroups);
+    (void)takeGroups(m_accountWithPreviousGroups);
     ::prctl(PR_SET_DUMPABLE, isDumpable);
 }
 
-std::optional<Account> safeAccountToModifyDirectory(
+std::optional<Account> chooseSymlinkSafeAccount(
     const QString &directory, const std::optional<Account> &owner)
 {
     const bool isTrusted = owner && TrustedFolder::open(QFile::encodeName(directory).toStdString());

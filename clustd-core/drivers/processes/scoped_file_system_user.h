@@ -27,14 +27,14 @@ private:
     bool m_hasSwitchedUser = false;
     uid_t m_previousUid = 0;
     gid_t m_previousGid = 0;
-    Account m_previousGroups; ///< Holds the supplementary groups to restore.
+    Account m_accountWithPreviousGroups; ///< Holds the supplementary groups to restore.
 };
 
 /// Chooses the account with which to create, rename or remove a subdirectory of @p directory.
 /// If another user could place a symbolic link in the path, returns @p owner, because the link
 /// could misdirect root. Otherwise returns std::nullopt, which means root.
 /// @param owner the owner of the subdirectory
-[[nodiscard]] std::optional<Account> safeAccountToModifyDirectory(
+[[nodiscard]] std::optional<Account> chooseSymlinkSafeAccount(
     const QString &directory, const std::optional<Account> &owner);
 
 } // namespace clustd::drivers

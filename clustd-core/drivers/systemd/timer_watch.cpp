@@ -77,17 +77,17 @@ QDateTime latestTriggerTimeUpTo(const QStringList &lines, const QDateTime &limit
 
 TimerWatch::TimerWatch(QObject *parent)
     : QObject(parent)
-    , m_skippedRunAlarmTimer(this)
+    , m_clearSkippedJobAlarmTimer(this)
 {
-    m_skippedRunAlarmTimer.setSingleShot(true);
-    connect(&m_skippedRunAlarmTimer, &QTimer::timeout, this,
+    m_clearSkippedJobAlarmTimer.setSingleShot(true);
+    connect(&m_clearSkippedJobAlarmTimer, &QTimer::timeout, this,
         [this] { Q_EMIT alarmed(u"job-skipped"_s, {}); });
 }
 
 void TimerWatch::expectStart(const Activation &activation)
 {
-    if (!activation.previousMaster.isEmpty() && activation.token != m_lastSkippedRunCheckTerm)
-        m_pendingSkippedRunCheck = activation;
+    if (!activation.previousMaster.isEmpty() && activation.token != m_termCheckedForSkippedRun)
+        m_activationToCheckForSkippedRun = activation;
 }
 
 void TimerWatch::updateAlarms(const QList<UnitState> &units)
@@ -103,8 +103,8 @@ void TimerWatch::updateAlarms(const QList<UnitState> &units)
         clearSkippedRunAlarm();
     }
     if (const std::optional<Activation> move
-        = std::exchange(m_pendingSkippedRunCheck, std::nullopt)) {
-        m_lastSkippedRunCheckTerm = move->token;
+        = std::exchange(m_activationToCheckForSkippedRun, std::nullopt)) {
+        m_termCheckedForSkippedRun = move->token;
         checkForSkippedRun(timer, *move);
     }
     if (m_hasJobFailedToStart)
@@ -131,7 +131,7 @@ void TimerWatch::handleJobEnd(const QString &unit, const QString &result)
 void TimerWatch::stop()
 {
     m_triggeredUnit.clear();
-    m_pendingSkippedRunCheck.reset();
+    m_activationToCheckForSkippedRun.reset();
     m_hasJobFailedToStart = false;
     if (ToolRun *calendar = std::exchange(m_systemdAnalyzeRun, nullptr))
         calendar->cancel();
@@ -178,7 +178,7 @@ void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &ac
             const QDateTime due = latestTriggerTimeUpTo(*lines, started);
             if (!due.isValid())
                 return;
-            m_skippedRunAlarmTimer.start(kSkippedRunAlarmDuration);
+            m_clearSkippedJobAlarmTimer.start(kSkippedRunAlarmDuration);
             Q_EMIT alarmed(u"job-skipped"_s,
                 u"%1 was due at %2, around the change of master, so that run may have been skipped "
                 u"or interrupted; remedy: see 'journalctl -u %1' on %3, and if the run is missing, "
@@ -197,9 +197,9 @@ void TimerWatch::setJobFailedAlarm(const QString &why)
 
 void TimerWatch::clearSkippedRunAlarm()
 {
-    if (!m_skippedRunAlarmTimer.isActive())
+    if (!m_clearSkippedJobAlarmTimer.isActive())
         return;
-    m_skippedRunAlarmTimer.stop();
+    m_clearSkippedJobAlarmTimer.stop();
     Q_EMIT alarmed(u"job-skipped"_s, {});
 }
 

@@ -56,12 +56,12 @@ private:
     bool m_hasJobFailedToStart = false;
     /// Set when this machine has become master and has not yet checked whether the timer skipped a
     /// run.
-    std::optional<Activation> m_pendingSkippedRunCheck;
-    Term m_lastSkippedRunCheckTerm;
+    std::optional<Activation> m_activationToCheckForSkippedRun;
+    Term m_termCheckedForSkippedRun;
     /// The running systemd-analyze command, or null. A QObject child.
     ToolRun *m_systemdAnalyzeRun = nullptr;
     /// Clears the alarm `job-skipped` after a fixed delay. Active only while that alarm is raised.
-    QTimer m_skippedRunAlarmTimer;
+    QTimer m_clearSkippedJobAlarmTimer;
 };
 
 } // namespace clustd::drivers

@@ -36,7 +36,8 @@ AssignmentDriver::AssignmentDriver(DriverConfig config, ProcessScope scope, QObj
 {
     m_reconciliationTimer.setSingleShot(true);
     m_reconciliationTimer.setTimerType(Qt::PreciseTimer);
-    connect(&m_reconciliationTimer, &QTimer::timeout, this, &AssignmentDriver::beginReconciliation);
+    connect(&m_reconciliationTimer, &QTimer::timeout, this,
+        &AssignmentDriver::reconcileAddressAssignment);
 }
 
 void AssignmentDriver::start(const Activation &activation, Done done)
@@ -44,7 +45,7 @@ void AssignmentDriver::start(const Activation &activation, Done done)
     // If the provider has recently refused a request in this tenure, fail without sending another.
     // The driver chain restarts a failed driver within seconds, and a request at each restart could
     // exhaust the provider's rate limit.
-    if (activation.token == m_activation.token && clusterNow() < m_refusalCachedUntil) {
+    if (activation.token == m_activation.token && clusterNow() < m_providerRefusalExpiresAt) {
         m_pendingStart.begin(std::move(done));
         m_pendingStart.answerLater(m_lastFailure);
         return;
@@ -53,13 +54,13 @@ void AssignmentDriver::start(const Activation &activation, Done done)
     m_isStarted = true;
     m_isAssignmentConfirmed = false;
     m_consecutiveFailureCount = 0;
-    m_unconfirmedSince = clusterNow();
-    m_earliestResendAt = m_refusalCachedUntil = {};
+    m_assignmentUnconfirmedSince = clusterNow();
+    m_earliestResendAt = m_providerRefusalExpiresAt = {};
     m_backOffDelay = initialPollInterval();
     m_lastFailure = Outcome::failed(u"assignment: the provider has not answered yet"_s);
     m_pendingStart.begin(std::move(done));
     m_pendingStart.limit(config().timeouts.start, [this] { handleStartTimeout(); });
-    beginReconciliation();
+    reconcileAddressAssignment();
 }
 
 void AssignmentDriver::handleStartTimeout()
@@ -68,7 +69,7 @@ void AssignmentDriver::handleStartTimeout()
     // the start as successful, because the provider would be unavailable to the next master too.
     // Without a lease, the caller is `clustd driver test`, which reports the timeout as a failure.
     if (m_activation.lease) {
-        setUnconfirmedAlarm(true);
+        setAssignmentUnconfirmedAlarm(true);
         m_pendingStart.answer(Outcome::ok());
         return;
     }
@@ -80,7 +81,7 @@ void AssignmentDriver::stop(const Activation &activation, Done done)
 {
     cutShort();
     m_isStarted = false;
-    setUnconfirmedAlarm(false);
+    setAssignmentUnconfirmedAlarm(false);
     answer(u"stop"_s, activation, Outcome::ok(), std::move(done));
 }
 
@@ -95,15 +96,16 @@ void AssignmentDriver::check(const Activation &activation, Done done)
     const QString what = u"check"_s;
     if (m_isStarted) {
         if (!m_pendingReconciliation.isOn() && !m_reconciliationTimer.isActive())
-            beginReconciliation();
-        const bool isRefused = !m_isAssignmentConfirmed && clusterNow() < m_refusalCachedUntil;
+            reconcileAddressAssignment();
+        const bool isRefused
+            = !m_isAssignmentConfirmed && clusterNow() < m_providerRefusalExpiresAt;
         answer(what, activation, isRefused ? m_lastFailure : Outcome::ok(), std::move(done));
     } else if (activation.lease || isOutsideMastership(activation)) {
         answer(what, activation, Outcome::failed(u"was not started"_s), std::move(done));
     } else {
         NetworkTask *task = begin(what, activation, config().timeouts.check, std::move(done));
-        queryAssignee(task, [task](const AssigneeQueryResult &holder) {
-            task->finish(holder.assignmentCheckOutcome);
+        queryAddressOwner(task, [task](const AddressOwnerQueryResult &holder) {
+            task->finish(holder.addressOwnershipOutcome);
         });
     }
 }
@@ -128,8 +130,8 @@ void AssignmentDriver::reassert()
 
 Duration AssignmentDriver::initialPollInterval() const
 {
-    return std::min(
-        readBackSettings().moveTimeout / kInitialPollIntervalDivisor, readBackSettings().lookEvery);
+    return std::min(assignmentCheckSettings().moveTimeout / kInitialPollIntervalDivisor,
+        assignmentCheckSettings().lookEvery);
 }
 
 WebCall AssignmentDriver::buildWebCall(const NetworkTask &task, const WebRequest &request,
@@ -139,14 +141,14 @@ WebCall AssignmentDriver::buildWebCall(const NetworkTask &task, const WebRequest
         webhookSettings().caFile, timeout, false, webhookSettings().retryOn};
 }
 
-bool AssignmentDriver::isAssignmentAllowed() const
+bool AssignmentDriver::maySendAssignmentRequest() const
 {
     return m_activation.isLeaseHeld(clusterNow()) && (m_pendingStart.isOn() || !isPaused());
 }
 
-void AssignmentDriver::beginReconciliation()
+void AssignmentDriver::reconcileAddressAssignment()
 {
-    if (!isAssignmentAllowed()) {
+    if (!maySendAssignmentRequest()) {
         m_lastFailure = Outcome::failed(
             u"assignment: not sent, because the lease has expired or the cluster is paused"_s);
         m_reconciliationTimer.start(timerSpan(initialPollInterval()));
@@ -156,8 +158,8 @@ void AssignmentDriver::beginReconciliation()
     // That happens in two cases:
     // - The provider's rate limit requires clustd to wait, which is temporary.
     // - The secret file is unreadable, which is permanent.
-    m_unconfirmedReason = isToWait() ? UnconfirmedReason::ApiUnavailable
-                                     : UnconfirmedReason::ReadBackFailedPermanently;
+    m_assignmentFailureReason = isToWait() ? AssignmentFailureReason::ApiUnavailable
+                                           : AssignmentFailureReason::AssignmentCheckImpossible;
     m_pendingReconciliation.begin([this](const Outcome &outcome) {
         if (outcome.isOk)
             handleAssignmentConfirmed();
@@ -165,31 +167,31 @@ void AssignmentDriver::beginReconciliation()
             handleAssignmentUnconfirmed(outcome);
     });
     NetworkTask *task = begin(u"assignment"_s, m_activation,
-        readBackSettings().moveTimeout + 2 * config().timeouts.check,
+        assignmentCheckSettings().moveTimeout + 2 * config().timeouts.check,
         m_pendingReconciliation.answerer());
-    queryAssignee(task, [this, task](const AssigneeQueryResult &holder) {
-        handleAssigneeQueryResult(task, holder);
+    queryAddressOwner(task, [this, task](const AddressOwnerQueryResult &holder) {
+        handleAddressOwnerQueryResult(task, holder);
     });
 }
 
-void AssignmentDriver::queryAssignee(
-    NetworkTask *task, const std::function<void(const AssigneeQueryResult &)> &then)
+void AssignmentDriver::queryAddressOwner(
+    NetworkTask *task, const std::function<void(const AddressOwnerQueryResult &)> &then)
 {
     sendOnce(*task, m_apiSecretFile,
-        buildWebCall(*task, readBackSettings().request, u"check"_s, config().timeouts.check),
+        buildWebCall(*task, assignmentCheckSettings().request, u"check"_s, config().timeouts.check),
         [this, then](const WebReply &reply) {
             if (!reply.isExpected) {
                 then({false, reply.failure(), reply.mayRetry});
                 return;
             }
             const std::optional<QString> value
-                = jsonValueAtPath(reply.answer.body, readBackSettings().field);
+                = jsonValueAtPath(reply.answer.body, assignmentCheckSettings().field);
             if (!value) {
                 then({false, Outcome::failed(reply.text + u", but not with JSON"_s, reply.excerpt),
                     true});
                 return;
             }
-            const QString found = u"%1 is %2"_s.arg(readBackSettings().field,
+            const QString found = u"%1 is %2"_s.arg(assignmentCheckSettings().field,
                 value->isEmpty() ? u"empty"_s : quoted(m_apiSecretFile.hide(*value)));
             Q_EMIT checkOutput(found);
             if (*value == webhookSettings().target) {
@@ -198,7 +200,7 @@ void AssignmentDriver::queryAssignee(
             }
             if (std::exchange(m_isAssignmentConfirmed, false)) {
                 Q_EMIT output(found + u": somebody else has changed the assignment"_s);
-                m_unconfirmedSince = clusterNow();
+                m_assignmentUnconfirmedSince = clusterNow();
                 m_backOffDelay = initialPollInterval();
             }
             then({true,
@@ -207,62 +209,65 @@ void AssignmentDriver::queryAssignee(
         });
 }
 
-void AssignmentDriver::handleAssigneeQueryResult(
-    NetworkTask *task, const AssigneeQueryResult &holder)
+void AssignmentDriver::handleAddressOwnerQueryResult(
+    NetworkTask *task, const AddressOwnerQueryResult &holder)
 {
-    if (holder.assignmentCheckOutcome.isOk)
-        task->finish(holder.assignmentCheckOutcome);
+    if (holder.addressOwnershipOutcome.isOk)
+        task->finish(holder.addressOwnershipOutcome);
     else if (!holder.mayRetry)
+        failReconciliation(task, AssignmentFailureReason::AssignmentCheckImpossible,
+            holder.addressOwnershipOutcome);
+    else if (m_isAssignmentConfirmed || isToWait() || !maySendAssignmentRequest())
         failReconciliation(
-            task, UnconfirmedReason::ReadBackFailedPermanently, holder.assignmentCheckOutcome);
-    else if (m_isAssignmentConfirmed || isToWait() || !isAssignmentAllowed())
-        failReconciliation(task, UnconfirmedReason::ApiUnavailable, holder.assignmentCheckOutcome);
+            task, AssignmentFailureReason::ApiUnavailable, holder.addressOwnershipOutcome);
     else if (clusterNow() < m_earliestResendAt)
         failReconciliation(task,
-            holder.isAssigneeKnown ? UnconfirmedReason::MoveInProgress
-                                   : UnconfirmedReason::ApiUnavailable,
-            holder.assignmentCheckOutcome);
+            holder.isOwnerKnown ? AssignmentFailureReason::AddressNotMovedYet
+                                : AssignmentFailureReason::ApiUnavailable,
+            holder.addressOwnershipOutcome);
     else
         // Request the assignment even if the query for the current assignee failed. The query may
         // have hit a rate limit that applies only to reads.
-        sendAssignmentRequest(task);
+        requestAddressAssignment(task);
 }
 
-void AssignmentDriver::sendAssignmentRequest(NetworkTask *task)
+void AssignmentDriver::requestAddressAssignment(NetworkTask *task)
 {
     const Instant sentAt = clusterNow();
     sendOnce(*task, m_apiSecretFile,
-        buildWebCall(*task, *webhookSettings().start, u"start"_s, readBackSettings().moveTimeout),
+        buildWebCall(
+            *task, *webhookSettings().start, u"start"_s, assignmentCheckSettings().moveTimeout),
         [this, task, sentAt](const WebReply &reply) {
             if (!reply.isExpected && reply.mayRetry) {
-                failReconciliation(task, UnconfirmedReason::ApiUnavailable, reply.failure());
+                failReconciliation(task, AssignmentFailureReason::ApiUnavailable, reply.failure());
                 return;
             }
             Q_EMIT output(u"assignment to %1: %2"_s.arg(webhookSettings().target, reply.text));
             if (reply.isExpected)
                 m_earliestResendAt
-                    = sentAt + readBackSettings().moveTimeout / kResendIntervalDivisor;
+                    = sentAt + assignmentCheckSettings().moveTimeout / kResendIntervalDivisor;
             // Read the assignment back, whether the provider accepted or refused the request. A
             // refusal may only mean "already assigned".
-            queryAssignee(task, [this, task, reply](const AssigneeQueryResult &holder) {
-                if (holder.assignmentCheckOutcome.isOk)
-                    task->finish(holder.assignmentCheckOutcome);
-                else if (!holder.isAssigneeKnown)
-                    failReconciliation(
-                        task, UnconfirmedReason::ApiUnavailable, holder.assignmentCheckOutcome);
+            queryAddressOwner(task, [this, task, reply](const AddressOwnerQueryResult &holder) {
+                if (holder.addressOwnershipOutcome.isOk)
+                    task->finish(holder.addressOwnershipOutcome);
+                else if (!holder.isOwnerKnown)
+                    failReconciliation(task, AssignmentFailureReason::ApiUnavailable,
+                        holder.addressOwnershipOutcome);
                 else if (reply.isExpected)
-                    failReconciliation(
-                        task, UnconfirmedReason::MoveInProgress, holder.assignmentCheckOutcome);
+                    failReconciliation(task, AssignmentFailureReason::AddressNotMovedYet,
+                        holder.addressOwnershipOutcome);
                 else
-                    failReconciliation(task, UnconfirmedReason::AssignmentRefused, reply.failure());
+                    failReconciliation(task, AssignmentFailureReason::AddressMoveRefusedByProvider,
+                        reply.failure());
             });
         });
 }
 
 void AssignmentDriver::failReconciliation(
-    NetworkTask *task, UnconfirmedReason obstacle, const Outcome &outcome)
+    NetworkTask *task, AssignmentFailureReason obstacle, const Outcome &outcome)
 {
-    m_unconfirmedReason = obstacle;
+    m_assignmentFailureReason = obstacle;
     task->finish(outcome);
 }
 
@@ -270,17 +275,19 @@ void AssignmentDriver::handleAssignmentConfirmed()
 {
     const Instant now = clusterNow();
     if (!std::exchange(m_isAssignmentConfirmed, true)) {
-        m_fastPollingUntil = now + kFastPollDurationMultiplier * readBackSettings().moveTimeout;
+        m_fastPollingUntil
+            = now + kFastPollDurationMultiplier * assignmentCheckSettings().moveTimeout;
         m_backOffDelay = initialPollInterval();
     }
     m_consecutiveFailureCount = 0;
-    m_earliestResendAt = m_refusalCachedUntil = {};
-    setUnconfirmedAlarm(false);
+    m_earliestResendAt = m_providerRefusalExpiresAt = {};
+    setAssignmentUnconfirmedAlarm(false);
     if (now < m_fastPollingUntil) {
-        scheduleReconciliation(std::min(readBackSettings().lookEvery, m_fastPollingUntil - now));
+        scheduleReconciliation(
+            std::min(assignmentCheckSettings().lookEvery, m_fastPollingUntil - now));
     } else {
         m_backOffDelay = initialPollInterval();
-        m_reconciliationTimer.start(timerSpan(readBackSettings().lookEvery));
+        m_reconciliationTimer.start(timerSpan(assignmentCheckSettings().lookEvery));
     }
     if (m_pendingStart.isOn())
         m_pendingStart.answer(Outcome::ok());
@@ -289,38 +296,38 @@ void AssignmentDriver::handleAssignmentConfirmed()
 void AssignmentDriver::handleAssignmentUnconfirmed(const Outcome &outcome)
 {
     const Instant now = clusterNow();
-    const Duration moveTimeout = readBackSettings().moveTimeout;
+    const Duration moveTimeout = assignmentCheckSettings().moveTimeout;
     m_lastFailure = outcome;
-    if (m_unconfirmedReason == UnconfirmedReason::AssignmentRefused
-        || (m_unconfirmedReason == UnconfirmedReason::ReadBackFailedPermanently
+    if (m_assignmentFailureReason == AssignmentFailureReason::AddressMoveRefusedByProvider
+        || (m_assignmentFailureReason == AssignmentFailureReason::AssignmentCheckImpossible
             && m_pendingStart.isOn())) {
-        m_refusalCachedUntil = now + moveTimeout;
+        m_providerRefusalExpiresAt = now + moveTimeout;
         if (m_pendingStart.isOn()) {
             m_pendingStart.answer(outcome);
             return;
         }
     }
-    if (m_unconfirmedReason != UnconfirmedReason::MoveInProgress) {
+    if (m_assignmentFailureReason != AssignmentFailureReason::AddressNotMovedYet) {
         ++m_consecutiveFailureCount;
         Q_EMIT output(outcome.why
             + (outcome.output.isEmpty() ? QString() : u": "_s + outcome.output)
             + u" -> will try again"_s);
     }
     if (m_isAlarmRaised || m_consecutiveFailureCount >= kFailureCountAlarmThreshold
-        || (!m_isAssignmentConfirmed && now - m_unconfirmedSince >= moveTimeout))
-        setUnconfirmedAlarm(true);
+        || (!m_isAssignmentConfirmed && now - m_assignmentUnconfirmedSince >= moveTimeout))
+        setAssignmentUnconfirmedAlarm(true);
     scheduleReconciliation(m_isAssignmentConfirmed
-            ? readBackSettings().lookEvery
-            : std::min(readBackSettings().lookEvery, moveTimeout));
+            ? assignmentCheckSettings().lookEvery
+            : std::min(assignmentCheckSettings().lookEvery, moveTimeout));
 }
 
 void AssignmentDriver::scheduleReconciliation(Duration intervalMax)
 {
     m_reconciliationTimer.start(timerSpan(std::min(m_backOffDelay, intervalMax)));
-    m_backOffDelay = std::min(2 * m_backOffDelay, readBackSettings().lookEvery);
+    m_backOffDelay = std::min(2 * m_backOffDelay, assignmentCheckSettings().lookEvery);
 }
 
-void AssignmentDriver::setUnconfirmedAlarm(bool isRaised)
+void AssignmentDriver::setAssignmentUnconfirmedAlarm(bool isRaised)
 {
     if (!std::exchange(m_isAlarmRaised, isRaised) && !isRaised)
         return;

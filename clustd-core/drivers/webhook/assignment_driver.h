@@ -43,19 +43,20 @@ public:
 
 private:
     /// The reason why a round could not confirm that this machine has the address.
-    enum class UnconfirmedReason {
+    enum class AssignmentFailureReason {
         /// The provider has accepted the assignment request, but has not moved the address yet.
-        MoveInProgress,
+        AddressNotMovedYet,
         ApiUnavailable, ///< The failure may be temporary, so a retry may succeed.
         /// The provider refuses the read-back, or clustd cannot build the request.
-        ReadBackFailedPermanently,
-        AssignmentRefused ///< The address is elsewhere, and the provider refuses the assignment.
+        AssignmentCheckImpossible,
+        AddressMoveRefusedByProvider ///< The address is elsewhere, and the provider refuses the
+                                     ///< assignment.
     };
     /// The result of asking the provider which machine has the address.
-    struct AssigneeQueryResult
+    struct AddressOwnerQueryResult
     {
-        bool isAssigneeKnown = false;
-        Outcome assignmentCheckOutcome; ///< Ok if this machine has the address.
+        bool isOwnerKnown = false;
+        Outcome addressOwnershipOutcome; ///< Ok if this machine has the address.
         bool mayRetry = false;
     };
 
@@ -64,23 +65,27 @@ private:
     {
         return config().own.as<WebhookSettings>();
     }
-    [[nodiscard]] const ReadBack &readBackSettings() const { return *webhookSettings().readBack; }
+    [[nodiscard]] const ReadBack &assignmentCheckSettings() const
+    {
+        return *webhookSettings().readBack;
+    }
     [[nodiscard]] Duration initialPollInterval() const;
     [[nodiscard]] WebCall buildWebCall(const NetworkTask &task, const WebRequest &request,
         const QString &action, Duration timeout) const;
-    [[nodiscard]] bool isAssignmentAllowed() const;
+    [[nodiscard]] bool maySendAssignmentRequest() const;
 
-    void beginReconciliation();
-    void queryAssignee(
-        NetworkTask *task, const std::function<void(const AssigneeQueryResult &)> &then);
-    void handleAssigneeQueryResult(NetworkTask *task, const AssigneeQueryResult &holder);
-    void sendAssignmentRequest(NetworkTask *task);
-    void failReconciliation(NetworkTask *task, UnconfirmedReason obstacle, const Outcome &outcome);
+    void reconcileAddressAssignment();
+    void queryAddressOwner(
+        NetworkTask *task, const std::function<void(const AddressOwnerQueryResult &)> &then);
+    void handleAddressOwnerQueryResult(NetworkTask *task, const AddressOwnerQueryResult &holder);
+    void requestAddressAssignment(NetworkTask *task);
+    void failReconciliation(
+        NetworkTask *task, AssignmentFailureReason obstacle, const Outcome &outcome);
     void handleAssignmentConfirmed();
     void handleAssignmentUnconfirmed(const Outcome &outcome);
     void scheduleReconciliation(Duration intervalMax);
     void handleStartTimeout();
-    void setUnconfirmedAlarm(bool isRaised);
+    void setAssignmentUnconfirmedAlarm(bool isRaised);
 
     SecretFile m_apiSecretFile;
     Activation m_activation;
@@ -91,13 +96,13 @@ private:
     bool m_isStarted = false;
     bool m_isAssignmentConfirmed = false; ///< The last successful read-back named this machine.
     bool m_isAlarmRaised = false;
-    UnconfirmedReason m_unconfirmedReason
-        = UnconfirmedReason::ApiUnavailable; ///< Why the current or last round failed.
+    AssignmentFailureReason m_assignmentFailureReason
+        = AssignmentFailureReason::ApiUnavailable; ///< Why the current or last round failed.
     Outcome m_lastFailure;
     /// The number of consecutive failed rounds. A round that only finds the provider still moving
     /// the address is not counted.
     int m_consecutiveFailureCount = 0;
-    Instant m_unconfirmedSince{};
+    Instant m_assignmentUnconfirmedSince{};
     /// After the provider has accepted an assignment request, no other is sent before this time.
     Instant m_earliestResendAt{};
     /// The end of the period of frequent rounds after this machine gains the address. These rounds
@@ -105,7 +110,7 @@ private:
     Instant m_fastPollingUntil{};
     /// Until this time, start() in the same tenure fails without contacting the provider, because
     /// the provider has just refused a request. Repeated starts could exhaust its rate limit.
-    Instant m_refusalCachedUntil{};
+    Instant m_providerRefusalExpiresAt{};
 };
 
 } // namespace clustd::drivers

@@ -238,21 +238,21 @@ private Q_SLOTS:
     void aNameIsReservedForOneHost()
     {
         JoinNameReservations claims;
-        QVERIFY(!claims.reserveOrFindConflict("debian", "10.0.0.2", at(0s)));
-        QVERIFY(!claims.reserveOrFindConflict("debian", "10.0.0.2", at(1s)));
-        QCOMPARE(claims.reserveOrFindConflict("Debian", "10.0.0.4", at(2s)).value(),
+        QVERIFY(!claims.reserveOrGetHolderAddress("debian", "10.0.0.2", at(0s)));
+        QVERIFY(!claims.reserveOrGetHolderAddress("debian", "10.0.0.2", at(1s)));
+        QCOMPARE(claims.reserveOrGetHolderAddress("Debian", "10.0.0.4", at(2s)).value(),
             std::string("10.0.0.2"));
-        QVERIFY(!claims.reserveOrFindConflict(
+        QVERIFY(!claims.reserveOrGetHolderAddress(
             "debian", "10.0.0.4", at(1s + JoinNameReservations::kLifetime)));
     }
 
     void aRoleIsReservedFromTheLastRequestUntilTheMachineLeaves()
     {
         JoinNameReservations claims;
-        QVERIFY(!claims.reserveOrFindConflict("cm-3", "10.0.0.3", at(0s)));
+        QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.3", at(0s)));
         QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s)).empty());
         claims.recordRole("CM-3", MachineRole::Witness);
-        QVERIFY(!claims.reserveOrFindConflict("cm-3", "10.0.0.3", at(1s)));
+        QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.3", at(1s)));
         QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(2s)).at("cm-3") == MachineRole::Witness);
         QVERIFY(claims.rolesOfOtherJoiningHosts("cm-3", at(2s)).empty());
         QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s + JoinNameReservations::kLifetime))
