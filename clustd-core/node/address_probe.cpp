@@ -69,7 +69,7 @@ AddressProbe::AddressProbe(const OwnMachine &self, const Peers &peers,
 
 std::optional<control::ProbeRow> AddressProbe::result() const
 {
-    return m_isProbing ? std::optional(m_schedule.downtimeMeasurement()) : std::nullopt;
+    return m_isProbing ? std::optional(m_schedule.lastMeasuredDowntime()) : std::nullopt;
 }
 
 void AddressProbe::updateTargets()
@@ -106,10 +106,10 @@ void AddressProbe::updateTargets()
 
 /// Whether this machine is one of the few that probe the virtual IPs. Machines with lower ids are
 /// preferred. The number is limited so that a large cluster does not flood its master.
-bool AddressProbe::isProbingMachine() const
+bool AddressProbe::isDesignatedProber() const
 {
     const auto isBefore = [this](const auto &peer) {
-        return peer.first < m_self.nodeId() && peer.second.detail.virtualIpProbe
+        return peer.first < m_self.nodeId() && peer.second.detail.virtualIpDowntimeReport
             && m_peers.isUp(peer.first);
     };
     return std::ranges::count_if(m_peers.all(), isBefore) < kProbingMachinesMax;
@@ -132,8 +132,8 @@ void AddressProbe::updateMaster()
     if (m_masterPort == 0)
         m_masterPort = static_cast<quint16>(m_self.config.server.remoteAddress.port(3001));
 
-    const bool isProbing = !m_targetsToProbe.empty() && !isServing && isProbingMachine();
-    const bool hasMoved = m_schedule.setActiveTerm(activeTerm, m_self.clock.now());
+    const bool isProbing = !m_targetsToProbe.empty() && !isServing && isDesignatedProber();
+    const bool hasMoved = m_schedule.updateActiveMasterTerm(activeTerm, m_self.clock.now());
     const bool hasToggled = std::exchange(m_isProbing, isProbing) != isProbing;
     if (!hasMoved && !hasToggled)
         return;
@@ -164,7 +164,7 @@ void AddressProbe::scheduleAttempt(Duration delay)
 void AddressProbe::startConnectionAttempt()
 {
     closeOldestAttempts(kConcurrentProbesMax - 1);
-    scheduleAttempt(m_schedule.recordAttempt(m_self.clock.now()));
+    scheduleAttempt(m_schedule.recordAttemptAndGetDelay(m_self.clock.now()));
     auto *socket = new QTcpSocket(this);
     m_attemptSockets.push_back(socket);
     socket->setProxy(QNetworkProxy::NoProxy);
@@ -180,10 +180,10 @@ void AddressProbe::startConnectionAttempt()
 void AddressProbe::handleTargetReachable()
 {
     closeOldestAttempts(0);
-    const control::ProbeRow before = m_schedule.downtimeMeasurement();
-    scheduleAttempt(m_schedule.recordAnswer(m_self.clock.now()));
+    const control::ProbeRow before = m_schedule.lastMeasuredDowntime();
+    scheduleAttempt(m_schedule.recordAnswerAndGetDelay(m_self.clock.now()));
     updateAlarm();
-    if (m_schedule.downtimeMeasurement() != before)
+    if (m_schedule.lastMeasuredDowntime() != before)
         Q_EMIT resultChanged();
 }
 
@@ -209,7 +209,7 @@ bool AddressProbe::isNetworkPathAtFault(const Target &target, Instant silentSinc
         && std::ranges::any_of(master->detail.drivers, [&target](const control::DriverRow &row) {
                const auto written = row.keys.find(target.configKey);
                return row.name == target.driverName && row.isUp() && row.healthy
-                   && written != row.keys.end() && written->second == target.configValueChecksum;
+                   && written != row.keys.end() && written->second == target.virtualIpChecksum;
            });
 }
 

@@ -52,12 +52,12 @@ private:
         QString configKey;
         /// A checksum of the configured virtual IP. It is compared with the checksum that the
         /// master reports, to verify that both machines have the same address configured.
-        QString configValueChecksum;
+        QString virtualIpChecksum;
 
         friend bool operator==(const Target &, const Target &) = default;
     };
 
-    [[nodiscard]] bool isProbingMachine() const;
+    [[nodiscard]] bool isDesignatedProber() const;
     [[nodiscard]] bool isNetworkPathAtFault(const Target &target, Instant silentSince) const;
     void startConnectionAttempt();
     void handleTargetReachable();

@@ -72,22 +72,22 @@ bool AvailabilityTracker::look()
     // Downtime is a period without an active master. If another machine is the active master,
     // discard any downtime that this machine has recorded.
     if (isOtherActive)
-        m_masterChangeTracker.recordOtherMasterActive();
-    updateOutageFromMasterChange();
+        m_masterChangeTracker.recordPeerIsActiveMaster();
+    recordMasterChangeAsOutage();
     if (m_tenurePhase != Phase::None) {
-        updateOutageAsMaster(m_tenurePhase);
+        updateOutageFromOwnTenure(m_tenurePhase);
     } else if (master != nullptr) {
         // Adopt the outage only if the master's last report was sent after its election. Reports
         // from before the election have no `masterSince`.
         if (master->detail.masterSince.isValid())
-            adoptPeerOutage(*master, isOtherActive);
+            updateOutageFromPeerReport(*master, isOtherActive);
     } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
         const HeardPeer &peer = *m_peers.find(*other);
-        if (!peer.detail.outage)
-            m_masterChangeTracker.recordMasterActiveUntil(
+        if (!peer.detail.currentServiceOutage)
+            m_masterChangeTracker.recordMasterSeenActive(
                 NodeId{peer.detail.connectivity->reachableMaster.toStdString()},
                 localTimeFromReportedAge(peer, peer.detail.connectivity->masterHeartbeatAgeMs));
-        adoptPeerOutage(peer, true);
+        updateOutageFromPeerReport(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
     // In quorum mode, every machine reports a change of the outage or phase. In the other modes
@@ -104,7 +104,7 @@ void AvailabilityTracker::beginOutage(Instant since)
             = {since, QDateTime::currentDateTimeUtc().addMSecs((since - m_self.clock.now()) / 1ms)};
 }
 
-void AvailabilityTracker::updateOutageFromMasterChange()
+void AvailabilityTracker::recordMasterChangeAsOutage()
 {
     const std::optional<MasterChangeTracker::Downtime> &gap
         = m_masterChangeTracker.currentDowntime();
@@ -113,7 +113,8 @@ void AvailabilityTracker::updateOutageFromMasterChange()
     beginOutage(gap->startedAt);
     const bool hasFailed
         = gap->tenureEndReason.cause == election::toText(election::HandOverReason::Unhealthy);
-    if (hasFailed && std::exchange(m_lastAttributedDowntimeAt, gap->startedAt) != gap->startedAt
+    if (hasFailed
+        && std::exchange(m_lastMasterFailureDowntimeStart, gap->startedAt) != gap->startedAt
         && m_outage->failedMachine != text(gap->previousMaster)) {
         m_outage->failedMachine = text(gap->previousMaster);
         m_outage->failedDriver.clear();
@@ -133,7 +134,7 @@ void AvailabilityTracker::noteReport(const mastership::ServiceReport &report)
     m_outage->failedDriver = text(failure->driver);
 }
 
-void AvailabilityTracker::updateOutageAsMaster(Phase phase)
+void AvailabilityTracker::updateOutageFromOwnTenure(Phase phase)
 {
     if (!m_outage)
         return;
@@ -153,16 +154,16 @@ void AvailabilityTracker::updateOutageAsMaster(Phase phase)
     const HeardPeer *previousMaster = m_outage->failedDriver.isEmpty()
         ? m_peers.find(NodeId{m_outage->failedMachine.toStdString()})
         : nullptr;
-    if (previousMaster != nullptr && previousMaster->detail.outage)
-        m_outage->failedDriver = previousMaster->detail.outage->driver;
+    if (previousMaster != nullptr && previousMaster->detail.currentServiceOutage)
+        m_outage->failedDriver = previousMaster->detail.currentServiceOutage->driver;
 }
 
-void AvailabilityTracker::adoptPeerOutage(const HeardPeer &peer, bool isActive)
+void AvailabilityTracker::updateOutageFromPeerReport(const HeardPeer &peer, bool isActive)
 {
     // Two outages are treated as the same if their start times differ by at most this much. The
     // tolerance allows for the network delay of a peer's report.
     constexpr Duration kSameOutageTolerance = 500ms;
-    const std::optional<control::OutageRow> &reported = peer.detail.outage;
+    const std::optional<control::OutageRow> &reported = peer.detail.currentServiceOutage;
     if (!reported) {
         if (isActive)
             m_outage.reset();
@@ -282,7 +283,7 @@ Reach AvailabilityTracker::reach(const election::View &view) const
     Reach reach;
     reach.quorumSize = int(view.set->majority());
     for (const election::Member &member : view.set->members())
-        reach.voters.insert(text(member.id));
+        reach.allVoterIds.insert(text(member.id));
 
     // Collect the voters that this machine does not hear, and those that each reachable peer does
     // not hear.
@@ -319,14 +320,15 @@ Reach AvailabilityTracker::reach(const election::View &view) const
 void AvailabilityTracker::fillAvailabilityFields(
     PeerDetail &detail, const election::View &view) const
 {
-    detail.outage = currentOutage();
+    detail.currentServiceOutage = currentOutage();
     if (!isOfQuorum())
         return;
     detail.connectivity = buildConnectivityReport(view);
     std::int64_t rttUs = 0;
     for (const control::LinkRow &link : detail.links)
         rttUs = std::max(rttUs, link.rttUs);
-    detail.delayStatistics = m_delayStatistics.toStatusRow(std::chrono::microseconds(rttUs));
+    detail.heartbeatDelayStatistics
+        = m_delayStatistics.toStatusRow(std::chrono::microseconds(rttUs));
 }
 
 } // namespace clustd::node

@@ -59,9 +59,9 @@ private:
     };
 
     void beginOutage(Instant since);
-    void updateOutageFromMasterChange();
-    void updateOutageAsMaster(election::Phase phase);
-    void adoptPeerOutage(const HeardPeer &peer, bool isActive);
+    void recordMasterChangeAsOutage();
+    void updateOutageFromOwnTenure(election::Phase phase);
+    void updateOutageFromPeerReport(const HeardPeer &peer, bool isActive);
     [[nodiscard]] bool updateConnectivityReport();
     [[nodiscard]] ConnectivityReport buildConnectivityReport(const election::View &view) const;
     [[nodiscard]] election::Pace heartbeatTimingOf(const HeardPeer &peer) const;
@@ -81,7 +81,7 @@ private:
     bool m_hasPassedHealthChecks = false;
     /// The start time of the last downtime that was attributed to a failed master. It ensures that
     /// each downtime is attributed only once.
-    Instant m_lastAttributedDowntimeAt{};
+    Instant m_lastMasterFailureDowntimeStart{};
     ConnectivityReport m_reportedConnectivity;
     Instant m_connectivityUpdatedAt{};
 };

@@ -160,7 +160,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.isSyncReplicationActive = m_sources.election.situation().areCommitsProtected;
     detail.isServiceSuspendable = m_sources.policy.policy().isSuspendable();
     detail.hasReplicatedData = self.dataDriver() != nullptr;
-    detail.virtualIpProbe = m_sources.virtualIpProbe.result();
+    detail.virtualIpDowntimeReport = m_sources.virtualIpProbe.result();
     detail.accessHash = accessHash(self.config.revoked);
     detail.configRevision = self.currentConfigRevision();
     detail.pause = m_sources.settings.current().pause;
@@ -187,8 +187,8 @@ control::NodeRow ClusterView::localNodeRow(const election::View &view) const
     row.version = detail.version;
     row.uptimeS = detail.uptimeSeconds;
     row.drivers = detail.drivers;
-    row.delays = detail.delayStatistics;
-    row.probe = detail.virtualIpProbe;
+    row.delays = detail.heartbeatDelayStatistics;
+    row.probe = detail.virtualIpDowntimeReport;
     return row;
 }
 
@@ -224,8 +224,8 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
         row.uptimeS = peerState.detail.uptimeSeconds
             + (m_sources.self.clock.now() - *peerState.detailReceivedAt) / std::chrono::seconds(1);
     row.drivers = peerState.detail.drivers;
-    row.delays = peerState.detail.delayStatistics;
-    row.probe = peerState.detail.virtualIpProbe;
+    row.delays = peerState.detail.heartbeatDelayStatistics;
+    row.probe = peerState.detail.virtualIpDowntimeReport;
     if (!peerState.detail.role.isEmpty())
         row.role = peerState.detail.role;
     if (row.state == u"unreachable") {
@@ -283,7 +283,7 @@ bool ClusterView::isDisconnected(const NodeId &id) const
 }
 
 /// Fills in the current outage, if this machine knows of one.
-void ClusterView::fillOutage(control::ClusterStatus &status) const
+void ClusterView::fillOutageFields(control::ClusterStatus &status) const
 {
     if (!status.master)
         status.hearsay = m_sources.lookout.hearsay();
@@ -439,7 +439,7 @@ control::ClusterStatus ClusterView::status() const
     }
     status.quorum.reachable = int(std::count_if(view.heardVoters.begin(), view.heardVoters.end(),
         [this](const NodeId &id) { return !isDisconnected(id); }));
-    fillOutage(status);
+    fillOutageFields(status);
     const election::Timing &timing = m_sources.self.config.timing;
     status.leaseMs = timing.lease / std::chrono::milliseconds(1);
     status.fenceMs = timing.fence / std::chrono::milliseconds(1);

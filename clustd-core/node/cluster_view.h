@@ -38,7 +38,7 @@ private:
     [[nodiscard]] control::NodeRow peerNodeRow(const mesh::PeerView &peer) const;
     void fillMasterFields(control::ClusterStatus &status, const election::View &view) const;
     [[nodiscard]] bool isDisconnected(const NodeId &id) const;
-    void fillOutage(control::ClusterStatus &status) const;
+    void fillOutageFields(control::ClusterStatus &status) const;
     void fillFailureTolerance(control::ClusterStatus &status, const election::View &view) const;
 
     const ViewSources &m_sources;

@@ -84,14 +84,14 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , fleet(self.config.cluster.election == config::ElectionMode::Etcd
               ? std::make_unique<EtcdFleet>(self, election, peers, events, alarms)
               : nullptr)
-    , viewSources{self, mesh, peers, election, policy, *services, persistentSettings, suitability,
-          history, lookout, alarms, notifications, events.journal(), fleet, probe}
-    , explanations(viewSources)
-    , clusterView(viewSources, explanations)
+    , clusterViewSources{self, mesh, peers, election, policy, *services, persistentSettings,
+          suitability, history, lookout, alarms, notifications, events.journal(), fleet, probe}
+    , explanations(clusterViewSources)
+    , clusterView(clusterViewSources, explanations)
     , sender(self, mesh,
           [this] {
               PeerDetail detail = clusterView.ownDetail();
-              detail.isNewDatabaseAwaitingElection = rollout.hasNewData();
+              detail.needsElectionForNewDatabase = rollout.hasNewData();
               detail.admissions = joining.admissions();
               return detail;
           })
@@ -102,16 +102,16 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig))
     , role({self, peers, explanations, persistentSettings, suitability, failures, change, events,
           election, policy})
-    , membershipApprovals(self, rollout, election, control)
-    , membership({viewSources, explanations, alarms, membershipApprovals, role})
-    , joining(self, mesh, events, membershipApprovals, setup)
-    , requests({viewSources, clusterView, explanations, events, role, pause, file, joining,
-          notifications, *services, membershipApprovals, membership})
+    , membershipChangeApprovals(self, rollout, election, control)
+    , membership({clusterViewSources, explanations, alarms, membershipChangeApprovals, role})
+    , joining(self, mesh, events, membershipChangeApprovals, setup)
+    , requests({clusterViewSources, clusterView, explanations, events, role, pause, file, joining,
+          notifications, *services, membershipChangeApprovals, membership})
     , localClients(setup.localSocket.isOpen()
               ? std::make_unique<serving::LocalClients>(std::move(setup.localSocket), self.id())
               : nullptr)
     , control(requests, mesh, localClients.get())
-    , http(viewSources, clusterView, control, alarms, std::move(setup.httpPorts))
+    , http(clusterViewSources, clusterView, control, alarms, std::move(setup.httpPorts))
 {
     events.setTermSource(election);
     // PersistentSettings also records the service's recent failures on this machine. Pass each

@@ -51,7 +51,7 @@ struct Components
     /// Exchanges status with the other machines through etcd. Null unless etcd elects the master.
     std::unique_ptr<EtcdFleet> fleet;
 
-    const ViewSources viewSources;
+    const ViewSources clusterViewSources;
     Explanations explanations;
     ClusterView clusterView;
 
@@ -62,7 +62,7 @@ struct Components
     PauseOrders pause;
     ConfigReloader file;
     RoleRequests role;
-    MembershipApprovals membershipApprovals;
+    MembershipApprovals membershipChangeApprovals;
     MembershipRequests membership;
     JoinCoordinator joining;
     RequestRouter requests;

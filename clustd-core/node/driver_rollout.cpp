@@ -35,23 +35,24 @@ DriverRollout::DriverRollout(const OwnMachine &self, const Peers &peers,
 
 void DriverRollout::want(const Drivers &reloaded)
 {
-    m_waitingDrivers = reloaded == m_self.config.drivers ? std::nullopt : std::optional(reloaded);
-    m_isNewDatabaseAwaitingElection = changesDatabaseLocation();
+    m_pendingDriverConfigs
+        = reloaded == m_self.config.drivers ? std::nullopt : std::optional(reloaded);
+    m_needsElectionForNewDatabase = changesDatabaseLocation();
     m_waitingSince = m_self.clock.now();
-    m_newDatabaseAgreedAt = kNever;
+    m_allHaveNewDatabaseSince = kNever;
 }
 
 std::optional<DriverRollout::Drivers> DriverRollout::look()
 {
     const std::optional<NodeId> master = m_election.situation().master;
     const HeardPeer *masterPeer = master ? m_peers.find(*master) : nullptr;
-    checkRunOnMismatch();
-    if (!m_waitingDrivers) {
+    updateDriversMismatchAlarm();
+    if (!m_pendingDriverConfigs) {
         m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
-        m_isNewDatabaseAwaitingElection = m_isNewDatabaseAwaitingElection && !master;
+        m_needsElectionForNewDatabase = m_needsElectionForNewDatabase && !master;
         return std::nullopt;
     }
-    if (!changesDatabaseLocation() && runOnChangeWaitReason().isEmpty()) {
+    if (!changesDatabaseLocation() && driverMoveWaitReason().isEmpty()) {
         if (!isRestartDue() || m_election.situation().mayRestart)
             return take();
         // It is normal for a database server to wait for its turn in a rolling restart. Raise the
@@ -62,12 +63,12 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
     if (changesDatabaseLocation()) {
         // Switching to a different database requires a new election (D9). If the current master was
         // elected with the new database, that election has already happened, so switch now.
-        if (masterPeer != nullptr && !masterPeer->detail.isNewDatabaseAwaitingElection
-            && peerRunsNewDatabase(masterPeer->detail))
+        if (masterPeer != nullptr && !masterPeer->detail.needsElectionForNewDatabase
+            && peerHasNewDatabaseConfig(masterPeer->detail))
             return take();
-        const bool isAgreed = machinesWithoutNewDatabase().isEmpty();
-        m_newDatabaseAgreedAt
-            = isAgreed ? std::min(m_newDatabaseAgreedAt, m_self.clock.now()) : kNever;
+        const bool isAgreed = machinesLackingNewDatabaseConfig().isEmpty();
+        m_allHaveNewDatabaseSince
+            = isAgreed ? std::min(m_allHaveNewDatabaseSince, m_self.clock.now()) : kNever;
     }
     m_alarms.set(true, u"reload-waits"_s, m_self.id(), waitText());
     return std::nullopt;
@@ -75,43 +76,43 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
 
 std::optional<DriverRollout::Drivers> DriverRollout::take()
 {
-    m_newDatabaseAgreedAt = kNever;
+    m_allHaveNewDatabaseSince = kNever;
     m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
-    return std::exchange(m_waitingDrivers, std::nullopt);
+    return std::exchange(m_pendingDriverConfigs, std::nullopt);
 }
 
 bool DriverRollout::isDataDue() const
 {
-    if (m_newDatabaseAgreedAt == kNever)
+    if (m_allHaveNewDatabaseSince == kNever)
         return false;
     // The master delays stepping down by a few heartbeats, so that the other machines also learn
     // that every machine has reloaded. A machine that has not learned this keeps its old database,
     // and would enter the election with that database's data position.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
     return !isMaster
-        || m_self.clock.now() >= m_newDatabaseAgreedAt + 3 * m_self.config.timing.heartbeat;
+        || m_self.clock.now() >= m_allHaveNewDatabaseSince + 3 * m_self.config.timing.heartbeat;
 }
 
 bool DriverRollout::isRestartDue() const
 {
     const drivers::DriverConfig *reloaded
-        = m_waitingDrivers ? findReplicatedDataDriver(*m_waitingDrivers) : nullptr;
+        = m_pendingDriverConfigs ? findReplicatedDataDriver(*m_pendingDriverConfigs) : nullptr;
     if (reloaded == nullptr || m_self.isWitness() || changesDatabaseLocation())
         return false;
-    return !drivers::goesOn(*m_self.dataDriver(), *reloaded) && runOnChangeWaitReason().isEmpty();
+    return !drivers::goesOn(*m_self.dataDriver(), *reloaded) && driverMoveWaitReason().isEmpty();
 }
 
 QString DriverRollout::waitText() const
 {
-    if (!m_waitingDrivers)
+    if (!m_pendingDriverConfigs)
         return {};
     if (isRestartDue())
         return u"%1 restarts when it is this machine's turn: one server at a time, the primary "
                u"last"_s.arg(m_self.dataDriver()->name);
     if (!changesDatabaseLocation())
-        return runOnChangeWaitReason();
-    const QString driver = findReplicatedDataDriver(*m_waitingDrivers)->name;
-    const QStringList missing = machinesWithoutNewDatabase();
+        return driverMoveWaitReason();
+    const QString driver = findReplicatedDataDriver(*m_pendingDriverConfigs)->name;
+    const QStringList missing = machinesLackingNewDatabaseConfig();
     if (missing.isEmpty())
         return u"adding %1 triggers an election, so that the machine with the data becomes "
                u"master%2"_s.arg(driver,
@@ -127,22 +128,22 @@ QString DriverRollout::waitText() const
 bool DriverRollout::changesDatabaseLocation() const
 {
     const drivers::DriverConfig *reloaded
-        = m_waitingDrivers ? findReplicatedDataDriver(*m_waitingDrivers) : nullptr;
+        = m_pendingDriverConfigs ? findReplicatedDataDriver(*m_pendingDriverConfigs) : nullptr;
     const drivers::DriverConfig *present = m_self.dataDriver();
     return reloaded != nullptr && !m_self.isWitness()
-        && (present == nullptr || dataLocationHash(*present) != dataLocationHash(*reloaded));
+        && (present == nullptr || dataDirectoryHash(*present) != dataDirectoryHash(*reloaded));
 }
 
 /// Returns true if the peer already runs the database named in this machine's reloaded
 /// configuration. A peer can switch before this machine does, for example when its daemon restarts.
-bool DriverRollout::peerRunsNewDatabase(const PeerDetail &detail) const
+bool DriverRollout::peerHasNewDatabaseConfig(const PeerDetail &detail) const
 {
-    const drivers::DriverConfig &reloaded = *findReplicatedDataDriver(*m_waitingDrivers);
+    const drivers::DriverConfig &reloaded = *findReplicatedDataDriver(*m_pendingDriverConfigs);
     const control::DriverRow *row = findDriverRow(detail, reloaded.name);
     return row != nullptr && (m_self.dataDriver() == nullptr || row->keys == reloaded.written);
 }
 
-QStringList DriverRollout::machinesWithoutNewDatabase() const
+QStringList DriverRollout::machinesLackingNewDatabaseConfig() const
 {
     QStringList missing;
     for (const mesh::PeerView &peer : m_peers.machinesWithLinkState()) {
@@ -152,8 +153,9 @@ QStringList DriverRollout::machinesWithoutNewDatabase() const
         });
         const HeardPeer *peerState = m_peers.isUp(peer.id) ? m_peers.find(peer.id) : nullptr;
         const bool hasNewConfig = peerState != nullptr
-            && (peerState->detail.isNewDatabaseAwaitingElection
-                || peerState->detail.role == u"witness" || peerRunsNewDatabase(peerState->detail));
+            && (peerState->detail.needsElectionForNewDatabase
+                || peerState->detail.role == u"witness"
+                || peerHasNewDatabaseConfig(peerState->detail));
         if (!isWitness && !hasNewConfig)
             missing += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
     }
@@ -163,11 +165,11 @@ QStringList DriverRollout::machinesWithoutNewDatabase() const
 /// Returns why a changed `run_on` setting cannot take effect yet, or an empty string if it can.
 /// When `run_on` changes from `master` to `others` or back, the driver moves between machines. It
 /// must stop on the previous machines before it starts on this one.
-QString DriverRollout::runOnChangeWaitReason() const
+QString DriverRollout::driverMoveWaitReason() const
 {
     const std::optional<NodeId> master = m_election.situation().master;
     const bool isMaster = master == m_self.nodeId();
-    for (const drivers::DriverConfig &reloaded : *m_waitingDrivers) {
+    for (const drivers::DriverConfig &reloaded : *m_pendingDriverConfigs) {
         const auto &present = m_self.config.drivers;
         const auto old = std::find_if(present.begin(), present.end(),
             [&reloaded](const drivers::DriverConfig &one) { return one.name == reloaded.name; });
@@ -190,7 +192,7 @@ QString DriverRollout::runOnChangeWaitReason() const
 /// Raises `drivers-mismatch` on the master if a driver's `run_on` differs between this machine and
 /// a peer. A reload delays a changed `run_on` until it is safe, but a daemon restart applies it at
 /// once. The driver may then run on more machines than intended.
-void DriverRollout::checkRunOnMismatch()
+void DriverRollout::updateDriversMismatchAlarm()
 {
     const QString code = u"drivers-mismatch"_s;
     QString differs;
@@ -208,7 +210,8 @@ void DriverRollout::checkRunOnMismatch()
         }
     }
     const bool isMaster = m_election.situation().role == election::Role::Master;
-    m_alarms.set(isMaster && !m_waitingDrivers && !differs.isEmpty(), code, m_self.id(), differs);
+    m_alarms.set(
+        isMaster && !m_pendingDriverConfigs && !differs.isEmpty(), code, m_self.id(), differs);
 }
 
 } // namespace clustd::node

@@ -37,7 +37,7 @@ public:
     /// yet.
     [[nodiscard]] const Drivers &acceptedDrivers() const
     {
-        return m_waitingDrivers ? *m_waitingDrivers : m_self.config.drivers;
+        return m_pendingDriverConfigs ? *m_pendingDriverConfigs : m_self.config.drivers;
     }
     /// Returns a message that explains why the pending driver settings have not taken effect yet.
     /// Returns an empty string if none are pending.
@@ -57,25 +57,25 @@ public:
     [[nodiscard]] bool isRestartDue() const;
     /// Whether a reload has configured a different database or data directory, for which no master
     /// has been elected yet (rule D9).
-    [[nodiscard]] bool hasNewData() const { return m_isNewDatabaseAwaitingElection; }
+    [[nodiscard]] bool hasNewData() const { return m_needsElectionForNewDatabase; }
 
 private:
     [[nodiscard]] bool changesDatabaseLocation() const;
-    [[nodiscard]] bool peerRunsNewDatabase(const PeerDetail &detail) const;
-    [[nodiscard]] QStringList machinesWithoutNewDatabase() const;
-    [[nodiscard]] QString runOnChangeWaitReason() const;
-    void checkRunOnMismatch();
+    [[nodiscard]] bool peerHasNewDatabaseConfig(const PeerDetail &detail) const;
+    [[nodiscard]] QStringList machinesLackingNewDatabaseConfig() const;
+    [[nodiscard]] QString driverMoveWaitReason() const;
+    void updateDriversMismatchAlarm();
 
     const OwnMachine &m_self;
     const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     Alarms &m_alarms;
-    std::optional<Drivers> m_waitingDrivers;
+    std::optional<Drivers> m_pendingDriverConfigs;
     /// The time since which all machines have been configured with the new database or data
     /// directory; kNever until they are.
-    Instant m_newDatabaseAgreedAt = kNever;
+    Instant m_allHaveNewDatabaseSince = kNever;
     Instant m_waitingSince{};
-    bool m_isNewDatabaseAwaitingElection = false;
+    bool m_needsElectionForNewDatabase = false;
 };
 
 } // namespace clustd::node

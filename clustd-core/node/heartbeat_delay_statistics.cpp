@@ -16,7 +16,7 @@ void HeartbeatDelayStatistics::recordHeartbeat(
     if (before.term != beat.term || beat.sequenceNumber != before.sequenceNumber + 1
         || interval > pace.promise)
         return;
-    if (m_dailyStatistics.empty() || m_dailyStatistics.back().observedTime >= 24h)
+    if (m_dailyStatistics.empty() || m_dailyStatistics.back().observationDuration >= 24h)
         m_dailyStatistics.emplace_back();
     if (m_dailyStatistics.size() > kDaysKept)
         m_dailyStatistics.pop_front();
@@ -24,18 +24,19 @@ void HeartbeatDelayStatistics::recordHeartbeat(
     today.worstDelay = std::max(today.worstDelay, interval - pace.heartbeat);
     // Add only the time that has not been counted yet. On the master, the intervals between
     // acknowledgements from different peers overlap.
-    today.observedTime += beat.arrivedAt
-        - std::max(before.arrivedAt, std::exchange(m_observedUntil, beat.arrivedAt));
+    today.observationDuration += beat.arrivedAt
+        - std::max(before.arrivedAt, std::exchange(m_observedTimeCountedUntil, beat.arrivedAt));
 }
 
 control::DelayRow HeartbeatDelayStatistics::toStatusRow(Duration rtt) const
 {
     DailyStatistics all;
     for (const DailyStatistics &day : m_dailyStatistics) {
-        all.observedTime += day.observedTime;
+        all.observationDuration += day.observationDuration;
         all.worstDelay = std::max(all.worstDelay, day.worstDelay);
     }
-    return {(all.worstDelay + rtt) / 1us, m_lastDiskWriteDuration / 1us, all.observedTime / 1s};
+    return {
+        (all.worstDelay + rtt) / 1us, m_lastDiskWriteDuration / 1us, all.observationDuration / 1s};
 }
 
 } // namespace clustd::node

@@ -39,12 +39,12 @@ private:
     /// The statistics for 24 hours of observed heartbeats.
     struct DailyStatistics
     {
-        Duration observedTime{};
+        Duration observationDuration{};
         Duration worstDelay{};
     };
 
     std::map<NodeId, HeartbeatArrival> m_lastHeartbeats;
-    Instant m_observedUntil{};
+    Instant m_observedTimeCountedUntil{};
     std::deque<DailyStatistics> m_dailyStatistics; ///< The newest day is last.
     Duration m_lastDiskWriteDuration{};
 };

@@ -46,7 +46,7 @@ JoinCoordinator::JoinCoordinator(const OwnMachine &self, const mesh::Mesh &mesh,
     , m_mesh(mesh)
     , m_events(events)
     , m_approvals(approvals)
-    , m_prepareJoinConfig(setup.handout)
+    , m_prepareJoinConfigCallback(setup.handout)
     , m_forwardAdmissionToRunner(setup.admit)
 {
 }
@@ -95,9 +95,9 @@ QString JoinCoordinator::joinerAddress(const QString &invitation) const
 void JoinCoordinator::handleJoinRequest(const QString &invitation, const serving::Joiner &joiner,
     const control::ClusterStatus &cluster, const serving::Reply &reply)
 {
-    if (!m_prepareJoinConfig || !isJoinTokenUsable(invitation, joiner))
+    if (!m_prepareJoinConfigCallback || !isJoinTokenUsable(invitation, joiner))
         return acceptOrRefuseJoin(invitation, joiner, cluster, {}, reply);
-    m_prepareJoinConfig({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
+    m_prepareJoinConfigCallback({joiner.id, joiner.host, joiner.addresses}, joiner.nonce,
         [=, this](const JoinConfig &handout) {
             acceptOrRefuseJoin(invitation, joiner, cluster, handout, reply);
         });
@@ -125,13 +125,13 @@ void JoinCoordinator::acceptOrRefuseJoin(const QString &invitation, const servin
     const QCborMap data{{u"config"_s, QString::fromUtf8(handout.loadedConfig.yaml)},
         {u"open"_s, isOpen},
         {u"admissions"_s, QCborArray::fromStringList(handout.signedAdmissions)},
-        {u"seal"_s, QString::fromLatin1(handout.signature)},
+        {u"seal"_s, QString::fromLatin1(handout.joinKeyMac)},
         {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true}};
     if (!isOpen || m_approvals.isMachineConfigured(id))
         return sendConfig(invitation, joiner, id, data, reply);
     // Ask the master to approve the join, because only the master knows which other hosts are
     // joining and under which names (rule J3).
-    m_approvals.requestWithRetries(
+    m_approvals.requestApprovalWithRetries(
         {serving::ApprovalRequest::Command::Join, id, false, addresses, joiner.isWitness},
         [=, this](const auto &answer) {
             if (answer || answer.error().code == u"unsupported")
@@ -169,7 +169,7 @@ void JoinCoordinator::probePortsAndReply(const QString &host, const QList<quint1
 {
     if (ports.isEmpty())
         return reply(data);
-    auto *timer = new QTimer(&m_portProbeParent);
+    auto *timer = new QTimer(&m_portProbeOwner);
     const auto closed = std::make_shared<QList<quint16>>(ports);
     for (const quint16 port : ports) {
         auto *socket = new QTcpSocket(timer);

@@ -70,7 +70,7 @@ private:
     const mesh::Mesh &m_mesh;
     EventLog &m_events;
     MembershipApprovals &m_approvals;
-    const decltype(Setup::handout) m_prepareJoinConfig;
+    const decltype(Setup::handout) m_prepareJoinConfigCallback;
     const std::function<void(const QString &)> m_forwardAdmissionToRunner;
     serving::Invitations m_joinTokens;
     QStringList m_admissions;
@@ -79,7 +79,7 @@ private:
     /// earliest time for the next clearing.
     Instant m_nextAdmissionPurgeAt = Instant::min();
     bool m_hasJoinKey = false;
-    QObject m_portProbeParent; ///< The parent of the timers and sockets that probe ports.
+    QObject m_portProbeOwner; ///< The parent of the timers and sockets that probe ports.
 };
 
 } // namespace clustd::node

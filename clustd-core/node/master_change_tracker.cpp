@@ -93,7 +93,7 @@ void MasterChangeTracker::noteLoss(const NodeId &master, EventKind kind, Instant
         m_downtime = Downtime{master, since, {masterLossCauseText(kind), {}, {}, {}}};
 }
 
-void MasterChangeTracker::recordMasterActiveUntil(const NodeId &master, Instant at)
+void MasterChangeTracker::recordMasterSeenActive(const NodeId &master, Instant at)
 {
     if (!m_downtime || m_downtime->startedAt < at)
         m_downtime = Downtime{master, at, {masterLossCauseText(EventKind::MasterLost), {}, {}, {}}};

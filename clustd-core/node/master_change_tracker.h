@@ -49,10 +49,10 @@ public:
     /// @param kind MasterLost, MasterReleased or MasterDied
     /// @param since the last time at which that master was known to be active
     void noteLoss(const NodeId &master, EventKind kind, Instant since);
-    void recordOtherMasterActive() { m_downtime.reset(); }
+    void recordPeerIsActiveMaster() { m_downtime.reset(); }
     /// Records a peer's report that @p master was still active at time @p at. The downtime then
     /// counts from no earlier than @p at, even if this machine lost contact with the master sooner.
-    void recordMasterActiveUntil(const NodeId &master, Instant at);
+    void recordMasterSeenActive(const NodeId &master, Instant at);
 
     /// Returns the fields for the journal event `active`: the previous master, the cause of the
     /// change and the length of the downtime.

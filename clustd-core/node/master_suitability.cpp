@@ -13,7 +13,7 @@ mastership::RoleSettings MasterSuitability::now() const
     const QDateTime now = QDateTime::currentDateTimeUtc();
     mastership::RoleSettings result{stored.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};
-    result.isDataDue = m_isDatabaseChangePending;
+    result.isDataDue = m_isElectionDueForNewDatabase;
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isDatabaseRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
@@ -23,7 +23,7 @@ mastership::RoleSettings MasterSuitability::now() const
         return result;
     const auto data = driver->type->data(driver->own);
     result.data = election::DataRules{
-        data->isSynchronous, data->candidateLagBytesMax, dataLocationHash(*driver)};
+        data->isSynchronous, data->candidateLagBytesMax, dataDirectoryHash(*driver)};
     const std::vector<control::DriverRow> drivers = m_services.drivers();
     result.isDataLate = !m_isSynchronous && m_self.clock.now() >= m_dataLossAcceptedUntil
         && std::any_of(drivers.begin(), drivers.end(),
@@ -47,7 +47,7 @@ bool MasterSuitability::setLast(bool isLastChoice)
 
 bool MasterSuitability::setDataDue(bool isDue)
 {
-    return std::exchange(m_isDatabaseChangePending, isDue) != isDue;
+    return std::exchange(m_isElectionDueForNewDatabase, isDue) != isDue;
 }
 
 bool MasterSuitability::setRestartDue(bool isDue)

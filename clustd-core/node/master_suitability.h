@@ -48,7 +48,7 @@ private:
     const PersistentSettings &m_settings;
     const mastership::Services &m_services;
     bool m_hasLowestPriority = false;
-    bool m_isDatabaseChangePending = false;
+    bool m_isElectionDueForNewDatabase = false;
     bool m_isDatabaseRestartPending = false;
     bool m_isSynchronous = false;
     Instant m_dataLossAcceptedUntil = Instant::min();

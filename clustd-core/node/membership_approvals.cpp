@@ -33,7 +33,7 @@ MembershipApprovals::MembershipApprovals(const OwnMachine &self, const DriverRol
         [this](const election::Approval &approval) { replyWithDecision(approval); });
 }
 
-void MembershipApprovals::requestWithRetries(
+void MembershipApprovals::requestApprovalWithRetries(
     const ApprovalRequest &request, const serving::Reply &reply)
 {
     requestUntilDeadline(request, reply, m_self.clock.now() + kApprovalTimeout);
@@ -42,7 +42,7 @@ void MembershipApprovals::requestWithRetries(
 void MembershipApprovals::requestUntilDeadline(
     const ApprovalRequest &request, const serving::Reply &reply, Instant deadline)
 {
-    requestOnce(request, [this, request, reply, deadline](const auto &answer) {
+    requestApprovalWithoutRetry(request, [this, request, reply, deadline](const auto &answer) {
         const QString code = answer ? QString() : answer.error().code;
         const bool isWorthWaiting
             = code == u"busy" || (code == u"no-master" && isMasterExpectedSoon());
@@ -63,7 +63,8 @@ bool MembershipApprovals::isMasterExpectedSoon() const
         || m_self.clock.now() < m_self.startedAt + kApprovalTimeout;
 }
 
-void MembershipApprovals::requestOnce(const ApprovalRequest &request, const serving::Reply &reply)
+void MembershipApprovals::requestApprovalWithoutRetry(
+    const ApprovalRequest &request, const serving::Reply &reply)
 {
     if (m_self.config.cluster.election != config::ElectionMode::Quorum)
         return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
@@ -92,7 +93,7 @@ void MembershipApprovals::decideAsMaster(
     if (request.command == ApprovalRequest::Command::Join)
         return decideJoin(request, reply);
     if (request.command == ApprovalRequest::Command::Leave && !request.isDryRun)
-        m_nameReservations.release(request.id.toStdString());
+        m_joinNameReservations.release(request.id.toStdString());
     using Command = election::ApprovalAsked::Command;
     m_pendingReplies.push_back(reply);
     m_election.feed(election::ApprovalAsked{
@@ -143,7 +144,7 @@ void MembershipApprovals::decideJoin(const ApprovalRequest &request, const servi
 {
     if (const QString why = nameConflictError(request.id, request.addresses); !why.isEmpty())
         return refuse(reply, u"refused"_s, why);
-    const std::optional<std::string> holder = m_nameReservations.reserveOrGetHolderAddress(
+    const std::optional<std::string> holder = m_joinNameReservations.reserveOrGetHolderAddress(
         request.id.toStdString(), request.addresses.value(0).toStdString(), m_self.clock.now());
     if (holder)
         return refuse(reply, u"refused"_s,
@@ -152,9 +153,9 @@ void MembershipApprovals::decideJoin(const ApprovalRequest &request, const servi
     if (request.isWitness) {
         const auto role
             = *request.isWitness ? election::MachineRole::Witness : election::MachineRole::Voter;
-        if (const QString why = joiningRoleError(request.id, role); !why.isEmpty())
+        if (const QString why = syncReplicationJoinError(request.id, role); !why.isEmpty())
             return refuse(reply, u"refused"_s, why);
-        m_nameReservations.recordRole(request.id.toStdString(), role);
+        m_joinNameReservations.recordRole(request.id.toStdString(), role);
     }
     reply(QCborMap());
 }
@@ -162,7 +163,8 @@ void MembershipApprovals::decideJoin(const ApprovalRequest &request, const servi
 /// Returns an error message if admitting host @p name with @p role would make synchronous
 /// replication impossible. Otherwise returns an empty string. The joining host cannot check this
 /// itself, because it does not know which other hosts are joining at the same time.
-QString MembershipApprovals::joiningRoleError(const QString &name, election::MachineRole role) const
+QString MembershipApprovals::syncReplicationJoinError(
+    const QString &name, election::MachineRole role) const
 {
     const drivers::DriverConfig *driver
         = findReplicatedDataDriver(m_driverRollout.acceptedDrivers());
@@ -173,7 +175,7 @@ QString MembershipApprovals::joiningRoleError(const QString &name, election::Mac
     roles.push_back(role);
     QStringList joining;
     for (const auto &[other, otherRole] :
-        m_nameReservations.rolesOfOtherJoiningHosts(name.toStdString(), m_self.clock.now())) {
+        m_joinNameReservations.rolesOfOtherJoiningHosts(name.toStdString(), m_self.clock.now())) {
         joining += text(other);
         if (!isMachineConfigured(text(other)))
             roles.push_back(otherRole);

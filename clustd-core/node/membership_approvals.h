@@ -32,9 +32,11 @@ public:
 
     /// Asks the master to approve the request. Retries for a few seconds if the master cannot
     /// decide yet, or if an election is probably in progress.
-    void requestWithRetries(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    void requestApprovalWithRetries(
+        const serving::ApprovalRequest &request, const serving::Reply &reply);
     /// Asks the master to approve the request, without retrying.
-    void requestOnce(const serving::ApprovalRequest &request, const serving::Reply &reply);
+    void requestApprovalWithoutRetry(
+        const serving::ApprovalRequest &request, const serving::Reply &reply);
     /// Approves or refuses @p request. Fails with `no-master` unless this machine is master.
     void decideAsMaster(const serving::ApprovalRequest &request, const serving::Reply &reply);
 
@@ -53,7 +55,8 @@ private:
     void requestUntilDeadline(
         const serving::ApprovalRequest &request, const serving::Reply &reply, Instant deadline);
     [[nodiscard]] bool isMasterExpectedSoon() const;
-    [[nodiscard]] QString joiningRoleError(const QString &name, election::MachineRole role) const;
+    [[nodiscard]] QString syncReplicationJoinError(
+        const QString &name, election::MachineRole role) const;
     void decideJoin(const serving::ApprovalRequest &request, const serving::Reply &reply);
     void replyWithDecision(const election::Approval &approval);
     [[nodiscard]] QString configuredHostAddress(const QString &name) const;
@@ -62,7 +65,7 @@ private:
     const DriverRollout &m_driverRollout;
     mastership::ElectionLoop &m_election;
     serving::ControlServer &m_controlServer;
-    election::JoinNameReservations m_nameReservations;
+    election::JoinNameReservations m_joinNameReservations;
     /// The replies to the requests that the election has not decided yet, in the order in which it
     /// will decide them.
     std::deque<serving::Reply> m_pendingReplies;

@@ -27,14 +27,14 @@ constexpr Duration kReplicationModeAlarmDelay = 30s;
 void MembershipRequests::handleMaintenanceRequest(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
-    if (!request.on || m_collaborators.sources.settings.isInMaintenance())
+    if (!request.on || m_collaborators.viewSources.settings.isInMaintenance())
         return m_collaborators.roleRequests.handleMaintenance(request, reply);
     // Ask the master first, so that this maintenance does not overlap a conflicting command. If the
     // master still answers `busy` after the retries, fail the request. After any other answer, let
     // RoleRequests decide, because maintenance must also work without a master. RoleRequests
     // refuses if this machine is master and no other machine can take over.
-    m_collaborators.approvals.requestWithRetries(
-        {ApprovalRequest::Command::Maintenance, m_collaborators.sources.self.id()},
+    m_collaborators.approvals.requestApprovalWithRetries(
+        {ApprovalRequest::Command::Maintenance, m_collaborators.viewSources.self.id()},
         [this, request, reply](const auto &answer) {
             if (!answer && answer.error().code == u"busy")
                 reply(answer);
@@ -45,38 +45,38 @@ void MembershipRequests::handleMaintenanceRequest(
 
 bool MembershipRequests::isLeavingCluster() const
 {
-    return m_collaborators.sources.settings.isInMaintenance()
-        && m_collaborators.sources.settings.current().maintenance.isDeparture;
+    return m_collaborators.viewSources.settings.isInMaintenance()
+        && m_collaborators.viewSources.settings.current().maintenance.isDeparture;
 }
 
 /// Returns true if this machine is the only member of the committed voter set (rule J1) and the
 /// configuration lists no other machine. With @p isForced, other machines may be listed, provided
 /// that each is unreachable or a witness.
-bool MembershipRequests::isLastMachine(bool isForced) const
+bool MembershipRequests::canLeaveAsLastMachine(bool isForced) const
 {
-    const OwnMachine &self = m_collaborators.sources.self;
+    const OwnMachine &self = m_collaborators.viewSources.self;
     const config::Cluster &cluster = self.config.cluster;
     if (cluster.election != config::ElectionMode::Quorum)
         return cluster.election == config::ElectionMode::Naive && cluster.machines.empty();
     if (!election::isLastMachineInCluster(
-            m_collaborators.sources.election.view(), self.nodeId(), cluster.machines.empty()))
+            m_collaborators.viewSources.election.view(), self.nodeId(), cluster.machines.empty()))
         return false;
     const auto couldServe = [this](const mesh::PeerView &peer) {
-        const HeardPeer *peerState = m_collaborators.sources.peers.find(peer.id);
-        return peerState != nullptr && m_collaborators.sources.peers.isUp(peer.id)
+        const HeardPeer *peerState = m_collaborators.viewSources.peers.find(peer.id);
+        return peerState != nullptr && m_collaborators.viewSources.peers.isUp(peer.id)
             && peerState->detail.role != u"witness";
     };
     return cluster.machines.empty()
         || (isForced
             && std::ranges::none_of(
-                m_collaborators.sources.peers.machinesWithLinkState(), couldServe));
+                m_collaborators.viewSources.peers.machinesWithLinkState(), couldServe));
 }
 
 QCborMap MembershipRequests::buildLeaveReply(QCborMap approval, bool isLastMachine) const
 {
     QCborArray down;
-    for (const mesh::PeerView &peer : m_collaborators.sources.peers.machinesWithLinkState()) {
-        if (!m_collaborators.sources.peers.isUp(peer.id))
+    for (const mesh::PeerView &peer : m_collaborators.viewSources.peers.machinesWithLinkState()) {
+        if (!m_collaborators.viewSources.peers.isUp(peer.id))
             down += peer.id == NodeId{} ? peer.uri.toString() : text(peer.id);
     }
     approval[u"down"_s] = down;
@@ -89,24 +89,24 @@ QCborMap MembershipRequests::buildLeaveReply(QCborMap approval, bool isLastMachi
 void MembershipRequests::handleLeaveRequest(
     const serving::LeaveRequest &request, const serving::Reply &reply)
 {
-    const OwnMachine &self = m_collaborators.sources.self;
+    const OwnMachine &self = m_collaborators.viewSources.self;
     if (self.config.cluster.election != config::ElectionMode::Quorum)
         return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
-    if (isLastMachine(request.isForced))
+    if (canLeaveAsLastMachine(request.isForced))
         return reply(buildLeaveReply({}, true));
     const ApprovalRequest approvalRequest{
         ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isLeavingCluster()) {
         // The departure is already under way, so only report its progress. To learn what it is
         // still waiting for, repeat the approval request as a dry run.
-        m_collaborators.approvals.requestOnce(
+        m_collaborators.approvals.requestApprovalWithoutRetry(
             {approvalRequest.command, approvalRequest.id, true}, [this, reply](const auto &answer) {
                 reply(buildLeaveReply(
                     answer ? *answer : QCborMap{{u"waits_for"_s, answer.error().message}}, false));
             });
         return;
     }
-    m_collaborators.approvals.requestWithRetries(
+    m_collaborators.approvals.requestApprovalWithRetries(
         approvalRequest, [this, request, reply](const auto &answer) {
             if (!answer && answer.error().code == u"unsupported")
                 return refuse(
@@ -127,43 +127,41 @@ void MembershipRequests::handleLeaveRequest(
         });
 }
 
-void MembershipRequests::handleKeepServicesRunning(
+void MembershipRequests::handleKeepServicesOnExitRequest(
     const serving::Asker &asker, const serving::Reply &reply)
 {
-    if (!isLastMachine(true))
+    if (!canLeaveAsLastMachine(true))
         return refuse(reply, u"refused"_s,
             u"other machines would start the service beside it; let them leave first"_s);
-    const OwnMachine &self = m_collaborators.sources.self;
-    m_keepServicesRequestExpiry = self.clock.now() + kKeepServicesRequestLifetime;
+    const OwnMachine &self = m_collaborators.viewSources.self;
+    m_keepServicesRunningUntil = self.clock.now() + kKeepServicesRequestLifetime;
     reply(QCborMap{{u"id"_s, self.id()}, {u"by"_s, asker},
-        {u"master"_s, m_collaborators.sources.election.situation().master == self.nodeId()}});
+        {u"master"_s, m_collaborators.viewSources.election.situation().master == self.nodeId()}});
 }
 
 bool MembershipRequests::releasesServices() const
 {
-    return m_collaborators.sources.self.clock.now() < m_keepServicesRequestExpiry
-        && isLastMachine(true);
+    return m_collaborators.viewSources.self.clock.now() < m_keepServicesRunningUntil
+        && canLeaveAsLastMachine(true);
 }
 
 void MembershipRequests::updateAlarms()
 {
-    const OwnMachine &self = m_collaborators.sources.self;
+    const OwnMachine &self = m_collaborators.viewSources.self;
     m_collaborators.alarms.set(isLeavingCluster(), u"leave-unfinished"_s, self.id(),
         u"'clustd leave' has begun on %1 and has not finished. Run it again there, or cancel it "
         u"with 'clustd maintenance off %1'"_s.arg(self.id()));
 
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
     const election::SharedVoterSet set
-        = driver ? m_collaborators.sources.election.view().set : nullptr;
+        = driver ? m_collaborators.viewSources.election.view().set : nullptr;
     const bool isDecided = set && set->size() >= 3
         && set->policy().replication != election::Replication::Unspecified;
     const bool differs
         = isDecided && set->isSynchronous() != driver->type->data(driver->own)->isSynchronous;
     const Instant now = self.clock.now();
-    m_replicationModeMismatchSince
-        = differs ? std::min(m_replicationModeMismatchSince, now) : kNever;
-    const bool isRaised
-        = differs && now >= m_replicationModeMismatchSince + kReplicationModeAlarmDelay;
+    m_syncSettingMismatchSince = differs ? std::min(m_syncSettingMismatchSince, now) : kNever;
+    const bool isRaised = differs && now >= m_syncSettingMismatchSince + kReplicationModeAlarmDelay;
     m_collaborators.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
         u"replication is %1, but the configuration of %2 says otherwise. It changes only when all "
         u"reachable machines agree: run 'clustd apply' with the configuration that you want"_s.arg(

@@ -15,7 +15,7 @@ class MembershipRequests
 public:
     struct Collaborators
     {
-        const ViewSources &sources;
+        const ViewSources &viewSources;
         const Explanations &explanations;
         Alarms &alarms;
         MembershipApprovals &approvals;
@@ -35,7 +35,7 @@ public:
     /// Arranges for the services to keep running if clustd stops within the next two minutes.
     /// Refuses unless this is the cluster's only remaining machine. The protocol calls this request
     /// `let_go`.
-    void handleKeepServicesRunning(const serving::Asker &asker, const serving::Reply &reply);
+    void handleKeepServicesOnExitRequest(const serving::Asker &asker, const serving::Reply &reply);
     /// Whether the daemon should leave its services running if it stops now.
     [[nodiscard]] bool releasesServices() const;
 
@@ -45,12 +45,12 @@ public:
 
 private:
     [[nodiscard]] bool isLeavingCluster() const;
-    [[nodiscard]] bool isLastMachine(bool isForced) const;
+    [[nodiscard]] bool canLeaveAsLastMachine(bool isForced) const;
     [[nodiscard]] QCborMap buildLeaveReply(QCborMap approval, bool isLastMachine) const;
 
     Collaborators m_collaborators;
-    Instant m_keepServicesRequestExpiry = Instant::min();
-    Instant m_replicationModeMismatchSince = kNever;
+    Instant m_keepServicesRunningUntil = Instant::min();
+    Instant m_syncSettingMismatchSince = kNever;
 };
 
 } // namespace clustd::node

@@ -4,20 +4,20 @@
 
 namespace clustd::node {
 
-Revision Revision::agedBy(Duration span) const
+Revision Revision::withAgeIncreasedBy(Duration span) const
 {
     // Limit the age so that the addition cannot overflow. The age may come from another machine and
     // can have any value.
     constexpr std::int64_t kAgeMaxMs = std::int64_t{1} << 50;
-    return {fingerprint,
+    return {configFingerprint,
         std::clamp<std::int64_t>(ageMs, 0, kAgeMaxMs) + span / std::chrono::milliseconds(1),
         isFromApplyCommand};
 }
 
 bool hasMissedApply(const Revision &local, const Revision &other)
 {
-    return other.isFromApplyCommand && other.fingerprint != local.fingerprint
-        && other.ageMs < local.ageMs && other.ageMs >= kApplyPropagationTimeMax.count();
+    return other.isFromApplyCommand && other.configFingerprint != local.configFingerprint
+        && other.ageMs < local.ageMs && other.ageMs >= kConfigDistributionTimeMax.count();
 }
 
 } // namespace clustd::node

@@ -15,7 +15,7 @@ struct Revision
 {
     /// A fingerprint that is equal for equal configurations. It reveals nothing about their
     /// content.
-    QString fingerprint;
+    QString configFingerprint;
     /// The time since the configuration changed. It is an age instead of a timestamp, because the
     /// wall clocks of two machines may differ.
     std::int64_t ageMs = 0;
@@ -25,18 +25,18 @@ struct Revision
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(Field("fingerprint", &Revision::fingerprint),
+        return std::tuple(Field("fingerprint", &Revision::configFingerprint),
             Field("age_ms", &Revision::ageMs), Field("applied", &Revision::isFromApplyCommand));
     }
 
     /// Returns this revision with its age increased by @p span.
-    [[nodiscard]] Revision agedBy(Duration span) const;
+    [[nodiscard]] Revision withAgeIncreasedBy(Duration span) const;
 
     friend bool operator==(const Revision &, const Revision &) = default;
 };
 
 /// The time that `clustd apply` is allowed for delivering a configuration to all machines.
-inline constexpr std::chrono::milliseconds kApplyPropagationTimeMax{15'000};
+inline constexpr std::chrono::milliseconds kConfigDistributionTimeMax{15'000};
 
 /// Returns true if this machine has missed a `clustd apply`. That is the case if the other
 /// machine's configuration is different, is newer, and came from `clustd apply`. Other differences

@@ -23,7 +23,7 @@ void NearMissDetector::recordRenewal(Term token, Instant deadline, bool isSuspen
         return;
     m_worstStall = now < m_alarmExpiresAt ? std::max(m_worstStall, stall) : stall;
     m_isServiceSuspendable = isSuspendable;
-    m_alarmExpiresAt = now + kAlarmDuration;
+    m_alarmExpiresAt = now + kAlarmHoldTime;
 }
 
 QString NearMissDetector::alarmText(Instant now) const

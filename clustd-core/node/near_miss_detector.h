@@ -13,7 +13,7 @@ class NearMissDetector
 {
 public:
     /// How long the alarm `near-miss` stays raised after the last dangerously late lease renewal.
-    static constexpr Duration kAlarmDuration = std::chrono::hours(1);
+    static constexpr Duration kAlarmHoldTime = std::chrono::hours(1);
 
     explicit NearMissDetector(const election::Timing &timing)
         : m_timing(timing)

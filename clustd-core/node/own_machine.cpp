@@ -15,7 +15,7 @@ const drivers::DriverConfig *findReplicatedDataDriver(
 }
 
 /// Hashes the driver's type and data directory, or its type and name if it has no data directory.
-std::uint64_t dataLocationHash(const drivers::DriverConfig &driver)
+std::uint64_t dataDirectoryHash(const drivers::DriverConfig &driver)
 {
     QString location = driver.name;
     for (const drivers::ExclusiveResource &one : driver.type->owned(driver.own)) {

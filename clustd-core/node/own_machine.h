@@ -14,7 +14,7 @@ namespace clustd::node {
     const std::vector<drivers::DriverConfig> &drivers);
 /// Returns a hash of the driver's type and data directory. The hash changes when a reload points
 /// the driver to a different database.
-[[nodiscard]] std::uint64_t dataLocationHash(const drivers::DriverConfig &driver);
+[[nodiscard]] std::uint64_t dataDirectoryHash(const drivers::DriverConfig &driver);
 
 /// The configuration and identity of this machine, which all components share. Owner: Node; no
 /// other class changes them.
@@ -42,7 +42,8 @@ struct OwnMachine
 
     [[nodiscard]] std::optional<Revision> currentConfigRevision() const
     {
-        return revision ? std::optional(revision->agedBy(clock.now() - revisedAt)) : std::nullopt;
+        return revision ? std::optional(revision->withAgeIncreasedBy(clock.now() - revisedAt))
+                        : std::nullopt;
     }
     [[nodiscard]] const NodeId &nodeId() const { return config.cluster.id; }
     [[nodiscard]] QString id() const { return QString::fromStdString(nodeId().value()); }

@@ -23,14 +23,14 @@ PauseOrders::PauseOrders(const OwnMachine &self, PersistentSettings &settings, P
     const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
     EventLog &events)
     : m_self(self)
-    , m_settings(settings)
+    , m_persistentSettings(settings)
     , m_peers(peers)
     , m_election(election)
     , m_policy(policy)
     , m_events(events)
     , m_isPaused(settings.isPaused())
 {
-    connect(&peers, &Peers::detailHeard, this, &PauseOrders::adoptPeerPause);
+    connect(&peers, &Peers::detailHeard, this, &PauseOrders::adoptPauseStateFromPeer);
     connect(&peers, &Peers::statusReceived, this, &PauseOrders::answer);
 }
 
@@ -49,7 +49,7 @@ void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply rep
     if (view.role != election::Role::Master)
         return refuseAsNotMaster(reply, m_peers.displayedMaster(view),
             u"only the master can pause or resume the cluster"_s);
-    m_settings.modifyAndSave([&](storage::Settings &settings) {
+    m_persistentSettings.modifyAndSave([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(view.token);
         settings.pause.on = true;
         settings.pause.until = endOf(request.forMs);
@@ -57,11 +57,11 @@ void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply rep
         settings.pause.reason = request.reason;
     });
     QCborMap detail{{u"by"_s, request.asker}, {u"reason"_s, request.reason}};
-    if (const QDateTime &until = m_settings.current().pause.until; until.isValid())
+    if (const QDateTime &until = m_persistentSettings.current().pause.until; until.isValid())
         detail[u"until"_s] = until.toString(Qt::ISODateWithMs);
     m_events.record(EventKind::Paused, detail);
     refreshPauseState();
-    replyWhenConfirmed(std::move(reply));
+    replyOncePeersConfirmPause(std::move(reply));
 }
 
 void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
@@ -74,17 +74,17 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
     // never elect one.
     // The peers adopt the pause record with the highest term and sequence number, so next() raises
     // one of the two. Only a master may raise the term.
-    m_settings.modifyAndSave([&](storage::Settings &settings) {
+    m_persistentSettings.modifyAndSave([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });
     m_events.record(EventKind::Resumed, {{u"by"_s, asker}});
     refreshPauseState();
-    replyWhenConfirmed(std::move(reply));
+    replyOncePeersConfirmPause(std::move(reply));
 }
 
 void PauseOrders::look()
 {
-    if (m_settings.isPaused() != m_isPaused) {
+    if (m_persistentSettings.isPaused() != m_isPaused) {
         refreshPauseState();
         m_events.record(
             m_isPaused ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, u"time is over"_s}});
@@ -94,11 +94,11 @@ void PauseOrders::look()
 
 void PauseOrders::refreshPauseState()
 {
-    m_isPaused = m_settings.isPaused();
+    m_isPaused = m_persistentSettings.isPaused();
     Q_EMIT changed(m_isPaused);
 }
 
-void PauseOrders::adoptPeerPause(const NodeId &machine)
+void PauseOrders::adoptPauseStateFromPeer(const NodeId &machine)
 {
     const storage::Pause &pause = m_peers.find(machine)->detail.pause;
     // Reject a peer's pause record if its term or sequence number is implausibly high. Such a
@@ -106,17 +106,18 @@ void PauseOrders::adoptPeerPause(const NodeId &machine)
     const std::uint64_t term = m_election.situation().term.value();
     const bool isDamaged
         = pause.term.value() > term + election::kTermJumpMax || pause.n > election::kTermJumpMax;
-    if (isDamaged || !pause.isNewerThan(m_settings.current().pause))
+    if (isDamaged || !pause.isNewerThan(m_persistentSettings.current().pause))
         return;
     const bool before = m_isPaused;
-    m_settings.modifyAndSave([&pause](storage::Settings &settings) { settings.pause = pause; });
+    m_persistentSettings.modifyAndSave(
+        [&pause](storage::Settings &settings) { settings.pause = pause; });
     refreshPauseState();
     if (m_isPaused != before)
         m_events.record(
             m_isPaused ? EventKind::Paused : EventKind::Resumed, {{u"by"_s, text(machine)}});
 }
 
-void PauseOrders::replyWhenConfirmed(serving::Reply reply)
+void PauseOrders::replyOncePeersConfirmPause(serving::Reply reply)
 {
     const Duration timeout
         = std::min<Duration>(m_self.config.timing.failoverWithin, kPauseConfirmationTimeout);

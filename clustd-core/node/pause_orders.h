@@ -41,8 +41,8 @@ Q_SIGNALS:
 
 private:
     void refreshPauseState();
-    void adoptPeerPause(const NodeId &machine);
-    void replyWhenConfirmed(serving::Reply reply);
+    void adoptPauseStateFromPeer(const NodeId &machine);
+    void replyOncePeersConfirmPause(serving::Reply reply);
     void refuseAsNotMaster(
         const serving::Reply &reply, const std::optional<NodeId> &master, const QString &why);
 
@@ -55,7 +55,7 @@ private:
     };
 
     const OwnMachine &m_self;
-    PersistentSettings &m_settings;
+    PersistentSettings &m_persistentSettings;
     Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;

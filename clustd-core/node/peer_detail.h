@@ -62,7 +62,7 @@ struct PeerDetail
     bool usesOldSecret = false;
     /// True if the sender waits for an election because a reload has added a database or changed
     /// its data directory. Such a change requires a new election (rule D9).
-    bool isNewDatabaseAwaitingElection = false;
+    bool needsElectionForNewDatabase = false;
     /// True if the sender is master and synchronous replication is confirmed to be in effect.
     bool isSyncReplicationActive = false;
     /// True if the service runs on the sender and can be suspended, instead of stopped, when the
@@ -88,9 +88,9 @@ struct PeerDetail
     std::optional<ConnectivityReport> connectivity;
     /// The sender's heartbeat delay statistics. Empty if `cluster.election` is not `quorum`, or if
     /// the sender runs an earlier release.
-    std::optional<control::DelayRow> delayStatistics;
-    std::optional<control::OutageRow> outage;
-    std::optional<control::ProbeRow> virtualIpProbe;
+    std::optional<control::DelayRow> heartbeatDelayStatistics;
+    std::optional<control::OutageRow> currentServiceOutage;
+    std::optional<control::ProbeRow> virtualIpDowntimeReport;
 
     /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
     /// the other members explicitly.
@@ -106,7 +106,7 @@ struct PeerDetail
             Field("drivers", &PeerDetail::drivers), Field("alarms", &PeerDetail::alarms),
             Field("leaving", &PeerDetail::isShuttingDown, Shown::IfSet),
             Field("old_key", &PeerDetail::usesOldSecret),
-            Field("new_data", &PeerDetail::isNewDatabaseAwaitingElection, Shown::IfSet),
+            Field("new_data", &PeerDetail::needsElectionForNewDatabase, Shown::IfSet),
             Field("synchronous", &PeerDetail::isSyncReplicationActive, Shown::IfSet),
             Field("suspendable", &PeerDetail::isServiceSuspendable, Shown::IfSet),
             Field("keeps_data", &PeerDetail::hasReplicatedData, Shown::IfSet),
@@ -114,9 +114,9 @@ struct PeerDetail
             Field("admissions", &PeerDetail::admissions, Shown::IfSet),
             Field("revision", &PeerDetail::configRevision, Shown::IfSet),
             Field("sight", &PeerDetail::connectivity, Shown::IfSet),
-            Field("delays", &PeerDetail::delayStatistics, Shown::IfSet),
-            Field("outage", &PeerDetail::outage, Shown::IfSet),
-            Field("probe", &PeerDetail::virtualIpProbe, Shown::IfSet));
+            Field("delays", &PeerDetail::heartbeatDelayStatistics, Shown::IfSet),
+            Field("outage", &PeerDetail::currentServiceOutage, Shown::IfSet),
+            Field("probe", &PeerDetail::virtualIpDowntimeReport, Shown::IfSet));
     }
 };
 

@@ -151,9 +151,9 @@ void Peers::expire(const NodeId &machine)
 
 void Peers::look()
 {
-    checkNonMembers();
+    updateNonMemberAlarms();
     checkPreferredMachinesExist();
-    checkMissedApply();
+    checkLocalConfigOutdated();
     // Clear the alarm `access-mismatch` for a machine that is down or was removed. Its access list
     // no longer matters, because it accepts no clients. It also sends no status that could clear
     // the alarm.
@@ -166,14 +166,15 @@ void Peers::look()
 /// Raises the alarm `missed-apply` if a peer has received a newer configuration from `clustd
 /// apply`. Peers that are down are included, because their last status still proves that this
 /// machine's configuration is out of date.
-void Peers::checkMissedApply()
+void Peers::checkLocalConfigOutdated()
 {
     const std::optional<Revision> local = m_self.currentConfigRevision();
     QString source;
     for (const auto &[id, peer] : m_statusByMachine) {
         const std::optional<Revision> &other = peer.detail.configRevision;
         if (local && other && counts({id, peer.incarnation})
-            && hasMissedApply(*local, other->agedBy(m_self.clock.now() - *peer.detailReceivedAt)))
+            && hasMissedApply(
+                *local, other->withAgeIncreasedBy(m_self.clock.now() - *peer.detailReceivedAt)))
             source = text(id);
     }
     m_alarms.set(!source.isEmpty(), u"missed-apply"_s, m_self.id(),
@@ -230,7 +231,7 @@ void Peers::checkPreferredMachinesExist()
 
 /// Raises an alarm for each connected machine that has the cluster secret but is not a member (rule
 /// S5). Such a machine is either missing from the configuration or does not belong to this cluster.
-void Peers::checkNonMembers()
+void Peers::updateNonMemberAlarms()
 {
     std::map<NodeId, QString> linked;
     for (const mesh::PeerView &peer : m_mesh.peers()) {

@@ -66,9 +66,9 @@ Q_SIGNALS:
 private:
     [[nodiscard]] bool isNonMember(const election::NodeIncarnation &machine) const;
     [[nodiscard]] std::vector<mesh::PeerView> machinesRegisteredInEtcd() const;
-    void checkNonMembers();
+    void updateNonMemberAlarms();
     void checkPreferredMachinesExist();
-    void checkMissedApply();
+    void checkLocalConfigOutdated();
     void compareAccess(const NodeId &machine, const PeerDetail &detail);
 
     const OwnMachine &m_self;

@@ -10,7 +10,7 @@ PersistentSettings::PersistentSettings(
     storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine)
     : m_store(store)
     , m_clock(clock)
-    , m_wallClockOffsetMs(wallClockOffsetMs())
+    , m_wallMinusMonotonicMs(wallMinusMonotonicMs())
 {
     const QString code = u"settings-lost"_s;
     const QLatin1StringView file(storage::kSettingsName);
@@ -33,7 +33,7 @@ PersistentSettings::PersistentSettings(
     });
 }
 
-qint64 PersistentSettings::wallClockOffsetMs() const
+qint64 PersistentSettings::wallMinusMonotonicMs() const
 {
     return QDateTime::currentMSecsSinceEpoch()
         - m_clock.now().time_since_epoch() / std::chrono::milliseconds(1);
@@ -42,13 +42,13 @@ qint64 PersistentSettings::wallClockOffsetMs() const
 /// Shifts the expiry times of the pause and of maintenance if the wall clock has jumped. Both are
 /// meant to last for a fixed duration. Their expiry is stored as a wall-clock time only so that it
 /// survives a reboot.
-void PersistentSettings::adjustForClockStep() const
+void PersistentSettings::shiftExpiriesAfterClockStep() const
 {
     constexpr qint64 kStepMinMs = 2000;
-    const qint64 step = wallClockOffsetMs() - m_wallClockOffsetMs;
+    const qint64 step = wallMinusMonotonicMs() - m_wallMinusMonotonicMs;
     if (qAbs(step) < kStepMinMs)
         return;
-    m_wallClockOffsetMs += step;
+    m_wallMinusMonotonicMs += step;
     if (m_settings.shiftExpiryTimes(step))
         save();
 }

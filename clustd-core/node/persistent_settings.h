@@ -22,7 +22,7 @@ public:
     /// expiry times in the settings by the same amount.
     [[nodiscard]] const storage::Settings &current() const
     {
-        adjustForClockStep();
+        shiftExpiriesAfterClockStep();
         return m_settings;
     }
     [[nodiscard]] bool isInMaintenance() const
@@ -37,7 +37,7 @@ public:
     /// Calls @p change to modify the settings, then stores them and emits changed().
     template <typename Change> void modifyAndSave(Change change)
     {
-        adjustForClockStep();
+        shiftExpiriesAfterClockStep();
         change(m_settings);
         save();
         Q_EMIT changed();
@@ -48,15 +48,15 @@ Q_SIGNALS:
 
 private:
     void save() const;
-    void adjustForClockStep() const;
-    [[nodiscard]] qint64 wallClockOffsetMs() const;
+    void shiftExpiriesAfterClockStep() const;
+    [[nodiscard]] qint64 wallMinusMonotonicMs() const;
 
     storage::StateStore &m_store;
     const Clock &m_clock;
     mutable storage::Settings m_settings;
     /// The wall clock minus the monotonic clock, as measured at the last check for a jump of the
     /// wall clock.
-    mutable qint64 m_wallClockOffsetMs;
+    mutable qint64 m_wallMinusMonotonicMs;
     /// True if the last attempt to write the settings to disk failed.
     bool m_hasLastSaveFailed = false;
 };

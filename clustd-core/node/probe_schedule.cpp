@@ -26,15 +26,15 @@ void ProbeSchedule::setAddressCount(std::size_t count)
     m_unansweredRetryCount = 0;
 }
 
-bool ProbeSchedule::setActiveTerm(std::uint64_t term, Instant now)
+bool ProbeSchedule::updateActiveMasterTerm(std::uint64_t term, Instant now)
 {
-    if (term == m_activeTerm)
+    if (term == m_activeMasterTerm)
         return false;
     // Start to measure downtime when the active master's term ends. If a measurement from an
     // earlier change of master is still running, continue it instead.
-    if (std::exchange(m_activeTerm, term) != 0 && !m_lastAnswerAt) {
+    if (std::exchange(m_activeMasterTerm, term) != 0 && !m_lastAnswerAt) {
         m_lastAnswerAt = now;
-        m_longestTimeBetweenAnswers = {};
+        m_longestObservedAnswerGap = {};
     }
     m_termChangedAt = now;
     m_currentAddressIndex = 0;
@@ -53,31 +53,31 @@ bool ProbeSchedule::hasMasterJustChanged(Instant now) const
     return now - m_termChangedAt < kFastProbingDuration;
 }
 
-Duration ProbeSchedule::recordAttempt(Instant now)
+Duration ProbeSchedule::recordAttemptAndGetDelay(Instant now)
 {
     if (hasMasterJustChanged(now))
         return kProbeFastInterval;
     if (m_unansweredRetryCount == 0)
-        m_firstUnansweredRetryAt = now;
+        m_unansweredRetriesSince = now;
     m_unansweredRetryCount = std::min(m_unansweredRetryCount + 1, kProbeRetriesMax + 1);
     return kProbeRetryInterval;
 }
 
-Duration ProbeSchedule::recordAnswer(Instant now)
+Duration ProbeSchedule::recordAnswerAndGetDelay(Instant now)
 {
     m_unansweredRetryCount = 0;
     if (m_lastAnswerAt)
-        m_longestTimeBetweenAnswers
-            = std::max(m_longestTimeBetweenAnswers, now - *std::exchange(m_lastAnswerAt, now));
+        m_longestObservedAnswerGap
+            = std::max(m_longestObservedAnswerGap, now - *std::exchange(m_lastAnswerAt, now));
     // While no master is active, keep measuring the downtime even though a probe was answered. The
     // answer came from the old master, which still has the virtual IP, or from the new master,
     // which is still starting.
-    if (m_activeTerm == 0)
+    if (m_activeMasterTerm == 0)
         return hasMasterJustChanged(now) ? kProbeFastInterval : kProbeRetryInterval;
     if (m_lastAnswerAt)
-        m_downtimeMeasurement = {m_activeTerm, m_longestTimeBetweenAnswers / 1ms};
-    else if (m_downtimeMeasurement.term != m_activeTerm)
-        m_downtimeMeasurement = {m_activeTerm, std::nullopt};
+        m_lastMeasuredDowntime = {m_activeMasterTerm, m_longestObservedAnswerGap / 1ms};
+    else if (m_lastMeasuredDowntime.term != m_activeMasterTerm)
+        m_lastMeasuredDowntime = {m_activeMasterTerm, std::nullopt};
     m_lastAnswerAt.reset();
     m_currentAddressIndex = (m_currentAddressIndex + 1) % m_addressCount;
     return m_currentAddressIndex == 0 ? kProbeRoundInterval : kProbeFastInterval;
@@ -85,8 +85,8 @@ Duration ProbeSchedule::recordAnswer(Instant now)
 
 std::optional<Instant> ProbeSchedule::unansweredSince() const
 {
-    return m_activeTerm != 0 && m_unansweredRetryCount > kProbeRetriesMax
-        ? std::optional(m_firstUnansweredRetryAt)
+    return m_activeMasterTerm != 0 && m_unansweredRetryCount > kProbeRetriesMax
+        ? std::optional(m_unansweredRetriesSince)
         : std::nullopt;
 }
 

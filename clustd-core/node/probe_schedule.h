@@ -18,24 +18,24 @@ public:
     void setAddressCount(std::size_t count);
     /// Records the term of the active master, or 0 if no master is active. Returns true if the term
     /// has changed.
-    bool setActiveTerm(std::uint64_t term, Instant now);
+    bool updateActiveMasterTerm(std::uint64_t term, Instant now);
     /// Abandons the current downtime measurement. Call it when this machine stops probing the
     /// virtual IPs.
     void abortDowntimeMeasurement();
 
     /// Records that a connection attempt has started, and returns the delay until the next attempt.
-    [[nodiscard]] Duration recordAttempt(Instant now);
+    [[nodiscard]] Duration recordAttemptAndGetDelay(Instant now);
     /// Records that the current address has answered, and returns the time until the next attempt.
-    [[nodiscard]] Duration recordAnswer(Instant now);
+    [[nodiscard]] Duration recordAnswerAndGetDelay(Instant now);
 
     [[nodiscard]] std::size_t currentAddressIndex() const { return m_currentAddressIndex; }
     /// Returns the time since which the current virtual IP has not answered. Returns nothing if no
     /// master is active. Also returns nothing until several probes have failed, because a lost
     /// packet or a stall of this machine could explain fewer failures.
     [[nodiscard]] std::optional<Instant> unansweredSince() const;
-    [[nodiscard]] const control::ProbeRow &downtimeMeasurement() const
+    [[nodiscard]] const control::ProbeRow &lastMeasuredDowntime() const
     {
-        return m_downtimeMeasurement;
+        return m_lastMeasuredDowntime;
     }
 
 private:
@@ -43,17 +43,17 @@ private:
 
     std::size_t m_addressCount = 1;
     std::size_t m_currentAddressIndex = 0;
-    std::uint64_t m_activeTerm = 0;
+    std::uint64_t m_activeMasterTerm = 0;
     Instant m_termChangedAt{};
     /// The time of the last answer during the current downtime measurement, or the start of the
     /// measurement if there has been no answer yet. Empty if no measurement is running.
     std::optional<Instant> m_lastAnswerAt;
-    Duration m_longestTimeBetweenAnswers{};
+    Duration m_longestObservedAnswerGap{};
     /// The number of consecutive unanswered probes, not counting the rapid probes just after a
     /// change of master.
     int m_unansweredRetryCount = 0;
-    Instant m_firstUnansweredRetryAt{};
-    control::ProbeRow m_downtimeMeasurement;
+    Instant m_unansweredRetriesSince{};
+    control::ProbeRow m_lastMeasuredDowntime;
 };
 
 } // namespace clustd::node

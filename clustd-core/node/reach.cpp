@@ -34,7 +34,7 @@ struct FaultToleranceSearch
             // Skip a machine that neither votes nor can become master, because its failure changes
             // nothing.
             const QString &machine = reachability.liveMachines[i];
-            if (!reachability.voters.contains(machine) && !eligibleMasters.contains(machine))
+            if (!reachability.allVoterIds.contains(machine) && !eligibleMasters.contains(machine))
                 continue;
             assumedDownMachines.append(machine);
             const bool isSurvived = survivesMoreFailures(more - 1, i + 1);
@@ -66,13 +66,13 @@ std::vector<control::LinkRow> Reach::brokenLinks() const
 int Reach::votersLeft(const QStringList &down) const
 {
     return int(std::count_if(liveMachines.begin(), liveMachines.end(),
-        [&](const QString &one) { return voters.contains(one) && !down.contains(one); }));
+        [&](const QString &one) { return allVoterIds.contains(one) && !down.contains(one); }));
 }
 
 bool Reach::hasMajority(const QString &machine, const QStringList &down) const
 {
     return !down.contains(machine)
-        && std::count_if(voters.begin(), voters.end(),
+        && std::count_if(allVoterIds.begin(), allVoterIds.end(),
                [&](const QString &one) {
                    return liveMachines.contains(one) && !down.contains(one)
                        && !broken.contains(std::minmax(machine, one));
@@ -88,7 +88,7 @@ int Reach::toleratedFailureCount(const QStringList &eligible, int limit) const
     QStringList counted;
     int standbys = 0;
     for (const QString &machine : eligible) {
-        if (voters.contains(machine) || standbys++ <= limit)
+        if (allVoterIds.contains(machine) || standbys++ <= limit)
             counted.append(machine);
     }
     FaultToleranceSearch search{*this, counted};

@@ -15,7 +15,7 @@ struct Reach
 {
     /// The machines that are up, which means that at least one machine hears them.
     QStringList liveMachines;
-    QSet<QString> voters;
+    QSet<QString> allVoterIds;
     int quorumSize = 0;
     /// The pairs of machines that are both up but cannot reach each other. In each pair, the
     /// smaller id is first.

@@ -25,9 +25,9 @@ bool ReplicationTopologySender::note(const election::Situation &situation)
 
 void ReplicationTopologySender::sendCommitRule(const election::Situation &situation)
 {
-    if (m_sentCommitRule == situation.commitRule || m_self.dataDriver() == nullptr)
+    if (m_lastSentSyncCommitRule == situation.commitRule || m_self.dataDriver() == nullptr)
         return;
-    m_sentCommitRule = situation.commitRule;
+    m_lastSentSyncCommitRule = situation.commitRule;
     drivers::CommitRule rule;
     if (situation.commitRule) {
         for (const NodeId &id : situation.commitRule->acknowledgingMachines)
@@ -70,7 +70,7 @@ void ReplicationTopologySender::tell()
         // a new election has been held (rule D9). Another machine may have a newer copy of that
         // database. Clearing hasData keeps the topology from being sent to the drivers.
         hasData = hasData
-            && !(known->detail.isNewDatabaseAwaitingElection && m_sentTopology.master.isEmpty());
+            && !(known->detail.needsElectionForNewDatabase && m_sentTopology.master.isEmpty());
     }
     if (!hasData)
         return;

@@ -44,7 +44,7 @@ private:
     /// The last commit rule (which replicas must acknowledge a commit) that was sent to the
     /// drivers. Empty until this daemon has sent one; the drivers may still have a rule from an
     /// earlier daemon.
-    std::optional<election::SharedCommitRule> m_sentCommitRule;
+    std::optional<election::SharedCommitRule> m_lastSentSyncCommitRule;
     bool m_hasSeenConflictingDatabases = false;
 };
 

@@ -19,7 +19,7 @@ using Collaborators = RequestRouter::Collaborators;
 void handleRebuildRequest(const Collaborators &parts, const std::optional<QString> &master,
     const serving::Asker &asker, const serving::Reply &reply)
 {
-    const OwnMachine &self = parts.sources.self;
+    const OwnMachine &self = parts.viewSources.self;
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
     if (driver == nullptr || !driver->type->data(driver->own)->canRebuildReplica)
         return refuse(
@@ -34,11 +34,11 @@ void handleRebuildRequest(const Collaborators &parts, const std::optional<QStrin
     reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
 }
 
-void handleKeepServicesRunning(const Collaborators &parts,
+void handleKeepServicesOnExitRequest(const Collaborators &parts,
     const std::optional<QString> & /*master*/, const serving::Asker &asker,
     const serving::Reply &reply)
 {
-    parts.membershipRequests.handleKeepServicesRunning(asker, reply);
+    parts.membershipRequests.handleKeepServicesOnExitRequest(asker, reply);
 }
 
 /// Returns the handlers of the requests that a machine carries out locally, by request name
@@ -46,7 +46,7 @@ void handleKeepServicesRunning(const Collaborators &parts,
 const QHash<QString, decltype(&handleRebuildRequest)> &localRequestHandlers()
 {
     static const QHash<QString, decltype(&handleRebuildRequest)> handlers{
-        {u"rebuild"_s, &handleRebuildRequest}, {u"let_go"_s, &handleKeepServicesRunning}};
+        {u"rebuild"_s, &handleRebuildRequest}, {u"let_go"_s, &handleKeepServicesOnExitRequest}};
     return handlers;
 }
 
@@ -90,7 +90,7 @@ void RequestRouter::testNotify(serving::Reply reply)
     };
     if (m_collaborators.notifications.test(status(), answer))
         return;
-    const QString self = m_collaborators.sources.self.id();
+    const QString self = m_collaborators.viewSources.self.id();
     if (m_collaborators.notifications.readiness() == notify::Readiness::None)
         refuse(reply, u"refused"_s,
             u"the configuration of %1 has no 'notify'; add it and run 'clustd reload'"_s.arg(self));

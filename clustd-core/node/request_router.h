@@ -16,12 +16,12 @@ class RequestRouter final : public serving::ControlBackend
 public:
     struct Collaborators
     {
-        const ViewSources &sources;
+        const ViewSources &viewSources;
         const ClusterView &clusterView;
         const Explanations &explanations;
         EventLog &events;
         RoleRequests &roleRequests;
-        PauseOrders &pauseController;
+        PauseOrders &clusterPauseRequests;
         ConfigReloader &configReloader;
         JoinCoordinator &joinCoordinator;
         notify::Notifications &notifications;
@@ -37,7 +37,7 @@ public:
 
     [[nodiscard]] bool counts(const election::NodeIncarnation &machine) const override
     {
-        return m_collaborators.sources.peers.counts(machine);
+        return m_collaborators.viewSources.peers.counts(machine);
     }
     [[nodiscard]] control::ClusterStatus status() const override
     {
@@ -64,7 +64,7 @@ public:
         const serving::Asker &asker, std::chrono::milliseconds timeout,
         const serving::Reply &reply) override
     {
-        EtcdFleet *fleet = m_collaborators.sources.fleet.get();
+        EtcdFleet *fleet = m_collaborators.viewSources.fleet.get();
         return fleet != nullptr && fleet->ask(machine, request, asker, timeout, reply);
     }
 
@@ -86,15 +86,15 @@ public:
     }
     void adopt(const QStringList &ids, const serving::Asker &asker, serving::Reply reply) override
     {
-        m_collaborators.roleRequests.handleAdopt(ids, asker, reply);
+        m_collaborators.roleRequests.handleDeclareMachinesLost(ids, asker, reply);
     }
     void pause(const serving::PauseRequest &request, serving::Reply reply) override
     {
-        m_collaborators.pauseController.pause(request, std::move(reply));
+        m_collaborators.clusterPauseRequests.pause(request, std::move(reply));
     }
     void resume(const serving::Asker &asker, serving::Reply reply) override
     {
-        m_collaborators.pauseController.resume(asker, std::move(reply));
+        m_collaborators.clusterPauseRequests.resume(asker, std::move(reply));
     }
     [[nodiscard]] bool takesOrder(const QString &name) const override;
     void order(

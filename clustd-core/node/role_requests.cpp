@@ -24,7 +24,7 @@ RoleRequests::RoleRequests(const Collaborators &parts)
             m_pendingSwitchover.noteActive(text(machine), known->status.term);
     });
     connect(&parts.events.journal(), &storage::Journal::grown, this,
-        &RoleRequests::checkSuccessorFailure);
+        &RoleRequests::recordAnySuccessorFailure);
 }
 
 // ---- switchover
@@ -168,7 +168,7 @@ void RoleRequests::note(const election::Situation &situation)
 
 /// Checks whether the service has failed on the new master during a switchover. The check reads the
 /// journal, because that is where this machine first learns of such a failure.
-void RoleRequests::checkSuccessorFailure()
+void RoleRequests::recordAnySuccessorFailure()
 {
     if (!m_pendingSwitchover.isUnderWay())
         return;
@@ -241,7 +241,7 @@ void RoleRequests::look()
 
 // ---- adopt: stop waiting for machines that are permanently lost
 
-void RoleRequests::handleAdopt(
+void RoleRequests::handleDeclareMachinesLost(
     const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply)
 {
     const QString self = m_collaborators.self.id();

@@ -33,7 +33,7 @@ public:
 
     void handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply);
     void handleMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
-    void handleAdopt(
+    void handleDeclareMachinesLost(
         const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
 
     /// Checks whether this machine has just become the active master, which decides the result of
@@ -50,7 +50,7 @@ private:
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
     void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
-    void checkSuccessorFailure();
+    void recordAnySuccessorFailure();
 
     Collaborators m_collaborators;
     mastership::SwitchoverOrder m_pendingSwitchover;

@@ -25,7 +25,7 @@ struct JoinConfig
     /// The admissions of the machines that have joined or left, in their signed text form.
     QStringList signedAdmissions = {};
     /// A MAC over the configuration and the admissions, made with the join key.
-    QByteArray signature = {};
+    QByteArray joinKeyMac = {};
 };
 
 /// A configuration that was read for a reload and has not taken effect yet.

@@ -14,7 +14,7 @@ StatusSender::StatusSender(
     const OwnMachine &self, mesh::Mesh &mesh, std::function<PeerDetail()> detail)
     : m_self(self)
     , m_mesh(mesh)
-    , m_buildPeerDetail(std::move(detail))
+    , m_buildOwnDetail(std::move(detail))
 {
 }
 
@@ -22,30 +22,30 @@ void StatusSender::send(const election::NodeIncarnation &to, const election::Nod
 {
     wire::NodeStatusMessage message{status, {}};
     const Instant now = m_self.clock.now();
-    const auto sent = m_peerDetailSentAt.find(to.machine);
-    if (sent == m_peerDetailSentAt.end() || now - sent->second >= kPeerDetailSendInterval) {
-        message.detail = cachedPeerDetail(now);
+    const auto sent = m_ownDetailSentAt.find(to.machine);
+    if (sent == m_ownDetailSentAt.end() || now - sent->second >= kPeerDetailSendInterval) {
+        message.detail = cachedOwnDetail(now);
         // Add the current time only now, because the cached status details may be up to one
         // heartbeat interval old.
         message.detail->insert(QLatin1StringView("clock_ms"), QDateTime::currentMSecsSinceEpoch());
     }
     if (m_mesh.send(to, message) && message.detail)
-        m_peerDetailSentAt[to.machine] = now;
+        m_ownDetailSentAt[to.machine] = now;
 }
 
 void StatusSender::renew()
 {
-    m_peerDetailSentAt.clear();
-    m_cachedPeerDetail.reset();
+    m_ownDetailSentAt.clear();
+    m_cachedOwnDetail.reset();
 }
 
-const QCborMap &StatusSender::cachedPeerDetail(Instant now)
+const QCborMap &StatusSender::cachedOwnDetail(Instant now)
 {
-    if (!m_cachedPeerDetail || now - m_peerDetailBuiltAt >= m_self.config.timing.heartbeat) {
-        m_cachedPeerDetail = toCbor(m_buildPeerDetail(), QDateTime::currentDateTimeUtc());
-        m_peerDetailBuiltAt = now;
+    if (!m_cachedOwnDetail || now - m_ownDetailBuiltAt >= m_self.config.timing.heartbeat) {
+        m_cachedOwnDetail = toCbor(m_buildOwnDetail(), QDateTime::currentDateTimeUtc());
+        m_ownDetailBuiltAt = now;
     }
-    return *m_cachedPeerDetail;
+    return *m_cachedOwnDetail;
 }
 
 } // namespace clustd::node

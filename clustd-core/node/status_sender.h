@@ -23,16 +23,16 @@ public:
     void renew();
 
 private:
-    [[nodiscard]] const QCborMap &cachedPeerDetail(Instant now);
+    [[nodiscard]] const QCborMap &cachedOwnDetail(Instant now);
 
     const OwnMachine &m_self;
     mesh::Mesh &m_mesh;
-    const std::function<PeerDetail()> m_buildPeerDetail;
+    const std::function<PeerDetail()> m_buildOwnDetail;
     /// This machine's encoded PeerDetail. It is cached for one heartbeat interval, so that it is
     /// built only once for all peers.
-    std::optional<QCborMap> m_cachedPeerDetail;
-    Instant m_peerDetailBuiltAt{};
-    std::map<NodeId, Instant> m_peerDetailSentAt;
+    std::optional<QCborMap> m_cachedOwnDetail;
+    Instant m_ownDetailBuiltAt{};
+    std::map<NodeId, Instant> m_ownDetailSentAt;
 };
 
 } // namespace clustd::node

@@ -32,7 +32,7 @@ QByteArray readStateFile(const QString &stateDir, const char *name)
         .trimmed();
 }
 
-QString formatJoinNonceLine(const QString &nonce)
+QString formatNonceForJoinReply(const QString &nonce)
 {
     return u"nonce: "_s + QString::fromLatin1(nonce.toUtf8().toHex());
 }
@@ -130,7 +130,7 @@ quint64 Admissions::numberOf(const QString &id) const
     return m_admissionsByMachineId.value(id.toLower()).sequenceNumber;
 }
 
-QStringList Admissions::signedTexts() const
+QStringList Admissions::signedAdmissionTexts() const
 {
     QStringList lines;
     for (const Admission &admission : m_admissionsByMachineId)

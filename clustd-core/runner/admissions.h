@@ -80,11 +80,11 @@ public:
     /// none.
     [[nodiscard]] quint64 numberOf(const QString &id) const;
     [[nodiscard]] QList<Admission> all() const { return m_admissionsByMachineId.values(); }
-    [[nodiscard]] QStringList signedTexts() const;
+    [[nodiscard]] QStringList signedAdmissionTexts() const;
     /// Returns all admissions, one per line, as they are stored on disk.
     [[nodiscard]] QByteArray toFileContent() const
     {
-        return (signedTexts().join(u'\n') + u'\n').toUtf8();
+        return (signedAdmissionTexts().join(u'\n') + u'\n').toUtf8();
     }
 
 private:
@@ -99,7 +99,7 @@ inline constexpr QLatin1StringView kPendingAdmissionPrefix("pending: ");
 /// Formats a joining machine's nonce as a line of the signed join reply. The nonce prevents the
 /// reply from being replayed to another machine. It is hex-encoded, so that a compromised daemon
 /// cannot inject further lines through it.
-[[nodiscard]] QString formatJoinNonceLine(const QString &nonce);
+[[nodiscard]] QString formatNonceForJoinReply(const QString &nonce);
 
 /// Returns the trimmed content of a small file in the state directory; empty if it cannot be read.
 [[nodiscard]] QByteArray readStateFile(const QString &stateDir, const char *name);

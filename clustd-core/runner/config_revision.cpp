@@ -95,7 +95,7 @@ void restoreRevisionFile(const config::Loaded &loaded, const QByteArray &previou
         QFile::remove(revisionFilePath(loaded));
 }
 
-bool revisionMatchesConfig(const QByteArray &record, const config::Loaded &loaded)
+bool isRevisionRecordOfConfig(const QByteArray &record, const config::Loaded &loaded)
 {
     const QString fingerprint = computeConfigFingerprint(loaded);
     return !fingerprint.isEmpty() && record.startsWith(fingerprint.toLatin1() + ' ');

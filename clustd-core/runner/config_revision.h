@@ -24,7 +24,7 @@ void restoreRevisionFile(const config::Loaded &loaded, const QByteArray &previou
 
 /// Whether @p record describes the configuration in @p loaded. `loaded.config` must be set.
 /// @param record the content of a revision file, as recordAppliedRevision() returns it
-[[nodiscard]] bool revisionMatchesConfig(const QByteArray &record, const config::Loaded &loaded);
+[[nodiscard]] bool isRevisionRecordOfConfig(const QByteArray &record, const config::Loaded &loaded);
 
 /// Returns when and how the configuration last changed. If the revision file describes a different
 /// configuration, someone has edited the configuration without `clustd apply`. The function then

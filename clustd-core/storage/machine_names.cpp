@@ -28,7 +28,7 @@ QByteArray formatNames(const MachineNames &names)
 {
     QByteArray text;
     for (const MachineName &name : names)
-        text += QByteArray::fromStdString(name.id.value() + ' ' + name.address + '\n');
+        text += QByteArray::fromStdString(name.id.value() + ' ' + name.configuredAddress + '\n');
     return text;
 }
 
@@ -56,13 +56,14 @@ MachineNames withEarlier(MachineNames present, const MachineNames &before)
 std::optional<election::DurableState> underPresentNames(
     election::DurableState state, const MachineNames &before, const MachineNames &present)
 {
-    if (before.empty() || present.empty() || present.front().address.empty()
-        || before.front().address != present.front().address)
+    if (before.empty() || present.empty() || present.front().configuredAddress.empty()
+        || before.front().configuredAddress != present.front().configuredAddress)
         return std::nullopt;
     const auto nameOf = [&](const NodeId &id) {
         const MachineName *then = findMachineByField(before, &MachineName::id, id);
-        const MachineName *now
-            = then ? findMachineByField(present, &MachineName::address, then->address) : nullptr;
+        const MachineName *now = then
+            ? findMachineByField(present, &MachineName::configuredAddress, then->configuredAddress)
+            : nullptr;
         return now ? now->id : id;
     };
     std::vector<election::Member> members;

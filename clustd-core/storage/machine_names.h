@@ -19,7 +19,8 @@ inline constexpr auto kNamesName = "machines";
 struct MachineName
 {
     NodeId id;
-    std::string address; ///< The address as written in the configuration. It contains no spaces.
+    std::string
+        configuredAddress; ///< The address as written in the configuration. It contains no spaces.
 
     friend bool operator==(const MachineName &, const MachineName &) = default;
 };

@@ -53,9 +53,9 @@ Meaning meaningOf(QStringView text, Duration span, const Unitless &unitless)
     const bool hasUnit = !number.isEmpty() && number.back().isLetter();
     if (hasUnit || span == Duration::zero())
         return Meaning::Clear;
-    return span < unitless.plausibleMin  ? Meaning::Impossible
-        : span < unitless.unambiguousMin ? Meaning::Doubtful
-                                         : Meaning::Clear;
+    return span < unitless.forgottenUnitThreshold     ? Meaning::Impossible
+        : span < unitless.assumeMillisecondsThreshold ? Meaning::Doubtful
+                                                      : Meaning::Clear;
 }
 
 QString durationText(Duration span)

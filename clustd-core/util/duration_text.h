@@ -20,10 +20,10 @@ struct Unitless
 {
     /// A bare number below this threshold is too short to be meant as milliseconds. For example,
     /// "5" would be only 5 ms, so meaningOf() returns Meaning::Impossible.
-    Duration plausibleMin = std::chrono::milliseconds(100);
+    Duration forgottenUnitThreshold = std::chrono::milliseconds(100);
     /// A bare number at or above this threshold is assumed to be meant as milliseconds. For
     /// example, meaningOf() returns Meaning::Clear for "5000".
-    Duration unambiguousMin = std::chrono::seconds(1);
+    Duration assumeMillisecondsThreshold = std::chrono::seconds(1);
 };
 enum class Meaning { Clear, Doubtful, Impossible };
 /// Judges whether the user may have forgotten the unit of a duration.

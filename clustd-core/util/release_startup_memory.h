@@ -3,7 +3,7 @@
 namespace clustd {
 
 enum class Keep {
-    Nothing,
+    NoPages,
     /// Makes releaseStartupPages() keep the pages of the executable and libc. Use this in a process
     /// that must keep running when the disk hangs, because reloading a page would block it.
     OwnCode
@@ -13,6 +13,6 @@ enum class Keep {
 /// the executable and its libraries. A clustd process touches about 20 MiB during startup and uses
 /// only a few MiB afterwards. The kernel reloads a page from the page cache or from disk if it is
 /// needed again.
-void releaseStartupPages(Keep keep = Keep::Nothing);
+void releaseStartupPages(Keep keep = Keep::NoPages);
 
 } // namespace clustd

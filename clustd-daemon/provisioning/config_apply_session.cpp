@@ -174,14 +174,14 @@ Result<void> ConfigApplySession::rollBackConfig(const QByteArray &previous)
     const QByteArray record = m_previousRevisionContent.value_or(QByteArray());
     // There is nothing to undo if no daemon runs, or if the daemon was already using the proposed
     // configuration before this `apply` began.
-    if (!m_daemon.isRunning() || runner::revisionMatchesConfig(record, m_proposedConfig))
+    if (!m_daemon.isRunning() || runner::isRevisionRecordOfConfig(record, m_proposedConfig))
         return {};
     // Accept `previous` only if it is the configuration that this machine used before this `apply`.
     // Another machine sent `previous`, and must not be able to choose the commands that root runs
     // here.
     const config::Loaded restored = config::parseConfig(previous, m_configFilePath);
     if (!restored.config || restored.config->cluster.id != m_proposedConfig.config->cluster.id
-        || !runner::revisionMatchesConfig(record, restored))
+        || !runner::isRevisionRecordOfConfig(record, restored))
         return fail(ErrorCode::Refused, m_configFilePath,
             u"was edited in place, and has no previous text"_s);
     // Roll back the running daemon, but keep the user's edit in the configuration file. The daemon
@@ -218,10 +218,10 @@ Result<void> ConfigApplySession::storeJoinKeyIfInstalled() const
     // and departures.
     const runner::Admissions storedAdmissions = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(*key,
-        storedAdmissions.signedTexts()
+        storedAdmissions.signedAdmissionTexts()
             + m_checkRequest[u"admissions"_s].toVariant().toStringList());
     if (key == runner::JoinKey::readFrom(config.stateDir)
-        && all.signedTexts() == storedAdmissions.signedTexts())
+        && all.signedAdmissionTexts() == storedAdmissions.signedAdmissionTexts())
         return {};
     return storeJoinKey(config, *key, all);
 }

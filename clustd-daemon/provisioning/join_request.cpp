@@ -110,7 +110,7 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
             u"whole join command again. If it was complete, check that the file there is in "
             u"UTF-8, or copy the file yourself"_s,
             {}});
-    if (!lines.contains(runner::formatJoinNonceLine(QString::fromLatin1(m_nonce))))
+    if (!lines.contains(runner::formatNonceForJoinReply(QString::fromLatin1(m_nonce))))
         return tl::unexpected(wire::ResponseError{u"refused"_s,
             u"its answer was not made for this request. If it runs an earlier release, upgrade "
             u"clustd there and use a new join command"_s,

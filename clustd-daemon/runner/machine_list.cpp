@@ -106,7 +106,7 @@ MachineList::UpdateResult MachineList::applyAdmissions(
     return {problem.isEmpty() ? QString()
                               : u"%1. In cluster.machines: %2; then run 'clustd reload'"_s.arg(
                                   problem, changes.join(u", "_s)),
-        known.signedTexts(), problem.isEmpty() && updatedYaml != loadedYaml};
+        known.signedAdmissionTexts(), problem.isEmpty() && updatedYaml != loadedYaml};
 }
 
 QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteArray &updatedYaml)
@@ -136,7 +136,7 @@ void MachineList::complete(
     runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const
 {
     if (const std::optional<JoinKey> key = JoinKey::readFrom(m_stateDirectory)) {
-        answer.admissions = Admissions::readFrom(*key, m_stateDirectory).signedTexts();
+        answer.admissions = Admissions::readFrom(*key, m_stateDirectory).signedAdmissionTexts();
         for (const QString &line : known) {
             if (!answer.admissions.contains(line))
                 answer.admissions += runner::kPendingAdmissionPrefix + line;
@@ -144,7 +144,7 @@ void MachineList::complete(
         answer.admissions += QString::fromUtf8(
             runner::readStateFile(m_stateDirectory, runner::kJoinNotesFileName))
                                  .split(u'\n', Qt::SkipEmptyParts);
-        answer.admissions += runner::formatJoinNonceLine(nonce);
+        answer.admissions += runner::formatNonceForJoinReply(nonce);
         answer.seal = key->signJoinConfig(answer.yaml, answer.admissions);
     }
 }

@@ -27,7 +27,7 @@ private Q_SLOTS:
         Setup setup;
         setup.admit = [&passedOn](const QString &line) { passedOn += line; };
         JoinCoordinator joining(
-            f.parts.self, f.parts.mesh, f.parts.events, f.parts.membershipApprovals, setup);
+            f.parts.self, f.parts.mesh, f.parts.events, f.parts.membershipChangeApprovals, setup);
         QStringList flood;
         for (int i = 0; i < 2000; ++i)
             flood += u"false %1"_s.arg(i);

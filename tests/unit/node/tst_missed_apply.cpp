@@ -33,9 +33,9 @@ private Q_SLOTS:
 
     void anApplyThatIsUnderWayIsNotMissedYet()
     {
-        const Revision other = applied(u"new"_s, kApplyPropagationTimeMax - 1ms);
+        const Revision other = applied(u"new"_s, kConfigDistributionTimeMax - 1ms);
         QVERIFY(!hasMissedApply(edited(u"old"_s, 1h), other));
-        QVERIFY(hasMissedApply(edited(u"old"_s, 1h), other.agedBy(1ms)));
+        QVERIFY(hasMissedApply(edited(u"old"_s, 1h), other.withAgeIncreasedBy(1ms)));
     }
 
     void filesMayDifferOnPurpose()

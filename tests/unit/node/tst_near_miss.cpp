@@ -38,7 +38,7 @@ private Q_SLOTS:
         QCOMPARE(
             text.section(QStringLiteral("'failover_within: "), 1).section(u'\'', 0, 0), advice);
         QCOMPARE(text.isEmpty(), advice.isEmpty());
-        QCOMPARE(nearMiss.alarmText(now + NearMissDetector::kAlarmDuration), QString());
+        QCOMPARE(nearMiss.alarmText(now + NearMissDetector::kAlarmHoldTime), QString());
     }
 };
 

@@ -16,13 +16,13 @@ class TestProbeSchedule : public QObject
     void staySilent(Duration span)
     {
         for (const Instant end = m_now + span; m_now < end;)
-            m_now += m_schedule.recordAttempt(m_now);
+            m_now += m_schedule.recordAttemptAndGetDelay(m_now);
     }
 
     void answer()
     {
-        static_cast<void>(m_schedule.recordAttempt(m_now));
-        m_now += m_schedule.recordAnswer(m_now);
+        static_cast<void>(m_schedule.recordAttemptAndGetDelay(m_now));
+        m_now += m_schedule.recordAnswerAndGetDelay(m_now);
     }
 
     ProbeSchedule m_schedule;
@@ -32,33 +32,33 @@ private Q_SLOTS:
     void init()
     {
         m_schedule = {};
-        m_schedule.setActiveTerm(1, m_now);
+        m_schedule.updateActiveMasterTerm(1, m_now);
         answer();
     }
 
     void theFirstMasterHasNoDowntime()
     {
-        QCOMPARE(m_schedule.downtimeMeasurement(), (control::ProbeRow{1, std::nullopt}));
+        QCOMPARE(m_schedule.lastMeasuredDowntime(), (control::ProbeRow{1, std::nullopt}));
     }
 
     void downtimeIsTheLongestGapOfTheMove()
     {
-        m_schedule.setActiveTerm(0, m_now);
+        m_schedule.updateActiveMasterTerm(0, m_now);
         for (int i = 0; i < 10; ++i)
             answer(); // The previous master still has the address.
         staySilent(200ms);
-        m_schedule.setActiveTerm(2, m_now);
+        m_schedule.updateActiveMasterTerm(2, m_now);
         staySilent(100ms);
-        QCOMPARE(m_schedule.downtimeMeasurement().term, 1U);
+        QCOMPARE(m_schedule.lastMeasuredDowntime().term, 1U);
         answer();
-        QCOMPARE(m_schedule.downtimeMeasurement(), (control::ProbeRow{2, 320}));
+        QCOMPARE(m_schedule.lastMeasuredDowntime(), (control::ProbeRow{2, 320}));
         answer();
-        QCOMPARE(m_schedule.downtimeMeasurement(), (control::ProbeRow{2, 320}));
+        QCOMPARE(m_schedule.lastMeasuredDowntime(), (control::ProbeRow{2, 320}));
     }
 
     void silenceAfterAMoveCountsAfterFiveSeconds()
     {
-        m_schedule.setActiveTerm(2, m_now);
+        m_schedule.updateActiveMasterTerm(2, m_now);
         staySilent(4s);
         QVERIFY(!m_schedule.unansweredSince());
         staySilent(1500ms);
@@ -73,7 +73,7 @@ private Q_SLOTS:
         m_now += 1min;
         staySilent(1s);
         QVERIFY(!m_schedule.unansweredSince());
-        m_schedule.setActiveTerm(0, m_now);
+        m_schedule.updateActiveMasterTerm(0, m_now);
         staySilent(1min);
         QVERIFY(!m_schedule.unansweredSince());
     }

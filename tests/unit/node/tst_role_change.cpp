@@ -89,7 +89,7 @@ private Q_SLOTS:
         QCOMPARE(next.change.detail()[u"cause"_s].toString(), u"silent"_s);
         QCOMPARE(next.change.detail()[u"gap_us"_s].toInteger(), 1'230'000);
         // Somebody else was quicker.
-        next.change.recordOtherMasterActive();
+        next.change.recordPeerIsActiveMaster();
         QVERIFY(next.change.detail().isEmpty());
     }
 

@@ -61,7 +61,7 @@ private Q_SLOTS:
         const QStringList admissions{key.sign({u"b"_s, QUrl(u"ws://b:1"_s), {}}, 1).signedText};
         const JoinNotes sent{{u"host all all all md5"_s}, true};
         const QStringList lines = admissions + sent.toReplyLines();
-        QCOMPARE(runner::Admissions(key, lines).signedTexts(), admissions);
+        QCOMPARE(runner::Admissions(key, lines).signedAdmissionTexts(), admissions);
         QCOMPARE(JoinNotes::fromReplyLines(lines).accessRules, sent.accessRules);
         QVERIFY(JoinNotes::fromReplyLines(lines).isDatabaseEmpty);
         QVERIFY(!JoinNotes::fromReplyLines(admissions).isDatabaseEmpty);

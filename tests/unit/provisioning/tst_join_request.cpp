@@ -34,7 +34,8 @@ class TestJoinRequest : public QObject
         const Result<JoinRequest> request = JoinRequest::read(u"127.0.0.1"_s,
             QString::fromLatin1(m_token + ',' + m_key.text()), directory.filePath(u"config.yml"_s),
             [&inviter](const crypto::Credentials &, const QUrl &, const QCborMap &params) {
-                return inviter(runner::formatJoinNonceLine(params.value(u"nonce"_s).toString()));
+                return inviter(
+                    runner::formatNonceForJoinReply(params.value(u"nonce"_s).toString()));
             });
         if (!request)
             return request.error().text();

@@ -64,7 +64,7 @@ class TestRollout : public QObject
         const config::Loaded loaded = config::loadConfig(host.file());
         QVERIFY(QDir().mkpath(loaded.config->stateDir));
         QVERIFY(!runner::updateRevision(loaded).fingerprint.isEmpty());
-        QVERIFY(runner::revisionMatchesConfig(host.read(u"state/revision"_s), loaded));
+        QVERIFY(runner::isRevisionRecordOfConfig(host.read(u"state/revision"_s), loaded));
     }
 
     void failReloads(std::size_t i, const QString &code) const
