@@ -25,7 +25,7 @@ namespace {
 
 void storeJoinKeyOrWarn(const ConfigApplySession &change)
 {
-    if (const Result<void> finished = change.storeJoinKeyIfInstalled(); !finished)
+    if (const Result<void> finished = change.storeJoinKeyIfConfigInstalled(); !finished)
         printNote(finished.error().text());
 }
 
@@ -94,7 +94,7 @@ ExitCode executeApply(const Arguments &arguments)
     printWarnings(loaded);
     const QString path = loaded.config->file;
     OwnDaemonAccess daemon(*loaded.config);
-    const Result<QJsonObject> offer = buildRolloutCheckRequest(loaded);
+    const Result<QJsonObject> offer = buildConfigValidationRequest(loaded);
     const Result<control::ClusterStatus> status = offer ? daemon.status() : fail(offer.error());
     if (!status)
         return report(status.error(), arguments);
@@ -125,7 +125,7 @@ ExitCode executeApply(const Arguments &arguments)
                   return ssh->sendRequest(question);
               };
     }
-    RolloutCheckResult check = validateConfigOnTargets(targets, *offer);
+    ConfigValidationResult check = validateConfigOnTargets(targets, *offer);
     // Replace the join key on request, or when the cluster secret changes. The secret may be
     // changing because a `clustd join` command has leaked, and every such command also contains the
     // join key.
@@ -133,7 +133,7 @@ ExitCode executeApply(const Arguments &arguments)
         && (arguments.isSet(u"new-join-key"_s)
             || check.changedConfigKeys.contains(u"cluster.secret"_s))) {
         check = validateConfigOnTargets(
-            targets, buildRolloutCheckRequest(loaded, true).value_or(*offer));
+            targets, buildConfigValidationRequest(loaded, true).value_or(*offer));
         check.changeDescriptions
             += u"the join key is replaced, so earlier join commands no longer work"_s;
     }

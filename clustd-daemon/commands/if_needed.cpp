@@ -92,7 +92,7 @@ ExitCode confirmMember(
                           u"'clustd%1 doctor' says why"_s.arg(start.instanceOption())},
             arguments);
     const DeferredSignals deferred;
-    if (const Result<void> started = start.setup().startClustdOnConfiguredHost(config); !started)
+    if (const Result<void> started = start.setup().startClustdAfterSetup(config); !started)
         return report(started.error(), arguments);
     return reportSuccess(
         fact + u"; clustd was stopped and has been started"_s, true, arguments, std::move(reply));

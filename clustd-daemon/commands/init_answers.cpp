@@ -86,7 +86,7 @@ Result<void> askForMissingServiceSettings(
 /// Determines the address at which the other machines reach this one.
 Result<QString> determineLocalAddress(const NewCluster &cluster, Questions &questions)
 {
-    const QStringList local = advertisableLocalAddresses(cluster.address);
+    const QStringList local = localAddressesReachableByPeers(cluster.address);
     if (!cluster.others.isEmpty()) {
         const Result<QString> found = addressTowards(cluster.others.first().uri);
         if (!found || *found != cluster.address.section(u'/', 0, 0))
@@ -212,7 +212,7 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
                 u"use its host name, such as cm-2; repeat --prefer for the next best"_s);
     }
     if (cluster.interface.isEmpty()) {
-        const QStringList candidates = advertisableLocalAddresses(cluster.address);
+        const QStringList candidates = localAddressesReachableByPeers(cluster.address);
         const QString local = cluster.self.uri.host();
         const QString holder = interfaceOf(cluster.address.section(u'/', 0, 0));
         cluster.interface = isOnlyAddressOnInterface(holder, cluster.address)

@@ -46,7 +46,8 @@ ExitCode printLeaveOutcome(
 /// an interrupted `init` or `join`. Returns nothing if no command was interrupted.
 std::optional<ExitCode> leaveWithoutConfigFile(const QString &file, const Arguments &arguments)
 {
-    if (const std::optional<Departure::Outcome> outcome = Departure::finishAfterConfigRenamed(file))
+    if (const std::optional<Departure::Outcome> outcome
+        = Departure::resumeLeaveIfConfigRenamed(file))
         return printLeaveOutcome(*outcome, file, arguments);
     const Result<bool> wasAbandoned = HostSetup::undoInterruptedSetup(file);
     if (!wasAbandoned)
@@ -129,8 +130,8 @@ ExitCode executeLeave(const Arguments &arguments)
 
     OwnDaemonAccess daemon(*config);
     const Departure::Options options{.force = arguments.isSet(u"force"_s)
-            ? Departure::ForceMode::Unconditional
-            : Departure::ForceMode::None,
+            ? Departure::ForcedLeaveMode::EvenWithoutApproval
+            : Departure::ForcedLeaveMode::None,
         .retryCommandLine = typedLine(),
         .reportProgress = printNote};
     if (arguments.isSet(u"all"_s))

@@ -90,7 +90,7 @@ QString whyPortIsUnsuitable(const ListeningSocket &listener)
 
 } // namespace
 
-PortProbes PortProbes::createNetworkProbes()
+PortProbes PortProbes::createRealProbes()
 {
     const auto connect = [](const QUrl &address) {
         QTcpSocket socket;
@@ -162,7 +162,7 @@ HealthCheckChoice chooseHealthCheck(
                                      : obstacles.join(u", and "_s))};
 }
 
-bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster)
+bool startsAfterItsDependencies(const QString &unit, const NewCluster &cluster)
 {
     const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
     // Two kinds of backend can start too late: a later unit, and a driver that an option of `init`
@@ -179,7 +179,7 @@ QStringList addHealthChecks(NewCluster &cluster)
         if (!isServiceUnit(unit))
             continue;
         const HealthCheckChoice choice = chooseHealthCheck(listeningSocketsOfUnit(unit),
-            startsAfterItsBackends(unit, cluster), PortProbes::createNetworkProbes());
+            startsAfterItsDependencies(unit, cluster), PortProbes::createRealProbes());
         if (!choice.url.isEmpty())
             cluster.checks.insert(unit, choice.url);
         notes += u"%1: %2"_s.arg(unit, choice.explanation);

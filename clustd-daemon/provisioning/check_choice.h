@@ -19,7 +19,7 @@ struct PortProbes
     /// Runs the health check once, in the same way as the driver will. Returns whether it passed.
     std::function<bool(const QUrl &check)> passesHealthCheck;
 
-    [[nodiscard]] static PortProbes createNetworkProbes();
+    [[nodiscard]] static PortProbes createRealProbes();
 };
 
 struct HealthCheckChoice
@@ -39,7 +39,7 @@ struct HealthCheckChoice
 /// Returns whether @p unit starts after every service that could be its backend. If not, an HTTP
 /// health check could deadlock the start: the check needs the backend, but clustd starts the
 /// backend only after the check has passed.
-[[nodiscard]] bool startsAfterItsBackends(const QString &unit, const NewCluster &cluster);
+[[nodiscard]] bool startsAfterItsDependencies(const QString &unit, const NewCluster &cluster);
 
 /// Chooses a health check for each running service unit and stores it in @p cluster. Returns one
 /// message per service that explains the choice to the user.

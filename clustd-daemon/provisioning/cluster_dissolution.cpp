@@ -12,8 +12,8 @@ namespace clustd::provisioning {
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
-ClusterDissolution::ClusterDissolution(
-    config::Config config, DaemonAccess &daemon, SendRequestToHost ask, Departure::Options options)
+ClusterDissolution::ClusterDissolution(config::Config config, DaemonAccess &daemon,
+    HostRequestFunction ask, Departure::Options options)
     : m_config(std::move(config))
     , m_daemon(daemon)
     , m_sendRequestToHost(std::move(ask))
@@ -31,8 +31,8 @@ Result<void> ClusterDissolution::checkPreconditions()
             u"run it on the machine that is to keep the service, or without --all on each"_s);
     // When resuming an interrupted `leave --all`, load the hosts that have not finished leaving
     // from the progress file. The configuration may no longer list all of them.
-    m_remainingMachineIdByHost = m_progressFile.value(u"others"_s).toObject();
-    m_hostsInLeaveOrder = m_remainingMachineIdByHost.keys();
+    m_machineIdsYetToLeaveByHost = m_progressFile.value(u"others"_s).toObject();
+    m_hostsInLeaveOrder = m_machineIdsYetToLeaveByHost.keys();
     const bool isLastMachine = m_progressFile.exists()
         ? m_hostsInLeaveOrder.isEmpty() && !m_daemon.isRunning()
         : m_config.cluster.machines.empty();
@@ -47,7 +47,7 @@ Result<void> ClusterDissolution::checkPreconditions()
             = m_sendRequestToHost(m_hostsInLeaveOrder[i], {{u"step"_s, u"check"_s}});
             !answer)
             checked = fail(ErrorCode::Refused,
-                m_remainingMachineIdByHost.value(m_hostsInLeaveOrder[i]).toString(),
+                m_machineIdsYetToLeaveByHost.value(m_hostsInLeaveOrder[i]).toString(),
                 answer.error().what, answer.error().remedy);
     }
     return checked || !m_progressFile.exists() ? checked
@@ -66,16 +66,16 @@ Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus 
         if (row.id == status.self || departedHosts.contains(host))
             continue;
         if (row.link != u"up") {
-            const bool isForced = m_options.force != Departure::ForceMode::None;
-            if (!isForced && !m_remainingMachineIdByHost.contains(host))
+            const bool isForced = m_options.force != Departure::ForcedLeaveMode::None;
+            if (!isForced && !m_machineIdsYetToLeaveByHost.contains(host))
                 down += name;
             if (isForced) {
-                m_remainingMachineIdByHost.remove(host);
+                m_machineIdsYetToLeaveByHost.remove(host);
                 m_hostsInLeaveOrder.removeAll(host);
             }
             continue;
         }
-        m_remainingMachineIdByHost[host] = name;
+        m_machineIdsYetToLeaveByHost[host] = name;
         m_hostsInLeaveOrder.removeAll(host);
         // Witnesses leave first. Removing a voter needs a majority, which the machines with data
         // can provide while they are all still members.
@@ -118,29 +118,30 @@ Result<Departure::Outcome> ClusterDissolution::run()
         return fail(why);
     };
     if (const Result<void> stored
-        = m_progressFile.addValuesAndSave({{u"others"_s, m_remainingMachineIdByHost}});
+        = m_progressFile.saveProgress({{u"others"_s, m_machineIdsYetToLeaveByHost}});
         !stored)
         return fail(stored.error());
     if (const Result<void> moved = switchOverToThisMachine(false); !moved)
         return failWith(moved.error());
     QJsonArray departedHosts = m_progressFile.value(u"gone"_s).toArray();
     for (const QString &host : std::as_const(m_hostsInLeaveOrder)) {
-        const QString name = m_remainingMachineIdByHost.value(host).toString();
+        const QString name = m_machineIdsYetToLeaveByHost.value(host).toString();
         if (DeferredSignals::isInterrupted())
             return failWith(
                 {ErrorCode::Timeout, {}, u"it was interrupted before %1 left"_s.arg(name), {}});
         m_options.reportProgress(name + u" leaves"_s);
         const Result<QJsonObject> left = m_sendRequestToHost(host,
-            {{u"step"_s, u"leave"_s}, {u"force"_s, m_options.force != Departure::ForceMode::None}});
+            {{u"step"_s, u"leave"_s},
+                {u"force"_s, m_options.force != Departure::ForcedLeaveMode::None}});
         hasChanged = hasChanged || left || left.error().code != ErrorCode::Refused;
         if (!left)
             return failWith({left.error().code, name, left.error().what, left.error().remedy});
         for (const QString &note : left->value(u"notes"_s).toVariant().toStringList())
             m_options.reportProgress(name + u": "_s + note);
-        m_remainingMachineIdByHost.remove(host);
+        m_machineIdsYetToLeaveByHost.remove(host);
         departedHosts += host;
-        if (const auto stored = m_progressFile.addValuesAndSave(
-                {{u"others"_s, m_remainingMachineIdByHost}, {u"gone"_s, departedHosts}});
+        if (const auto stored = m_progressFile.saveProgress(
+                {{u"others"_s, m_machineIdsYetToLeaveByHost}, {u"gone"_s, departedHosts}});
             !stored)
             return failWith(stored.error());
     }
@@ -156,9 +157,9 @@ Result<Departure::Outcome> ClusterDissolution::leaveAsLastMachine()
     // read-only configuration file still lists the departed machines. They therefore look
     // unreachable, which would block an unforced departure.
     Departure::Options options = m_options;
-    if (options.force == Departure::ForceMode::None
+    if (options.force == Departure::ForcedLeaveMode::None
         && !m_progressFile.value(u"gone"_s).toArray().isEmpty())
-        options.force = Departure::ForceMode::WithMasterApproval;
+        options.force = Departure::ForcedLeaveMode::EvenIfMachinesAreDown;
     std::optional<Departure> departure;
     Result<Departure::Plan> plan = Departure::Plan();
     const auto isLast = [&] {
@@ -191,7 +192,7 @@ Result<QJsonObject> RemoteLeaveHandler::handleRequest(const QJsonObject &questio
     }
     QJsonObject answer{{u"ok"_s, true}};
     if (!QFileInfo::exists(m_configPath) && !m_daemon.isRunning()) {
-        static_cast<void>(Departure::finishAfterConfigRenamed(m_configPath));
+        static_cast<void>(Departure::resumeLeaveIfConfigRenamed(m_configPath));
         return answer;
     }
     const config::Loaded loaded = config::loadConfig(m_configPath);
@@ -203,8 +204,8 @@ Result<QJsonObject> RemoteLeaveHandler::handleRequest(const QJsonObject &questio
     QStringList notes;
     const std::optional<config::Instance> instance = config::Instance::ofFile(m_configPath);
     Departure departure(*loaded.config, m_daemon,
-        {.force = question[u"force"_s].toBool() ? Departure::ForceMode::WithMasterApproval
-                                                : Departure::ForceMode::None,
+        {.force = question[u"force"_s].toBool() ? Departure::ForcedLeaveMode::EvenIfMachinesAreDown
+                                                : Departure::ForcedLeaveMode::None,
             .retryCommandLine = instance ? u"clustd%1 leave"_s.arg(instance->option())
                                          : u"clustd leave --config "_s + m_configPath,
             .reportProgress = [&notes](const QString &note) { notes += note; }});

@@ -13,12 +13,12 @@ class ClusterDissolution
 public:
     /// Sends a request to the RemoteLeaveHandler on @p host. All requests to one host use the same
     /// connection.
-    using SendRequestToHost
+    using HostRequestFunction
         = std::function<Result<QJsonObject>(const QString &host, const QJsonObject &)>;
 
     /// @p daemon must outlive this object. If `options.force` is not None, unreachable machines are
     /// skipped instead of causing an error.
-    ClusterDissolution(config::Config config, DaemonAccess &daemon, SendRequestToHost ask,
+    ClusterDissolution(config::Config config, DaemonAccess &daemon, HostRequestFunction ask,
         Departure::Options options);
 
     /// Checks that every machine is reachable, and that the service can move to this machine.
@@ -34,10 +34,10 @@ private:
 
     const config::Config m_config;
     DaemonAccess &m_daemon;
-    const SendRequestToHost m_sendRequestToHost;
+    const HostRequestFunction m_sendRequestToHost;
     const Departure::Options m_options;
     Unfinished m_progressFile;
-    QJsonObject m_remainingMachineIdByHost; ///< The ids of the machines that have yet to leave
+    QJsonObject m_machineIdsYetToLeaveByHost; ///< The ids of the machines that have yet to leave
     QStringList m_hostsInLeaveOrder; ///< The other hosts, in the order in which they leave.
 };
 

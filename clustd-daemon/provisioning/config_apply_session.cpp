@@ -18,7 +18,7 @@ ConfigApplySession::ConfigApplySession(
     QString file, DaemonAccess &daemon, HostPreflightCheck checkLastResort)
     : m_configFilePath(std::move(file))
     , m_daemon(daemon)
-    , m_checkHostForLastResort(std::move(checkLastResort))
+    , m_checkHostFencingSupport(std::move(checkLastResort))
 {
 }
 
@@ -26,7 +26,7 @@ Result<QJsonObject> ConfigApplySession::handleRequest(const QJsonObject &questio
 {
     const QString step = question[u"step"_s].toString();
     if (step == u"check") {
-        m_checkRequest = question;
+        m_configCheckRequest = question;
         return validateProposedConfig();
     }
     if (!m_proposedConfig.config || (step != u"put" && step != u"undo"))
@@ -53,7 +53,7 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
         m_commandLock.emplace(std::move(*lock));
     }
     m_proposedConfig = config::parseConfig(
-        QByteArray::fromBase64(m_checkRequest[u"config"_s].toString().toLatin1()),
+        QByteArray::fromBase64(m_configCheckRequest[u"config"_s].toString().toLatin1()),
         m_configFilePath);
     if (!m_proposedConfig.config)
         return fail(ErrorCode::Config, {}, m_proposedConfig.faultText());
@@ -73,7 +73,7 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
         }
     }
     if (proposed.lastResort != previous.lastResort || proposed.watchdog != previous.watchdog) {
-        for (const Finding &one : m_checkHostForLastResort(proposed)) {
+        for (const Finding &one : m_checkHostFencingSupport(proposed)) {
             if (one.health == Health::Fault)
                 return fail(ErrorCode::Refused, {}, one.what, one.remedy);
         }
@@ -85,7 +85,7 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
             one.needsRestart ? u" (takes effect when the daemon is restarted)"_s : QString());
         keys += one.key;
     }
-    if (isEditedInPlace()) {
+    if (isProposedConfigAlreadyInFile()) {
         const Result<QCborMap> unread = reloadDaemon(true);
         if (!unread)
             return fail(unread.error());
@@ -112,8 +112,8 @@ Result<void> ConfigApplySession::installProposedConfig()
     if (Result<void> unchanged = checkFileStillContains(m_previousConfig.yaml); !unchanged)
         return unchanged;
     Result<void> done;
-    if (!isEditedInPlace()) {
-        m_previousBackupContent = config::loadConfig(m_configFilePath + u".old"_s).yaml;
+    if (!isProposedConfigAlreadyInFile()) {
+        m_overwrittenBackupContent = config::loadConfig(m_configFilePath + u".old"_s).yaml;
         // Delete the old backup first. replaceTrustedFile() would preserve its mode, which may be
         // world-readable.
         QFile::remove(m_configFilePath + u".old"_s);
@@ -137,14 +137,14 @@ Result<void> ConfigApplySession::installProposedConfig()
     // reloaded the restored file.
     Error why = reloaded.error();
     const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
-    const bool isRestored = isEditedInPlace()
+    const bool isRestored = isProposedConfigAlreadyInFile()
         ? !mayBeInForce
-        : restoreConfigAndBackup() && (reloadDaemon(false) || !mayBeInForce);
+        : restoreConfigAndBackupFiles() && (reloadDaemon(false) || !mayBeInForce);
     why.code = isRestored ? ErrorCode::Refused : ErrorCode::Timeout;
     return fail(std::move(why));
 }
 
-Result<void> ConfigApplySession::restoreConfigAndBackup() const
+Result<void> ConfigApplySession::restoreConfigAndBackupFiles() const
 {
     const QString backup = m_configFilePath + u".old"_s;
     if (config::loadConfig(m_configFilePath).yaml != m_previousConfig.yaml) {
@@ -152,8 +152,8 @@ Result<void> ConfigApplySession::restoreConfigAndBackup() const
             !written)
             return written;
     }
-    if (!m_previousBackupContent.isEmpty())
-        return replaceTrustedFile(backup, m_previousBackupContent);
+    if (!m_overwrittenBackupContent.isEmpty())
+        return replaceTrustedFile(backup, m_overwrittenBackupContent);
     QFile::remove(backup);
     return {};
 }
@@ -169,8 +169,8 @@ Result<void> ConfigApplySession::rollBackConfig(const QByteArray &previous)
         const Result<QCborMap> reloaded = written ? reloadDaemon(false) : fail(written.error());
         return reloaded ? Result<void>() : fail(reloaded.error());
     };
-    if (!isEditedInPlace())
-        return reloadAfter(restoreConfigAndBackup());
+    if (!isProposedConfigAlreadyInFile())
+        return reloadAfter(restoreConfigAndBackupFiles());
     const QByteArray record = m_previousRevisionContent.value_or(QByteArray());
     // There is nothing to undo if no daemon runs, or if the daemon was already using the proposed
     // configuration before this `apply` began.
@@ -207,10 +207,11 @@ Result<QCborMap> ConfigApplySession::reloadDaemon(bool isDryRun) const
     return m_daemon.request(u"reload"_s, {{u"dry_run"_s, isDryRun}});
 }
 
-Result<void> ConfigApplySession::storeJoinKeyIfInstalled() const
+Result<void> ConfigApplySession::storeJoinKeyIfConfigInstalled() const
 {
     const config::Config &config = m_previousConfig.asFarAsRead;
-    const auto key = runner::JoinKey::fromText(m_checkRequest[u"key"_s].toString().toLatin1());
+    const auto key
+        = runner::JoinKey::fromText(m_configCheckRequest[u"key"_s].toString().toLatin1());
     if (!m_isProposedConfigInstalled || !key)
         return {};
     // Add the admissions that `clustd apply` sent to this machine's list of applied admissions, so
@@ -219,7 +220,7 @@ Result<void> ConfigApplySession::storeJoinKeyIfInstalled() const
     const runner::Admissions storedAdmissions = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(*key,
         storedAdmissions.signedAdmissionTexts()
-            + m_checkRequest[u"admissions"_s].toVariant().toStringList());
+            + m_configCheckRequest[u"admissions"_s].toVariant().toStringList());
     if (key == runner::JoinKey::readFrom(config.stateDir)
         && all.signedAdmissionTexts() == storedAdmissions.signedAdmissionTexts())
         return {};

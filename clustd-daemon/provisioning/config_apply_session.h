@@ -42,26 +42,26 @@ public:
     /// Stores the join key from the `check` request, if the new configuration was installed. Call
     /// this function after the last request. The join key signs joins and departures, and a machine
     /// that was set up by hand does not have it yet.
-    [[nodiscard]] Result<void> storeJoinKeyIfInstalled() const;
+    [[nodiscard]] Result<void> storeJoinKeyIfConfigInstalled() const;
 
 private:
     [[nodiscard]] Result<QJsonObject> validateProposedConfig();
     [[nodiscard]] Result<void> installProposedConfig();
     [[nodiscard]] Result<void> rollBackConfig(const QByteArray &previous);
-    [[nodiscard]] Result<void> restoreConfigAndBackup() const;
+    [[nodiscard]] Result<void> restoreConfigAndBackupFiles() const;
     [[nodiscard]] Result<void> checkFileStillContains(const QByteArray &yaml) const;
     [[nodiscard]] Result<QCborMap> reloadDaemon(bool isDryRun) const;
-    [[nodiscard]] bool isEditedInPlace() const
+    [[nodiscard]] bool isProposedConfigAlreadyInFile() const
     {
         return m_previousConfig.yaml == m_proposedConfig.yaml;
     }
 
     const QString m_configFilePath;
     DaemonAccess &m_daemon;
-    const HostPreflightCheck m_checkHostForLastResort;
+    const HostPreflightCheck m_checkHostFencingSupport;
     std::optional<CommandLock> m_commandLock;
     /// The last `check` request. It contains the new configuration and possibly the join key.
-    QJsonObject m_checkRequest;
+    QJsonObject m_configCheckRequest;
     config::Loaded m_previousConfig;
     config::Loaded m_proposedConfig;
     /// The old content of the revision file, kept for a rollback. That file records when and how
@@ -69,7 +69,7 @@ private:
     std::optional<QByteArray> m_previousRevisionContent;
     /// The content of the backup file (FILE.old) before installProposedConfig() replaced it. Empty
     /// if there was none.
-    QByteArray m_previousBackupContent;
+    QByteArray m_overwrittenBackupContent;
     bool m_isProposedConfigInstalled = false;
 };
 

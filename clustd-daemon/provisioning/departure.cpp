@@ -37,13 +37,13 @@ bool isDefiniteRejection(const wire::ResponseError &error)
         && error.code != QLatin1StringView(control::kUnreachable);
 }
 
-KeepalivedRestartPolicy::Decision decideKeepalivedRestart(const config::Config &config)
+KeepalivedRestartPolicy::RestartDecision decideKeepalivedRestart(const config::Config &config)
 {
-    const KeepalivedRestartPolicy::Decision decision
-        = KeepalivedRestartPolicy::loadForThisHost(config.file).decide(config);
+    const KeepalivedRestartPolicy::RestartDecision decision
+        = KeepalivedRestartPolicy::loadForThisHost(config.file).decideWhetherToRestart(config);
     return !decision.explanation.isEmpty() && hasSystemUnit({})
         ? decision
-        : KeepalivedRestartPolicy::Decision();
+        : KeepalivedRestartPolicy::RestartDecision();
 }
 
 /// Returns whether @p machine has raised the alarm that it cannot write a join or a departure into
@@ -73,12 +73,12 @@ bool Departure::isOnlyRequested(const Unfinished &record)
         && record.value(kLeaveStageKey) == kStageRemovalRequested;
 }
 
-std::optional<Departure::Outcome> Departure::finishAfterConfigRenamed(const QString &file)
+std::optional<Departure::Outcome> Departure::resumeLeaveIfConfigRenamed(const QString &file)
 {
     const Unfinished record(file, Unfinished::Kind::Leave);
     if (record.value(kLeaveStageKey) != kStageClustdStopped || QFile::exists(file))
         return std::nullopt;
-    Unfinished::removeAllForConfigFile(file);
+    Unfinished::removeProgressFilesForConfig(file);
     return Outcome{
         .wasLastMachine = record.value(u"last"_s).toBool(), .renamedConfigPath = file + u".left"_s};
 }
@@ -88,7 +88,7 @@ Result<Departure::Plan> Departure::createPlan()
     if (const std::optional<Plan> resumed = planFromInterruptedAttempt())
         return *resumed;
     const bool isRunning = m_daemon.isRunning();
-    const bool isForced = m_options.force == ForceMode::Unconditional;
+    const bool isForced = m_options.force == ForcedLeaveMode::EvenWithoutApproval;
     Result<Plan> planned = isRunning
         ? planByQueryingDaemon()
         : fail(ErrorCode::Unreachable, {},
@@ -98,11 +98,11 @@ Result<Departure::Plan> Departure::createPlan()
         return planned;
     Error why = planned.error();
     const bool hasAnswered = why.code != ErrorCode::Unreachable && why.code != ErrorCode::Timeout;
-    if ((!isRunning || (isForced && !hasAnswered)) && isLastMachineByStoredState())
+    if ((!isRunning || (isForced && !hasAnswered)) && storedStateShowsNoOtherMachine())
         return Plan{.isLastMachine = true};
     if (isForced)
-        return Plan{.announcementError = why.what};
-    if (hasAnswered && wouldBeLastMachineIfForced())
+        return Plan{.cannotNotifyPeersReason = why.what};
+    if (hasAnswered && wouldForcedLeaveDissolveCluster())
         return fail(ErrorCode::Refused, {},
             u"this machine is the only voter, but its configuration still lists machines that are "
             u"unreachable or witnesses"_s,
@@ -150,14 +150,14 @@ bool Departure::haveVotersChanged() const
         && storedVoters(m_config) != m_progressFile.value(u"voters"_s).toVariant().toStringList();
 }
 
-bool Departure::wouldBeLastMachineIfForced()
+bool Departure::wouldForcedLeaveDissolveCluster()
 {
     const Result<QCborMap> reply
         = m_daemon.request(u"leave"_s, {{u"dry_run"_s, true}, {u"force"_s, true}});
     return reply && reply->value(u"last"_s).toBool();
 }
 
-bool Departure::isLastMachineByStoredState() const
+bool Departure::storedStateShowsNoOtherMachine() const
 {
     const config::Cluster &cluster = m_config.cluster;
     // With `election: naive`, the stored voter set is not updated when machines join. A single
@@ -176,7 +176,7 @@ Result<Departure::Plan> Departure::planByQueryingDaemon()
     if (m_config.cluster.election != config::ElectionMode::Quorum) {
         planned = planForEtcdOrNaiveElection();
     } else if (const DaemonAccess::Answer reply = m_daemon.sendRequest({}, u"leave"_s,
-                   {{u"dry_run"_s, true}, {u"force"_s, m_options.force != ForceMode::None}},
+                   {{u"dry_run"_s, true}, {u"force"_s, m_options.force != ForcedLeaveMode::None}},
                    DaemonAccess::kDefaultRequestTimeout)) {
         m_isRemovalRequested = reply->value(u"leaving"_s).toBool();
         planned = Plan{.isLastMachine = reply->value(u"last"_s).toBool(),
@@ -200,7 +200,7 @@ Result<Departure::Plan> Departure::planByQueryingDaemon()
             u"upgrade all machines first"_s);
     }
     const bool needsKey = planned && !planned->isLastMachine
-        && m_options.force != ForceMode::Unconditional
+        && m_options.force != ForcedLeaveMode::EvenWithoutApproval
         && m_config.cluster.election != config::ElectionMode::Etcd;
     if (needsKey && !runner::JoinKey::readFrom(m_config.stateDir))
         return fail(ErrorCode::Refused, {},
@@ -250,10 +250,10 @@ QStringList Departure::describeConsequences(const Plan &plan) const
                      u"that was done"_s.arg(others.join(u", "_s));
         return lines;
     }
-    if (!plan.announcementError.isEmpty())
+    if (!plan.cannotNotifyPeersReason.isEmpty())
         return {u"this machine leaves, and the service stays stopped here"_s,
             u"the other machines are not told (%1), so they still count this one as a member: "
-            u"remove it from cluster.machines there"_s.arg(plan.announcementError)};
+            u"remove it from cluster.machines there"_s.arg(plan.cannotNotifyPeersReason)};
     QStringList lines{
         u"this machine leaves; the service runs on the others, and stays stopped here"_s};
     if (plan.remainingVoters.size() == 1)
@@ -287,29 +287,30 @@ Result<Departure::Outcome> Departure::run(Plan plan)
             return fail(stopped.error());
         return cleanUp(true);
     }
-    if (plan.announcementError.isEmpty() && m_config.cluster.election != config::ElectionMode::Etcd)
+    if (plan.cannotNotifyPeersReason.isEmpty()
+        && m_config.cluster.election != config::ElectionMode::Etcd)
         announceDeparture();
     Result<void> stopped = stopClustd();
     if (stopped)
-        stopped = waitOutLeasesAndMarkStopped(false);
+        stopped = waitOutLeasesAndSaveProgress(false);
     return stopped ? cleanUp(false) : fail(m_progressFile.failure(stopped.error()));
 }
 
 Result<void> Departure::endMembership(Plan &plan)
 {
     using config::ElectionMode;
-    if (!plan.isLastMachine && plan.announcementError.isEmpty()
+    if (!plan.isLastMachine && plan.cannotNotifyPeersReason.isEmpty()
         && m_config.cluster.election != ElectionMode::Etcd) {
         if (Result<void> stored
-            = m_progressFile.addValuesAndSave({{kLeaveStageKey, kStageRemovalRequested}});
+            = m_progressFile.saveProgress({{kLeaveStageKey, kStageRemovalRequested}});
             !stored)
             return stored;
         Result<void> removed = m_config.cluster.election == ElectionMode::Naive
             ? handOverIfMaster()
             : awaitRemoval(plan);
-        if (!removed && m_options.force == ForceMode::Unconditional
+        if (!removed && m_options.force == ForcedLeaveMode::EvenWithoutApproval
             && !DeferredSignals::isInterrupted()) {
-            plan.announcementError = removed.error().what;
+            plan.cannotNotifyPeersReason = removed.error().what;
             m_options.reportProgress(describeConsequences(plan).constLast());
         } else if (!removed && m_isRemovalRequested) {
             return fail(m_progressFile.failure(removed.error()));
@@ -318,7 +319,7 @@ Result<void> Departure::endMembership(Plan &plan)
             return removed;
         }
     }
-    const Result<void> stored = m_progressFile.addValuesAndSave(
+    const Result<void> stored = m_progressFile.saveProgress(
         {{kLeaveStageKey, kStageRemovedFromCluster}, {u"last"_s, plan.isLastMachine},
             {u"voters"_s, QJsonArray::fromStringList(storedVoters(m_config))}});
     return stored || !m_progressFile.exists() ? stored
@@ -332,14 +333,14 @@ Result<void> Departure::awaitRemoval(Plan &plan)
     QString reported;
     const auto isDecided = [&] {
         const DaemonAccess::Answer reply = m_daemon.sendRequest({}, u"leave"_s,
-            {{u"force"_s, m_options.force != ForceMode::None}},
+            {{u"force"_s, m_options.force != ForcedLeaveMode::None}},
             DaemonAccess::kDefaultRequestTimeout);
         if (!reply && !m_isRemovalRequested && isDefiniteRejection(reply.error())) {
             result = fail(control::toError(reply.error(), {}));
             return true;
         }
         if (reply && reply->value(u"last"_s).toBool()) {
-            plan.isLastMachine = m_options.force == ForceMode::Unconditional;
+            plan.isLastMachine = m_options.force == ForcedLeaveMode::EvenWithoutApproval;
             if (!plan.isLastMachine)
                 result = fail(ErrorCode::Refused, {},
                     u"the other machines have left meanwhile, so this one is the last"_s,
@@ -444,7 +445,8 @@ Result<void> Departure::stopAsLastMachine()
         const DaemonAccess::Answer released
             = m_daemon.sendRequest({}, u"let_go"_s, {}, DaemonAccess::kDefaultRequestTimeout);
         if (!released && released.error().code == u"refused"
-            && !(m_options.force == ForceMode::Unconditional && isLastMachineByStoredState()))
+            && !(m_options.force == ForcedLeaveMode::EvenWithoutApproval
+                && storedStateShowsNoOtherMachine()))
             return refuse(control::toError(released.error(), {}));
         wasMaster = released && released->value(u"master"_s).toBool();
     }
@@ -461,7 +463,7 @@ Result<void> Departure::stopAsLastMachine()
             u"other machines have become voters meanwhile, so this one is not the last"_s,
             isRestarted ? u"see 'clustd status'"_s : u"start clustd again"_s});
     }
-    const Result<void> stored = waitOutLeasesAndMarkStopped(!wasMaster);
+    const Result<void> stored = waitOutLeasesAndSaveProgress(!wasMaster);
     return stored ? stored : fail(m_progressFile.failure(stored.error()));
 }
 
@@ -478,14 +480,14 @@ Result<void> Departure::stopClustd()
 /// Stores in the progress file that clustd has stopped.
 /// @param mayOtherMachineHoldLease Pass true if another machine may still hold a lease that this
 /// machine has acknowledged (rule V1). The function then first waits for that lease to expire.
-Result<void> Departure::waitOutLeasesAndMarkStopped(bool mayOtherMachineHoldLease)
+Result<void> Departure::waitOutLeasesAndSaveProgress(bool mayOtherMachineHoldLease)
 {
     if (mayOtherMachineHoldLease) {
         m_options.reportProgress(u"waiting until no other machine can hold a lease"_s);
         std::this_thread::sleep_for(
             std::max(readCommitmentFile(m_config).promise, m_config.timing.promise));
     }
-    return m_progressFile.addValuesAndSave({{kLeaveStageKey, kStageClustdStopped}});
+    return m_progressFile.saveProgress({{kLeaveStageKey, kStageClustdStopped}});
 }
 
 Result<Departure::Outcome> Departure::cleanUp(bool isLast)
@@ -497,10 +499,11 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
     Outcome outcome{.wasLastMachine = isLast, .renamedConfigPath = m_config.file + u".left"_s};
     if (isLast)
         outcome.doServicesWorkWithoutClustd
-            = handServicesBackToSystem(m_config, m_options.reportProgress);
+            = returnServicesToOs(m_config, m_options.reportProgress);
     else
         keepServicesStopped(m_config, m_options.reportProgress);
-    if (!outcome.doServicesWorkWithoutClustd && m_options.force != ForceMode::Unconditional)
+    if (!outcome.doServicesWorkWithoutClustd
+        && m_options.force != ForcedLeaveMode::EvenWithoutApproval)
         return fail(m_progressFile.failure({ErrorCode::System, {}, u"a service does not work"_s,
             u"correct that, or add --force to leave it as it is"_s}));
     QFile::remove(NewConfigFile::joinNoteOf(m_config.file));
@@ -509,7 +512,7 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
         if (!QFile::rename(m_config.file, outcome.renamedConfigPath))
             outcome.renamedConfigPath = m_config.file;
     }
-    Unfinished::removeAllForConfigFile(m_config.file);
+    Unfinished::removeProgressFilesForConfig(m_config.file);
     return outcome;
 }
 

@@ -17,15 +17,15 @@ namespace clustd::provisioning {
 class Departure
 {
 public:
-    enum class ForceMode {
+    enum class ForcedLeaveMode {
         None,
         /// The master must approve the departure, but may do so while other machines are down.
-        WithMasterApproval,
-        Unconditional ///< This host leaves even if it cannot notify the other machines.
+        EvenIfMachinesAreDown,
+        EvenWithoutApproval ///< This host leaves even if it cannot notify the other machines.
     };
     struct Options
     {
-        ForceMode force = ForceMode::None;
+        ForcedLeaveMode force = ForcedLeaveMode::None;
         /// The command line that the user is told to run again if the departure is interrupted.
         QString retryCommandLine = {};
         ProgressCallback reportProgress = [](const QString &) {};
@@ -46,8 +46,9 @@ public:
         QStringList remainingVoters = {};
         QStringList unreachableMachines = {};
         bool endsSynchronousReplication = false;
-        /// Why the other machines cannot be notified. Only set with ForceMode::Unconditional.
-        QString announcementError = {};
+        /// Why the other machines cannot be notified. Only set with
+        /// ForcedLeaveMode::EvenWithoutApproval.
+        QString cannotNotifyPeersReason = {};
     };
     struct Outcome
     {
@@ -76,14 +77,14 @@ public:
     [[nodiscard]] static bool isOnlyRequested(const Unfinished &record);
     /// Finishes a departure that was interrupted after it had renamed the configuration @p file.
     /// Returns nothing if there is no such departure.
-    [[nodiscard]] static std::optional<Outcome> finishAfterConfigRenamed(const QString &file);
+    [[nodiscard]] static std::optional<Outcome> resumeLeaveIfConfigRenamed(const QString &file);
 
 private:
     [[nodiscard]] std::optional<Plan> planFromInterruptedAttempt();
     [[nodiscard]] Result<Plan> planByQueryingDaemon();
     [[nodiscard]] Result<Plan> planForEtcdOrNaiveElection();
-    [[nodiscard]] bool wouldBeLastMachineIfForced();
-    [[nodiscard]] bool isLastMachineByStoredState() const;
+    [[nodiscard]] bool wouldForcedLeaveDissolveCluster();
+    [[nodiscard]] bool storedStateShowsNoOtherMachine() const;
     [[nodiscard]] bool haveVotersChanged() const;
     [[nodiscard]] Result<void> endMembership(Plan &plan);
     [[nodiscard]] Result<void> awaitRemoval(Plan &plan);
@@ -91,7 +92,7 @@ private:
     void announceDeparture();
     [[nodiscard]] Result<void> stopAsLastMachine();
     [[nodiscard]] Result<void> stopClustd();
-    [[nodiscard]] Result<void> waitOutLeasesAndMarkStopped(bool mayOtherMachineHoldLease);
+    [[nodiscard]] Result<void> waitOutLeasesAndSaveProgress(bool mayOtherMachineHoldLease);
     [[nodiscard]] Result<Outcome> cleanUp(bool isLast);
 
     const config::Config m_config;

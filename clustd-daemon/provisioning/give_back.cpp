@@ -7,7 +7,7 @@ namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-bool handServicesBackToSystem(const config::Config &config, const ProgressCallback &report)
+bool returnServicesToOs(const config::Config &config, const ProgressCallback &report)
 {
     const std::vector<drivers::InterfaceAddress> virtualIps = floatingAddressesOf(config);
     const drivers::HandBackContext context{.processScope = config::scopeOf(config),

@@ -9,8 +9,7 @@ namespace clustd::provisioning {
 
 /// Hands the services back to the operating system when the last machine leaves the cluster. The
 /// services keep running and are set to start at boot. Returns false if a service does not work.
-[[nodiscard]] bool handServicesBackToSystem(
-    const config::Config &config, const ProgressCallback &report);
+[[nodiscard]] bool returnServicesToOs(const config::Config &config, const ProgressCallback &report);
 
 /// Called after this machine has left a cluster that continues to exist. Starts the enabled systemd
 /// units that have `run_on: all`. Leaves all other services stopped, because another machine may be

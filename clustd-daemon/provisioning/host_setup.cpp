@@ -98,7 +98,7 @@ Result<QList<Finding>> HostSetup::begin(
     details[u"checksum"_s] = configChecksum(loaded.yaml);
     details[u"written"_s] = false;
     details[u"starting"_s] = false;
-    if (const Result<void> stored = m_progressRecord.addValuesAndSave(details); !stored)
+    if (const Result<void> stored = m_progressRecord.saveProgress(details); !stored)
         return fail(stored.error());
 
     QList<Finding> warnings;
@@ -152,11 +152,11 @@ Result<void> HostSetup::write(
     const bool hasEndedKeepalived = m_progressRecord.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_configFile.path())))
         done = KeepalivedRestartPolicy::loadForThisHost(m_configFile.path())
-                   .recordIfStoppedByClustd(*loaded.config, hasEndedKeepalived);
+                   .recordWhetherKeepalivedStopped(*loaded.config, hasEndedKeepalived);
     if (done)
         done = m_configFile.write(loaded.yaml);
     if (done)
-        done = m_progressRecord.addValuesAndSave({{u"written"_s, true}});
+        done = m_progressRecord.saveProgress({{u"written"_s, true}});
     return done ? done : fail(m_progressRecord.failure(done.error()));
 }
 
@@ -168,7 +168,7 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
         const bool isCurrent = m_progressRecord.value(u"starting"_s).toBool() && daemon.isRunning();
         Result<void> started = installDropIns(config, m_instance);
         if (started && !daemon.isRunning())
-            started = m_progressRecord.addValuesAndSave({{u"starting"_s, true}});
+            started = m_progressRecord.saveProgress({{u"starting"_s, true}});
         if (started)
             started = enableAndStartClustdUnit(
                 m_instance, isCurrent ? RestartIfRunning::No : RestartIfRunning::Yes);
@@ -179,11 +179,11 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
                 driver.type->provisioning().cleanUpAfterAdoptingService(driver);
         }
     }
-    Unfinished::removeAllForConfigFile(m_configFile.path());
+    Unfinished::removeProgressFilesForConfig(m_configFile.path());
     return {};
 }
 
-Result<void> HostSetup::startClustdOnConfiguredHost(const config::Config &config) const
+Result<void> HostSetup::startClustdAfterSetup(const config::Config &config) const
 {
     const Result<void> installed = installDropIns(config, m_instance);
     return installed ? enableAndStartClustdUnit(m_instance, RestartIfRunning::No) : installed;

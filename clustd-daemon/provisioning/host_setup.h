@@ -61,7 +61,7 @@ public:
     [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon);
     /// Starts clustd on a host where `init` or `join` has already finished. A running clustd is not
     /// restarted. Errors: System.
-    [[nodiscard]] Result<void> startClustdOnConfiguredHost(const config::Config &config) const;
+    [[nodiscard]] Result<void> startClustdAfterSetup(const config::Config &config) const;
 
 private:
     const NewConfigFile &m_configFile;

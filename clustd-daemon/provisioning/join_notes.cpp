@@ -33,7 +33,7 @@ JoinNotes JoinNotes::ofThisHost(const config::Config &config)
     return notes;
 }
 
-JoinNotes JoinNotes::fromReplyLines(const QStringList &lines)
+JoinNotes JoinNotes::fromJoinReplyLines(const QStringList &lines)
 {
     JoinNotes notes{.isDatabaseEmpty = lines.contains(kEmptyDatabaseLine)};
     for (const QString &line : lines) {
@@ -43,7 +43,7 @@ JoinNotes JoinNotes::fromReplyLines(const QStringList &lines)
     return notes;
 }
 
-QStringList JoinNotes::toReplyLines() const
+QStringList JoinNotes::toJoinReplyLines() const
 {
     QStringList lines;
     for (const QString &rule : accessRules)
@@ -55,7 +55,7 @@ QStringList JoinNotes::toReplyLines() const
 
 Result<void> JoinNotes::store(const config::Config &config) const
 {
-    const QByteArray text = toReplyLines().join(u'\n').toUtf8();
+    const QByteArray text = toJoinReplyLines().join(u'\n').toUtf8();
     if (text == runner::readStateFile(config.stateDir, runner::kJoinNotesFileName))
         return {};
     return writeStateFile(config, runner::kJoinNotesFileName, text + '\n');

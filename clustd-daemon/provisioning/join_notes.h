@@ -21,8 +21,8 @@ struct JoinNotes
     [[nodiscard]] static JoinNotes ofThisHost(const config::Config &config);
     /// Extracts the notes from the @p lines of a `join` reply. The caller must have verified that
     /// the reply is authentic.
-    [[nodiscard]] static JoinNotes fromReplyLines(const QStringList &lines);
-    [[nodiscard]] QStringList toReplyLines() const;
+    [[nodiscard]] static JoinNotes fromJoinReplyLines(const QStringList &lines);
+    [[nodiscard]] QStringList toJoinReplyLines() const;
     /// Writes the notes to the state directory. Returns a `System` error if the write fails.
     [[nodiscard]] Result<void> store(const config::Config &config) const;
 };

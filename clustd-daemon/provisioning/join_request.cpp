@@ -115,7 +115,7 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
             u"its answer was not made for this request. If it runs an earlier release, upgrade "
             u"clustd there and use a new join command"_s,
             {}});
-    answer.notes = JoinNotes::fromReplyLines(lines);
+    answer.notes = JoinNotes::fromJoinReplyLines(lines);
     answer.admissions = runner::Admissions(*m_joinKey, lines);
     QStringList pending;
     for (const QString &line : lines) {

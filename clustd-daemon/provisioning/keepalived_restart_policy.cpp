@@ -42,7 +42,7 @@ KeepalivedRestartPolicy::KeepalivedRestartPolicy(
 {
 }
 
-Result<void> KeepalivedRestartPolicy::recordIfStoppedByClustd(
+Result<void> KeepalivedRestartPolicy::recordWhetherKeepalivedStopped(
     const config::Config &config, bool hasEnded) const
 {
     // Count keepalived as stopped by clustd even if another instance on this host stopped it. This
@@ -56,7 +56,7 @@ Result<void> KeepalivedRestartPolicy::recordIfStoppedByClustd(
     return writeStateFile(config, kKeepalivedStateFileName, isEnded ? "ended\n" : "untouched\n");
 }
 
-KeepalivedRestartPolicy::Decision KeepalivedRestartPolicy::decide(
+KeepalivedRestartPolicy::RestartDecision KeepalivedRestartPolicy::decideWhetherToRestart(
     const config::Config &config) const
 {
     const QString address = addressOfKeepalived(config, m_keepalivedConfigDirectory);

@@ -11,7 +11,7 @@ namespace clustd::provisioning {
 class KeepalivedRestartPolicy
 {
 public:
-    struct Decision
+    struct RestartDecision
     {
         bool shouldStartKeepalived = false;
         /// The explanation for the user. Empty if keepalived's files name none of the virtual IPs.
@@ -25,9 +25,9 @@ public:
     KeepalivedRestartPolicy(std::vector<config::Config> others, QString directory);
 
     /// Stores whether `init` or `join` has stopped keepalived. Errors: System.
-    [[nodiscard]] Result<void> recordIfStoppedByClustd(
+    [[nodiscard]] Result<void> recordWhetherKeepalivedStopped(
         const config::Config &config, bool hasEnded) const;
-    [[nodiscard]] Decision decide(const config::Config &config) const;
+    [[nodiscard]] RestartDecision decideWhetherToRestart(const config::Config &config) const;
     /// Returns an address in keepalived's files that another clustd instance manages, or an empty
     /// string.
     [[nodiscard]] QString findVirtualIpOfOtherInstance() const;

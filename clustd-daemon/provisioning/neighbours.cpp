@@ -113,7 +113,7 @@ Result<QString> addressTowards(const QUrl &other)
     return address.toString();
 }
 
-QStringList advertisableLocalAddresses(const QString &floating)
+QStringList localAddressesReachableByPeers(const QString &floating)
 {
     QStringList sameSubnet;
     QStringList ipv4;

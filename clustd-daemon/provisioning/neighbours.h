@@ -17,7 +17,7 @@ namespace clustd::provisioning {
 /// Returns the addresses at which other machines could reach this one. It prefers those in the
 /// subnet of the virtual IP @p floating ("10.0.0.100/24"; may be empty), and then IPv4 addresses.
 /// The virtual IP itself is never included.
-[[nodiscard]] QStringList advertisableLocalAddresses(const QString &floating);
+[[nodiscard]] QStringList localAddressesReachableByPeers(const QString &floating);
 
 /// Returns the name of the interface that has the address @p host, or an empty string.
 [[nodiscard]] QString interfaceOf(const QString &host);

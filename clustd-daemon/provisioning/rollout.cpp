@@ -38,7 +38,7 @@ std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     return targets;
 }
 
-Result<QJsonObject> buildRolloutCheckRequest(const config::Loaded &loaded, bool renewsJoinKey)
+Result<QJsonObject> buildConfigValidationRequest(const config::Loaded &loaded, bool renewsJoinKey)
 {
     const config::Config &config = *loaded.config;
     for (const config::Machine &machine : config.cluster.machines) {
@@ -64,10 +64,10 @@ Result<QJsonObject> buildRolloutCheckRequest(const config::Loaded &loaded, bool 
     return offer;
 }
 
-RolloutCheckResult validateConfigOnTargets(
+ConfigValidationResult validateConfigOnTargets(
     const std::vector<RolloutTarget> &targets, const QJsonObject &offer)
 {
-    RolloutCheckResult check;
+    ConfigValidationResult check;
     QHash<QString, QStringList> machinesByChange;
     for (const RolloutTarget &target : targets) {
         const Result<QJsonObject> answer = target.sendRequest(offer);
@@ -93,12 +93,12 @@ RolloutCheckResult validateConfigOnTargets(
     return check;
 }
 
-Result<void> runRollout(
-    const std::vector<RolloutTarget> &targets, const RolloutCheckResult &check, Unfinished &record)
+Result<void> runRollout(const std::vector<RolloutTarget> &targets,
+    const ConfigValidationResult &check, Unfinished &record)
 {
     const DeferredSignals deferred;
     const bool wasUnfinished = record.exists();
-    if (Result<void> stored = record.addValuesAndSave(); !stored)
+    if (Result<void> stored = record.saveProgress(); !stored)
         return stored;
     for (auto next = targets.begin(); next != targets.end(); ++next) {
         const Result<QJsonObject> put = next->sendRequest({{u"step"_s, u"put"_s}});

@@ -34,10 +34,10 @@ struct RolloutTarget
 
 /// Builds the request that asks each machine to validate the new configuration @p loaded. This
 /// function changes nothing. Errors: Refused.
-[[nodiscard]] Result<QJsonObject> buildRolloutCheckRequest(
+[[nodiscard]] Result<QJsonObject> buildConfigValidationRequest(
     const config::Loaded &loaded, bool renewsJoinKey = false);
 
-struct RolloutCheckResult
+struct ConfigValidationResult
 {
     /// One line of text per configuration change. If a change affects only some machines, its line
     /// names those machines.
@@ -49,14 +49,14 @@ struct RolloutCheckResult
     QString previousConfigBase64;
     QStringList changedConfigKeys; ///< The configuration keys that change on any machine.
 };
-[[nodiscard]] RolloutCheckResult validateConfigOnTargets(
+[[nodiscard]] ConfigValidationResult validateConfigOnTargets(
     const std::vector<RolloutTarget> &targets, const QJsonObject &offer);
 
 /// Installs the validated configuration on one machine at a time. If a machine refuses it, the
 /// machines that were already updated get their previous file back.
 /// Errors: Refused means that all machines have their previous configuration. Timeout means that
 /// their configurations may differ; @p record is then kept to mark the command as unfinished.
-[[nodiscard]] Result<void> runRollout(
-    const std::vector<RolloutTarget> &targets, const RolloutCheckResult &check, Unfinished &record);
+[[nodiscard]] Result<void> runRollout(const std::vector<RolloutTarget> &targets,
+    const ConfigValidationResult &check, Unfinished &record);
 
 } // namespace clustd::provisioning

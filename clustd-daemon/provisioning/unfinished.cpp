@@ -45,14 +45,14 @@ struct flock wholeFileWriteLockSpec()
 
 Unfinished::Unfinished(QString file, Kind kind)
     : m_configFilePath(std::move(file))
-    , m_kind(kind)
+    , m_commandKind(kind)
 {
     // Check for the file separately from reading it, so that users without read access also learn
     // that a command is unfinished.
     const QString path = hiddenSidecarPath(m_configFilePath, progressFileSuffix());
     m_progressFileExists = QFileInfo::exists(path);
     if (const auto bytes = readTrustedFile(path, kProgressFileBytesMax))
-        m_progressValues = QJsonDocument::fromJson(*bytes).object();
+        m_progressFileContents = QJsonDocument::fromJson(*bytes).object();
 }
 
 QList<Unfinished> Unfinished::allOf(const QString &file)
@@ -65,7 +65,7 @@ QList<Unfinished> Unfinished::allOf(const QString &file)
     return records;
 }
 
-void Unfinished::removeAllForConfigFile(const QString &file)
+void Unfinished::removeProgressFilesForConfig(const QString &file)
 {
     for (Unfinished &record : allOf(file))
         record.remove();
@@ -73,7 +73,7 @@ void Unfinished::removeAllForConfigFile(const QString &file)
 
 QString Unfinished::command() const
 {
-    switch (m_kind) {
+    switch (m_commandKind) {
     case Kind::Init:
         return u"init"_s;
     case Kind::Join:
@@ -107,16 +107,16 @@ QString Unfinished::text() const
 
 void Unfinished::setLine(const QString &line)
 {
-    m_progressValues[u"line"_s] = line;
+    m_progressFileContents[u"line"_s] = line;
 }
 
-Result<void> Unfinished::addValuesAndSave(const QJsonObject &values)
+Result<void> Unfinished::saveProgress(const QJsonObject &values)
 {
     for (auto it = values.begin(); it != values.end(); ++it)
-        m_progressValues[it.key()] = it.value();
+        m_progressFileContents[it.key()] = it.value();
     Result<void> written
         = replaceTrustedFile(hiddenSidecarPath(m_configFilePath, progressFileSuffix()),
-            QJsonDocument(m_progressValues).toJson());
+            QJsonDocument(m_progressFileContents).toJson());
     m_progressFileExists = m_progressFileExists || written;
     return written;
 }
@@ -124,7 +124,7 @@ Result<void> Unfinished::addValuesAndSave(const QJsonObject &values)
 void Unfinished::remove()
 {
     const QFileInfo info(hiddenSidecarPath(m_configFilePath, progressFileSuffix()));
-    m_progressValues = {};
+    m_progressFileContents = {};
     m_progressFileExists = false;
     if (!QFile::remove(info.filePath()))
         return;

@@ -27,23 +27,26 @@ public:
 
     /// Returns all unfinished commands for the configuration @p file.
     [[nodiscard]] static QList<Unfinished> allOf(const QString &file);
-    static void removeAllForConfigFile(const QString &file);
+    static void removeProgressFilesForConfig(const QString &file);
 
     [[nodiscard]] bool exists() const { return m_progressFileExists; }
-    [[nodiscard]] Kind kind() const { return m_kind; }
+    [[nodiscard]] Kind kind() const { return m_commandKind; }
     /// The name of the command, such as "init" or "leave --all".
     [[nodiscard]] QString command() const;
     /// The advice for the user, such as "type 'clustd leave --yes' again to finish it".
     [[nodiscard]] QString remedy() const;
     /// The complete message: "'clustd leave' is unfinished on this machine", followed by remedy().
     [[nodiscard]] QString text() const;
-    [[nodiscard]] QJsonValue value(const QString &key) const { return m_progressValues.value(key); }
+    [[nodiscard]] QJsonValue value(const QString &key) const
+    {
+        return m_progressFileContents.value(key);
+    }
 
-    /// Sets the command line that the user is told to run again. The next addValuesAndSave() writes
+    /// Sets the command line that the user is told to run again. The next saveProgress() writes
     /// it to disk.
     void setLine(const QString &line);
     /// Adds @p values to the progress file and syncs the file to disk. Errors: System.
-    [[nodiscard]] Result<void> addValuesAndSave(const QJsonObject &values = {});
+    [[nodiscard]] Result<void> saveProgress(const QJsonObject &values = {});
     void remove();
 
     /// Returns an error that tells the user that the command is unfinished because of @p cause. The
@@ -54,8 +57,8 @@ private:
     [[nodiscard]] QString progressFileSuffix() const;
 
     QString m_configFilePath;
-    Kind m_kind;
-    QJsonObject m_progressValues;
+    Kind m_commandKind;
+    QJsonObject m_progressFileContents;
     bool m_progressFileExists = false;
 };
 

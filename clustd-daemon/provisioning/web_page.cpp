@@ -49,7 +49,7 @@ QString fetchHttpStatusAndTitle(const QString &address, quint16 port, const QByt
     return code.isEmpty() || name.isEmpty() ? code : u"%1 \"%2\""_s.arg(code, name);
 }
 
-bool canHostWebServer(const config::Config &config)
+bool mayServeHttp(const config::Config &config)
 {
     return config.cluster.role != election::MachineRole::Witness
         && std::any_of(config.drivers.begin(), config.drivers.end(),
@@ -58,14 +58,15 @@ bool canHostWebServer(const config::Config &config)
 
 } // namespace
 
-QString webPageMismatchWarning(const WebServerAddresses &servers)
+QString warningIfWebPagesDiffer(const WebServerAddresses &servers)
 {
     // Request the page from the local web server and from the one at the virtual IP. Both requests
     // use the virtual IP as the Host header, as real clients do.
     const QString &address = servers.virtualIp;
     const QString host = address.contains(u':') ? u"[%1]"_s.arg(address) : address;
     const QByteArray request = "GET / HTTP/1.0\r\nHost: " + host.toLatin1() + "\r\n\r\n";
-    const QString localPage = fetchHttpStatusAndTitle(servers.localAddress, servers.port, request);
+    const QString localPage
+        = fetchHttpStatusAndTitle(servers.localMachineHost, servers.port, request);
     const QString vipPage
         = localPage.isEmpty() ? QString() : fetchHttpStatusAndTitle(address, servers.port, request);
     if (vipPage.isEmpty() || vipPage == localPage)
@@ -78,10 +79,10 @@ QString webPageMismatchWarning(const WebServerAddresses &servers)
 
 QString webPageWarningFor(const config::Config &config)
 {
-    if (!canHostWebServer(config))
+    if (!mayServeHttp(config))
         return {};
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
-        QString warning = webPageMismatchWarning(
+        QString warning = warningIfWebPagesDiffer(
             {config.server.remoteAddress.host(), one.address.section(u'/', 0, 0)});
         if (!warning.isEmpty())
             return warning;

@@ -6,7 +6,7 @@ namespace clustd::provisioning {
 
 struct WebServerAddresses
 {
-    QString localAddress;
+    QString localMachineHost;
     QString virtualIp;
     quint16 port = 80;
 };
@@ -17,9 +17,9 @@ struct WebServerAddresses
 ///
 /// @return a warning that tells the user what to do. It is empty if the responses match, or if
 /// either server sends no HTTP response.
-[[nodiscard]] QString webPageMismatchWarning(const WebServerAddresses &servers);
+[[nodiscard]] QString warningIfWebPagesDiffer(const WebServerAddresses &servers);
 
-/// Calls webPageMismatchWarning() for the virtual IPs of @p config, and returns the first warning.
+/// Calls warningIfWebPagesDiffer() for the virtual IPs of @p config, and returns the first warning.
 /// Returns an empty string if none of this machine's drivers could be running a web server.
 [[nodiscard]] QString webPageWarningFor(const config::Config &config);
 

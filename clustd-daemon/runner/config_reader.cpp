@@ -11,7 +11,7 @@ namespace clustd::daemon {
 ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &configCache,
     const runner::ServiceControl &services, Worker &worker)
     : m_startupConfig(started)
-    , m_sharedConfigCache(configCache)
+    , m_configInSharedMemory(configCache)
     , m_serviceControl(services)
     , m_worker(worker)
     , m_lastAcceptedRead{configCache.latest(),
@@ -46,12 +46,12 @@ void ConfigReader::startNextRead()
         },
         [this, request](const ReadResult &reading) {
             m_isReading = false;
-            m_readAwaitingAcceptance
+            m_resultAwaitingAcceptance
                 = reading.loadedConfig.config ? std::optional(reading) : std::nullopt;
             if (m_queuedReadRequest)
                 startNextRead();
             else
-                Q_EMIT fileRead(request, reading.loadedConfig, reading.replyToDaemon);
+                Q_EMIT fileRead(request, reading.loadedConfig, reading.replyForDaemon);
         });
 }
 
@@ -61,7 +61,7 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
 {
     ReadResult reading{config::loadConfig(latest.asFarAsRead.file)};
     config::Loaded &loaded = reading.loadedConfig;
-    runner::ConfigRead &answer = reading.replyToDaemon;
+    runner::ConfigRead &answer = reading.replyForDaemon;
     answer.askedAt = request.askedAt;
     if (!loaded.config) {
         answer.faults = loaded.faultText();
@@ -79,7 +79,7 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
     if (request.isDryRun)
         return reading;
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
-    reading.driversFileContent = drivers::serializeNamesForNextRun(loaded.config->drivers, scope);
+    reading.serializedRunRecord = drivers::serializeNamesForNextRun(loaded.config->drivers, scope);
     for (const DriverConfigs &old : replaced) {
         if (const Result<void> fits = runner::canReplace(old, loaded.config->drivers, scope); !fits)
             answer.driversRefusal = fits.error().what;
@@ -91,22 +91,23 @@ bool ConfigReader::accept(Instant requestedAt)
 {
     // Do not accept the configuration that was just read if:
     // - It was read for a different request.
-    // - It was read in a dry run, which skips the driver checks and leaves driversFileContent
+    // - It was read in a dry run, which skips the driver checks and leaves serializedRunRecord
     //   empty.
     // - Another read is in progress. That read compares its drivers with the accepted ones, so
     //   these must not change until it ends.
-    if (!m_readAwaitingAcceptance || m_readAwaitingAcceptance->replyToDaemon.askedAt != requestedAt
-        || m_readAwaitingAcceptance->driversFileContent.isEmpty() || m_isReading)
+    if (!m_resultAwaitingAcceptance
+        || m_resultAwaitingAcceptance->replyForDaemon.askedAt != requestedAt
+        || m_resultAwaitingAcceptance->serializedRunRecord.isEmpty() || m_isReading)
         return false;
-    m_lastAcceptedRead = *std::exchange(m_readAwaitingAcceptance, std::nullopt);
-    m_sharedConfigCache.reread(m_lastAcceptedRead.loadedConfig, m_startupConfig);
+    m_lastAcceptedRead = *std::exchange(m_resultAwaitingAcceptance, std::nullopt);
+    m_configInSharedMemory.reread(m_lastAcceptedRead.loadedConfig, m_startupConfig);
     return true;
 }
 
 void ConfigReader::recordDriversTaken()
 {
     m_driversInUse = m_lastAcceptedRead.loadedConfig.config->drivers;
-    m_sharedConfigCache.noteDriversTaken();
+    m_configInSharedMemory.noteDriversTaken();
 }
 
 config::Config ConfigReader::inForce() const
@@ -119,15 +120,15 @@ config::Config ConfigReader::inForce() const
 
 std::optional<ConfigReader::DriverConfigs> ConfigReader::latestDrivers() const
 {
-    if (!m_lastAcceptedRead.replyToDaemon.driversRefusal.isEmpty())
+    if (!m_lastAcceptedRead.replyForDaemon.driversRefusal.isEmpty())
         return std::nullopt;
     return m_lastAcceptedRead.loadedConfig.config->drivers;
 }
 
 std::optional<ConfigReader::DriverConfigs> ConfigReader::candidateDrivers() const
 {
-    return m_readAwaitingAcceptance
-        ? std::optional(m_readAwaitingAcceptance->loadedConfig.config->drivers)
+    return m_resultAwaitingAcceptance
+        ? std::optional(m_resultAwaitingAcceptance->loadedConfig.config->drivers)
         : std::nullopt;
 }
 

@@ -54,7 +54,7 @@ public:
     /// configuration. When clustd next starts, it uses that file to find leftover driver processes.
     [[nodiscard]] const QByteArray &runRecord() const
     {
-        return m_lastAcceptedRead.driversFileContent;
+        return m_lastAcceptedRead.serializedRunRecord;
     }
     /// Returns the drivers of the configuration that was read but not yet accepted, if there is
     /// one.
@@ -69,8 +69,8 @@ private:
     struct ReadResult
     {
         config::Loaded loadedConfig;
-        QByteArray driversFileContent = {};
-        runner::ConfigRead replyToDaemon = {};
+        QByteArray serializedRunRecord = {};
+        runner::ConfigRead replyForDaemon = {};
     };
     /// Parses and checks the configuration file. Runs on the worker thread.
     ///
@@ -82,14 +82,14 @@ private:
     void startNextRead();
 
     const config::Config &m_startupConfig;
-    const KeptConfig &m_sharedConfigCache;
+    const KeptConfig &m_configInSharedMemory;
     const runner::ServiceControl &m_serviceControl;
     Worker &m_worker;
     ReadResult m_lastAcceptedRead;
     /// The drivers that are in use. A reload can take effect late: for example, a change
     /// that restarts the database waits for this machine's turn in a rolling restart.
     DriverConfigs m_driversInUse;
-    std::optional<ReadResult> m_readAwaitingAcceptance;
+    std::optional<ReadResult> m_resultAwaitingAcceptance;
     std::optional<runner::ReadConfig> m_queuedReadRequest;
     bool m_isReading = false;
 };

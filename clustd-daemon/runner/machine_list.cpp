@@ -19,7 +19,7 @@ MachineList::MachineList(const config::Config &config, const KeptConfig &kept,
     : m_configFilePath(config.file)
     , m_stateDirectory(config.stateDir)
     , m_localMachineId(QString::fromStdString(config.cluster.id.value()))
-    , m_sharedConfigCache(kept)
+    , m_configInSharedMemory(kept)
     , m_daemonConnection(line)
     , m_servicesHost(host)
 {
@@ -51,7 +51,7 @@ void MachineList::follow()
         if (m_isAnotherUpdatePending)
             follow();
     };
-    m_workerPool.start([this, handleOutcome, loadedYaml = m_sharedConfigCache.latestYaml(),
+    m_workerPool.start([this, handleOutcome, loadedYaml = m_configInSharedMemory.latestYaml(),
                            receivedLines = std::exchange(m_unprocessedAdmissions, {})] {
         QMetaObject::invokeMethod(
             &m_workerResultReceiver,

@@ -57,7 +57,7 @@ private:
     const QString m_configFilePath;
     const QString m_stateDirectory;
     const QString m_localMachineId;
-    const KeptConfig &m_sharedConfigCache;
+    const KeptConfig &m_configInSharedMemory;
     runner::DaemonLine &m_daemonConnection;
     runner::ServicesHost &m_servicesHost;
     /// Signed joins and departures that the daemon has forwarded and that are not yet processed.

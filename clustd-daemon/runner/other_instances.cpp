@@ -39,12 +39,12 @@ OtherInstances::OtherInstances(
 void OtherInstances::follow(const config::Config &config)
 {
     ++m_reloadCount;
-    m_lastScan.localConfigFilePath = config.file;
-    m_lastScan.localAntiAffinity = {config.cluster.avoid, config.cluster.failback.has_value()};
+    m_lastScan.ownConfigFilePath = config.file;
+    m_lastScan.ownAntiAffinity = {config.cluster.avoid, config.cluster.failback.has_value()};
     m_lastScan.configDirectoryModifiedAt.reset();
     m_scanTimer.stop();
     m_clientsByInstance.clear();
-    m_avoidedMasterInstances.clear();
+    m_instancesThatAreMasterHere.clear();
     startInstanceScan();
 }
 
@@ -70,9 +70,9 @@ void OtherInstances::startInstanceScan()
             if (reloads != m_reloadCount)
                 return;
             m_lastScan = scan;
-            m_scanTimer.start(scan.avoidedInstances.isEmpty() ? kInstanceRescanInterval
-                                                              : kAvoidedInstancePollInterval);
-            for (const QString &name : scan.avoidedInstances)
+            m_scanTimer.start(scan.antiAffinityInstances.isEmpty() ? kInstanceRescanInterval
+                                                                   : kAvoidedInstancePollInterval);
+            for (const QString &name : scan.antiAffinityInstances)
                 queryWhetherInstanceIsMaster(name);
             weigh();
         });
@@ -80,13 +80,13 @@ void OtherInstances::startInstanceScan()
 
 void OtherInstances::InstanceScan::rescan(const QStringList &connected)
 {
-    const QDateTime changed = QFileInfo(QFileInfo(localConfigFilePath).path()).lastModified();
+    const QDateTime changed = QFileInfo(QFileInfo(ownConfigFilePath).path()).lastModified();
     if (std::exchange(configDirectoryModifiedAt, changed) != changed) {
-        readInstanceUris();
+        readAdvertisedUris();
         readAntiAffinityRules();
     }
     socketsToConnect.clear();
-    for (const QString &name : std::as_const(avoidedInstances)) {
+    for (const QString &name : std::as_const(antiAffinityInstances)) {
         if (connected.contains(name))
             continue;
         config::Config other;
@@ -96,16 +96,16 @@ void OtherInstances::InstanceScan::rescan(const QStringList &connected)
     }
 }
 
-void OtherInstances::InstanceScan::readInstanceUris()
+void OtherInstances::InstanceScan::readAdvertisedUris()
 {
-    const std::optional<config::Instance> self = config::Instance::ofFile(localConfigFilePath);
-    urisByInstance.clear();
+    const std::optional<config::Instance> self = config::Instance::ofFile(ownConfigFilePath);
+    daemonUrisByInstanceName.clear();
     if (!self)
         return;
     for (const config::Instance &one : config::Instance::all()) {
         const QUrl uri = config::loadConfig(one.file()).asFarAsRead.server.remoteAddress;
         if (one != *self && !uri.isEmpty())
-            urisByInstance.insert(one.name(), uri.toString());
+            daemonUrisByInstanceName.insert(one.name(), uri.toString());
     }
 }
 
@@ -114,9 +114,9 @@ void OtherInstances::InstanceScan::readInstanceUris()
 /// recursively.
 void OtherInstances::InstanceScan::readAntiAffinityRules()
 {
-    const QString self = QFileInfo(localConfigFilePath).completeBaseName();
-    QMap<QString, config::AntiAffinitySettings> files{{self, localAntiAffinity}};
-    QStringList names = localAntiAffinity.avoidedInstances;
+    const QString self = QFileInfo(ownConfigFilePath).completeBaseName();
+    QMap<QString, config::AntiAffinitySettings> files{{self, ownAntiAffinity}};
+    QStringList names = ownAntiAffinity.avoidedInstances;
     while (!names.isEmpty()) {
         const QString name = names.takeFirst();
         if (files.contains(name))
@@ -127,13 +127,13 @@ void OtherInstances::InstanceScan::readAntiAffinityRules()
         names += cluster.avoid;
     }
     const config::AntiAffinity avoidance(self, files);
-    avoidedInstances = avoidance.avoidedInstances();
-    higherPriorityInstances = avoidance.instancesToYieldTo();
+    antiAffinityInstances = avoidance.avoidedInstances();
+    instancesToYieldTo = avoidance.instancesToYieldTo();
 }
 
 QString OtherInstances::InstanceScan::configFileOfInstance(const QString &name) const
 {
-    return QFileInfo(localConfigFilePath).absolutePath() + u'/' + name + u".yml"_s;
+    return QFileInfo(ownConfigFilePath).absolutePath() + u'/' + name + u".yml"_s;
 }
 
 void OtherInstances::queryWhetherInstanceIsMaster(const QString &name)
@@ -141,7 +141,7 @@ void OtherInstances::queryWhetherInstanceIsMaster(const QString &name)
     std::unique_ptr<control::ControlClient> &client = m_clientsByInstance[name];
     if (!client) {
         if (!m_lastScan.socketsToConnect.contains(name)) {
-            m_avoidedMasterInstances.remove(name);
+            m_instancesThatAreMasterHere.remove(name);
             return;
         }
         control::ControlClient::Setup setup;
@@ -154,9 +154,9 @@ void OtherInstances::queryWhetherInstanceIsMaster(const QString &name)
     const auto handleAnswer = [this, name](const control::ControlClient::Answer &answer) {
         const auto status = answer ? std::optional(control::statusFromCbor(*answer)) : std::nullopt;
         if (status && *status && control::isActiveMaster(**status))
-            m_avoidedMasterInstances.insert(name);
+            m_instancesThatAreMasterHere.insert(name);
         else
-            m_avoidedMasterInstances.remove(name);
+            m_instancesThatAreMasterHere.remove(name);
         // Drop the connection after a failed request; the next poll reconnects. Use deleteLater(),
         // because this code runs in the client's own callback.
         if (!answer)
@@ -168,11 +168,11 @@ void OtherInstances::queryWhetherInstanceIsMaster(const QString &name)
 
 void OtherInstances::weigh()
 {
-    const QStringList &relevant = m_servicesHost.active() ? m_lastScan.higherPriorityInstances
-                                                          : m_lastScan.avoidedInstances;
+    const QStringList &relevant = m_servicesHost.active() ? m_lastScan.instancesToYieldTo
+                                                          : m_lastScan.antiAffinityInstances;
     const bool comesLast = std::any_of(relevant.begin(), relevant.end(),
-        [this](const QString &name) { return m_avoidedMasterInstances.contains(name); });
-    const runner::Instances now{m_lastScan.urisByInstance, comesLast};
+        [this](const QString &name) { return m_instancesThatAreMasterHere.contains(name); });
+    const runner::Instances now{m_lastScan.daemonUrisByInstanceName, comesLast};
     if (std::exchange(m_lastReportedInstances, now) != now)
         tell();
 }

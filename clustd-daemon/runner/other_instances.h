@@ -40,8 +40,8 @@ public:
     /// Decides whether this machine should rank last as a candidate for master, and tells the
     /// daemon of any change. Call it when this instance becomes master or steps down.
     ///
-    /// A follower ranks last if one of `avoidedInstances` is master on this machine. A master ranks
-    /// last only if one of `instancesToYieldTo` is. Thus, when two masters share a machine,
+    /// A follower ranks last if one of `antiAffinityInstances` is master on this machine. A master
+    /// ranks last only if one of `instancesToYieldTo` is. Thus, when two masters share a machine,
     /// only the one with the lower priority moves away.
     void weigh();
 
@@ -49,24 +49,25 @@ private:
     /// Information about the other instances, read from their configuration files.
     struct InstanceScan
     {
-        QString localConfigFilePath; ///< This instance's configuration file.
-        config::AntiAffinitySettings localAntiAffinity;
+        QString ownConfigFilePath; ///< This instance's configuration file.
+        config::AntiAffinitySettings ownAntiAffinity;
         /// The modification time of the configuration directory when its files were last read.
         std::optional<QDateTime> configDirectoryModifiedAt = {};
         /// The instances that should not be master on the same machine as this instance. See
         /// config::AntiAffinity::avoidedInstances().
-        QStringList avoidedInstances = {};
+        QStringList antiAffinityInstances = {};
         /// If one of these instances is master on the same machine as this instance, this instance
         /// moves to another machine. See config::AntiAffinity::instancesToYieldTo().
-        QStringList higherPriorityInstances = {};
-        QMap<QString, QString> urisByInstance = {}; ///< The URI of each other instance, by name.
-        /// The control socket of each instance in `avoidedInstances` that is running but not yet
-        /// connected, by instance name.
+        QStringList instancesToYieldTo = {};
+        QMap<QString, QString> daemonUrisByInstanceName
+            = {}; ///< The URI of each other instance, by name.
+        /// The control socket of each instance in `antiAffinityInstances` that is running but not
+        /// yet connected, by instance name.
         QMap<QString, QUrl> socketsToConnect = {};
 
         // The next three functions read files, so they run on the worker thread.
         void rescan(const QStringList &connected);
-        void readInstanceUris();
+        void readAdvertisedUris();
         void readAntiAffinityRules();
         [[nodiscard]] QString configFileOfInstance(const QString &name) const;
     };
@@ -82,10 +83,10 @@ private:
     /// discarded.
     quint64 m_reloadCount = 0;
     QTimer m_scanTimer;
-    /// The connections to the instances in InstanceScan::avoidedInstances, by instance name.
+    /// The connections to the instances in InstanceScan::antiAffinityInstances, by instance name.
     std::map<QString, std::unique_ptr<control::ControlClient>> m_clientsByInstance;
-    /// The instances in InstanceScan::avoidedInstances that are now master on this machine.
-    QSet<QString> m_avoidedMasterInstances;
+    /// The instances in InstanceScan::antiAffinityInstances that are now master on this machine.
+    QSet<QString> m_instancesThatAreMasterHere;
     runner::Instances m_lastReportedInstances;
 };
 

@@ -27,7 +27,7 @@ RemoteConfig::RemoteConfig(runner::RunnerLine &line, QString file)
         if (const auto *answer = std::get_if<runner::ConfigRead>(&message))
             handleConfigRead(*answer);
         else if (const auto *handout = std::get_if<runner::ConfigReadFor>(&message))
-            handleJoinConfigRead(*handout);
+            handleConfigForJoiningHost(*handout);
         else if (const auto *renewed = std::get_if<runner::FilesRenewed>(&message))
             handleFilesRenewed(*renewed);
     });
@@ -56,7 +56,7 @@ void RemoteConfig::handleConfigRead(const runner::ConfigRead &answer)
     if (!answer.faults.isEmpty())
         return finishReadRequest(answer.askedAt, fail(ErrorCode::Config, {}, answer.faults));
     m_worker.run([content = answer.config] { return KeptConfig::inForce(content); },
-        [this, answer, services = m_pendingReadRequest->remoteServices](
+        [this, answer, services = m_pendingReadRequest->runnerServicesProxy](
             const std::optional<config::Config> &config) {
             if (!config)
                 return finishReadRequest(answer.askedAt,
@@ -74,20 +74,20 @@ void RemoteConfig::readFor(const config::Host &host, const QString &nonce, Hando
 {
     Instant requestedAt = clusterNow();
     // The time identifies the request, so make it unique. A coarse clock may repeat a value.
-    while (m_pendingJoinConfigRequests.contains(requestedAt))
+    while (m_joinConfigRequestsByTime.contains(requestedAt))
         requestedAt += Duration(1);
-    m_pendingJoinConfigRequests[requestedAt] = {host, std::move(then)};
+    m_joinConfigRequestsByTime[requestedAt] = {host, std::move(then)};
     m_runnerConnection.say(
         runner::ReadConfigFor{host.id, host.name, host.addresses, requestedAt, nonce});
     QTimer::singleShot(kConfigReadTimeout, this, [this, requestedAt] {
-        if (const auto request = m_pendingJoinConfigRequests.extract(requestedAt))
+        if (const auto request = m_joinConfigRequestsByTime.extract(requestedAt))
             request.mapped().second({});
     });
 }
 
-void RemoteConfig::handleJoinConfigRead(const runner::ConfigReadFor &answer)
+void RemoteConfig::handleConfigForJoiningHost(const runner::ConfigReadFor &answer)
 {
-    const auto request = m_pendingJoinConfigRequests.extract(answer.askedAt);
+    const auto request = m_joinConfigRequestsByTime.extract(answer.askedAt);
     if (!request)
         return;
     const auto &[host, then] = request.mapped();

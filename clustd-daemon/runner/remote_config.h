@@ -44,14 +44,14 @@ Q_SIGNALS:
 
 private:
     void handleConfigRead(const runner::ConfigRead &answer);
-    void handleJoinConfigRead(const runner::ConfigReadFor &answer);
+    void handleConfigForJoiningHost(const runner::ConfigReadFor &answer);
     void handleFilesRenewed(const runner::FilesRenewed &renewed);
     void finishReadRequest(Instant requestedAt, const Result<node::FreshConfig> &result);
 
     struct PendingRead
     {
         Instant requestedAt;
-        runner::RemoteServices *remoteServices = nullptr;
+        runner::RemoteServices *runnerServicesProxy = nullptr;
         node::FreshConfig::Handler resultHandler;
     };
 
@@ -59,7 +59,7 @@ private:
     const QString m_configFilePath;
     std::optional<PendingRead> m_pendingReadRequest;
     /// Pending readFor() requests, by the time of the request.
-    std::map<Instant, std::pair<config::Host, HandoutHandler>> m_pendingJoinConfigRequests;
+    std::map<Instant, std::pair<config::Host, HandoutHandler>> m_joinConfigRequestsByTime;
     QTimer m_readTimeoutTimer;
     Worker m_worker;
 };

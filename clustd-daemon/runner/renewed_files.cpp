@@ -43,7 +43,7 @@ QByteArray fileMetadataFingerprint(const QList<yaml::RenewedFile> &files)
 
 RenewedFiles::RenewedFiles(const KeptConfig &configCache, runner::DaemonLine &line,
     runner::ServicesHost &host, Worker &worker)
-    : m_sharedConfigCache(configCache)
+    : m_configInSharedMemory(configCache)
     , m_daemonConnection(line)
     , m_servicesHost(host)
     , m_worker(worker)
@@ -58,17 +58,17 @@ void RenewedFiles::follow(const config::Config &config)
     // Send the current content of the files to the daemon. A FilesRenewed message from before this
     // reload may still be in transit, and would leave the daemon with outdated content.
     if (std::exchange(m_hasSentRenewedFiles, false))
-        m_daemonConnection.say(runner::FilesRenewed{m_sharedConfigCache.content()});
-    m_watchedFiles = config.renewed;
+        m_daemonConnection.say(runner::FilesRenewed{m_configInSharedMemory.content()});
+    m_watchedCredentialFiles = config.renewed;
     // Force the next poll to read the files, because one may have been renewed since the
     // configuration was read.
     m_filesFingerprint.clear();
     m_readFailureCount = 0;
-    if (m_watchedFiles.isEmpty())
+    if (m_watchedCredentialFiles.isEmpty())
         m_pollTimer.stop();
     else
         m_pollTimer.start();
-    if (std::exchange(m_areRenewedFilesInvalid, false))
+    if (std::exchange(m_areWatchedFilesInvalid, false))
         m_servicesHost.setAlarm(kConfigInvalidAlarm, {});
     checkCertificateExpiry();
 }
@@ -81,8 +81,8 @@ void RenewedFiles::pollFiles()
     if (std::exchange(m_isReading, true))
         return;
     m_worker.run(
-        [files = m_watchedFiles, known = m_filesFingerprint,
-            content = m_sharedConfigCache.content()] {
+        [files = m_watchedCredentialFiles, known = m_filesFingerprint,
+            content = m_configInSharedMemory.content()] {
             const QByteArray stamp = fileMetadataFingerprint(files);
             return std::pair(stamp,
                 stamp == known ? std::nullopt : std::optional(KeptConfig::readFiles(content)));
@@ -90,23 +90,24 @@ void RenewedFiles::pollFiles()
         [this, reloads = m_reloadCount](const auto &found) {
             m_isReading = false;
             if (reloads == m_reloadCount && found.second)
-                handleFilesRead(found.first, *found.second);
+                handleWatchedFilesRead(found.first, *found.second);
         });
 }
 
-void RenewedFiles::handleFilesRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files)
+void RenewedFiles::handleWatchedFilesRead(
+    const QByteArray &stamp, const Result<KeptConfig::Files> &files)
 {
     if (!files && ++m_readFailureCount <= kReadFailuresMax)
         return;
     m_filesFingerprint = stamp;
     m_readFailureCount = 0;
-    if (!files || m_areRenewedFilesInvalid)
+    if (!files || m_areWatchedFilesInvalid)
         m_servicesHost.setAlarm(kConfigInvalidAlarm,
             files ? QString() : files.error().text() + u" (what was there before stays in use)"_s);
-    m_areRenewedFilesInvalid = !files;
-    if (files && m_sharedConfigCache.takeFiles(*files)) {
+    m_areWatchedFilesInvalid = !files;
+    if (files && m_configInSharedMemory.takeFiles(*files)) {
         qCInfo(lcConfig, "a certificate, password or token was renewed -> it is in use");
-        m_daemonConnection.say(runner::FilesRenewed{m_sharedConfigCache.content()});
+        m_daemonConnection.say(runner::FilesRenewed{m_configInSharedMemory.content()});
         m_hasSentRenewedFiles = true;
     }
     checkCertificateExpiry();
@@ -116,7 +117,7 @@ void RenewedFiles::checkCertificateExpiry()
 {
     m_certificatesCheckedAt = QDateTime::currentDateTimeUtc();
     m_worker.run(
-        [files = m_watchedFiles, now = m_certificatesCheckedAt] {
+        [files = m_watchedCredentialFiles, now = m_certificatesCheckedAt] {
             return config::endingCertificates(files, now);
         },
         [this](const QList<yaml::Finding> &found) {

@@ -34,10 +34,10 @@ public:
 
 private:
     void pollFiles();
-    void handleFilesRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files);
+    void handleWatchedFilesRead(const QByteArray &stamp, const Result<KeptConfig::Files> &files);
     void checkCertificateExpiry();
 
-    const KeptConfig &m_sharedConfigCache;
+    const KeptConfig &m_configInSharedMemory;
     runner::DaemonLine &m_daemonConnection;
     runner::ServicesHost &m_servicesHost;
     Worker &m_worker;
@@ -46,12 +46,12 @@ private:
     bool m_isReading = false;
     /// True if renewed files have been sent to the daemon since the last reload.
     bool m_hasSentRenewedFiles = false;
-    QList<yaml::RenewedFile> m_watchedFiles;
+    QList<yaml::RenewedFile> m_watchedCredentialFiles;
     /// A fingerprint of the files' metadata when they were last read, used to detect changes.
     QByteArray m_filesFingerprint;
     int m_readFailureCount = 0; ///< Failed attempts to read the files since they changed.
     /// True if the changed files are invalid, so that their previous content stays in use.
-    bool m_areRenewedFilesInvalid = false;
+    bool m_areWatchedFilesInvalid = false;
     QDateTime m_certificatesCheckedAt; ///< When the certificates' expiry was last checked.
     QTimer m_pollTimer;
 };

@@ -17,16 +17,16 @@ class Worker
 public:
     Worker()
     {
-        m_threadResources->pool.setMaxThreadCount(1);
-        m_threadResources->pool.setExpiryTimeout(kThreadIdleTimeoutMs);
+        m_poolAndReceiver->pool.setMaxThreadCount(1);
+        m_poolAndReceiver->pool.setExpiryTimeout(kThreadIdleTimeoutMs);
     }
     /// Drops the queued jobs and waits briefly for the running one. A job that hangs is abandoned,
     /// so that the process can still stop its services and exit.
     ~Worker()
     {
-        m_threadResources->pool.clear();
-        if (!m_threadResources->pool.waitForDone(kShutdownTimeoutMs))
-            std::ignore = m_threadResources.release();
+        m_poolAndReceiver->pool.clear();
+        if (!m_poolAndReceiver->pool.waitForDone(kShutdownTimeoutMs))
+            std::ignore = m_poolAndReceiver.release();
     }
     Worker(const Worker &) = delete;
     Worker &operator=(const Worker &) = delete;
@@ -35,7 +35,7 @@ public:
     /// the calling thread. Objects that the job captures by reference must outlive this worker.
     template <typename Job, typename Then> void run(Job job, Then then)
     {
-        m_threadResources->pool.start([receiver = &m_threadResources->resultReceiver, job, then] {
+        m_poolAndReceiver->pool.start([receiver = &m_poolAndReceiver->resultReceiver, job, then] {
             QMetaObject::invokeMethod(
                 receiver, [then, result = job()] { then(result); }, Qt::QueuedConnection);
         });
@@ -45,12 +45,13 @@ private:
     static constexpr int kThreadIdleTimeoutMs = 3000;
     static constexpr int kShutdownTimeoutMs = 2000;
 
-    struct ThreadResources
+    struct PoolAndResultReceiver
     {
         QObject resultReceiver;
         QThreadPool pool;
     };
-    std::unique_ptr<ThreadResources> m_threadResources = std::make_unique<ThreadResources>();
+    std::unique_ptr<PoolAndResultReceiver> m_poolAndReceiver
+        = std::make_unique<PoolAndResultReceiver>();
 };
 
 } // namespace clustd::daemon

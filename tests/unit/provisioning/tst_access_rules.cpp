@@ -60,11 +60,11 @@ private Q_SLOTS:
         const runner::JoinKey key = runner::JoinKey::generate();
         const QStringList admissions{key.sign({u"b"_s, QUrl(u"ws://b:1"_s), {}}, 1).signedText};
         const JoinNotes sent{{u"host all all all md5"_s}, true};
-        const QStringList lines = admissions + sent.toReplyLines();
+        const QStringList lines = admissions + sent.toJoinReplyLines();
         QCOMPARE(runner::Admissions(key, lines).signedAdmissionTexts(), admissions);
-        QCOMPARE(JoinNotes::fromReplyLines(lines).accessRules, sent.accessRules);
-        QVERIFY(JoinNotes::fromReplyLines(lines).isDatabaseEmpty);
-        QVERIFY(!JoinNotes::fromReplyLines(admissions).isDatabaseEmpty);
+        QCOMPARE(JoinNotes::fromJoinReplyLines(lines).accessRules, sent.accessRules);
+        QVERIFY(JoinNotes::fromJoinReplyLines(lines).isDatabaseEmpty);
+        QVERIFY(!JoinNotes::fromJoinReplyLines(admissions).isDatabaseEmpty);
     }
 };
 

@@ -72,10 +72,10 @@ private Q_SLOTS:
     {
         NewCluster cluster;
         cluster.services = {u"nginx"_s, u"app"_s, u"backup.timer"_s};
-        QVERIFY(!startsAfterItsBackends(u"nginx"_s, cluster));
-        QVERIFY(startsAfterItsBackends(u"app"_s, cluster));
+        QVERIFY(!startsAfterItsDependencies(u"nginx"_s, cluster));
+        QVERIFY(startsAfterItsDependencies(u"app"_s, cluster));
         cluster.optionValues[u"compose"_s] = u"/srv/web"_s;
-        QVERIFY(!startsAfterItsBackends(u"app"_s, cluster));
+        QVERIFY(!startsAfterItsDependencies(u"app"_s, cluster));
     }
 
     void findsAndProbesARealPort()
@@ -88,7 +88,7 @@ private Q_SLOTS:
         QCOMPARE(found[0].address, server.serverAddress());
         QCOMPARE(found[0].port, server.serverPort());
 
-        const PortProbes probes = PortProbes::createNetworkProbes();
+        const PortProbes probes = PortProbes::createRealProbes();
         const QUrl address(u"tcp://127.0.0.7:%1"_s.arg(server.serverPort()));
         QCOMPARE(probes.tryConnect(address), PortProbes::ConnectResult::WaitsForRequest);
         QVERIFY(probes.passesHealthCheck(address));

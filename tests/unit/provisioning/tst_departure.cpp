@@ -15,7 +15,7 @@ class TestDeparture : public QObject
 {
     Q_OBJECT
 
-    using Force = Departure::ForceMode;
+    using Force = Departure::ForcedLeaveMode;
     std::unique_ptr<FakeSystemctl> m_systemctl;
     std::unique_ptr<ScriptedHost> m_host;
 
@@ -149,7 +149,7 @@ private Q_SLOTS:
         m_host->daemon.runs = false;
         m_host->storeVoters({"b"});
         QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
-        QVERIFY(!leave(Force::Unconditional).value().wasLastMachine);
+        QVERIFY(!leave(Force::EvenWithoutApproval).value().wasLastMachine);
         QVERIFY(hasLeft());
         QVERIFY(!isServiceStarted());
     }
@@ -173,7 +173,7 @@ private Q_SLOTS:
         m_host->write(u"config.yml"_s, yaml);
         m_host->daemon.script[u"let_go"_s]
             = [](const QCborMap &) { return ScriptedDaemon::error(u"refused"_s); };
-        QCOMPARE(errorOf(leave(Force::Unconditional)), ErrorCode::Refused);
+        QCOMPARE(errorOf(leave(Force::EvenWithoutApproval)), ErrorCode::Refused);
         m_host->daemon.script.clear();
         QVERIFY(leave().value().wasLastMachine);
     }
@@ -183,7 +183,7 @@ private Q_SLOTS:
         m_host->daemon.runs = false;
         m_host->storeVoters({"a"});
         QVERIFY(writeStateFile(m_host->config(), "commitment", "learner\n"));
-        QVERIFY(!leave(Force::Unconditional).value().wasLastMachine);
+        QVERIFY(!leave(Force::EvenWithoutApproval).value().wasLastMachine);
         QVERIFY(!isServiceStarted());
     }
 

@@ -109,8 +109,7 @@ private Q_SLOTS:
         config::Config config = type.configWith(host, {u"books"_s, u"broken"_s, u"spare"_s});
         config.drivers.back().runOn = drivers::RunOn::Others;
         QStringList reports;
-        QVERIFY(!handServicesBackToSystem(
-            config, [&reports](const QString &text) { reports += text; }));
+        QVERIFY(!returnServicesToOs(config, [&reports](const QString &text) { reports += text; }));
         QCOMPARE(type.calls.join(u", "_s),
             u"hand back books, hand back broken, verify books at 127.0.0.1, verify broken at 127.0.0.1"_s);
         QCOMPARE(reports.join(u", "_s),

@@ -67,16 +67,16 @@ private Q_SLOTS:
     {
         const ScriptedHost host(vip("10.0.0.100"));
         const KeepalivedRestartPolicy alone = beside({});
-        QVERIFY(alone.decide(host.config())
+        QVERIFY(alone.decideWhetherToRestart(host.config())
                     .shouldStartKeepalived); // An earlier release has left no record.
-        QVERIFY(alone.recordIfStoppedByClustd(host.config(), false));
-        QVERIFY(!alone.decide(host.config()).shouldStartKeepalived);
-        QVERIFY(
-            alone.decide(host.config()).explanation.contains(u"systemctl enable --now keepalived"));
-        QVERIFY(alone.recordIfStoppedByClustd(host.config(), true));
-        QVERIFY(alone.decide(host.config()).shouldStartKeepalived);
-        QVERIFY(
-            alone.decide(host.config()).explanation.contains(u"keepalived is enabled and started"));
+        QVERIFY(alone.recordWhetherKeepalivedStopped(host.config(), false));
+        QVERIFY(!alone.decideWhetherToRestart(host.config()).shouldStartKeepalived);
+        QVERIFY(alone.decideWhetherToRestart(host.config())
+                    .explanation.contains(u"systemctl enable --now keepalived"));
+        QVERIFY(alone.recordWhetherKeepalivedStopped(host.config(), true));
+        QVERIFY(alone.decideWhetherToRestart(host.config()).shouldStartKeepalived);
+        QVERIFY(alone.decideWhetherToRestart(host.config())
+                    .explanation.contains(u"keepalived is enabled and started"));
     }
 
     void returnsWithTheLastInstanceThatHasOneOfItsAddresses()
@@ -84,15 +84,18 @@ private Q_SLOTS:
         const ScriptedHost first(vip("10.0.0.100"));
         const ScriptedHost second(vip("10.0.0.101"));
         const ScriptedHost unrelated(vip("10.0.0.102"));
-        QVERIFY(beside({}).recordIfStoppedByClustd(first.config(), true));
-        QVERIFY(beside({first.config()}).recordIfStoppedByClustd(second.config(), false));
+        QVERIFY(beside({}).recordWhetherKeepalivedStopped(first.config(), true));
+        QVERIFY(beside({first.config()}).recordWhetherKeepalivedStopped(second.config(), false));
 
-        const auto early = beside({unrelated.config(), second.config()}).decide(first.config());
+        const auto early
+            = beside({unrelated.config(), second.config()}).decideWhetherToRestart(first.config());
         QVERIFY(!early.shouldStartKeepalived);
         QVERIFY2(
             early.explanation.contains(u"also claim 10.0.0.101"), qPrintable(early.explanation));
-        QVERIFY(beside({unrelated.config()}).decide(second.config()).shouldStartKeepalived);
-        const auto none = beside({}).decide(unrelated.config());
+        QVERIFY(beside({unrelated.config()})
+                    .decideWhetherToRestart(second.config())
+                    .shouldStartKeepalived);
+        const auto none = beside({}).decideWhetherToRestart(unrelated.config());
         QVERIFY(!none.shouldStartKeepalived && none.explanation.isEmpty());
     }
 };

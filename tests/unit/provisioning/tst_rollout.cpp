@@ -44,7 +44,7 @@ class TestRollout : public QObject
                     return change.handleRequest(q);
                 }});
         }
-        const RolloutCheckResult check = validateConfigOnTargets(targets,
+        const ConfigValidationResult check = validateConfigOnTargets(targets,
             {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())},
                 {u"key"_s, QString::fromLatin1(runner::JoinKey::generate().text())}});
         if (!check.refusals.isEmpty())
@@ -52,7 +52,7 @@ class TestRollout : public QObject
         Unfinished record(host(kOwn).file(), Unfinished::Kind::Apply);
         Result<void> done = confirm() ? runRollout(targets, check, record) : Result<void>();
         for (const auto &change : changes) {
-            if (const Result<void> finished = change->storeJoinKeyIfInstalled(); !finished)
+            if (const Result<void> finished = change->storeJoinKeyIfConfigInstalled(); !finished)
                 done = finished;
         }
         return done ? std::nullopt : std::optional(done.error().code);
@@ -114,7 +114,7 @@ private Q_SLOTS:
         const auto old = runner::JoinKey::generate();
         const config::MachineEntry gone{u"d"_s, QUrl(u"ws://d:3001"_s), std::nullopt};
         QVERIFY(storeJoinKey(*loaded.config, old, {old, {old.sign(gone, 4).signedText}}));
-        const QJsonObject offer = buildRolloutCheckRequest(loaded, true).value();
+        const QJsonObject offer = buildConfigValidationRequest(loaded, true).value();
         const auto key = runner::JoinKey::fromText(offer[u"key"_s].toString().toLatin1()).value();
         QVERIFY(key != old);
         const QStringList lines = offer[u"admissions"_s].toVariant().toStringList();
@@ -148,7 +148,7 @@ private Q_SLOTS:
         config::LoadOptions options;
         options.host = config::Host{{}, u"a"_s, {}};
         const auto before = host(kOwn).files();
-        QVERIFY(buildRolloutCheckRequest(config::loadConfig(host(kOwn).file(), options))
+        QVERIFY(buildConfigValidationRequest(config::loadConfig(host(kOwn).file(), options))
                     .value()
                     .contains(u"key"_s));
         QCOMPARE(host(kOwn).files(), before);
@@ -208,7 +208,7 @@ private Q_SLOTS:
         QCOMPARE(changedKeysIn({{u"changes"_s, lines}, {u"keys"_s, QCborArray{u"log"_s}}}),
             QStringList{u"log"_s});
         ConfigApplySession change(host(kOwn).file(), host(kOwn).daemon, nullptr);
-        const RolloutCheckResult check = validateConfigOnTargets(
+        const ConfigValidationResult check = validateConfigOnTargets(
             {{u"a"_s, QUrl(), true,
                 [&change](const QJsonObject &q) { return change.handleRequest(q); }}},
             {{u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(m_fresh.toBase64())}});

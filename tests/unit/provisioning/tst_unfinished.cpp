@@ -24,12 +24,12 @@ private Q_SLOTS:
         Unfinished record(host.file(), Unfinished::Kind::LeaveAll);
         record.setLine(u"clustd leave --all --sudo"_s);
         QVERIFY(Unfinished::allOf(host.file()).isEmpty());
-        QVERIFY(record.addValuesAndSave());
+        QVERIFY(record.saveProgress());
         QCOMPARE(Unfinished::allOf(host.file()).size(), 1);
         QCOMPARE(Unfinished::allOf(host.file()).constFirst().text(),
             u"'clustd leave --all' is unfinished on this machine; run 'clustd leave --all --sudo' "
             u"again to finish it"_s);
-        Unfinished::removeAllForConfigFile(host.file());
+        Unfinished::removeProgressFilesForConfig(host.file());
         QCOMPARE(host.files(), before);
     }
 

@@ -66,7 +66,7 @@ private Q_SLOTS:
 
         QString warning;
         const std::unique_ptr<QThread> client(QThread::create([&] {
-            warning = webPageMismatchWarning({u"127.0.0.1"_s, u"127.0.0.100"_s, port});
+            warning = warningIfWebPagesDiffer({u"127.0.0.1"_s, u"127.0.0.100"_s, port});
         }));
         QEventLoop loop;
         connect(client.get(), &QThread::finished, &loop, &QEventLoop::quit);
