@@ -260,7 +260,6 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
     const int left = reach ? reach->votersLeft(down) : 0;
     // N2: in naive mode whoever is left is active, alone too.
     const config::ElectionMode mode = m_facts.self.config.cluster.election;
-    const bool isNaive = mode == config::ElectionMode::Naive;
     if (mode == config::ElectionMode::Quorum && left < int(view.set->majority())) {
         answer.why = u"%1 of %2 voters would be left, %3 %4 needed"_s.arg(left)
                          .arg(view.set->size())
@@ -295,8 +294,7 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
         answer.isForWantOfMeans = true;
     } else if (best != succession.end()) {
         answer.master = text(best->id);
-        answer.why = isNaive ? u"first in election order among the remaining eligible machines"_s
-                             : u"first in election order among the remaining eligible machines"_s;
+        answer.why = u"first in election order among the remaining eligible machines"_s;
     } else if (reach && !reach->broken.empty()) {
         answer.why = u"no machine that may serve would reach a majority: "_s
             + control::brokenLinksText(reach->brokenLinks());
