@@ -393,19 +393,13 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
     }
 }
 
-/// Whether the server runs with a setting that is unsafe for synchronous replication: a
-/// `synchronous_commit` weaker than `on`, or a `recovery_min_apply_delay`. This can happen if
-/// replication became synchronous after the server was launched. The server then needs a restart,
-/// because clustd overrides both settings on the command line.
+/// Whether the server runs with a setting that is unsafe for synchronous replication. This can
+/// happen if replication became synchronous after the server was launched. The server then needs a
+/// restart, because clustd overrides such settings on the command line.
 bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 {
-    if (!m_synchronousCommitRule.isSynchronous() || m_hasSyncCommitOverrides)
-        return false;
-    const ServerConfig config = loadServerConfig();
-    const QString commit = config.value(u"synchronous_commit"_s).toLower();
-    const QString delay = config.value(u"recovery_min_apply_delay"_s);
-    return !(commit.isEmpty() || commit == u"on" || commit == u"remote_apply")
-        || !(delay.isEmpty() || delay.startsWith(u'0'));
+    return m_synchronousCommitRule.isSynchronous() && !m_hasSyncCommitOverrides
+        && isUnsafeForSynchronousReplication(loadServerConfig());
 }
 
 /// Restarts the replica if settings such as max_connections are below the primary's. PostgreSQL

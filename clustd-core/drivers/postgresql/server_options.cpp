@@ -90,4 +90,13 @@ QStringList describeSettingsLowerThanPrimary(const ServerConfig &config, const C
     return names;
 }
 
+bool isUnsafeForSynchronousReplication(const ServerConfig &config)
+{
+    const QString commit = config.value(u"synchronous_commit"_s).toLower();
+    const QString delay = config.value(u"recovery_min_apply_delay"_s);
+    const bool hasDelay
+        = std::ranges::any_of(delay, [](QChar digit) { return digit.digitValue() > 0; });
+    return hasDelay || !(commit.isEmpty() || commit == u"on" || commit == u"remote_apply");
+}
+
 } // namespace clustd::drivers

@@ -29,4 +29,7 @@ enum class ServerStartMode {
 [[nodiscard]] QStringList describeSettingsLowerThanPrimary(
     const ServerConfig &config, const ControlData &control);
 
+/// Whether @p config has a `synchronous_commit` weaker than `on`, or a `recovery_min_apply_delay`.
+[[nodiscard]] bool isUnsafeForSynchronousReplication(const ServerConfig &config);
+
 } // namespace clustd::drivers

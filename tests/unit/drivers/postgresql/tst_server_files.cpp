@@ -51,6 +51,19 @@ class TestServerFiles : public QObject
     }
 
 private Q_SLOTS:
+    void aDelayOrAWeakCommitIsUnsafeForSynchronousReplication()
+    {
+        const auto isUnsafe = [](const QByteArray &line) {
+            return isUnsafeForSynchronousReplication(ServerConfig::fromText(line + '\n'));
+        };
+        QVERIFY(!isUnsafe("work_mem = 8MB"));
+        QVERIFY(!isUnsafe("recovery_min_apply_delay = '0min'"));
+        QVERIFY(!isUnsafe("synchronous_commit = remote_apply"));
+        QVERIFY(isUnsafe("recovery_min_apply_delay = '1h'"));
+        QVERIFY(isUnsafe("recovery_min_apply_delay = '0.5h'"));
+        QVERIFY(isUnsafe("synchronous_commit = local"));
+    }
+
     void settingsAreReadAsTheServerReadsThem()
     {
         const QString file = write(u"postgresql.conf"_s,
