@@ -50,8 +50,8 @@ namespace detail {
 template <typename Row, typename... Value>
 consteval bool fieldsCoverAllRowMembers(const std::tuple<Field<Row, Value>...> & /*fields*/)
 {
-    // Aggregate initialization accepts at most one value per member. If Row accepts an extra value
-    // after the listed fields, it has a member that fields() omits.
+    // Detect a member that fields() omits, by trying to initialize Row with one value more than
+    // fields() lists. That compiles only if Row has another member.
     return requires
     {
         Row{std::declval<Value>()...};

@@ -407,8 +407,8 @@ void Departure::announceDeparture()
         const auto hasReceivedAnnouncement = [&] {
             const Result<control::ClusterStatus> remote = m_daemon.status(QUrl(row.uri));
             // Stop waiting if the peer does not answer the status request. The peer may be silent
-            // because it has already removed this machine. Otherwise, the announcement still
-            // reaches the peer over the link between the two daemons.
+            // because it has already removed this machine. If it has not done so yet, it still
+            // receives the announcement over the link between the two daemons.
             isListed = remote && remote->find(m_localMachineId) != nullptr;
             // Also stop waiting if the other machine raises the alarm that it cannot update its
             // configuration file. Ignore that alarm if it was raised before the announcement.

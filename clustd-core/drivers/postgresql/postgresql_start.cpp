@@ -51,7 +51,8 @@ ChildSpec PostgresqlDriver::makeToolChildSpec(const QStringList &argv) const
     // too, because it overrides every locale except "C".
     spec.environment = withEnvironment(
         spec.environment, {"LC_ALL=C.UTF-8", "LANGUAGE=", "PGPASSWORD=" + m_topology.password});
-    if (settings().ownerAccount) // libpq looks for certificates in the home directory.
+    // Set HOME to that of the database's user, because libpq looks for certificates there.
+    if (settings().ownerAccount)
         spec.environment
             = withEnvironment(spec.environment, settings().ownerAccount->environment());
     spec.account = settings().ownerAccount;

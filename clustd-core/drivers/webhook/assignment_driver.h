@@ -105,8 +105,8 @@ private:
     Instant m_assignmentUnconfirmedSince{};
     /// After the provider has accepted an assignment request, no other is sent before this time.
     Instant m_earliestResendAt{};
-    /// The end of the period of frequent rounds after this machine gains the address. These rounds
-    /// detect whether a delayed request from the previous master has moved the address back.
+    /// The driver polls the provider frequently until this time. A delayed request from the
+    /// previous master can move the address back shortly after this machine has gained it.
     Instant m_fastPollingUntil{};
     /// Until this time, start() in the same tenure fails without contacting the provider, because
     /// the provider has just refused a request. Repeated starts could exhaust its rate limit.
