@@ -1,5 +1,5 @@
-// The master approves the commands `leave` and `maintenance on` for all machines, one command at a
-// time (J4).
+// Before any machine runs `leave` or `maintenance on`, it asks the master for approval. The master
+// approves one command at a time (J4).
 
 #include "election/election_engine.h"
 #include "election/quorum.h"
@@ -58,10 +58,9 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
     if (request.machine == m_self.machine && !isDeparting(request.machine)) {
-        // The master must hand over to run this command. Wait until two heartbeat intervals have
-        // passed since the last approval for a peer. Until then, a delayed status message could
-        // make that peer look like an eligible successor, although it is leaving or entering
-        // maintenance.
+        // The master itself wants to leave or enter maintenance, so it needs a successor. If it has
+        // just approved such a command for a peer, wait two heartbeat intervals. A delayed status
+        // message could still show that peer as eligible, and the master might hand over to it.
         if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
             return {Verdict::Pending, "a command for another machine is in progress"};
         HandOverAsked handOver;

@@ -51,8 +51,8 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
     std::optional<ExitCode> failure;
     const auto isFinished = [&] {
         if (!last.session || !last.answer) {
-            // A user who has no token file and cannot read the cluster secret needs the daemon's
-            // Unix socket. Wait until the daemon has created that socket, or until the timeout.
+            // Wait for the daemon's Unix socket to appear if it is this user's only way to connect.
+            // The other ways need a token file or read access to the cluster secret.
             if (arguments.tokenFile().isEmpty() && !end.hasExpired() && whyUserMayNotAsk(arguments))
                 return false;
             auto session = ControlSession::make(arguments);
@@ -68,8 +68,8 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
         last.isReached = statusMeetsWaitGoal(*last.answer, wait.goal);
         return last.isReached;
     };
-    // The caller needs either a control session or an error. If the wait timed out before the
-    // first attempt to open a session, poll once more to make that attempt.
+    // If the wait timed out while the Unix socket was missing, isFinished() may never have tried to
+    // connect. Call it once more, so that the caller gets either a session or an error.
     if (!provisioning::waitUntil(isFinished, wait.timeout) && !last.session)
         static_cast<void>(isFinished());
     if (failure)

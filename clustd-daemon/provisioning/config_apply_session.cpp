@@ -132,9 +132,8 @@ Result<void> ConfigApplySession::installProposedConfig()
         return {};
     if (m_previousRevisionContent)
         runner::restoreRevisionFile(m_proposedConfig, *m_previousRevisionContent);
-    // Restore the previous configuration. If the reload above got no reply, the daemon may be using
-    // the new configuration. In that case, the rollback is certain only once the daemon has
-    // reloaded the restored file.
+    // Restore the previous configuration, and return Refused if that succeeds. A reload that got no
+    // reply may still have taken effect, so a second reload must then confirm the rollback.
     Error why = reloaded.error();
     const bool mayBeInForce = why.code == ErrorCode::Timeout || why.code == ErrorCode::Unreachable;
     const bool isRestored = isProposedConfigAlreadyInFile()
@@ -172,13 +171,13 @@ Result<void> ConfigApplySession::rollBackConfig(const QByteArray &previous)
     if (!isProposedConfigAlreadyInFile())
         return reloadAfter(restoreConfigAndBackupFiles());
     const QByteArray record = m_previousRevisionContent.value_or(QByteArray());
-    // There is nothing to undo if no daemon runs, or if the daemon was already using the proposed
-    // configuration before this `apply` began.
+    // `record` identifies the configuration that the daemon used before this `apply`. There is
+    // nothing to undo if that is already the proposed configuration, or if no daemon runs.
     if (!m_daemon.isRunning() || runner::isRevisionRecordOfConfig(record, m_proposedConfig))
         return {};
-    // Accept `previous` only if it is the configuration that this machine used before this `apply`.
-    // Another machine sent `previous`, and must not be able to choose the commands that root runs
-    // here.
+    // The user has overwritten the old configuration here, so `previous` is another machine's copy.
+    // Accept the copy only if it matches the configuration that this machine used before. Otherwise
+    // the other machine could choose the commands that root runs here.
     const config::Loaded restored = config::parseConfig(previous, m_configFilePath);
     if (!restored.config || restored.config->cluster.id != m_proposedConfig.config->cluster.id
         || !runner::isRevisionRecordOfConfig(record, restored))
@@ -214,9 +213,8 @@ Result<void> ConfigApplySession::storeJoinKeyIfConfigInstalled() const
         = runner::JoinKey::fromText(m_configCheckRequest[u"key"_s].toString().toLatin1());
     if (!m_isProposedConfigInstalled || !key)
         return {};
-    // Add the admissions that `clustd apply` sent to this machine's list of applied admissions, so
-    // that the runner does not apply them again. The new configuration already includes those joins
-    // and departures.
+    // Store the request's admissions as already processed, so that the runner does not repeat them.
+    // The new configuration already includes those joins and departures.
     const runner::Admissions storedAdmissions = runner::Admissions::readFrom(*key, config.stateDir);
     const runner::Admissions all(*key,
         storedAdmissions.signedAdmissionTexts()

@@ -7,7 +7,8 @@
 #include <chrono>
 #include <functional>
 
-/// Helpers for the commands that set up this machine. Thread: main; all block.
+/// Helpers for the commands that set up this machine.
+/// Thread: main. All of these functions block.
 namespace clustd::provisioning {
 
 /// A callback that shows the user a progress message about a running or completed step.

@@ -428,8 +428,8 @@ void PostgresqlDriver::scheduleStaggeredRestart(const QString &why)
         bindToCurrentStep([this, why] { restartIfAllReplicasAreStreaming(why); }));
 }
 
-/// Restarts this replica only if all replicas are streaming. A setting that prevents the server
-/// from starting then cannot take all replicas down.
+/// Restarts this replica only if all replicas are streaming. If a bad setting makes restarts fail,
+/// this check keeps the remaining replicas running.
 void PostgresqlDriver::restartIfAllReplicasAreStreaming(const QString &why)
 {
     if (m_step != Step::RunningAsReplica || isPaused() || m_topology.master.isEmpty())
