@@ -16,7 +16,7 @@ struct FirstCopy
 
     /// Whether the database holds no data worth keeping.
     [[nodiscard]] bool isEmpty() const { return databaseId == 0 && position.token == Term{}; }
-    /// Whether this database and @p other both hold data and are unrelated.
+    /// Whether this copy and @p other belong to different databases. False if either ID is 0.
     [[nodiscard]] bool isUnrelatedDatabase(const FirstCopy &other) const
     {
         return databaseId != 0 && other.databaseId != 0 && databaseId != other.databaseId;

@@ -30,9 +30,10 @@ void ServiceFailureTracker::recall(const storage::Journal &journal)
             continue;
         const EventKind kind = control::kindOf(*it);
         const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
-        // Skip a Fencing event whose failure was never stored. This happens if the guard died and
-        // the daemon was killed just after it wrote the event. The search continues backwards to
-        // the event that made this machine the active master, and then stores the failure.
+        // A Fencing event normally ends this backward search, because its failure is already
+        // stored. However, the daemon may have been killed after writing the event and before
+        // storing the failure, for example when the guard died. In that case, continue to the
+        // earlier Active event, where noteLoss() stores the missing failure.
         const QDateTime recordedUntil = m_settings.current().failures.until();
         if (kind == EventKind::Fencing && !(recordedUntil.isValid() && recordedUntil >= time))
             continue;

@@ -17,7 +17,8 @@ namespace clustd::daemon {
 [[nodiscard]] Result<provisioning::NewCluster> readRequestedCluster(
     const Arguments &arguments, int port);
 
-/// Returns the machine that --address names, or an empty Member without that option. Errors: Usage.
+/// Returns the machine that --address names. If the option is not given, returns an empty Member.
+/// Errors: Usage.
 [[nodiscard]] Result<provisioning::Member> readRequestedMember(
     const Arguments &arguments, int port);
 

@@ -100,9 +100,9 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());
     const QStringList lines = toStringListFromCbor(data->value(u"admissions"_s));
-    // Verify the configuration against its signature in the field "seal". The configuration
-    // contains commands that root runs. The inviting machine's daemon relayed the configuration,
-    // and that daemon is exposed to the network.
+    // Verify the configuration against its signature in the field "seal", because root will run the
+    // commands in it. The inviting machine's daemon, which relayed the configuration, faces the
+    // network and could have been compromised.
     if (m_joinKey->signJoinConfig(answer.yaml, lines)
         != data->value(u"seal"_s).toString().toLatin1())
         return tl::unexpected(wire::ResponseError{u"refused"_s,

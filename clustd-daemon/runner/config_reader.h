@@ -34,8 +34,10 @@ public:
     /// requests arrive during a read, only the last one is answered.
     void read(const runner::ReadConfig &request);
     /// Accepts the configuration that was just read, so that latest() returns it. @p requestedAt
-    /// identifies the read request by its timestamp. Returns false and changes nothing if the last
-    /// read was for another request, failed or was a dry run, or if a new read is in progress.
+    /// identifies the read request by its timestamp. Returns false and changes nothing if:
+    /// - The last read was for another request.
+    /// - The last read failed or was a dry run.
+    /// - A new read is in progress.
     [[nodiscard]] bool accept(Instant requestedAt);
     /// Records that the drivers of the last accepted configuration have replaced the previous
     /// drivers.
@@ -46,9 +48,9 @@ public:
     /// Returns the configuration that is in effect. This is latest(), except that keys that need a
     /// restart keep their startup values, and the drivers are the ones now in use.
     [[nodiscard]] config::Config inForce() const;
-    /// Returns the drivers of the last accepted configuration. Returns nothing if the guard's fence
-    /// plan cannot hold both these drivers and the running ones. The plan needs both sets while one
-    /// replaces the other.
+    /// Returns the drivers of the last accepted configuration, or nothing if they were refused.
+    /// While new drivers replace old ones, the guard needs one fence plan that covers both sets.
+    /// The new drivers are refused if that plan cannot be built, for example if it is too large.
     [[nodiscard]] std::optional<DriverConfigs> latestDrivers() const;
     /// Returns the content of drivers.json, which names the drivers of the last accepted
     /// configuration. When clustd next starts, it uses that file to find leftover driver processes.
@@ -74,8 +76,9 @@ private:
     };
     /// Parses and checks the configuration file. Runs on the worker thread.
     ///
-    /// @p replaced holds the list of running drivers, and the list from a pending reload if there
-    /// is one. The new drivers must fit into the guard's fence plan together with each list.
+    /// @p replaced holds the driver lists that the file's drivers may have to replace: the running
+    /// drivers, and those of a pending reload, if any. For each list, this function checks that one
+    /// fence plan can cover both that list and the file's drivers.
     [[nodiscard]] static ReadResult parseAndCheckConfigFile(const runner::ReadConfig &request,
         const config::Loaded &latest, const std::vector<DriverConfigs> &replaced,
         const drivers::ProcessScope &scope);

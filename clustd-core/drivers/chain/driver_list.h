@@ -33,8 +33,8 @@ public:
     [[nodiscard]] std::vector<ManagedDriver *> at(RunOn placement) const;
     [[nodiscard]] RunOn placeOf(const DriverConfig &driver) const;
     [[nodiscard]] const ProcessScope &scope() const { return m_processScope; }
-    /// Records whether this machine is master. Promotable drivers, such as databases, count as
-    /// RunOn::Master on the master, and as RunOn::All on any other machine.
+    /// Moves the promotable drivers, such as databases, to the group RunOn::Master if @p isMaster
+    /// is true, and to RunOn::All otherwise. It starts and stops nothing.
     void moveRole(bool isMaster) { m_isMaster = isMaster; }
     [[nodiscard]] bool isRoleHere() const { return m_isMaster; }
 
@@ -47,8 +47,8 @@ public:
     /// Creates, updates and deletes the drivers of one `run_on` group to match the configuration
     /// from setFile(). Drivers that the reload removes or restarts must already be inactive.
     ///
-    /// Returns true if the caller must stop the new drivers first, because their services may
-    /// already be running outside clustd's control.
+    /// Returns true if the service of a newly created driver may already be running outside
+    /// clustd's control. The caller must then stop that service before starting the driver.
     bool change(RunOn placement);
 
     /// Builds the fence plan. The plan covers the existing drivers, the drivers that a reload is

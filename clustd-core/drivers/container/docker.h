@@ -50,9 +50,8 @@ public:
 
     /// Lists the driver's containers, running or not, in order of creation. This is normally also
     /// dependency order, because Compose creates a container after those in its `depends_on`.
-    /// @param known container IDs from an earlier call. If a container or its project is renamed,
-    /// it no longer matches the driver's settings. It is still listed if it is in @p known and is
-    /// running.
+    /// @param known container IDs from an earlier call. Running containers with these IDs are
+    /// always listed, so that renaming a container or its project does not hide the container.
     void listContainers(const QStringList &known, const ListCallback &then);
     /// Finds the Compose options with which the project's existing containers were created. The
     /// result is empty if Compose finds the project's files without any option.
