@@ -10,15 +10,14 @@
 /// election through etcd share these functions.
 namespace clustd::election {
 
-/// Checks whether this machine can begin the requested handover of the master role. Returns the
-/// reason why it cannot, or an empty string if it can.
+/// Returns the reason why this machine cannot hand over its mandate (its tenure as master) now, or
+/// an empty string if it can.
 /// @param situation the current election state of this machine
 [[nodiscard]] std::string mandateRefusal(
     const HandOverAsked &requested, const Situation &situation, const NodeId &self, bool isPaused);
 
-/// Whether a master that steps down asks another machine to take over. Returns false only if clustd
-/// is shutting down while the cluster is paused: a shutdown must not move the master role during a
-/// pause (C4).
+/// Returns true if a master that steps down should name a successor. It always should, unless it is
+/// shutting down while the cluster is paused (rule C4).
 [[nodiscard]] constexpr bool callsSuccessor(HandOverReason reason, bool isPaused)
 {
     return !isPaused || reason != HandOverReason::Shutdown;

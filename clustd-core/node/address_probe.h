@@ -48,7 +48,8 @@ private:
     {
         QHostAddress address;
         QString driverName;
-        /// The configuration key that holds the virtual IP in the driver's entry.
+        /// The name of the setting that holds `address` in the configuration of driver
+        /// `driverName`.
         QString configKey;
         /// A checksum of the configured virtual IP. It is compared with the checksum that the
         /// master reports, to verify that both machines have the same address configured.

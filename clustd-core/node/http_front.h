@@ -48,8 +48,8 @@ private:
     Alarms &m_alarms;
     http::Server m_server;
     std::optional<Instant> m_dueAt; ///< When to retry listening on a port that was in use.
-    /// True while this machine may still be recovering lost election state (rule V4). Once false,
-    /// it stays false, which saves an expensive query of the election.
+    /// Caches whether this machine is still recovering lost election state (rule V4), because
+    /// `election.view()` is expensive. A machine recovers only once, so false is final.
     bool m_isRecovering = true;
 };
 

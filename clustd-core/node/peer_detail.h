@@ -60,8 +60,9 @@ struct PeerDetail
     /// True if the sender stops on purpose, so that its peers do not report it as missing.
     bool isShuttingDown = false;
     bool usesOldSecret = false;
-    /// True if the sender waits for an election because a reload has added a database or changed
-    /// its data directory. Such a change requires a new election (rule D9).
+    /// True if a reload on the sender has added a database or changed its data directory, and no
+    /// master has been elected since. An election is needed because another machine may have the
+    /// newest copy of that data (rule D9).
     bool needsElectionForNewDatabase = false;
     /// True if the sender is master and synchronous replication is confirmed to be in effect.
     bool isSyncReplicationActive = false;

@@ -45,8 +45,8 @@ KeepalivedRestartPolicy::KeepalivedRestartPolicy(
 Result<void> KeepalivedRestartPolicy::recordWhetherKeepalivedStopped(
     const config::Config &config, bool hasEnded) const
 {
-    // Count keepalived as stopped by clustd even if another instance on this host stopped it. This
-    // instance may be the last to leave, and must then restart keepalived.
+    // Record "ended" if this clustd instance has stopped keepalived, or if another instance on this
+    // host may have. Whichever instance leaves last needs that record to restart keepalived.
     const bool isEnded = hasEnded
         || std::any_of(m_otherInstanceConfigs.begin(), m_otherInstanceConfigs.end(),
             [this](const auto &other) {

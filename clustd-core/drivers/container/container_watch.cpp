@@ -152,9 +152,9 @@ bool ContainerDriver::scheduleContainerRestart(const Container &container, const
     const std::chrono::milliseconds pause
         = kFirstRestartDelay * (1 << std::min(tries++, kBackOffExponentMax));
     m_restartingIds += container.id;
-    // This signal adds `docker stop` to the fence plan, so that the guard can stop the restarted
-    // container before its PID is known. Emit it before the delay, to give the guard time to
-    // receive the plan.
+    // This signal adds `docker stop` to the fence plan. The guard needs that command until it knows
+    // the container's new PID. Emit the signal now, so that the plan has time to reach the guard
+    // before the container restarts.
     Q_EMIT runningChanged();
     QTimer::singleShot(pause, this, m_pendingCallbacks.whileOn([this, container] {
         // Do not restart the container if the master's lease has expired. The container may have
@@ -219,8 +219,6 @@ void ContainerDriver::stopStrayContainers(const Containers &running)
     m_isStoppingStrayContainers = true;
     stopContainers(running);
 }
-
-// ---- check
 
 void ContainerDriver::check(const Activation &activation, Done done)
 {

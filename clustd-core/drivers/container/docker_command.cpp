@@ -31,8 +31,9 @@ QString homeDirectory()
     return user ? QFile::decodeName(user->pw_dir) : u"/"_s;
 }
 
-/// Returns true if the Docker engine is managed by systemd and has run since boot. In that case,
-/// clustd avoids socket activation, which would restart an engine that an operator has stopped.
+/// Returns true if systemd manages the Docker engine and the engine has started at least once since
+/// boot. An operator may have stopped it since then. The caller must check for that, because a
+/// Docker command would start the engine again through socket activation.
 bool hasEngineRunUnderSystemd(const QByteArray &host)
 {
     return (host == "unix:///var/run/docker.sock" || host == "unix:///run/docker.sock")
@@ -62,7 +63,7 @@ ChildSpec localEngineCommand(const QStringList &argv)
 struct ComposeVersionCache
 {
     QMutex mutex;
-    /// The path and change time of the `docker-compose` file whose version was recorded.
+    /// The path and change time of the `docker-compose` executable that `majorVersion` belongs to.
     QString executableFingerprint;
     std::optional<int> majorVersion;
 };
@@ -141,9 +142,9 @@ ChildSpec composeCommand(const QString &directory, const QStringList &arguments)
     return spec;
 }
 
-/// Builds a command that lists a project's container IDs in all profiles. Compose 1 includes all
-/// profiles by default. Compose 2 gets extra options, which versions before 2.21 reject, so the
-/// command falls back to a plain `ps`.
+/// Builds a command that lists a project's container IDs in all profiles. A plain `ps` does this in
+/// Compose 1. For Compose 2, the command first tries `ps` with `--profile` and `--orphans`. If that
+/// fails, as it does before version 2.21, the command runs a plain `ps`.
 ChildSpec composeContainerIdsCommand(const QString &directory, const QStringList &options)
 {
     if (!hasComposeV2OrLater())

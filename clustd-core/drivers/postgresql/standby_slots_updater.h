@@ -7,11 +7,12 @@
 
 namespace clustd::drivers {
 
-/// Maintains `synchronized_standby_slots` on a primary whose replicas synchronize its logical slots
-/// (PostgreSQL 17). A value that the user has set is left unchanged.
-/// The setting withholds a change from logical subscribers until all streaming replicas have it.
-/// Without it, a subscriber could get ahead of the replica that is promoted in a failover. It would
-/// then miss the new primary's first writes (PostgreSQL 17 manual, 29.3).
+/// Keeps `synchronized_standby_slots` up to date on a primary whose replicas synchronize its
+/// logical slots (PostgreSQL 17). This setting withholds a change from logical subscribers until
+/// all streaming replicas have it. Without it, a subscriber could get ahead of the replica that is
+/// promoted in a failover, and miss the new primary's first writes (PostgreSQL 17 manual, 29.3).
+///
+/// If the user has set a value, this class leaves it unchanged.
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.
