@@ -6,8 +6,8 @@ namespace clustd::node {
 
 Revision Revision::withAgeIncreasedBy(Duration span) const
 {
-    // Limit the age so that the addition cannot overflow. The age may come from another machine and
-    // can have any value.
+    // The upper limit for ageMs, so that adding `span` to it cannot overflow. ageMs may come from
+    // another machine and can have any value.
     constexpr std::int64_t kAgeMaxMs = std::int64_t{1} << 50;
     return {configFingerprint,
         std::clamp<std::int64_t>(ageMs, 0, kAgeMaxMs) + span / std::chrono::milliseconds(1),

@@ -100,9 +100,10 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
         [this](const DriverConfig &driver) {
             return std::none_of(
                 m_drivers.begin(), m_drivers.end(), [&driver](const DriverConfig &old) {
-                    // Skip the preflight check of a driver that the reload does not restart. Do
-                    // check a changed driver that has no processes, such as a virtual IP, because
-                    // such a driver applies new settings without a restart.
+                    // Returns true if the driver needs no preflight check, because the reload keeps
+                    // it running (goesOn()). A driver without processes, such as a virtual IP,
+                    // keeps running even when its settings change. Such a driver therefore skips
+                    // the check only if its settings are unchanged.
                     return goesOn(old, driver)
                         && (driver.type->hasProcesses() || old.own == driver.own);
                 });

@@ -34,15 +34,14 @@
 namespace clustd::drivers {
 
 /// Runs a PostgreSQL server as a child process: the primary on the master, and a replica on every
-/// other machine. As with PromotableDriver, start() on the master promotes the running server.
+/// other machine. The server normally starts as a replica, and start() on the master promotes it.
 ///
 /// When this machine stops being master, the server is shut down cleanly, which sends all WAL to
 /// the replicas. The server then starts as a replica. Fencing kills the server, so its next start
 /// is a crash recovery.
 ///
-/// A primary starts directly as a primary again in two cases: within the same tenure, and after a
-/// clean stop of the whole cluster. This preserves its unlogged tables, which a start as a replica
-/// would empty.
+/// A start as a replica empties unlogged tables. To preserve them, a former primary starts as a
+/// primary in two cases: within the same tenure, and after a clean stop of the whole cluster.
 class PostgresqlDriver final : public ExecDriver
 {
     Q_OBJECT
@@ -124,10 +123,11 @@ private:
     {
         return m_currentStepAction.whileOn(then);
     }
-    /// Makes actions such as start() and stop() wait until an operation on the server or its data
-    /// has ended. Returns the callback with which the operation must report its end.
-    /// @param then runs at that end, before any waiting action. It is skipped if the operation was
-    /// aborted.
+    /// Marks the beginning of a blocking operation, such as launching the server or running a tool
+    /// on its data. Calls such as start() and stop() are queued until the operation ends.
+    /// @param then runs when the operation ends, before the queued call. It is skipped if the
+    /// operation was aborted.
+    /// @return the function that the caller must call when the operation ends
     template <typename Then> [[nodiscard]] auto beginBlockingOperation(Then then)
     {
         m_isBlockingOperationRunning = true;
@@ -255,7 +255,7 @@ private:
 
     Step m_step = Step::StoppedOrFailed;
     Instant m_primarySince{}; ///< When the server last became the primary.
-    /// Cancels the pending callbacks and timers of the current step when m_step changes.
+    /// Tracks the callbacks and the timer that belong to m_step. setStep() cancels them.
     PendingAction m_currentStepAction;
     /// Holds the completion callback of the action in progress, such as start() or stop().
     PendingAction m_runningAction;
@@ -273,12 +273,13 @@ private:
     // The local server
     /// pg_control as it was read before the server's last start.
     std::optional<ControlData> m_controlData;
-    /// The write history and WAL position of a database that clustd has never run, as found by
-    /// inspectInSingleUserMode(). Empty if no inspection was needed.
+    /// The write history that inspectInSingleUserMode() read from the database; the WAL position is
+    /// left at 0. Empty if no inspection was needed. Only a database that is new to clustd is
+    /// inspected, because clustd has no record of its history.
     std::optional<LocalDataPosition> m_inspectedDataPosition;
-    /// The database's system identifier if inspectInSingleUserMode() found user data or a write
-    /// history; otherwise 0. The election receives it as DataCopy::origin, and uses it to recognize
-    /// unrelated databases.
+    /// The database's system identifier, with which the election tells unrelated databases apart.
+    /// It is 0 if the database has not been inspected or is empty (no user data and no write
+    /// history).
     quint64 m_systemIdIfNotEmpty = 0;
     /// The end of the WAL that was on disk before the server's last start.
     std::optional<quint64> m_walEndBeforeServerStart;
@@ -295,7 +296,8 @@ private:
     /// True if clustd raised settings such as max_connections to the primary's values when it
     /// started the replica.
     bool m_areLimitsRaisedToMatchPrimary = false;
-    /// True while restartWithConfiguredSettings() is restarting the newly promoted server.
+    /// True while a newly promoted server restarts to reset raised limits, such as max_connections,
+    /// to their configured values. See m_areLimitsRaisedToMatchPrimary.
     bool m_isRestartingToResetSettings = false;
     /// The election term in which restartWithConfiguredSettings() last restarted the server. It
     /// limits these restarts to one per term.
