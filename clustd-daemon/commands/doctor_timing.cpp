@@ -33,8 +33,8 @@ QString whyFailoverCannotBeFaster(const config::Config &config)
     return {};
 }
 
-/// Advises raising `failover_within` if heartbeats have been too late; otherwise returns nothing.
-/// The threshold is half of the longest stall that the cluster tolerates without a failover.
+/// Advises raising `failover_within` if the worst heartbeat delay exceeds half of the tolerated
+/// stall. The tolerated stall is the longest delay that causes no failover.
 std::optional<Finding> adviseLongerFailoverTimeout(const control::ClusterStatus &status)
 {
     std::chrono::microseconds worst{};

@@ -71,8 +71,8 @@ private:
         /// The containers run, but the configured health check has not succeeded yet.
         AwaitingHealthCheck,
         Up,
-        /// The driver has reported that the service ended. An operator may start the containers
-        /// again.
+        /// The driver has reported that the service ended, but still watches the containers. If an
+        /// operator starts them again, the driver returns to `Up`.
         ServiceExited,
         Stopping,
         Down
@@ -136,20 +136,19 @@ private:
     Docker m_docker;
     DockerEvents m_dockerEvents;
     OriginalRestartPolicies m_restartPolicies;
-    /// The lock for creating the project's containers. A preflight check also creates missing
-    /// containers, but only if it gets this lock. The driver holds the lock while it prepares a
-    /// start and while the cluster is paused.
+    /// Keeps preflight checks from creating containers while the driver prepares a start. The
+    /// driver also holds this lock while the cluster is paused, because an operator may then be
+    /// changing the containers by hand.
     ComposeProjectLock m_projectLock;
     ContainerProcesses m_processes;
     Containers m_containers; ///< The containers as Docker last described them.
-    /// IDs of the containers in the tenure's first fence plan, as recorded by addFence(). If the
-    /// start finds the same containers, it need not send the guard a new plan.
+    /// IDs of the containers in the fence plan that the guard received before start() was called.
+    /// The driver can skip updating that plan if Docker still lists the same containers.
     mutable QStringList m_containerIdsAlreadyInFencePlan;
 
     Step m_step = Step::Unknown;
     PendingAction m_pendingStartOrStop; ///< The start or stop in progress.
     /// Tracks the pending callbacks from Docker and from timers, so that they can be cancelled.
-    /// They are cancelled whenever a start or stop begins or ends, except after a successful start.
     PendingAction m_pendingCallbacks;
     Activation m_activation;
     bool m_isDockerStartInFlight
@@ -166,8 +165,8 @@ private:
     Instant m_startDeadline{};
     /// True once the current start has tried to create the missing containers.
     bool m_hasTriedCreatingContainers = false;
-    /// True once the current start has checked whether containers with `network_mode: service:NAME`
-    /// must be recreated. See Docker::repairSharedNetworkNamespaces().
+    /// True once the current start has checked that each container with `network_mode: service:X`
+    /// is on the network of the Compose service X. See Docker::repairSharedNetworkNamespaces().
     bool m_areServiceNetworksChecked = false;
     /// The reason why the most recent health check failed while the containers were starting.
     QString m_startupCheckFailure;
@@ -184,8 +183,8 @@ private:
         = false; ///< True if a container was created or started during the stop.
     /// True while the driver is stopping containers that someone started without clustd.
     bool m_isStoppingStrayContainers = false;
-    /// True if start() interrupted a stop of containers that were running without clustd's
-    /// permission. The driver must finish that stop before it starts any container.
+    /// True if start() was called while the driver was stopping stray containers (those started
+    /// without clustd). The driver must finish stopping them before it starts any container.
     bool m_mustFinishStopBeforeStart = false;
     bool m_shouldLeaveContainersRunning = false;
     /// True if the cluster was paused at the last poll. The driver uses this to detect the end of a

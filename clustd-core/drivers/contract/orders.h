@@ -6,12 +6,11 @@
 #include <tuple>
 #include <variant>
 
-/// The commands that the daemon sends to the drivers, except for start and stop. The runner passes
-/// each command to MachineDrivers::tell().
+/// The commands that the daemon sends to the drivers, except for start and stop.
 ///
-/// By default, MachineDrivers forwards a command to Driver::take() of every driver. Drivers ignore
-/// commands that do not apply to them. The exceptions are Pause, ReadData, PrepareStop,
-/// AwaitElection and LetGo, which MachineDrivers::handle() executes itself.
+/// MachineDrivers itself executes Pause, ReadData, PrepareStop, AwaitElection and LetGo. It
+/// forwards the other commands to every driver's take() function. A driver ignores the commands
+/// that do not apply to it.
 namespace clustd::drivers {
 
 /// Tells the drivers whether an operator has paused the cluster (rule C4). While it is paused,
@@ -43,8 +42,9 @@ struct RebuildCopy
 {
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
-/// Tells the drivers whether an election may still make this machine master. While `isOn` is true,
-/// the drivers that run only on non-masters (`run_on: others`) are not started.
+/// Delays the start of the drivers that run only on non-masters (`run_on: others`) while `isOn` is
+/// true. The daemon turns this on at startup, because this machine may be about to become master.
+/// The delay ends once there is a master, or after twice `failover_within`.
 struct AwaitElection
 {
     bool isOn = false;

@@ -45,7 +45,8 @@ struct RoleTransition
     /// True if the transition fences the service. The service is then not asked for its state, and
     /// it is stopped if it cannot be demoted.
     bool isPartOfFencing = false;
-    /// True if the service can report whether it is promoted, and has not been asked yet.
+    /// True if the next step may be QueryServiceState. Always false for a service that cannot
+    /// report its state. Cleared after the query, so that a transition queries at most once.
     bool canQueryState = false;
     bool hasDemoteFailed = false;
     bool hasStopSucceeded = false;
