@@ -26,7 +26,8 @@ public:
     JoinCoordinator(const OwnMachine &self, const mesh::Mesh &mesh, EventLog &events,
         MembershipApprovals &approvals, const Setup &setup);
 
-    /// Whether @p name identifies a valid join token.
+    /// Returns true if this daemon knows the join token, and the token has not expired.
+    /// @param name the token's random identifier
     [[nodiscard]] bool isInvited(const std::string &name) const;
     void handleInviteRequest(
         const serving::Invited &invited, const serving::Asker &asker, const serving::Reply &reply);
@@ -36,22 +37,23 @@ public:
     /// Returns the admissions that this machine sends to its peers.
     [[nodiscard]] const QStringList &admissions() const { return m_admissions; }
     /// Stores @p lines as the admissions to send to peers. Returns true if they have changed.
-    /// @param hasKey whether the runner has the join key, with which it verifies admissions. When
-    /// this changes, the peers' admissions are forwarded to the runner again.
+    /// @param hasKey whether the runner has the join key. The runner cannot verify admissions
+    /// without it, so a change makes hear() forward earlier admissions again.
     bool setAdmissions(const QStringList &lines, bool hasKey);
-    /// Forwards new admissions from a peer's status to the runner, which verifies their signatures.
-    /// It is therefore safe to pass the status of a peer that is not a member.
+    /// Handles the peer detail received from another machine: forwards its new admissions to the
+    /// runner. The sender need not be a member, because the runner verifies every signature.
     void hear(const QCborMap &detail);
-    /// Updates the alarm `single-voter`. It warns that a cluster created by `clustd init` still has
-    /// only one voter, and therefore cannot fail over (rule S7).
+    /// Tells @p alarms to raise or clear `single-voter`. This alarm warns that a cluster created by
+    /// `clustd init` still has only one voter, and therefore cannot fail over (rule S7).
     void tell(const election::View &view, Alarms &alarms) const;
 
 private:
     void acceptOrRefuseJoin(const QString &invitation, const serving::Joiner &joiner,
         const control::ClusterStatus &cluster, const JoinConfig &handout,
         const serving::Reply &reply);
-    /// Sends the configuration to the joining machine, unless another machine has used the same
-    /// join token in the meantime.
+    /// Sends the configuration to the joining machine. Refuses the join instead if the join token
+    /// has expired or another machine has used it.
+    /// @param invitation the join token's identifier
     void sendConfig(const QString &invitation, const serving::Joiner &joiner, const QString &id,
         const QCborMap &data, const serving::Reply &reply);
     [[nodiscard]] bool isJoinTokenUsable(
@@ -75,8 +77,8 @@ private:
     serving::Invitations m_joinTokens;
     QStringList m_admissions;
     QSet<QString> m_forwardedAdmissions;
-    /// m_forwardedAdmissions is cleared when it is full, but at most once a minute. This is the
-    /// earliest time for the next clearing.
+    /// The earliest time at which a full m_forwardedAdmissions may be cleared. Limits the clearing
+    /// to once a minute.
     Instant m_nextAdmissionPurgeAt = Instant::min();
     bool m_hasJoinKey = false;
     QObject m_portProbeOwner; ///< The parent of the timers and sockets that probe ports.

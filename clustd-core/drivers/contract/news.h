@@ -39,7 +39,7 @@ struct ReadyToStop
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
-/// The result of the preflight check for the drivers of a new configuration file.
+/// The result of the preflight check for the drivers of a freshly reloaded configuration.
 /// `missingPrerequisites` is empty if the check passed.
 struct FreshExamined
 {

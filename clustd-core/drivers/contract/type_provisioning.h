@@ -106,7 +106,7 @@ public:
     [[nodiscard]] virtual std::unique_ptr<LocalData> createLocalDataAccess(
         const DriverConfig &driver, const ProcessScope &scope) const;
 
-    // Preflight checks that depend on how the machines reach each other.
+    // The next hooks check that a driver's addresses suit the cluster's network.
 
     /// Checks that the driver does not manage this machine's own cluster address, through which the
     /// other machines reach it.
@@ -126,7 +126,8 @@ public:
     /// Returns the systemd drop-in that clustd's unit needs for this driver type, if any. `clustd
     /// init` and `clustd join` install it before they start clustd.
     [[nodiscard]] virtual std::optional<SystemdDropIn> systemdDropIn() const;
-    /// Cleans up after clustd has started and has taken the service over.
+    /// Cleans up after clustd has taken the service over from the operating system. For example,
+    /// the PostgreSQL hook clears the failed state of the distribution's systemd unit.
     virtual void cleanUpAfterAdoptingService(const DriverConfig &driver) const;
     /// Makes the operating system run the service, now and at boot, after the last machine has left
     /// the cluster. Returns a phrase for the user, which is printed after the service's name.

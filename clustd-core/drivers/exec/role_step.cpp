@@ -8,8 +8,8 @@ RoleStep nextRoleStep(const RoleTransition &transition, const PossibleServiceSta
 {
     const bool mayBePromoted = possible.highest == PromotionState::Promoted;
     if (transition.goal == PromotionGoal::Promoted || transition.goal == PromotionGoal::Started) {
-        // Start the service if it may be stopped. If it may also be running, query its state first,
-        // because starting it twice could do harm.
+        // Start the service unless it is known to be running. If its state is uncertain, query the
+        // state first where possible, because starting a running service could do harm.
         if (possible.lowest == PromotionState::Stopped)
             return transition.canQueryState && possible.highest != PromotionState::Stopped
                 ? RoleStep::QueryServiceState
@@ -32,8 +32,8 @@ RoleStep nextRoleStep(const RoleTransition &transition, const PossibleServiceSta
         if (!transition.isPartOfFencing)
             return RoleStep::GiveUp;
     }
-    // Run the `stop` command even if the service is known to be stopped. Only that command ensures
-    // that no process is left.
+    // Finish only after the `stop` command has succeeded. A service that merely appears to be
+    // stopped can still have leftover processes.
     return transition.hasStopSucceeded ? RoleStep::Done : RoleStep::Stop;
 }
 

@@ -39,8 +39,8 @@ private:
     const QString m_driverName;
     pid_t m_serverPid = 0;
     Instant m_shutdownStartedAt{};
-    /// When WAL archiving stopped making progress. The stall counts only while archiving is the
-    /// shutdown's last remaining step.
+    /// The start of the timeout for stalled WAL archiving. Each poll restarts the timeout, unless
+    /// the shutdown is waiting only for archiving that makes no progress.
     Instant m_archivingStalledSince{};
     qsizetype m_unarchivedWalFileCount = 0;
     QTimer m_pollTimer;
