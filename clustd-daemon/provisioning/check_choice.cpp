@@ -165,9 +165,9 @@ HealthCheckChoice chooseHealthCheck(
 bool startsAfterItsDependencies(const QString &unit, const NewCluster &cluster)
 {
     const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
-    // Two kinds of backend can start too late: a later unit, and a driver that an option of `init`
-    // adds, such as a database. The unit may reach that database through the virtual IP, which
-    // comes up only after all units have started.
+    // Assume that the unit depends on every service listed after it, and on every driver added by
+    // an `init` option such as `--postgresql`. Even a database that starts first may be unreachable
+    // through the virtual IP, which comes up only after all units have started.
     return std::none_of(later.begin(), later.end(), isServiceUnit)
         && cluster.optionValues.isEmpty();
 }

@@ -24,9 +24,9 @@ class ManagedDriver : public QObject
     Q_OBJECT
 public:
     enum class Action { Start, Stop, Fence, Check, KillLeftovers };
-    /// The progress of this driver while its DriverChain is stopping drivers one by one.
+    /// This driver's part in a stop sequence, in which DriverChain stops drivers one by one.
     enum class Part {
-        None, ///< The driver is not affected and keeps running.
+        None, ///< No stop sequence is in progress, or it does not include this driver.
         ToStop,
         StopFinished ///< The attempt to stop the driver has ended, in success or failure.
     };
@@ -52,8 +52,8 @@ public:
     /// Returns true if a service that is already running must not be stopped, because the driver's
     /// next start will adopt it.
     [[nodiscard]] bool shouldAdoptRunningService() const { return m_shouldAdoptRunningService; }
-    /// Returns true if a start has been attempted, even if it failed. A successful stop resets this
-    /// flag, and so does changeSides().
+    /// Returns true if the chain has tried to start the driver, even if the start failed. The flag
+    /// is reset by a successful stop, and when the driver moves to another chain.
     [[nodiscard]] bool isTried() const { return m_wasStartAttempted; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
     [[nodiscard]] bool hasHealthCheck() const { return m_healthCheck != nullptr; }
@@ -78,11 +78,11 @@ public:
     {
         m_isAddedByReload = m_isServiceStateUnknown = !isKnownStopped;
     }
-    /// Resets the driver's recorded health, errors and start attempt when this machine becomes
-    /// master or stops being master. Called only for a driver that runs on every machine and is
-    /// promoted on the master, such as PostgreSQL.
-    /// @param isOwnedByMasterChain true if the driver joins the chain that runs only on the master;
-    /// false if it returns to the chain that runs on every machine
+    /// Resets the driver's health, errors and start attempt when it moves to another DriverChain.
+    ///
+    /// One chain runs only on the master, and another runs on every machine. A promotable driver,
+    /// such as PostgreSQL, moves between the two when this machine becomes or stops being master.
+    /// @param isOwnedByMasterChain true if the driver moves to the master's chain
     void changeSides(bool isOwnedByMasterChain);
     /// Makes the next start adopt the service if it is already running, instead of stopping it
     /// first. This works only for services that can outlive clustd, such as systemd units
@@ -101,8 +101,8 @@ public:
         Driver::Done done);
     /// Aborts the action in progress.
     void abortAction();
-    /// Lets the driver continue its start, if it is waiting for the guard to confirm a new fence
-    /// plan.
+    /// Tells the driver that the guard has stored the new fence plan. If the driver's start was
+    /// waiting for that, it continues.
     void notePlanHeld();
     void checkNow();
     /// Stops the health checks before the service is frozen, because a frozen service would fail
@@ -116,7 +116,8 @@ public:
     void noteOvertaken(const Outcome &outcome);
     void recordStopAttempt(const Outcome &outcome);
     /// Records that the driver has stopped.
-    /// @param isRestart if true, an unhealthy driver stays unhealthy until it works again
+    /// @param isRestart true if the stop is part of a restart. A restart keeps the driver's health
+    /// status, whereas any other stop resets it to healthy.
     void recordStopped(bool isRestart);
     void recordStopFailed(const QString &why, const QString &output);
     /// Records that the service has exited unexpectedly.
@@ -134,14 +135,17 @@ public:
     /// errorDuringCurrentStop()
     void stopHealthChecks(bool isAboutToStop);
 
-    /// The driver's progress while its chain is stopping drivers. Only DriverChain sets it.
+    /// This driver's part in the current stop sequence: not included, to be stopped, or finished.
+    /// Only DriverChain sets it.
     Part part = Part::None;
 
 Q_SIGNALS:
     /// Emitted when the driver's line in `clustd status`, which row() returns, may have changed.
     void changed();
-    /// Emitted when the driver reports that its service has exited. Also emitted when the driver
-    /// only suspects an exit and no health check can test the service.
+    /// Emitted when the driver reports that its service has exited.
+    ///
+    /// A driver can also report a suspected failure, such as a network interface going down. The
+    /// health check then tests the service. If no check is available, this signal is emitted.
     void ended(const QString &why, const QString &output);
     void revived();
     /// Emitted when the driver's health check has passed.

@@ -66,8 +66,8 @@ public:
                 || QFileInfo::exists(QDir::homePath() + u"/.pgpass"_s);
             if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
                 settings.psqlAccount = *usual;
-            // Fall back to clustd's unprivileged helper account, unless psql must run as root to
-            // read root's password file.
+            // There is no `postgres` account. If root has no password file, run psql as an
+            // unprivileged user. Otherwise psql stays root, so that it can read that file.
             else if (!hasPasswords)
                 settings.psqlAccount = helperAccount();
         }

@@ -21,11 +21,12 @@ inline constexpr QStringView kIsReplayBlockedSql
 /// An SQL condition that is true if a row of pg_stat_wal_receiver shows a live stream.
 ///
 /// The status stays 'streaming' if the receiver stalls or the primary dies. The condition therefore
-/// also requires a recent message from the primary. Even an idle primary sends one: a keepalive,
-/// once the replica has been silent for 2.5 s (half of the wal_sender_timeout that clustd sets).
+/// also requires a message from the primary within the last 4 s. An idle primary meets this
+/// requirement by sending a keepalive after 2.5 s (half of clustd's wal_sender_timeout).
 ///
-/// Exception: if wal_receiver_status_interval is 1 or 2 s, only the status is checked. Such a
-/// replica is never silent for 2.5 s, so it gets no keepalives.
+/// Each status report from the replica restarts that keepalive timer. A replica that reports every
+/// 1 or 2 s (wal_receiver_status_interval) therefore gets no keepalives. For such a replica, the
+/// condition only requires 'streaming'.
 inline constexpr QStringView kIsStreamingSql
     = u"(status = 'streaming' AND (last_msg_receipt_time > clock_timestamp() - interval '4s' OR "
       u"current_setting('wal_receiver_status_interval') IN ('1s', '2s')))";
