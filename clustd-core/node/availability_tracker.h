@@ -10,9 +10,9 @@ namespace clustd::node {
 
 /// Observes the cluster for the status display. The results do not affect elections or failover.
 ///
-/// It tracks which machines hear each other, whether only other machines hear the master, and since
-/// when the service has been down. If reports of an outage disagree, the master's report takes
-/// precedence, followed by that of a machine that hears the master.
+/// It tracks which machines hear each other, and when the current service outage began. Machines
+/// report outages to each other. This machine adopts the master's report. If it cannot hear the
+/// master, it adopts the report of a peer that can.
 ///
 /// Thread: the cluster thread.
 class AvailabilityTracker
@@ -40,8 +40,8 @@ public:
     [[nodiscard]] std::optional<control::OutageRow> currentOutage() const;
     /// Returns the master if this machine cannot hear it but a peer can. Otherwise returns nothing.
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
-    /// Returns the connectivity between the machines. Requires that isOfQuorum() is true and that
-    /// @p view has a voter set.
+    /// Returns which machines can reach each other. Call it only if the election method is `quorum`
+    /// and @p view has a voter set.
     [[nodiscard]] Reach reach(const election::View &view) const;
     /// Whether the machines elect the master by majority vote among themselves (the quorum election
     /// mode).

@@ -22,17 +22,18 @@ public:
     {
     }
 
-    /// Returns the inputs that decide whether this machine should be master, such as its priority
-    /// and maintenance state. Pass them to the mastership policy whenever one of them may have
-    /// changed.
+    /// Returns a snapshot of this machine's current role settings, such as its priority and
+    /// maintenance state. The mastership policy uses them to decide whether this machine should be
+    /// master. Pass it a new snapshot whenever a setting may have changed.
     [[nodiscard]] mastership::RoleSettings now() const;
     [[nodiscard]] std::int64_t priority() const;
-    /// Sets whether this machine gets the lowest election priority. It does while it is master of
-    /// another clustd instance that the setting `cluster.avoid` lists.
+    /// Sets whether this machine is the last choice for master, which gives it the lowest priority.
+    /// `cluster.avoid` lists other clustd instances. Pass true while this machine is master of one
+    /// of them.
     bool setLast(bool isLastChoice);
-    /// Sets whether a switch to another database or data directory is due. It is due once all
-    /// machines with data have reloaded the new configuration. The master must then step down,
-    /// because it was elected on the basis of the old data (rule D9).
+    /// Sets whether a new election is due because a reload added a database or changed the data
+    /// directory. Pass true once all machines with data have the new configuration. The master then
+    /// steps down, because it was elected on the basis of the old data (rule D9).
     bool setDataDue(bool isDue);
     /// Sets whether the database server is waiting for its turn in a rolling restart (rule J6).
     bool setRestartDue(bool isDue);

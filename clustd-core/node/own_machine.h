@@ -35,8 +35,8 @@ struct OwnMachine
     /// The other clustd instances on this machine, which manage other services. Maps each
     /// instance's name to its address.
     QMap<QString, QString> instances;
-    /// Describes the last change of the configuration; empty until it is known. The age stored here
-    /// is always 0. Use currentConfigRevision() to get the real age.
+    /// Describes the last change of the configuration; empty until the runner has reported it. Read
+    /// it through currentConfigRevision(), which fills in `ageMs`, the time since the change.
     std::optional<Revision> revision = {};
     Instant revisedAt{}; ///< The time at which the configuration last changed.
 

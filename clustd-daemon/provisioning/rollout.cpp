@@ -49,8 +49,9 @@ Result<QJsonObject> buildConfigValidationRequest(const config::Loaded &loaded, b
         {u"step"_s, u"check"_s}, {u"config"_s, QString::fromLatin1(loaded.yaml.toBase64())}};
     if (config.cluster.machines.empty())
         return offer;
-    // Do not store a newly generated join key here, because this function must change nothing. The
-    // key is sent in the request, and each machine stores it after installing the configuration.
+    // Read the current join key, or generate one if there is none. Do not save a generated key
+    // here, because validation must change nothing. Each machine receives the key with the new
+    // configuration, and saves it after installing that configuration.
     const runner::JoinKey current
         = runner::JoinKey::readFrom(config.stateDir).value_or(runner::JoinKey::generate());
     const runner::JoinKey key = renewsJoinKey ? runner::JoinKey::generate() : current;

@@ -22,9 +22,9 @@ struct Topology
     Term fencingToken; ///< The master's fencing token; 0 if not known yet.
     /// The names of all machines that keep a replica of the data, including the master.
     QStringList machines;
-    /// Identifies the CaughtUpReplicasReport for which a majority has allowed the master to commit
-    /// alone (rule D4). 0 if the master has no such approval. An approval is valid only while its
-    /// report is the latest one.
+    /// The sequence number of the CaughtUpReplicasReport that a majority has approved; 0 if none.
+    /// The approval lets the master commit without waiting for a replica (rule D4). It expires when
+    /// the driver issues a newer report.
     quint64 reportApprovedForCommitAlone = 0;
     /// The password with which the database servers authenticate to each other; letters and digits
     /// only.
@@ -45,8 +45,9 @@ struct Topology
 };
 
 /// Specifies which replicas, and how many of them, must acknowledge a commit while this machine is
-/// master. The election derives this from the voter set, so that all machines agree (rule J1). The
-/// configuration key `synchronous` takes effect only once the voter set records its value.
+/// master. The election derives it from the voter set and from the replication mode that is stored
+/// with that set. It does not use the local configuration, which may differ between machines (rule
+/// J1).
 struct CommitRule
 {
     QStringList members;
@@ -70,8 +71,8 @@ struct DataCopy
     /// Identifies the database, and is equal on all its replicas. 0 if the database is empty or its
     /// identity is unknown.
     quint64 origin = 0;
-    /// True if the data is known to come from the current master. A running primary always
-    /// qualifies. A replica qualifies once it has received data from that master since starting.
+    /// True if this server is the running primary, or is replicating from the current master. A
+    /// PostgreSQL replica counts as replicating only if it has received WAL since its last start.
     bool isReplicating = true;
 
     friend bool operator==(const DataCopy &, const DataCopy &) = default;
@@ -97,8 +98,9 @@ struct DataKept
     bool isSynchronous = false;
     /// With asynchronous replication, the largest lag at which a replica can still become master.
     quint64 candidateLagBytesMax = 0;
-    /// True if the driver reports a replication lag whenever its replica accepts read queries. The
-    /// HTTP health checks then treat a replica that reports no lag as still starting.
+    /// True if the driver always provides a value for the replication lag once its replica accepts
+    /// read queries. While that value is missing, the HTTP health checks report the replica as
+    /// still starting.
     bool saysLag = false;
     bool canRebuildReplica = false; ///< True if the driver supports the command RebuildCopy.
 
