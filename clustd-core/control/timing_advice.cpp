@@ -47,9 +47,9 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
         const QString name = node.id.isEmpty() ? node.uri : node.id;
         if (node.state == u"unreachable")
             return {{}, u"%1 is unreachable, so its delays are not known"_s.arg(name)};
-        // Give no advice if a machine runs an earlier release, which shows in its missing `delays`.
-        // Such a release does not adopt the master's timing (rule T3), so it would be unsafe to
-        // change `failover_within` one machine at a time.
+        // A machine that reports no `delays` runs an earlier release, which does not adopt the
+        // master's timing (T3). Changing `failover_within` one machine at a time would then be
+        // unsafe, so give no advice.
         if (!node.delays)
             return {{},
                 u"%1 runs an earlier release, with which different values are not safe, even for a moment"_s

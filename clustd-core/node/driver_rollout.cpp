@@ -61,8 +61,9 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
             return std::nullopt;
     }
     if (changesDatabaseLocation()) {
-        // Switching to a different database requires a new election (D9). If the current master was
-        // elected with the new database, that election has already happened, so switch now.
+        // The reload adds a database or changes its data directory. This normally waits for a new
+        // election, so that the machine with the data becomes master (D9). Apply the reload now if
+        // that election has already taken place.
         if (masterPeer != nullptr && !masterPeer->detail.needsElectionForNewDatabase
             && peerHasNewDatabaseConfig(masterPeer->detail))
             return take();
@@ -85,9 +86,9 @@ bool DriverRollout::isDataDue() const
 {
     if (m_allHaveNewDatabaseSince == kNever)
         return false;
-    // The master delays stepping down by a few heartbeats, so that the other machines also learn
-    // that every machine has reloaded. A machine that has not learned this keeps its old database,
-    // and would enter the election with that database's data position.
+    // A reload has named a new database on every machine, so the master must step down for a new
+    // election (D9). It first waits three heartbeats, so that the others also see that the reload
+    // is complete. Otherwise they would enter the election with the old database's data position.
     const bool isMaster = m_election.situation().phase == election::Phase::Active;
     return !isMaster
         || m_self.clock.now() >= m_allHaveNewDatabaseSince + 3 * m_self.config.timing.heartbeat;
@@ -134,8 +135,8 @@ bool DriverRollout::changesDatabaseLocation() const
         && (present == nullptr || dataDirectoryHash(*present) != dataDirectoryHash(*reloaded));
 }
 
-/// Returns true if the peer already runs the database named in this machine's reloaded
-/// configuration. A peer can switch before this machine does, for example when its daemon restarts.
+/// Returns true if the peer has already applied the database configuration that is still pending on
+/// this machine. That can happen when the peer's daemon restarts, for example.
 bool DriverRollout::peerHasNewDatabaseConfig(const PeerDetail &detail) const
 {
     const drivers::DriverConfig &reloaded = *findReplicatedDataDriver(*m_pendingDriverConfigs);

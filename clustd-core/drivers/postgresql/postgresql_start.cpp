@@ -325,8 +325,9 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
     return {};
 }
 
-/// Writes the changed `parameters` to postgresql.auto.conf and reloads the server. Some parameters
-/// take effect only at the server's next start.
+/// Called when the driver's configuration has changed. Writes the settings under the key
+/// `parameters` to postgresql.auto.conf and reloads the server. Some of them take effect only at
+/// the server's next start.
 void PostgresqlDriver::onAdjusted()
 {
     if (m_step != Step::RunningAsReplica && m_step != Step::RunningAsPrimary)
@@ -381,7 +382,8 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
         setStep(Step::RunningAsReplica);
         m_standbySignalWatcher.addPath(m_dataDirectory.standbySignalPath());
         m_serverHealthMonitor.startPolling(false);
-        // Restart the alarm's delay, so that the replica has time to connect to the master.
+        // Treat the new replica as streaming for now. This gives it time to connect to the master
+        // before the alarm `replica-not-streaming` is raised.
         m_replicaLagMonitor.updateStreamingAlarm(true);
         restartIfLimitsBelowPrimary();
         if (m_activation.isOfMaster()) {
@@ -394,9 +396,9 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
     }
 }
 
-/// Whether the server runs with a setting that is unsafe for synchronous replication. This can
-/// happen if replication became synchronous after the server was launched. The server then needs a
-/// restart, because clustd overrides such settings on the command line.
+/// Whether the server runs with a setting that is unsafe for synchronous replication. clustd
+/// overrides such settings on the server's command line, but only if replication is synchronous at
+/// launch. If replication becomes synchronous later, the server must be restarted.
 bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 {
     return m_synchronousCommitRule.isSynchronous() && !m_hasSyncCommitOverrides
@@ -487,9 +489,9 @@ QString PostgresqlDriver::lastFatalLogLine() const
     return reason == lines.rend() ? QString() : *reason;
 }
 
-/// Whether the replica cannot start because it keeps requesting WAL that the master has removed.
-/// A true result causes the local data to be discarded, so it is returned only right after a
-/// pg_rewind or a base backup. At any other time, the data may hold the only copy of a commit.
+/// Whether a replica is stuck in its start after a pg_rewind or a base backup, because the master
+/// has removed WAL that it needs. The caller then marks the local data to be discarded. Other
+/// replicas are excluded, because their data may hold the only copy of a commit.
 bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;

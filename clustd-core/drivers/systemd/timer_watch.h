@@ -24,8 +24,8 @@ class TimerWatch : public QObject
 public:
     explicit TimerWatch(QObject *parent);
 
-    /// Makes the next updateAlarms() check for a skipped run of the job, if this machine has just
-    /// taken over from another master. Call this before starting the systemd timer.
+    /// Call this before starting the systemd timer. If this machine has just taken over from
+    /// another master, updateAlarms() will then check once whether a run of the job was skipped.
     void expectStart(const Activation &activation);
     /// Raises or clears the alarms according to the current state of the timer and its job.
     /// @param units the timer, followed by the unit that it triggers. The call does nothing unless
