@@ -10,9 +10,9 @@
 namespace clustd::election {
 
 namespace {
-/// How long the master keeps each sample of the primary's write position, as a multiple of
-/// failover_within. A replica must reach one of these samples to count as caught up, so this time
-/// also limits its lag (Ongaro 2014, §4.2.1).
+/// The maximum age of a barrier, as a multiple of failover_within. A barrier is a sample of the
+/// primary's write position. A replica has caught up once it reaches a barrier, so dropping old
+/// barriers limits the replica's lag (Ongaro 2014, §4.2.1).
 constexpr int kBarrierAgeMaxFactor = 4;
 } // namespace
 
@@ -64,9 +64,9 @@ bool ElectionEngine::areCommitsProtected() const
         return false;
     const bool isStored = m_set->isSynchronous() && isSetOfOwnTerm()
         && (!m_oldSet || (m_oldSet->isSynchronous() && m_oldSet->epoch().term >= m_mandate->token));
-    // `m_replication.rule` is the last commit rule that the primary confirmed. It may be out of
-    // date, but any rule that makes commits wait for replicas protects them.
-    // `endsSynchronousSince` is kNever unless the master is about to end synchronous replication.
+    // Commits stop counting as protected as soon as the master decides to end synchronous
+    // replication. Until then, it is enough that the primary waits for at least one replica, even
+    // if it does so under an outdated commit rule.
     return isStored && m_mandate->endsSynchronousSince == kNever
         && m_replication.rule.requiredAckCount > 0 && !isAlone();
 }
@@ -96,12 +96,12 @@ bool ElectionEngine::hearsEarlierRelease() const
         [this](const Peer &peer) { return peer.isEarlierRelease && hears(peer.id); });
 }
 
-/// Switches to asynchronous replication by issuing a new voter set. The set records the primary's
-/// write position as the *floor*: the minimum data position of every later master.
+/// Switches to asynchronous replication by issuing a new voter set. The set records a *floor*: the
+/// minimum data position of every later master.
 ///
-/// The floor must cover every commit that was guaranteed to survive a failover. That guarantee ends
-/// when the master decides to switch (`endsSynchronousSince`). No set is issued until the primary's
-/// position has been read after that decision.
+/// Writes that were committed before the master decided to switch must still survive a failover.
+/// The floor is therefore a position read from the primary after that decision. This function
+/// issues no set until that position is available.
 void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
@@ -124,11 +124,11 @@ void ElectionEngine::readBarrier()
         m_effects.isDataWanted = true;
 }
 
-/// Whether the replica on machine @p id has every write that was committed before @p since. If the
-/// master first heard from the machine's current incarnation after @p since, that later time is
-/// used instead. With asynchronous replication, the replica may be up to `max_lag` behind.
+/// Whether the replica on machine @p id has every write that was committed before @p since. It must
+/// also have the writes from before the master first heard from that machine's current daemon
+/// process. With asynchronous replication, the replica may be up to `max_lag` behind.
 ///
-/// The call also keeps the master polling the primary's position, which the comparison needs.
+/// Side effect: the master keeps polling the primary's position, which this check needs.
 bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
 {
     if (id == m_self.machine)
@@ -143,7 +143,7 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
     if (peer.isEarlierRelease)
         return !isSynchronous() || !m_set->contains(id)
             || std::ranges::count(m_replication.whole, id) > 0;
-    // A peer without a database cannot catch up. Such a peer leaves this std::optional empty.
+    // An empty `wantsSynchronous` means that the peer has no database, so it cannot catch up.
     if (!peer.membership.wantsSynchronous)
         return false;
     m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
@@ -163,17 +163,17 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     const Member *own = next.find(m_self.machine);
     if (own && !own->isWitness && countElectable(next.members()) == 1)
         return {};
-    // The next voter set cannot lose committed writes if it has the same members and turns no
-    // witness into a voter with data. The master itself is exempt, because it has every write.
+    // The change is safe if the members stay the same and no witness becomes a voter with data.
+    // The master may stop being a witness, though, because it already has every write.
     const auto isNoRisk = [this](const Member &present, const Member &later) {
         return present.id == later.id
             && (later.isWitness || !present.isWitness || later.id == m_self.machine);
     };
     if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
         return {};
-    // With synchronous replication, only older writes need a check: those made before the primary
-    // confirmed that commits wait for replicas. Every newer write is on a majority of the current
-    // voters, so any majority of the next voter set includes a machine that has it.
+    // With synchronous replication, first require that the primary has confirmed the current commit
+    // rule. Each write after that confirmation is on a majority of the current voters, which
+    // overlaps every majority of the next set. Only the earlier writes then need to be checked.
     updateCommitRule();
     if (isSynchronous() && !isCommitRuleConfirmed())
         return "the primary has not confirmed yet that commits wait for replicas";
@@ -194,11 +194,11 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
 
 // ---- Learners (J3)
 
-/// Whether this machine must vote as a learner, because it may lack committed writes. A learner's
-/// vote counts only if all voters vote for the same candidate (J3).
-///
-/// With synchronous replication, a voter that has no database also votes as a learner, unless it is
-/// a witness. The result is always false if the operator chose the candidate with `--accept-loss`.
+/// Whether this machine may lack committed writes, and must therefore vote as a learner. Such a
+/// vote counts only in a unanimous election (J3). The result is true for a learner. With
+/// synchronous replication, it is also true for a non-witness voter that has no database.
+/// @param candidateData the candidate's data position. If it is kLossAccepted (`--accept-loss`),
+/// the result is false.
 bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidateData) const
 {
     if (candidateData == kLossAccepted || mutated(Mutation::LearnerVotes))

@@ -23,12 +23,12 @@ struct RolloutTarget
     std::function<Result<QJsonObject>(const QJsonObject &)> sendRequest = {};
 };
 
-/// Returns the cluster members to update, in this order: the other followers, this machine, the
-/// master. Omits any other machine that is in @p excluded or is not listed in @p proposed.
+/// Returns the cluster members to update, in this order: remote followers, this machine, the
+/// master. A remote machine is omitted if it is in @p excluded or missing from @p proposed.
 ///
-/// With etcd, @p proposed lists no machines, so all members and their addresses come from
-/// @p status. The caller must have the user confirm those addresses, because the unprivileged
-/// daemon supplies them and they will receive the cluster secret.
+/// With etcd, @p proposed lists no machines, so the members and their addresses come from @p status
+/// instead. The caller must ask the user to confirm those addresses: they come from the
+/// unprivileged daemon, and the cluster secret will be sent to them.
 [[nodiscard]] std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded);
 

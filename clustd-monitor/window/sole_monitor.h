@@ -18,8 +18,8 @@ public:
     SoleMonitor(const QString &directory, const QString &settingsFile, QObject *parent = nullptr);
 
     [[nodiscard]] bool isFirst() const { return m_isFirstInstance; }
-    /// Asks the monitor that is already running to show its window. Returns false if it is not
-    /// listening.
+    /// Calls the first monitor, the one that is already running, so that it shows its window.
+    /// Returns false if that monitor is not listening.
     [[nodiscard]] bool callFirst() const;
 
 Q_SIGNALS:
