@@ -9,7 +9,8 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// In an IPv6 address without brackets, the number after the last colon may be a port or part of
-/// the address. A number with at least this many digits is read as a port. So is the default port.
+/// the address. It is read as a port if it has at least this many digits, or if it equals the
+/// default port.
 constexpr qsizetype kPortDigitsMin = 3;
 
 bool isIpv6(const QString &text)

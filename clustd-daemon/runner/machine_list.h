@@ -26,13 +26,15 @@ public:
     /// Handles a message from the daemon that a machine has joined or left. The message is ignored
     /// unless it has a valid signature and is newer than the last one about that machine.
     void admit(const QString &line);
-    /// Writes the pending joins and departures to the configuration file. Call it when a new daemon
-    /// has started, and after a reload.
+    /// Brings the configuration file up to date with the joins and departures received so far. Call
+    /// it when a new daemon has started, and after a reload.
     void follow();
     /// Completes and signs @p answer, the reply that gives a joining machine its configuration.
-    /// Adds the signed joins and departures, the notes that `clustd invite` stored, and @p nonce.
-    /// Does nothing if this machine has no join key. Thread: any.
-    /// @param known a copy of knownLines(), made on the main thread
+    /// Adds the signed joins and departures, @p nonce, and the database information that `clustd
+    /// invite` stored, such as access rules. Does nothing if this machine has no join key.
+    /// Thread: any.
+    /// @param known the newest signed join or departure of each machine. Copy it from knownLines()
+    /// on the main thread.
     void complete(
         runner::ConfigReadFor &answer, const QString &nonce, const QStringList &known) const;
     [[nodiscard]] const QStringList &knownLines() const { return m_latestSignedAdmissions; }

@@ -17,11 +17,13 @@ namespace clustd::drivers {
 
 class Driver;
 
-/// Removes the master's virtual IPs from a machine that is not master. Such an address may be added
-/// by hand or by an old network configuration. Each removal emits Driver::intruderStopped().
-/// The alarm `address-conflict` is raised if the address cannot be removed, or if it is on another
-/// interface that neighbours can reach. While the driver is paused, addresses are left alone,
-/// because an operator may be working on the machine.
+/// Removes virtual IPs from a machine that is not master, for example after someone has added one
+/// by hand. Each removal is reported through the driver.
+///
+/// A virtual IP is removed only from its configured interface. The alarm `address-conflict` is
+/// raised if the removal fails, or if the IP is on any other interface that has a MAC address.
+///
+/// Nothing is removed while the driver is paused, because an operator may be at work.
 ///
 /// Thread: the driver's thread. Owner: the driver, as QObject parent.
 class StrayAddresses : public QObject

@@ -41,9 +41,9 @@ public:
     [[nodiscard]] Result<void> returnControlToSystemd() const;
     /// Waits until the server accepts connections at @p host. Errors: System.
     [[nodiscard]] Result<void> waitUntilAcceptingConnections(const QString &host) const;
-    /// Clears the failed state of the distribution's PostgreSQL systemd unit. The unit can enter
-    /// that state when clustd stops the unit's server to take over. Waits up to 15 s for the unit
-    /// to stop first.
+    /// Waits up to 15 s for the distribution's PostgreSQL unit to stop, then runs `systemctl
+    /// reset-failed` on it. When clustd takes over a running server, it stops that server, which
+    /// can leave the unit marked as failed.
     void resetFailedSystemdUnit() const;
 
 private:

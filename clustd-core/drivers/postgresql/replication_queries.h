@@ -115,7 +115,8 @@ struct BackupProgress
 [[nodiscard]] Query<bool> doSettingsMatch(const QMap<QString, QString> &values);
 [[nodiscard]] Query<bool> isAnySettingBelowMinimum(const QMap<QString, int> &minimums);
 /// Whether every replica is streaming from the primary.
-/// @param machines the names of the replicas' machines and of the primary's machine
+/// @param machines the machines' names, including the primary's. The query therefore expects all
+/// but one of them to be streaming.
 [[nodiscard]] Query<bool> areAllReplicasStreaming(const QStringList &machines);
 /// Terminates the queries that block WAL replay, and resumes a paused replay. A replica must finish
 /// its replay before it can follow a new master. Changes nothing if the replica already streams
