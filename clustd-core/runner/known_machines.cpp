@@ -23,11 +23,12 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
             [](const QString &name) { return isName(name); });
     if (!areNamesValid || reported.machines.size() > m_machineCountMax)
         return std::nullopt;
-    // Check that the reported master is in the configuration. A remote master is matched by address
-    // only, because the configuration need not list the ids of other machines.
+    // Check that the reported master is in the configuration. A local master must have this
+    // machine's address. A remote master must have the address of a listed peer. Its id is not
+    // checked, because the configuration need not list the ids of peers.
     //
-    // That address must belong to a listed peer. If this machine's address were accepted too, a
-    // compromised daemon could listen on it and feed its own data to the database.
+    // A remote master with this machine's address is rejected, because a compromised daemon could
+    // listen there and feed its own data to the database.
     const bool isKnown = reported.master == m_localMachineId ? reported.host == m_localMachineHost
                                                              : m_peerHosts.contains(reported.host);
     if (reported.host.isEmpty() || !isKnown) {

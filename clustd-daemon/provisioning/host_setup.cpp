@@ -105,9 +105,8 @@ Result<QList<Finding>> HostSetup::begin(
     if (!units.isEmpty()) {
         if (const auto done = disableUnits(units); !done)
             return fail(m_progressRecord.failure(done.error()));
-        // Repeat the preflight checks, now that the service's systemd units are disabled. While a
-        // unit is enabled, its check reports only that fault. The check can now find other units
-        // that would start the service, such as a timer.
+        // Repeat the preflight checks, because they stop at an enabled service unit. With the units
+        // disabled, they can find further faults, such as a timer that would start the service.
         for (const Finding &one : examineDrivers(*loaded.config)) {
             if (one.health == Health::Warning)
                 warnings += one;
@@ -146,9 +145,9 @@ Result<void> HostSetup::write(
     Result<void> done = prepareState();
     if (done)
         done = clearLeftClusterMarker(*loaded.config);
-    // Record whether this command has stopped keepalived, so that `clustd leave` can restart it.
-    // If this command left keepalived alone and replaces a configuration (--force), keep the old
-    // record. The previous setup may have stopped keepalived.
+    // Store whether this command has stopped keepalived, so that `clustd leave` can restart it.
+    // When replacing a configuration (--force), never overwrite the stored value with false,
+    // because the previous setup may have stopped keepalived.
     const bool hasEndedKeepalived = m_progressRecord.value(u"keepalived"_s).toBool();
     if (done && (hasEndedKeepalived || !QFileInfo::exists(m_configFile.path())))
         done = KeepalivedRestartPolicy::loadForThisHost(m_configFile.path())

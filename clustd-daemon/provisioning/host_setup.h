@@ -53,7 +53,9 @@ public:
     /// state of the previous cluster. Errors: System.
     [[nodiscard]] Result<void> leavePreviousCluster(
         const config::Config &config, DaemonAccess &daemon) const;
-    /// Runs @p prepareState, then writes the configuration.
+    /// Prepares the machine's stored state, then writes the configuration file.
+    /// @param prepareState Does the preparation, such as storing the join key. It runs first,
+    /// because a resumed command skips write() once the file is written.
     [[nodiscard]] Result<void> write(
         const config::Loaded &loaded, const std::function<Result<void>()> &prepareState);
     /// Starts clustd, unless the user will start it manually. Then deletes the file that marks the

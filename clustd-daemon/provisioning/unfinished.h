@@ -73,7 +73,7 @@ public:
 
     CommandLock(CommandLock &&) = default;
     CommandLock &operator=(CommandLock &&) = delete;
-    /// Deletes the lock file, so that a refused command leaves nothing behind.
+    /// Releases the lock and deletes the lock file.
     ~CommandLock();
 
 private:

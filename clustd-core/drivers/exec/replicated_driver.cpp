@@ -129,9 +129,9 @@ void ReplicatedDriver::readData(const DataRead &then)
             qCWarning(lcDrivers).noquote() << u"%1: position: %2"_s.arg(config().name,
                 outcome.isOk ? u"'%1' is not a number"_s.arg(m_positionCommandOutput)
                              : outcome.why);
-            // The `position` command failed. Report nothing if it has never returned a position and
-            // no master is known to have written the local data. clustd then cannot tell whether
-            // this machine has any data. This happens at the first start (rule D8).
+            // The `position` command failed. Without an earlier position or a known writer of the
+            // data, this machine may have no data at all, so report nothing. This is the case at
+            // the cluster's first start (rule D8).
             if (!m_lastReplicaState && m_lastWriterTerm == Term{})
                 return;
             // Report the last known position, and mark the replica as inconsistent. This machine

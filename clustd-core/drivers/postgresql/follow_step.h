@@ -41,7 +41,7 @@ enum class FollowStep {
     /// master's and holds no user data.
     CloneBecauseDatabaseEmpty,
     /// Move the local database aside and take a base backup. The local database is unrelated to the
-    /// master's and may hold user data, so no backup is taken if it cannot be kept.
+    /// master's, but may hold user data. If it cannot be moved aside, report a problem instead.
     MoveDataAsideAndClone,
     AwaitOperator, ///< Leave the data untouched and raise an alarm.
     /// Start the server as a replica, because the write histories can only be compared while it
@@ -102,10 +102,9 @@ struct HistoryComparisonResult
     if (!facts.recordedDivergenceLsn) {
         if (facts.localHistory.isPrefixOf(facts.masterHistory, facts.localEndLsn))
             return {Action::Follow};
-        // Wait until the replica has replayed more WAL, because its write history may just be out
-        // of date. This happens if the master changed after the pg_rewind or base backup: the
-        // replica has received the new master's WAL, but has not yet replayed the entry that adds
-        // that master to the history.
+        // The replica seems to have diverged, but its write history may just be out of date. After
+        // a change of master, a replica receives the new master's WAL before it replays that
+        // master's history entry. So let a freshly repaired replica replay more WAL first.
         if (facts.isJustRepaired && facts.isStreaming
             && facts.masterHistory.extendsOrEquals(facts.localHistory))
             return {Action::Wait};

@@ -66,8 +66,8 @@ bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
             return false;
         ++next;
     }
-    // `next` is the tenure that follows the last local one in the master's history, if any. Local
-    // WAL that extends past the start of `next` has diverged from the master's WAL.
+    // `next` is the master's first entry after the local history ends. The local WAL matches the
+    // master's only if it does not extend into that entry.
     return next == master.m_entries.end() || end <= next->startLsn;
 }
 
