@@ -20,12 +20,13 @@ void ElectionEngine::considerData()
         m_freeSince = kNever;
         m_heldQuestion.reset();
         std::optional<DataPosition> now;
+        // A master's published position contains its fencing token, with a placeholder offset of 0.
         if (m_machine.data && m_mandate)
             now = DataPosition{m_mandate->token, 0};
         m_machine.service.origin = 0;
-        // A master publishes only its fencing token; the offset is a placeholder. Send a new token
-        // at once: the replicas need it to follow this master, and synchronous commits wait for the
-        // replicas.
+        // Publish the position. If this master has a new fencing token, send it to the peers at
+        // once. Replicas need the token to follow this master, and synchronous commits block until
+        // they do.
         if (std::exchange(m_machine.service.data, now) != now && now)
             sendToAll(ownStatus());
     } else if (m_freeSince == kNever) {
@@ -95,18 +96,18 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         if (remote.databaseId != m_dataRead->origin)
             return Refusal::OlderData;
     }
-    // Refuse a candidate that is missing from the local configuration file, if this machine has the
-    // same data and can be master instead (J1). This machine would not replicate from that
-    // candidate, so synchronous commits would block.
+    // A replica never follows a master that is missing from its configuration file, so electing
+    // such a candidate would block synchronous commits. Refuse the candidate if this machine has
+    // the same data and can be master instead (J1).
     const bool isListed
         = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
     if (!isListed && isSynchronous() && position == local && standingRefusal().empty())
         return Refusal::OlderData;
     if (position && *position >= local)
         return std::nullopt;
-    // The candidate's data are older than the local data. Accept the candidate only if it lags by
-    // at most max_lag and this machine cannot be master. If this machine can be master, electing it
-    // loses fewer writes.
+    // The candidate's data are older than this machine's. If this machine can be master, refuse the
+    // vote, because electing this machine would lose fewer writes. Otherwise, accept a lag of up to
+    // max_lag.
     return position && mayLack(*position, local) && !standingRefusal().empty()
         ? std::nullopt
         : std::optional(Refusal::OlderData);
@@ -121,9 +122,9 @@ bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &new
         && newest.offset - behind.offset <= m_machine.data->candidateLagMax;
 }
 
-/// Returns true if no master of this cluster has written to the data at @p position (D8). Before
-/// the cluster's first election, this is true even if the position has a fencing token, because
-/// that token comes from another cluster.
+/// Returns true if no master of this cluster has written to the data at @p position (D8). That is
+/// the case if the position's fencing token is 0, or if this cluster has never had a master.
+/// Any token that the data carry before the first master comes from another cluster.
 bool ElectionEngine::isUnwritten(const DataPosition &position) const
 {
     return position.token == Term{} || m_set->epoch().term == Term{};
@@ -231,9 +232,8 @@ Term ElectionEngine::highestToken() const
             highest = std::max(highest, data->token);
     };
     consider(m_machine.service.data);
-    // A learner publishes token 0, because its data may come from another cluster. Include the real
-    // token of its data too, because the learner's term must exceed that token if it becomes
-    // master.
+    // If this machine is a learner, also consider the token that it read from its own data. A
+    // learner's published position always has token 0, which hides the real token.
     if (isLearner() && m_dataRead)
         consider(m_dataRead->position);
     for (const Peer &peer : m_peers.all())
@@ -266,11 +266,11 @@ void ElectionEngine::on(const ReplicationSeen &event)
     considerSetChange();
 }
 
-/// Returns the members that the voter set should have next. They are the configured members, with
-/// two exceptions under synchronous replication (D4):
-/// - A machine is only a witness until it has every committed write, so that it cannot be elected.
-/// - If the only replica is lost, its machine is demoted to a witness. The master can then commit
-///   alone.
+/// Returns the target membership of the voter set, which is normally the configured membership.
+/// Under synchronous replication (D4), a replica's machine is listed as a witness, which votes but
+/// cannot be elected, in two cases:
+/// - The replica is still catching up with the committed writes.
+/// - It is the only replica and has been lost. The change lets the master commit alone.
 std::vector<Member> ElectionEngine::aimedMembers() const
 {
     std::vector<Member> members = *m_wanted.wanted;
@@ -281,8 +281,9 @@ std::vector<Member> ElectionEngine::aimedMembers() const
     // A standby is a machine that does not vote but can be elected. The master must not commit
     // alone if there is one, because the standby could become master without those commits.
     const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
-    // After an election with --accept-loss, the voter set may still list this master as a witness.
-    // Do not demote the replica then, because the set would contain only witnesses.
+    // Look up this master's own entry, because --accept-loss can elect a machine that the voter set
+    // lists as a witness. In that case, making the replica a witness too would leave only
+    // witnesses.
     const Member *local = m_set->find(m_self.machine);
     const bool mayCommitAlone = replicaCount == 2 && !hasStandbys && m_replication.number != 0
         && local && !local->isWitness;
@@ -299,15 +300,16 @@ std::vector<Member> ElectionEngine::aimedMembers() const
     return members;
 }
 
-/// Whether this machine is master and no other machine can be elected. That state lasts until this
-/// master itself changes the voter set, so it is safe to commit alone on that basis (D4).
+/// Whether this machine is master and no other machine can be elected. Committing alone is then
+/// safe, because only this master can make another machine electable, by changing the voter set
+/// (D4).
 bool ElectionEngine::isAlone() const
 {
     const auto &members = m_set->members();
-    // All other voters must be witnesses, which cannot be elected. Standbys (non-voting machines
-    // that can become master) must be ruled out too. If the voter set records synchronous
-    // replication, the voters refuse to elect a standby (D4). Earlier releases do not record that,
-    // so with their voter sets the cluster must have no standbys.
+    // Check that neither another voter nor a standby (a non-voting machine) can be elected:
+    // - Every other voter must be a witness.
+    // - There must be no standbys, unless the voter set is marked as synchronous. That mark makes
+    //   the voters reject standbys (D4). Voter sets from earlier releases lack the mark.
     return isLeading() && (m_set->isSynchronous() || m_wanted.others.size() + 1 == members.size())
         && std::all_of(members.begin(), members.end(), [this](const Member &member) {
                return member.isWitness || member.id == m_self.machine;

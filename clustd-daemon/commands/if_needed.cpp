@@ -84,8 +84,9 @@ ExitCode confirmMember(
         return reportUnchanged(u"%1. Now start clustd here: %2"_s.arg(fact, start.startCommand()),
             arguments, std::move(reply));
 
-    // Check the host again, and refuse to start clustd if systemd would also start the service at
-    // boot. A set-up with --no-start may have left the service's units enabled.
+    // Check the host before starting clustd. Refuse if the service's systemd units are still
+    // enabled, as they can be after a set-up with --no-start. systemd would then start the service
+    // at boot, even on a machine that is not master.
     const bool isReady = start.look(config, false);
     if (!isReady || !start.enabledUnits().isEmpty() || start.replacesKeepalived())
         return report({ErrorCode::Refused, {}, fact + u", but clustd is stopped and cannot start"_s,

@@ -13,8 +13,9 @@ namespace clustd::daemon {
 /// Selects the other instances to compare with.
 enum class Against {
     All,
-    /// Instances whose configuration file name sorts before this instance's. They get a head start
-    /// at boot, so that every machine resolves a conflict in favour of the same instance.
+    /// Instances whose configuration file name sorts before this instance's. If one of them
+    /// conflicts with this instance, this instance delays its start to let the other start first.
+    /// The same instance then wins the conflict on every machine.
     Earlier,
     Running ///< Instances that are running now.
 };

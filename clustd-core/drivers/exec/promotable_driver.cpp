@@ -37,8 +37,8 @@ PossibleServiceStates PromotableDriver::fullStateRange() const
 void PromotableDriver::start(const Activation &activation, Done done)
 {
     if (!isPromotable())
-        // Assume that the service might not be running, which forces the `start` command to run.
-        // Without a promotion step, only that command's success shows that the service has started.
+        // Force the `start` command to run, by recording that the service may be stopped. This
+        // service is never promoted, so only a successful `start` confirms that it runs.
         m_currentStateBounds.lowest = PromotionState::Stopped;
     const bool isMaster = isPromotable() && activation.isOfMaster();
     beginRoleTransition({{.goal = isMaster ? PromotionGoal::Promoted : PromotionGoal::Started,
