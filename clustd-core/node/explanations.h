@@ -33,8 +33,8 @@ public:
         std::optional<quint64> seq, const control::ClusterStatus &status) const;
     /// Predicts which machine would be master if the given machines were down.
     [[nodiscard]] WhatIf whatIf(const QStringList &down) const;
-    /// Returns the error message for a refused switchover. It adds details, such as the target's
-    /// alarms, to @p why. If the target cannot start the service, it reports only that.
+    /// Returns the error message for a refused switchover: @p why, followed by details such as the
+    /// target's alarms. If the target cannot start the service, returns only why it cannot.
     /// @param why the reason for the refusal
     /// @param to the target machine, if the request named one
     [[nodiscard]] QString noHandOver(
@@ -43,11 +43,11 @@ public:
 private:
     struct Follower : WhatIf
     {
-        /// True if there would be no master because no remaining machine can run the service.
+        /// True if the prediction is "no master" because no remaining machine can run the service.
         bool isForWantOfMeans = false;
     };
-    /// Like whatIf(), but predicts the master as if the cluster were not paused. This is needed to
-    /// explain a refused switchover, because a pause does not prevent switchovers.
+    /// Predicts which machine would be master if the machines in @p down failed. Unlike whatIf(),
+    /// it ignores whether the cluster is paused, so its result also applies to a switchover.
     [[nodiscard]] Follower followerWithout(const QStringList &down) const;
     /// Returns why @p machine cannot be master, such as "cm-2 cannot run the service: there is no
     /// interface eth0 ...".

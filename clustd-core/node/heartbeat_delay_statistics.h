@@ -8,10 +8,10 @@
 
 namespace clustd::node {
 
-/// Records how late heartbeats have arrived in the last seven days. The master records the delays
-/// of heartbeat acknowledgements instead. The delay is derived from the interval between two
-/// consecutive messages, so it includes stalls of the sender, the network and the receiver. This
-/// class reads no clock; the caller supplies the time.
+/// Keeps seven days of statistics on heartbeat delays. A follower measures the heartbeats that it
+/// receives, and the master measures the acknowledgements. The delay is the time between two
+/// consecutive messages minus the heartbeat interval. It therefore includes stalls of the sender,
+/// the network and the receiver. The caller supplies the time.
 ///
 /// Thread: any single thread.
 class HeartbeatDelayStatistics
@@ -24,9 +24,9 @@ public:
         Instant arrivedAt;
     };
 
-    /// Records the arrival of a heartbeat or of a heartbeat acknowledgement.
-    /// @param pace the master's timing. An interval between two messages that exceeds
-    /// `pace.promise` is not recorded, because it is an outage and not merely a delay.
+    /// Records the arrival of a heartbeat or of a heartbeat acknowledgement. A gap longer than the
+    /// election timeout is an outage, and does not count as a delay.
+    /// @param pace the master's heartbeat interval and election timeout (`pace.promise`)
     void recordHeartbeat(
         const NodeId &from, const HeartbeatArrival &beat, const election::Pace &pace);
     void recordDiskWriteDuration(Duration took) { m_lastDiskWriteDuration = took; }

@@ -164,8 +164,8 @@ bool Departure::storedStateShowsNoOtherMachine() const
     // stored voter is therefore not enough: the configuration must also list no other machine.
     if (cluster.election == config::ElectionMode::Naive)
         return cluster.machines.empty() && storedVoters(m_config).size() == 1;
-    // A learner never counts as the last machine, even if it is the only voter. When the last
-    // machine leaves, its services keep running without clustd, and a learner may lack their data.
+    // Never treat a machine whose data has not caught up (a learner) as the last machine. The last
+    // machine keeps its services running after it leaves, so it must have their data.
     return cluster.election == config::ElectionMode::Quorum && isOnlyVoter(m_config)
         && !readCommitmentFile(m_config).isLearner;
 }
@@ -406,9 +406,9 @@ void Departure::announceDeparture()
         bool isListed = true;
         const auto hasReceivedAnnouncement = [&] {
             const Result<control::ClusterStatus> remote = m_daemon.status(QUrl(row.uri));
-            // Stop waiting if the peer does not answer the status request. The peer may be silent
-            // because it has already removed this machine. If it has not done so yet, it still
-            // receives the announcement over the link between the two daemons.
+            // Treat a peer that does not answer as having removed this machine, because the removal
+            // may be why it is silent. A wrong guess is harmless: the daemon still delivers the
+            // announcement to that peer.
             isListed = remote && remote->find(m_localMachineId) != nullptr;
             // Also stop waiting if the other machine raises the alarm that it cannot update its
             // configuration file. Ignore that alarm if it was raised before the announcement.
@@ -452,9 +452,9 @@ Result<void> Departure::stopAsLastMachine()
     }
     if (const Result<void> stopped = stopClustd(); !stopped)
         return fail(m_progressFile.failure(stopped.error()));
-    // Check again that this machine is the last member, because another machine may have become a
-    // voter before clustd stopped. The last member leaves its service running without clustd, so
-    // the new voter would start a second copy.
+    // Check again that this machine is the last member: another machine may have joined as a voter
+    // before clustd stopped. That machine could become master and start the service, while the
+    // service is still running here without clustd.
     if (haveVotersChanged()) {
         const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
         const bool isRestarted
@@ -477,9 +477,9 @@ Result<void> Departure::stopClustd()
     return m_daemon.stopDaemon();
 }
 
-/// Stores in the progress file that clustd has stopped.
-/// @param mayOtherMachineHoldLease Pass true if another machine may still hold a lease that this
-/// machine has acknowledged (rule V1). The function then first waits for that lease to expire.
+/// Waits until any lease of another machine has expired (rule V1). Then records in the progress
+/// file that clustd has stopped.
+/// @param mayOtherMachineHoldLease false skips the wait
 Result<void> Departure::waitOutLeasesAndSaveProgress(bool mayOtherMachineHoldLease)
 {
     if (mayOtherMachineHoldLease) {

@@ -35,8 +35,8 @@ Result<void> removeStateFiles(const config::Config &config, const QList<const ch
     return {};
 }
 
-/// Removes all state that belongs to the cluster, except for the file `commitment`, in which
-/// markAsLeftAndRemoveState() stores its marker.
+/// Removes this machine's cluster state, except for the file `commitment`. That file is kept
+/// because it records whether the machine has left the cluster.
 Result<void> removeStateKeepCommitmentFile(const config::Config &config)
 {
     if (const auto data = localDataOf(config))
@@ -160,8 +160,9 @@ Result<runner::JoinKey> joinKeyOf(const config::Config &config)
 Result<void> storeJoinKey(
     const config::Config &config, const runner::JoinKey &key, const runner::Admissions &admissions)
 {
-    // Write the join key last, so that a crash cannot leave the key without the admissions file.
-    // Without that file, the runner would treat old admissions as new and apply them again.
+    // Write the admissions file before the join key. The file lists the admissions that are already
+    // applied. If a crash left only the key, the runner would accept old admissions signed with
+    // that key and apply them again.
     const Result<void> stored
         = writeStateFile(config, runner::kAdmissionsFileName, admissions.toFileContent());
     return stored ? writeStateFile(config, runner::kJoinKeyFileName, key.text() + '\n') : stored;

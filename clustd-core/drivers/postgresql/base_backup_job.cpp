@@ -199,11 +199,11 @@ void BaseBackupJob::runBackup()
         !isCustomCommand);
 }
 
-/// Turns off checksum verification for later attempts if pg_basebackup failed on a bad checksum.
-/// They would otherwise fail on the same damaged page of the master.
+/// Turns off checksum verification if pg_basebackup failed on a bad checksum. Otherwise every retry
+/// would fail on the same damaged page of the master.
 ///
-/// After any other failure, pg_basebackup deletes the files that it has copied. So if pg_control is
-/// still in the target directory, the cause was a bad checksum.
+/// pg_basebackup keeps the copied files after a checksum failure, and deletes them after any other
+/// failure. A leftover pg_control file therefore indicates a checksum failure.
 void BaseBackupJob::detectChecksumFailure()
 {
     if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)

@@ -38,7 +38,8 @@ public:
     /// @param master the name of the primary's machine
     /// @param primary a session with the primary
     void syncFromPrimary(const QString &master, PsqlSession &primary);
-    /// Records that the local data and settings have just been copied from @p master.
+    /// Saves the local postgresql.auto.conf as the baseline for detecting later ALTER SYSTEM
+    /// changes on @p master. Call it right after the local data has been resynced from @p master.
     void recordAutoConfBaseline(const QString &master);
     void clearAlarm();
 
