@@ -28,8 +28,8 @@ bool AntiAffinity::avoidsTransitively(const QString &from, const QString &to) co
 QStringList AntiAffinity::avoidedInstances() const
 {
     QStringList names = m_settingsByInstance.value(m_thisInstanceName).avoidedInstances;
-    // Add the clustd instances that form a cycle of `cluster.avoid` settings with this one. For
-    // example, if A avoids B, B avoids C and C avoids A, then A also avoids C.
+    // If the `cluster.avoid` settings form a cycle, every instance in the cycle avoids all the
+    // others. For example, in the cycle A -> B -> C -> A, instance A avoids C as well as B.
     for (auto file = m_settingsByInstance.keyBegin(); file != m_settingsByInstance.keyEnd();
          ++file) {
         const QString &other = *file;

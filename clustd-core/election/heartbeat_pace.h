@@ -7,10 +7,10 @@
 
 namespace clustd::election {
 
-/// Estimates the master's lease duration from the interval between its heartbeats. By default, the
-/// lease is six intervals long. The estimate is needed when the master runs an earlier release,
-/// which does not send its timing settings (T3). A voter's promise must still outlast that master's
-/// lease.
+/// Lets a voter choose a promise that outlasts the master's lease when the lease duration is
+/// unknown. That happens if the master runs an earlier release, which does not send its timing
+/// settings (rule T3). The class measures the interval between heartbeats, and assumes that the
+/// lease lasts six intervals, as it does by default.
 class HeartbeatPace
 {
 public:

@@ -218,9 +218,9 @@ void JoinCoordinator::hear(const QCborMap &detail)
 {
     const QCborArray lines
         = m_forwardAdmissionToRunner ? detail.value(u"admissions"_s).toArray() : QCborArray();
-    // Clear the set of already forwarded admissions when it is full, at most once a minute. A full
-    // set blocks all further admissions. Forged admissions can fill the set, because the daemon
-    // cannot verify them.
+    // Each admission is forwarded to the runner once, and remembered in this set. A full set blocks
+    // new admissions, so clear it. Forged admissions can fill the set, because the daemon cannot
+    // verify them. Clear it at most once a minute, so that they cannot flood the runner.
     if (m_forwardedAdmissions.size() >= kForwardedAdmissionsMax
         && m_self.clock.now() >= m_nextAdmissionPurgeAt) {
         m_forwardedAdmissions.clear();

@@ -126,9 +126,8 @@ void RoleRequests::campaignAcceptingDataLoss(
     const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     if (request.to != m_collaborators.self.id()) {
-        // Have the control server forward this request to the target machine, which must handle it.
-        // The control server forwards a request to the machine that a `not-master` error names. The
-        // error therefore names the target, although there is no master yet.
+        // Redirect the request to the target machine. To do so, return a `not-master` error that
+        // names the target as master. The control server forwards the request to that machine.
         wire::ResponseError error{u"not-master"_s, u"there is no master"_s, {}};
         error.detail[u"master"_s] = request.to;
         reply(tl::unexpected(error));
@@ -140,8 +139,8 @@ void RoleRequests::campaignAcceptingDataLoss(
     }
     if (m_pendingSwitchover.isUnderWay())
         return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
-    // How long the permission to campaign despite data loss lasts, in multiples of
-    // `failover_within`. It leaves enough time to collect the votes.
+    // `--accept-loss` lets this machine campaign with stale data for a limited time, which must be
+    // long enough to collect the votes. This is that time, in multiples of `failover_within`.
     constexpr int kFailoverPeriods = 10;
     const Instant now = m_collaborators.self.clock.now();
     const Instant until
@@ -239,7 +238,7 @@ void RoleRequests::look()
     m_pendingSwitchover.giveUpIfDue(m_collaborators.self.clock.now());
 }
 
-// ---- adopt: stop waiting for machines that are permanently lost
+// ---- `clustd adopt`: the operator declares that machines are permanently lost
 
 void RoleRequests::handleDeclareMachinesLost(
     const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply)

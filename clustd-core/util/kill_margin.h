@@ -6,9 +6,9 @@
 
 namespace clustd {
 
-/// Returns how long before the end of the lease a service is killed if it has not been suspended by
-/// then (G9). The margin is only a fraction of @p fence, because a suspendable service needs no
-/// stop command: SIGKILL and the removal of its virtual IPs are enough.
+/// Returns how long before the end of the lease clustd gives up on suspending a service and kills
+/// it instead (rule G9). The margin can be short, because no stop command has to run: clustd only
+/// sends SIGKILL and removes the virtual IPs.
 /// @param fence the time allowed for fencing with stop commands (`timing.fence`)
 [[nodiscard]] constexpr Duration killMargin(Duration fence)
 {

@@ -25,8 +25,8 @@ struct DriverFailed
     /// True if the failure may cause a failover; false if the driver has `on_failure: ignore`.
     bool movesRole = true;
     RestartLimit restarts;
-    /// True if the driver runs without the master role: it has `run_on: all` or `run_on: others`. A
-    /// promotable driver, such as PostgreSQL, counts only while this machine is not master.
+    /// True if the driver also runs on followers (`run_on: all`) or only there (`run_on: others`).
+    /// For a promotable driver, such as PostgreSQL, it is true unless this machine is master.
     bool isOutsideRole = false;
     /// How long the last start of the service on this machine took, from the start command until
     /// all drivers worked. 0 if unknown.

@@ -27,11 +27,12 @@ struct PgbouncerSettings
 
 /// Pauses the clients of a database in PgBouncer during a switchover. The driver sends PAUSE before
 /// the old master's other drivers stop, and RESUME after the new master's other drivers have
-/// started. It must therefore be the last driver in the configuration.
+/// started. It must be the last driver in the configuration, because the last driver stops first
+/// and starts last.
 ///
-/// Open transactions have until timeouts.stop to finish; then the switchover proceeds. A RESUME
-/// that failed is repeated at each check. The master also polls each pooler's settings, and raises
-/// an alarm for those that would prolong a failover.
+/// Open transactions have until timeouts.stop to finish; then the switchover proceeds. A failed
+/// RESUME is repeated at each health check. The master also polls PgBouncer's settings, and raises
+/// an alarm if a setting would prolong a failover.
 class PgbouncerDriver final : public Driver
 {
     Q_OBJECT
@@ -94,7 +95,8 @@ private:
     bool m_isStarted = false;
     PendingAction m_pendingAction; ///< The driver action that has not completed yet.
     bool m_isLatestActionHealthCheck = false;
-    /// True from when this machine becomes master until its first check, which sends RESUME again.
+    /// True from start() until the first health check. Both start() and that check send RESUME,
+    /// because the old master's PAUSE may reach a slow PgBouncer after the first RESUME.
     bool m_mustResumeAtNextCheck = false;
 };
 

@@ -159,8 +159,9 @@ std::optional<QString> LocalDatabase::readHbaFile() const
 QStringList LocalDatabase::clientAccessRules() const
 {
     const QStringList rules = selfContainedHbaRules(readHbaFile().value_or(QString()));
-    // Return only the operator's rules, without the two that clustd adds at the top of pg_hba.conf.
-    // To detect those two, compare only the second. The first contains a user name that varies.
+    // Omit the two rules that clustd adds at the top of pg_hba.conf. Assume that both are present
+    // if the file's second rule matches clustd's second rule. The first rule cannot be compared,
+    // because it contains a user name that varies.
     const QStringList clustdRules = selfContainedHbaRules(requiredHbaRules(u"postgres"_s));
     return rules.value(clustdRules.size() - 1) == clustdRules.last() ? rules.mid(clustdRules.size())
                                                                      : rules;
