@@ -16,9 +16,9 @@ using namespace std::chrono_literals;
 /// Whether this master may suspend its service, instead of fencing it, when the lease runs out
 /// (U1).
 ///
-/// A master that has seen a higher term keeps serving while it asks for re-election (M4). It must
-/// not suspend during that re-election, because it could not resume safely. Voters then acknowledge
-/// heartbeats of an outdated term, so an acknowledgement does not rule out another master (U3).
+/// It may not suspend while it seeks re-election in a higher term (M4). To resume, it needs proof
+/// that no voter has moved to a higher term (U3). Heartbeat acknowledgements normally prove that,
+/// but during a re-election even voters in the higher term send them.
 bool ElectionEngine::maySuspend() const
 {
     return m_machine.isSuspendable && m_mandate->phase == Phase::Active && !m_mandate->renewal;
@@ -68,10 +68,11 @@ void ElectionEngine::sendProbe()
 void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &reply)
 {
     if (reply.term > m_term)
-        return; // seeNumber() reacts to the higher term by fencing the service.
-    // Count only fast answers, because a majority of answers triggers a heartbeat below. Over a
-    // slow link, that heartbeat would be acknowledged too late to resume the service. It would
-    // still renew the voters' promises, and so block the election of another master.
+        return; // The engine handles the higher term after this call, and fences the service (U4).
+    // Ignore a slow answer. Once a majority has answered, this function sends a heartbeat, and the
+    // service resumes only if that heartbeat is acknowledged quickly. Over a slow link, the
+    // heartbeat would only do harm: each voter that receives it refuses to elect another master for
+    // a while.
     const Instant sentAt{Duration(Duration::rep(reply.nonce))};
     if (sentAt > m_now || sentAt < m_now - m_timing.resumeRoundTripMax())
         return;
@@ -123,13 +124,12 @@ void ElectionEngine::considerResuming()
 
 /// Returns the deadline by which a candidate must win, given the time of its pre-vote (U5).
 ///
-/// The deadline ensures that the candidate loses if a suspended master resumes during the campaign.
-/// Otherwise the candidate could win without the writes that the resumed master has committed.
-///
-/// The deadline comes before any promise to the resumed master can expire:
-/// 1. The master resumes only if a majority acknowledges a heartbeat within a quarter of a lease.
-/// 2. That heartbeat was therefore sent no earlier than `preVoteAt - lease / 4`.
-/// 3. That majority therefore refuses all candidates until `preVoteAt - lease / 4 + promise`.
+/// A suspended master may resume after the pre-vote and commit writes that the candidate lacks. The
+/// candidate must then lose. It does, because a majority refuses to vote until after the deadline:
+/// 1. To resume, the master needs a majority to acknowledge a heartbeat at most `lease / 4` old.
+/// 2. It resumes after `preVoteAt`, so it sent that heartbeat after `preVoteAt - lease / 4`.
+/// 3. Each voter that acknowledges the heartbeat refuses all candidates for the duration `promise`.
+/// 4. So a majority refuses until at least `preVoteAt - lease / 4 + promise`.
 Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 {
     if (!isSynchronous())
@@ -137,9 +137,9 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
     const Duration promise = m_commitment.promise > 0ms
         ? std::min(m_commitment.promise, m_timing.promise)
         : m_timing.promise;
-    // The deadline is `preVoteAt + promise - lease / 4`, less a margin for clock error. The
-    // previous master's lease is unknown here, so use its upper bound, `promise`. That leaves 75%
-    // of `promise`.
+    // The deadline must come before `preVoteAt + promise - lease / 4`. The master's lease duration
+    // is unknown here, but it never exceeds the duration `promise`. So 75% of `promise` is safe.
+    // A further margin allows for clock error.
     return preVoteAt + promise * (75 - 2 * kClockErrorPercent) / 100;
 }
 

@@ -72,8 +72,9 @@ void PauseOrders::resume(const serving::Asker &asker, serving::Reply reply)
         return refuseAsNotMaster(reply, master, u"the master is %1"_s.arg(text(*master)));
     // End the pause. If there is no master, any machine may do so, because a paused cluster would
     // never elect one.
-    // The peers adopt the pause record with the highest term and sequence number, so next() raises
-    // one of the two. Only a master may raise the term.
+    //
+    // next() returns the state 'not paused' with a newer version, so that the peers adopt it. A
+    // version is a term and a sequence number. Only a master may raise the term.
     m_persistentSettings.modifyAndSave([&](storage::Settings &settings) {
         settings.pause = settings.pause.next(isMaster ? view.token : settings.pause.term);
     });

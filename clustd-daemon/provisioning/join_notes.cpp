@@ -9,13 +9,13 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-// A join reply carries JoinNotes and admissions in one list of lines. Each JoinNotes line starts
-// with a word and a colon. It cannot be mistaken for an admission, because machine ids contain no
-// colon.
+// The reply to a joining machine mixes admissions with the two kinds of line below, which describe
+// the database. They cannot be confused: an admission starts with a machine id, and an id never
+// contains a colon.
 const QString kAccessRuleLinePrefix = u"pg_hba: "_s;
 const QString kEmptyDatabaseLine = u"database: empty"_s;
-/// The maximum total length of the access rules. They must fit into one message together with the
-/// configuration.
+/// The maximum total length of the pg_hba.conf rules that are sent to a joining machine. The rules
+/// and clustd's configuration must fit into one message.
 constexpr qsizetype kAccessRulesLengthMax = qsizetype{32} * 1024;
 
 } // namespace

@@ -29,9 +29,9 @@ namespace clustd::provisioning {
 [[nodiscard]] QStringList storedVoters(const config::Config &config);
 /// Returns whether this machine is the only voter, according to its state directory.
 [[nodiscard]] bool isOnlyVoter(const config::Config &config);
-/// Reads the file `commitment` in the state directory. A voter promises the master not to vote for
-/// another machine for some time. The file stores the duration of the longest promise that may
-/// still hold (rule V3), and whether this machine is a learner (rule J3).
+/// Reads the file `commitment` in the state directory. The file records:
+/// - how long this machine must wait after a restart before it votes (rule V3);
+/// - whether this machine is a learner (rule J3).
 [[nodiscard]] election::Commitment readCommitmentFile(const config::Config &config);
 
 /// Stores a signed statement that this machine has left the cluster. The daemon sends the statement

@@ -4,9 +4,9 @@
 
 namespace clustd::drivers {
 
-/// Reads a configuration key that holds either a single value or a map from machine id to value.
-/// Calls `read(driver, key)` for a single value, and `read(map, localMachineId)` for a map. A
-/// witness skips the map, because it runs no drivers.
+/// Reads this machine's value of @p key from a driver's YAML section. The key holds either a single
+/// value or a map from machine id to value. A witness skips the map, because it runs no drivers.
+/// @param read a callback that parses the value, given the YAML section and key that hold it
 template <typename Read>
 void readPerMachine(
     const yaml::Section &driver, const QString &key, yaml::Reading &reading, Read read)

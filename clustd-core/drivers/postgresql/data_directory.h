@@ -87,9 +87,9 @@ public:
     }
     [[nodiscard]] Result<void> writePasswordFile(const QByteArray &password) const;
 
-    /// Removes the history files of timelines that are newer than timeline @p currentTimeline and
-    /// have no local WAL. Otherwise PostgreSQL would try to follow the newest of those timelines.
-    /// It refuses to start if that timeline branched off before the end of the local data.
+    /// Removes the history file of each timeline after @p currentTimeline that has no WAL in
+    /// pg_wal. Such a file can prevent PostgreSQL from starting: the server follows the newest
+    /// timeline, and fails if the local data extend past that timeline's branch point.
     void removeUnusedTimelineHistories(quint32 currentTimeline) const;
 
 private:

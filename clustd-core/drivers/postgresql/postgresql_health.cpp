@@ -121,8 +121,9 @@ bool PostgresqlDriver::areWritesStalled(qint64 written)
         >= 2 * config().timeouts.check;
 }
 
-/// On every machine, checks the primary's third-party replication slots. On a replica, also mirrors
-/// those slots locally and copies the primary's ALTER SYSTEM changes.
+/// Polls the replication slots that other programs have created on the primary, and raises an alarm
+/// if one is lost or unused. The primary polls itself. A replica also creates local copies of the
+/// physical slots, and copies the primary's ALTER SYSTEM changes.
 void PostgresqlDriver::syncSlotsAndSettingsFromPrimary()
 {
     // Skip this poll if the disk is slow, because reading files would block this thread.
