@@ -101,8 +101,9 @@ QStringList ConfigReloader::acceptConfig(const FreshConfig &newConfig)
     QStringList lines;
     bool needsRestart = false;
     m_changedKeys.clear();
-    // Compare the new configuration with the previous one. Take the previous driver settings from
-    // m_rollout, because the last reload may not have applied them yet.
+    // Compare the new configuration with the last accepted one. m_self.config lacks any driver
+    // settings that were accepted but have not taken effect yet, so take the drivers from
+    // m_rollout.
     config::Config accepted = m_self.config;
     accepted.drivers = m_rollout.acceptedDrivers();
     for (const config::Difference &difference :

@@ -20,9 +20,10 @@ namespace clustd::provisioning {
 /// - `put` saves the current file as FILE.old, writes the new file and reloads the daemon.
 /// - `undo` restores the file as it was before `put`, and reloads the daemon.
 ///
-/// If the user made the change directly in this machine's file, `undo` keeps that file and reverts
-/// only the running daemon. The request supplies the old configuration in its field `previous`.
-/// `undo` accepts only the configuration that this machine was using before `put`.
+/// Special case: if the user edited this machine's file in place, no old file exists to restore.
+/// `undo` then keeps the edited file, and reverts only the running daemon to the configuration that
+/// the `undo` request supplies as `previous`. That configuration must match the one that this
+/// machine used before `put`.
 ///
 /// This object acquires the CommandLock in `check` and keeps it.
 ///

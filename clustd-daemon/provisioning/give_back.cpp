@@ -24,8 +24,8 @@ bool returnServicesToOs(const config::Config &config, const ProgressCallback &re
     for (std::size_t i = 0; i < results.size(); ++i) {
         const drivers::DriverConfig &driver = config.drivers[i];
         Result<QString> &result = results[i];
-        // Verify each service only after all drivers have been handed back. A service may need a
-        // virtual IP that belongs to a later driver.
+        // Verify the services only now that the operating system has taken over all of them from
+        // clustd. A service may need a virtual IP that comes later in the list of drivers.
         if (result && driver.runOn != drivers::RunOn::Others) {
             if (const auto verified
                 = driver.type->provisioning().verifyServiceStillReachable(driver, context);

@@ -16,8 +16,8 @@ namespace clustd::monitor {
 [[nodiscard]] QStringList headlineParts(const Cluster &cluster, const QPalette &colors);
 [[nodiscard]] QStringList sublineParts(const Cluster &cluster, const QPalette &colors);
 
-/// Joins text fragments into one line that is at most @p width pixels wide. The first fragment is
-/// always included. The first fragment that does not fit is shortened with an ellipsis.
+/// Joins text fragments into one line. If the line is wider than @p width pixels, it is cut off
+/// with an ellipsis. The first fragment is never shortened, even if it is too wide.
 [[nodiscard]] QString fittedLine(QStringList parts, const QFont &font, int width);
 
 } // namespace clustd::monitor

@@ -57,8 +57,9 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     connect(&m_dockerEvents, &DockerEvents::containerCreatedOrStarted, this,
         [this] { m_sawNewContainerDuringStop = true; });
     connect(&m_dockerEvents, &DockerEvents::disconnected, this, [this] {
-        // Treat container exits as failures from now on, without waiting for replacements. The lost
-        // connection suggests that the Docker engine is shutting down and stopping the containers.
+        // End the grace period in which an operator may stop and replace containers. Docker's event
+        // stream has closed, so the containers are probably stopping because Docker is shutting
+        // down. That must count as a failure.
         m_manualChangeGraceEnd = {};
         refreshContainers();
     });
@@ -216,8 +217,8 @@ void ContainerDriver::prepareStart()
         m_containers = *found;
         if (std::exchange(m_mustFinishStopBeforeStart, false)
             && !runningContainersOf(*found).isEmpty()) {
-            // The driver was still stopping containers that someone had started without clustd.
-            // Complete that stop first, and then prepare the start again.
+            // start() interrupted the stop of stray containers, which someone had started outside
+            // clustd. Finish stopping them, and then call prepareStart() again.
             m_docker.stop(runningContainersOf(*found), m_startDeadline - clusterNow(),
                 m_pendingCallbacks.whileOn([this](const Result<void> &) { prepareStart(); }));
             return;
@@ -246,9 +247,10 @@ void ContainerDriver::prepareStart()
             m_projectLock.release();
             const bool isPlanned
                 = std::exchange(m_containerIdsAlreadyInFencePlan, {}) == idsOf(m_containers);
-            // Emit runningChanged() to add the containers to the guard's fence plan. onPlanHeld()
-            // then starts them. Start them at once if the plan already lists them, or if
-            // runningChanged() has no receiver, as in `clustd driver test`, which has no guard.
+            // The containers must be in the guard's fence plan before they start. runningChanged()
+            // requests a plan update, and onPlanHeld() starts them once the guard confirms it. Skip
+            // the update if the plan already lists them, or if there is no guard (`clustd driver
+            // test`).
             if (!isPlanned && isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged)))
                 Q_EMIT runningChanged();
             else
@@ -337,9 +339,9 @@ void ContainerDriver::startContainers()
         }));
 }
 
-/// Starts containers that `docker compose start` skipped because an operator created them with
-/// another profile or Compose file. Selects those with a restart policy, because Docker would start
-/// them at boot without clustd. If nothing would run otherwise, selects all of them.
+/// Starts containers that `docker compose start` skipped because they belong to another profile or
+/// Compose file. Normally it starts only those with a restart policy, which the operator expects to
+/// run permanently.
 void ContainerDriver::startContainersComposeSkipped(
     const Result<void> &started, const Containers &found)
 {
@@ -360,8 +362,8 @@ void ContainerDriver::startContainersComposeSkipped(
         onContainersStarted(started, found);
         return;
     }
-    // If the call below starts all the skipped containers, ignore an error from the earlier `docker
-    // compose start`. Compose 1 reports an error even if it merely had nothing to start.
+    // Compose 1 reports an error when `docker compose start` has nothing to start. Ignore that
+    // command's error if every container that it skipped is now started explicitly.
     const bool areAllSelected = others.size() == left.size();
     m_docker.startComposeServices(others, m_startDeadline - clusterNow(),
         m_pendingCallbacks.whileOn([this, started, areAllSelected](
@@ -472,13 +474,13 @@ bool ContainerDriver::addFence(guard::FencePlan &plan, const Activation & /*acti
 {
     if (!m_processes.addToFencePlan(plan))
         return false;
-    // Remember the containers in the tenure's first fence plan, so that prepareStart() can skip
-    // updating the plan if they have not changed. The first plan is the one that is built while the
-    // driver is stopped and not yet queued to start.
+    // If this plan is built before the machine begins to start its drivers, remember which
+    // containers it lists. prepareStart() can then skip updating the plan if the containers are
+    // still the same.
     m_containerIdsAlreadyInFencePlan
         = m_step == Step::Down && !isAwaited() ? idsOf(m_containers) : QStringList();
-    // Return early unless a start is imminent or in progress. During a start, the fence plan must
-    // also run `docker stop`: Docker completes the start even if clustd dies, so a container could
+    // The code below adds `docker stop` to the fence plan, which is needed only while a start is
+    // imminent or in progress. Docker completes a start even if clustd dies, so a container could
     // appear after the guard has killed the known processes.
     if (m_containerIdsAlreadyInFencePlan.isEmpty() && m_step != Step::AwaitingGuard
         && !isStartOrRestartInFlight())
