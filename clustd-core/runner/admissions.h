@@ -91,9 +91,9 @@ private:
     QMap<QString, Admission> m_admissionsByMachineId; ///< Keyed by the machine id in lower case.
 };
 
-/// Marks an admission in the join reply that is not yet applied to the sender's configuration file.
-/// The reply includes such admissions because a machine that rejoins must choose a sequence number
-/// higher than that of its last join or departure.
+/// In the join reply, marks an admission that the inviting machine has not yet applied to its
+/// configuration file. Such an admission may be the joining machine's own earlier departure. The
+/// joining machine needs to see it, to give its new admission a higher sequence number.
 inline constexpr QLatin1StringView kPendingAdmissionPrefix("pending: ");
 
 /// Formats a joining machine's nonce as a line of the signed join reply. The nonce prevents the

@@ -14,9 +14,9 @@ namespace clustd::runner {
 /// The file, in the state directory, that says when and how the configuration last changed.
 inline constexpr const char *kRevisionFileName = "revision";
 
-/// Marks the configuration in @p loaded as installed by `clustd apply`, in the revision file. Call
-/// it before the reload. `loaded.config` must be set. Returns the file's previous content, which is
-/// empty if there was no file.
+/// Records in the revision file that the configuration in @p loaded comes from `clustd apply`. Call
+/// it before the reload, which would otherwise record a manual edit. `loaded.config` must be set.
+/// @return the file's previous content; empty if there was no file
 QByteArray recordAppliedRevision(const config::Loaded &loaded);
 
 /// Restores the revision file to the previous content that recordAppliedRevision() returned.
@@ -26,9 +26,9 @@ void restoreRevisionFile(const config::Loaded &loaded, const QByteArray &previou
 /// @param record the content of a revision file, as recordAppliedRevision() returns it
 [[nodiscard]] bool isRevisionRecordOfConfig(const QByteArray &record, const config::Loaded &loaded);
 
-/// Returns when and how the configuration last changed. If the revision file describes a different
-/// configuration, someone has edited the configuration without `clustd apply`. The function then
-/// first records that edit, with the current time. `loaded.config` must be set.
+/// Brings the revision file up to date, and returns when and how the configuration last changed. If
+/// the file does not match the configuration in @p loaded, the change is recorded as a manual edit
+/// made now. `loaded.config` must be set.
 [[nodiscard]] ConfigRevision updateRevision(const config::Loaded &loaded);
 
 } // namespace clustd::runner

@@ -50,8 +50,8 @@ public:
         /// Whether the join token also admits a machine that the configuration does not list.
         bool isOpen = false;
         bool hasMaster = false;
-        /// Whether the inviting machine can reserve a role (witness or not) for this machine.
-        /// Earlier releases cannot, and they refuse a request that names a role.
+        /// Whether the inviting machine supports the `isWitness` argument of ask(). Earlier
+        /// releases refuse a request that sets it.
         bool reservesRole = false;
         QList<quint16> closed; ///< The requested ports that the inviter could not reach
     };
@@ -59,9 +59,9 @@ public:
     /// machine, which may then repeat the request. Errors: see docs/PROTOCOL.md, "Joining".
     /// @param name The id for this machine, if the configuration does not list it yet.
     /// @param ports The ports of this machine that the inviting machine should try to reach.
-    /// @param isWitness The role to reserve for this machine: witness (true) or ordinary member
-    /// (false). Pass nullopt, which reserves no role, until the configuration is about to be
-    /// written.
+    /// @param isWitness Whether this machine joins as a witness. If a value is given, the master
+    /// remembers it, to check that the machines joining at the same time still allow synchronous
+    /// replication (rule J3). Give a value only in the last call before writing the configuration.
     [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 

@@ -55,8 +55,9 @@ RenewedFiles::RenewedFiles(const KeptConfig &configCache, runner::DaemonLine &li
 void RenewedFiles::follow(const config::Config &config)
 {
     ++m_reloadCount;
-    // Send the current content of the files to the daemon. A FilesRenewed message from before this
-    // reload may still be in transit, and would leave the daemon with outdated content.
+    // Send the files to the daemon again. A FilesRenewed message from before this reload may still
+    // be in transit, and would overwrite the reloaded content with old content. The new message
+    // arrives after it and restores the current content.
     if (std::exchange(m_hasSentRenewedFiles, false))
         m_daemonConnection.say(runner::FilesRenewed{m_configInSharedMemory.content()});
     m_watchedCredentialFiles = config.renewed;

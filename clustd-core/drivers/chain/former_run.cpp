@@ -62,8 +62,9 @@ QByteArray serializeNamesForNextRun(
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
     ProcessScope previous = scope;
-    // Assume that the previous run marked its processes without a salt, as older releases did. If
-    // that run left a record (drivers.json), the salt is read from the record below.
+    // Leftover processes are found by their CLUSTD_DRIVER_MARK variable, whose value depends on a
+    // salt. The previous run's salt is read from drivers.json below. If that file is missing,
+    // assume an older release, which used no salt.
     previous.salt.clear();
     const auto text = readTrustedFile(
         scope.place + u'/' + QLatin1StringView(kRunRecordName), kRunRecordBytesMax);

@@ -57,9 +57,8 @@ private:
     void runRewind(const QStringList &argv, quint64 divergence);
     void checkWalAvailableAfterRewind();
     [[nodiscard]] bool hasRestoreCommand() const;
-    /// Calls @p then if the master still has a WAL file whose name ends with @p nameEnd. Otherwise
-    /// takes a base backup.
-    /// @param nameEnd a WAL file name. Omit its timeline prefix to match any timeline.
+    /// Takes a base backup if the master no longer has the given WAL file. Otherwise calls @p then.
+    /// @param nameEnd the file's full name, or the name without its timeline to match any timeline
     void takeBaseBackupIfMasterLacksWal(const QString &nameEnd, const std::function<void()> &then);
     void fallBackToBaseBackup(const QString &reason);
     void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);
