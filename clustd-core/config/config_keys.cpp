@@ -122,9 +122,9 @@ template <auto... kPath> void copyValue(Config &config, const Config &from)
     nestedMember<kPath...>(config) = nestedMember<kPath...>(from);
 }
 
-/// Creates the Setting for the Config member at kPath. A reload reports changes to that member.
-/// @param key the configuration key to show in the report. The default is the first key of the
-/// keyTable() row that contains the Setting.
+/// Creates a Setting whose changes are listed in the report of a configuration reload.
+/// @tparam kPath the chain of member pointers that leads from Config to the value
+/// @param key the name to show in the report. If it is empty, keyTable() fills in the name.
 template <auto... kPath> Setting settingWithChangeReport(const QString &key = {})
 {
     return {key, &describeSettingChange<kPath...>, &copyValue<kPath...>};

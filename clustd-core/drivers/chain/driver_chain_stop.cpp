@@ -31,8 +31,8 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     if (!m_up || isGoingDown())
         return;
     const std::vector<ManagedDriver *> all = drivers();
-    // A driver may depend on any vital driver (`on_failure: handover`) before it in the
-    // configuration. Find the first vital driver in `names`, so that its dependents restart too.
+    // Restarting a vital driver (`on_failure: handover`) also restarts the later drivers in the
+    // configuration that depend on it. Find the first vital driver in `names`.
     const auto first = std::find_if(all.begin(), all.end(), [&](const ManagedDriver *driver) {
         return driver->isVital() && names.contains(driver->name());
     });
@@ -49,10 +49,9 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     beginRestart(reason, needsRestart);
 }
 
-/// The first step of stop() and fence(). Cancels the start command, unless it belongs to a tenure
-/// later than @p token.
-/// @return true if the caller must now stop drivers; false if there is nothing to stop for this
-/// tenure, in which case stopped() has been emitted
+/// Handles a request to stop the tenure @p token: the drivers are no longer meant to run for that
+/// tenure or an earlier one. If there is nothing to stop, emits stopped().
+/// @return true if the caller must now stop the drivers
 bool DriverChain::isToStopFor(Term token)
 {
     if (m_up && m_up->token <= token)
@@ -121,9 +120,8 @@ void DriverChain::cleanUp()
         return;
     }
     if (m_descent) {
-        // Drivers are being stopped, so repeat this call when that has finished. No repeat is
-        // needed if an earlier cleanUp() began the stop, because its cleanedUp() answers both
-        // calls.
+        // A stop is in progress (m_descent). Run cleanUp() again after it, unless that stop is
+        // itself a clean-up.
         m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
         return;
     }
@@ -143,8 +141,8 @@ void DriverChain::shutdown()
             beginDescent(u"clustd ends"_s);
         return;
     }
-    // No driver is active, so shut down at once. Abandon any cleanUp() that is still searching for
-    // leftover services.
+    // No driver is active, so the chain can emit shutDown() at once. First cancel any stop in
+    // progress (m_descent), such as a clean-up that is looking for leftover services.
     m_descent.reset();
     m_retryTimer.stop();
     m_pending.forget();
@@ -183,7 +181,7 @@ void DriverChain::beginRestart(
     interrupt();
 }
 
-/// Turns a restart in progress into a stop of all drivers.
+/// Cancels a restart that is still stopping its drivers, and stops all drivers instead.
 void DriverChain::endRestart()
 {
     m_isHalted = false;
@@ -240,8 +238,8 @@ void DriverChain::advanceDown()
             finishDescent();
         return;
     }
-    // Try once more to fence the drivers that failed to stop. Their stop commands may succeed now
-    // that the remaining drivers have stopped.
+    // Some drivers failed to stop, and there is time left. Clear the failures and retry those
+    // drivers. They may stop now that the other drivers have stopped.
     m_descent->failures.clear();
     for (ManagedDriver *driver : drivers()) {
         if (driver->isActive())
@@ -407,8 +405,8 @@ void DriverChain::finishDescent()
     }
     if (!isDown && m_up) {
         const Term token = m_up->token;
-        // A driver that failed to stop may still be running, so report a failed start instead of
-        // starting it. A later restart() tries the stop again first.
+        // The drivers are meant to start next, but those that failed to stop may still be running.
+        // Do not start them a second time; report their start as failed.
         for (ManagedDriver *driver : stuck) {
             driver->recordStartBlockedByFailedStop();
             m_isHalted = m_isHalted || driver->isVital();

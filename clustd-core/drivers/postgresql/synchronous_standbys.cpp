@@ -129,10 +129,10 @@ void SynchronousStandbys::setCommitsWaitForReplicas(bool doCommitsWait)
         });
 }
 
-/// Waits until the server has loaded `synchronous_standby_names`. If commits must wait for
-/// replicas, it then runs a checkpoint. PostgreSQL enforces the setting only after its checkpointer
-/// process has loaded it, and a completed checkpoint proves that this has happened.
-/// @param until if the server does not have the value by this deadline, the value is written again
+/// Polls until the server has loaded `synchronous_standby_names`, then requests a checkpoint if
+/// commits must wait for replicas. PostgreSQL enforces the setting only after its checkpointer
+/// process has loaded it. A completed checkpoint proves that this has happened.
+/// @param until the deadline for polling. After it, clustd writes the setting again.
 void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
 {
     const quint64 generation = ++m_queryGeneration;
@@ -164,8 +164,8 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
                     if (end)
                         m_synchronousCommitStartLsn = *end;
                     else
-                        // Retry the checkpoint. Until one succeeds, no replica is reported as
-                        // having all commits.
+                        // Retry the failed checkpoint. Only a completed checkpoint proves that
+                        // commits now wait for replicas.
                         QTimer::singleShot(
                             kStandbyNamesPollInterval, this, [this, generation, until] {
                                 if (generation == m_queryGeneration)
