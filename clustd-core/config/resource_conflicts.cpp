@@ -60,8 +60,8 @@ bool areInSameCluster(const Config &one, const Config &other)
         && one.cluster.id != other.cluster.id;
 }
 
-/// Returns one path for each watchdog device, so that paths can be compared. /dev/watchdog and
-/// /dev/watchdog0 are the same device.
+/// Maps /dev/watchdog0 to /dev/watchdog, because both paths name the same device. Returns any other
+/// path unchanged.
 QString canonicalWatchdogPath(const QString &watchdog)
 {
     return watchdog == u"/dev/watchdog0" ? u"/dev/watchdog"_s : watchdog;

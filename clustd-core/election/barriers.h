@@ -8,11 +8,11 @@
 
 namespace clustd::election {
 
-/// A list of recent write positions of the primary, called barriers. The master uses them to decide
-/// whether a replica has caught up (J2). A replica that has reached a barrier has every write that
-/// was committed before the barrier was read.
+/// A list of barriers. A barrier is a sample of the write position of the master's database (the
+/// primary). A replica that has reached a barrier has every write that was committed before the
+/// sample was taken. The master uses barriers to decide whether a replica has caught up (rule J2).
 ///
-/// The master reads the primary's position only while a decision depends on it.
+/// The master takes samples only while a decision depends on them.
 class Barriers
 {
 public:
@@ -26,7 +26,7 @@ public:
     void recordPrimaryPosition(const DataPosition &position, Instant requestedAt);
     void dropPositionsRequestedBefore(Instant time);
 
-    /// Returns the oldest barrier whose read was requested at or after @p time, if there is one.
+    /// Returns the first recorded position that was requested at or after @p time, if any.
     [[nodiscard]] std::optional<DataPosition> firstPositionRequestedSince(Instant time) const;
 
 private:

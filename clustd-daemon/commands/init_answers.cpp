@@ -116,9 +116,9 @@ bool isClusterIndependentOfVip(const NewCluster &cluster)
     const QList<Member> members = QList<Member>{cluster.self} + cluster.others;
     return std::all_of(members.begin(), members.end(), [&cluster](const Member &member) {
         const Result<QString> source = addressTowards(member.uri);
-        // This machine must not send to the member from the virtual IP. A loopback source address
-        // is rejected too: the member's host name then resolves to loopback here, and could resolve
-        // to the virtual IP on the other machines.
+        // `source` is the local address that this machine uses to reach `member`. It must not be
+        // the virtual IP. It must not be a loopback address either: a host name that resolves to
+        // loopback here does not reveal which address the other machines use for that host.
         return source && !QHostAddress(*source).isLoopback()
             && QHostAddress(*source) != QHostAddress(cluster.address.section(u'/', 0, 0));
     });
@@ -138,8 +138,8 @@ Result<Member> readOwnMember(const QString &text, int port)
             u"%1 is not an address of this machine (%2)"_s.arg(self->uri.host(), host.text()),
             u"use one of these addresses; behind NAT, use a host name that resolves to this "
             u"machine"_s);
-    // Always set an id, so that the configuration file ties it to this machine's address. The host
-    // name alone may not identify the machine, because cloned hosts can share a name.
+    // Always give this machine an explicit id, which the configuration file lists with its address.
+    // Host names alone cannot identify machines, because cloned hosts can share a name.
     if (self->id.isEmpty())
         self->id = host.id.isEmpty() ? host.shortName() : host.id;
     if (!isName(self->id))

@@ -30,15 +30,15 @@ std::vector<config::Config> otherInstanceConfigs(const QString &file)
     return others;
 }
 
-/// Returns whether the configuration file belongs to a clustd instance, that is, whether it is in
-/// the directory that holds all instances' files. A file elsewhere gets no conflict warnings. It
-/// may be an edited copy of an instance's file, which would appear to conflict with the original.
+/// Whether the configuration file is at a standard path for an instance's file. Only such files get
+/// conflict warnings, because a copy stored elsewhere would appear to conflict with its original.
 bool isInstanceConfigFile(const config::Loaded &loaded)
 {
     return config::Instance::ofFile(loaded.asFarAsRead.file).has_value();
 }
 
-/// Warns about names in `cluster.avoid` that have no configuration file next to this one.
+/// Warns about each name in `cluster.avoid` that is not another clustd instance on this machine. An
+/// instance counts as present if NAME.yml is in the same directory as the loaded file.
 void warnAboutUnknownAvoidedInstances(const config::Loaded &loaded, yaml::Findings &findings)
 {
     const QFileInfo file(loaded.asFarAsRead.file);

@@ -30,7 +30,8 @@ struct Finding
     /// If the fault is that systemd starts a unit at boot, the name of that unit.
     QString enabledUnit = {};
     /// True if the fault is that a required resource, such as a port, is in use. This may be
-    /// harmless if another driver has the resource and will stop first.
+    /// harmless: the resource may belong to another driver that stops before the checked one
+    /// starts.
     bool isRequiredResourceBusy = false;
     /// A program's output. It may contain a password, so only `clustd doctor` shows it.
     QString programOutput = {};

@@ -15,13 +15,14 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// The driver's intervals are fractions or multiples of `move_timeout`, the time that the provider
-/// may need to move the address. A slower provider therefore receives fewer requests.
+/// `move_timeout` is divided by these values to get the initial poll interval and the resend
+/// interval. `move_timeout` is the time that the provider may need to move the address, so a slower
+/// provider receives fewer requests.
 constexpr int kInitialPollIntervalDivisor = 30;
 constexpr int kResendIntervalDivisor = 3;
-/// How long the driver polls more often after gaining the address, in units of `move_timeout`. A
-/// late request of the previous master may need one `move_timeout` to reach the provider, and
-/// another to take effect.
+/// The duration of fast polling after this machine gains the address, in units of `move_timeout`.
+/// During this time, a delayed request from the previous master could still take the address back.
+/// That request may need one `move_timeout` to reach the provider, and another to take effect.
 constexpr int kFastPollDurationMultiplier = 2;
 constexpr int kFailureCountAlarmThreshold = 3;
 
@@ -65,14 +66,15 @@ void AssignmentDriver::start(const Activation &activation, Done done)
 
 void AssignmentDriver::handleStartTimeout()
 {
-    // A master (which has a lease) raises an alarm and keeps trying in the background. It reports
-    // the start as successful, because the provider would be unavailable to the next master too.
-    // Without a lease, the caller is `clustd driver test`, which reports the timeout as a failure.
+    // The provider has not confirmed the assignment in time. A master raises an alarm, reports a
+    // successful start and keeps trying. A failover would not help, because the next master would
+    // depend on the same provider.
     if (m_activation.lease) {
         setAssignmentUnconfirmedAlarm(true);
         m_pendingStart.answer(Outcome::ok());
         return;
     }
+    // Only `clustd driver test` starts the driver without a lease. It must see the failure.
     cutShort();
     m_pendingStart.answer(m_lastFailure);
 }
@@ -154,8 +156,8 @@ void AssignmentDriver::reconcileAddressAssignment()
         m_reconciliationTimer.start(timerSpan(initialPollInterval()));
         return;
     }
-    // Set the reason for a failure now, because the task below can fail before it sends a request.
-    // That happens in two cases:
+    // Set a default failure reason, in case the task below fails before it sends a request. That
+    // happens in two cases:
     // - The provider's rate limit requires clustd to wait, which is temporary.
     // - The secret file is unreadable, which is permanent.
     m_assignmentFailureReason = isToWait() ? AssignmentFailureReason::ApiUnavailable
