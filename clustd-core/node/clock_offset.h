@@ -22,8 +22,9 @@ public:
     [[nodiscard]] std::int64_t offsetMs(std::int64_t wallMs, Instant now) const;
 
 private:
-    /// One sample for each recent message: the peer's wall clock minus this machine's monotonic
-    /// clock.
+    /// The send time minus the receive time of each recent message. The send time is from the
+    /// peer's wall clock. The receive time is from this machine's monotonic clock, so the samples
+    /// stay valid if this machine's wall clock jumps.
     std::deque<std::int64_t> m_offsetSamplesMs;
 };
 

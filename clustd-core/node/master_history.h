@@ -24,8 +24,8 @@ public:
     /// Records the current master. Returns true if the master has changed or was lost. Call it
     /// after each step of the election.
     bool note(const election::Situation &situation);
-    /// Marks this machine as master, and reads from @p journal when it was last elected. Does
-    /// nothing if the journal has no such event. Call it when the daemon restarts on the master.
+    /// Restores the history when the daemon restarts on the master. If @p journal shows that this
+    /// machine was elected, records it as master since its latest election.
     void recall(const storage::Journal &journal);
 
     /// Returns the time at which the current master took over. If there is no master, returns the

@@ -73,7 +73,7 @@ void RemoteConfig::handleConfigRead(const runner::ConfigRead &answer)
 void RemoteConfig::readFor(const config::Host &host, const QString &nonce, HandoutHandler then)
 {
     Instant requestedAt = clusterNow();
-    // The time identifies the request, so make it unique. A coarse clock may repeat a value.
+    // requestedAt is the request's ID and must be unique. A coarse clock can return a time twice.
     while (m_joinConfigRequestsByTime.contains(requestedAt))
         requestedAt += Duration(1);
     m_joinConfigRequestsByTime[requestedAt] = {host, std::move(then)};

@@ -13,8 +13,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The timeout for a PAUSE or RESUME command. It covers the time for which PgBouncer lets clients
-/// wait by default (query_wait_timeout).
+/// The timeout for a PAUSE or RESUME command. It equals the default of PgBouncer's
+/// query_wait_timeout, after which PgBouncer disconnects the clients that a pause keeps waiting.
 constexpr Duration kPoolerCommandTimeout = 2min;
 constexpr std::chrono::milliseconds kSettingsPollInterval = 10s;
 
@@ -63,8 +63,8 @@ ChildSpec PgbouncerDriver::adminConsoleCommand(const QString &address, const QSt
     return spec;
 }
 
-/// Reads each PgBouncer's settings. They are read repeatedly, because a restart or reload resets
-/// them to the values in PgBouncer's configuration file.
+/// Reads each PgBouncer's settings. The driver lowers server_login_retry at run time, and a
+/// restart or reload of PgBouncer undoes that change. The settings are therefore read repeatedly.
 void PgbouncerDriver::pollPoolerSettings()
 {
     for (const QString &address : pgbouncerSettings().connectionStrings) {
@@ -123,9 +123,10 @@ void PgbouncerDriver::sendCommand(PauseCommandConnection &pooler, const QString 
     const bool isResume = command == u"RESUME"_s;
     pooler.psql->start(spec, u"psql"_s, kPoolerCommandTimeout,
         [this, &pooler, isResume](const Result<QStringList> &answer) {
-            // Treat two errors as success. One says that the database is already paused, or already
-            // resumed. The other is "no such database" after RESUME. It occurs if the database
-            // matches only PgBouncer's '*' entry and no client has used it yet.
+            // These errors mean that the database is already in the requested state:
+            // - An error that contains "paused", such as "is not paused" after RESUME.
+            // - "no such database" after RESUME. PgBouncer creates a database from its '*' entry
+            //   only when the first client uses it.
             const bool isReached = answer || answer.error().text().contains(u"paused"_s)
                 || (isResume && answer.error().text().contains(u"no such database"_s));
             pooler.isPossiblyPaused = !isResume || !isReached;
@@ -139,7 +140,8 @@ void PgbouncerDriver::sendCommand(PauseCommandConnection &pooler, const QString 
         });
 }
 
-/// Completes the pending stop or check once no command to a pooler is running.
+/// Reports the result of stop() or check() to its caller. Does nothing while a PAUSE or RESUME
+/// command is still running.
 void PgbouncerDriver::finishActionIfAllReplied()
 {
     const bool isBusy
@@ -222,8 +224,8 @@ void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
 {
     m_isLatestActionHealthCheck = true;
     m_pendingAction.begin(std::move(done));
-    // Send RESUME once more after becoming master. A slow PgBouncer may have received the previous
-    // master's PAUSE after this machine's first RESUME.
+    // Repeat the RESUME from start() at the first check. In a switchover, the previous master sends
+    // PAUSE to the same PgBouncer. If that PAUSE arrives after the RESUME, PgBouncer stays paused.
     if (std::exchange(m_mustResumeAtNextCheck, false)) {
         for (const auto &pooler : m_pauseCommandConnections)
             pooler->isPossiblyPaused = true;

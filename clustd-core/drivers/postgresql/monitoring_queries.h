@@ -28,9 +28,9 @@ struct PrimaryHealth
     /// The archive_command or archive_library that is failing; empty if archiving works or is off.
     QString failingArchiveCommand;
     qint64 checksumFailures = 0;
-    /// The scopes whose default for synchronous_commit is weaker than `on`. Each entry is either
-    /// "database NAME" or "all roles" (from ALTER ROLE ALL). Per-user and per-session values are
-    /// ignored.
+    /// Lists where synchronous_commit is set to a level weaker than `on`: "database NAME" for ALTER
+    /// DATABASE, and "all roles" for ALTER ROLE ALL. A value for a single role or session is not
+    /// listed.
     QStringList scopesWithWeakSyncCommit;
     /// The configuration file that sets synchronous_commit to a level weaker than `on`; empty if no
     /// file does.
@@ -85,8 +85,8 @@ struct SynchronizedStandbySlotsUpdate
     QString slotNames;
 };
 /// Checks whether synchronized_standby_slots needs an update. The setting should list the slots of
-/// the replicas that are streaming now. If the user has added a slot that does not belong to
-/// clustd, the result is that no update is needed.
+/// the replicas that are streaming now. If the setting lists a slot that does not belong to clustd,
+/// the user has edited it, and isNeeded is false.
 [[nodiscard]] Query<SynchronizedStandbySlotsUpdate> computeSynchronizedStandbySlots();
 
 } // namespace clustd::drivers::queries

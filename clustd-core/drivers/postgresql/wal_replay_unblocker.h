@@ -20,8 +20,8 @@ public:
     /// @param server a session with the local server
     WalReplayUnblocker(PsqlSession &server, QObject *parent);
 
-    /// Starts polling for queries that block WAL replay, and terminates them. Polling lasts for at
-    /// least 2 s, and ends once replay is no longer blocked.
+    /// Starts polling the replica. Each poll terminates the queries that block WAL replay. After
+    /// the first 2 s, polling stops as soon as replay is not blocked.
     /// @param host the master's host name or address. No query is terminated while the replica is
     /// streaming from this host.
     void startPolling(const QString &host);
