@@ -17,7 +17,7 @@ struct MachineEntry
 {
     QString id;
     QUrl uri;
-    /// The role of the machine, or nothing to remove its entry.
+    /// The machine's role. If it is std::nullopt, withEntry() removes the machine.
     std::optional<election::MachineRole> role;
 
     friend bool operator==(const MachineEntry &, const MachineEntry &) = default;
@@ -26,11 +26,13 @@ struct MachineEntry
 /// Formats @p entry as YAML: "{uri: 'ws://10.0.0.3:3001', id: 'cm-3', role: witness}".
 [[nodiscard]] QString formatMachineEntry(const MachineEntry &entry);
 
-/// Adds, replaces or removes one entry of `cluster.machines`, and returns the new text of the
-/// configuration file. @p entry replaces the entry with the same id, or an entry that has the same
-/// address and no id. If there is no such entry, @p entry is appended. If @p entry has no role, the
-/// machine is removed from `cluster.machines` and `cluster.prefer` instead. If nothing needs to
-/// change, the text is returned as it is.
+/// Returns the configuration text @p yaml with one machine added, updated or removed.
+/// - If @p entry has a role, it replaces the machine's entry in `cluster.machines`. If the machine
+///   is not listed, @p entry is appended.
+/// - If @p entry has no role, the machine is removed from `cluster.machines` and `cluster.prefer`.
+///
+/// Entries are matched by id. An entry without an id is matched by address. If nothing needs to
+/// change, @p yaml is returned as it is.
 /// Errors: Refused, if the address belongs to another machine or the list cannot be edited line by
 /// line.
 [[nodiscard]] Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry);

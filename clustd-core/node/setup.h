@@ -19,8 +19,8 @@ namespace clustd::node {
 /// The configuration and membership records that are sent to a machine that joins the cluster.
 struct JoinConfig
 {
-    /// The text of the configuration, and the result of looking up the joining host in it. If the
-    /// host was found, its machine id is in `config->cluster.id`.
+    /// The configuration, as text and as parsed for the joining host. If the configuration lists
+    /// that host, `loadedConfig.config->cluster.id` is the host's machine id.
     config::Loaded loadedConfig;
     /// The admissions of the machines that have joined or left, in their signed text form.
     QStringList signedAdmissions = {};

@@ -82,8 +82,8 @@ ExitCode executeApply(const Arguments &arguments)
         return serveRemoteApply(*file);
     const QString source = arguments.positional(0);
     const config::Loaded read = config::loadConfig(source.isEmpty() ? *file : source);
-    // Parse the source file again, as if it were already installed as `*file`. Relative paths in it
-    // then resolve as they will after `apply`.
+    // If the user named a new configuration file, parse its text again under the path of the
+    // installed configuration. Relative paths in it then resolve as they will after `apply`.
     const config::Loaded loaded = source.isEmpty() || read.yaml.isEmpty() || read.isOfOthers
         ? read
         : config::parseConfig(read.yaml, *file);

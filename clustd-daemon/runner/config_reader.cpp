@@ -18,9 +18,9 @@ ConfigReader::ConfigReader(const config::Config &started, const KeptConfig &conf
           drivers::serializeNamesForNextRun(started.drivers, services.scope())}
     , m_driversInUse(started.drivers)
 {
-    // Use the configuration that was parsed at startup, not the one from configCache.latest(). That
-    // function parses the text again, which fails if a file that the configuration refers to has
-    // since been deleted.
+    // configCache.latest() above parsed the cached text again. That fails if the text refers to a
+    // file that has since been deleted. Overwrite both parse results with the configuration that
+    // was parsed at startup.
     m_lastAcceptedRead.loadedConfig.config = m_lastAcceptedRead.loadedConfig.asFarAsRead = started;
 }
 
@@ -89,12 +89,12 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
 
 bool ConfigReader::accept(Instant requestedAt)
 {
-    // Do not accept the configuration that was just read if:
-    // - It was read for a different request.
-    // - It was read in a dry run, which skips the driver checks and leaves serializedRunRecord
-    //   empty.
-    // - Another read is in progress. That read compares its drivers with the accepted ones, so
-    //   these must not change until it ends.
+    // Refuse to make the newly read configuration the current one if:
+    // - It was not read for the request made at `requestedAt`.
+    // - It was read in a dry run, which skips the driver checks. An empty serializedRunRecord
+    //   indicates a dry run.
+    // - Another read is in progress. That read compares the file's drivers with those of the
+    //   current configuration, which must not change meanwhile.
     if (!m_resultAwaitingAcceptance
         || m_resultAwaitingAcceptance->replyForDaemon.askedAt != requestedAt
         || m_resultAwaitingAcceptance->serializedRunRecord.isEmpty() || m_isReading)

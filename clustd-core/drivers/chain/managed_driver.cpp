@@ -298,9 +298,9 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
     if (m_healthCheck)
         m_healthCheck->end();
     m_driver->cutShort(); // A health check may be in progress.
-    // The master's chain must still promote the service, which it does by starting the driver. Mark
-    // the driver as inactive for that chain, although the service already runs as a replica. The
-    // `run_on: all` chain receives the driver as active.
+    // The driver is moving between two chains: one runs only on the master, and the other runs on
+    // every machine. The master's chain promotes the service by starting the driver. The driver
+    // must therefore enter that chain as inactive, although the service already runs as a replica.
     m_isActive = !isOwnedByMasterChain;
     m_isServiceStateUnknown = true;
     m_wasStartAttempted = m_hasPassedCheckSinceStart = m_isFailureReported = false;
@@ -381,8 +381,9 @@ void ManagedDriver::recordStopped(bool isRestart)
 {
     m_isAddedByReload = false;
     const bool wasActive = std::exchange(m_isActive, false);
-    // The driver can count as stopped although its stop command failed. Mark the service's state as
-    // unknown in that case, so that DriverChain::cleanUp() runs the command again.
+    // If the stop command fails but no process of the service is left, the driver still counts as
+    // stopped. Mark the service's state as unknown in that case, so that DriverChain::cleanUp()
+    // runs the command again.
     m_isServiceStateUnknown = !m_lastStopAttemptError.isEmpty();
     m_wasStartAttempted = false;
     setPhase(Phase::Stopped, isRestart ? m_statusDetail : QString(),

@@ -17,9 +17,9 @@ struct MergedHbaRules
     QString fileContent;
     QStringList addedRules;
 };
-/// Adds the missing @p rules to the pg_hba.conf content @p text. PostgreSQL uses the first rule
-/// that matches, so order matters. Each new rule is inserted after the rule that precedes it in the
-/// list.
+/// Adds the missing @p rules to the pg_hba.conf content @p text. Each new rule is inserted after
+/// the rules that precede it in @p rules. The order matters, because PostgreSQL uses the first rule
+/// that matches.
 [[nodiscard]] MergedHbaRules mergeHbaRules(const QString &text, const QStringList &rules);
 
 } // namespace clustd::drivers

@@ -49,8 +49,8 @@ RewindWalBackup::~RewindWalBackup()
     if (const ScopedFileSystemUser fileSystemUser(m_serverOsAccount);
         QDir(m_hardLinkDirectory).removeRecursively())
         return;
-    // The database's user may lack the permission to remove the backup directory itself. Try again
-    // as the account with which the constructor created that directory.
+    // The database's user can empty the backup directory, but may lack write access to its parent.
+    // Remove the empty directory as the account that created it.
     const ScopedFileSystemUser fileSystemUser(m_hardLinkDirectoryAccount);
     ::rmdir(QFile::encodeName(m_hardLinkDirectory).constData());
 }

@@ -31,8 +31,8 @@ private:
 };
 
 /// Chooses the account with which to create, rename or remove a subdirectory of @p directory.
-/// If another user could place a symbolic link in the path, returns @p owner, because the link
-/// could misdirect root. Otherwise returns std::nullopt, which means root.
+/// Returns std::nullopt, which means root, if no other user can place a symbolic link in the path.
+/// Otherwise returns @p owner, so that such a link is not followed with root's privileges.
 /// @param owner the owner of the subdirectory
 [[nodiscard]] std::optional<Account> chooseSymlinkSafeAccount(
     const QString &directory, const std::optional<Account> &owner);

@@ -139,9 +139,10 @@ void TimerWatch::stop()
     clearSkippedRunAlarm();
 }
 
-/// Raises an alarm if the timer's job was due during the failover, because no machine runs the
-/// timer then. The failover's duration is unknown, so the check looks back by an estimate. It looks
-/// further back by AccuracySec= and RandomizedDelaySec=, because systemd may delay a run that long.
+/// Raises an alarm if the timer's job was due during the failover, when no machine ran the timer.
+/// The check covers a time window that ends when the timer started on this machine. The window's
+/// length is the estimated failover time plus AccuracySec= and RandomizedDelaySec=. These two
+/// settings allow systemd to delay a run that was due earlier.
 void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &activation)
 {
     const QStringList calendars = onCalendarExpressions(timer);
