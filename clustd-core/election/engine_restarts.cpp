@@ -6,9 +6,9 @@
 
 namespace clustd::election {
 
-/// Records when a planned restart of the local database server becomes due, and when it begins. A
-/// restart begins when SelfChanged::isRestartDue changes back to false. Call this function whenever
-/// that flag may have changed.
+/// Records when a planned restart of the local database server becomes due, and when it begins. The
+/// daemon sets SelfChanged::isRestartDue while the restart is pending, and clears it as it begins
+/// the restart. Call this function whenever that flag may have changed.
 /// @param wasDue the flag's previous value
 void ElectionEngine::trackRestart(bool wasDue)
 {
@@ -27,9 +27,8 @@ void ElectionEngine::trackRestart(bool wasDue)
         m_restartedAt = kNever;
 }
 
-/// Whether the local database server is down or not replicating. Always false if no restart is due.
-/// A server that is down restarts without waiting for its turn, and must not delay the rolling
-/// restart of the other machines.
+/// Returns true if a restart is due and the local database server is down or not replicating. Such
+/// a server restarts without waiting for its turn, so that it does not delay the other machines.
 bool ElectionEngine::isServerDown() const
 {
     if (m_restartDueSince == kNever)
@@ -39,9 +38,11 @@ bool ElectionEngine::isServerDown() const
     return m_now >= m_restartDueSince + 2 * m_timing.failoverWithin;
 }
 
-/// Marks the planned restart as finished once the local database server replicates again. If the
-/// server runs but does not replicate, the wait ends after a timeout. The timeout prevents a
-/// deadlock: the primary restarts last, but the replica may need the primary's new settings.
+/// Marks the planned restart as finished once the local database server replicates again, or after
+/// a timeout if it runs without replicating.
+///
+/// The timeout prevents a deadlock. The primary restarts only after the replicas have finished, but
+/// a replica may be unable to replicate until the primary has restarted with the new settings.
 void ElectionEngine::trackRestart(const DataRead &read)
 {
     constexpr Duration kReplicationTimeout = std::chrono::seconds(30);
@@ -96,9 +97,8 @@ void ElectionEngine::assignRestartTurn()
     }
     if (turn || m_restartDueSince == kNever)
         return;
-    // If there are replicas, delay the primary's restart by failover_within. The replicas must
-    // restart first, but they may reload their configuration, and ask for their turn, a moment
-    // later than the primary.
+    // The replicas must restart before the primary, but their requests for a turn may still be on
+    // the way. Wait for them for one failover time (the setting `failover_within`).
     const bool hasReplicas = std::ranges::any_of(m_peers.all(),
         [this](const Peer &peer) { return hears(peer.id) && peer.membership.wantsSynchronous; });
     if (!hasReplicas || m_now >= m_restartDueSince + m_timing.failoverWithin)

@@ -37,7 +37,8 @@ void serveRequestsFromStdin(const std::function<Result<QJsonObject>(const QJsonO
 /// The command line of this process, quoted for a shell.
 [[nodiscard]] QString typedLine();
 
-/// The path of the configuration that the command line selects, whether or not the file exists.
+/// Returns the absolute path of the configuration file that the user means: the one selected by
+/// @p arguments, or else the default. The file need not exist.
 [[nodiscard]] QString meantConfigFile(const Arguments &arguments);
 
 } // namespace clustd::daemon

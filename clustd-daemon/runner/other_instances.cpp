@@ -109,9 +109,9 @@ void OtherInstances::InstanceScan::readAdvertisedUris()
     }
 }
 
-/// Determines the clustd instances whose master should not share a machine with this instance's
-/// master. Reads `cluster.avoid`, and then the same key of each instance that it names,
-/// recursively.
+/// Determines which other clustd instances on this machine to avoid. Two instances that avoid each
+/// other try to keep their masters on different machines. Reads `cluster.avoid` from this
+/// instance's configuration, and recursively from that of each instance listed there.
 void OtherInstances::InstanceScan::readAntiAffinityRules()
 {
     const QString self = QFileInfo(ownConfigFilePath).completeBaseName();

@@ -8,11 +8,11 @@ namespace clustd::drivers {
 /// Drives a service that runs on every machine and is promoted on the master (RunOn::Promotable).
 /// With any other `run_on`, this class behaves like ExecDriver.
 ///
-/// - start() starts the service if necessary. It then promotes the service on the master. On a
-///   follower, it demotes the service if the service might still be promoted.
-/// - When the master gives up its role, stop() and fence() only demote the service. If fence()
-///   cannot demote the service, it stops the service and kills any remaining processes.
-/// - In all other cases, stop() and fence() stop the service.
+/// - start() starts the service if necessary. The master then promotes it. A follower demotes it if
+///   it might still be promoted.
+/// - stop() stops the service. On a master that is giving up its role, it only demotes the service.
+/// - fence() is the forced version of stop(). If demotion fails, it stops the service and kills any
+///   remaining processes.
 ///
 /// The driver never runs two commands at once, because some services cannot handle that. It aborts
 /// a running check before a start, stop or fence.
@@ -33,8 +33,8 @@ public:
 
 protected:
     [[nodiscard]] bool isPromotable() const { return config().runOn == RunOn::Promotable; }
-    /// Returns true if the check command reports the service's role (promoted or not) through OCF
-    /// exit codes. Such a check fails if the service has the wrong role.
+    /// Returns true if the check command's OCF exit code tells the service's level: stopped,
+    /// started or promoted. The check then fails if the level is wrong for this machine.
     [[nodiscard]] virtual bool saysLevel() const { return false; }
     /// Returns the command that changes the service's role.
     /// @param action "promote" or "demote"

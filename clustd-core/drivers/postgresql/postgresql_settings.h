@@ -14,8 +14,8 @@ struct PostgresqlSettings
     QString dataDirectory;
     QString
         binDirectory; ///< The directory that contains postgres, pg_rewind and the other programs.
-    QString configFileOutsideDataDirectory; ///< The path of postgresql.conf; empty if it is in the
-                                            ///< data directory.
+    /// The path of postgresql.conf. Empty if that file is in the data directory.
+    QString configFileOutsideDataDirectory;
     QString hbaFile; ///< The path of pg_hba.conf.
     quint16 port = 5432;
     bool isSynchronous = false;
@@ -57,10 +57,9 @@ struct PostgresqlSettings
     /// Returns an error message if postgresql.conf is missing or the data directory is unsafe to
     /// use. Otherwise returns an empty string.
     ///
-    /// clustd creates and moves the data directory as root, and takes its path from
-    /// postgresql.conf. A non-root owner of that file could point clustd at any directory. So if
-    /// the file has such an owner, the directory (or its nearest existing parent) must belong to
-    /// ownerAccount.
+    /// A user who controls postgresql.conf can set `data_directory` to any path, which clustd would
+    /// then create or move as root. So unless root controls the file, the data directory must
+    /// belong to ownerAccount. If the directory is missing, its nearest existing parent is checked.
     [[nodiscard]] QString pathValidationError() const
     {
         if (!missingConfigFileError().isEmpty() || configFileOutsideDataDirectory.isEmpty()

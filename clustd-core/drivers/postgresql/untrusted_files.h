@@ -18,9 +18,10 @@ inline constexpr qsizetype kUntrustedFileBytesMax = qsizetype{1024} * 1024;
 /// or is larger than kUntrustedFileBytesMax.
 [[nodiscard]] std::optional<QByteArray> readUntrustedFile(const QString &path);
 
-/// Returns the owner of the first symbolic link in @p path that does not belong to root. That user
-/// can redirect the path. If there is no such link, returns the owner of the file. For a missing
-/// file, the owner of its nearest existing parent directory is used.
+/// Returns the user who controls @p path. The first case that applies decides:
+/// 1. The path contains symbolic links that root does not own: the owner of the first such link.
+/// 2. The file exists: its owner.
+/// 3. The file is missing: the owner of its nearest existing parent directory.
 [[nodiscard]] uid_t findUserControllingPath(const QString &path);
 
 } // namespace clustd::drivers
