@@ -41,8 +41,9 @@ public:
     /// Returns the configuration keys that the current reload changes. The list is valid only while
     /// the reload's ReloadResultHandler runs.
     [[nodiscard]] const QStringList &changedKeys() const { return m_changedKeys; }
-    /// Enforces the timeout of the new drivers' preflight check. After the timeout, the reload
-    /// continues as if the check had passed. Call this function about once a second.
+    /// Stops waiting for the new drivers' preflight check if its deadline has passed. The reload
+    /// then continues, because a timeout does not count as a failed check. Call this function about
+    /// once a second.
     void look();
 
 private:

@@ -20,15 +20,16 @@ public:
     {
     }
 
-    /// Checks the election state for changes that affect replication. Returns true if the caller
-    /// should call tell() to update the drivers. Call it after each step of the election.
+    /// Records whether the election has found conflicting databases. Call it after each step of the
+    /// election.
+    /// @return true if the drivers' topology is out of date; send them the new one with tell()
     [[nodiscard]] bool note(const election::Situation &situation);
     /// Sends the commit rule (which replicas must acknowledge a commit, and how many) to the
     /// drivers if the rule has changed. The drivers need the rule before they start.
     void sendCommitRule(const election::Situation &situation);
-    /// Tells the drivers that there is no master to follow. Call it when a reload configures a
-    /// different database. The drivers must then wait for a new election, which compares the copies
-    /// of that database (rule D9).
+    /// Forgets the current master, and tells the drivers to follow none. Call it when a reload
+    /// configures a different database. A new election must then determine which machine has the
+    /// newest data of that database (rule D9).
     void forget();
     /// Sends the replication topology (the master and the machines with replicas) to the drivers if
     /// it has changed. Call it when note() returns true, and about once a second.

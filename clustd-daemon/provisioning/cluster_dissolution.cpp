@@ -29,8 +29,8 @@ Result<void> ClusterDissolution::checkPreconditions()
         || m_config.cluster.election == config::ElectionMode::Etcd)
         return fail(ErrorCode::Usage, u"--all"_s, u"is not for a witness, nor with etcd"_s,
             u"run it on the machine that is to keep the service, or without --all on each"_s);
-    // When resuming an interrupted `leave --all`, load the hosts that have not finished leaving
-    // from the progress file. The configuration may no longer list all of them.
+    // If an earlier `leave --all` was interrupted, the progress file lists the hosts that must
+    // still leave. Use that list, because the configuration may no longer contain all of them.
     m_machineIdsYetToLeaveByHost = m_progressFile.value(u"others"_s).toObject();
     m_hostsInLeaveOrder = m_machineIdsYetToLeaveByHost.keys();
     const bool isLastMachine = m_progressFile.exists()
@@ -77,8 +77,8 @@ Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus 
         }
         m_machineIdsYetToLeaveByHost[host] = name;
         m_hostsInLeaveOrder.removeAll(host);
-        // Witnesses leave first. Removing a voter needs a majority, which the machines with data
-        // can provide while they are all still members.
+        // Witnesses leave first. Each removal needs a majority of the voters, and this order lets
+        // the machines with data form that majority on their own.
         m_hostsInLeaveOrder.insert(row.role == u"witness" ? 0 : m_hostsInLeaveOrder.size(), host);
     }
     if (down.isEmpty())
@@ -146,16 +146,17 @@ Result<Departure::Outcome> ClusterDissolution::run()
             return failWith(stored.error());
     }
     Result<Departure::Outcome> outcome = leaveAsLastMachine();
-    // failWith() tells the user which command to repeat. A Timeout error already says that.
+    // failWith() extends an error with advice on which command to repeat. A Timeout error already
+    // contains that advice, so return it unchanged.
     return outcome || outcome.error().code == ErrorCode::Timeout ? outcome
                                                                  : failWith(outcome.error());
 }
 
 Result<Departure::Outcome> ClusterDissolution::leaveAsLastMachine()
 {
-    // If other machines have left, force this machine's departure; the master must still approve. A
-    // read-only configuration file still lists the departed machines. They therefore look
-    // unreachable, which would block an unforced departure.
+    // Once other machines have left, allow this one to leave even if they seem to be down. If the
+    // configuration file is read-only, it still lists them. They then look unreachable, which would
+    // normally block the departure.
     Departure::Options options = m_options;
     if (options.force == Departure::ForcedLeaveMode::None
         && !m_progressFile.value(u"gone"_s).toArray().isEmpty())

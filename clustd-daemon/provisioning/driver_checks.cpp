@@ -46,8 +46,9 @@ QList<Finding> examineHeartbeatInterface(const config::Config &config)
     if (config.cluster.role == election::MachineRole::Witness
         || std::none_of(config.drivers.begin(), config.drivers.end(), managesVirtualIp))
         return {};
-    // Find the heartbeat interface from the route to another machine. Fall back to this machine's
-    // own address if no other machine has a usable remote address.
+    // Find the network interface that carries the heartbeats: the first non-loopback interface
+    // through which another machine is reached. If there is none, use the interface that holds this
+    // machine's own address.
     QList<QUrl> uris;
     for (const config::Machine &machine : config.cluster.machines)
         uris += machine.uri;

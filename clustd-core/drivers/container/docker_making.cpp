@@ -34,9 +34,9 @@ void Docker::createMissingContainers(
                 then(created);
                 return;
             }
-            // `compose up` has failed. Ignore that failure if the project has no active service,
-            // because Compose 2 fails when it has nothing to create. `compose config` lists the
-            // active services: it omits those in inactive profiles.
+            // `compose up` has failed. Compose 2 also fails when it has nothing to create, which is
+            // harmless. Detect that case with `compose config`, which lists no services if all of
+            // them belong to inactive profiles.
             runCommand(projectComposeCommand({u"config"_s}), timeout,
                 [created, then](const Result<QStringList> &config) {
                     const bool isIdle = config && ComposeProject::parse(*config).services.isEmpty();

@@ -56,8 +56,8 @@ struct CommitWaitInputs
     /// The sequence number of the driver's latest report to the election. Each report lists the
     /// up-to-date replicas.
     quint64 latestReplicaReportNumber = 0;
-    /// A majority approves committing alone based on one report of up-to-date replicas. This is
-    /// the sequence number of that report; 0 if there is no approval.
+    /// The sequence number of the replica report for which a majority has allowed the primary to
+    /// commit alone; 0 if there is no such approval.
     quint64 approvedReplicaReportNumber = 0;
 };
 
@@ -68,8 +68,9 @@ enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
     if (!facts.areCommitsSynchronous)
         return facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::WaitForReplicas
                                                 : CommitWaitStep::NoChange;
-    // Ignore the approval if the driver has since sent the election a newer list of up-to-date
-    // replicas. A replica on that list could become master and lose the unreplicated commits.
+    // A majority's approval to commit alone is valid only for the driver's latest report of
+    // up-to-date replicas. A newer report may list a replica that can become master. That replica
+    // would lack the commits that the primary makes alone.
     const bool isPermitted = facts.approvedReplicaReportNumber != 0
         && facts.approvedReplicaReportNumber == facts.latestReplicaReportNumber;
     return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas

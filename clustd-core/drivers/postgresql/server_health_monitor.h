@@ -38,7 +38,7 @@ public:
         const PostgresqlSettings &settings, QObject *parent,
         std::function<DiskSpace(const QString &directory)> spaceOf = readDiskSpace);
 
-    /// Starts polling once the server is up. It may be called repeatedly.
+    /// Starts polling the server. Call it after the server has started. Calling it again is safe.
     void startPolling(bool isPrimary);
     void stopPolling();
     void setSynchronous(bool isSynchronous) { m_isSynchronous = isSynchronous; }
@@ -52,7 +52,9 @@ public:
     }
 
 Q_SIGNALS:
-    /// Raises or clears an alarm, like Driver::alarmed().
+    /// Raises or clears an alarm.
+    /// @param code the alarm's code in docs/ALARMS.md
+    /// @param what the alarm's message; an empty message clears the alarm
     void alarmed(const QString &code, const QString &what);
     /// Emitted at each poll, so that the driver can run its other periodic checks.
     void pollStarted();

@@ -17,7 +17,8 @@ struct RunningServerFacts
     DataCopy currentPosition;
     /// The replica's WAL position before its repair began; empty if no repair is in progress.
     std::optional<DataCopy> positionBeforeRepair = {};
-    /// True if this server was promoted outside clustd, and its own writes are not yet rewound.
+    /// True if this server was promoted outside clustd, and the writes that it has made since then
+    /// have not been undone yet.
     bool hasDiverged = false;
 };
 
@@ -52,9 +53,10 @@ struct StoppedServerFacts
     bool isDataDirectoryUsable = true;
     bool isReplicationSynchronous = false; ///< Replication is synchronous.
     bool hasEverHadData = false; ///< This machine has had data, and may have acknowledged commits.
-    /// True if clustd can look up the end of the WAL on disk. For that, clustd must have read
-    /// pg_control. The server must also be either starting, or shut down with consistent data while
-    /// clustd waits for a master.
+    /// True if clustd can look up the end of the WAL on disk. This requires that clustd has read
+    /// pg_control, and that the server is in one of two states:
+    /// - It is starting.
+    /// - It is stopped with consistent data, and stays stopped until a master is known.
     bool isWalReadable = false;
     /// True if an operator has restored a backup into the data directory for recovery.
     bool isRestoredBackup = false;
@@ -66,7 +68,8 @@ enum class StoppedServerPosition {
     Unknown, ///< Report no position.
     PositionSavedBeforeRepair, ///< Report the position that was recorded before the repair.
     NoData, ///< Report that this machine has no data.
-    /// Report a minimal position, so that every database with user data ranks higher.
+    /// Report the lowest position that still counts as having data. Used for a restored backup, so
+    /// that it ranks below every database in use.
     MinimalPosition,
     EndOfWal ///< Report the end of the WAL on disk.
 };

@@ -2,9 +2,10 @@
 
 namespace clustd::drivers {
 
-/// Returns true if dpkg is installing, upgrading or removing packages. The call does not block. An
-/// upgrade can explain why a unit has stopped: a package's scripts may stop the unit, and do not
-/// start it again if it is disabled.
+/// Returns true if dpkg is installing, upgrading or removing packages. Does not block.
+///
+/// The systemd driver uses this to explain why a unit has stopped. A package upgrade may stop the
+/// package's unit, and restarts it only if the unit is enabled.
 [[nodiscard]] bool arePackagesChanging();
 
 } // namespace clustd::drivers
