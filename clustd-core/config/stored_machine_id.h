@@ -7,16 +7,18 @@
 /// other machines know only that id. Thread: any; reads the state directory.
 namespace clustd::config {
 
-/// The file in the state directory that stores the machine's id and address.
+/// The name of the file in the state directory that stores this machine's id and address.
 inline constexpr auto kKeptName = "machine";
 
-/// Returns the text to write to the file that stores this machine's id and address (kKeptName).
+/// Returns the content to write to the machine id file: "<id> <address>".
 [[nodiscard]] QByteArray keptNameText(const Config &config);
 
-/// Returns the machine id to keep using after the host was renamed: the previous host name. It is
-/// read from the state directory whose stored address matches the configured address. The result is
-/// empty if there is no such directory, if the host was not renamed, or if the id does not come
-/// from the host name.
+/// Returns the id that this machine had before its host was renamed. The id is read from the state
+/// directory whose stored address matches the configured address.
+/// @return an empty string if any of these holds:
+/// - The id does not come from the host name.
+/// - No state directory matches.
+/// - The host was not renamed.
 [[nodiscard]] QString keptName(const Config &config);
 
 /// All directories `state-<id>` next to the configuration file, for any id.

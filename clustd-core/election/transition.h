@@ -59,9 +59,9 @@ private:
     std::vector<NodeId> m_machinesDeclaredGone;
 };
 
-/// The names under which the election methods `quorum` and `naive` are stored on disk
-/// (Commitment::elector).
+/// The value that is stored on disk for `election: quorum`.
 inline constexpr const char *kByVotes = "votes";
+/// The value that is stored on disk for `election: naive`.
 inline constexpr const char *kNaively = "naive";
 
 } // namespace clustd::election

@@ -15,11 +15,12 @@ namespace clustd::daemon {
 /// content to the daemon, which cannot open files. Raises alarms for unusable files and for
 /// certificates that expire soon.
 ///
-/// Drivers and notifications read their own files at each use. The cluster secret is not watched:
-/// it changes only with a reload, once the other machines know it.
+/// These files are not watched:
+/// - The files of drivers and notifications, because they are read at each use.
+/// - The cluster secret, because a new secret must not take effect before the other machines have
+///   it. The operator applies it with a reload.
 ///
 /// Thread: the runner's main thread; files are read on the worker. Owner: the runner.
-/// Errors: alarms.
 class RenewedFiles : public QObject
 {
     Q_OBJECT

@@ -54,9 +54,10 @@ bool isProgramInstalled(const QString &program)
     return !QStandardPaths::findExecutable(program).isEmpty();
 }
 
-/// Returns true only if the path certainly does not exist. Returns false if clustd is denied access
-/// to the path. Also returns false for paths in /var/tmp and, under systemd, in /tmp. clustd's unit
-/// has private copies of these directories, so clustd cannot see the files that Docker sees there.
+/// Returns true only if the path certainly does not exist. Returns false if clustd cannot tell:
+/// - Access to the path is denied.
+/// - The path is in /tmp or /var/tmp. clustd's systemd unit has private copies of both, which
+///   differ from what Docker sees. Outside systemd, paths in /tmp are checked as usual.
 bool isPathDefinitelyMissing(const QString &path)
 {
     return !path.startsWith("/var/tmp/"_L1)
@@ -181,7 +182,8 @@ private:
 
     bool loadContainerList()
     {
-        // Errors are ignored here, because loadComposeProject() reports a broken Compose.
+        // Ignore a failure of the version query. If the Compose program does not work,
+        // loadComposeProject() reports that later.
         if (m_docker.needsComposeVersionQuery())
             std::ignore = waitForReply<Result<void>>(
                 [this](const auto &then) { m_docker.queryComposeVersion(then); });

@@ -62,8 +62,8 @@ public:
         return Settings(containerSettings);
     }
 
-    /// Returns the defaults for this driver type. The start timeout is long, because Compose may
-    /// wait for containers to become healthy.
+    /// Returns the timeouts and check settings that this driver type advises as defaults. The start
+    /// timeout is long, because Compose may wait for containers to become healthy.
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
     {
         Advice advice;
@@ -118,8 +118,8 @@ public:
         return std::make_unique<ContainerDriver>(driver, scope);
     }
 
-    /// Adds no step to the fence plan, because the configuration does not name the container IDs.
-    /// The running driver adds the containers before Docker starts any of them.
+    /// Leaves the fence plan unchanged, because the container IDs are not known yet.
+    /// ContainerDriver adds the IDs to the plan later, before it starts the containers.
     [[nodiscard]] bool addFence(guard::FencePlan & /*plan*/, const DriverConfig & /*driver*/,
         const ProcessScope & /*scope*/, const Activation & /*activation*/) const override
     {

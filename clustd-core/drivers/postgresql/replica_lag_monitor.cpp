@@ -57,8 +57,9 @@ void ReplicaLagMonitor::updateLag(const WalProgress &progress)
     if (lag == m_replayLagBytes && written == m_primaryWalPosition && isLate == m_isMaxLagExceeded
         && !hasDelayChanged)
         return;
-    // Store on disk whether the replica lags too far to be a candidate in elections (rule D6).
-    // After a restart the master may be gone, and the lag could not be measured again.
+    // Record on disk whether the lag exceeds max_lag, which bars this machine from campaigning
+    // (rule D6). The record must survive a restart, because the lag cannot be measured again if the
+    // master is gone by then.
     if (isLate && !m_isMaxLagExceeded)
         m_maxLagExceededMarker.write();
     else if (!isLate && m_isMaxLagExceeded)

@@ -39,7 +39,7 @@ public:
     };
     void recordProgress(const WalProgress &progress);
     /// Raises an alarm if the replica has received no WAL for too long, and clears it otherwise.
-    /// Also call this, with false, while the server is down because it has no usable data.
+    /// A server that cannot start for lack of usable data also counts as not receiving.
     void updateStreamingAlarm(bool isReceiving);
     /// Clears the lag and the alarms, because the server is down or is not a replica.
     void clearLagAndAlarms();
