@@ -29,10 +29,9 @@ void MembershipRequests::handleMaintenanceRequest(
 {
     if (!request.on || m_collaborators.viewSources.settings.isInMaintenance())
         return m_collaborators.roleRequests.handleMaintenance(request, reply);
-    // Ask the master first, so that this maintenance does not overlap a conflicting command. If the
-    // master still answers `busy` after the retries, fail the request. After any other answer, let
-    // RoleRequests decide, because maintenance must also work without a master. RoleRequests
-    // refuses if this machine is master and no other machine can take over.
+    // Ask the master to approve the maintenance, so that it does not overlap a conflicting command.
+    // Only the answer `busy` fails the request here. Other errors are ignored, because maintenance
+    // must also work without a master.
     m_collaborators.approvals.requestApprovalWithRetries(
         {ApprovalRequest::Command::Maintenance, m_collaborators.viewSources.self.id()},
         [this, request, reply](const auto &answer) {
@@ -97,8 +96,9 @@ void MembershipRequests::handleLeaveRequest(
     const ApprovalRequest approvalRequest{
         ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isLeavingCluster()) {
-        // The departure is already under way, so only report its progress. To learn what it is
-        // still waiting for, repeat the approval request as a dry run.
+        // This machine is already leaving, so only report the progress. Ask the master again to
+        // approve the departure, as a dry run (the `true` below). Its answer says what the
+        // departure is still waiting for.
         m_collaborators.approvals.requestApprovalWithoutRetry(
             {approvalRequest.command, approvalRequest.id, true}, [this, reply](const auto &answer) {
                 reply(buildLeaveReply(

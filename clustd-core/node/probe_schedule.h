@@ -45,8 +45,9 @@ private:
     std::size_t m_currentAddressIndex = 0;
     std::uint64_t m_activeMasterTerm = 0;
     Instant m_termChangedAt{};
-    /// The time of the last answer during the current downtime measurement, or the start of the
-    /// measurement if there has been no answer yet. Empty if no measurement is running.
+    /// Downtime is measured as the longest gap between answers during a change of master. This is
+    /// the start of the current gap: the last answer, or else the start of the measurement.
+    /// Empty if no measurement is running.
     std::optional<Instant> m_lastAnswerAt;
     Duration m_longestObservedAnswerGap{};
     /// The number of consecutive unanswered probes, not counting the rapid probes just after a

@@ -21,8 +21,8 @@ struct Unitless
     /// A bare number below this threshold is too short to be meant as milliseconds. For example,
     /// "5" would be only 5 ms, so meaningOf() returns Meaning::Impossible.
     Duration forgottenUnitThreshold = std::chrono::milliseconds(100);
-    /// A bare number at or above this threshold is assumed to be meant as milliseconds. For
-    /// example, meaningOf() returns Meaning::Clear for "5000".
+    /// A bare number at or above this threshold, such as "5000", is assumed to be meant as
+    /// milliseconds. meaningOf() then does not suspect a forgotten unit.
     Duration assumeMillisecondsThreshold = std::chrono::seconds(1);
 };
 enum class Meaning { Clear, Doubtful, Impossible };

@@ -14,11 +14,13 @@ public:
     struct RestartDecision
     {
         bool shouldStartKeepalived = false;
-        /// The explanation for the user. Empty if keepalived's files name none of the virtual IPs.
+        /// Tells the user that keepalived is started, or why it is not. Empty if keepalived is not
+        /// configured for any of this cluster's virtual IPs.
         QString explanation = {};
     };
 
-    /// Reads the configurations of all instances on this host, except the one in @p file.
+    /// Creates the policy from the configurations of the other clustd instances on this host.
+    /// @param file The configuration file of this clustd instance.
     [[nodiscard]] static KeepalivedRestartPolicy loadForThisHost(const QString &file);
     /// @param others The configurations of the other clustd instances on this host.
     /// @param directory The directory that contains keepalived's configuration files.

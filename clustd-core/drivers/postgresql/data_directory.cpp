@@ -129,8 +129,9 @@ int DataDirectory::majorVersion() const
     return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
 }
 
-/// Reads the cluster state directly from pg_control. The state field follows the system identifier
-/// and two version numbers (see PostgreSQL's catalog/pg_control.h).
+/// Returns true if the `state` field in pg_control is DB_SHUTDOWNED: the primary shut down cleanly.
+/// The field follows the system identifier and two version numbers (see PostgreSQL's
+/// catalog/pg_control.h).
 bool DataDirectory::hasShutdownCheckpoint() const
 {
     constexpr qint64 kStateOffset = 16;
@@ -251,8 +252,8 @@ Result<bool> disableDebianAutoStart(
             isChanged = true;
         }
     }
-    // Overwrite the file without truncating it. No old text remains, because "manual" is longer
-    // than "auto".
+    // Write start.conf back in place. It needs no truncation, because replacing "auto" with
+    // "manual" only makes the text longer.
     if (isChanged && (!file.seek(0) || file.write(lines.join('\n')) < 0 || !file.flush()))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
     return isChanged;

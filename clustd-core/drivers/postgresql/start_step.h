@@ -55,19 +55,14 @@ enum class StartStep {
         return StartStep::StartAsReplica;
     if (isMaster)
         return StartStep::StartAsPrimary;
-    // The server waits, shut down, in two cases:
-    // - No master is known yet.
-    // - The database has user data from before clustd, and the cluster's first election has not
-    //   chosen this machine (D8).
-    //
-    // If this runner has started the server before, this machine has stepped down as master. The
-    // server then starts as a replica without waiting.
-    //
-    // In a paused cluster, the server waits even after a step-down. There may be no new master, and
-    // tools such as pg_upgrade need a primary's data directory.
+    // Keep the server shut down while no master is known. Also keep it shut down if it has user
+    // data from before clustd, and another machine has become master (rule D8).
     const bool mustWaitForMaster
         = facts.masterLocation == StartDecisionInputs::MasterLocation::Unknown
         || facts.dataState == DataState::NeverManagedWithUserData;
+    // If this runner has started the server before, this machine has stepped down as master, so
+    // the server becomes a replica without waiting. It still waits in a paused cluster: there may
+    // be no new master, and tools such as pg_upgrade need a primary's data directory.
     return mustWaitForMaster && (!facts.wasServerStartedByThisRunner || facts.isClusterPaused)
         ? StartStep::StayShutDown
         : StartStep::StartAsReplica;

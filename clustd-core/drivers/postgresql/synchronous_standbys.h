@@ -73,17 +73,19 @@ private:
     PsqlSession &m_longRunningQuerySession;
     const QString m_driverName;
     CommitRule m_synchronousCommitRule;
-    /// Identifies the CaughtUpReplicasReport on whose basis a majority has allowed the primary to
-    /// commit alone (D4). A newer report invalidates that approval. 0 if there is no approval.
+    /// The primary may commit alone only after a majority has approved its latest report of
+    /// caught-up replicas (rule D4). This is the sequence number of the approved report, or 0.
     quint64 m_reportApprovedForCommitAlone = 0;
-    bool m_isPrimary
-        = false; ///< True from startForNewTenure() or resumeAfterServerRestart() until stop().
+    /// True while this object manages the local server as the primary.
+    bool m_isPrimary = false;
     /// True if commits wait for replicas; false while the primary commits alone (D4).
     bool m_doCommitsWaitForReplicas = true;
-    /// True once the server has loaded the intended `synchronous_standby_names`.
+    /// True once the server has loaded the intended `synchronous_standby_names`. Reset each time
+    /// this object writes the setting, and when the server restarts.
     bool m_areStandbyNamesLoaded = false;
-    /// True if the server has loaded the intended `synchronous_standby_names` at least once. If the
-    /// value differs later, someone has changed it outside clustd.
+    /// True if the server has loaded the intended `synchronous_standby_names` at least once since
+    /// it started or the commit rule changed. If the value differs later, someone has changed it
+    /// outside clustd.
     bool m_hasServerEverUsedStandbyNames = false;
     quint64 m_queryGeneration = 0; ///< Incremented to discard the results of earlier queries.
     /// The WAL position after which every commit has waited for replicas. A replica that has
