@@ -22,8 +22,9 @@ void HeartbeatDelayStatistics::recordHeartbeat(
         m_dailyStatistics.pop_front();
     DailyStatistics &today = m_dailyStatistics.back();
     today.worstDelay = std::max(today.worstDelay, interval - pace.heartbeat);
-    // Add only the time that has not been counted yet. On the master, the intervals between
-    // acknowledgements from different peers overlap.
+    // Add the time since this peer's previous heartbeat to the observation time. The master hears
+    // from several peers during the same period, so skip the part that was already added for
+    // another peer.
     today.observationDuration += beat.arrivedAt
         - std::max(before.arrivedAt, std::exchange(m_observedTimeCountedUntil, beat.arrivedAt));
 }

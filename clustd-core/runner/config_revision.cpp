@@ -69,8 +69,9 @@ QByteArray readRevisionFile(const config::Loaded &loaded)
     return readTrustedFile(revisionFilePath(loaded), kRevisionFileBytesMax).value_or(QByteArray());
 }
 
-/// Writes the revision file. Its single line holds the configuration's fingerprint, the time in ISO
-/// 8601, and the word "applied" or "edited".
+/// Records a configuration change in the state directory. The file has one line: @p fingerprint,
+/// the current time in ISO 8601, and @p how. @p how is "applied" if `clustd apply` made the change,
+/// or "edited" for a manual edit.
 void writeRevisionFile(const config::Loaded &loaded, const QString &fingerprint, const QString &how)
 {
     const QString line = u"%1 %2 %3\n"_s.arg(

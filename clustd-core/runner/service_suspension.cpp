@@ -12,8 +12,8 @@ void ServiceControl::suspend(Term token)
 {
     if (m_token != token)
         return;
-    // An existing suspension means that the lease ran out again while the service was about to be
-    // thawed. Cancel the thaw and extend the suspension.
+    // If the service is still suspended, the master regained its lease but lost it again before the
+    // service was thawed. Cancel the pending thaw and extend the suspension.
     if (m_suspended) {
         m_suspended->isResuming = false;
         m_suspended->deadline = m_clock.now() + m_config.timing.suspension + m_config.timing.lease;

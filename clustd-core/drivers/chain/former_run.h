@@ -28,8 +28,9 @@ inline constexpr auto kRunRecordName = "drivers.json";
 /// drivers.
 void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessScope &scope);
 
-/// Hands the state files (DriverStateFile) of a removed driver to an added driver. Does nothing
-/// unless both drivers manage the same resource, such as a database.
+/// Lets a driver keep its state files (DriverStateFile) when a reload renames it. Moves the files
+/// from the old driver @p previous to the new driver @p added. Does nothing unless both manage the
+/// same resource, such as a database.
 void transferDriverStateFiles(
     const DriverConfig &previous, const DriverConfig &added, const ProcessScope &scope);
 

@@ -287,8 +287,9 @@ void Docker::listContainers(const QStringList &known, const ListCallback &then)
                     one.isOneOff = one.isOneOff || runsComposePreStartHook(one);
                     one.isDeclaredInComposeFiles
                         = !m_settings.isComposeProject() || m_declaredContainerIds.contains(one.id);
-                    // Derive the Compose options from the newest regular container. The list is in
-                    // order of creation, so the last assignment wins.
+                    // Take the Compose options from the newest declared container that is not a
+                    // one-off. The loop runs from oldest to newest, so each match overwrites the
+                    // older options.
                     if (m_declaredContainerIds.contains(one.id) && !one.isOneOff)
                         m_composeOptionsFromLabels
                             = usesNonDefaultComposeFiles(one, m_settings.projectDirectory)
@@ -335,9 +336,9 @@ void Docker::queryComposeFileContainerIds(const Containers &all, const std::func
         });
 }
 
-/// Adds the containers that an operator created with extra Compose files to m_declaredContainerIds.
-/// The driver starts only the containers in that set. The names of the extra files come from the
-/// labels of the project's newest container that is not yet in the set.
+/// Finds containers that were created with extra Compose files (`docker compose -f`). Reads the
+/// file names from the labels of the newest orphan container, and asks Compose which containers
+/// those files declare. Adds their ids to m_declaredContainerIds, so that the driver starts them.
 void Docker::queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then)
 {
     const auto last = std::find_if(

@@ -66,9 +66,9 @@ void PostgresqlDriver::readPositionAndPromote()
         }));
 }
 
-/// Promotes the replica. First adds this tenure to the write history in clustd's state files. Later
-/// writes are then attributed to this master even if the power fails before the history in the
-/// database is updated.
+/// Adds this tenure to the local copy of the write history, then promotes the replica. The write
+/// history in the database can be updated only after the promotion. If the power fails before that
+/// update, the copy in clustd's state files still shows which master wrote the newest WAL.
 void PostgresqlDriver::recordPositionAndPromote(const LocalDataPosition &position)
 {
     WriteHistory history = position.writeHistory;
@@ -89,8 +89,9 @@ void PostgresqlDriver::recordPositionAndPromote(const LocalDataPosition &positio
         }));
 }
 
-/// Returns no SQL if `synchronous_standby_names` is unchanged. This avoids a configuration reload,
-/// which would delay a running promotion by wal_retrieve_retry_interval.
+/// Returns the SQL that sets `synchronous_standby_names` and reloads the configuration. Returns an
+/// empty string if the value is unchanged, because a reload would delay a running promotion by
+/// wal_retrieve_retry_interval.
 QString PostgresqlDriver::standbyNamesUpdateSql()
 {
     const QString rule = SynchronousStandbys::formatStandbyNames(m_synchronousCommitRule);
@@ -171,9 +172,9 @@ void PostgresqlDriver::recordTenureInWriteHistory()
 /// @return whether a restart has begun
 bool PostgresqlDriver::restartWithConfiguredSettings()
 {
-    // Do not restart if clustd has raised max_prepared_transactions. The data may hold more
-    // prepared transactions than the configured value allows, and the server would then fail to
-    // start.
+    // Restart only if clustd has raised a setting, and at most once per tenure. Do not restart if
+    // max_prepared_transactions is among the raised settings. The restart would lower it again, and
+    // the server cannot start if it holds more prepared transactions than that limit.
     if (!m_areLimitsRaisedToMatchPrimary
         || !m_serverCommandLineOptions.filter(u"max_prepared_transactions="_s).isEmpty()
         || std::exchange(m_termOfLastRestartForSettings, m_activation.token) == m_activation.token)

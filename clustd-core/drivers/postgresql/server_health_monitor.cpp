@@ -236,9 +236,9 @@ void ServerHealthMonitor::handleRestartReasons(const QStringList &waiting)
             u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
 }
 
-/// Returns the advice for the operator when the primary needs a restart, usually to switch over.
-/// Returns an empty string while the replicas may still be restarting, because a switchover helps
-/// only once the replicas run with the new settings or version.
+/// Returns the advice in the alarm that the primary needs a restart. The usual advice is to run
+/// `clustd switchover`. That helps only after the replicas have restarted with the new settings or
+/// version, so the result is empty while clustd still waits for them.
 QString ServerHealthMonitor::adviceForPendingRestart() const
 {
     const Duration waited = clusterNow() - m_restartPendingSince;
