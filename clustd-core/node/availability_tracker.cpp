@@ -20,7 +20,8 @@ constexpr int kMissedHeartbeatsMax = 3;
 /// @param ms the age in milliseconds at the time of the report
 Instant localTimeFromReportedAge(const HeardPeer &peer, std::int64_t ms)
 {
-    constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000; // Avoids overflow in the result.
+    // Cap the age at 400 days, so that a huge value from a peer cannot overflow the clock type.
+    constexpr std::int64_t kAgoMsMax = 400LL * 24 * 3600 * 1000;
     return peer.detailReceivedAt.value_or(peer.statusReceivedAt)
         - std::chrono::milliseconds(std::clamp<std::int64_t>(ms, 0, kAgoMsMax));
 }
@@ -77,8 +78,8 @@ bool AvailabilityTracker::look()
     if (m_tenurePhase != Phase::None) {
         updateOutageFromOwnTenure(m_tenurePhase);
     } else if (master != nullptr) {
-        // Adopt the outage only if the master's last report was sent after its election. Reports
-        // from before the election have no `masterSince`.
+        // Copy the current outage from the master's last report. Skip a report that it sent before
+        // it became master; such a report has no `masterSince`.
         if (master->detail.masterSince.isValid())
             updateOutageFromPeerReport(*master, isOtherActive);
     } else if (const std::optional<NodeId> other = peerThatHearsMaster()) {
@@ -90,8 +91,9 @@ bool AvailabilityTracker::look()
         updateOutageFromPeerReport(peer, true);
     }
     const bool hasOutageChanged = std::exchange(m_reportedOutage, m_outage) != m_outage;
-    // In quorum mode, every machine reports a change of the outage or phase. In the other modes
-    // only the master does, because the followers read the outage from the master alone.
+    // Decide whether to tell the peers when the outage or this machine's tenure phase changes. In
+    // quorum mode, every machine tells them. In the other modes only the master does, because
+    // followers use only the master's reports.
     const bool isWorthReporting = isOfQuorum() || m_tenurePhase != Phase::None;
     return updateConnectivityReport()
         || (isWorthReporting && (hasOutageChanged || hasPhaseChanged));
@@ -248,9 +250,8 @@ std::optional<NodeId> AvailabilityTracker::peerThatHearsMaster() const
     const Instant now = m_self.clock.now();
     for (const auto &[id, peer] : m_peers.all()) {
         const std::optional<ConnectivityReport> &connectivity = peer.detail.connectivity;
-        // Trust only a recent report. A peer keeps sending reports while it hears the master and
-        // this machine does not. An old report therefore suggests that the peer lost the master
-        // too.
+        // Ignore a peer whose last report is old, because it has probably lost the master too. If
+        // it still heard the master, it would keep sending reports to this machine.
         const bool isRecent = peer.detailReceivedAt
             && now - *peer.detailReceivedAt
                 <= kMissedHeartbeatsMax * heartbeatTimingOf(peer).heartbeat;

@@ -114,9 +114,9 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , http(clusterViewSources, clusterView, control, alarms, std::move(setup.httpPorts))
 {
     events.setTermSource(election);
-    // PersistentSettings also records the service's recent failures on this machine. Pass each
-    // change to the mastership policy at once, so that this machine reports a failure to the master
-    // promptly. Otherwise the master could fail back to this machine too early.
+    // Update the mastership policy as soon as the persistent settings change, because they include
+    // the service's recent failures on this machine. If the master learned of such a failure late,
+    // it could fail back to this machine too early.
     QObject::connect(&persistentSettings, &PersistentSettings::changed, &policy,
         [this] { policy.tell(suitability.now()); });
 }

@@ -42,8 +42,8 @@ public:
     /// Returns a message that explains why the pending driver settings have not taken effect yet.
     /// Returns an empty string if none are pending.
     [[nodiscard]] QString waitText() const;
-    /// Returns the pending driver settings if they may take effect now; the caller must then apply
-    /// them. Otherwise returns nothing. Call it when a peer's status arrives, and about once a
+    /// Checks whether the pending driver settings may take effect now. If so, removes and returns
+    /// them, and the caller must apply them. Call it when a peer's status arrives, and about once a
     /// second.
     [[nodiscard]] std::optional<Drivers> look();
     /// Removes and returns the pending driver settings, without checking whether they may take
@@ -55,8 +55,8 @@ public:
     [[nodiscard]] bool isDataDue() const;
     /// Whether applying the reloaded drivers would restart the database server.
     [[nodiscard]] bool isRestartDue() const;
-    /// Whether a reload has configured a different database or data directory, for which no master
-    /// has been elected yet (rule D9).
+    /// Whether a reload has changed the database or its data directory, and the election that must
+    /// follow such a change has not taken place yet (rule D9).
     [[nodiscard]] bool hasNewData() const { return m_needsElectionForNewDatabase; }
 
 private:

@@ -44,8 +44,8 @@ void lockUsedMemory()
     rlimit limit{};
     const bool isUnlimited
         = getrlimit(RLIMIT_MEMLOCK, &limit) == 0 && limit.rlim_cur == RLIM_INFINITY;
-    // Lock memory only if RLIMIT_MEMLOCK does not apply. In a user namespace, the limit applies
-    // even with CAP_IPC_LOCK. There, mlockall() fails harmlessly and locks nothing, because the
+    // Lock memory only if RLIMIT_MEMLOCK is unlimited or CAP_IPC_LOCK overrides it. Inside a user
+    // namespace, the capability has no effect. mlockall() then fails harmlessly, because the
     // libraries alone exceed the usual limit.
     if (isUnlimited || hasCapability(CAP_IPC_LOCK))
         mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);

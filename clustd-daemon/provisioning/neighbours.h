@@ -32,8 +32,9 @@ namespace clustd::provisioning {
 /// Whether @p host accepts or refuses a connection on @p port. Either shows that it is up.
 [[nodiscard]] bool isHostUp(const QString &host, int port);
 
-/// Whether another machine on the local network has the virtual IP @p floating. If this machine has
-/// the address too, the check works only for IPv4.
+/// Whether another machine on the local network has the virtual IP @p floating. Always false for an
+/// IPv6 address that this machine has itself, because the check cannot detect that conflict.
+/// @param port the TCP port to try at that address; it need not be open
 [[nodiscard]] bool isTakenElsewhere(const QString &floating, int port);
 
 } // namespace clustd::provisioning

@@ -55,8 +55,8 @@ void DriverStateFile::moveToNewDriverName(
 {
     if (scope.place.isEmpty())
         return;
-    // Files with these suffixes belong to clustd itself and not to a driver. They must not be
-    // renamed, even if their base name equals the driver's name.
+    // The suffixes of clustd's own files, which share the directory with the drivers' state files.
+    // Skip them when renaming a driver's files, even if their base name equals the driver's name.
     static const QStringList others{u"json"_s, u"jsonl"_s, u"foreign"_s};
     QDir directory(scope.place);
     for (const QString &name : directory.entryList({from + u".*"_s}, QDir::Files)) {

@@ -183,8 +183,9 @@ Result<bool> PostgresqlDriver::ensureRequiredHbaRules() const
             pgSettings.ownerAccount));
 }
 
-/// Returns whether the starting server is making progress, judged by its CPU usage. The start does
-/// not time out while the server makes progress, because a crash recovery may take hours.
+/// Returns whether the starting server is making progress, judged by its CPU usage. Called when the
+/// start timeout expires. Returning true extends the timeout, because crash recovery may take
+/// hours.
 bool PostgresqlDriver::isGettingOn()
 {
     // Mark the data as broken if the server waits for WAL that the master has removed. This
@@ -224,8 +225,8 @@ void PostgresqlDriver::queueStartOrStop(Done done, bool isStop, const Continuati
     m_masterPollTimer.stop();
     const auto answer = [this, done = std::move(done)](
                             const Outcome &outcome) { reportOutcomeAsync(done, outcome); };
-    // A stop aborts whatever work is in progress. Other actions wait for that work to end, unless
-    // it is a repair (pg_rewind or a base backup), which may take hours.
+    // A stop aborts any work in progress. A start aborts only a repair (pg_rewind or a base
+    // backup), because a repair may take hours. It waits for any other work to end.
     m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
     if (!isBlockingWorkRunning())
         runQueuedAction();
@@ -253,8 +254,8 @@ void PostgresqlDriver::abortBlockingWork()
 }
 
 /// Passes @p outcome to the callback of the action in progress, such as start() or stop(). If no
-/// action is in progress, reports a failure with the signal ended(), which means that the service
-/// has stopped unexpectedly.
+/// action is in progress, a successful outcome is ignored, and a failed one emits ended() to report
+/// that the service has stopped unexpectedly.
 void PostgresqlDriver::finishRunningAction(const Outcome &outcome)
 {
     if (m_runningAction.isOn())
@@ -292,8 +293,9 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         if (m_diskProbe.isDiskHung() && (isOfMaster || m_step != Step::RunningAsReplica)) {
             failRunningAction(m_diskProbe.hangDescription());
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
-            // Fail before a base backup can fill the data directory. If the configuration file is
-            // missing, the operator must run pg_createcluster while that directory is still empty.
+            // Fail now, before a base backup fills the data directory. To create a missing
+            // postgresql.conf, the operator must run pg_createcluster while that directory is
+            // empty.
             failRunningAction(missing);
         } else if (!hasUsableData() && isOfMaster) {
             failRunningAction(
@@ -303,8 +305,9 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
             promote();
         } else if (!hasUsableData() || m_step == Step::RunningAsReplica
             || (m_isRebuildRequested && !isOfMaster && !m_topology.master.isEmpty())) {
-            // Report success without starting the local server. Either it already runs as a
-            // replica, or it needs a base backup from the master first.
+            // Report that the start succeeded, without launching the server. Either the server
+            // already runs as a replica, or it needs a base backup first. Polling the master starts
+            // that backup in the background.
             finishRunningAction(Outcome::ok());
             scheduleMasterPoll(0ms);
         } else {
@@ -352,9 +355,10 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
             BaseBackupDirectories::readTablespacePaths(m_dataDirectory.path()));
 }
 
-/// Returns the callback that completes a stop. If the disk hangs, the stop succeeds even though
-/// killed processes remain blocked on it. Those processes cannot acknowledge commits and can only
-/// change the local data, so another machine may safely take over.
+/// Marks a stop as in progress, and returns the callback that receives its outcome. On a hung disk,
+/// server processes may remain even after SIGKILL. The stop then still counts as successful: those
+/// processes cannot acknowledge commits and can change only the local data, so another machine may
+/// safely take over.
 Driver::Done PostgresqlDriver::beginStopOperation()
 {
     return beginBlockingOperation([this](const Outcome &outcome) {
