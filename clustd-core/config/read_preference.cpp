@@ -54,9 +54,9 @@ void readPreferredMachines(const Section &cluster, Config &config, Reading &read
     const QStringList names
         = readNameList(cluster, key, u"the id or address of a machine"_s, reading);
     const std::optional<NodeId> self = c.id.value().empty() ? std::nullopt : std::optional(c.id);
-    // An unknown entry in `cluster.prefer` is an error only if the ids of all machines are known.
-    // An id that the file omits is unknown until that machine connects. If the file lists fewer
-    // than two other machines, more machines may be about to join.
+    // Reject an unknown name in `cluster.prefer` only if the file gives the id of every machine.
+    // A cluster of fewer than three machines is exempt, because the named machine may be about to
+    // join. (`c.machines` excludes this machine.)
     const bool areAllNamed = c.election != ElectionMode::Etcd && c.machines.size() >= 2
         && reading.findings.faults.isEmpty()
         && std::all_of(c.machines.begin(), c.machines.end(),

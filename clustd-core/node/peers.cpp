@@ -83,9 +83,10 @@ std::vector<mesh::PeerView> Peers::machinesRegisteredInEtcd() const
     return machines;
 }
 
-/// If the election knows no master, falls back to a peer whose status says "active". That status
-/// can arrive before a new master's first heartbeat. There is no fallback while this machine
-/// recovers lost election state, because it then follows no master (rule V4).
+/// Returns the master that the election knows. If there is none, returns a peer whose status says
+/// "active", because a new master's status can arrive before its first heartbeat.
+/// A machine that is recovering from a lost state file follows no master (rule V4), so it skips
+/// this fallback.
 std::optional<NodeId> Peers::displayedMaster(const election::View &view) const
 {
     if (view.master)

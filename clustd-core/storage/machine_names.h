@@ -37,9 +37,11 @@ using MachineNames = std::vector<MachineName>;
 /// ids are not in @p present.
 [[nodiscard]] MachineNames withEarlier(MachineNames present, const MachineNames &before);
 
-/// Returns the stored election state with each old machine id replaced by the machine's current id.
-/// Returns nothing if the state does not belong to this machine. That is the case if this machine's
-/// address has changed, or if the configuration does not list a majority of the stored voters.
+/// Returns @p state with each old machine id replaced by that machine's current id.
+/// Returns std::nullopt if @p state may belong to another machine or cluster:
+/// - This machine's address has changed.
+/// - Half or more of the voters in @p state are missing from @p present.
+/// - Two voters would get the same id.
 /// @param before the ids and addresses at the time when the state was stored
 /// @param present the ids and addresses in the current configuration
 [[nodiscard]] std::optional<election::DurableState> underPresentNames(

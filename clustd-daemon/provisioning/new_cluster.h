@@ -11,48 +11,55 @@
 
 #include <optional>
 
-/// What `clustd init` is told, and the configuration that follows from it. Thread: any; no I/O.
+/// Turns the arguments of `clustd init` into a configuration file. Thread: any; no I/O.
 namespace clustd::provisioning {
 
 struct Member
 {
-    QString id; ///< Empty: its host's name
+    QString id; ///< The machine's id. If empty, the machine uses its host name.
     QUrl uri;
 
     friend bool operator==(const Member &, const Member &) = default;
 };
 
-/// "10.0.0.2", "db-2=10.0.0.2:4001", "[2001:db8::2]:3001"; @p usualPort if none is given.
-/// Errors: Usage, without a place: the caller knows where it was written.
+/// Parses a machine given as "[ID=]HOST[:PORT]", such as "db-2=10.0.0.2:4001" or "[2001:db8::2]".
+/// The port defaults to @p usualPort.
+/// Errors: Usage. The caller must set Error::where to the source of @p text.
 [[nodiscard]] Result<Member> readMember(const QString &text, int usualPort = control::kUsualPort);
 
 struct NewCluster
 {
-    QString name; ///< Of the instance; empty: the usual one
+    QString name; ///< The instance name (`clustd -i NAME`); empty for the default instance.
     Member self;
     QList<Member> others;
-    QString address; ///< "10.0.0.100/24", which moves with the master; empty: none
-    QString interface; ///< Where it is added
-    bool isOnlyAddress = false; ///< The interface has it already, and no other
-    QStringList services; ///< The systemd units behind it
+    QString address; ///< The virtual IP, such as "10.0.0.100/24"; empty if there is none.
+    QString interface; ///< The network interface for the virtual IP.
+    /// True to write `only_address: true`, which lets clustd move the virtual IP even though it is
+    /// currently the only address on its interface.
+    bool isOnlyAddress = false;
+    QStringList services; ///< The systemd units that clustd will manage.
     QMap<QString, QUrl> checks; ///< The health check of each unit that has one
-    bool areServicesEverywhere = false; ///< Else on the master alone
+    /// True if the units run on all machines; false if they run only on the master.
+    bool areServicesEverywhere = false;
     /// The values of the options that driver types declare, by option name. No value is empty.
     QMap<QString, QString> optionValues;
-    /// The result of TypeProvisioning::configYamlFromRunningService() for each of these options.
+    /// Extra YAML lines for each driver's configuration, found by inspecting the running service.
+    /// The map's key is the `init` option that requested the driver, such as "postgresql".
     QMap<QString, QString> detectedKeys;
     QStringList preferred; ///< Machines that should be master, the best first
-    QString stateDir; ///< Empty: beside the file
+    QString stateDir; ///< The state directory. If empty, it is next to the configuration file.
     QByteArray secret;
 };
 
-/// Whether @p unit is a service, and so has processes. A name without a type is that of a service.
+/// Returns true if @p unit is a systemd service, rather than a timer, socket or other unit type.
+/// A name without a suffix, such as "nginx", counts as a service.
 [[nodiscard]] bool isServiceUnit(const QString &unit);
 
-/// Why its machines cannot form a cluster, or nothing.
+/// Returns an error if two machines of @p cluster have the same address or id, or if some machines
+/// have loopback addresses and others do not.
 [[nodiscard]] std::optional<Error> conflictIn(const NewCluster &cluster);
 
-/// One configuration for every machine.
+/// Returns the text of the configuration file. All machines use the same text.
 [[nodiscard]] QByteArray configTextOf(const NewCluster &cluster);
 
 } // namespace clustd::provisioning

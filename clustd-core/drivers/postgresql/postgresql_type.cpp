@@ -122,8 +122,8 @@ public:
         resolveServerAccount(pgSettings);
         const ServerConfig config = readServerConfig(pgSettings);
         const QString hbaFile = config.value(u"hba_file"_s);
-        // Look for pg_hba.conf in the data directory by default. If postgresql.conf is missing,
-        // Debian's pg_createcluster has yet to run, and will put both files in the same directory.
+        // By default, pg_hba.conf is in the data directory. If Debian's pg_createcluster has not
+        // run yet, use the directory under /etc/postgresql in which it will create pg_hba.conf.
         const QDir directory(pgSettings.missingConfigFileError().isEmpty()
                 ? pgSettings.dataDirectory
                 : QFileInfo(pgSettings.configFileOutsideDataDirectory).path());
@@ -368,8 +368,8 @@ private:
 
     /// Chooses the account under which the server runs. The first of these that is not root is
     /// used:
-    /// 1. The owner of postgresql.conf, because that file can run commands and names the data
-    ///    directory.
+    /// 1. The owner of postgresql.conf. That user can make the server run any command, so running
+    ///    the server under another account would allow a privilege escalation.
     /// 2. The owner of the data directory.
     /// 3. The account `postgres`. It may not exist on a machine without PostgreSQL, such as a
     ///    witness.

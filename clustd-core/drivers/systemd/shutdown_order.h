@@ -18,9 +18,9 @@
 /// stop.
 namespace clustd::drivers {
 
-/// Looks up clustd's own systemd unit, and calls @p then with a command line that creates the empty
-/// slice @p slice. While that slice exists, systemd stops clustd before @p units. If clustd does
-/// not run as a systemd service, @p then is never called.
+/// Builds a command that makes systemd stop clustd before @p units, by creating the slice @p slice.
+/// The command is passed to @p then once systemd has reported the name of clustd's own unit.
+/// If clustd does not run as a systemd service, @p then is never called.
 void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList &units,
     const std::function<void(const QStringList &)> &then);
 
