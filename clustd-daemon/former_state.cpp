@@ -64,9 +64,9 @@ bool hasRunningGuard(const QString &planDir)
     return guard && guard->has_value();
 }
 
-/// Moves the state files to a new directory. The vote file is copied last, so that the next start
-/// repeats an interrupted move. The old directory is not emptied, because it may also contain a
-/// configuration file.
+/// Moves the state files to a new directory. The next start treats the move as complete if the new
+/// directory has a vote file, so that file is copied last. The old directory is not emptied,
+/// because it may also contain a configuration file.
 bool moveStateFiles(const QDir &from, const QDir &to)
 {
     QStringList names = from.entryList(QDir::Files | QDir::NoSymLinks);

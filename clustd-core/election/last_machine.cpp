@@ -10,9 +10,8 @@ bool isLastMachineInCluster(const View &view, const NodeId &self, bool isListedA
 {
     if (mutated(Mutation::LastByFile))
         return isListedAlone;
-    // This machine is the last one only if it is the only voter. While one voter set replaces
-    // another, it must be the only voter in both. Even a cluster of one machine replaces its set,
-    // for example to store the cluster's ID in it.
+    // This machine must be the only voter. During a change of the voter set, that must hold for
+    // both the old and the new set.
     const auto isOnlySelf = [&self](const SharedVoterSet &set) {
         return set && set->size() == 1 && set->contains(self);
     };

@@ -33,8 +33,9 @@ public:
     /// Sets whether the service can be frozen, instead of killed, when the lease runs out (rule
     /// G9). The guard receives the value with the next moveDeadline().
     void setSuspendable(bool isSuspendable) { m_isSuspendable = isSuspendable; }
-    /// Tells the guard that the service is frozen (rule G9). The guard kills the service at the
-    /// deadline, unless givePlan() ends the suspension first.
+    /// Tells the guard that the service is frozen (rule G9). To resume the service, the runner must
+    /// first send the fence plan again with givePlan().
+    /// @param deadline the time at which the guard kills the service if it is still frozen
     void saySuspended(Term token, Instant deadline);
     /// Tells the guard that all drivers that ran under this fencing token have stopped, so that
     /// there is nothing left to fence (rule G2).

@@ -68,8 +68,9 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
         });
 }
 
-/// Returns the drivers that the configuration assigns to the `run_on` group @p placement. Omits a
-/// driver that still exists in another group, which happens when a reload changes its `run_on`.
+/// Returns the drivers that the configuration assigns to the `run_on` group @p placement. If a
+/// reload has changed a driver's `run_on`, the driver is omitted until change() has removed it from
+/// its old group.
 std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn placement) const
 {
     std::vector<DriverConfig> result;
@@ -95,8 +96,9 @@ bool DriverList::isChangeDue(RunOn placement) const
 bool DriverList::change(RunOn placement)
 {
     std::vector<DriverConfig> added;
-    // For each added driver, whether its service is known to be stopped. That is the case if it
-    // replaces a stopped driver of the same name, and only clustd starts this type of service.
+    // For each added driver, whether its service is known to be stopped. This requires both:
+    // - The driver replaces a stopped driver of the same name.
+    // - Only clustd can start the service. That is not true of a systemd unit, for example.
     std::vector<bool> isKnownStopped;
     for (const DriverConfig &configured : driversConfiguredFor(placement)) {
         ManagedDriver *existing = find(configured.name);

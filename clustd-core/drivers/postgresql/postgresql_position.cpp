@@ -27,10 +27,9 @@ void PostgresqlDriver::queryRunningServerPosition(
         });
 }
 
-/// Computes the local data position (write history and end of the WAL) from a query result. WAL
-/// that is received but not yet replayed counts, because the replica has acknowledged it. The
-/// database's write history covers only replayed WAL, so the copy in clustd's state files is used
-/// if it extends that history.
+/// Computes the local data position (write history and end of the WAL) from a query result. The
+/// position includes WAL that is received but not yet replayed, because the replica has
+/// acknowledged that WAL.
 std::optional<PostgresqlDriver::LocalDataPosition> PostgresqlDriver::positionFromQueryResult(
     const queries::LocalWalState &row)
 {
@@ -47,13 +46,16 @@ std::optional<PostgresqlDriver::LocalDataPosition> PostgresqlDriver::positionFro
     const quint64 end = isReplica
         ? std::max(replayed, received > 0 ? received : *m_walEndBeforeServerStart)
         : replayed;
+    // The write history in the database (`known`) covers only replayed WAL. clustd's state files
+    // hold a copy (`recorded`) that may have later entries. Use the copy unless it lacks an entry
+    // of `known`.
     const WriteHistory recorded
         = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     const WriteHistory history
         = recorded.extendsOrEquals(known) ? recorded.truncatedAt(end) : known;
-    // Report no position if the term of the unreplayed WAL is unknown, because a position includes
-    // that term. This happens if the master was re-elected after this replica last read the
-    // master's write history: the WAL may then belong to the old or the new term.
+    // A position includes the election term in which the newest WAL was written. Report no position
+    // if that term is unknown. It is unknown if this replica has unreplayed WAL and has not read
+    // the master's write history since the master was re-elected.
     const bool isHistoryStale = isReplica && replayed < end
         && m_followedMasterConninfo == masterConninfo()
         && m_topology.fencingToken != m_followedMasterTerm;
@@ -118,7 +120,8 @@ void PostgresqlDriver::readData(const DataRead &then)
             if (!position)
                 return;
             DataCopy dataPosition = toReportedPosition(*position);
-            // On a hung disk, a replica cannot be promoted, so report it as unfit to become master.
+            // `isWhole` means that this machine may become master. A primary always may. A replica
+            // may not if its disk hangs, because the promotion would hang too.
             dataPosition.isWhole = m_step == Step::RunningAsPrimary || !m_diskProbe.isDiskHung();
             dataPosition.isReplicating = m_step == Step::RunningAsPrimary
                 || (position->hasReceivedWalSinceStart
@@ -177,12 +180,13 @@ void PostgresqlDriver::readPositionFromWalOnDisk(const DataRead &then)
             = toReportedPosition({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
                                                           : recorded.truncatedAt(end),
                 end});
-        // Let a former primary win a tie against its replicas, because they lack the contents of
-        // unlogged tables. To break the tie, add 1 to its position. This applies only if its server
-        // has stayed shut down since clustd started, and its database is not empty (offset > 1).
+        // Add 1 to a former primary's position, so that it wins a tie against its replicas. Only
+        // the primary has the contents of unlogged tables. Add nothing in two cases:
+        // - This run of clustd has already launched the server, for example before a step-down.
+        // - The database is empty (offset <= 1).
         dataPosition.offset += isResting && !m_wasServerLaunched && dataPosition.offset > 1 ? 1 : 0;
-        // `isWhole` allows this machine to campaign. Allow that while the server is shut down and
-        // waits for an election (`isResting`), but not while the server is starting.
+        // The server is either starting, or shut down until a master is known (`isResting`). Only
+        // in the second case may this machine become master (`isWhole`).
         dataPosition.isWhole = isResting;
         then(dataPosition);
     };

@@ -36,7 +36,8 @@ public:
     [[nodiscard]] bool hasCheck() const override { return true; }
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
     void check(const Activation &activation, Done done) override;
-    /// Aborts the running action. No further round begins until the next start() or check().
+    /// Aborts any pending start() and any request to the provider. The driver does not contact the
+    /// provider again until the next start() or check().
     void cutShort() override;
     void reassert() override;
     [[nodiscard]] bool restsOnOthers() const override { return false; }
@@ -47,10 +48,11 @@ private:
         /// The provider has accepted the assignment request, but has not moved the address yet.
         AddressNotMovedYet,
         ApiUnavailable, ///< The failure may be temporary, so a retry may succeed.
-        /// The provider refuses the read-back, or clustd cannot build the request.
+        /// clustd cannot ask which machine has the address: the provider refuses the query, or
+        /// clustd cannot build it.
         AssignmentCheckImpossible,
-        AddressMoveRefusedByProvider ///< The address is elsewhere, and the provider refuses the
-                                     ///< assignment.
+        /// This machine does not have the address, and the provider refuses to move it here.
+        AddressMoveRefusedByProvider
     };
     /// The result of asking the provider which machine has the address.
     struct AddressOwnerQueryResult
