@@ -8,7 +8,8 @@ namespace clustd::election {
 /// become master, and `clustd leave` may keep the service running here. The answer comes from the
 /// voter set, because the configuration file may omit machines that still vote (J1).
 ///
-/// @param isListedAlone true if the configuration lists no other machine (for mutation tests only)
+/// @param isListedAlone true if the configuration lists no other machine. Ignored in production.
+/// Only the simulator reads it, to test a deliberately wrong variant that trusts the configuration.
 [[nodiscard]] bool isLastMachineInCluster(const View &view, const NodeId &self, bool isListedAlone);
 
 } // namespace clustd::election

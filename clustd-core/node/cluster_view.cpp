@@ -229,8 +229,8 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
     if (!peerState.detail.role.isEmpty())
         row.role = peerState.detail.role;
     if (row.state == u"unreachable") {
-        // Show no drivers for this peer, because the services that it last reported may have
-        // stopped or moved since then.
+        // Discard the health, drivers and statistics that the peer last reported. They may have
+        // changed since it became unreachable.
         row.healthy = false;
         row.drivers.clear();
         row.delays.reset();
@@ -260,7 +260,8 @@ void ClusterView::fillMasterFields(control::ClusterStatus &status, const electio
         status.toleratedStallMs
             = config.timing.toleratedStall(status.suspends) / std::chrono::milliseconds(1);
     }
-    // Prefer the time that the master reports. This machine may have started after the election.
+    // Prefer the master's own record of when it became master. This machine may have been down
+    // during the election.
     if (const HeardPeer *known = m_sources.peers.find(*master);
         known != nullptr && known->detail.masterSince.isValid())
         status.since = known->detail.masterSince.toString(Qt::ISODateWithMs);
@@ -349,8 +350,8 @@ void ClusterView::fillFailureTolerance(
                           return node.id == text(id) && (node.state == u"starting" || node.learner);
                       });
           });
-    // Compute how many votes the cluster can lose and still have a majority. With etcd, no majority
-    // of machines is needed, so use the number of machines that could become master.
+    // Compute how many votes the cluster can lose and still have a majority. This number caps
+    // `canLose`. With etcd the machines do not vote, so the only cap is `eligibleCount`.
     const std::ptrdiff_t votes
         = m_sources.fleet ? eligibleCount : voting - std::ptrdiff_t(view.set->majority());
     status.canLose = int(std::clamp<std::ptrdiff_t>(
@@ -421,8 +422,7 @@ control::ClusterStatus ClusterView::status() const
         if (view.oldSet)
             status.newSet = toVoterSetRow(*view.set);
         // Add a note to each machine that the master has temporarily demoted to a witness. The
-        // master does this when it loses the machine's replica (rule D4). Such a machine still
-        // votes, but cannot become master.
+        // master demotes a machine when its replica becomes unavailable (rule D4).
         for (control::NodeRow &node : status.nodes) {
             const election::Member *member = view.set->find(NodeId{node.id.toStdString()});
             if (node.detail.isEmpty() && node.role == u"voter" && member && member->isWitness)

@@ -82,9 +82,9 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
 
 int Reach::toleratedFailureCount(const QStringList &eligible, int limit) const
 {
-    // Keep the search small by leaving out surplus non-voters. At most `limit` failures are tested,
-    // so `limit` + 1 eligible non-voters are enough for one to survive. The search assumes that it
-    // does not matter which one survives.
+    // To keep the search small, consider at most `limit` + 1 of the non-voters that could become
+    // master. No more than `limit` machines fail, so one of these always survives. This is an
+    // approximation, because it ignores that non-voters may differ in which voters they can reach.
     QStringList counted;
     int standbys = 0;
     for (const QString &machine : eligible) {

@@ -37,12 +37,11 @@ public:
     /// Sends the daemon what is known about the other instances. Call it when a new daemon has
     /// started.
     void tell();
-    /// Decides whether this machine should rank last as a candidate for master, and tells the
+    /// Decides whether this instance should avoid being master on this machine, and tells the
     /// daemon of any change. Call it when this instance becomes master or steps down.
     ///
-    /// A follower ranks last if one of `antiAffinityInstances` is master on this machine. A master
-    /// ranks last only if one of `instancesToYieldTo` is. Thus, when two masters share a machine,
-    /// only the one with the lower priority moves away.
+    /// A follower avoids this machine if any of `antiAffinityInstances` is master here. A master
+    /// considers only `instancesToYieldTo`, so that two masters do not both move away.
     void weigh();
 
 private:
@@ -59,8 +58,8 @@ private:
         /// If one of these instances is master on the same machine as this instance, this instance
         /// moves to another machine. See config::AntiAffinity::instancesToYieldTo().
         QStringList instancesToYieldTo = {};
-        QMap<QString, QString> daemonUrisByInstanceName
-            = {}; ///< The URI of each other instance, by name.
+        /// The network address (ws://host:port) that each other instance's daemon advertises.
+        QMap<QString, QString> daemonUrisByInstanceName = {};
         /// The control socket of each instance in `antiAffinityInstances` that is running but not
         /// yet connected, by instance name.
         QMap<QString, QUrl> socketsToConnect = {};

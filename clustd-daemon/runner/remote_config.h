@@ -29,13 +29,14 @@ public:
     /// Requests the configuration file from the runner, and calls `then` with the parsed result.
     /// Implements node::Setup::reread.
     /// @param isDryRun only validate the file; the result cannot be applied
-    /// @param services the proxy for the runner's drivers. When the caller applies the result, the
-    /// proxy is told whether the new drivers can replace the running ones.
+    /// @param services the proxy for the runner's drivers. The runner may refuse to reload its
+    /// drivers. FreshConfig::markAccepted stores that decision in this proxy.
     ///
     /// Errors: Config if the file is rejected. System if the reply is late or damaged.
     void read(bool isDryRun, runner::RemoteServices &services, node::FreshConfig::Handler then);
-    /// Requests the configuration for a joining machine from the runner, and calls `then` with it.
-    /// The result is empty if reading takes too long. Implements node::Setup::handout.
+    /// Asks the runner for the configuration to send to the joining machine @p host. Calls `then`
+    /// with the reply, or with an empty JoinConfig after a timeout.
+    /// @param nonce the joining machine's nonce, which the runner signs to prevent replays
     void readFor(const config::Host &host, const QString &nonce, HandoutHandler then);
 
 Q_SIGNALS:

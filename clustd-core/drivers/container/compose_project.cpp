@@ -83,9 +83,9 @@ ComposeProjectLock::ComposeProjectLock(const ContainerSettings &settings, const 
         m_path = QFile::encodeName(scope.place) + "/compose-" + hash.toHex().left(16) + ".lock";
 }
 
-/// The lock file is in clustd's state directory, so that no other user can hold the lock. If that
-/// directory is missing, no daemon is running that could compete for the lock. This function then
-/// returns true without locking.
+/// Locks a file in clustd's state directory, where no other user can take the lock. Returns true
+/// without locking if the file cannot be opened. For example, the directory may not exist before
+/// the daemon's first start, when there is no daemon to compete with.
 bool ComposeProjectLock::tryLock()
 {
     if (m_file.isOpen())
