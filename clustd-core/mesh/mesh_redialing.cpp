@@ -61,8 +61,9 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
     link::refreshNeighbourCacheEntry(QHostAddress(settings.uri.host()));
     target.redialAt = clock.now() + 2 * peer.rtt;
 
-    // Forget the finished attempts, and keep the rest within the peer's limit on concurrent
-    // handshakes. At the limit, make room by closing the oldest attempt that has no WebSocket yet.
+    // Forget the finished attempts. The peer accepts only a limited number of concurrent handshakes
+    // from this machine. If the remaining attempts reach that limit, close the oldest one that is
+    // still waiting for its connection to open.
     std::erase_if(target.attempts, [](const QPointer<Link> &one) { return !one || one->isUp(); });
     if (target.attempts.size() >= std::size_t(link::kUnauthenticatedMaxPerMachine)) {
         const auto oldest = std::ranges::find_if(

@@ -66,9 +66,9 @@ void ReplicationTopologySender::tell()
                 = std::max(topology.masterWritePosition, driver.writtenBytes.value_or(0));
             hasData = hasData || driver.name == m_self.dataDriver()->name;
         }
-        // Do not start to follow a master that a reload has switched to a different database, until
-        // a new election has been held (rule D9). Another machine may have a newer copy of that
-        // database. Clearing hasData keeps the topology from being sent to the drivers.
+        // Do not send the first topology if the master was elected before a reload added the
+        // database or changed its data directory. Another machine may have a newer copy of that
+        // database, so replication must wait for a new election (rule D9).
         hasData = hasData
             && !(known->detail.needsElectionForNewDatabase && m_sentTopology.master.isEmpty());
     }

@@ -21,7 +21,8 @@ public:
         None,
         /// The master must approve the departure, but may do so while other machines are down.
         EvenIfMachinesAreDown,
-        EvenWithoutApproval ///< This host leaves even if it cannot notify the other machines.
+        /// This host leaves even if the master is unreachable or does not approve the departure.
+        EvenWithoutApproval
     };
     struct Options
     {
@@ -53,8 +54,8 @@ public:
     struct Outcome
     {
         bool wasLastMachine = false;
-        /// Whether the services still work after the last machine has left and clustd no longer
-        /// manages them. Can be false only with --force; without it, run() returns an error.
+        /// Whether the services still work without clustd after the last machine has left. A broken
+        /// service normally makes run() fail, so this can be false only with --force.
         bool doServicesWorkWithoutClustd = true;
         QString renamedConfigPath = {}; ///< The new path of the configuration file
     };

@@ -39,9 +39,9 @@ inline const QString kKeepalivedConfigDirectory = QStringLiteral("/etc/keepalive
 /// time that a VRRP backup waits before it takes over.
 [[nodiscard]] bool doesBackupTakeOver(const QString &floating, int port);
 
-/// Enables and starts keepalived, and waits long enough for it to become VRRP master. Call this
-/// while clustd still runs. keepalived removes the virtual IP when it starts. clustd then adds the
-/// IP back, which keeps the service reachable during the wait. Errors: System.
+/// Enables and starts keepalived, and waits long enough for it to become VRRP master. keepalived
+/// removes the virtual IP when it starts, so keep clustd running during this call: clustd restores
+/// the IP, and the service stays reachable. Errors: System.
 [[nodiscard]] Result<void> enableAndStartKeepalived();
 
 } // namespace clustd::provisioning

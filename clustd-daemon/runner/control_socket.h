@@ -42,9 +42,9 @@ public:
         QUrl uri; ///< The socket's address, for ControlClient.
         pid_t guard = 0; ///< The guard's process id, or 0 if the guard has exited.
     };
-    /// Finds the running clustd whose configuration file has the path `config.file`. If several
-    /// match, $CLUSTD_ID or the machine id in @p config selects one. Returns nothing if none is
-    /// running, or if this user may not use its socket.
+    /// Finds the running clustd that was started with the same configuration file as @p config. If
+    /// several machines on this host share that file, $CLUSTD_ID or the machine id in @p config
+    /// selects one. Returns nothing if none is running, or if this user may not use its socket.
     [[nodiscard]] static std::optional<Running> find(const config::Config &config);
 
 private:

@@ -26,8 +26,8 @@ struct MissingPrerequisites
 /// - faults that the check cannot confirm (Finding::isFaultUncertain);
 /// - missing files that may appear at startup, for example when a driver mounts a file system;
 /// - faults of drivers with `on_failure: ignore`.
-/// @param mayOthersStop true if running drivers will be stopped before @p drivers start. A busy
-/// resource, such as a port, is then not a fault, because one of those drivers may be holding it.
+/// @param mayOthersStop true if other drivers will be stopped before @p drivers start. Stopping
+/// them may free a busy resource, such as a port, so busy resources do not count as faults.
 [[nodiscard]] MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers,
     const ProcessScope &scope, bool mayOthersStop = false);
 
@@ -57,9 +57,9 @@ public:
     /// Records whether the service is running on this machine. Preflight checks are skipped while
     /// it runs, and resume shortly after it stops.
     void setServing(bool isServing);
-    /// Runs the preflight checks for a reloaded configuration, and emits freshExamined() with the
-    /// result. A driver is checked if the reload would start or restart it. A driver without
-    /// processes, such as a virtual IP, needs no restart, so it is checked if its settings changed.
+    /// Runs the preflight checks for the @p drivers of a reloaded configuration, and emits
+    /// freshExamined() with the result. Only new and changed drivers are checked. A change to a
+    /// driver that runs processes counts only if it requires a restart.
     void examineFresh(const std::vector<DriverConfig> &drivers);
 
 Q_SIGNALS:

@@ -11,10 +11,10 @@ namespace clustd::drivers {
 /// Stores facts about this machine's data directory in clustd's state files: the replication role,
 /// the write history and the state of a repair (a pg_rewind or a base backup).
 ///
-/// A replica stores the master's write history here before it receives that master's WAL. The
-/// history supplies the term in the replica's data position, which must cover every acknowledged
-/// commit (D2 of docs/RULES.md). The history inside the database can be hours too old for that,
-/// because it changes only when the WAL is replayed.
+/// The database also contains the write history, but on a replica that copy changes only when the
+/// WAL is replayed, which can be hours after it was received. In elections, a replica must report
+/// the term of the last WAL that it received (rule D2). It therefore stores the master's write
+/// history here before it receives that master's WAL.
 ///
 /// Thread: the driver chain's. Errors: handled as in DriverStateFile.
 class PersistentReplicationState
@@ -34,8 +34,8 @@ public:
     void recordRoleAndHistory(Role role, const QString &system, const WriteHistory &history);
     [[nodiscard]] Role recordedRole() const { return m_recordedRole; }
     /// Whether clustd has already run the database with the system identifier @p system on this
-    /// machine. Older releases recorded no identifier. If none is recorded, any database therefore
-    /// counts as managed, provided that hasEverHadData() is true.
+    /// machine. Older releases recorded no identifier. If none is recorded, this function ignores
+    /// @p system and returns hasEverHadData().
     [[nodiscard]] bool isManagedSystemId(const QString &system) const
     {
         return m_recordedRole == Role::Unknown ? hasEverHadData() : system == m_systemId;
@@ -55,8 +55,8 @@ public:
     }
     void recordPositionBeforeRepair(DataCopy position);
     void clearPositionBeforeRepair();
-    /// Limits positionBeforeRepair() to at most @p end, the master's data position. The lowered
-    /// position still covers every acknowledged commit, because the master has all of them.
+    /// Caps positionBeforeRepair() at @p end, the master's data position, because the replica could
+    /// not catch up to a higher position. This is safe: the master has every acknowledged commit.
     void limitPositionBeforeRepairTo(const DataCopy &end);
 
     /// The WAL position at which the local database diverged because it was promoted outside
