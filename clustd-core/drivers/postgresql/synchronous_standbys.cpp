@@ -71,7 +71,7 @@ void SynchronousStandbys::setCommitRule(const CommitRule &rule)
         m_doCommitsWaitForReplicas = doCommitsWait;
         return;
     }
-    m_hasServerEverUsedStandbyNames = false;
+    m_hasServerLoadedStandbyNames = false;
     m_commitsLastUnblockedAt = clusterNow();
     m_pollTimer.start(kReplicaPollInterval);
     m_doCommitsWaitForReplicas = doCommitsWait;
@@ -99,7 +99,7 @@ void SynchronousStandbys::resumeAfterServerRestart()
     if (!m_synchronousCommitRule.isSynchronous())
         return;
     m_commitsLastUnblockedAt = clusterNow();
-    m_areStandbyNamesLoaded = m_hasServerEverUsedStandbyNames = false;
+    m_areStandbyNamesLoaded = m_hasServerLoadedStandbyNames = false;
     m_pollTimer.start(kReplicaPollInterval);
     awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
 }
@@ -154,7 +154,7 @@ void SynchronousStandbys::awaitStandbyNamesLoaded(Instant until)
                 });
                 return;
             }
-            m_areStandbyNamesLoaded = m_hasServerEverUsedStandbyNames = true;
+            m_areStandbyNamesLoaded = m_hasServerLoadedStandbyNames = true;
             if (!m_doCommitsWaitForReplicas || !m_synchronousCommitRule.isSynchronous())
                 return;
             m_longRunningQuerySession.runQuery(queries::checkpointAndReadPosition(),
@@ -180,7 +180,7 @@ void SynchronousStandbys::restoreStandbyNames()
     // The server's `synchronous_standby_names` differs from the intended value. If the server has
     // never had the intended value, the cause is a new commit rule, not a change outside clustd. In
     // that case, write the value without a warning.
-    if (!m_hasServerEverUsedStandbyNames) {
+    if (!m_hasServerLoadedStandbyNames) {
         setCommitsWaitForReplicas(m_doCommitsWaitForReplicas);
         return;
     }

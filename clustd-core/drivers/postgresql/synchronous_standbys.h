@@ -86,7 +86,7 @@ private:
     /// True if the server has loaded the intended `synchronous_standby_names` at least once since
     /// it started or the commit rule changed. If the value differs later, someone has changed it
     /// outside clustd.
-    bool m_hasServerEverUsedStandbyNames = false;
+    bool m_hasServerLoadedStandbyNames = false;
     quint64 m_queryGeneration = 0; ///< Incremented to discard the results of earlier queries.
     /// The WAL position after which every commit has waited for replicas. A replica that has
     /// reached this position has every acknowledged commit.
