@@ -297,7 +297,7 @@ class TestSynchronous(TestPostgresql):
         (replica.folder / "state/db.rewinding").touch()
         replica.start()
         self.await_replicas(2)
-        self.assertIn("there are no data yet -> mend", (replica.folder / "log").read_text(errors="replace"))
+        self.assertIn("there are no data yet -> repair", (replica.folder / "log").read_text(errors="replace"))
         self.assert_nothing_is_lost()
 
     def test_a_promotion_cancels_a_pending_rebuild(self):

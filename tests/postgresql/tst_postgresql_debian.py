@@ -166,7 +166,7 @@ class TestCopies(TestDebian):
             self.drop_wal(first)
             machine.start()
             self.await_replicas()
-            self.assertIn("does not have the WAL that it needs next -> mend", (machine.folder / "log").read_text())
+            self.assertIn("does not have the WAL that it needs next -> repair", (machine.folder / "log").read_text())
         for machine in (second, third):
             self.assertEqual(machine.ask("SELECT count(*) FROM large"), "100000")
         self.assertEqual(subprocess.run(third.enter("readlink", f"{data}/pg_wal"), capture_output=True, text=True, check=True).stdout.strip(), wal)
