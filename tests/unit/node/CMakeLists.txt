@@ -1,7 +1,7 @@
 clustd_test(NAME tst_stranger_watch LABEL unit SOURCES tst_stranger_watch.cpp LIBS clustd_node)
 clustd_test(NAME tst_alarms LABEL unit SOURCES tst_alarms.cpp LIBS clustd_node)
 clustd_test(NAME tst_disk_health LABEL unit SOURCES tst_disk_health.cpp LIBS clustd_node)
-clustd_test(NAME tst_role_change LABEL unit SOURCES tst_role_change.cpp LIBS clustd_node)
+clustd_test(NAME tst_master_change_tracker LABEL unit SOURCES tst_master_change_tracker.cpp LIBS clustd_node)
 clustd_test(NAME tst_missed_apply LABEL unit SOURCES tst_missed_apply.cpp LIBS clustd_node)
 clustd_test(NAME tst_joining LABEL unit SOURCES tst_joining.cpp LIBS clustd_node)
 clustd_test(NAME tst_reach LABEL unit SOURCES tst_reach.cpp LIBS clustd_node)

@@ -15,7 +15,7 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-class TestOwnerFiles : public QObject
+class TestUntrustedFiles : public QObject
 {
     Q_OBJECT
 
@@ -88,5 +88,5 @@ private:
 
 } // namespace clustd::drivers
 
-QTEST_APPLESS_MAIN(clustd::drivers::TestOwnerFiles)
-#include "tst_owner_files.moc"
+QTEST_APPLESS_MAIN(clustd::drivers::TestUntrustedFiles)
+#include "tst_untrusted_files.moc"

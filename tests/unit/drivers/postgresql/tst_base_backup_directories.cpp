@@ -10,7 +10,7 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 /// A database of the master's with one tablespace and its WAL on another disk.
-class TestCopyPlaces : public QObject
+class TestBaseBackupDirectories : public QObject
 {
     Q_OBJECT
 
@@ -138,5 +138,5 @@ private Q_SLOTS:
 
 } // namespace clustd::drivers
 
-QTEST_GUILESS_MAIN(clustd::drivers::TestCopyPlaces)
-#include "tst_copy_places.moc"
+QTEST_GUILESS_MAIN(clustd::drivers::TestBaseBackupDirectories)
+#include "tst_base_backup_directories.moc"

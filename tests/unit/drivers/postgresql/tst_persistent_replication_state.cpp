@@ -9,7 +9,7 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-class TestCopyMemory : public QObject
+class TestPersistentReplicationState : public QObject
 {
     Q_OBJECT
 
@@ -58,5 +58,5 @@ private Q_SLOTS:
 
 } // namespace clustd::drivers
 
-QTEST_GUILESS_MAIN(clustd::drivers::TestCopyMemory)
-#include "tst_copy_memory.moc"
+QTEST_GUILESS_MAIN(clustd::drivers::TestPersistentReplicationState)
+#include "tst_persistent_replication_state.moc"

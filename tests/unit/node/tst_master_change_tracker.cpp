@@ -45,7 +45,7 @@ struct Machine
 
 } // namespace
 
-class TestRoleChange : public QObject
+class TestMasterChangeTracker : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
@@ -121,5 +121,5 @@ private Q_SLOTS:
     }
 };
 
-QTEST_APPLESS_MAIN(TestRoleChange)
-#include "tst_role_change.moc"
+QTEST_APPLESS_MAIN(TestMasterChangeTracker)
+#include "tst_master_change_tracker.moc"

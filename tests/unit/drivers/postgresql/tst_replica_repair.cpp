@@ -37,7 +37,7 @@ mkdir -p "$2/pg_tblspc" "$2/pg_wal" && echo 15 >"$2/PG_VERSION"
 
 } // namespace
 
-class TestCopyRepair : public QObject
+class TestReplicaRepair : public QObject
 {
     Q_OBJECT
 
@@ -155,5 +155,5 @@ private Q_SLOTS:
 
 } // namespace clustd::drivers
 
-QTEST_GUILESS_MAIN(clustd::drivers::TestCopyRepair)
-#include "tst_copy_repair.moc"
+QTEST_GUILESS_MAIN(clustd::drivers::TestReplicaRepair)
+#include "tst_replica_repair.moc"

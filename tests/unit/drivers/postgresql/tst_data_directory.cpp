@@ -16,7 +16,7 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-class TestDataFolder : public QObject
+class TestDataDirectory : public QObject
 {
     Q_OBJECT
 
@@ -182,5 +182,5 @@ private Q_SLOTS:
 
 } // namespace clustd::drivers
 
-QTEST_GUILESS_MAIN(clustd::drivers::TestDataFolder)
-#include "tst_data_folder.moc"
+QTEST_GUILESS_MAIN(clustd::drivers::TestDataDirectory)
+#include "tst_data_directory.moc"
