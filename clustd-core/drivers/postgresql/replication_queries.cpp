@@ -242,9 +242,13 @@ Query<bool> areAllReplicasStreaming(const QStringList &machines)
     QStringList names;
     for (const QString &machine : machines)
         names += sqlLiteral(truncateToIdentifierLength(machine));
+    // The advisory lock lets one replica check at a time. The pause before the check gives the
+    // previous holder of the lock a second to stop streaming. The lock's key is "clustd" in ASCII.
     return booleanQuery(
-        u"SELECT count(DISTINCT application_name) >= %1 FROM pg_stat_replication WHERE state "
-        u"= 'streaming' AND application_name IN (%2);"_s.arg(names.size() - 1)
+        u"SELECT CASE WHEN NOT pg_try_advisory_xact_lock(x'636c75737464'::bigint) THEN false "
+        u"WHEN pg_sleep(1) IS NULL THEN false ELSE (SELECT count(DISTINCT application_name) >= %1 "
+        u"FROM pg_stat_replication WHERE state = 'streaming' AND application_name IN (%2)) END;"_s
+            .arg(names.size() - 1)
             .arg(names.join(u", "_s)));
 }
 

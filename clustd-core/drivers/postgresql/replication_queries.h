@@ -114,7 +114,8 @@ struct BackupProgress
 [[nodiscard]] Query<bool> hasWalFile(const QString &nameEnd);
 [[nodiscard]] Query<bool> doSettingsMatch(const QMap<QString, QString> &values);
 [[nodiscard]] Query<bool> isAnySettingBelowMinimum(const QMap<QString, int> &minimums);
-/// Whether every replica is streaming from the primary.
+/// Whether every replica is streaming from the primary, so that one of them may restart. The query
+/// takes a second. If two replicas run it at the same time, one of them gets false.
 /// @param machines the machines' names, including the primary's. The query therefore expects all
 /// but one of them to be streaming.
 [[nodiscard]] Query<bool> areAllReplicasStreaming(const QStringList &machines);
