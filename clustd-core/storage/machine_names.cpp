@@ -75,7 +75,7 @@ std::optional<election::DurableState> underPresentNames(
         members.push_back({id, member.isWitness});
     }
     auto set = std::make_shared<const election::VoterSet>(
-        state.set->epoch(), std::move(members), state.set->identity());
+        state.set->epoch(), std::move(members), state.set->identity(), state.set->policy());
     const bool isMajorityConfigured = election::isMajority(*set, [&](const NodeId &id) {
         return findMachineByField(present, &MachineName::id, id) != nullptr;
     });

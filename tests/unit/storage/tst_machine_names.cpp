@@ -78,6 +78,15 @@ private Q_SLOTS:
         QCOMPARE(under(present), kept);
     }
 
+    void theReplicationModeSurvivesARestart()
+    {
+        election::DurableState state = vote();
+        const election::SetPolicy policy{election::Replication::Synchronous, {Term{4}, 900}, true};
+        state.set = std::make_shared<const election::VoterSet>(
+            state.set->epoch(), state.set->members(), state.set->identity(), policy);
+        QVERIFY(*underPresentNames(state, kBefore, kBefore)->set == *state.set);
+    }
+
     void nothingIsKnownOfAnEarlierRelease()
     {
         QCOMPARE(under(kBefore, {}), QByteArray("another machine's"));
