@@ -26,8 +26,8 @@ public:
 
     void tell()
     {
-        using Story = void (ServiceStory::*)();
-        constexpr std::array<Story, 11> kStories{&ServiceStory::restartsAreCounted,
+        using Sequence = void (ServiceStory::*)();
+        constexpr std::array<Sequence, 11> kStories{&ServiceStory::restartsAreCounted,
             &ServiceStory::aRestartThatHangsIsGivenUp, &ServiceStory::whatWorkedIsBackAtOnce,
             &ServiceStory::anIgnoredDriverMovesNothing, &ServiceStory::whoLacksSomethingIsLast,
             &ServiceStory::whereAllLackSomethingOneTries, &ServiceStory::aPauseLeavesItLying,
