@@ -77,6 +77,7 @@ struct SelfChanged
     bool isDeparting = false; ///< J4: `clustd leave` has begun here. It implies `maintenance`.
     bool isRestartDue = false; ///< J6: a reload needs a restart of the database server.
     bool isSuspendable = false; ///< U1: the service runs here, and every driver can be suspended.
+    bool isDataLate = false; ///< D6: the replica lags by more than max_lag.
 
     friend bool operator==(const SelfChanged &, const SelfChanged &) = default;
 };
@@ -91,6 +92,8 @@ struct DataRead
     /// J2: the server is the primary, or has received data from the present master since it
     /// started. Other data may carry the master's token by coincidence.
     bool isReplicating = true;
+    /// J3: changes whenever the database is replaced or restored by anybody but clustd.
+    std::uint64_t generation = 0;
 };
 
 /// D4: the master's service names the machines that have every write it has ever confirmed.
@@ -160,7 +163,16 @@ enum class HandOverReason {
     return needsSuccessor(reason) && reason != HandOverReason::Unhealthy;
 }
 
-/// M5: the role is to move. Answered in Effects::answers under the same number.
+/// M7: whether the service could just as well stay, so that the master can insist on a successor
+/// that is ready.
+[[nodiscard]] constexpr bool isPlanned(HandOverReason reason)
+{
+    return reason == HandOverReason::Switchover || reason == HandOverReason::Maintenance
+        || reason == HandOverReason::Failback || reason == HandOverReason::SetChange;
+}
+
+/// M5: the role is to move. Answered in Effects::answers under the same number. The answer to a
+/// planned move may come in a later step (M7).
 struct HandOverAsked
 {
     std::uint64_t request = 0;
@@ -168,6 +180,9 @@ struct HandOverAsked
     std::optional<NodeId> to;
     bool byPerson = false; ///< C4: a pause lets nothing else through
     bool isTrial = false; ///< Only to be answered
+    bool acceptsLoss = false; ///< M7: `to` takes over even if it lacks writes.
+    /// M7: the master refuses if no successor is ready by this time.
+    Instant waitUntil = Instant::min();
 };
 
 /// J4: an administrator's command needs the master's approval. Effects::approval answers it.
@@ -261,6 +276,7 @@ struct ServiceCommand
     Term token;
     Instant deadline; ///< q + L when the command was given
     std::string reason;
+    bool isLossAccepted = false; ///< For Start: an operator chose this master with `--accept-loss`.
 };
 
 /// G2: the lease of `token` now ends at `deadline` (q + L). Never falls for one token.
@@ -349,6 +365,9 @@ struct Effects
     bool isDataWanted = false; ///< D2: find out how far the data reach by now; answer DataRead
     std::vector<Answer> answers;
     std::optional<Approval> approval;
+    /// M8: why the master has called off a planned move after stopping its service. The caller ends
+    /// the machine's maintenance, so that it can serve again.
+    std::optional<std::string> moveCancelled;
     std::vector<Notice> notices;
     /// S6: the stored state is not this cluster's, and why. Nothing is active here: the state is to
     /// be set aside, and this incarnation to end; the next one goes on as after a lost file (V4).

@@ -34,7 +34,7 @@ void ElectionEngine::win()
     m_lastMaster.reset();
     m_replication = {};
     endLearning("this machine was elected with its own data");
-    m_lossAcceptedUntil = Instant::min();
+    const bool isLossAccepted = m_now < std::exchange(m_lossAcceptedUntil, Instant::min());
     m_alarms.clear(ElectionAlarm::TimingMismatch, m_self.machine, term, m_effects.notices);
     notice(EventKind::MasterElected, m_self.machine, term,
         std::to_string(votes) + " votes for term " + number(term) + " -> master");
@@ -42,6 +42,7 @@ void ElectionEngine::win()
         "lease valid for " + milliseconds(m_mandate->lease.until() - m_now)
             + " -> plan and deadline to the guard, then start the drivers");
     command(ServiceCommand::Kind::Start, "elected for term " + number(term));
+    m_effects.service.back().isLossAccepted = isLossAccepted;
     sendHeartbeats();
     m_tickAt = m_now + m_timing.heartbeat;
 }

@@ -61,6 +61,9 @@ struct Heartbeat
     bool isCaughtUp = false; ///< J3: the receiving incarnation is no longer a learner.
     bool mayRestart = false; ///< J6: it is the receiver's turn to restart its database server.
     bool isResuming = false; ///< U3: the sender's service is suspended.
+    /// J3: the generation of the receiver's data to which `isCaughtUp` applies. Earlier releases do
+    /// not send it.
+    std::optional<std::uint64_t> caughtUpGeneration = {};
 };
 
 struct HeartbeatAck
@@ -130,6 +133,7 @@ struct Released
     std::optional<NodeId> successor;
     SharedVoterSet set;
     std::optional<MandateEnd> end = {}; ///< Of the sender's last mandate; added by Node
+    bool acceptsLoss = false; ///< M7: an operator chose the successor with `--accept-loss`.
 };
 
 struct Recover
@@ -168,6 +172,10 @@ struct Membership
     /// The value of `synchronous` in its configuration. It is empty if the machine keeps no data.
     std::optional<bool> wantsSynchronous = {};
     PlannedRestart restart = PlannedRestart::None;
+    std::uint64_t dataGeneration = 0; ///< J3: see DataRead::generation.
+    bool isInQuietStart = false; ///< V3: the machine can neither vote nor campaign yet.
+    /// M7: the machine is ineligible only because it lacks writes, which `--accept-loss` overrides.
+    bool lacksOnlyWrites = false;
 
     friend bool operator==(const Membership &, const Membership &) = default;
 };

@@ -69,6 +69,17 @@ enum class Mutation {
     ApprovalsOverlap, ///< J4: the master approves commands without waiting for the previous one
     TwoVotersRemain, ///< J5
     RestartsAtOnce, ///< J6
+    LeaveWithoutDaemon, ///< J7: without a daemon, the stored set decides who is the last machine
+    PolicyNotLoaded, ///< T6: a restart drops the replication mode and the floor
+    AddressCarriesVote, ///< T5: a machine that takes another's address takes its vote too
+    RestoredMachineVotes, ///< J3: only an empty state directory makes a learner
+    RestoredDataVote, ///< J3: a restored database makes no learner
+    LearnerMayLag, ///< J3: max_lag applies to a learner's barrier
+    WitnessTakesNoData, ///< J2: a voter becomes a witness whoever has the data
+    // Planned moves, M7 and M8
+    MoveDuringQuietStart, ///< M7: the service stops before the successor may campaign
+    MoveWithoutBarrier, ///< M7: the service stops although the successor is behind
+    MoveWithoutFinalCheck, ///< M8
     // Suspension, U1-U6
     ResumeWithoutMajority, ///< U3: one acknowledgement is enough
     RenewalWhileSuspended, ///< U4: a higher term leads to M4, and not to a fence

@@ -157,10 +157,13 @@ struct Commitment
     /// known.
     std::string elector;
     std::vector<NodeId> others; ///< T4: who else took part, unless the voter set says so
-    /// J3: the machine came without state, and no master has confirmed yet that its data have
+    /// J3: the machine has lost its state or its data, and no master has confirmed yet that it has
     /// caught up.
     bool isLearner = false;
     bool hasLeft = false; ///< J3: `clustd leave` took the machine out of a cluster.
+    std::uint64_t dataGeneration = 0; ///< J3: the last DataRead::generation.
+    /// J3: DataRules::dataDirectoryHash when the machine was last no learner; 0 if unknown.
+    std::uint64_t dataDirectoryHash = 0;
 
     friend bool operator==(const Commitment &, const Commitment &) = default;
 };

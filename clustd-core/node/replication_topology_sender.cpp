@@ -59,6 +59,8 @@ void ReplicationTopologySender::tell()
     topology.fencingToken = situation.masterToken;
     topology.reportApprovedForCommitAlone = situation.aloneSince;
     topology.didOperatorChooseMasterDatabase = m_hasSeenConflictingDatabases;
+    if (view.set->identity().isSettled)
+        topology.clusterNumber = view.set->identity().number;
     bool hasData = master == m_self.nodeId() || topology.fencingToken != Term{};
     if (const HeardPeer *known = m_peers.find(master)) {
         for (const control::DriverRow &driver : known->detail.drivers) {

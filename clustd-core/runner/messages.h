@@ -36,8 +36,8 @@ struct Order
     QString previousMaster = {};
     [[nodiscard]] auto fields()
     {
-        return std::tie(
-            command.kind, command.token, command.deadline, command.reason, master, previousMaster);
+        return std::tie(command.kind, command.token, command.deadline, command.reason, master,
+            previousMaster, command.isLossAccepted);
     }
 };
 struct MoveDeadline

@@ -198,6 +198,7 @@ drivers::Activation ServiceControl::activation(
     activation.cluster = m_config.cluster.name;
     activation.reason = QString::fromStdString(command.reason);
     activation.deadline = command.deadline;
+    activation.isLossAccepted = command.isLossAccepted;
     activation.lease = m_lease;
     activation.outageTolerance = m_config.timing.toleratedStall(true);
     return activation;

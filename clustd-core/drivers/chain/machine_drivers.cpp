@@ -373,7 +373,7 @@ void MachineDrivers::handle(const ReadData &read)
             continue; // D9: only the data of the driver that replaces this one count.
         managed->driver().readData([this, askedAt = read.askedAt](const DataCopy &copy) {
             say(DataReported{{{copy.token, copy.offset}, copy.isWhole, askedAt, copy.origin,
-                copy.isReplicating}});
+                copy.isReplicating, copy.generation}});
         });
     }
 }

@@ -28,6 +28,8 @@ struct Activation
     QString previousMaster = {};
     /// How long a lost carrier is tolerated, like a network that is silent.
     Duration outageTolerance{};
+    /// True if an operator chose this master with `--accept-loss`.
+    bool isLossAccepted = false;
 
     /// Whether a driver that runs on other machines too is started as the master's.
     [[nodiscard]] bool isOfMaster() const { return token != Term{} && master == node; }

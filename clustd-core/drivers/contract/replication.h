@@ -34,12 +34,13 @@ struct Topology
     /// True if the machines had unrelated databases at the first start, and an operator has chosen
     /// to keep the master's database (rule D8).
     bool didOperatorChooseMasterDatabase = false;
+    quint64 clusterNumber = 0; ///< The number of the cluster (rule S6); 0 until it is settled.
 
     /// The serialized fields. The password is omitted, because the runner already has it.
     [[nodiscard]] auto fields()
     {
         return std::tie(master, host, fencingToken, machines, reportApprovedForCommitAlone,
-            masterWritePosition, didOperatorChooseMasterDatabase);
+            masterWritePosition, didOperatorChooseMasterDatabase, clusterNumber);
     }
     friend bool operator==(const Topology &, const Topology &) = default;
 };
@@ -74,6 +75,9 @@ struct DataCopy
     /// True if this server is the running primary, or is replicating from the current master. A
     /// PostgreSQL replica counts as replicating only if it has received WAL since its last start.
     bool isReplicating = true;
+    /// Changes whenever the database is replaced or restored by anybody but clustd, which makes
+    /// this machine a learner (rule J3). It stays 0 if the driver cannot tell.
+    quint64 generation = 0;
 
     friend bool operator==(const DataCopy &, const DataCopy &) = default;
 };

@@ -127,7 +127,7 @@ struct DataReported
     [[nodiscard]] auto fields()
     {
         return std::tie(read.position.token, read.position.offset, read.isWhole, read.askedAt,
-            read.origin, read.isReplicating);
+            read.origin, read.isReplicating, read.generation);
     }
 };
 
