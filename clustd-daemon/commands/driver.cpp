@@ -4,6 +4,7 @@
 #include "commands/load_config.h"
 #include "commands/own_daemon.h"
 #include "commands/text_table.h"
+#include "drivers/contract/driver_state_file.h"
 #include "drivers/driver_factory.h"
 #include "drivers/processes/output_reader.h"
 #include "logging.h"
@@ -230,7 +231,7 @@ ExitCode executeDriver(const Arguments &arguments)
             arguments);
     // Else a daemon that starts here meanwhile would take it for its own.
     if (isStoppedAgain)
-        scope.place += u"/by-hand"_s;
+        scope.place += drivers::kTrialRunPlaceSuffix;
 
     const std::optional<OwnDaemon> own = findOwnDaemon(arguments);
     if (!own)

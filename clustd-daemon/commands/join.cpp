@@ -173,9 +173,9 @@ Result<void> prepareState(const OwnFile &own, FirstStart &start, const JoinReque
         return done;
     // An unused database is always replaced. If it comes from the same disk image as the master's,
     // it has the same system identifier but other WAL, and could never follow.
-    database->setReplacementRequested(
+    done = database->setReplacementRequested(
         database->hasUserData() ? arguments.isSet(u"replace-data"_s) : answer.hasMaster);
-    return database->addAccessRules(answer.notes.accessRules);
+    return done ? database->addAccessRules(answer.notes.accessRules) : done;
 }
 
 bool hasAlarm(const control::ClusterStatus &status, const QString &code)

@@ -39,8 +39,10 @@ Result<void> removeStateFiles(const config::Config &config, const QList<const ch
 /// because it records whether the machine has left the cluster.
 Result<void> removeStateKeepCommitmentFile(const config::Config &config)
 {
-    if (const auto data = localDataOf(config))
-        data->setReplacementRequested(false);
+    if (const auto data = localDataOf(config)) {
+        if (Result<void> cleared = data->setReplacementRequested(false); !cleared)
+            return cleared;
+    }
     return removeStateFiles(config,
         {kVoteName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
             runner::kJoinKeyFileName, runner::kAdmissionsFileName, runner::kDepartureFileName,

@@ -282,13 +282,19 @@ void ContainerDriver::createMissingContainers()
 void ContainerDriver::disableRestartPolicies(
     const Containers &containers, const std::function<void()> &then)
 {
-    m_restartPolicies.record(containers);
+    const Result<void> stored = m_restartPolicies.record(containers);
     Containers affected = containers;
     affected.removeIf([](const Container &one) { return one.restartPolicy == u"no"; });
     if (affected.isEmpty()) {
         then();
         return;
     }
+    // A start does not overwrite policies that could not be stored. At any other time they are
+    // overwritten anyway, because Docker would otherwise start the containers on a follower.
+    if (!stored && m_step == Step::Preparing)
+        return finishStartOrStop(Outcome::failed(stored.error().text()));
+    if (!stored)
+        Q_EMIT output(stored.error().text());
     m_docker.disableRestartPolicy(
         affected, m_pendingCallbacks.whileOn([this, affected, then](const Result<void> &disabled) {
             if (disabled)

@@ -13,7 +13,7 @@ OriginalRestartPolicies::OriginalRestartPolicies(const ProcessScope &scope, cons
         m_policyByContainerId[line.section(u' ', 0, 0)] = line.section(u' ', 1);
 }
 
-void OriginalRestartPolicies::record(const Containers &containers)
+Result<void> OriginalRestartPolicies::record(const Containers &containers)
 {
     QHash<QString, QString> newPolicies;
     QByteArray text;
@@ -25,8 +25,11 @@ void OriginalRestartPolicies::record(const Containers &containers)
                                             : one.restartPolicy;
         text += one.id.toUtf8() + ' ' + policy.toUtf8() + '\n';
     }
-    if (std::exchange(m_policyByContainerId, newPolicies) != newPolicies)
-        m_file.write(text);
+    if (std::exchange(m_policyByContainerId, newPolicies) == newPolicies && !m_isFileOutdated)
+        return {};
+    Result<void> stored = m_file.write(text);
+    m_isFileOutdated = !stored;
+    return stored;
 }
 
 bool OriginalRestartPolicies::wouldRestartAfterExit(const Container &container) const

@@ -15,14 +15,15 @@ public:
     OriginalRestartPolicies(const ProcessScope &scope, const QString &driver);
 
     /// Stores the restart policies of the given containers and forgets all other containers. The
-    /// file is written to disk before this function returns.
-    void record(const Containers &containers);
+    /// policies are remembered even if the file cannot be written, and the next call tries again.
+    Result<void> record(const Containers &containers);
     /// Returns true if the container's original restart policy asks for a restart after its exit.
     [[nodiscard]] bool wouldRestartAfterExit(const Container &container) const;
     [[nodiscard]] QStringList containerIds() const { return m_policyByContainerId.keys(); }
 
 private:
     DriverStateFile m_file;
+    bool m_isFileOutdated = false;
     /// Each container's original restart policy, by container ID.
     QHash<QString, QString> m_policyByContainerId;
 };

@@ -7,6 +7,8 @@
 #include <QFileInfo>
 #include <QSaveFile>
 
+#include <cerrno>
+
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -16,7 +18,9 @@ using namespace Qt::Literals::StringLiterals;
 
 DriverStateFile::DriverStateFile(
     const ProcessScope &scope, const QString &driver, const QString &what)
-    : m_path(scope.place.isEmpty() ? QString() : u"%1/%2.%3"_s.arg(scope.place, driver, what))
+    : m_path(scope.place.isEmpty() || scope.place.endsWith(kTrialRunPlaceSuffix)
+            ? QString()
+            : u"%1/%2.%3"_s.arg(scope.place, driver, what))
 {
 }
 
@@ -31,18 +35,36 @@ QByteArray DriverStateFile::readAll() const
     return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
 }
 
-void DriverStateFile::write(const QByteArray &text) const
+Result<void> DriverStateFile::write(const QByteArray &text) const
 {
     if (m_path.isEmpty())
-        return;
+        return {};
+    const auto failure = [this](const QString &reason) {
+        return fail(ErrorCode::Storage, m_path, u"cannot be written: "_s + reason,
+            u"free space on the disk of the state directory, or repair that disk"_s);
+    };
     QSaveFile file(m_path);
-    if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.commit())
-        qCWarning(lcDrivers).noquote() << m_path + u": "_s + file.errorString();
-    // Sync the directory too, so that the file's name survives a crash.
-    const Descriptor directory(::open(QFile::encodeName(QFileInfo(m_path).path()).constData(),
-        O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (directory.isOpen())
-        ::fsync(directory.get());
+    if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.flush())
+        return failure(file.errorString());
+    // QSaveFile::commit() also syncs the file, but ignores a failure.
+    if (::fsync(file.handle()) != 0)
+        return failure(qt_error_string(errno));
+    if (!file.commit())
+        return failure(file.errorString());
+    // Sync the directory too, so that the file's name survives a crash. EINVAL means that the file
+    // system cannot sync directories.
+    const QByteArray directoryPath = QFile::encodeName(QFileInfo(m_path).path());
+    const Descriptor directory(
+        ::open(directoryPath.constData(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!directory.isOpen() || (::fsync(directory.get()) != 0 && errno != EINVAL))
+        return failure(qt_error_string(errno));
+    return {};
+}
+
+void DriverStateFile::writeOrWarn(const QByteArray &text) const
+{
+    if (const Result<void> written = write(text); !written)
+        qCWarning(lcDrivers).noquote() << written.error().text();
 }
 
 void DriverStateFile::remove() const

@@ -28,7 +28,7 @@ public:
     [[nodiscard]] virtual bool hasUserData() const = 0;
     /// Stores on disk whether the driver must move the local data aside and replace it with a base
     /// backup of the master.
-    virtual void setReplacementRequested(bool isRequested) const = 0;
+    virtual Result<void> setReplacementRequested(bool isRequested) const = 0;
 
     /// Returns the name of the file with the client access rules, such as pg_hba.conf, for use in
     /// messages. Empty if the service has no access rules that must be copied separately from its

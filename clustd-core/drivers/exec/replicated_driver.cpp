@@ -22,16 +22,30 @@ ReplicatedDriver::ReplicatedDriver(DriverConfig config, ProcessScope scope, QObj
 
 void ReplicatedDriver::start(const Activation &activation, Done done)
 {
+    // The term is stored before the promotion, because the service accepts writes from then on.
+    const bool isNewTenure = activation.isOfMaster() && activation.token != Term{}
+        && activation.token != m_lastWriterTerm;
+    if (const Result<void> stored = isNewTenure ? writeTermFile(activation.token) : Result<void>();
+        !stored) {
+        QMetaObject::invokeMethod(
+            this, [done, why = stored.error().text()] { done(Outcome::failed(why)); },
+            Qt::QueuedConnection);
+        return;
+    }
     m_activation = activation;
     m_isStartOrStopRunning = true;
     m_followedMasterHost.clear();
-    PromotableDriver::start(activation, [this, activation, done](const Outcome &outcome) {
-        m_isStartOrStopRunning = false;
-        if (outcome.isOk && activation.isOfMaster())
-            storeTermOfLastDataWriter(activation.token);
-        done(outcome);
-        followCurrentMaster();
-    });
+    PromotableDriver::start(
+        activation, [this, activation, isNewTenure, done](const Outcome &outcome) {
+            m_isStartOrStopRunning = false;
+            if (isNewTenure && outcome.isOk)
+                m_lastWriterTerm = activation.token;
+            else if (isNewTenure) // A failed promotion must not make the data outrank other
+                                  // replicas.
+                m_isTermFileOutdated = !writeTermFile(m_lastWriterTerm);
+            done(outcome);
+            followCurrentMaster();
+        });
 }
 
 void ReplicatedDriver::stop(const Activation &activation, Done done)
@@ -84,26 +98,47 @@ void ReplicatedDriver::followCurrentMaster()
         m_followRetryTimer.start(50ms);
         return;
     }
+    // The master's term may be stored only once the service follows that master. Writing the
+    // current term again shows beforehand whether the file can be written.
+    if (m_topology.fencingToken != m_lastWriterTerm) {
+        if (const Result<void> stored = writeTermFile(m_lastWriterTerm); !stored)
+            return retryFollowing(stored.error().text());
+    }
     demoteInBackground(m_activation, [this, to = m_topology](const Outcome &outcome) {
-        if (outcome.isOk) {
-            m_followedMasterHost = to.host;
-            storeTermOfLastDataWriter(to.fencingToken);
-            qCInfo(lcDrivers).noquote()
-                << u"%1: replicates from %2"_s.arg(config().name, to.master);
-        } else {
-            qCWarning(lcDrivers).noquote()
-                << u"%1: cannot replicate from %2: %3"_s.arg(config().name, to.master, outcome.why);
-        }
-        m_followRetryTimer.start(outcome.isOk ? 0ms : 1s);
+        if (!outcome.isOk)
+            return retryFollowing(u"cannot replicate from %1: %2"_s.arg(to.master, outcome.why));
+        m_followedMasterHost = to.host;
+        m_followRetryTimer.start(0ms);
+        storeTermOfLastDataWriter(to.fencingToken);
+        qCInfo(lcDrivers).noquote() << u"%1: replicates from %2"_s.arg(config().name, to.master);
     });
+}
+
+void ReplicatedDriver::retryFollowing(const QString &reason)
+{
+    qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(config().name, reason);
+    m_followRetryTimer.start(1s);
+}
+
+/// Without a `position` command, no election uses the term, so a failure is only logged.
+Result<void> ReplicatedDriver::writeTermFile(Term token)
+{
+    const QByteArray text = QByteArray::number(token.value());
+    if (!own().position.isEmpty())
+        return m_lastWriterTermFile.write(text);
+    m_lastWriterTermFile.writeOrWarn(text);
+    return {};
 }
 
 void ReplicatedDriver::storeTermOfLastDataWriter(Term token)
 {
-    if (token == Term{} || token == m_lastWriterTerm)
+    if (token == Term{} || (token == m_lastWriterTerm && !m_isTermFileOutdated))
         return;
     m_lastWriterTerm = token;
-    m_lastWriterTermFile.write(QByteArray::number(token.value()));
+    const Result<void> stored = writeTermFile(token);
+    m_isTermFileOutdated = !stored;
+    if (!stored)
+        retryFollowing(stored.error().text());
 }
 
 void ReplicatedDriver::readData(const DataRead &then)

@@ -31,6 +31,8 @@ protected:
 private:
     void followCurrentMaster();
     void storeTermOfLastDataWriter(Term token);
+    Result<void> writeTermFile(Term token);
+    void retryFollowing(const QString &reason);
 
     /// The fencing token and lease that were passed to the last start().
     Activation m_activation;
@@ -42,6 +44,7 @@ private:
     /// The term of the master that last wrote the local data. That master is either this machine or
     /// the one that it replicated from.
     Term m_lastWriterTerm;
+    bool m_isTermFileOutdated = false; ///< m_lastWriterTerm could not be stored yet.
     std::optional<DataCopy> m_lastReplicaState;
     QString m_positionCommandOutput; ///< The last line that the `position` command printed.
     CommandRun *m_positionCommand = nullptr;

@@ -92,7 +92,7 @@ void BaseBackupJob::reportProblemAndRetry(const RepairProblem &problem)
 
 void BaseBackupJob::retryAfterError(const Error &error)
 {
-    reportProblemAndRetry({Error{error.code, error.where, error.what, {}}.text(), error.remedy});
+    reportProblemAndRetry(RepairProblem::fromError(error));
 }
 
 void BaseBackupJob::prepareDirectories()
@@ -150,7 +150,6 @@ void BaseBackupJob::freeDiskSpaceAndRunBackup()
                  m_settings.dataDirectory),
                 u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
     } else {
-        m_persistentState.setDataUnusable(true);
         if (!tryMoveOldDataAside(hasRoom))
             return;
         removePaths(m_directories->stagingAndTrashPaths(), [this] {
@@ -216,15 +215,13 @@ void BaseBackupJob::detectChecksumFailure()
 
 void BaseBackupJob::installBackup()
 {
-    // Mark the local data as unusable until the backup is fully installed.
-    m_persistentState.setDataUnusable(true);
     if (!m_isOldDataMovedAway && !tryMoveOldDataAside(true))
         return;
     if (const Result<void> installed = m_directories->installStagedBackup(); !installed) {
         retryAfterError(installed.error());
         return;
     }
-    m_persistentState.setDataUnusable(false);
+    m_persistentState.markDataUsable();
     m_isLastBackupUnverified = true;
     removePaths(m_preservedOldDataPath.isEmpty()
             ? QStringList()
@@ -235,6 +232,11 @@ void BaseBackupJob::installBackup()
 bool BaseBackupJob::tryMoveOldDataAside(bool hasRoom)
 {
     m_preservedOldDataPath.clear();
+    // The local data are unusable from now until the backup is fully installed.
+    if (const Result<void> marked = m_persistentState.markDataUnusable(); !marked) {
+        retryAfterError(marked.error());
+        return false;
+    }
     Result<void> done;
     if (hasRoom && m_localDataState != LocalDataState::MissingOrBehind
         && m_directories->canPreserveOldData()) {

@@ -130,9 +130,10 @@ void LocalDatabase::resetFailedSystemdUnit() const
     static_cast<void>(systemctl({u"reset-failed"_s, m_systemdUnit}));
 }
 
-void LocalDatabase::setReplacementRequested(bool isRequested) const
+Result<void> LocalDatabase::setReplacementRequested(bool isRequested) const
 {
-    PersistentReplicationState(m_scope, m_driverName).setDataReplacementRequested(isRequested);
+    return PersistentReplicationState(m_scope, m_driverName)
+        .setDataReplacementRequested(isRequested);
 }
 
 QString LocalDatabase::accessFileName() const

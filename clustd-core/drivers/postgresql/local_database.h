@@ -24,7 +24,7 @@ public:
     [[nodiscard]] quint16 port() const override { return m_settings.port; }
     /// Whether a user has created a table, a database or a tablespace.
     [[nodiscard]] bool hasUserData() const override;
-    void setReplacementRequested(bool isRequested) const override;
+    Result<void> setReplacementRequested(bool isRequested) const override;
 
     [[nodiscard]] QString accessFileName() const override;
     /// Returns the rules in pg_hba.conf, except those that clustd adds itself.

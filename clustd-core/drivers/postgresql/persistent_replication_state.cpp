@@ -47,50 +47,77 @@ PersistentReplicationState::PersistentReplicationState(
         m_divergenceLsn = m_divergenceLsnFile.readAll().toULongLong();
 }
 
-void PersistentReplicationState::setDataReplacementRequested(bool isRequested)
+Result<void> PersistentReplicationState::setDataReplacementRequested(bool isRequested)
 {
     if (isRequested)
-        m_dataReplacementRequestMarker.write();
-    else
-        m_dataReplacementRequestMarker.remove();
+        return m_dataReplacementRequestMarker.write();
+    m_dataReplacementRequestMarker.remove();
+    return {};
 }
 
-void PersistentReplicationState::recordRoleAndHistory(
+Result<void> PersistentReplicationState::recordRoleAndHistory(
     Role role, const QString &system, const WriteHistory &history)
 {
     if (role == Role::RepairedReplica || role == Role::Primary)
-        setDataReplacementRequested(false);
-    if (!m_everHadDataMarkerFile.exists())
-        m_everHadDataMarkerFile.write();
-    if (role == m_recordedRole && system == m_systemId && history == m_writeHistory)
-        return;
+        m_dataReplacementRequestMarker.remove();
+    Result<void> stored = hasEverHadData() ? Result<void>() : m_everHadDataMarkerFile.write();
+    if (!stored || (role == m_recordedRole && system == m_systemId && history == m_writeHistory))
+        return stored;
+    for (const auto &[known, name] : kPersistedRoleNames) {
+        if (known == role)
+            stored = m_roleAndHistoryFile.write(
+                name + (u' ' + system + u' ' + history.toText()).toLatin1());
+    }
+    if (!stored)
+        return stored;
     m_recordedRole = role;
     m_systemId = system;
     m_writeHistory = history;
-    for (const auto &[known, name] : kPersistedRoleNames) {
-        if (known == role)
-            m_roleAndHistoryFile.write(name + (u' ' + system + u' ' + history.toText()).toLatin1());
-    }
+    return {};
 }
 
-void PersistentReplicationState::recordPositionBeforeRepair(DataCopy position)
+void PersistentReplicationState::recordFinishedRepair(
+    const QString &system, const WriteHistory &history)
 {
-    if (m_positionBeforeRepair)
-        return;
-    position.isWhole = false;
-    m_positionBeforeRepair = position;
-    m_preRepairPositionFile.write(
-        QByteArray::number(position.token.value()) + ' ' + QByteArray::number(position.offset));
+    m_unstoredRepair = FinishedRepair{system, history};
+    (void)storeFinishedRepair(); // The next start of the server reports a failure.
 }
 
-void PersistentReplicationState::limitPositionBeforeRepairTo(const DataCopy &end)
+Result<void> PersistentReplicationState::storeFinishedRepair()
+{
+    if (!m_unstoredRepair)
+        return {};
+    Result<void> stored = recordRoleAndHistory(
+        Role::RepairedReplica, m_unstoredRepair->systemId, m_unstoredRepair->history);
+    if (stored) {
+        m_unstoredRepair.reset();
+        clearDivergenceLsn();
+    }
+    return stored;
+}
+
+Result<void> PersistentReplicationState::recordPositionBeforeRepair(DataCopy position)
+{
+    return m_positionBeforeRepair ? Result<void>() : storePositionBeforeRepair(position);
+}
+
+Result<void> PersistentReplicationState::storePositionBeforeRepair(DataCopy position)
+{
+    position.isWhole = false;
+    Result<void> stored = m_preRepairPositionFile.write(
+        QByteArray::number(position.token.value()) + ' ' + QByteArray::number(position.offset));
+    if (stored)
+        m_positionBeforeRepair = position;
+    return stored;
+}
+
+Result<void> PersistentReplicationState::limitPositionBeforeRepairTo(const DataCopy &end)
 {
     if (!m_positionBeforeRepair
         || std::pair(m_positionBeforeRepair->token, m_positionBeforeRepair->offset)
             <= std::pair(end.token, end.offset))
-        return;
-    m_positionBeforeRepair.reset();
-    recordPositionBeforeRepair(end);
+        return {};
+    return storePositionBeforeRepair(end);
 }
 
 void PersistentReplicationState::clearPositionBeforeRepair()
@@ -99,21 +126,28 @@ void PersistentReplicationState::clearPositionBeforeRepair()
     m_positionBeforeRepair.reset();
 }
 
-void PersistentReplicationState::setDivergenceLsn(std::optional<quint64> from)
+Result<void> PersistentReplicationState::recordDivergenceLsn(quint64 from)
 {
-    if (std::exchange(m_divergenceLsn, from) == from)
-        return;
-    if (from)
-        m_divergenceLsnFile.write(QByteArray::number(*from));
-    else
+    Result<void> stored = m_divergenceLsnFile.write(QByteArray::number(from));
+    if (stored)
+        m_divergenceLsn = from;
+    return stored;
+}
+
+void PersistentReplicationState::clearDivergenceLsn()
+{
+    if (std::exchange(m_divergenceLsn, std::nullopt))
         m_divergenceLsnFile.remove();
 }
 
-void PersistentReplicationState::setDataUnusable(bool isBroken)
+Result<void> PersistentReplicationState::markDataUnusable()
 {
-    if (isBroken)
-        m_unusableDataMarker.write();
-    else if (m_unusableDataMarker.exists())
+    return m_unusableDataMarker.write();
+}
+
+void PersistentReplicationState::markDataUsable()
+{
+    if (m_unusableDataMarker.exists())
         m_unusableDataMarker.remove();
 }
 
@@ -125,7 +159,7 @@ QStringList PersistentReplicationState::tablespacePaths() const
 void PersistentReplicationState::setTablespacePaths(const QStringList &paths)
 {
     if (paths != tablespacePaths())
-        m_tablespacePathsFile.write(QFile::encodeName(paths.join(u'\n')));
+        m_tablespacePathsFile.writeOrWarn(QFile::encodeName(paths.join(u'\n')));
 }
 
 } // namespace clustd::drivers

@@ -16,7 +16,8 @@ namespace clustd::drivers {
 /// the term of the last WAL that it received (rule D2). It therefore stores the master's write
 /// history here before it receives that master's WAL.
 ///
-/// Thread: the driver chain's. Errors: handled as in DriverStateFile.
+/// Thread: the driver chain's.
+/// Errors: Storage. After a failed write, the accessors still return the previous value.
 class PersistentReplicationState
 {
 public:
@@ -31,7 +32,13 @@ public:
         /// A replica after a pg_rewind or a base backup. It still needs the master's WAL to start.
         RepairedReplica
     };
-    void recordRoleAndHistory(Role role, const QString &system, const WriteHistory &history);
+    Result<void> recordRoleAndHistory(
+        Role role, const QString &system, const WriteHistory &history);
+    /// Records that a pg_rewind or a base backup has made the data a replica of the given database.
+    /// If the record cannot be written now, storeFinishedRepair() tries again.
+    void recordFinishedRepair(const QString &system, const WriteHistory &history);
+    /// Succeeds if the last finished repair is on disk. The server must not start before that.
+    Result<void> storeFinishedRepair();
     [[nodiscard]] Role recordedRole() const { return m_recordedRole; }
     /// Whether clustd has already run the database with the system identifier @p system on this
     /// machine. Older releases recorded no identifier. If none is recorded, this function ignores
@@ -53,20 +60,22 @@ public:
     {
         return m_positionBeforeRepair;
     }
-    void recordPositionBeforeRepair(DataCopy position);
+    Result<void> recordPositionBeforeRepair(DataCopy position);
     void clearPositionBeforeRepair();
     /// Caps positionBeforeRepair() at @p end, the master's data position, because the replica could
     /// not catch up to a higher position. This is safe: the master has every acknowledged commit.
-    void limitPositionBeforeRepairTo(const DataCopy &end);
+    Result<void> limitPositionBeforeRepairTo(const DataCopy &end);
 
     /// The WAL position at which the local database diverged because it was promoted outside
     /// clustd. Empty if no such promotion is recorded; 0 if one is, but its position is unknown.
     [[nodiscard]] std::optional<quint64> divergenceLsn() const { return m_divergenceLsn; }
-    void setDivergenceLsn(std::optional<quint64> from);
+    Result<void> recordDivergenceLsn(quint64 from);
+    void clearDivergenceLsn();
 
     /// Whether the data must not be used, for example after an interrupted pg_rewind.
     [[nodiscard]] bool isDataUnusable() const { return m_unusableDataMarker.exists(); }
-    void setDataUnusable(bool isBroken);
+    Result<void> markDataUnusable();
+    void markDataUsable();
 
     /// Whether `clustd join --replace-data` has requested that a base backup replace the local
     /// data. The request is cleared when the data have been replaced, or when this machine becomes
@@ -75,7 +84,7 @@ public:
     {
         return m_dataReplacementRequestMarker.exists();
     }
-    void setDataReplacementRequested(bool isRequested);
+    Result<void> setDataReplacementRequested(bool isRequested);
 
     /// The last known directories of the local tablespaces.
     [[nodiscard]] QStringList tablespacePaths() const;
@@ -85,6 +94,14 @@ public:
     [[nodiscard]] bool hasEverHadData() const { return m_everHadDataMarkerFile.exists(); }
 
 private:
+    struct FinishedRepair
+    {
+        QString systemId;
+        WriteHistory history;
+    };
+
+    Result<void> storePositionBeforeRepair(DataCopy position);
+
     const DriverStateFile m_roleAndHistoryFile;
     const DriverStateFile m_preRepairPositionFile;
     const DriverStateFile m_divergenceLsnFile;
@@ -97,6 +114,7 @@ private:
     WriteHistory m_writeHistory;
     std::optional<DataCopy> m_positionBeforeRepair;
     std::optional<quint64> m_divergenceLsn;
+    std::optional<FinishedRepair> m_unstoredRepair;
 };
 
 } // namespace clustd::drivers

@@ -191,7 +191,8 @@ bool PostgresqlDriver::isGettingOn()
     // Mark the data as broken if the server waits for WAL that the master has removed. This
     // happens, for example, if an old backup was restored and there is no WAL archive.
     if (isWaitingForRemovedWal()) {
-        m_persistentState.setDataUnusable(true);
+        if (const Result<void> marked = m_persistentState.markDataUnusable(); !marked)
+            reportRepairProblem(RepairProblem::fromError(marked.error()));
         return false;
     }
     const quint64 cpuTicks = readProcessTreeCpuTicks(servicePid());
@@ -268,6 +269,13 @@ void PostgresqlDriver::failRunningAction(const QString &why, const QString &outp
 {
     setStep(Step::StoppedOrFailed);
     finishRunningAction(Outcome::failed(why, output));
+}
+
+bool PostgresqlDriver::failUnlessStored(const Result<void> &stored)
+{
+    if (!stored)
+        failRunningAction(stored.error().text());
+    return stored.has_value();
 }
 
 void PostgresqlDriver::cutShort()

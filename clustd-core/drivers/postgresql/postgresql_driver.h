@@ -147,6 +147,8 @@ private:
     void abortBlockingWork();
     void finishRunningAction(const Outcome &outcome);
     void failRunningAction(const QString &why, const QString &output = {});
+    /// Returns whether a record was @p stored. If it was not, the running action fails.
+    [[nodiscard]] bool failUnlessStored(const Result<void> &stored);
     void continueStepAfterDelay(std::chrono::milliseconds after, const Continuation &next);
     void onServerExited();
     void stopMonitorsAndCloseSessions();
@@ -169,7 +171,7 @@ private:
     void onControlDataRead(const ControlData &control);
     void inspectInSingleUserMode(const QString &database);
     void onDatabaseInspected(const QStringList &lines);
-    void detectManualPromotion();
+    Result<void> detectManualPromotion();
     [[nodiscard]] bool needsSingleUserInspection() const;
     [[nodiscard]] StartDecisionInputs collectStartDecisionInputs() const;
     void deferStartUntilMasterKnown();
@@ -214,6 +216,9 @@ private:
     void diagnoseStalledStream();
     void verifyReplicationSettings();
     void scheduleMasterPoll(std::chrono::milliseconds after);
+    /// Returns whether a record was @p stored. If it was not, the replica raises an alarm and
+    /// decides again later how to follow the master.
+    [[nodiscard]] bool retryUnlessStored(const Result<void> &stored);
     void stopAndRepair(const QString &what, const Continuation &repair);
     void takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState existingData);
     void onRepairFinished(bool isRepaired);

@@ -74,8 +74,9 @@ void PostgresqlDriver::recordPositionAndPromote(const LocalDataPosition &positio
     WriteHistory history = position.writeHistory;
     if (history.lastEntryTerm() != m_activation.token)
         history.add({m_activation.token, position.walEndLsn});
-    m_persistentState.recordRoleAndHistory(
-        PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history);
+    if (!failUnlessStored(m_persistentState.recordRoleAndHistory(
+            PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history)))
+        return;
     // Remove recovery.signal, which an earlier clustd release may have left behind. With that file,
     // the promoted server would enter recovery again.
     (void)m_dataDirectory.removeRecoverySignal();
@@ -154,10 +155,11 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                         failRunningAction(written.error().text(), lastFatalLogLine());
                         return;
                     }
-                    m_persistentState.recordRoleAndHistory(
-                        PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier,
-                        history);
-                    m_persistentState.setDivergenceLsn({});
+                    if (!failUnlessStored(m_persistentState.recordRoleAndHistory(
+                            PersistentReplicationState::Role::Primary,
+                            m_controlData->systemIdentifier, history)))
+                        return;
+                    m_persistentState.clearDivergenceLsn();
                     m_persistentState.clearPositionBeforeRepair();
                     if (!restartWithConfiguredSettings())
                         enterPrimaryRole();

@@ -103,7 +103,7 @@ void PostgresqlDriver::tryOtherPortOfMaster()
 void PostgresqlDriver::recordMasterPort(quint16 port)
 {
     if (m_masterPortFile.readAll().toUShort() != port)
-        m_masterPortFile.write(QByteArray::number(port));
+        m_masterPortFile.writeOrWarn(QByteArray::number(port));
 }
 
 QString PostgresqlDriver::masterConninfo() const
@@ -126,6 +126,16 @@ QString PostgresqlDriver::replicationConninfo(const QString &name) const
 void PostgresqlDriver::scheduleMasterPoll(std::chrono::milliseconds after)
 {
     m_masterPollTimer.start(after);
+}
+
+bool PostgresqlDriver::retryUnlessStored(const Result<void> &stored)
+{
+    if (!stored) {
+        m_replicaLagMonitor.setNotStreamingReason(stored.error().text());
+        reportRepairProblem(RepairProblem::fromError(stored.error()));
+        scheduleMasterPoll(kMasterPollInterval);
+    }
+    return stored.has_value();
 }
 
 /// Queries the master to decide how to follow it. No query is sent if this machine is the master,
@@ -179,8 +189,9 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterServerState 
     }
     m_masterWriteHistory = masterHistory;
     m_masterSystemId = master.systemIdentifier;
-    m_persistentState.limitPositionBeforeRepairTo(
-        {masterHistory.lastEntryTerm(), master.flushedPosition});
+    if (!retryUnlessStored(m_persistentState.limitPositionBeforeRepairTo(
+            {masterHistory.lastEntryTerm(), master.flushedPosition})))
+        return;
     using DatabaseKind = FollowDecisionInputs::ManagementState;
     const DatabaseKind surveyed = m_systemIdIfNotEmpty == 0
         ? DatabaseKind::NeverManagedEmpty
@@ -241,8 +252,8 @@ void PostgresqlDriver::followMasterOrRepairReplica(
         return takeBaseBackup(u"pg_rewind did not bring it back to the master's history"_s,
             BaseBackupJob::LocalDataState::Diverged);
     case HistoryComparisonResult::ReplicaAction::Rewind:
-        m_wasRewindAttempted = true;
         return stopAndRepair(u"it has writes that the master does not have"_s, [this, step] {
+            m_wasRewindAttempted = true;
             m_repair.startRewind({m_topology.host, masterConninfo()}, step.divergenceLsn);
         });
     }
@@ -253,8 +264,9 @@ void PostgresqlDriver::followMasterOrRepairReplica(
 /// know which master wrote them.
 void PostgresqlDriver::startFollowingMaster(const WriteHistory &master)
 {
-    m_persistentState.recordRoleAndHistory(
-        PersistentReplicationState::Role::Replica, m_controlData->systemIdentifier, master);
+    if (!retryUnlessStored(m_persistentState.recordRoleAndHistory(
+            PersistentReplicationState::Role::Replica, m_controlData->systemIdentifier, master)))
+        return;
     m_inspectedDataPosition.reset();
     recordMasterPort(m_masterPort);
     if (const Result<void> written = m_dataDirectory.writePasswordFile(m_topology.password);
@@ -471,9 +483,9 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
     if (m_step != Step::RunningAsReplica) {
         // A machine that never had data has acknowledged no commits, so it votes with an empty
         // position during the repair.
-        if (!m_persistentState.hasEverHadData())
-            m_persistentState.recordPositionBeforeRepair({});
-        stop();
+        if (m_persistentState.hasEverHadData()
+            || retryUnlessStored(m_persistentState.recordPositionBeforeRepair({})))
+            stop();
         return;
     }
     // Save the current WAL position. The machine votes with the saved position until the repaired
@@ -484,8 +496,9 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
                 scheduleMasterPoll(kMasterPollRetryDelay);
                 return;
             }
-            m_persistentState.recordPositionBeforeRepair(toReportedPosition(*position));
-            stop();
+            if (retryUnlessStored(
+                    m_persistentState.recordPositionBeforeRepair(toReportedPosition(*position))))
+                stop();
         }));
 }
 
@@ -509,8 +522,8 @@ void PostgresqlDriver::requestReplicaRebuild()
     } else if (m_step == Step::Launching) {
         // The server is still starting, and may wait forever for WAL that no longer exists. Abort
         // that start. Mark the data as unusable, so that a base backup replaces them.
-        m_persistentState.setDataUnusable(true);
-        abortBlockingWork();
+        if (retryUnlessStored(m_persistentState.markDataUnusable()))
+            abortBlockingWork();
     } else {
         scheduleMasterPoll(0ms);
     }
@@ -521,9 +534,7 @@ void PostgresqlDriver::requestReplicaRebuild()
 void PostgresqlDriver::onRepairFinished(bool isRepaired)
 {
     if (isRepaired) {
-        m_persistentState.recordRoleAndHistory(PersistentReplicationState::Role::RepairedReplica,
-            m_masterSystemId, m_masterWriteHistory);
-        m_persistentState.setDivergenceLsn({});
+        m_persistentState.recordFinishedRepair(m_masterSystemId, m_masterWriteHistory);
         m_primarySettingsSync.recordAutoConfBaseline(m_topology.master);
         m_inspectedDataPosition.reset();
     }

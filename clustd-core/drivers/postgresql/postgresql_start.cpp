@@ -72,6 +72,8 @@ ServerConfig PostgresqlDriver::loadServerConfig() const
 
 void PostgresqlDriver::prepareStart()
 {
+    if (!failUnlessStored(m_persistentState.storeFinishedRepair()))
+        return;
     setStep(Step::InspectingDataDirectory);
     m_offlineToolRunner.start(makeToolChildSpec({settings().binDirectory + u"/pg_controldata"_s,
                                   u"-D"_s, m_dataDirectory.path()}),
@@ -90,8 +92,9 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
 {
     m_controlData = control;
     m_walEndBeforeServerStart.reset();
-    if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSingleUserInspection())
-        detectManualPromotion();
+    if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSingleUserInspection()
+        && !failUnlessStored(detectManualPromotion()))
+        return;
     switch (decideStartStep(collectStartDecisionInputs())) {
     case StartStep::InspectDatabase:
         return inspectInSingleUserMode(u"postgres"_s);
@@ -197,7 +200,7 @@ void PostgresqlDriver::onDatabaseInspected(const QStringList &lines)
 
 /// Detects that someone has promoted this replica without clustd, in which case standby.signal is
 /// missing. Records the divergence point, so that the writes made since then will be discarded.
-void PostgresqlDriver::detectManualPromotion()
+Result<void> PostgresqlDriver::detectManualPromotion()
 {
     const bool hasLeftRecovery
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::Replica
@@ -206,7 +209,7 @@ void PostgresqlDriver::detectManualPromotion()
     const WriteHistory history
         = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
     if (!hasLeftRecovery || history.lastEntryTerm() == Term{})
-        return;
+        return {};
     // Find the WAL position at which the local data diverge from the master's. If the manual
     // promotion created a timeline, they diverge where that timeline starts. Otherwise the position
     // is unknown, which is recorded as 0.
@@ -215,11 +218,13 @@ void PostgresqlDriver::detectManualPromotion()
     qCWarning(lcDrivers).noquote()
         << u"%1: this copy was a primary without clustd's order -> take back what only it has"_s
                .arg(config().name);
-    m_persistentState.recordPositionBeforeRepair(
+    // The position is stored last, because this function does nothing once a position is stored.
+    if (Result<void> stored = m_persistentState.recordDivergenceLsn(divergence); !stored)
+        return stored;
+    return m_persistentState.recordPositionBeforeRepair(
         {history.truncatedAt(divergence > 0 ? divergence : m_controlData->checkpointLsn)
                 .lastEntryTerm(),
             divergence > 0 ? divergence : m_controlData->checkpointLsn, false});
-    m_persistentState.setDivergenceLsn(divergence);
 }
 
 void PostgresqlDriver::deferStartUntilMasterKnown()

@@ -78,7 +78,7 @@ PrimarySettingsSync::PrimarySettingsSync(PsqlSession &server, const DataDirector
 
 void PrimarySettingsSync::recordAutoConfBaseline(const QString &master)
 {
-    m_lastReadPrimarySettings.write(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
+    m_lastReadPrimarySettings.writeOrWarn(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
 }
 
 void PrimarySettingsSync::clearAlarm()
@@ -126,7 +126,7 @@ void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByt
             m_driverName, master, changes.keys().join(u", "_s));
         m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     }
-    m_lastReadPrimarySettings.write(head + file);
+    m_lastReadPrimarySettings.writeOrWarn(head + file);
 }
 
 void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSettings &onPrimary,

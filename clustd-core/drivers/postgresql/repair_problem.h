@@ -1,5 +1,7 @@
 #pragma once
 
+#include "util/error.h"
+
 #include <QString>
 
 namespace clustd::drivers {
@@ -10,6 +12,11 @@ struct RepairProblem
     /// A description of the problem; empty if there is no problem.
     QString description;
     QString remedy = {}; ///< What the operator must do; empty if clustd repairs the replica itself.
+
+    [[nodiscard]] static RepairProblem fromError(const Error &error)
+    {
+        return {Error{error.code, error.where, error.what, {}}.text(), error.remedy};
+    }
 
     /// The text of the alarm `replica-not-whole`.
     [[nodiscard]] QString alarmText() const

@@ -52,18 +52,18 @@ void ReplicaLagMonitor::updateLag(const WalProgress &progress)
         ? std::nullopt
         : std::optional(roundDownToMiB(progress.receivedPosition));
     const bool isLate = progress.isReplica && end - m_localWalEnd > m_maxLagBytes;
+    // Record on disk whether the lag exceeds max_lag, which bars this machine from campaigning
+    // (rule D6). The record must survive a restart, because the lag cannot be measured again if the
+    // master is gone by then. A failed write is repeated at the next check.
+    if (isLate && !m_maxLagExceededMarker.exists())
+        m_maxLagExceededMarker.writeOrWarn();
+    else if (!isLate && m_isMaxLagExceeded)
+        m_maxLagExceededMarker.remove();
     const bool hasDelayChanged
         = std::exchange(m_hasApplyDelay, progress.hasApplyDelay) != progress.hasApplyDelay;
     if (lag == m_replayLagBytes && written == m_primaryWalPosition && isLate == m_isMaxLagExceeded
         && !hasDelayChanged)
         return;
-    // Record on disk whether the lag exceeds max_lag, which bars this machine from campaigning
-    // (rule D6). The record must survive a restart, because the lag cannot be measured again if the
-    // master is gone by then.
-    if (isLate && !m_isMaxLagExceeded)
-        m_maxLagExceededMarker.write();
-    else if (!isLate && m_isMaxLagExceeded)
-        m_maxLagExceededMarker.remove();
     m_replayLagBytes = lag;
     m_primaryWalPosition = written;
     m_isMaxLagExceeded = isLate;

@@ -177,7 +177,11 @@ void ReplicaRepair::dryRunRewind(quint64 divergence)
 
 void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
 {
-    m_persistentState.setDataUnusable(true);
+    if (const Result<void> marked = m_persistentState.markDataUnusable(); !marked) {
+        Q_EMIT problemOccurred(RepairProblem::fromError(marked.error()));
+        retryAfter(kRewindRetryDelay, [=, this] { runRewind(argv, divergence); });
+        return;
+    }
     m_walBackup.emplace(m_dataDirectory.path(), m_settings.ownerAccount);
     m_rewindRunner.start(m_childSpecFactory(argv), u"pg_rewind"_s, kRewindTimeout,
         [this, divergence](const Result<QStringList> &lines) {
@@ -199,7 +203,7 @@ void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
 void ReplicaRepair::checkWalAvailableAfterRewind()
 {
     const auto start = [this] {
-        m_persistentState.setDataUnusable(false);
+        m_persistentState.markDataUsable();
         finish(true);
     };
     const QString first = m_dataDirectory.backupStartWalFile();

@@ -63,7 +63,8 @@ void ThirdPartySlotMonitor::storePrimarySlotNames(const QString &master, const Q
     m_masterAtLastPoll = master;
     m_primarySlotNames = names;
     if (hasChanged)
-        m_primarySlotNamesFile.write((QStringList{master} + names.values()).join(u' ').toUtf8());
+        m_primarySlotNamesFile.writeOrWarn(
+            (QStringList{master} + names.values()).join(u' ').toUtf8());
 }
 
 void ThirdPartySlotMonitor::recordLocalPrimarySlots(const QStringList &names)

@@ -2,6 +2,7 @@
 
 #include "unit/drivers/driver_by_hand.h"
 
+#include <QDir>
 #include <QFile>
 
 using namespace Qt::Literals::StringLiterals;
@@ -93,6 +94,30 @@ private Q_SLOTS:
         // After a restart only the stored term is known. It still outranks older data.
         machine.begin();
         QCOMPARE(machine.copy(), (DataCopy{Term{8}, 0, false}));
+    }
+
+    void isNotPromotedUntilTheTermCanBeStored()
+    {
+        Machine machine;
+        const QString termFile = machine.f.scope.place + u"/db.followed"_s;
+        QVERIFY(QDir().mkdir(termFile)); // Even root cannot replace a directory with a file.
+        QVERIFY(machine.startAs(u"n1"_s, Term{7}).contains(u"db.followed: cannot be written"_s));
+        QCOMPARE(machine.told(), "");
+        QVERIFY(QDir().rmdir(termFile));
+        QCOMPARE(machine.startAs(u"n1"_s, Term{7}), u"ok"_s);
+    }
+
+    void doesNotFollowUntilTheTermCanBeStored()
+    {
+        Machine machine;
+        QCOMPARE(machine.startAs(u"n2"_s, {}), u"ok"_s);
+        const QString termFile = machine.f.scope.place + u"/db.followed"_s;
+        QVERIFY(QDir().mkdir(termFile));
+        machine.follow(u"n2"_s, Term{5});
+        QVERIFY(QDir().rmdir(termFile));
+        machine.follow(u"n3"_s, Term{6});
+        QTRY_VERIFY(machine.told().endsWith("demote n3.test\n"));
+        QVERIFY(!machine.told().contains("n2.test"));
     }
 
     void whatWasNeverReadIsNotSaidToBeEmpty()

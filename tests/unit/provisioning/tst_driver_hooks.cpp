@@ -24,9 +24,10 @@ public:
     [[nodiscard]] QString name() const override { return u"the ledger"_s; }
     [[nodiscard]] quint16 port() const override { return 7000; }
     [[nodiscard]] bool hasUserData() const override { return false; }
-    void setReplacementRequested(bool isRequested) const override
+    Result<void> setReplacementRequested(bool isRequested) const override
     {
         m_calls += isRequested ? u"replace"_s : u"keep"_s;
+        return {};
     }
 
 private:

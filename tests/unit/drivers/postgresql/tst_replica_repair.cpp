@@ -31,6 +31,7 @@ constexpr auto kTool = R"(#!/bin/sh
 echo "$*" >"$0.arguments"
 echo x >>"$0.runs"
 case "$*" in *host=dead*) echo 'error: connection to server failed'; exit 1 ;; esac
+case "$*" in *--dry-run*) echo 'servers diverged at WAL location 0/10'; exit 0 ;; esac
 until [ -e "$0.go" ]; do sleep 0.01; done
 mkdir -p "$2/pg_tblspc" "$2/pg_wal" && echo 15 >"$2/PG_VERSION"
 )";
@@ -127,6 +128,32 @@ private Q_SLOTS:
         QFile arguments(at(tool + u".arguments"_s));
         QVERIFY(arguments.open(QIODevice::ReadOnly));
         QVERIFY(arguments.readAll().contains("keepalives_idle="));
+    }
+
+    void dataStayUntouchedUntilTheRepairCanBeRecorded_data()
+    {
+        toolsNoticeAMasterThatHasLostPower_data();
+    }
+
+    void dataStayUntouchedUntilTheRepairCanBeRecorded()
+    {
+        QFETCH(QString, tool);
+        write(tool + u".go"_s, {});
+        write(u"data/PG_VERSION"_s, "old data");
+        // Even root cannot replace a directory with a file.
+        QVERIFY(QDir().mkdir(at(u"db.rewinding"_s)));
+        if (tool == u"pg_rewind")
+            m_repair->startRewind(source(u"cm-2"_s), 100);
+        else
+            m_repair->startBaseBackup(
+                source(u"cm-2"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
+        QTRY_VERIFY(!m_troubled->isEmpty());
+        QVERIFY(m_troubled->first().first().value<RepairProblem>().description.contains(
+            u"db.rewinding: cannot be written"_s));
+        QCOMPARE(QFileInfo(at(u"data/PG_VERSION"_s)).size(), 8);
+        QVERIFY(QDir().rmdir(at(u"db.rewinding"_s)));
+        QTRY_COMPARE_WITH_TIMEOUT(m_ended->size(), 1, 20000);
+        QVERIFY(m_ended->first().first().toBool());
     }
 
     void theNextTryAsksTheNewMaster()
