@@ -24,6 +24,9 @@ namespace {
 
 constexpr auto kWalDirectoryName = "pg_wal"_L1;
 constexpr auto kTablespaceLinksPath = "/pg_tblspc"_L1;
+/// The space that a base backup of an idle primary needs for WAL: three segments of the default
+/// size.
+constexpr qint64 kBackupWalReserveBytes = qint64{3} * 16 * 1024 * 1024;
 
 tl::unexpected<Error> pathError(const QString &path, const QString &why, const QString &remedy = {})
 {
@@ -201,6 +204,8 @@ bool BaseBackupDirectories::backupFitsOnDisks(qint64 (QStorageInfo::*bytes)() co
         sum += size;
     };
     add(m_dataDirectory, m_primaryDataSizeBytes);
+    if (!m_walDirectory.isEmpty())
+        add(m_walDirectory, kBackupWalReserveBytes);
     for (const Tablespace &one : m_primaryTablespaces)
         add(one.path, one.sizeBytes);
     // Allow 10 % extra for data that is written during the base backup.

@@ -8,6 +8,7 @@
 
 #include <QFile>
 
+#include <algorithm>
 #include <utility>
 
 namespace clustd::drivers {
@@ -17,10 +18,19 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::chrono::milliseconds kBackupRetryDelay = 1s;
+constexpr std::chrono::milliseconds kBackupRetryDelayMin = 1s;
+constexpr std::chrono::milliseconds kBackupRetryDelayMax = 1min;
 constexpr std::chrono::milliseconds kProgressPollInterval = 2s;
 /// The time limit for a base backup. It is long enough for a large database on a slow network.
 constexpr Duration kBackupTimeout = 7 * 24h;
+
+/// Whether pg_basebackup reports in @p line that a local disk is full. Errors that it passes on
+/// from the primary do not count. They contain a severity and two spaces, as in "ERROR:  ".
+bool reportsFullLocalDisk(const QString &line)
+{
+    return line.startsWith("pg_basebackup:"_L1) && line.contains("No space left on device"_L1)
+        && !line.contains(":  "_L1);
+}
 
 } // namespace
 
@@ -45,6 +55,8 @@ BaseBackupJob::BaseBackupJob(PostgresqlSettings settings,
     connect(&m_toolRunner, &ToolRun::outputCollected, this, [this](const QStringList &lines) {
         for (const QString &line : lines)
             qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
+        if (std::ranges::any_of(lines, reportsFullLocalDisk))
+            m_hasRunOutOfSpace = true;
     });
 }
 
@@ -55,11 +67,21 @@ void BaseBackupJob::start(const MasterEndpoint &source, LocalDataState existingD
     m_isRunning = true;
     m_isCancelled = false;
     m_shouldSkipChecksums = false;
+    m_hasRunOutOfSpace = false;
+    m_retryDelay = {};
     // Count the previous backup as a failure if the replica never streamed WAL after it. For
     // example, the user's `copy` command may have restored a backup that is too old to catch up.
     if (std::exchange(m_isLastBackupUnverified, false))
         ++m_consecutiveFailures;
     prepareDirectories();
+}
+
+void BaseBackupJob::setMasterEndpoint(const MasterEndpoint &source)
+{
+    m_masterEndpoint = source;
+    m_retryDelay = {};
+    if (m_retryTimer.isActive())
+        m_retryTimer.start(kBackupRetryDelayMin);
 }
 
 void BaseBackupJob::cancel()
@@ -87,7 +109,7 @@ void BaseBackupJob::reportProblemAndRetry(const RepairProblem &problem)
     Q_EMIT problemOccurred(problem.remedy.isEmpty()
             ? RepairProblem{problem.description + u"; clustd tries again"_s}
             : problem);
-    m_retryTimer.start(kBackupRetryDelay);
+    m_retryTimer.start(std::max(m_retryDelay, kBackupRetryDelayMin));
 }
 
 void BaseBackupJob::retryAfterError(const Error &error)
@@ -129,7 +151,9 @@ void BaseBackupJob::prepareDirectories()
 /// - The user's `copy` command restores tablespaces, which it writes directly to their final paths.
 void BaseBackupJob::freeDiskSpaceAndRunBackup()
 {
-    const bool hasRoom = m_directories->hasFreeSpaceForBackup();
+    // The estimate cannot know how much WAL the primary writes during the backup.
+    const bool hasRoom
+        = !std::exchange(m_hasRunOutOfSpace, false) && m_directories->hasFreeSpaceForBackup();
     const bool mustClearFirst
         = !hasRoom || (shouldUseCustomCopyCommand() && m_directories->hasTablespaces());
     if (m_localDataState == LocalDataState::UnrelatedDatabase
@@ -189,6 +213,7 @@ void BaseBackupJob::runBackup()
     if (!isCustomCommand && m_shouldSkipChecksums)
         argv += u"--no-verify-checksums"_s;
     m_backupStartedAt = clusterNow();
+    m_retryDelay = std::clamp(2 * m_retryDelay, kBackupRetryDelayMin, kBackupRetryDelayMax);
     m_progressTimer.start(kProgressPollInterval);
     setProgress(control::CopyRow());
     runTool(

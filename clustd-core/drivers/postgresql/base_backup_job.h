@@ -68,7 +68,7 @@ public:
     void start(const MasterEndpoint &source, LocalDataState existingData);
     /// Sets the master from which base backups are taken. A running backup continues, and the next
     /// attempt uses the new master.
-    void setMasterEndpoint(const MasterEndpoint &source) { m_masterEndpoint = source; }
+    void setMasterEndpoint(const MasterEndpoint &source);
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
     /// Aborts the backup. ended(false) is emitted once the running tool has exited.
     void cancel();
@@ -126,6 +126,11 @@ private:
     /// the backup was usable.
     bool m_isLastBackupUnverified = false;
     quint64 m_consecutiveFailures = 0;
+    /// The last attempt filled a local disk, so the next one deletes the old data first.
+    bool m_hasRunOutOfSpace = false;
+    /// The delay after the next failure. It doubles with each backup that is started, because
+    /// every backup costs the primary a checkpoint and a WAL segment.
+    std::chrono::milliseconds m_retryDelay{};
     ToolRun m_toolRunner;
     ToolRun m_oldDataCleanupRunner;
     QTimer m_retryTimer;

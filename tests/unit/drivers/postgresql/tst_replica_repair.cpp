@@ -4,6 +4,7 @@
 #include "drivers/postgresql/replica_repair.h"
 
 #include <QDir>
+#include <QElapsedTimer>
 #include <QFile>
 #include <QSignalSpy>
 #include <QTemporaryDir>
@@ -32,6 +33,7 @@ echo "$*" >"$0.arguments"
 echo x >>"$0.runs"
 case "$*" in *host=dead*) echo 'error: connection to server failed'; exit 1 ;; esac
 case "$*" in *--dry-run*) echo 'servers diverged at WAL location 0/10'; exit 0 ;; esac
+if [ -e "$0.error" ]; then cat "$0.error"; exit 1; fi
 until [ -e "$0.go" ]; do sleep 0.01; done
 mkdir -p "$2/pg_tblspc" "$2/pg_wal" && echo 15 >"$2/PG_VERSION"
 )";
@@ -154,6 +156,38 @@ private Q_SLOTS:
         QVERIFY(QDir().rmdir(at(u"db.rewinding"_s)));
         QTRY_COMPARE_WITH_TIMEOUT(m_ended->size(), 1, 20000);
         QVERIFY(m_ended->first().first().toBool());
+    }
+
+    void oldDataAreDeletedFirstOnlyIfALocalDiskWasFull_data()
+    {
+        QTest::addColumn<QByteArray>("error");
+        QTest::addColumn<bool>("areOldDataKept");
+        QTest::newRow("local disk") << "could not write to file"_ba << false;
+        QTest::newRow("the primary's disk") << "backup failed: ERROR:  could not write"_ba << true;
+    }
+
+    void oldDataAreDeletedFirstOnlyIfALocalDiskWasFull()
+    {
+        QFETCH(QByteArray, error);
+        QFETCH(bool, areOldDataKept);
+        write(u"data/PG_VERSION"_s, "15");
+        write(u"pg_basebackup.error"_s,
+            "pg_basebackup: error: " + error + ": No space left on device\n");
+        m_repair->startBaseBackup(
+            source(u"cm-2"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
+        QTRY_VERIFY_WITH_TIMEOUT(runsOf(u"pg_basebackup"_s) >= 2, 20000);
+        QCOMPARE(m_data->hasData(), areOldDataKept);
+    }
+
+    void failedBackupsAreRepeatedWithBackOff()
+    {
+        QElapsedTimer timer;
+        timer.start();
+        m_repair->startBaseBackup(
+            source(u"dead"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
+        QTRY_VERIFY_WITH_TIMEOUT(runsOf(u"pg_basebackup"_s) >= 3, 20000);
+        QVERIFY(
+            timer.elapsed() > 2700); // The delays are 1 s and 2 s. A busy host only adds to them.
     }
 
     void theNextTryAsksTheNewMaster()
