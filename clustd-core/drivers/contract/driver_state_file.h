@@ -21,6 +21,8 @@ public:
     /// @param what the suffix of the file's name, for example "touched"
     DriverStateFile(const ProcessScope &scope, const QString &driver, const QString &what);
 
+    /// False if writes are discarded, as in a trial run.
+    [[nodiscard]] bool isPersistent() const { return !m_path.isEmpty(); }
     [[nodiscard]] bool exists() const;
     /// The file's content; empty if the file does not exist.
     [[nodiscard]] QByteArray readAll() const;

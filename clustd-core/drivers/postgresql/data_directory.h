@@ -28,6 +28,7 @@ public:
     }
 
     [[nodiscard]] const QString &path() const { return m_path; }
+    [[nodiscard]] const std::optional<Account> &owner() const { return m_ownerAccount; }
     [[nodiscard]] bool hasData() const;
 
     /// The content of postmaster.pid.

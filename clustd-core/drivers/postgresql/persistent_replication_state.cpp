@@ -27,6 +27,7 @@ PersistentReplicationState::PersistentReplicationState(
     , m_everHadDataMarkerFile(scope, driver, u"copy"_s)
     , m_tablespacePathsFile(scope, driver, u"tablespaces"_s)
     , m_dataReplacementRequestMarker(scope, driver, u"replace"_s)
+    , m_generation(scope, driver)
 {
     // The history file holds the replication role, the system identifier and the write history, for
     // example "replica 7721968849635991634 5@50331648,7@83886080". Each history entry is a master's
@@ -142,7 +143,8 @@ void PersistentReplicationState::clearDivergenceLsn()
 
 Result<void> PersistentReplicationState::markDataUnusable()
 {
-    return m_unusableDataMarker.write();
+    const Result<void> marked = m_unusableDataMarker.write();
+    return marked ? m_generation.stopTracking() : marked;
 }
 
 void PersistentReplicationState::markDataUsable()

@@ -2,6 +2,7 @@
 
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/replication.h"
+#include "drivers/postgresql/data_generation.h"
 #include "drivers/postgresql/write_history.h"
 
 #include <optional>
@@ -74,6 +75,7 @@ public:
 
     /// Whether the data must not be used, for example after an interrupted pg_rewind.
     [[nodiscard]] bool isDataUnusable() const { return m_unusableDataMarker.exists(); }
+    /// Must succeed before clustd changes the data. That change then starts no new generation().
     Result<void> markDataUnusable();
     void markDataUsable();
 
@@ -93,6 +95,8 @@ public:
     /// Whether this machine has had data, and so may have acknowledged commits.
     [[nodiscard]] bool hasEverHadData() const { return m_everHadDataMarkerFile.exists(); }
 
+    [[nodiscard]] DataGeneration &generation() { return m_generation; }
+
 private:
     struct FinishedRepair
     {
@@ -109,6 +113,7 @@ private:
     const DriverStateFile m_everHadDataMarkerFile;
     const DriverStateFile m_tablespacePathsFile;
     const DriverStateFile m_dataReplacementRequestMarker;
+    DataGeneration m_generation;
     Role m_recordedRole = Role::Unknown;
     QString m_systemId;
     WriteHistory m_writeHistory;

@@ -358,6 +358,8 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
     m_sessionToMaster.close(u"the server here has stopped"_s);
     m_pollSessionToMaster.close(u"the server here has stopped"_s);
     m_repair.cancelOldDataCleanup();
+    if (m_step == Step::RunningAsPrimary || m_step == Step::RunningAsReplica)
+        m_persistentState.generation().advanceStamp(m_dataDirectory);
     if (!m_diskProbe.isDiskHung() && m_dataDirectory.hasData())
         m_persistentState.setTablespacePaths(
             BaseBackupDirectories::readTablespacePaths(m_dataDirectory.path()));

@@ -240,6 +240,11 @@ private:
         const queries::LocalWalState &row);
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
+    void readPosition(const DataRead &then);
+    /// Checks whether somebody has replaced or restored the data, and if so, forgets what the
+    /// driver knows about them. It must succeed before a stopped server's data are used or
+    /// reported.
+    Result<void> checkForReplacedData();
     void readStoppedServerPosition(const DataRead &then);
     void readPositionFromWalOnDisk(const DataRead &then);
     [[nodiscard]] DataCopy toReportedPosition(const LocalDataPosition &position) const;
@@ -286,6 +291,8 @@ private:
     /// It is 0 if the database has not been inspected or is empty (no user data and no write
     /// history).
     quint64 m_systemIdIfNotEmpty = 0;
+    /// The tenure during which the data were replaced. It must not continue with the new data.
+    Term m_tenureWithReplacedData;
     /// The end of the WAL that was on disk before the server's last start.
     std::optional<quint64> m_walEndBeforeServerStart;
     /// The command-line options that the driver added at the server's last start.

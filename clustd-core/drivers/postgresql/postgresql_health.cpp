@@ -74,6 +74,8 @@ void PostgresqlDriver::onReplicationProgress(const queries::ReplicationProgress 
             = u"a query holds up the replay here; a switchover to this machine would "
               u"end it"_s;
     m_replicaLagMonitor.recordProgress(progress);
+    m_persistentState.generation().recordProgress(
+        m_dataDirectory, std::max(row.receivedPosition, row.replayedPosition), clusterNow());
     if (progress.isStreaming && progress.primaryWalEnd > 0)
         m_repair.recordReplicaStreaming();
     restoreHbaRulesIfFileChanged();

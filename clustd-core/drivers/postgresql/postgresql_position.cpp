@@ -3,6 +3,7 @@
 
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/voting_position.h"
+#include "util/log_categories.h"
 
 #include <algorithm>
 #include <utility>
@@ -106,7 +107,33 @@ DataCopy PostgresqlDriver::toReportedPosition(const LocalDataPosition &position)
         m_systemIdIfNotEmpty};
 }
 
+Result<void> PostgresqlDriver::checkForReplacedData()
+{
+    const Result<bool> isReplaced
+        = m_persistentState.generation().detectReplacement(m_dataDirectory);
+    if (!isReplaced)
+        return fail(isReplaced.error());
+    if (!*isReplaced)
+        return {};
+    qCWarning(lcDrivers).noquote()
+        << u"%1: %2 was emptied, replaced or restored outside clustd -> it may lack committed writes until it has caught up with a master"_s
+               .arg(config().name, m_dataDirectory.path());
+    m_inspectedDataPosition.reset();
+    m_systemIdIfNotEmpty = 0;
+    m_walEndBeforeServerStart.reset();
+    m_tenureWithReplacedData = std::max(m_activation.token, m_topology.fencingToken);
+    return {};
+}
+
 void PostgresqlDriver::readData(const DataRead &then)
+{
+    readPosition([this, then](DataCopy position) {
+        position.generation = m_persistentState.generation().number();
+        then(position);
+    });
+}
+
+void PostgresqlDriver::readPosition(const DataRead &then)
 {
     if (m_step != Step::RunningAsReplica && m_step != Step::RunningAsPrimary) {
         readStoppedServerPosition([then](DataCopy dataPosition) {
@@ -155,7 +182,19 @@ void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
             && m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
                     .lastEntryTerm()
                 != Term{});
-    switch (chooseVotePositionWhileStopped(facts)) {
+    const StoppedServerPosition choice = chooseVotePositionWhileStopped(facts);
+    // Check the data only if the report describes them. A disk that is mounted late then starts no
+    // new generation under synchronous replication.
+    if (choice != StoppedServerPosition::Unknown
+        && choice != StoppedServerPosition::PositionSavedBeforeRepair) {
+        const quint64 generation = m_persistentState.generation().number();
+        if (!checkForReplacedData())
+            return;
+        if (generation != m_persistentState.generation().number()
+            && m_step == Step::StoppedUntilMasterKnown)
+            return prepareStart(); // m_controlData describes the previous data.
+    }
+    switch (choice) {
     case StoppedServerPosition::Unknown:
         return;
     case StoppedServerPosition::PositionSavedBeforeRepair:

@@ -481,6 +481,8 @@ void PostgresqlDriver::stopAndRepair(const QString &what, const Continuation &re
             m_activation, beginBlockingOperation([repair](const Outcome &) { repair(); }));
     };
     if (m_step != Step::RunningAsReplica) {
+        if (!retryUnlessStored(checkForReplacedData()))
+            return;
         // A machine that never had data has acknowledged no commits, so it votes with an empty
         // position during the repair.
         if (m_persistentState.hasEverHadData()

@@ -90,6 +90,15 @@ void PostgresqlDriver::prepareStart()
 
 void PostgresqlDriver::onControlDataRead(const ControlData &control)
 {
+    if (!failUnlessStored(checkForReplacedData()))
+        return;
+    // A tenure covers only the data with which it was won (D9).
+    if (m_activation.isOfMaster() && m_activation.token == m_tenureWithReplacedData) {
+        failRunningAction(
+            u"%1 was replaced or restored while this machine was master, so a new election must decide which data count"_s
+                .arg(m_dataDirectory.path()));
+        return;
+    }
     m_controlData = control;
     m_walEndBeforeServerStart.reset();
     if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSingleUserInspection()
@@ -243,6 +252,16 @@ void PostgresqlDriver::deferStartUntilMasterKnown()
 
 void PostgresqlDriver::launchServer(ServerStartMode as)
 {
+    // The data may have been replaced while the server stayed shut down.
+    DataGeneration &generation = m_persistentState.generation();
+    const quint64 inspectedGeneration = generation.number();
+    if (!failUnlessStored(checkForReplacedData()))
+        return;
+    if (generation.number() != inspectedGeneration)
+        return prepareStart();
+    if (!failUnlessStored(generation.startTracking(m_dataDirectory)))
+        return;
+    generation.advanceStamp(m_dataDirectory);
     setStep(Step::Launching);
     m_wasServerLaunched = true;
     m_lastCpuTicks = 0;
