@@ -1,6 +1,7 @@
 #include "storage/machine_names.h"
 
 #include "crypto/key_schedule.h"
+#include "election/mutation.h"
 #include "election/quorum.h"
 
 #include <QList>
@@ -20,6 +21,21 @@ const MachineName *findMachineByField(
     const auto found = std::find_if(
         names.begin(), names.end(), [&](const MachineName &one) { return one.*field == value; });
     return found == names.end() ? nullptr : &*found;
+}
+
+/// Returns the entry of @p present that is the machine @p earlier, judged by its address. Returns
+/// null if the address is unused now, or if another known machine has moved there.
+const MachineName *findPresentEntry(
+    const MachineName &earlier, const MachineNames &before, const MachineNames &present)
+{
+    const auto at = [&](const MachineName &name) {
+        return findMachineByField(present, &MachineName::configuredAddress, name.configuredAddress);
+    };
+    const MachineName *now = at(earlier);
+    const MachineName *known
+        = now ? findMachineByField(before, &MachineName::id, now->id) : nullptr;
+    const bool hasMoved = known && !at(*known) && !mutated(election::Mutation::AddressCarriesVote);
+    return hasMoved ? nullptr : now;
 }
 
 } // namespace
@@ -45,37 +61,50 @@ MachineNames parseNames(const QByteArray &text)
 
 MachineNames withEarlier(MachineNames present, const MachineNames &before)
 {
+    const MachineNames configured = present;
     for (const MachineName &name : before) {
-        if (present.size() < kStoredMachineNamesMax
+        const bool isDisplaced = !findPresentEntry(name, before, configured)
+            && findMachineByField(
+                configured, &MachineName::configuredAddress, name.configuredAddress);
+        if (present.size() < kStoredMachineNamesMax && !isDisplaced
             && !findMachineByField(present, &MachineName::id, name.id))
             present.push_back(name);
     }
     return present;
 }
 
-std::optional<election::DurableState> underPresentNames(
-    election::DurableState state, const MachineNames &before, const MachineNames &present)
+std::optional<election::DurableState> underPresentNames(election::DurableState state,
+    const NodeId &writer, const MachineNames &before, const MachineNames &present)
 {
     if (before.empty() || present.empty() || present.front().configuredAddress.empty()
         || before.front().configuredAddress != present.front().configuredAddress)
         return std::nullopt;
+    const NodeId &self = present.front().id;
+    const auto takesOwnName = [&](const NodeId &oldId, const NodeId &newId) {
+        return newId == self && oldId != writer && !mutated(election::Mutation::AddressCarriesVote);
+    };
+    const MachineName *own = findMachineByField(before, &MachineName::id, writer);
+    if (writer != self && (!own || own->configuredAddress != present.front().configuredAddress))
+        return std::nullopt;
     const auto nameOf = [&](const NodeId &id) {
+        if (id == writer)
+            return self;
         const MachineName *then = findMachineByField(before, &MachineName::id, id);
-        const MachineName *now = then
-            ? findMachineByField(present, &MachineName::configuredAddress, then->configuredAddress)
-            : nullptr;
-        return now ? now->id : id;
+        const MachineName *now = then ? findPresentEntry(*then, before, present) : nullptr;
+        return now && !takesOwnName(id, now->id) ? now->id : id;
     };
     std::vector<election::Member> members;
     for (const election::Member &member : state.set->members()) {
         const NodeId id = nameOf(member.id);
-        if (std::any_of(members.begin(), members.end(),
+        if (takesOwnName(member.id, id)
+            || std::any_of(members.begin(), members.end(),
                 [&](const election::Member &known) { return known.id == id; }))
             return std::nullopt;
         members.push_back({id, member.isWitness});
     }
-    auto set = std::make_shared<const election::VoterSet>(
-        state.set->epoch(), std::move(members), state.set->identity(), state.set->policy());
+    auto set = std::make_shared<const election::VoterSet>(state.set->epoch(), std::move(members),
+        state.set->identity(),
+        mutated(election::Mutation::PolicyNotLoaded) ? election::SetPolicy{} : state.set->policy());
     const bool isMajorityConfigured = election::isMajority(*set, [&](const NodeId &id) {
         return findMachineByField(present, &MachineName::id, id) != nullptr;
     });

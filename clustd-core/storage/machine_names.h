@@ -34,7 +34,8 @@ using MachineNames = std::vector<MachineName>;
 [[nodiscard]] MachineNames parseNames(const QByteArray &text);
 
 /// Merges two lists of machines. Returns @p present, followed by the machines of @p before whose
-/// ids are not in @p present.
+/// ids are not in @p present. It leaves out a machine whose address another known machine has taken
+/// over, because a later start would mistake that for a rename.
 [[nodiscard]] MachineNames withEarlier(MachineNames present, const MachineNames &before);
 
 /// Returns @p state with each old machine id replaced by that machine's current id.
@@ -42,9 +43,11 @@ using MachineNames = std::vector<MachineName>;
 /// - This machine's address has changed.
 /// - Half or more of the voters in @p state are missing from @p present.
 /// - Two voters would get the same id.
+/// - This machine would get the id of another voter.
+/// @param writer this machine's id at the time when the state was stored
 /// @param before the ids and addresses at the time when the state was stored
 /// @param present the ids and addresses in the current configuration
-[[nodiscard]] std::optional<election::DurableState> underPresentNames(
-    election::DurableState state, const MachineNames &before, const MachineNames &present);
+[[nodiscard]] std::optional<election::DurableState> underPresentNames(election::DurableState state,
+    const NodeId &writer, const MachineNames &before, const MachineNames &present);
 
 } // namespace clustd::storage

@@ -182,6 +182,12 @@ QByteArray formatCommitment(const election::Commitment &commitment)
         text += "learner\n";
     if (commitment.hasLeft)
         text += "left\n";
+    if (commitment.dataGeneration != 0)
+        text += "data_generation " + QByteArray::number(qulonglong(commitment.dataGeneration))
+            + '\n';
+    if (commitment.dataDirectoryHash != 0)
+        text += "data_directory " + QByteArray::number(qulonglong(commitment.dataDirectoryHash))
+            + '\n';
     return text;
 }
 
@@ -202,6 +208,10 @@ election::Commitment parseCommitment(const QByteArray &text)
             commitment.isLearner = true;
         else if (line == "left")
             commitment.hasLeft = true;
+        else if (line.startsWith("data_generation "))
+            commitment.dataGeneration = number(value).value_or(0);
+        else if (line.startsWith("data_directory "))
+            commitment.dataDirectoryHash = number(value).value_or(0);
     }
     return commitment;
 }

@@ -2,6 +2,7 @@
 
 #include "storage/disk_watch.h"
 #include "storage/settings.h"
+#include "storage/stored_state.h"
 #include "util/clock.h"
 #include "util/log_categories.h"
 #include "util/priority.h"
@@ -189,7 +190,8 @@ Result<std::optional<election::DurableState>> VoteStore::readState(
             error.remedy = u"make it readable for this user"_s;
         return fail(std::move(error));
     }
-    Result<election::DurableState> state = parseState(m_owner, *bytes);
+    Result<election::DurableState> state = restoreState(
+        {*bytes, m_commitment, loadFile(QLatin1StringView(kNamesName))}, m_owner, m_names);
     if (!state) {
         Error error = state.error();
         error.where = path + u", "_s + error.where;
@@ -200,33 +202,34 @@ Result<std::optional<election::DurableState>> VoteStore::readState(
 
 Result<std::optional<election::DurableState>> VoteStore::load()
 {
-    Result<std::optional<election::DurableState>> state = readState(m_place->folder);
-    const QByteArray vote = loadFile(QLatin1StringView(kStateName));
+    const TrustedFolder &folder = m_place->folder;
     m_commitment = loadFile(QLatin1StringView(kCommitmentName));
-    if (std::optional<election::DurableState> known = renamed(vote))
-        state = std::move(known);
-    else if (!state && setStrangerAside()) {
+    Result<std::optional<election::DurableState>> state = readState(folder);
+    if (!state && setStrangerAside()) {
         m_commitment.clear();
         return std::optional<election::DurableState>();
     }
     m_hasVote = state && state->has_value();
-    if (m_hasVote)
-        (*state)->commitment = parseCommitment(m_commitment);
+    if (!m_hasVote)
+        return state;
+    // A renamed vote is stored before the new names are, or the next start would misread it.
+    const QByteArray vote = formatState(m_owner, **state);
+    if (vote != loadFile(QLatin1StringView(kStateName))
+        && !replaceFile(folder, kStateName, vote, kSpareName))
+        return fail(ErrorCode::Storage, m_directory,
+            errnoText(u"the vote cannot be stored under the new names"_s, errno),
+            QString::fromLatin1(kDiskRemedy));
     return state;
 }
 
-std::optional<election::DurableState> VoteStore::renamed(const QByteArray &vote) const
-{
-    const std::optional<StateOwner> owner = ownerOf(vote);
-    const MachineNames before = parseNames(loadFile(QLatin1StringView(kNamesName)));
-    return owner ? underPresentNames(*parseState(*owner, vote), before, m_names) : std::nullopt;
-}
-
-/// The commitment goes first: without it, the machine counts as new and its data as foreign (J3).
-bool VoteStore::moveVoteAside() const
+/// The commitment belongs to the vote, so it is removed or replaced first.
+bool VoteStore::moveVoteAside(const std::optional<election::Commitment> &replacement) const
 {
     const TrustedFolder &folder = m_place->folder;
-    folder.remove(kCommitmentName);
+    if (!replacement)
+        folder.remove(kCommitmentName);
+    else if (!replaceFile(folder, kCommitmentName, formatCommitment(*replacement)))
+        return false;
     return folder.rename(kStateName, kForeignName) && folder.sync();
 }
 
@@ -237,7 +240,7 @@ bool VoteStore::setStrangerAside() const
     const QByteArray bytes
         = file ? readAll(*file, m_directory, kFileBytesMax).value_or(QByteArray()) : QByteArray();
     const std::optional<StateOwner> owner = ownerOf(bytes);
-    if (!owner || *owner == m_owner || !moveVoteAside())
+    if (!owner || *owner == m_owner || !moveVoteAside(commitmentAfterForeignVote(bytes, m_owner)))
         return false;
     qCWarning(lcCluster).noquote()
         << u"the vote in %1 is of machine '%2' in cluster '%3' -> moved to %4; this machine asks "

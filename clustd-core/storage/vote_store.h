@@ -59,9 +59,9 @@ private:
     [[nodiscard]] static Result<Place> openPlace(const QString &directory);
     [[nodiscard]] Result<std::optional<election::DurableState>> readState(
         const TrustedFolder &folder) const;
-    [[nodiscard]] std::optional<election::DurableState> renamed(const QByteArray &vote) const;
     [[nodiscard]] bool setStrangerAside() const;
-    [[nodiscard]] bool moveVoteAside() const;
+    [[nodiscard]] bool moveVoteAside(
+        const std::optional<election::Commitment> &replacement = {}) const;
     [[nodiscard]] bool isDeleted() const;
     void drain();
 

@@ -1,6 +1,7 @@
 // Does a machine keep its vote when people change names in the file? (T5)
 
 #include "storage/machine_names.h"
+#include "storage/stored_state.h"
 
 #include <QTest>
 
@@ -31,7 +32,7 @@ election::DurableState vote()
 /// "7 web-2: web-1 web-2 web-3(w)"
 QByteArray under(const MachineNames &present, const MachineNames &before = kBefore)
 {
-    const auto state = underPresentNames(vote(), before, present);
+    const auto state = underPresentNames(vote(), NodeId{"cm-1"}, before, present);
     if (!state)
         return "another machine's";
     QByteArray text = QByteArray::number(qulonglong(state->term.value())) + ' '
@@ -64,6 +65,8 @@ private Q_SLOTS:
         QTest::newRow("one is not in the file any more")
             << names({{"web-1", "ws://a"}, {"web-2", "ws://b"}})
             << QByteArray("7 web-2: cm-3(w) web-1 web-2");
+        QTest::newRow("this machine takes the id of another voter")
+            << names({{"cm-2", "ws://a"}, {"cm-3", "ws://c"}}) << QByteArray("another machine's");
         QTest::newRow("copied to another machine")
             << names({{"cm-9", "ws://z"}, {"cm-2", "ws://b"}, {"cm-3", "ws://c"}})
             << QByteArray("another machine's");
@@ -84,7 +87,35 @@ private Q_SLOTS:
         const election::SetPolicy policy{election::Replication::Synchronous, {Term{4}, 900}, true};
         state.set = std::make_shared<const election::VoterSet>(
             state.set->epoch(), state.set->members(), state.set->identity(), policy);
-        QVERIFY(*underPresentNames(state, kBefore, kBefore)->set == *state.set);
+        QVERIFY(*underPresentNames(state, NodeId{"cm-1"}, kBefore, kBefore)->set == *state.set);
+    }
+
+    void anAddressCarriesNoVoteToAKnownMachine()
+    {
+        MachineNames stored = kBefore;
+        stored.push_back({NodeId{"standby"}, "ws://d"});
+        const MachineNames present
+            = names({{"cm-1", "ws://a"}, {"standby", "ws://b"}, {"cm-3", "ws://c"}});
+        for (int start = 0; start < 2; ++start) {
+            QCOMPARE(under(present, stored), QByteArray("7 cm-2: cm-1 cm-2 cm-3(w)"));
+            stored = withEarlier(present, stored);
+        }
+    }
+
+    void aStandbyInheritsTheOnlyVoteNeitherByAddressNorByName()
+    {
+        const StateOwner standby{"web", NodeId{"cm-2"}};
+        const QByteArray file = formatState(standby, election::firstState(NodeId{"cm-1"}));
+        // An earlier release has recorded both machines at the voter's address.
+        const auto moved = restoreState(
+            {file, {}, "cm-2 ws://a\ncm-1 ws://a\n"}, standby, names({{"cm-2", "ws://a"}}));
+        QCOMPARE(formatState(standby, *moved), file);
+
+        const StateOwner renamed{"web", NodeId{"cm-1"}};
+        QVERIFY(!restoreState(
+            {file, {}, "cm-2 ws://b\ncm-1 ws://a\n"}, renamed, names({{"cm-1", "ws://b"}})));
+        QVERIFY(commitmentAfterForeignVote(file, renamed)->hasLeft);
+        QVERIFY(!commitmentAfterForeignVote(file, {"another", NodeId{"cm-1"}}));
     }
 
     void nothingIsKnownOfAnEarlierRelease()
