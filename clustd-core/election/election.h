@@ -28,6 +28,7 @@ struct Situation
     /// server has confirmed that commits wait.
     bool areCommitsProtected = false;
     bool mayRestart = false; ///< J6: the restart that is due may begin.
+    bool isGivingUpData = false; ///< J2: it is configured as a witness, but its data still count.
 };
 
 /// A machine that could take over at this moment.
@@ -78,8 +79,8 @@ struct Options
     NodeIncarnation self;
     Timing timing;
     std::optional<DurableState> stored; ///< What the state file held; nothing: V4
-    /// J3: the commitment that the state directory holds although it has no vote. It shows that the
-    /// machine is not new.
+    /// J3: the commitment that the state directory holds although it has no vote. It shows
+    /// whether the machine has left, and whether its data belong to this cluster.
     std::optional<Commitment> leftover;
     /// This process goes on as that incarnation, of which goOnRefusal() has nothing to say: a
     /// follower keeps its promise and may vote at once, a master is active with the lease that it

@@ -97,7 +97,6 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
     , m_promise(mutated(Mutation::NoStartUpPromise) ? start
                                                     : start + startUpTime(m_timing, options.stored))
     , m_transition(options.stored, kByVotes, m_self.machine)
-    , m_isNewMachine(!options.leftover || options.leftover->isLearner || options.leftover->hasLeft)
     , m_tickAt(start)
     , m_now(start)
 {
@@ -117,6 +116,8 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
         m_recovery.emplace(
             m_random.next() >> 2U, start, options.leftover && options.leftover->hasLeft);
         m_askStateAt = m_promise.startUpUntil();
+        if (options.leftover && !options.leftover->hasLeft)
+            inheritData(*options.leftover);
     }
     if (options.resumed)
         goOn(*options.resumed);
@@ -161,8 +162,11 @@ void ElectionEngine::actOnDeadlines()
         considerCandidacy();
     if (m_mandate && m_mandate->renewal)
         considerRenewal();
-    if (m_now >= m_tickAt)
+    considerMoves();
+    if (m_now >= m_tickAt) {
         tick();
+        considerMoves(); // A move that waits may need the next heartbeat earlier than usual.
+    }
     considerData();
     considerTurn();
 }
@@ -181,7 +185,7 @@ void ElectionEngine::tick()
     if (m_freeSince != kNever || m_heldRequest || isCopyInDoubt)
         m_effects.isDataWanted = true;
     const bool isRestartPlanned = m_restartDueSince != kNever || m_restartedAt != kNever;
-    if (m_machine.data && (std::exchange(m_isPositionAsked, false) || isRestartPlanned))
+    if (m_machine.data && isRestartPlanned)
         m_effects.isDataWanted = true;
     if (isLeading()) {
         assignRestartTurn();
@@ -360,8 +364,7 @@ void ElectionEngine::hear(const NodeIncarnation &from, bool isBehind)
         peer->service.data.reset();
         peer->service.origin = 0;
         peer->held.reset();
-        peer->incarnationSince = m_now;
-        peer->reached.reset();
+        peer->forgetData(m_now);
         peer->quietUntil.reset();
     }
     if (m_lastMaster && m_lastMaster->machine == from.machine && *m_lastMaster != from)
@@ -398,6 +401,9 @@ void ElectionEngine::on(const Persisted &event)
 void ElectionEngine::on(const SelfChanged &event)
 {
     SelfChanged fresh = event;
+    m_isGivingUpData = !fresh.data && m_machine.data && mustKeepData();
+    if (m_isGivingUpData)
+        fresh.data = m_machine.data;
     if (fresh.data != m_machine.data) { // D9: what was read says nothing of other data.
         m_freeSince = kNever;
         m_dataRead.reset();
@@ -413,7 +419,8 @@ void ElectionEngine::on(const SelfChanged &event)
     m_peers.noteWorked(event.service.workedIn);
     // What must not be master does not go on asking for it. Whom it hears at this moment is no
     // reason (C3).
-    if (m_candidacy && (event.maintenance || event.unhealthy || !event.barred.empty()))
+    const bool isLate = event.isDataLate && m_now >= m_lossAcceptedUntil;
+    if (m_candidacy && (event.maintenance || event.unhealthy || isLate || !event.barred.empty()))
         giveUp("this machine may no longer be master");
     // Nobody should stand down for, or count on, what is no longer so.
     if (isNews)

@@ -26,8 +26,8 @@ namespace clustd::election {
 /// engine_voter.cpp V1-V3, V5, V6, engine_recovery.cpp V4, engine_view.cpp V7,
 /// engine_candidate.cpp C1-C4, engine_master.cpp M1-M6, engine_sets.cpp S1-S4,
 /// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4,
-/// engine_catch_up.cpp J1-J3, engine_approvals.cpp J4, engine_restarts.cpp J6,
-/// engine_suspension.cpp U1-U6; engine_memory.cpp
+/// engine_catch_up.cpp J1, J2, engine_learners.cpp J3, engine_moves.cpp M7, M8,
+/// engine_approvals.cpp J4, engine_restarts.cpp J6, engine_suspension.cpp U1-U6; engine_memory.cpp
 /// what another process goes on with, engine_invariants.cpp what holds after each step.
 class ElectionEngine final : public Election
 {
@@ -114,6 +114,8 @@ private:
     void promiseTo(const NodeIncarnation &to, Term term, Duration span);
     [[nodiscard]] bool isPromiseStored() const;
     void acknowledge(const NodeIncarnation &to, const Heartbeat &heartbeat);
+    [[nodiscard]] std::optional<DataPosition> replicatedPosition() const;
+    void reportPosition();
     void refuseHeartbeat(const NodeIncarnation &to, const Heartbeat &heartbeat, const char *why);
     void follow(const NodeIncarnation &master, Term term, Duration patience);
     /// @param how MasterLost, MasterReleased or MasterDied
@@ -125,6 +127,7 @@ private:
 
     // Who has the newest data: engine_data.cpp
     void considerData();
+    [[nodiscard]] bool mustKeepData() const;
     [[nodiscard]] std::optional<Refusal> dataRefusal(const NodeIncarnation &asker,
         const std::optional<DataPosition> &position, Instant since) const;
     [[nodiscard]] std::optional<DataPosition> claimedData() const;
@@ -139,7 +142,7 @@ private:
     [[nodiscard]] bool isAlone() const;
     [[nodiscard]] std::uint64_t aloneSince() const;
 
-    // Synchronous replication, learners and barriers: engine_catch_up.cpp
+    // Synchronous replication and barriers: engine_catch_up.cpp
     [[nodiscard]] bool isSynchronous() const;
     void updateCommitRule();
     [[nodiscard]] bool isCommitRuleConfirmed() const;
@@ -147,6 +150,18 @@ private:
     [[nodiscard]] std::optional<bool> agreedSynchronous() const;
     [[nodiscard]] bool hearsEarlierRelease() const;
     void endSynchronous();
+    void readBarrier();
+    [[nodiscard]] bool hasCaughtUp(const NodeId &id, Instant since = Instant::min());
+    [[nodiscard]] bool hasReachedFirstBarrier(const NodeId &id);
+    [[nodiscard]] std::string dataRefusalOfSet(const VoterSet &next);
+
+    // Learners: engine_learners.cpp
+    void trackDataGeneration(const DataRead &read);
+    void recordDataDirectory();
+    void inheritData(const Commitment &leftover);
+    [[nodiscard]] bool hasOwnData() const;
+    [[nodiscard]] bool beginsNewDatabase(const std::optional<DataPosition> &candidateData) const;
+    [[nodiscard]] std::string onlyVoterRefusal() const;
     [[nodiscard]] bool isLearner() const { return m_commitment.isLearner && m_machine.data; }
     [[nodiscard]] bool votesAsLearner(const std::optional<DataPosition> &candidateData) const;
     [[nodiscard]] DataPosition countedPosition(const DataPosition &position) const;
@@ -154,13 +169,11 @@ private:
         const NodeId &candidate, const std::optional<DataPosition> &candidateData) const;
     void considerCaughtUp(const NodeId &master, const Heartbeat &heartbeat);
     void endLearning(const std::string &why);
-    void readBarrier();
-    [[nodiscard]] bool hasCaughtUp(const NodeId &id, Instant since = Instant::min());
-    [[nodiscard]] std::string dataRefusalOfSet(const VoterSet &next);
 
     // Commands that need the master's approval: engine_approvals.cpp
     [[nodiscard]] Approval decide(const ApprovalAsked &asked);
-    [[nodiscard]] Approval decideDeparture(const NodeId &machine);
+    [[nodiscard]] Approval decideDeparture(
+        const NodeId &machine, const std::optional<NodeId> &heir);
     [[nodiscard]] bool isDeparting(const NodeId &id) const;
     void applyReservation(Peer &peer);
 
@@ -180,7 +193,7 @@ private:
     void answerRecoverAskers();
 
     // The candidate: engine_candidate.cpp
-    [[nodiscard]] std::string standingRefusal() const;
+    [[nodiscard]] std::string standingRefusal(bool acceptsLoss = false) const;
     [[nodiscard]] bool hasJustStarted() const;
     [[nodiscard]] bool mayStand() const;
     [[nodiscard]] std::size_t rank() const;
@@ -205,12 +218,13 @@ private:
     void considerLease();
     void startFencing(const std::string &why);
     void endMandate(const std::optional<NodeId> &successor, const std::string &why);
+    void dropMandate();
     void seeNumber(Term seen, const NodeId &where);
     void startRenewal(Term term, const std::string &why);
     void considerRenewal();
     void askForRenewal();
     [[nodiscard]] std::string handOverRefusal(const HandOverAsked &asked) const;
-    void startHandOver(const HandOverAsked &asked);
+    void startHandOver(const HandOverAsked &asked, const std::optional<NodeId> &checked);
     [[nodiscard]] std::optional<NodeId> successor(const std::optional<NodeId> &to) const;
     void command(ServiceCommand::Kind kind, const std::string &reason);
     [[nodiscard]] bool isLeading() const
@@ -218,6 +232,17 @@ private:
         return m_mandate && !m_mandate->isFencing() && !isSuspended();
     }
     [[nodiscard]] Instant leaseDeadline() const;
+
+    // Planned moves: engine_moves.cpp
+    [[nodiscard]] bool comparesPositions(const HandOverAsked &request) const;
+    [[nodiscard]] MoveVerdict judgeVoters(bool acceptsLoss) const;
+    [[nodiscard]] MoveVerdict judgeSuccessor(const Peer &peer, const PendingMove &move) const;
+    [[nodiscard]] MoveVerdict judgeMove(const PendingMove &move);
+    [[nodiscard]] bool answerMove(const PendingMove &move);
+    void pollPositions(Instant waitingSince);
+    void considerMoves();
+    void considerFinalCheck();
+    void cancelMove(const std::string &why);
 
     // Suspension: engine_suspension.cpp
     [[nodiscard]] bool isSuspended() const
@@ -337,11 +362,15 @@ private:
     ReplicationSeen m_replication; ///< D4: the last one of this mandate
     Instant m_replicationAt; ///< When that came
     Instant m_lossAcceptedUntil = Instant::min(); ///< D6
+    Term m_lossAcceptedInTerm
+        = kForEver; ///< M7: the consent ends with an election after this term.
+    Instant m_toleratesLagFrom = Instant::min(); ///< M8: D6 does not apply to a planned move.
 
     // J, membership
-    const bool m_isNewMachine; ///< J3: the state directory shows no earlier life in this cluster.
     SharedCommitRule m_commitRule;
-    bool m_isPositionAsked = false; ///< J2: by the last heartbeat.
+    bool m_isGivingUpData = false; ///< J2: see mustKeepData().
+    /// J2: the acknowledgement of the last heartbeat, if that asked for the position.
+    std::optional<HeartbeatAck> m_positionAck;
     Instant m_restartDueSince = kNever; ///< J6
     Instant m_restartedAt = kNever; ///< J6: the server has not replicated since then.
     bool m_hasRestartTurn = false; ///< J6: by the last heartbeat.
@@ -365,6 +394,8 @@ private:
     std::string m_heldUpBy; ///< D1, D2: who last refused this machine for its data, and why
 
     std::optional<Mandate> m_mandate; ///< Engaged while it exists
+    std::vector<PendingMove> m_pendingMoves; ///< M7: they are answered even if the tenure ends.
+    Instant m_automaticMovesFrom = Instant::min(); ///< M8
     std::uint64_t m_seq = 0; ///< Of heartbeats; goes on through mandates
 
     std::optional<NodeIncarnation>

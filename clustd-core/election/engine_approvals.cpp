@@ -57,25 +57,30 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
         && reservation->approved.machine != request.machine)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
+    std::optional<NodeId> heir = successor(std::nullopt);
     if (request.machine == m_self.machine && !isDeparting(request.machine)) {
         // The master itself wants to leave or enter maintenance, so it needs a successor. If it has
         // just approved such a command for a peer, wait two heartbeat intervals. A delayed status
         // message could still show that peer as eligible, and the master might hand over to it.
         if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
             return {Verdict::Pending, "a command for another machine is in progress"};
-        HandOverAsked handOver;
-        handOver.reason = HandOverReason::Maintenance;
-        handOver.byPerson = true;
-        if (std::string why = handOverRefusal(handOver); !why.empty())
-            return {Verdict::Refused, std::move(why)};
+        // Any recent barrier will do here, because the handover itself is checked again (M7). For
+        // a maintenance, which changes nothing before that check, the handover also does the
+        // waiting.
+        MoveVerdict move = judgeMove({{0, HandOverReason::Maintenance, {}, true}, Instant::min()});
+        if (!move.successor && (!move.isTemporary || request.command == Command::Leave))
+            return {
+                move.isTemporary ? Verdict::Pending : Verdict::Refused, std::move(move.obstacle)};
+        heir = move.successor;
     }
-    return request.command == Command::Leave ? decideDeparture(request.machine)
+    return request.command == Command::Leave ? decideDeparture(request.machine, heir)
                                              : Approval{Verdict::Approved, {}};
 }
 
 /// Decides whether a machine may leave the cluster. If the machine is already leaving, the result
 /// reports its progress.
-Approval ElectionEngine::decideDeparture(const NodeId &machine)
+/// @param heir the machine that takes over if the master itself leaves
+Approval ElectionEngine::decideDeparture(const NodeId &machine, const std::optional<NodeId> &heir)
 {
     const bool hasBegun = isDeparting(machine);
     const auto obstacle = [hasBegun](Verdict verdict, std::string why) {
@@ -101,17 +106,16 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine)
                     + "maintenance off " + member.id.value() + "'");
     }
     std::vector<Member> remaining = withoutPair(desiredMembers(&machine));
-    if (const auto next = successor(std::nullopt);
-        next && machine == m_self.machine && remaining.size() == 1)
-        remaining = {{*next}}; // J5: the successor becomes the only voter.
+    if (heir && machine == m_self.machine && remaining.size() == 1)
+        remaining = {{*heir}}; // J5: the successor becomes the only voter.
     const VoterSet next(Epoch{}, remaining);
     if (next.contains(machine))
         return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
     if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
     // Check that the change of voters cannot lose committed writes. Skip the check if the master
-    // itself leaves and only one voter remains, because the handover gives that voter all writes
-    // (D7).
+    // itself leaves and only one voter remains, because the handover completes only if that voter
+    // has all writes (M8).
     if (next.size() > 1 || machine != m_self.machine) {
         if (std::string why = dataRefusalOfSet(next); !why.empty())
             return obstacle(Verdict::Pending, std::move(why));

@@ -16,7 +16,8 @@ bool ElectionEngine::hasJustStarted() const
 }
 
 /// C1: why this machine is not eligible; empty if it is.
-std::string ElectionEngine::standingRefusal() const
+/// @param acceptsLoss judges the machine as if an operator had given `--accept-loss`
+std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
 {
     if (m_recovery)
         return "no state file";
@@ -27,7 +28,7 @@ std::string ElectionEngine::standingRefusal() const
     if (!m_transition.isOver())
         return m_transition.text();
     const Member *member = m_set->find(m_self.machine);
-    const bool isLossAccepted = m_now < m_lossAcceptedUntil;
+    const bool isLossAccepted = acceptsLoss || m_now < m_lossAcceptedUntil;
     if (member && member->isWitness && !(m_machine.data && isLossAccepted)) {
         if (m_machine.data)
             return "its data lack confirmed writes"; // D4
@@ -45,6 +46,8 @@ std::string ElectionEngine::standingRefusal() const
         return "unhealthy";
     if (!m_machine.barred.empty())
         return m_machine.barred;
+    if (m_machine.isDataLate && !isLossAccepted)
+        return "its data are further behind than max_lag";
     if (m_machine.data && m_dataRead && !m_dataRead->isWhole)
         return "its copy of the data is not whole";
     // J3: without a master, D8 decides whether a learner stands.
@@ -59,7 +62,8 @@ std::string ElectionEngine::standingRefusal() const
     if (!isLeaseKept())
         return "most voters run an earlier release with a shorter failover_within, and would not "
                "wait for it";
-    return firstStartRefusal();
+    const std::string refusal = isLossAccepted ? std::string() : onlyVoterRefusal();
+    return refusal.empty() ? firstStartRefusal() : refusal;
 }
 
 bool ElectionEngine::mayStand() const
@@ -161,6 +165,8 @@ void ElectionEngine::ask()
 void ElectionEngine::onMessage(const Received &event, const PreVoteReply &message)
 {
     m_highestAnswer = std::max(m_highestAnswer, message.term);
+    if (message.term > m_lossAcceptedInTerm && !m_candidacy)
+        m_lossAcceptedUntil = Instant::min();
     if (isSuspended())
         return onProbeAnswered(event.from.machine, message);
     if (!m_question || message.nonce != m_question->nonce())

@@ -1,5 +1,4 @@
-// Decides whether commits wait for replicas (J1), whether a replica has caught up (J2), and how a
-// machine that lacks the committed writes may vote (J3).
+// Decides whether commits wait for replicas (J1), and whether a replica has caught up (J2).
 
 #include "election/election_engine.h"
 #include "election/quorum.h"
@@ -125,8 +124,8 @@ void ElectionEngine::readBarrier()
 }
 
 /// Whether the replica on machine @p id has every write that was committed before @p since. It must
-/// also have the writes from before the master first heard from that machine's current daemon
-/// process. With asynchronous replication, the replica may be up to `max_lag` behind.
+/// also have the writes from before the master first heard of that machine's current incarnation
+/// and database. With asynchronous replication, the replica may be up to `max_lag` behind.
 ///
 /// Side effect: the master keeps polling the primary's position, which this check needs.
 bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
@@ -148,9 +147,25 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
         return false;
     m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
     const std::optional<DataPosition> barrier
-        = m_mandate->barriers.firstPositionRequestedSince(std::max(since, peer.incarnationSince));
+        = m_mandate->barriers.firstPositionRequestedSince(std::max(since, peer.dataKnownSince));
     return barrier && peer.reached && peer.reached->token == barrier->token
         && (*peer.reached >= *barrier || mayLack(*peer.reached, *barrier));
+}
+
+/// Whether machine @p id has reached, without any tolerance, the first barrier that this master
+/// read for it (J3). That barrier does not expire, so a replica that is steadily behind gets there.
+bool ElectionEngine::hasReachedFirstBarrier(const NodeId &id)
+{
+    const bool isNear = hasCaughtUp(id);
+    Peer &peer = *m_peers.find(id);
+    if (!m_machine.data || peer.isEarlierRelease || mutated(Mutation::LearnerMayLag))
+        return isNear;
+    // A lower barrier replaces it, because Redis may count from 0 again after a restart.
+    const auto barrier = m_mandate->barriers.firstPositionRequestedSince(peer.dataKnownSince);
+    if (!peer.firstBarrier || peer.firstBarrier->token != m_mandate->token
+        || (barrier && barrier < peer.firstBarrier))
+        peer.firstBarrier = barrier;
+    return hears(id) && peer.firstBarrier && peer.hasReached(*peer.firstBarrier);
 }
 
 /// Checks whether changing to the voter set @p next could lose data. Returns the reason why a
@@ -163,11 +178,14 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     const Member *own = next.find(m_self.machine);
     if (own && !own->isWitness && countElectable(next.members()) == 1)
         return {};
-    // The change is safe if the members stay the same and no witness becomes a voter with data.
-    // The master may stop being a witness, though, because it already has every write.
+    // The change is safe if all members keep their roles, with two exceptions. The master may stop
+    // being a witness, because it has every write. A lost replica may become a witness (D4),
+    // because it keeps its data, unlike a machine that the configuration turns into one.
     const auto isNoRisk = [this](const Member &present, const Member &later) {
-        return present.id == later.id
-            && (later.isWitness || !present.isWitness || later.id == m_self.machine);
+        const bool keepsData = !isWitnessByFile(later.id) || mutated(Mutation::WitnessTakesNoData);
+        return present == later
+            || (present.id == later.id
+                && (later.isWitness ? keepsData : later.id == m_self.machine));
     };
     if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
         return {};
@@ -179,7 +197,7 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
         return "the primary has not confirmed yet that commits wait for replicas";
     const Instant since = isSynchronous() ? m_replicationAt : Instant::min();
     const auto isLagging = [&](const NodeId &id) {
-        return !hasCaughtUp(id, since)
+        return isWitnessByFile(id) || !hasCaughtUp(id, since)
             || (id != m_self.machine && m_peers.find(id)->membership.isLearner);
     };
     std::string lagging;
@@ -190,71 +208,6 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     const bool isSafe = lagging.empty() || !isMajority(next, isLagging);
     return isSafe ? std::string()
                   : "too few voters have all committed writes (not up to date: " + lagging + ")";
-}
-
-// ---- Learners (J3)
-
-/// Whether this machine may lack committed writes, and must therefore vote as a learner. Such a
-/// vote counts only in a unanimous election (J3). The result is true for a learner. With
-/// synchronous replication, it is also true for a non-witness voter that has no database.
-/// @param candidateData the candidate's data position. If it is kLossAccepted (`--accept-loss`),
-/// the result is false.
-bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidateData) const
-{
-    if (candidateData == kLossAccepted || mutated(Mutation::LearnerVotes))
-        return false;
-    const Member *own = m_set->find(m_self.machine);
-    return isLearner() || (!m_machine.data && m_set->isSynchronous() && own && !own->isWitness);
-}
-
-/// Whether this machine, as a learner, must refuse to vote for @p candidate. It refuses if:
-/// - The candidate is behind the minimum data position that the voter set requires of a master.
-///   Comparing with the learner's own position is not enough, because its data may be incomplete.
-/// - The candidate runs an earlier release, which would count a learner's vote as a full vote.
-bool ElectionEngine::refusesAsLearner(
-    const NodeId &candidate, const std::optional<DataPosition> &candidateData) const
-{
-    if (!votesAsLearner(candidateData))
-        return false;
-    const Peer *peer = m_peers.find(candidate);
-    return (peer && peer->isEarlierRelease)
-        || candidateData.value_or(DataPosition{}) < m_set->policy().floor;
-}
-
-/// Promotes this machine from learner to full voter once the master confirms that the local replica
-/// has caught up. A master that runs an earlier release never sends that confirmation. In that
-/// case, it is enough that the local replica is replicating from the master.
-void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &heartbeat)
-{
-    if (heartbeat.isCaughtUp)
-        endLearning(master.value() + " has confirmed that the data here have caught up");
-    const Peer *peer = m_peers.find(master);
-    if (!isLearner() || !peer || !peer->isEarlierRelease)
-        return;
-    m_isPositionAsked = true;
-    if (m_dataRead && m_dataRead->isWhole && m_dataRead->isReplicating && peer->service.data
-        && m_dataRead->position.token == peer->service.data->token)
-        endLearning("the data here follow " + master.value());
-}
-
-/// Returns the data position that this machine uses in elections. A learner's data may come from
-/// another cluster (D8). For a learner, the term in the position is therefore set to 0, so that its
-/// data cannot outrank this cluster's data.
-DataPosition ElectionEngine::countedPosition(const DataPosition &position) const
-{
-    const bool isForeignData
-        = m_recovery ? m_isNewMachine && m_recovery->knowsOfMaster() : isLearner();
-    return isForeignData && !mutated(Mutation::BroughtDataCompete)
-        ? DataPosition{Term{}, position.offset}
-        : position;
-}
-
-void ElectionEngine::endLearning(const std::string &why)
-{
-    if (!std::exchange(m_commitment.isLearner, false))
-        return;
-    m_gate.touch();
-    trace([&] { return why + " -> no longer a learner"; });
 }
 
 } // namespace clustd::election

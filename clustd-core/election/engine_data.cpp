@@ -12,6 +12,11 @@ namespace clustd::election {
 /// reads the position from the service, because the positions determine the order of candidates.
 void ElectionEngine::considerData()
 {
+    if (m_isGivingUpData && m_wanted.role == MachineRole::Witness && !mustKeepData()) {
+        SelfChanged witness = m_machine;
+        witness.data.reset();
+        on(witness);
+    }
     // Do not publish the service's data position while a master may still be writing. That is the
     // case while this machine is master or has promised to support a master. A candidate's promise
     // to itself does not count.
@@ -37,11 +42,23 @@ void ElectionEngine::considerData()
     }
 }
 
+/// Whether a reload has turned this machine into a witness, but the cluster still relies on its
+/// data (J2). Its database keeps running, so the data count until the voter set records the new
+/// role.
+bool ElectionEngine::mustKeepData() const
+{
+    const Member *own = m_set ? m_set->find(m_self.machine) : nullptr;
+    return m_wanted.role == MachineRole::Witness && (m_mandate || (own && !own->isWitness))
+        && !mutated(Mutation::WitnessTakesNoData);
+}
+
 void ElectionEngine::on(const DataRead &event)
 {
     if (!m_machine.data)
         return;
     m_dataRead = event;
+    trackDataGeneration(event);
+    reportPosition();
     if (isLeading() && event.isWhole && event.isReplicating
         && event.position.token == m_mandate->token)
         m_mandate->barriers.recordPrimaryPosition(event.position, event.askedAt);
@@ -82,8 +99,13 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
         return std::nullopt;
     if (refusesAsLearner(asker.machine, position))
         return Refusal::OlderData;
-    if (!m_machine.data)
-        return std::nullopt;
+    // A witness has no position to compare, but it knows the floor (J1). The floor does not apply
+    // to a new database (D8).
+    if (!m_machine.data) {
+        const bool isBelowFloor = position && !isUnwritten(*position)
+            && *position < m_set->policy().floor && !mutated(Mutation::WitnessTakesNoData);
+        return isBelowFloor ? std::optional(Refusal::OlderData) : std::nullopt;
+    }
     if (!m_dataRead || (m_dataRead->askedAt < since && !mutated(Mutation::OldReadingCounts)))
         return Refusal::ReadingData;
     const DataPosition local = countedPosition(m_dataRead->position);
@@ -108,7 +130,8 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
     // The candidate's data are older than this machine's. If this machine can be master, refuse the
     // vote, because electing this machine would lose fewer writes. Otherwise, accept a lag of up to
     // max_lag.
-    return position && mayLack(*position, local) && !standingRefusal().empty()
+    return position && m_now >= m_toleratesLagFrom && mayLack(*position, local)
+            && !standingRefusal().empty()
         ? std::nullopt
         : std::optional(Refusal::OlderData);
 }
@@ -144,9 +167,14 @@ std::string ElectionEngine::firstStartRefusal() const
     std::string newer;
     if (!m_wanted.complete || !m_wanted.wanted)
         missing = "a machine of the configuration was never seen, and may have data";
-    for (const NodeId &id : m_wanted.others) {
-        if (isWitnessByFile(id))
-            continue;
+    std::vector<NodeId> holders = m_wanted.others;
+    std::erase_if(holders, [this](const NodeId &id) { return isWitnessByFile(id); });
+    // A voter of the stored set may have data, whatever the configuration says of it (J1).
+    for (const Member &member : m_set->members()) {
+        if (isLearner() && !member.isWitness && !hears(member.id))
+            holders.push_back(member.id);
+    }
+    for (const NodeId &id : holders) {
         const Peer *peer = m_peers.find(id);
         const bool isReachable = peer && hears(id);
         if (isReachable && peer->service.data) {
@@ -248,6 +276,7 @@ void ElectionEngine::on(const LossAccepted &event)
     if (m_mandate || m_candidacy || m_recovery || m_master)
         return;
     m_lossAcceptedUntil = m_calledUntil = event.until;
+    m_lossAcceptedInTerm = kForEver;
     m_question.reset();
     startTurn(0);
 }

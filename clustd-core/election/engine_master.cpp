@@ -60,7 +60,9 @@ void ElectionEngine::sendHeartbeats()
     m_mandate->lease.noteSent(heartbeat.seq, heartbeat.term, m_now);
     for (const Peer &peer : m_peers.all()) {
         Heartbeat own = heartbeat;
-        own.isCaughtUp = peer.membership.isLearner && hasCaughtUp(peer.id);
+        own.isCaughtUp = peer.membership.isLearner && hasReachedFirstBarrier(peer.id);
+        if (own.isCaughtUp)
+            own.caughtUpGeneration = peer.membership.dataGeneration;
         own.asksPosition = m_mandate->barriers.areRequested(m_now);
         own.mayRestart = m_mandate->restartTurn == peer.id;
         own.isResuming = isSuspended();
@@ -99,7 +101,8 @@ void ElectionEngine::renewLease()
 {
     if (!m_mandate->lease.renew(*m_set, m_oldSet.get(), m_now))
         return;
-    m_effects.deadlines.push_back({m_mandate->token, m_mandate->lease.until()});
+    if (!m_mandate->finalCheck)
+        m_effects.deadlines.push_back({m_mandate->token, m_mandate->lease.until()});
     if (!m_mandate->recoverAskers.empty())
         answerRecoverAskers();
 }
@@ -134,6 +137,8 @@ void ElectionEngine::startFencing(const std::string &why)
     m_mandate->phase = Phase::Fencing;
     m_mandate->renewal.reset();
     m_mandate->recoverAskers.clear();
+    if (m_mandate->finalCheck)
+        return; // The service has stopped already.
     notice(EventKind::Fencing, m_self.machine, m_mandate->token,
         m_mandate->suspension ? why + " -> killing the suspended service"
                               : why + " -> stopping by force, lease ends in "
@@ -168,6 +173,8 @@ void ElectionEngine::on(const ServiceStopped &event)
     if (m_mandate->phase == Phase::Stopping
         && !callsSuccessor(m_mandate->handOver->reason, m_isPaused))
         endMandate(std::nullopt, "stopped during a pause");
+    else if (m_mandate->phase == Phase::Stopping && m_mandate->handOver->needsFinalCheck)
+        m_mandate->finalCheck = m_mandate->finalCheck.value_or(FinalCheck{m_now});
     else if (m_mandate->phase == Phase::Stopping)
         endMandate(successor(m_mandate->handOver->to), "handed over");
     else if (m_mandate->phase == Phase::Fencing)
@@ -197,6 +204,21 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
         m_extraTurns = successor ? 2 : 0;
     if (successor)
         m_calledUntil = m_now + m_timing.failoverWithin;
+    const std::optional<HandOver> &handOver = m_mandate->handOver;
+    const bool acceptsLoss = successor && handOver->acceptsLoss && handOver->to == successor;
+    dropMandate();
+    notice(EventKind::Released, m_self.machine, token,
+        why + " -> released up to term " + number(m_term)
+            + (successor ? ", successor " + successor->value() : ""));
+    m_released.note({m_self, m_term});
+    sendToAll(Released{m_self.incarnation, m_term, successor, m_set, {}, acceptsLoss});
+    m_tickAt = m_now; // The next master may be asked for a switchover back.
+}
+
+/// Ends the tenure on this machine, without telling the voters.
+void ElectionEngine::dropMandate()
+{
+    const Term token = m_mandate->token;
     m_mandate.reset();
     if (m_oldSet && !m_provenSet)
         m_provenSet = m_oldSet;
@@ -207,14 +229,7 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
     notice(EventKind::Inactive, m_self.machine, token,
         "all drivers of token " + number(token) + " have stopped");
     m_effects.deadlines.clear(); // A single voter may have renewed its lease earlier in this step.
-    notice(EventKind::Released, m_self.machine, token,
-        why + " -> released up to term " + number(m_term)
-            + (successor ? ", successor " + successor->value() : ""));
-    const ReleasedIncarnation released{m_self, m_term};
-    m_released.note(released);
-    m_promise.forget(released);
-    sendToAll(Released{m_self.incarnation, m_term, successor, m_set});
-    m_tickAt = m_now; // The next master may be asked for a switchover back.
+    m_promise.forget({m_self, m_term});
 }
 
 // ---- M4
@@ -282,15 +297,8 @@ void ElectionEngine::on(const HandOverAsked &event)
 {
     if (isSuspended() && event.reason == HandOverReason::Shutdown && !event.isTrial)
         startFencing("clustd stops");
-    const std::string why = handOverRefusal(event);
-    m_effects.answers.push_back(
-        {event.request, why.empty(), why, why.empty() ? successor(event.to) : std::nullopt});
-    trace([&] {
-        return std::string("hand over (") + toText(event.reason)
-            + "): " + (why.empty() ? "possible -> start" : why + " -> refuse");
-    });
-    if (why.empty() && !event.isTrial)
-        startHandOver(event);
+    if (PendingMove move{event, m_now}; !answerMove(move))
+        m_pendingMoves.push_back(std::move(move));
 }
 
 /// M5: why the role cannot be handed over as asked; empty if it can.
@@ -301,9 +309,12 @@ std::string ElectionEngine::handOverRefusal(const HandOverAsked &asked) const
 }
 
 /// M5: the lease is renewed for as long as the ordinary stop takes.
-void ElectionEngine::startHandOver(const HandOverAsked &asked)
+/// @param checked the successor that judgeMove() has found
+void ElectionEngine::startHandOver(const HandOverAsked &asked, const std::optional<NodeId> &checked)
 {
-    m_mandate->handOver = HandOver{asked.reason, asked.to};
+    const bool isCompared = comparesPositions(asked);
+    m_mandate->handOver = HandOver{asked.reason, isPlanned(asked.reason) ? checked : asked.to,
+        asked.acceptsLoss, isCompared && !mutated(Mutation::MoveWithoutFinalCheck)};
     m_mandate->phase = Phase::Stopping;
     notice(EventKind::Demoting, m_self.machine, m_mandate->token,
         std::string("handover (") + toText(asked.reason) + ")"
@@ -313,6 +324,9 @@ void ElectionEngine::startHandOver(const HandOverAsked &asked)
 
 std::optional<NodeId> ElectionEngine::successor(const std::optional<NodeId> &to) const
 {
+    // M7: the operator's choice stands although the machine's data make it ineligible.
+    if (to && m_mandate && m_mandate->handOver && m_mandate->handOver->acceptsLoss && hears(*to))
+        return to;
     return successorAmong(m_peers, to, 2 * m_timing.heartbeat, m_now);
 }
 

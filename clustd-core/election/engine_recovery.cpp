@@ -60,7 +60,8 @@ void ElectionEngine::tellWhomWeWaitFor()
     if (m_recovery->isBarredFromFirstStart(m_wanted, m_self.machine)) {
         m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
             text
-                + "and this machine has left a cluster, which may still run the service -> it does "
+                + "and this machine has left a cluster or changed its name there. That cluster may "
+                  "still run the service -> this machine does "
                   "not start another cluster. Use 'clustd join' to return, or 'clustd init "
                   "--force' for a new cluster. To start one with this configuration, run 'clustd "
                   "adopt'.",
@@ -146,7 +147,8 @@ void ElectionEngine::concludeRecovery()
     // J3: before the first master there is nothing to catch up with, and D8 compares the data.
     const bool needsData
         = m_machine.data || (m_set->isSynchronous() && !isWitnessByFile(m_self.machine));
-    m_commitment.isLearner = m_isNewMachine && needsData && m_set->epoch().term > Term{};
+    m_commitment.isLearner = !(hasOwnData() && mutated(Mutation::RestoredMachineVotes)) && needsData
+        && m_set->epoch().term > Term{};
     m_freeSince = kNever; // The position that this machine reports may have changed.
     setTerm(std::max(m_term, outcome->state.term), std::nullopt, false,
         "no state file, " + outcome->why);

@@ -98,7 +98,8 @@ bool ElectionEngine::isReadyToVote(const Member &member)
     if (member.id == m_self.machine || isWitnessByFile(member.id)
         || mutated(Mutation::ChangeWithoutData))
         return true;
-    return hasCaughtUp(member.id) && !m_peers.find(member.id)->membership.isLearner;
+    return hasReachedFirstBarrier(member.id) && hasCaughtUp(member.id)
+        && !m_peers.find(member.id)->membership.isLearner;
 }
 
 /// S2, J4: the members that the set should have. A departure comes first, and does not depend on
@@ -187,6 +188,9 @@ void ElectionEngine::considerSetChange()
         return;
     const std::vector<Member> desired = desiredMembers();
     const std::vector<Member> aim = withoutPair(desired);
+    const bool isUnseated = wouldUnseat(m_set->members(), aim, m_self.machine);
+    if (!isUnseated)
+        m_mandate->unseatedSince = kNever;
     // J1: synchronous replication needs three voters, and the configuration of all that are heard.
     const std::optional<bool> agreed = agreedSynchronous();
     const bool isSynchronousDue = !m_set->isSynchronous() && agreed == true && m_set->size() >= 3
@@ -215,25 +219,28 @@ void ElectionEngine::considerSetChange()
         return;
     }
     // J5: a master that is about to lose its vote hands over to the future only voter.
-    const bool isUnseated = wouldUnseat(m_set->members(), aim, m_self.machine);
     HandOverAsked asked;
     asked.reason = HandOverReason::SetChange;
     if (aim.size() == 1)
         asked.to = aim.front().id;
     const Member *heir = asked.to ? m_set->find(*asked.to) : nullptr;
-    const bool canHandOver
-        = isUnseated && (!asked.to || (heir && !heir->isWitness)) && handOverRefusal(asked).empty();
-    if (canHandOver && aim.size() == 1) {
-        startHandOver(asked);
-        return;
+    MoveVerdict move;
+    if (isUnseated && (!asked.to || (heir && !heir->isWitness))) {
+        m_mandate->unseatedSince = std::min(m_mandate->unseatedSince, m_now);
+        asked.waitUntil = m_mandate->unseatedSince + kSuccessorTimeout;
+        move = judgeMove({asked, m_mandate->unseatedSince});
     }
+    if (aim.size() == 1 && move.successor)
+        return startHandOver(asked, move.successor);
+    if (aim.size() == 1 && move.isTemporary && m_now < asked.waitUntil)
+        return;
     if (isAsynchronousDue)
         endSynchronous();
     else if (isSynchronousDue)
         issueSet(m_set->members(), m_set->identity(), {Replication::Synchronous},
             "replication is synchronous");
-    else if (!stepTowards(aim) && canHandOver)
-        startHandOver(asked);
+    else if (!stepTowards(aim) && move.successor)
+        startHandOver(asked, move.successor);
 }
 
 /// Issues a set that is one change nearer to @p aim. Returns false if no step is safe now.

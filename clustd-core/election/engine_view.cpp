@@ -35,7 +35,8 @@ NodeStatus ElectionEngine::ownStatus() const
     status.paused = m_isPaused;
     status.membership = Membership{isLearner(), m_machine.isDeparting,
         m_machine.data ? std::optional(m_machine.data->isSynchronous) : std::nullopt,
-        plannedRestart()};
+        plannedRestart(), m_commitment.dataGeneration, m_promise.isStartingUp(m_now),
+        !status.eligible && m_master && standingRefusal(true).empty()};
     status.set = m_set;
     // Who is master speaks with each heartbeat all the same.
     status.pace = Pace{m_timing.heartbeat, m_timing.promise};
@@ -94,7 +95,12 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
         peer->ownPromise = *message.quiet * 2;
     peer->isEligible = message.eligible;
     peer->isEarlierRelease = !message.membership;
-    peer->membership = message.membership.value_or(Membership{});
+    peer->isInMaintenance = message.state == "maintenance";
+    const Membership before
+        = std::exchange(peer->membership, message.membership.value_or(Membership{}));
+    if (before.dataGeneration != peer->membership.dataGeneration
+        || before.wantsSynchronous.has_value() != peer->membership.wantsSynchronous.has_value())
+        peer->forgetData(m_now);
     applyReservation(*peer);
     peer->priority = message.priority;
     peer->service = message.service;
@@ -163,7 +169,7 @@ Situation ElectionEngine::situation() const
         m_master ? std::optional(m_master->machine) : std::nullopt, m_gate.isWriting(),
         m_mandate ? m_mandate->lease.until() : kNever, aloneSince(), masterToken(),
         !m_master && m_set && m_machine.service.origin != 0 && !rivalsText().empty(), m_commitRule,
-        areCommitsProtected(), mayRestart()};
+        areCommitsProtected(), mayRestart(), m_isGivingUpData};
 }
 
 Term ElectionEngine::masterToken() const

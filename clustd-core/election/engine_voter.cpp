@@ -142,6 +142,8 @@ void ElectionEngine::answerRequest(
     m_freedBy.reset();
     if (!mutated(Mutation::VoteMakesNoPromise))
         promiseTo(from, message.term, message.promise);
+    if (beginsNewDatabase(message.data))
+        endLearning("the cluster begins with a new database");
     send(from, VoteReply{message.term, true, std::nullopt, m_set, votesAsLearner(message.data)});
 }
 
@@ -215,7 +217,6 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     m_alarms.compareTimes(
         m_self.machine, m_timing.promise, from.machine, message.promise, m_term, m_effects.notices);
     acknowledge(from, message);
-    m_isPositionAsked = m_isPositionAsked || message.asksPosition;
     m_hasRestartTurn = message.mayRestart;
     considerCaughtUp(from.machine, message);
     // The status goes along with the acknowledgement: one packet and one wake-up at both ends, and
@@ -249,15 +250,35 @@ bool ElectionEngine::isPromiseStored() const
 void ElectionEngine::acknowledge(const NodeIncarnation &to, const Heartbeat &heartbeat)
 {
     HeartbeatAck ack{heartbeat.term, heartbeat.seq, true, durableSet()};
-    if (heartbeat.asksPosition && m_machine.data && m_dataRead && m_dataRead->isWhole
-        && m_dataRead->isReplicating)
-        ack.data = m_dataRead->position;
+    m_positionAck.reset();
+    if (heartbeat.asksPosition && m_machine.data) {
+        ack.data = replicatedPosition();
+        m_positionAck = ack;
+        m_effects.isDataWanted = true;
+    }
     // It says that this machine knows the term and keeps the promise; nothing else in it is new, so
     // other writes do not hold it up.
     if (isDurable(heartbeat.term) && isPromiseStored())
         sendNow(to, std::move(ack));
     else
         send(to, std::move(ack));
+}
+
+std::optional<DataPosition> ElectionEngine::replicatedPosition() const
+{
+    return m_dataRead && m_dataRead->isWhole && m_dataRead->isReplicating
+        ? std::optional(m_dataRead->position)
+        : std::nullopt;
+}
+
+/// Repeats the last acknowledgement with a newer position, because the service may be down while
+/// the master waits for it (M8). For the lease, this is merely a duplicate.
+void ElectionEngine::reportPosition()
+{
+    if (!m_positionAck || !m_master || m_mandate || m_positionAck->data == replicatedPosition())
+        return;
+    m_positionAck->data = replicatedPosition();
+    send(*m_master, *m_positionAck);
 }
 
 void ElectionEngine::refuseHeartbeat(
@@ -348,6 +369,12 @@ void ElectionEngine::takeIn(
 void ElectionEngine::onMessage(const Received &event, const Released &message)
 {
     takeIn({{event.from.machine, message.incarnation}, message.upTo}, message.successor, false);
+    // M7: the operator's consent covers only the election that follows this release.
+    if (message.acceptsLoss && message.successor == m_self.machine && message.upTo >= m_term
+        && !m_master && !m_candidacy) {
+        m_lossAcceptedUntil = m_calledUntil;
+        m_lossAcceptedInTerm = message.upTo;
+    }
 }
 
 void ElectionEngine::setTerm(

@@ -3,6 +3,7 @@
 #include "election/barriers.h"
 #include "election/effects.h"
 #include "election/lease.h"
+#include "election/planned_move.h"
 #include "election/vote_tally.h"
 
 #include <optional>
@@ -15,7 +16,9 @@ namespace clustd::election {
 struct HandOver
 {
     HandOverReason reason = HandOverReason::Switchover;
-    std::optional<NodeId> to; ///< The machine asked for
+    std::optional<NodeId> to; ///< The machine asked for, or the one whose position was checked
+    bool acceptsLoss = false; ///< M7
+    bool needsFinalCheck = false; ///< M8
 };
 
 /// M4: the mandate is being renewed under a higher number, with the lease of the old one.
@@ -66,6 +69,8 @@ struct Mandate
     Lease lease;
     std::optional<Renewal> renewal;
     std::optional<HandOver> handOver;
+    std::optional<FinalCheck> finalCheck; ///< M8: the service has stopped already.
+    Instant unseatedSince = kNever; ///< S2: since when the master has been due to leave the set.
     std::optional<Suspension> suspension; ///< It stays set while a suspended service is killed.
     bool isReissueDue = false; ///< S2: a set of a former master goes round
     bool isReassertDue = false; ///< A machine is heard again: announce the service anew

@@ -27,7 +27,10 @@ struct Peer
     Instant damagedAt = Instant::min(); ///< The peer's last message with an absurd term
     Instant foreignAt = Instant::min(); ///< S6: its last message from another cluster
     SharedVoterSet held; ///< S2: the set that its last acknowledgement said it holds
-    Instant incarnationSince = Instant::min(); ///< When `incarnation` was first heard.
+    /// When its incarnation and the generation of its data were first heard of.
+    Instant dataKnownSince = Instant::min();
+    std::optional<DataPosition> firstBarrier; ///< J3: the first one read since `dataKnownSince`.
+    bool isInMaintenance = false; ///< From its last status.
     Membership membership; ///< From its last status.
     bool isEarlierRelease = false; ///< Its status had no Membership.
     std::optional<DataPosition> reached; ///< J2: from its last acknowledgement.
@@ -42,6 +45,18 @@ struct Peer
     [[nodiscard]] Instant lastSign() const
     {
         return std::max(heardAt + slowness, quietUntil.value_or(heardAt));
+    }
+    /// Whether its replica has the master's history up to @p position.
+    [[nodiscard]] bool hasReached(const DataPosition &position) const
+    {
+        return reached && reached->token == position.token && *reached >= position;
+    }
+    /// Forgets how far its data reach, because it may have other data from @p now on.
+    void forgetData(Instant now)
+    {
+        dataKnownSince = now;
+        firstBarrier.reset();
+        reached.reset();
     }
     /// Nothing is known to be missing there.
     [[nodiscard]] bool canServe() const { return service.lastRun != LastRun::CannotStart; }

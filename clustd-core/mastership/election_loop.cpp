@@ -98,6 +98,8 @@ void ElectionLoop::carryOut(const election::Effects &effects)
         Q_EMIT answered(answer);
     if (effects.approval)
         Q_EMIT approvalDecided(*effects.approval);
+    if (effects.moveCancelled)
+        Q_EMIT moveCancelled(QString::fromStdString(*effects.moveCancelled));
     for (const election::Notice &notice : effects.notices)
         Q_EMIT noticed(notice);
     if (effects.foreignState && !std::exchange(m_isStateForeign, true))

@@ -48,6 +48,8 @@ Q_SIGNALS:
     void dataWanted();
     void answered(const clustd::election::Answer &answer);
     void approvalDecided(const clustd::election::Approval &approval);
+    /// M8: see Effects::moveCancelled.
+    void moveCancelled(const QString &why);
     void noticed(const clustd::election::Notice &notice);
     /// S6: the stored state is to be set aside, and this incarnation to end; see Effects.
     void stateForeign(const QString &why);

@@ -69,6 +69,7 @@ election::SelfChanged MastershipPolicy::self() const
     self.unhealthy = m_service.isFailing();
     self.priority = m_settings.priority;
     self.data = m_settings.data;
+    self.isDataLate = m_settings.isDataLate;
     self.isDeparting = m_settings.isDeparting;
     self.isRestartDue = m_settings.isRestartDue;
     // The guard must confirm the plan before a thaw.
@@ -87,8 +88,6 @@ election::SelfChanged MastershipPolicy::self() const
         self.barred = "the guard does not accept the fence plan";
     else if (!m_storageTrouble.empty())
         self.barred = "its state directory is not writable";
-    else if (m_settings.isDataLate)
-        self.barred = "its data are further behind than max_lag";
     else if (m_settings.isDataDue)
         self.barred = "it is changing over to other data";
     else if (m_settings.lacksDrivers)

@@ -118,15 +118,8 @@ void PolicyLoop::carryOut(const Actions &actions)
             break;
         }
     }
-    for (const HandOverWanted &wanted : actions.handOvers) {
-        if (wanted.reason != HandOverReason::Failback)
-            ask(wanted);
-        else if (m_whenReady.empty()) // Else it comes again.
-            whenReadyToStop([this, wanted] {
-                if (!m_policy.isUnconfirmed())
-                    ask(wanted);
-            });
-    }
+    for (const HandOverWanted &wanted : actions.handOvers)
+        ask(wanted);
     if (actions.wakeAt == kNever) {
         m_wake.stop();
     } else {
@@ -142,28 +135,45 @@ void PolicyLoop::ask(const HandOverWanted &wanted)
             Q_EMIT movingRole(wanted.reason, *wanted.to);
         tell(HandOverAnswered{wanted.reason, wanted.to, answer.accepted, answer.why});
     };
-    m_election.feed(m_handOvers.ask({0, wanted.reason, wanted.to}, then));
+    const election::HandOverAsked asked{0, wanted.reason, wanted.to};
+    if (!isPlanned(wanted.reason))
+        return m_election.feed(m_handOvers.ask(asked, then));
+    if (std::exchange(m_isAutomaticMovePending, true))
+        return; // The policy asks again.
+    prepareAndOrder(
+        asked, election::kSuccessorTimeout, [this, then](const election::Answer &answer) {
+            m_isAutomaticMovePending = false;
+            then(answer);
+        });
 }
 
-void PolicyLoop::askHandOver(election::HandOverAsked asked, HandOvers::Then then)
+void PolicyLoop::askHandOver(
+    election::HandOverAsked asked, const HandOvers::Then &then, Duration timeout)
 {
     asked.byPerson = true;
-    if (asked.isTrial) {
-        order(asked, then);
-        return;
-    }
+    if (asked.isTrial)
+        order(asked, timeout, then);
+    else
+        prepareAndOrder(asked, timeout, then);
+}
+
+/// Lets the drivers prepare their stop, but only if the election would accept the handover.
+void PolicyLoop::prepareAndOrder(
+    const election::HandOverAsked &asked, Duration timeout, const HandOvers::Then &then)
+{
     election::HandOverAsked trial = asked;
     trial.isTrial = true;
-    order(trial, [this, asked, then](const election::Answer &answer) {
+    order(trial, timeout, [this, asked, timeout, then](const election::Answer &answer) {
         if (answer.accepted)
-            whenReadyToStop([this, asked, then] { order(asked, then); });
+            whenReadyToStop([this, asked, timeout, then] { order(asked, timeout, then); });
         else
             then(answer);
     });
 }
 
-void PolicyLoop::order(const election::HandOverAsked &asked, const HandOvers::Then &then)
+void PolicyLoop::order(election::HandOverAsked asked, Duration timeout, const HandOvers::Then &then)
 {
+    asked.waitUntil = m_clock.now() + timeout;
     // After a stall a majority is heard before anything is begun, for a person too; only to leave
     // is never too early.
     if (m_policy.isUnconfirmed() && asked.reason != HandOverReason::Shutdown) {

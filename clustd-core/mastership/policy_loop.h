@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/planned_move.h"
 #include "mastership/hand_overs.h"
 #include "mastership/mastership_policy.h"
 #include "util/clock.h"
@@ -32,7 +33,9 @@ public:
     /// In order; what is told while another event is under way comes after it.
     void tell(PolicyEvent event);
     /// A person's word. @p then is called once.
-    void askHandOver(election::HandOverAsked asked, HandOvers::Then then);
+    /// @param timeout how long the election may wait for a successor to become ready (M7)
+    void askHandOver(election::HandOverAsked asked, const HandOvers::Then &then,
+        Duration timeout = election::kSuccessorTimeout);
 
     [[nodiscard]] const MastershipPolicy &policy() const { return m_policy; }
 
@@ -51,7 +54,9 @@ private:
     void onStepped();
     void carryOut(const Actions &actions);
     void ask(const HandOverWanted &wanted);
-    void order(const election::HandOverAsked &asked, const HandOvers::Then &then);
+    void prepareAndOrder(
+        const election::HandOverAsked &asked, Duration timeout, const HandOvers::Then &then);
+    void order(election::HandOverAsked asked, Duration timeout, const HandOvers::Then &then);
     void whenReadyToStop(const std::function<void()> &next);
     void onReadyToStop();
 
@@ -61,6 +66,7 @@ private:
     const Clock &m_clock;
     HandOvers m_handOvers;
     std::deque<PolicyEvent> m_queue;
+    bool m_isAutomaticMovePending = false;
     bool m_isStepping = false;
     election::Phase m_lastPhase = election::Phase::None;
     QTimer m_wake;

@@ -34,6 +34,8 @@ public:
     void noteActive(const QString &machine, Term term);
     /// The service did not work on @p machine, which is another one.
     void noteFailure(const QString &machine, const QString &why);
+    /// The master has called the move off, and will serve again (M8).
+    void noteCancelled(const QString &why) { m_failure = why; }
     /// This machine is active with the mandate @p token. Where nobody has said yet why the other
     /// one is not, that is awaited for a moment.
     void noteActiveHere(Term token, Instant now);

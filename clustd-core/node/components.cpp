@@ -100,8 +100,8 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , nearMiss(self.config.timing)
     , pause(self, persistentSettings, peers, election, policy, events)
     , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig))
-    , role({self, peers, explanations, persistentSettings, suitability, failures, change, events,
-          election, policy})
+    , role({self, peers, explanations, persistentSettings, failures, change, events, election,
+          policy})
     , membershipChangeApprovals(self, rollout, election, control)
     , membership({clusterViewSources, explanations, alarms, membershipChangeApprovals, role})
     , joining(self, mesh, events, membershipChangeApprovals, setup)

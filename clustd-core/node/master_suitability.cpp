@@ -25,7 +25,7 @@ mastership::RoleSettings MasterSuitability::now() const
     result.data = election::DataRules{
         data->isSynchronous, data->candidateLagBytesMax, dataDirectoryHash(*driver)};
     const std::vector<control::DriverRow> drivers = m_services.drivers();
-    result.isDataLate = !m_isSynchronous && m_self.clock.now() >= m_dataLossAcceptedUntil
+    result.isDataLate = !m_isSynchronous
         && std::any_of(drivers.begin(), drivers.end(),
             [](const control::DriverRow &one) { return one.isLate; });
     return result;

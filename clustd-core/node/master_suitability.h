@@ -40,9 +40,6 @@ public:
     /// Sets whether replication is synchronous. The value comes from the committed voter set, not
     /// from the local configuration (rule J1).
     bool setSynchronous(bool isSynchronous);
-    /// Allows this machine to be a candidate until the given time, even if its replica lags too far
-    /// behind. Call it when an operator has accepted the data loss (rule D6).
-    void acceptDataLossUntil(Instant until) { m_dataLossAcceptedUntil = until; }
 
 private:
     const OwnMachine &m_self;
@@ -52,7 +49,6 @@ private:
     bool m_isElectionDueForNewDatabase = false;
     bool m_isDatabaseRestartPending = false;
     bool m_isSynchronous = false;
-    Instant m_dataLossAcceptedUntil = Instant::min();
 };
 
 } // namespace clustd::node

@@ -41,7 +41,8 @@ void ReplicationTopologySender::tell()
 {
     // Return early if this machine runs no driver that replicates data, because building the
     // topology is expensive.
-    if (m_self.isWitness() || m_self.dataDriver() == nullptr)
+    const election::Situation situation = m_election.situation();
+    if ((m_self.isWitness() && !situation.isGivingUpData) || m_self.dataDriver() == nullptr)
         return;
     const election::View view = m_election.view();
     if (!view.master || !view.set)
@@ -55,7 +56,6 @@ void ReplicationTopologySender::tell()
         if (peer.id == master)
             topology.host = peer.uri.host();
     }
-    const election::Situation situation = m_election.situation();
     topology.fencingToken = situation.masterToken;
     topology.reportApprovedForCommitAlone = situation.aloneSince;
     topology.didOperatorChooseMasterDatabase = m_hasSeenConflictingDatabases;
@@ -76,9 +76,10 @@ void ReplicationTopologySender::tell()
     }
     if (!hasData)
         return;
-    const election::WantedMembers members = wantedMachines(m_self, m_mesh.roster()).wanted;
-    if (!members)
-        return;
+    // A replica must follow the master even while the configuration files contradict each other.
+    mesh::Mesh::Roster roster = m_mesh.roster();
+    roster.complete = true;
+    const election::WantedMembers members = wantedMachines(m_self, roster).wanted;
     // List the machines that hold data. Take the roles from the configuration, not from the voter
     // set. The voter set temporarily marks a machine as a witness while its replica is unavailable
     // (rule D4), but that machine must stay in this list.

@@ -2,6 +2,7 @@
 
 #include "control/event_names.h"
 #include "node/node_text.h"
+#include "util/log_categories.h"
 
 #include <QCborArray>
 
@@ -25,6 +26,8 @@ RoleRequests::RoleRequests(const Collaborators &parts)
     });
     connect(&parts.events.journal(), &storage::Journal::grown, this,
         &RoleRequests::recordAnySuccessorFailure);
+    connect(&parts.election, &mastership::ElectionLoop::moveCancelled, this,
+        &RoleRequests::handleCancelledMove);
 }
 
 // ---- switchover
@@ -59,6 +62,7 @@ void RoleRequests::startSwitchoverAsMaster(
         return;
     election::HandOverAsked handOver{0, HandOverReason::Switchover, to};
     handOver.isTrial = request.dryRun;
+    handOver.acceptsLoss = request.acceptsLoss;
     if (request.dryRun) {
         m_collaborators.policy.askHandOver(
             handOver, [this, self, to, reply](const election::Answer &answer) {
@@ -78,19 +82,44 @@ void RoleRequests::startSwitchoverAsMaster(
         : Instant::max();
     m_pendingSwitchover.begin({std::move(reply), self, request.to, giveUpAt, token,
         m_collaborators.events.journal().lastSeq()});
+    // A patient client lets the master wait out the quiet start (V3) of a restarted successor.
+    const Duration timeout = std::clamp<Duration>(std::chrono::milliseconds(request.waitMs) / 2,
+        election::kSuccessorTimeout,
+        2 * election::kSuccessorTimeout + m_collaborators.self.config.timing.promise);
     m_collaborators.policy.askHandOver(
-        handOver, [this, to, request](const election::Answer &answer) {
+        handOver,
+        [this, to, request](const election::Answer &answer) {
             if (!answer.accepted)
                 return m_pendingSwitchover.fail(
                     u"refused"_s, m_collaborators.explanations.noHandOver(answer.why, to));
             // Record the switchover request only once it has been accepted, but before the events
             // that the switchover causes.
             m_collaborators.masterChangeTracker.noteOrder(request.asker, request.reason);
-            m_collaborators.events.record(EventKind::SwitchoverRequested,
-                {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}});
+            recordSwitchoverRequest(request);
             if (request.waitMs <= 0)
                 m_pendingSwitchover.finishUnseen();
-        });
+        },
+        timeout);
+}
+
+void RoleRequests::recordSwitchoverRequest(const serving::SwitchoverRequest &request)
+{
+    QCborMap detail{{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}};
+    if (request.acceptsLoss)
+        detail[u"accept_loss"_s] = true;
+    m_collaborators.events.record(EventKind::SwitchoverRequested, detail);
+}
+
+/// The successor stayed behind after the service had stopped, so this machine must serve again
+/// (M8). That cancels the command that asked for the move.
+void RoleRequests::handleCancelledMove(const QString &why)
+{
+    qCWarning(lcElection).noquote()
+        << why << "-> the move is called off, and this machine serves again";
+    m_pendingSwitchover.noteCancelled(why);
+    if (m_collaborators.settings.isInMaintenance())
+        setMaintenance({false, {}, std::nullopt, u"the move was called off: "_s + why, {}, false},
+            [](const auto &) {});
 }
 
 /// Refuses the switchover and returns true if the target machine or a majority of the voters is
@@ -145,14 +174,10 @@ void RoleRequests::campaignAcceptingDataLoss(
     const Instant now = m_collaborators.self.clock.now();
     const Instant until
         = now + kFailoverPeriods * m_collaborators.self.config.timing.failoverWithin;
-    m_collaborators.suitability.acceptDataLossUntil(until);
-    m_collaborators.events.record(EventKind::SwitchoverRequested,
-        {{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason},
-            {u"accept_loss"_s, true}});
+    recordSwitchoverRequest(request);
     m_pendingSwitchover.begin(
         {std::move(reply), {}, request.to, now + std::chrono::milliseconds(request.waitMs), {},
             m_collaborators.events.journal().lastSeq()});
-    m_collaborators.policy.tell(m_collaborators.suitability.now());
     m_collaborators.election.feed(election::LossAccepted{until});
     if (request.waitMs <= 0)
         m_pendingSwitchover.finishUnseen();

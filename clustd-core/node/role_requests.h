@@ -21,7 +21,6 @@ public:
         const Peers &peers;
         const Explanations &explanations;
         PersistentSettings &settings;
-        MasterSuitability &suitability;
         ServiceFailureTracker &failureTracker;
         MasterChangeTracker &masterChangeTracker;
         EventLog &events;
@@ -50,6 +49,8 @@ private:
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
     void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    void recordSwitchoverRequest(const serving::SwitchoverRequest &request);
+    void handleCancelledMove(const QString &why);
     void recordAnySuccessorFailure();
 
     Collaborators m_collaborators;

@@ -65,6 +65,10 @@ CborBytes cbor(const election::Membership &membership)
         entries.emplace_back("synchronous", *membership.wantsSynchronous);
     addFlag(entries, "restart_waits", membership.restart == election::PlannedRestart::Waiting);
     addFlag(entries, "restarting", membership.restart == election::PlannedRestart::UnderWay);
+    if (membership.dataGeneration != 0)
+        entries.emplace_back("generation", u(membership.dataGeneration));
+    addFlag(entries, "quiet_start", membership.isInQuietStart);
+    addFlag(entries, "lacks_writes", membership.lacksOnlyWrites);
     return CborBytes::map(std::move(entries));
 }
 CborBytes cbor(const SharedVoterSet &set)
@@ -133,6 +137,8 @@ CborBytes toMap(const Heartbeat &m)
     addFlag(entries, "caught_up", m.isCaughtUp);
     addFlag(entries, "may_restart", m.mayRestart);
     addFlag(entries, "resuming", m.isResuming);
+    if (m.caughtUpGeneration)
+        entries.emplace_back("generation", u(*m.caughtUpGeneration));
     return CborBytes::map(std::move(entries));
 }
 CborBytes toMap(const HeartbeatAck &m)
@@ -181,6 +187,7 @@ CborBytes toMap(const election::Released &m)
         entries.emplace_back("end",
             CborBytes::map({{"cause", end->cause}, {"by", end->by}, {"reason", end->reason},
                 {"unserved_us", micros(end->unserved)}}));
+    addFlag(entries, "accept_loss", m.acceptsLoss);
     return CborBytes::map(std::move(entries));
 }
 CborBytes toMap(const Recover &m)
@@ -410,6 +417,10 @@ public:
         check(fields.isOk());
         return policy;
     }
+    std::optional<std::uint64_t> generation()
+    {
+        return has("generation") ? std::optional(u("generation")) : std::nullopt;
+    }
     std::optional<election::Membership> membership()
     {
         const CborItem item = m_map.find("membership");
@@ -423,6 +434,9 @@ public:
             membership.restart = election::PlannedRestart::UnderWay;
         else if (fields.flag("restart_waits"))
             membership.restart = election::PlannedRestart::Waiting;
+        membership.dataGeneration = fields.generation().value_or(0);
+        membership.isInQuietStart = fields.flag("quiet_start");
+        membership.lacksOnlyWrites = fields.flag("lacks_writes");
         check(fields.isOk());
         return membership;
     }
@@ -510,7 +524,7 @@ std::optional<Content> message(std::string_view name, Fields &f)
 {
     if (name == "heartbeat")
         return Heartbeat{f.term(), f.u("seq"), f.set(), f.promise(), f.flag("asks_position"),
-            f.flag("caught_up"), f.flag("may_restart"), f.flag("resuming")};
+            f.flag("caught_up"), f.flag("may_restart"), f.flag("resuming"), f.generation()};
     if (name == "heartbeat-ack")
         return HeartbeatAck{f.term(), f.u("seq"), f.b("ok"), f.set(), f.data()};
     if (name == "pre-vote")
@@ -524,7 +538,7 @@ std::optional<Content> message(std::string_view name, Fields &f)
         return VoteReply{f.term(), f.b("granted"), f.why(), f.set(), f.flag("learner")};
     if (name == "released")
         return election::Released{Incarnation{f.u("incarnation")}, f.upTo("up_to"),
-            f.id("successor"), f.set(), f.mandateEnd()};
+            f.id("successor"), f.set(), f.mandateEnd(), f.flag("accept_loss")};
     if (name == "recover")
         return Recover{f.u("nonce")};
     if (name == "recover-reply")

@@ -144,8 +144,8 @@ Command switchoverCommand()
                 u"10m). Use 0 to return at once."_s,
                 u"TIME"_s},
             {u"accept-loss"_s,
-                u"Promote the --to machine even though it is behind, if no master can be elected "
-                u"because the newest data is unavailable. Transactions that the machine lacks "
+                u"Promote the --to machine even though it is behind, whether or not there is a "
+                u"master. Transactions that the machine lacks "
                 u"are lost."_s},
             {u"dry-run"_s, u"Show what would happen without switching over."_s}, ifNeededOption()},
         .run = executeSwitchover};

@@ -379,6 +379,8 @@ private Q_SLOTS:
             story.runFor(2 * kWithin); // Until all have a copy
             story.machine(n1).handOver(
                 story.machine(to).id(), election::HandOverReason::Switchover);
+            // The service keeps running while the master checks the successor (M7).
+            QVERIFY(story.runUntil([&] { return !story.machine(n1).answers().empty(); }, kWithin));
             const Duration took = story.untilAnotherThan(n1);
             QCOMPARE(story.master(), std::optional(to));
             QVERIFY(took < story.plan().serviceStopMax + story.plan().timing.heartbeat);

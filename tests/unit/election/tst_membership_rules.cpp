@@ -25,7 +25,7 @@ ElectionByHand::Setup storedWith(std::vector<Member> members, SetPolicy policy)
 void configureDatabase(ElectionByHand &hand, bool wantsSynchronous)
 {
     SelfChanged machine;
-    machine.data = DataRules{wantsSynchronous, 10};
+    machine.data = DataRules{wantsSynchronous, 10, 1};
     hand.step(machine);
 }
 
@@ -135,25 +135,24 @@ private Q_SLOTS:
         hand.wakeUntil(1300ms);
         hand.status(node("n2"));
         hand.step(DataRead{{Term{3}, 500}, true, hand.at(hand.now())});
+        hand.persisted();
         QVERIFY(!isPreVoteGranted(hand, {Term{3}, 500}));
         QVERIFY(isPreVoteGranted(hand, {Term{3}, 501}));
     }
 
-    void onlyAnEmptyStateDirectoryMakesALearner_data()
+    void everyLostVoteMakesALearner_data()
     {
         QTest::addColumn<bool>("hasCommitment");
         QTest::addColumn<bool>("wasLearner");
-        QTest::addColumn<bool>("isLearner");
-        QTest::newRow("a new host") << false << false << true;
-        QTest::newRow("only the vote was deleted") << true << false << false;
-        QTest::newRow("the vote of a learner was deleted") << true << true << true;
+        QTest::newRow("a new host") << false << false;
+        QTest::newRow("only the vote was deleted") << true << false;
+        QTest::newRow("the vote of a learner was deleted") << true << true;
     }
 
-    void onlyAnEmptyStateDirectoryMakesALearner()
+    void everyLostVoteMakesALearner()
     {
         QFETCH(bool, hasCommitment);
         QFETCH(bool, wasLearner);
-        QFETCH(bool, isLearner);
         ElectionByHand::Setup setup;
         setup.hasFile = false;
         if (hasCommitment)
@@ -162,7 +161,7 @@ private Q_SLOTS:
         configureDatabase(hand, true);
         recoverFrom(hand, {"n2", "n3"});
         QVERIFY(hand.file());
-        QCOMPARE(hand.file()->commitment.isLearner, isLearner);
+        QVERIFY(hand.file()->commitment.isLearner);
     }
 
     void aLearnerStaysOneUntilTheMasterSaysThatItHasCaughtUp()
@@ -178,6 +177,40 @@ private Q_SLOTS:
         hand.tell(node("n2"), heartbeat);
         hand.persisted();
         QVERIFY(!hand.file()->commitment.isLearner);
+    }
+
+    void aReplacedDatabaseMakesALearnerUntilThatGenerationHasCaughtUp()
+    {
+        ElectionByHand hand(storedWith(voters({"n1", "n2", "n3"}), {}));
+        configureDatabase(hand, true);
+        const auto isLearnerAfterReading = [&hand](std::uint64_t generation) {
+            hand.step(DataRead{{Term{3}, 500}, true, hand.at(hand.now()), 1, true, generation});
+            hand.persisted();
+            return hand.file()->commitment.isLearner;
+        };
+        QVERIFY(!isLearnerAfterReading(7));
+        QVERIFY(isLearnerAfterReading(8));
+
+        Heartbeat heartbeat{Term{5}, 1, hand.set};
+        heartbeat.isCaughtUp = true;
+        heartbeat.caughtUpGeneration = 7;
+        hand.tell(node("n2"), heartbeat);
+        QVERIFY(!hand.view().learners.empty());
+        heartbeat.caughtUpGeneration = 8;
+        hand.tell(node("n2"), heartbeat);
+        QVERIFY(!isLearnerAfterReading(8));
+    }
+
+    void aWitnessKeepsTheFloorExceptForANewDatabase()
+    {
+        const DataPosition floor{Term{3}, 500};
+        std::vector<Member> members = voters({"n1", "n2", "n3"});
+        members.front().isWitness = true;
+        ElectionByHand hand(storedWith(members, {Replication::Asynchronous, floor}));
+        hand.wakeUntil(1300ms);
+        QVERIFY(!isPreVoteGranted(hand, {Term{3}, 499}));
+        QVERIFY(isPreVoteGranted(hand, floor));
+        QVERIFY(isPreVoteGranted(hand, {Term{}, 20}));
     }
 
     void theOnlyVoterIsReplacedByAdoptionWithAHigherTerm()

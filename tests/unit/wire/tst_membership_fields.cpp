@@ -38,6 +38,12 @@ private Q_SLOTS:
         const Heartbeat heartbeat = transmitted(Heartbeat{Term{2}, 1, set, {}, true, false, true});
         QVERIFY(heartbeat.asksPosition && !heartbeat.isCaughtUp && heartbeat.mayRestart);
         QVERIFY(transmitted(Heartbeat{Term{2}, 1, set, {}, false, true}).isCaughtUp);
+        QVERIFY(!heartbeat.caughtUpGeneration);
+        QVERIFY(transmitted(Heartbeat{Term{2}, 1, set, {}, false, true, false, false, 0})
+                    .caughtUpGeneration
+            == 0U);
+        QVERIFY(transmitted(Released{Incarnation{1}, Term{2}, NodeId{"n1"}, set, {}, true})
+                    .acceptsLoss);
         const DataPosition position{Term{2}, 77};
         QVERIFY(transmitted(HeartbeatAck{Term{2}, 1, true, set, position}).data == position);
         QVERIFY(transmitted(PreVoteReply{1, Term{2}, true, {}, {}, set, true}).isLearner);
@@ -49,8 +55,8 @@ private Q_SLOTS:
         wire::NodeStatusMessage message;
         QVERIFY(!transmitted(message).status.membership);
         for (const Membership &membership :
-            {Membership{}, Membership{true, false, false, PlannedRestart::Waiting},
-                Membership{false, true, true, PlannedRestart::UnderWay}}) {
+            {Membership{}, Membership{true, false, false, PlannedRestart::Waiting, 3, true, false},
+                Membership{false, true, true, PlannedRestart::UnderWay, 0, false, true}}) {
             message.status.membership = membership;
             QVERIFY(transmitted(message).status.membership == membership);
         }

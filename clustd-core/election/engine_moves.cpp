@@ -1,0 +1,222 @@
+// Checks a planned move before the service stops (M7), and again afterwards (M8).
+
+#include "election/election_engine.h"
+#include "election/hand_over.h"
+#include "election/set_change.h"
+
+#include <algorithm>
+
+namespace clustd::election {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+/// How long only the first machine in the ranking may be the successor. Without this time, the
+/// replica that answers first would win over the preferred one.
+constexpr Duration kPreferredSuccessorTimeout = 1s;
+/// How much longer a master that must serve again keeps its lease while its database is starting.
+constexpr Duration kOwnDatabaseTimeout = 10s;
+/// How long no automatic move begins after one was called off, because each costs downtime.
+constexpr Duration kCancelledMoveBackoff = 1min;
+
+std::string acceptLossRemedy(const NodeId &successor)
+{
+    return "; repair the replication, or discard what it lacks with 'clustd switchover --to "
+        + successor.value() + " --accept-loss'";
+}
+
+/// Returns why @p peer may lack writes up to @p position, or an empty string if it has them all.
+std::string missingWrites(const Peer &peer, const DataPosition &position)
+{
+    if (peer.hasReached(position))
+        return {};
+    if (!peer.reached || peer.reached->token != position.token)
+        return peer.id.value() + " is not replicating from the master";
+    return peer.id.value() + " is behind the master (position "
+        + std::to_string(peer.reached->offset) + " of " + std::to_string(position.offset) + ")";
+}
+
+} // namespace
+
+// ---- Before the stop (M7)
+
+/// A failing service may be unable to report its position, and must be able to move nevertheless.
+bool ElectionEngine::comparesPositions(const HandOverAsked &request) const
+{
+    return isPlanned(request.reason) && m_machine.data && !request.acceptsLoss
+        && !m_machine.unhealthy;
+}
+
+/// Checks that the voters could elect a successor right now.
+MoveVerdict ElectionEngine::judgeVoters(bool acceptsLoss) const
+{
+    VoteTally tally(m_set, nullptr);
+    std::string reasons;
+    for (const Member &member : m_set->members()) {
+        const Peer *peer = m_peers.find(member.id);
+        const bool isQuiet
+            = peer && peer->membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart);
+        const bool isLearning = peer && peer->membership.isLearner && !acceptsLoss;
+        if (hears(member.id) && !isQuiet)
+            tally.count(member.id, isLearning);
+        if (!hears(member.id))
+            reasons += "; " + member.id.value() + " is not reachable";
+        else if (isQuiet)
+            reasons += "; " + member.id.value() + " has just started";
+        else if (isLearning)
+            reasons += "; " + member.id.value() + " has not caught up yet";
+    }
+    return {tally.isWon() ? "" : "too few voters could elect another master" + reasons, true};
+}
+
+/// Checks that @p peer could take over right now, with every write from before the request.
+MoveVerdict ElectionEngine::judgeSuccessor(const Peer &peer, const PendingMove &move) const
+{
+    const std::string &name = peer.id.value();
+    const bool acceptsLoss = move.request.acceptsLoss;
+    if (!peer.isHeardWithin(2 * m_timing.heartbeat, m_now))
+        return {name + " is not reachable"};
+    if (peer.isInMaintenance || isWitnessByFile(peer.id))
+        return {name + " is not eligible"};
+    if (!peer.canServe())
+        return {name + " cannot run the service"};
+    if (peer.membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart))
+        return {name + " has just started, and may not campaign yet", true};
+    // While the master may commit alone, the voters refuse every other machine (D4).
+    const bool isBarredByVoters = m_set->isSynchronous() && isAlone();
+    if (!acceptsLoss && (peer.membership.lacksOnlyWrites || isBarredByVoters))
+        return {name + " has not caught up with the master" + acceptLossRemedy(peer.id), true};
+    // A replica is ineligible for a moment whenever its server starts.
+    if (!peer.isEligible && !peer.membership.lacksOnlyWrites)
+        return {name + " is not eligible", m_machine.data.has_value()};
+    if (comparesPositions(move.request) && !peer.isEarlierRelease
+        && !mutated(Mutation::MoveWithoutBarrier)) {
+        const auto barrier = m_mandate->barriers.firstPositionRequestedSince(move.requestedAt);
+        const std::string missing = barrier
+            ? missingWrites(peer, *barrier)
+            : "the master cannot read its own position, so " + name + " may be behind";
+        if (!missing.empty())
+            return {missing + acceptLossRemedy(peer.id), true};
+    }
+    MoveVerdict voters = judgeVoters(acceptsLoss);
+    return voters.obstacle.empty() ? MoveVerdict{{}, false, peer.id} : std::move(voters);
+}
+
+/// Decides whether the service may stop now, and who takes over.
+///
+/// Side effect: the master keeps polling the positions, which this check needs.
+MoveVerdict ElectionEngine::judgeMove(const PendingMove &move)
+{
+    const HandOverAsked &request = move.request;
+    std::string refusal = handOverRefusal(request);
+    if (!isPlanned(request.reason)
+        || !mandateRefusal(request, situation(), m_self.machine, m_isPaused).empty())
+        return {refusal, false, refusal.empty() ? successor(request.to) : std::nullopt};
+    if (!request.byPerson && m_now < m_automaticMovesFrom)
+        return {"the last move was called off a moment ago"};
+    if (comparesPositions(request))
+        m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
+    if (request.to) {
+        const Peer *peer = m_peers.find(*request.to);
+        return peer ? judgeSuccessor(*peer, move) : MoveVerdict{std::move(refusal)};
+    }
+    // Ineligible machines come last. They may be worth waiting for, and they supply the reason.
+    std::vector<const Peer *> candidates = m_peers.eligible(2 * m_timing.heartbeat, m_now);
+    for (const Peer &peer : m_peers.all()) {
+        if (!peer.isEligible)
+            candidates.push_back(&peer);
+    }
+    const bool waitsForPreferred
+        = m_now < std::min(request.waitUntil, move.requestedAt + kPreferredSuccessorTimeout);
+    MoveVerdict best{refusal.empty() ? "no other eligible machine is reachable" : refusal};
+    for (const Peer *peer : candidates) {
+        MoveVerdict verdict = judgeSuccessor(*peer, move);
+        if (verdict.successor || (verdict.isTemporary && waitsForPreferred))
+            return verdict;
+        if (verdict.isTemporary && !best.isTemporary)
+            best = std::move(verdict);
+    }
+    return best;
+}
+
+/// Answers @p move, and begins it if it is accepted. Returns false if the master keeps waiting.
+bool ElectionEngine::answerMove(const PendingMove &move)
+{
+    const MoveVerdict verdict = judgeMove(move);
+    if (verdict.isTemporary && m_now < move.request.waitUntil) {
+        pollPositions(move.requestedAt);
+        return false;
+    }
+    const bool isAccepted = verdict.obstacle.empty();
+    m_effects.answers.push_back(
+        {move.request.request, isAccepted, verdict.obstacle, verdict.successor});
+    trace([&] {
+        return std::string("hand over (") + toText(move.request.reason)
+            + "): " + (isAccepted ? "possible -> start" : verdict.obstacle + " -> refuse");
+    });
+    if (isAccepted && !move.request.isTrial)
+        startHandOver(move.request, verdict.successor);
+    return true;
+}
+
+/// Brings the next heartbeat forward, because each heartbeat makes the replicas report their
+/// positions. The interval grows with the time that the master has been waiting.
+void ElectionEngine::pollPositions(Instant waitingSince)
+{
+    if (m_mandate->barriers.areRequested(m_now))
+        m_tickAt = std::min(m_tickAt,
+            m_tickedAt < waitingSince
+                ? m_now
+                : m_tickedAt + std::max(m_tickedAt - waitingSince, m_timing.heartbeat / 8));
+}
+
+void ElectionEngine::considerMoves()
+{
+    std::erase_if(m_pendingMoves, [this](const PendingMove &move) { return answerMove(move); });
+    if (m_mandate && m_mandate->finalCheck)
+        considerFinalCheck();
+}
+
+// ---- After the stop (M8)
+
+void ElectionEngine::considerFinalCheck()
+{
+    if (m_mandate->isFencing())
+        return endMandate(std::nullopt, "the lease ended after the service had stopped");
+    FinalCheck &check = *m_mandate->finalCheck;
+    if (!check.position && m_dataRead && m_dataRead->askedAt >= check.stoppedAt)
+        check.position = m_dataRead->position;
+    const std::optional<NodeId> next = successor(m_mandate->handOver->to);
+    const Peer *peer = next ? m_peers.find(*next) : nullptr;
+    const Instant deadline = check.stoppedAt + std::max(m_timing.failoverWithin, kSuccessorTimeout);
+    std::string obstacle = "no other eligible machine is reachable";
+    if (peer && peer->isEarlierRelease)
+        obstacle.clear();
+    else if (peer && check.position)
+        obstacle = missingWrites(*peer, *check.position);
+    // A master that cannot serve again relies on the barrier from before the stop.
+    const bool canServe = check.position && m_machine.barred.empty();
+    m_toleratesLagFrom = canServe ? m_now + m_timing.failoverWithin : Instant::min();
+    if (obstacle.empty() || (m_now >= deadline && !canServe))
+        return endMandate(next, "handed over");
+    const bool isReady = m_dataRead && m_dataRead->isWhole;
+    if (m_now >= deadline + (isReady ? Duration::zero() : kOwnDatabaseTimeout))
+        return cancelMove(next ? obstacle + acceptLossRemedy(*next) : obstacle);
+    m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
+    pollPositions(check.stoppedAt);
+}
+
+/// Ends the tenure without releasing it, and campaigns at once. The voters' promises (V1) keep the
+/// replicas that are behind from electing each other meanwhile.
+void ElectionEngine::cancelMove(const std::string &why)
+{
+    m_effects.moveCancelled = why;
+    trace([&] { return why + " -> the move is called off"; });
+    dropMandate();
+    m_automaticMovesFrom = m_now + kCancelledMoveBackoff;
+    m_calledUntil = m_now + m_timing.failoverWithin;
+    m_turn = Turn{m_now, 0, false};
+}
+
+} // namespace clustd::election
