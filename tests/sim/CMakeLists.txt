@@ -1,11 +1,15 @@
 # The simulator: the election with the deviations of mutation.h switchable, in virtual time.
 add_library(clustd_sim STATIC administrator.cpp drifting_clock.h faults.cpp family_membership.cpp machine_membership.cpp membership_stories.cpp
-    family_suspension.cpp machine_suspension.cpp
+    data_safety_stories.cpp machine_storage.cpp family_suspension.cpp machine_suspension.cpp
     families.cpp family_sets.cpp family_failing.cpp family_register.cpp family_single.cpp going_on_stories.cpp judge.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
     network.cpp plan.cpp replicated_data.cpp runner.cpp scheduler.cpp service_stories.cpp sim_cluster.cpp sim_register.cpp stranger.cpp)
 set_target_properties(clustd_sim PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 40)
 target_include_directories(clustd_sim PUBLIC ${CMAKE_SOURCE_DIR}/tests)
-target_link_libraries(clustd_sim PUBLIC clustd_policy_mutable clustd_guard Threads::Threads PRIVATE clustd_warnings)
+target_link_libraries(clustd_sim PUBLIC clustd_policy_mutable clustd_guard Threads::Threads PRIVATE clustd_warnings clustd_crypto clustd_util clustd_qt_rules)
+# Machines restart through the daemon's own storage code, which is compiled here with the mutations.
+foreach(source machine_names state_file stored_state)
+    target_sources(clustd_sim PRIVATE ${CMAKE_SOURCE_DIR}/clustd-core/storage/${source}.cpp)
+endforeach()
 
 # It computes for minutes, so it is worth the compiler's time.
 foreach(target clustd_sim clustd_election_mutable clustd_policy_mutable)

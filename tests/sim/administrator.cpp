@@ -202,6 +202,16 @@ void Administrator::setSynchronous(bool isSynchronous)
     distribute();
 }
 
+void Administrator::setRole(std::size_t host, MachineRole role)
+{
+    m_cluster.say(host, "gets another role");
+    for (auto &entry : m_configuration) {
+        if (entry.first == m_cluster.machine(host).id())
+            entry.second = role;
+    }
+    distribute();
+}
+
 void Administrator::putBackOldFile(std::size_t host, std::size_t forgotten, bool keepsSynchronous)
 {
     Machine &machine = m_cluster.machine(host);
@@ -212,7 +222,7 @@ void Administrator::putBackOldFile(std::size_t host, std::size_t forgotten, bool
             [&](const auto &entry) { return entry.first == m_cluster.machine(forgotten).id(); });
     machine.setFile(std::move(file));
     if (!keepsSynchronous && machine.keepsData())
-        machine.setDataRules(election::DataRules{false, m_rules->candidateLagMax});
+        machine.setDataRules(election::DataRules{false, m_rules->candidateLagMax, kDataDirectory});
 }
 
 election::SharedVoterSet Administrator::newestSet() const

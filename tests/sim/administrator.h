@@ -28,6 +28,7 @@ public:
     void adopt(std::size_t host);
     /// Applies `synchronous` on all machines, each at its own time.
     void setSynchronous(bool isSynchronous);
+    void setRole(std::size_t host, election::MachineRole role);
     /// A tool puts back a file that lacks @p forgotten and, if it is false, `synchronous`.
     void putBackOldFile(std::size_t host, std::size_t forgotten, bool keepsSynchronous);
     /// Gives every machine the current configuration.

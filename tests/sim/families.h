@@ -42,6 +42,8 @@ void runServiceStory(SimCluster &cluster);
 [[nodiscard]] std::size_t membershipStoryCount();
 /// One of the rules J1 to J6 at its worst moment: a part of the membership family.
 void runMembershipStory(SimCluster &cluster, std::size_t story);
+/// Runs one of the stories about restarts, restored data and planned moves; any number will do.
+void runDataSafetyStory(SimCluster &cluster, std::uint64_t number);
 
 /// G8 at its worst moments, from a calm beginning under @p master: a part of the single family.
 void runGoingOnStory(SimCluster &cluster, std::size_t master);

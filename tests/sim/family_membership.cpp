@@ -106,6 +106,8 @@ private:
                 continue;
             const Machine &machine = m_cluster.machine(other);
             if (!machine.hasFile() || machine.file()->commitment.isLearner
+                || machine.file()->commitment.dataGeneration
+                    != m_cluster.data()->read(other).generation
                 || m_administrator.isLeaving(other))
                 return;
             if (other != host && machine.configuration() == m_administrator.configuration())
@@ -118,7 +120,13 @@ private:
             && election::countElectable(set->members()) >= std::min<std::size_t>(set->size(), 2);
         if (!isRedundant)
             m_cluster.data()->forgetCommitted();
-        m_administrator.replace(host, *inviter, broughtToken());
+        Machine &machine = m_cluster.machine(host);
+        if (!machine.keepsData() || m_random.chance(1, 2))
+            return m_administrator.replace(host, *inviter, broughtToken());
+        machine.powerOff();
+        machine.restoreBackup(m_random.chance(1, 2));
+        machine.setFile(m_administrator.configuration());
+        machine.powerOn();
     }
 
     SimCluster &m_cluster;
@@ -133,7 +141,7 @@ void runRandomCommands(SimCluster &cluster)
     const Duration within = cluster.plan().timing.failoverWithin;
     std::optional<election::DataRules> rules;
     if (!random.chance(1, 5))
-        rules = {random.chance(3, 4), random.chance(1, 2) ? 0U : 1'000'000U};
+        rules = {random.chance(3, 4), random.chance(1, 2) ? 0U : 1'000'000U, kDataDirectory};
     Administrator administrator(cluster, rules);
     Faults faults(cluster);
     RandomCommands commands(cluster, administrator, faults);
@@ -178,6 +186,8 @@ void runMembership(SimCluster &cluster)
     const std::uint64_t seed = cluster.plan().seed;
     if (seed % kSeedsPerStory == 0)
         runMembershipStory(cluster, seed / kSeedsPerStory % membershipStoryCount());
+    else if (seed % kSeedsPerStory == 2)
+        runDataSafetyStory(cluster, seed / kSeedsPerStory);
     else
         runRandomCommands(cluster);
 }

@@ -123,6 +123,7 @@ void Machine::startDaemon(bool goesOn)
     Random &random = m_cluster.random();
     ++m_process;
     if (!goesOn) {
+        reloadState();
         if (m_hasDataInFile)
             takeData();
         m_node = {m_plan.id, Incarnation((random.next() >> 1U) | 1U)};
@@ -516,6 +517,8 @@ void Machine::carryOut(election::Effects &effects)
         tellPolicy(mastership::TimePassed{});
     if (m_cluster.data())
         updateDatabase();
+    if (effects.moveCancelled)
+        setDeparting(false);
     if (effects.approval)
         m_approval = std::move(effects.approval);
     for (const election::Answer &answer : effects.answers) {
@@ -621,12 +624,13 @@ void Machine::setPaused(bool isPaused)
         });
 }
 
-void Machine::handOver(std::optional<NodeId> to, election::HandOverReason reason)
+void Machine::handOver(std::optional<NodeId> to, election::HandOverReason reason, bool acceptsLoss)
 {
     if (!m_daemon)
         return;
-    callDaemon(0ns, [this, to = std::move(to), reason] {
-        step(election::HandOverAsked{++m_requests, reason, to, true});
+    callDaemon(0ns, [this, to = std::move(to), reason, acceptsLoss] {
+        step(election::HandOverAsked{++m_requests, reason, to, true, false, acceptsLoss,
+            localNow() + election::kSuccessorTimeout});
     });
 }
 

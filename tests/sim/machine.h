@@ -1,6 +1,7 @@
 #pragma once
 
 #include "election/election.h"
+#include "election/planned_move.h"
 #include "guard/guard_rules.h"
 #include "mastership/mastership_policy.h"
 #include "sim/judge.h"
@@ -83,7 +84,8 @@ public:
     /// The guard does not answer the daemon, though it does its work.
     void setGuardSilent(bool isSilent);
     void setPaused(bool isPaused);
-    void handOver(std::optional<NodeId> to, election::HandOverReason reason);
+    void handOver(
+        std::optional<NodeId> to, election::HandOverReason reason, bool acceptsLoss = false);
     void adopt(std::vector<NodeId> gone);
     /// A person says that it is to lead with the data that it has (D6).
     void acceptLoss();
@@ -96,6 +98,10 @@ public:
     void plugIn();
     /// It has no state, like a new host or, with @p hasLeft, after `clustd leave`.
     void eraseState(bool hasLeft);
+    /// Restores its data while it is off. A backup of the whole disk lacks the vote.
+    void restoreBackup(bool isWholeDisk);
+    /// At first, a machine's address equals its id. Only the stored names depend on it.
+    void setAddress(std::string address) { m_address = std::move(address); }
     /// What its file says of the database; nothing: it keeps none.
     void setDataRules(std::optional<election::DataRules> rules);
     void setDeparting(bool isDeparting);
@@ -133,7 +139,10 @@ public:
     [[nodiscard]] const std::optional<election::DurableState> &file() const { return m_file; }
     [[nodiscard]] const MachineFile &configuration() const { return m_configuration; }
     [[nodiscard]] bool isInMaintenance() const { return m_settings.maintenance; }
-    [[nodiscard]] bool keepsData() const { return m_settings.data.has_value(); }
+    [[nodiscard]] bool keepsData() const
+    {
+        return m_settings.data || (m_daemon && m_daemon->situation().isGivingUpData);
+    }
     [[nodiscard]] bool isAble() const { return m_fitness == Fitness::Works; }
     /// What the others know of its service.
     [[nodiscard]] const election::ServiceRecord &serviceRecord() const
@@ -195,6 +204,7 @@ private:
     void failHelper(const char *why, bool hadStarted);
 
     // The disk
+    void reloadState();
     void write(election::DurableWrite write);
     void beginWrite(election::DurableWrite write);
     void finishWrite();
@@ -231,6 +241,8 @@ private:
 
     // Survives the daemon
     MachineFile m_configuration;
+    std::string m_address = m_plan.id.value();
+    std::string m_namesFile; ///< See storage::kNamesName.
     election::Timing m_timingOfFile;
     election::Timing m_timing; ///< In force
     mastership::RoleSettings m_settings;

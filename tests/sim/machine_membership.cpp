@@ -30,6 +30,14 @@ void Machine::eraseState(bool hasLeft)
     m_settings.maintenance = m_settings.isDeparting = m_settings.isRestartDue = false;
 }
 
+void Machine::restoreBackup(bool isWholeDisk)
+{
+    m_cluster.say(m_index, "its data are restored from a backup");
+    m_cluster.data()->restore(m_index, !isWholeDisk);
+    if (isWholeDisk)
+        loseFile();
+}
+
 void Machine::setDataRules(std::optional<election::DataRules> rules)
 {
     m_settings.data = rules;

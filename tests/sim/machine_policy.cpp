@@ -80,7 +80,8 @@ void Machine::carryOut(const mastership::Actions &actions)
         const std::uint64_t request = ++m_requests;
         m_wantedHandOvers[request] = wanted;
         callDaemon(0ns, [this, request, wanted] {
-            step(election::HandOverAsked{request, wanted.reason, wanted.to, false});
+            step(election::HandOverAsked{request, wanted.reason, wanted.to, false, false, false,
+                localNow() + election::kSuccessorTimeout});
         });
     }
     schedulePolicy(actions.wakeAt);
@@ -165,7 +166,7 @@ void Machine::addData()
 
 void Machine::takeData()
 {
-    m_settings.data = election::DataRules{true, 0};
+    m_settings.data = election::DataRules{true, 0, kDataDirectory};
     m_settings.isDataDue = false;
 }
 
@@ -177,8 +178,8 @@ void Machine::readData()
     callDaemon(random.upTo(kQueryMax), [this, askedAt = localNow()] {
         const ReplicatedData::Copy copy = m_cluster.data()->read(m_index);
         callDaemon(m_cluster.random().upTo(kQueryMax), [this, copy, askedAt] {
-            step(election::DataRead{
-                copy.position, copy.isWhole, askedAt, copy.origin, copy.isReplicating});
+            step(election::DataRead{copy.position, copy.isWhole, askedAt, copy.origin,
+                copy.isReplicating, copy.generation});
         });
     });
 }

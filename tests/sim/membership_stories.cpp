@@ -1,7 +1,7 @@
 // The rules J1 to J6, each in the sequence that it exists for.
 
-#include "sim/administrator.h"
 #include "sim/families.h"
+#include "sim/grown_cluster.h"
 
 #include <algorithm>
 #include <array>
@@ -9,44 +9,6 @@
 namespace clustd::sim {
 
 namespace {
-
-constexpr election::DataRules kSynchronous{true, 1'000'000};
-
-/// A cluster that has grown to its size by `init` and `join`, without faults.
-class GrownCluster
-{
-public:
-    GrownCluster(SimCluster &simulated, std::size_t size, std::optional<election::DataRules> rules)
-        : cluster(simulated)
-        , administrator(simulated, rules)
-    {
-        settle("init");
-        for (std::size_t host = 1; host < size; ++host)
-            administrator.join(host);
-        settle("the joins");
-        wait(2);
-    }
-
-    /// Lets @p count times failover_within pass.
-    void wait(int count) { cluster.runFor(cluster.plan().timing.failoverWithin * count); }
-
-    void expect(const std::function<bool()> &condition, const std::string &what)
-    {
-        if (!cluster.runUntil(condition, cluster.plan().timing.failoverWithin * 30))
-            cluster.judge().report(3, cluster.now(), "not in time: " + what);
-    }
-
-    void settle(const std::string &after)
-    {
-        expect([this] { return cluster.master() && administrator.isSettled(); },
-            "a settled cluster after " + after);
-    }
-
-    [[nodiscard]] Machine &operator[](std::size_t host) { return cluster.machine(host); }
-
-    SimCluster &cluster;
-    Administrator administrator;
-};
 
 /// J1: the primary gets a file without `synchronous`, and is then partitioned.
 void oldFileOnThePrimary(SimCluster &cluster)

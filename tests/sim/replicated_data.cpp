@@ -72,7 +72,8 @@ ReplicatedData::Copy ReplicatedData::read(std::size_t machine) const
     const DataPosition now = positionOf(replica);
     const bool isForgotten = election::mutated(election::Mutation::TouchedCopyForgets);
     return {isForgotten ? now : std::max(now, replica.before), replica.isWhole && !isDown(machine),
-        replica.origin, !replica.isBrought && !replica.log.empty() && !isDown(machine)};
+        replica.origin, !replica.isBrought && !replica.log.empty() && !isDown(machine),
+        replica.generation};
 }
 
 void ReplicatedData::promote(std::size_t machine, Term token)
@@ -122,6 +123,23 @@ void ReplicatedData::replaceDisk(std::size_t machine, std::optional<Term> token)
     for (std::uint64_t length = 1 + m_cluster.random().below(10'000); length > 0; --length)
         copy.log.push_back({*token, ++m_count});
     copy.replayed = copy.log.size();
+}
+
+void ReplicatedData::restore(std::size_t machine, bool isNoticed)
+{
+    Replica &copy = m_replicas[machine];
+    if (!copy.log.empty())
+        copy.log.resize(1 + m_cluster.random().below(copy.log.size()));
+    copy.replayed = copy.log.size();
+    copy.before = {};
+    copy.generation += isNoticed ? 1 : 0;
+}
+
+void ReplicatedData::recreate(std::size_t machine, bool hasContent)
+{
+    const std::uint64_t generation = m_replicas[machine].generation;
+    replaceDisk(machine, hasContent ? std::optional(Term{}) : std::nullopt);
+    m_replicas[machine].generation = generation + 1;
 }
 
 void ReplicatedData::restart(std::size_t machine)

@@ -13,6 +13,9 @@ namespace clustd::sim {
 
 class SimCluster;
 
+/// The usual value of election::DataRules::dataDirectoryHash.
+inline constexpr std::uint64_t kDataDirectory = 1;
+
 /// A database that replicates itself, beside the election: whoever serves writes, the others copy,
 /// and a write is confirmed once a majority has it (D3), or, of two machines with data, the master
 /// alone while the election lets it (D4). A copy whose history has parted is made
@@ -38,7 +41,8 @@ public:
         election::DataPosition position; ///< Before it was touched
         bool isWhole = true;
         std::uint64_t origin = 0; ///< See ServiceRecord::origin
-        bool isReplicating = true; ///< See election::DataRead.
+        bool isReplicating = true; ///< See election::DataRead, as for the next.
+        std::uint64_t generation = 0;
     };
     [[nodiscard]] Copy read(std::size_t machine) const;
     /// Takes over the commit rule (J1) and the permission to commit alone (D4).
@@ -46,6 +50,13 @@ public:
 
     /// The machine gets another disk. It is empty, or has another database written under @p token.
     void replaceDisk(std::size_t machine, std::optional<Term> token);
+    /// Puts an earlier state of the machine's data back.
+    /// @param isNoticed by the driver, which cannot notice it if its own state is restored too
+    void restore(std::size_t machine, bool isNoticed);
+    /// Gives the machine a new database, which is empty unless @p hasContent.
+    void recreate(std::size_t machine, bool hasContent);
+    /// Gives the machine the data that @p source has now.
+    void seed(std::size_t machine, std::size_t source) { m_replicas[machine] = m_replicas[source]; }
     /// A firewall keeps the replica from its primary, while the daemons hear each other.
     void setBlocked(std::size_t machine, bool isBlocked)
     {
@@ -79,6 +90,7 @@ private:
         election::DataPosition before; ///< The newest that it had when it was touched
         bool isBrought = false; ///< It holds a database from outside the cluster.
         bool isBlocked = false;
+        std::uint64_t generation = 0;
         TrueTime downUntil{}; ///< For a planned restart.
     };
 
