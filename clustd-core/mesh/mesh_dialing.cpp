@@ -101,7 +101,14 @@ void Mesh::Private::updateDialers()
             = id && std::count_if(entries.begin(), entries.end(), [&](const MachineAddress &entry) {
                   return entry.id == id;
               }) > 1;
-        if (isLinked && !isContested)
+        // Only another dial can show that a renamed machine now has the configured id, even if that
+        // machine has already connected to this one.
+        const bool isIdDisputed
+            = id && std::ranges::any_of(roster.problems(), [&id](const auto &problem) {
+                  return problem.code == u"id-mismatch"
+                      && problem.node.toStdString() == id->value();
+              });
+        if (isLinked && !isContested && !isIdDisputed)
             dialer.pause();
         else if (peer != machines.end())
             dialer.startLater(); // It was met before.

@@ -45,6 +45,8 @@ public:
     explicit TcpProxy(quint16 targetPort, QObject *parent = nullptr);
 
     [[nodiscard]] quint16 port() const { return m_server.serverPort(); }
+    /// Forwards later connections to another port.
+    void setTarget(quint16 port) { m_targetPort = port; }
     void setFilter(Filter filter) { m_filter = std::move(filter); }
     /// Connects onward from 127.0.@p net.n, another one for each connection, so that limits per
     /// address are not met.

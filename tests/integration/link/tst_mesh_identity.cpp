@@ -18,6 +18,7 @@ private Q_SLOTS:
     void sameIncarnationFromAnotherAddressIsAnAlarm();
     void oneMachineAtTwoAddressesLeavesTheRosterIncomplete();
     void otherIdThanConfiguredLeavesTheRosterIncomplete();
+    void renamedMachineThatConnectsFirstEndsTheMismatch();
     void otherRoleThanConfiguredLeavesTheRosterIncomplete();
     void machineOutsideTheFileIsLinkedButNotOnTheRoster();
     void strangersFindRoomUpToALimitAndMembersAlways();
@@ -114,6 +115,26 @@ void TestMeshIdentity::otherIdThanConfiguredLeavesTheRosterIncomplete()
     a.mesh->start();
     QTRY_VERIFY(a.alarms.contains(u"id-mismatch n3"_s));
     QVERIFY(!a.mesh->roster().complete);
+}
+
+void TestMeshIdentity::renamedMachineThatConnectsFirstEndsTheMismatch()
+{
+    MeshMachine a("n1"), renamed("n3");
+    auto before = std::make_unique<MeshMachine>("n2");
+    QCOMPARE(a.listen(), QString());
+    QCOMPARE(before->listen(), QString());
+    QCOMPARE(renamed.listen(), QString());
+    TcpProxy address(before->port());
+    a.knows(address.port(), "n3");
+    a.mesh->start();
+    QTRY_VERIFY(a.alarms.contains(u"id-mismatch n3"_s));
+    before.reset();
+    renamed.knows(a.port());
+    renamed.mesh->start();
+    QTRY_VERIFY(a.isUp(renamed));
+    address.setTarget(renamed.port());
+    QTRY_VERIFY_WITH_TIMEOUT(a.mesh->roster().complete, 20000);
+    QVERIFY(!a.alarms.contains(u"id-mismatch n3"_s));
 }
 
 void TestMeshIdentity::otherRoleThanConfiguredLeavesTheRosterIncomplete()
