@@ -315,7 +315,7 @@ QList<AlarmText> configurationAlarms()
         {u"synchronous-differs"_s,
             u"The value of `synchronous` in a machine's configuration differs from the value "
             u"that the cluster uses. The cluster keeps its value until all reachable machines "
-            u"agree on a new one."_s,
+            u"agree on a new one. If the cluster has stored no value, the machines' configurations differ from each other, and the master follows its own."_s,
             u"Set the value that you want in the configuration file, and run `clustd apply`."_s},
         {u"admission-waits"_s,
             u"A machine has joined or left the cluster, but clustd cannot record that in this "

@@ -157,15 +157,29 @@ void MembershipRequests::updateAlarms()
         = driver ? m_collaborators.viewSources.election.view().set : nullptr;
     const bool isDecided = set && set->size() >= 3
         && set->policy().replication != election::Replication::Unspecified;
-    const bool differs
-        = isDecided && set->isSynchronous() != driver->type->data(driver->own)->isSynchronous;
+    const bool wantsSynchronous = set && driver->type->data(driver->own)->isSynchronous;
+    // While the set records no mode, each master follows its own file, so the files are compared.
+    const Peers &peers = m_collaborators.viewSources.peers;
+    QStringList disagreeing;
+    for (const auto &[id, peer] : peers.all()) {
+        if (peers.isUp(id) && peer.status.membership
+            && peer.status.membership->wantsSynchronous == !wantsSynchronous)
+            disagreeing << text(id);
+    }
+    const bool differs = isDecided ? set->isSynchronous() != wantsSynchronous
+                                   : set && set->size() >= 3 && !disagreeing.isEmpty();
     const Instant now = self.clock.now();
     m_syncSettingMismatchSince = differs ? std::min(m_syncSettingMismatchSince, now) : kNever;
     const bool isRaised = differs && now >= m_syncSettingMismatchSince + kReplicationModeAlarmDelay;
     m_collaborators.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
-        u"replication is %1, but the configuration of %2 says otherwise. It changes only when all "
-        u"reachable machines agree: run 'clustd apply' with the configuration that you want"_s.arg(
-            set && set->isSynchronous() ? u"synchronous"_s : u"asynchronous"_s, self.id()));
+        !isDecided
+            ? u"'synchronous' is %1 on %2, but not on %3, so a failover can lose commits. To fix: run 'clustd apply' with the configuration that you want"_s
+                  .arg(wantsSynchronous ? u"on"_s : u"off"_s, self.id(), disagreeing.join(u", "_s))
+            : u"replication is %1, but the configuration of %2 says otherwise. It changes only "
+              u"when all "
+              u"reachable machines agree: run 'clustd apply' with the configuration that you want"_s
+                  .arg(set && set->isSynchronous() ? u"synchronous"_s : u"asynchronous"_s,
+                      self.id()));
 }
 
 } // namespace clustd::node
