@@ -1,5 +1,6 @@
 #include "control/status_text.h"
 
+#include "control/election_text.h"
 #include "control/event_text.h"
 #include "control/printable.h"
 #include "control/text_table.h"
@@ -53,14 +54,6 @@ QString toleranceText(const ClusterStatus &status)
                                : u"can lose %1 more machines"_s.arg(status.canLose);
 }
 
-/// A machine that is configured as a voter is a standby until it is in the voter set (S7).
-QString roleInForce(const NodeRow &node, const ClusterStatus &status)
-{
-    const bool isOutside = status.election == u"quorum" && !status.set.voters.empty()
-        && !node.id.isEmpty() && !status.set.voters.contains(node.id);
-    return isOutside && node.role == u"voter" ? u"standby"_s : node.role;
-}
-
 /// "web failed on cm-3, starting on cm-1"
 QString outageText(const ClusterStatus &status)
 {
@@ -111,11 +104,12 @@ QString machineTable(const ClusterStatus &status)
     for (const NodeRow &node : status.nodes) {
         const bool isKnown = !node.version.isEmpty() && node.state != u"unreachable";
         const QString id = node.id.isEmpty() ? u"(not seen yet)"_s : node.id;
-        rows.push_back({node.id == status.self ? id + u" (this)"_s : id, roleInForce(node, status),
-            node.state, isKnown ? (node.healthy ? u"healthy"_s : u"unhealthy"_s) : u"-"_s,
-            node.link, rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
-            isKnown ? QString::number(node.priority) : u"-"_s,
-            isKnown ? spanText(node.uptimeS) : u"-"_s, node.uri, node.detail});
+        rows.push_back(
+            {node.id == status.self ? id + u" (this)"_s : id, committedRole(node, status),
+                node.state, isKnown ? (node.healthy ? u"healthy"_s : u"unhealthy"_s) : u"-"_s,
+                node.link, rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
+                isKnown ? QString::number(node.priority) : u"-"_s,
+                isKnown ? spanText(node.uptimeS) : u"-"_s, node.uri, node.detail});
     }
     return textTable(rows);
 }
@@ -213,28 +207,13 @@ QString quorumRemedy(const ClusterStatus &status)
                .arg(missing.join(u", "_s));
 }
 
-QString electionRemedy(const ClusterStatus &status)
+QString committedRole(const NodeRow &node, const ClusterStatus &status)
 {
-    if (status.master || status.hearsay || status.paused || !hasQuorum(status))
-        return {};
-    QStringList missing;
-    for (const NodeRow &node : status.nodes) {
-        if (node.role == u"witness")
-            continue;
-        const bool isThere = node.link == u"self" || node.link == u"up";
-        if (isThere && node.maintenance)
-            return u"'clustd maintenance off %1'"_s.arg(node.id);
-        if (!isThere)
-            missing << (node.id.isEmpty() ? node.uri : node.id);
-    }
-    // Nobody is to give up data while an ordinary election is under way.
-    const bool isOverdue = status.outage && status.outage->forMs > 2 * status.failoverWithinMs;
-    if (!isOverdue || missing.isEmpty())
-        return {};
-    return u"start or reconnect %1"_s.arg(missing.join(u", "_s))
-        + (status.keepsData ? u"; if the newest data are gone for good: 'clustd switchover --to ID "
-                              u"--accept-loss'"_s
-                            : QString());
+    if (status.election != u"quorum" || status.set.voters.empty() || node.id.isEmpty())
+        return node.role;
+    if (const auto member = status.set.voters.find(node.id); member != status.set.voters.end())
+        return member->second;
+    return node.role == u"voter" ? u"standby"_s : node.role;
 }
 
 QString orderText(const OrderRow &order)

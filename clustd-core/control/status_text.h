@@ -32,6 +32,10 @@ namespace clustd::control {
 /// behind, or nobody knows.
 [[nodiscard]] QString lagText(const DriverRow &driver);
 
+/// The role of @p node in the committed voter set, whereas NodeRow::role is its configured role.
+/// Outside the set, a configured voter is a standby (S7), and a witness is still called a witness.
+[[nodiscard]] QString committedRole(const NodeRow &node, const ClusterStatus &status);
+
 /// What a person can do where there is no majority; empty elsewhere.
 [[nodiscard]] QString quorumRemedy(const ClusterStatus &status);
 

@@ -25,6 +25,7 @@ struct Story
     enum class Cause : std::uint8_t {
         Unknown,
         Lost, ///< Nothing was heard of the master any more
+        Restarted, ///< Its clustd has started again, and nothing tells why it had ended.
         Crashed, ///< And its machine has booted since, without a word before
         CutOff, ///< The master says itself that it reached no majority
         DaemonDied,
@@ -78,6 +79,10 @@ struct Story
 
 /// "cm-1 was lost": why the role moved, in English. Empty where nothing tells.
 [[nodiscard]] QString causeText(const Story &story);
+
+/// Like storyText(), but gives a reason even for a master without a predecessor.
+[[nodiscard]] QString whyMasterText(
+    const Story &story, const std::function<QString(const char *)> &say);
 
 /// All sentences of storyText(), with %1 ... for what they name.
 [[nodiscard]] std::span<const char *const> storySentences();

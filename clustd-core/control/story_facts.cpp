@@ -53,8 +53,21 @@ void StoryBuilder::learn(Story &story, const TimelineEvent &event, const std::op
     if (isRole && story.to.isEmpty())
         learnUnserved(story, event);
     if (event.kind == K::Active && isRole) {
-        if (const QString from = event.word("from"_L1); story.machines.isEmpty() && !from.isEmpty())
+        const QString from = event.word("from"_L1);
+        // If this log lacks a whole tenure, the new master seems to have succeeded itself. It knows
+        // its real predecessor.
+        const bool isTenureMissing = story.machines.contains(event.node) && from != event.node;
+        if (!from.isEmpty() && (story.machines.isEmpty() || isTenureMissing)) {
             story.machines = {from};
+            if (isTenureMissing) {
+                story.cause = Cause::Unknown;
+                learnCause(story, event);
+            }
+        }
+        const bool isUnexplained = story.cause == Cause::Unknown
+            || (story.cause == Cause::Lost && story.machines.contains(event.node));
+        if (isUnexplained && story.machines.contains(m_state.restartedMaster))
+            story.cause = Cause::Restarted;
         story.to = event.node;
         story.term = event.term;
         story.key = number;

@@ -27,6 +27,9 @@ enum class Phrase : std::uint8_t {
     NotServed,
     Gap,
     WasLost,
+    HasReturned,
+    WasRestarted,
+    FoundNoMaster,
     HasCrashed,
     WasCutOff,
     DaemonDied,
@@ -68,6 +71,9 @@ constexpr std::array kStorySentences{
     "%1 became master, but %2 failed on %3",
     "%1 without service",
     "%1 was lost",
+    "%1 was unreachable and has returned",
+    "clustd was restarted on %1",
+    "there was no master when %1 started",
     "%1 crashed or lost power",
     "%1 was cut off from the majority",
     "the daemon of %1 died",
@@ -128,12 +134,16 @@ public:
 
     [[nodiscard]] QString cause() const
     {
+        if (m_story.hasFirstMaster)
+            return said(Phrase::FoundNoMaster, m_story.to);
         switch (m_story.cause) {
         case Cause::Unknown:
         case Cause::Requested:
             return {};
         case Cause::Lost:
-            return said(Phrase::WasLost, m_machine);
+            return said(m_story.to == m_machine ? Phrase::HasReturned : Phrase::WasLost, m_machine);
+        case Cause::Restarted:
+            return said(Phrase::WasRestarted, m_machine);
         case Cause::Crashed:
             return said(Phrase::HasCrashed, m_machine);
         case Cause::CutOff:
@@ -274,13 +284,18 @@ QString storyText(const Story &story, const std::function<QString(const char *)>
 QString causeText(const Story &story)
 {
     if (story.machines.isEmpty())
-        return {};
+        return story.hasFirstMaster ? Wording(story, {}).cause() : QString();
     // With --accept-loss a machine becomes the first master by its own means.
     if (story.cause == Cause::Requested && story.machines.front() == story.to)
         return u"requested by "_s + story.by;
     if (story.cause == Cause::Requested)
         return u"switchover from %1, requested by %2"_s.arg(story.machines.front(), story.by);
     return Wording(story, {}).cause();
+}
+
+QString whyMasterText(const Story &story, const std::function<QString(const char *)> &say)
+{
+    return story.hasFirstMaster ? Wording(story, say).cause() : storyText(story, say);
 }
 
 std::span<const char *const> storySentences()

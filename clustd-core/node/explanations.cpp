@@ -1,6 +1,7 @@
 #include "node/explanations.h"
 
 #include "control/causes.h"
+#include "control/election_text.h"
 #include "control/event_filter.h"
 #include "control/event_names.h"
 #include "control/event_text.h"
@@ -137,8 +138,7 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
     if (!view.isEligible && !view.whyNotEligible.empty())
         return u"an election is due, but this machine does not stand: %1"_s.arg(
             QString::fromStdString(view.whyNotEligible));
-    const QString reason = QString::fromStdString(view.heldUpBy);
-    return u"an election is in progress"_s + (reason.isEmpty() ? QString() : u": "_s + reason);
+    return control::electionStateText(status, QString::fromStdString(view.heldUpBy));
 }
 
 /// Why the role came to @p master, as the story of that change has it. Empty where nothing tells.
@@ -157,6 +157,8 @@ QString Explanations::causeOfChange(const QString &master) const
     for (const control::EventEntry &entry : latest) {
         if (entry.node == master && control::kindOf(entry) == EventKind::Active)
             active = stories.size();
+        else if (entry.node == master && control::kindOf(entry) == EventKind::Promoting)
+            active.reset(); // The cause of an earlier tenure does not explain this one.
         stories.add(control::timelineEvent(entry));
     }
     const control::Story *story = active ? stories.storyOf(*active) : nullptr;

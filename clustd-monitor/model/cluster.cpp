@@ -1,5 +1,6 @@
 #include "model/cluster.h"
 
+#include "control/status_text.h"
 #include "model/story_words.h"
 
 #include <QDateTime>
@@ -62,6 +63,8 @@ void Cluster::wire()
         connection, &ClusterConnection::statusArrived, this, [this](const ClusterStatus &status) {
             const bool isOtherMaster = !m_live || m_live->master != status.master;
             m_live = status;
+            for (control::NodeRow &node : m_live->nodes)
+                node.role = control::committedRole(node, status);
             if (isOtherMaster && m_lease && status.master != m_lease->master) {
                 m_lease.reset();
                 Q_EMIT leaseChanged();
@@ -131,7 +134,7 @@ void Cluster::readChanges()
         [](const Event &event) { return event.kind == EventKind::Active; });
     if (active == events.rend())
         return;
-    m_lastChange = storyEndingWith(m_events, *active);
+    m_lastChange = whyMasterWords(m_events, *active);
     m_lastChangeTerm = active->term;
 }
 

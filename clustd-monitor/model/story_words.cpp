@@ -22,6 +22,9 @@ constexpr std::array kTranslated{
     QT_TRANSLATE_NOOP("Story", "%1 became master, but %2 failed on %3"),
     QT_TRANSLATE_NOOP("Story", "%1 without service"),
     QT_TRANSLATE_NOOP("Story", "%1 was lost"),
+    QT_TRANSLATE_NOOP("Story", "%1 was unreachable and has returned"),
+    QT_TRANSLATE_NOOP("Story", "clustd was restarted on %1"),
+    QT_TRANSLATE_NOOP("Story", "there was no master when %1 started"),
     QT_TRANSLATE_NOOP("Story", "%1 crashed or lost power"),
     QT_TRANSLATE_NOOP("Story", "%1 was cut off from the majority"),
     QT_TRANSLATE_NOOP("Story", "the daemon of %1 died"),
@@ -51,21 +54,12 @@ constexpr std::array kTranslated{
     QT_TRANSLATE_NOOP("Story", "The cluster was resumed"),
 };
 
-} // namespace
-
-control::TimelineEvent timelineEventOf(const EventStore &store, const Event &event)
+QString translateStorySentence(const char *sentence)
 {
-    return {event.kind, event.timeMs, event.bootUs, event.term, store.nodeOf(event),
-        [&event] { return event.detail(); }};
+    return QCoreApplication::translate("Story", sentence);
 }
 
-QString storyWords(const control::Story &story)
-{
-    return printable(control::storyText(story,
-        [](const char *sentence) { return QCoreApplication::translate("Story", sentence); }));
-}
-
-QString storyEndingWith(const EventStore &store, const Event &active)
+std::optional<control::Story> findStoryEndingWith(const EventStore &store, const Event &active)
 {
     constexpr std::size_t kLookBackMax = 400;
     const std::size_t end = store.after(active.timeMs);
@@ -78,7 +72,32 @@ QString storyEndingWith(const EventStore &store, const Event &active)
         stories.add(timelineEventOf(store, event));
     }
     const control::Story *story = own ? stories.storyOf(*own) : nullptr;
+    return story ? std::optional(*story) : std::nullopt;
+}
+
+} // namespace
+
+control::TimelineEvent timelineEventOf(const EventStore &store, const Event &event)
+{
+    return {event.kind, event.timeMs, event.bootUs, event.term, store.nodeOf(event),
+        [&event] { return event.detail(); }};
+}
+
+QString storyWords(const control::Story &story)
+{
+    return printable(control::storyText(story, translateStorySentence));
+}
+
+QString storyEndingWith(const EventStore &store, const Event &active)
+{
+    const std::optional<control::Story> story = findStoryEndingWith(store, active);
     return story ? storyWords(*story) : QString();
+}
+
+QString whyMasterWords(const EventStore &store, const Event &active)
+{
+    const std::optional<control::Story> story = findStoryEndingWith(store, active);
+    return story ? printable(control::whyMasterText(*story, translateStorySentence)) : QString();
 }
 
 std::span<const char *const> translatedSentences()

@@ -17,6 +17,8 @@ namespace clustd::monitor {
 [[nodiscard]] QString storyWords(const control::Story &story);
 /// The same of the change of master that ends with @p active; empty where it has no story.
 [[nodiscard]] QString storyEndingWith(const EventStore &store, const Event &active);
+/// Like storyEndingWith(), but worded as the reason why that machine is master.
+[[nodiscard]] QString whyMasterWords(const EventStore &store, const Event &active);
 /// The sentences that have translations: all of control::storySentences().
 [[nodiscard]] std::span<const char *const> translatedSentences();
 

@@ -111,6 +111,18 @@
         <translation>%1 war nicht mehr zu hören</translation>
     </message>
     <message>
+        <source>%1 was unreachable and has returned</source>
+        <translation>%1 war nicht erreichbar und ist zurück</translation>
+    </message>
+    <message>
+        <source>clustd was restarted on %1</source>
+        <translation>clustd wurde auf %1 neu gestartet</translation>
+    </message>
+    <message>
+        <source>there was no master when %1 started</source>
+        <translation>beim Start von %1 gab es keinen Master</translation>
+    </message>
+    <message>
         <source>%1 crashed or lost power</source>
         <translation>%1 ist abgestürzt oder war ohne Strom</translation>
     </message>

@@ -111,6 +111,18 @@
         <translation>%1 失联</translation>
     </message>
     <message>
+        <source>%1 was unreachable and has returned</source>
+        <translation>%1 曾无法访问，现已恢复</translation>
+    </message>
+    <message>
+        <source>clustd was restarted on %1</source>
+        <translation>%1 上的 clustd 已重启</translation>
+    </message>
+    <message>
+        <source>there was no master when %1 started</source>
+        <translation>%1 启动时没有主机</translation>
+    </message>
+    <message>
         <source>%1 crashed or lost power</source>
         <translation>%1 崩溃或断电</translation>
     </message>

@@ -151,6 +151,44 @@ private Q_SLOTS:
         QVERIFY2(!story.contains(u"cut off"), qPrintable(story));
     }
 
+    void aMasterIsNeverElectedBecauseItWasLost_data()
+    {
+        QTest::addColumn<bool>("isRestarted");
+        QTest::addColumn<QString>("predecessor");
+        QTest::addColumn<QString>("cause");
+        QTest::newRow("returned") << false << ""
+                                  << "a was unreachable and has returned";
+        QTest::newRow("restarted") << true << ""
+                                   << "clustd was restarted on a";
+        QTest::newRow("the log lacks a tenure") << false << "c"
+                                                << "c was lost";
+    }
+
+    void aMasterIsNeverElectedBecauseItWasLost()
+    {
+        QFETCH(bool, isRestarted);
+        QFETCH(QString, predecessor);
+        QFETCH(QString, cause);
+        Timeline timeline;
+        timeline.at(0, "a", 1, EventKind::Active);
+        if (isRestarted)
+            timeline.at(60'000, "a", 1, EventKind::Started);
+        timeline.at(61'000, "b", 1, EventKind::MasterLost, {{u"node"_s, u"a"_s}});
+        timeline.at(62'000, "a", 3, EventKind::Active,
+            {{u"from"_s, predecessor}, {u"cause"_s, u"silent"_s}});
+        QCOMPARE(timeline.told().constLast().section(u": "_s, 1), cause);
+    }
+
+    void aFirstMasterHasAReason()
+    {
+        StoryBuilder stories;
+        for (const EventKind kind : {EventKind::Promoting, EventKind::Active})
+            stories.add({kind, 0, 0, 1, u"a"_s, [] { return QCborMap(); }});
+        QVERIFY(stories.storyOf(1));
+        QCOMPARE(causeText(*stories.storyOf(1)), u"there was no master when a started"_s);
+        QCOMPARE(whyMasterText(*stories.storyOf(1), {}), causeText(*stories.storyOf(1)));
+    }
+
     void journalsBecomeStories_data()
     {
         QTest::addColumn<QString>("name");
@@ -187,7 +225,8 @@ private Q_SLOTS:
                    u"cm-1 started"_s, u"cm-1 became master"_s,
                    u"cm-1 is no longer master: the daemon of cm-1 died"_s,
                    u"cm-2 became unreachable"_s, u"cm-1 started after 1 min"_s,
-                   u"cm-2 started after 1 min"_s, u"cm-1 is master again, 1 min without service"_s,
+                   u"cm-2 started after 1 min"_s,
+                   u"cm-1 is master again, 1 min without service: clustd was restarted on cm-1"_s,
                    u"cm-3 was stopped (asked to end)"_s, u"cm-4 was stopped (asked to end)"_s,
                    u"cm-2 was stopped (asked to end)"_s,
                    u"cm-1 is master again, 37 s without service: cm-1 was stopped (asked to end)"_s,

@@ -1,5 +1,6 @@
 // Does the first word of a status say the worst of what is so?
 
+#include "control/election_text.h"
 #include "control/status_text.h"
 #include "control/verdict.h"
 #include "unit/control/sample_status.h"
@@ -118,6 +119,43 @@ private Q_SLOTS:
         status.nodes[0].state = u"unreachable"_s;
         QVERIFY(statusLine(status, {}).startsWith(u"NO MASTER: cm-1 was master"));
         QVERIFY(!statusLine(status, {}).contains(u"since"));
+    }
+
+    void rolesComeFromTheCommittedSet()
+    {
+        ClusterStatus status = sampleStatus();
+        status.set.voters = {{u"cm-1"_s, u"voter"_s}, {u"cm-2"_s, u"witness"_s}};
+        status.nodes[0].role = u"standby"_s;
+        QCOMPARE(committedRole(status.nodes[0], status), u"voter"_s);
+        QCOMPARE(committedRole(status.nodes[1], status), u"witness"_s);
+        QCOMPARE(committedRole(status.nodes[2], status), u"standby"_s);
+    }
+
+    void anElectionIsInProgressOnlyWhileItCanSucceed()
+    {
+        ClusterStatus status = sampleStatus();
+        status.master.reset();
+        status.outage = OutageRow{status.since, 1000, {}, {}};
+        QCOMPARE(electionStateText(status, {}), u"waiting for the next election"_s);
+        status.nodes[0].state = u"candidate"_s;
+        QCOMPARE(electionStateText(status, {}), u"an election is in progress"_s);
+        QVERIFY(!electionStateText(status, u"cm-2 has newer data"_s).contains(u"in progress"));
+        status.outage->forMs = 5000;
+        QCOMPARE(electionStateText(status, {}), u"no machine has won an election"_s);
+        status.outage->failedOn = u"cm-2"_s;
+        QVERIFY(electionStateText(status, {}).startsWith(u"the service failed on cm-2"));
+        QVERIFY(electionRemedy(status).startsWith(u"repair the service on cm-2"));
+    }
+
+    void aMajorityOfLearnersHasAReasonAndARemedy()
+    {
+        ClusterStatus status = sampleStatus();
+        status.master.reset();
+        status.nodes[1].learner = status.nodes[2].learner = true;
+        QVERIFY(electionStateText(status, {}).contains(u"cm-2, cm-3 are new or restored"));
+        QVERIFY(statusDetails(status).contains(u"--accept-loss"));
+        status.nodes[2].uptimeS = 1; // The election has only just become possible.
+        QCOMPARE(electionRemedy(status), QString());
     }
 
     void withoutAMasterTheRemedyNamesTheMachine()

@@ -1,0 +1,16 @@
+#pragma once
+
+#include "control/control_api.h"
+
+/// Texts for a cluster that has a quorum but no master. Thread: any.
+namespace clustd::control {
+
+/// Describes what the election is doing, as seen by a machine that may campaign.
+/// @param refusal why a voter last refused this machine; may be empty
+[[nodiscard]] QString electionStateText(const ClusterStatus &status, const QString &refusal);
+
+/// Says what an operator can do to get a master. Empty if there is a master, a pause or no quorum,
+/// and while an ordinary election may still succeed.
+[[nodiscard]] QString electionRemedy(const ClusterStatus &status);
+
+} // namespace clustd::control
