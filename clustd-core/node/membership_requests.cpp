@@ -174,7 +174,8 @@ void MembershipRequests::updateAlarms()
     m_collaborators.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
         !isDecided
             ? u"'synchronous' is %1 on %2, but not on %3, so a failover can lose commits. To fix: run 'clustd apply' with the configuration that you want"_s
-                  .arg(wantsSynchronous ? u"on"_s : u"off"_s, self.id(), disagreeing.join(u", "_s))
+                  .arg(wantsSynchronous ? u"true"_s : u"false"_s, self.id(),
+                      disagreeing.join(u", "_s))
             : u"replication is %1, but the configuration of %2 says otherwise. It changes only "
               u"when all "
               u"reachable machines agree: run 'clustd apply' with the configuration that you want"_s

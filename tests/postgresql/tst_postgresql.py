@@ -79,6 +79,15 @@ class TestPostgresql(unittest.TestCase):
 
 
 class TestAsynchronous(TestPostgresql):
+    def test_files_that_disagree_raise_an_alarm_although_no_mode_is_stored(self):
+        self.writer.end()
+        machine = self.machines[1]
+        with open(machine.folder / "config.yml", "a", encoding="utf-8") as file:
+            file.write("    synchronous: true\n")
+        self.assertEqual(machine.command("reload").returncode, 0)
+        until("the alarm", lambda: "is true on cm-2, but not on" in (machine.folder / "log").read_text(errors="replace"))
+        self.assertTrue(machine.alarm("synchronous-differs"))
+
     @unittest.skipUnless(version() >= 17, "needs PostgreSQL 17")
     def test_logical_slots_for_failover_survive_it(self):
         for machine in self.machines:
@@ -298,6 +307,22 @@ class TestSynchronous(TestPostgresql):
         replica.start()
         self.await_replicas(2)
         self.assertIn("there are no data yet -> repair", (replica.folder / "log").read_text(errors="replace"))
+        self.assert_nothing_is_lost()
+
+    def test_a_master_does_not_serve_data_that_were_restored_during_its_tenure(self):
+        old = self.primary()
+        until("two whole replicas", lambda: old.status().get("can_lose") == 1)
+        backup = old.own / "backup"
+        subprocess.run(old.enter(old.programs / "pg_basebackup", "-h", old.own, "-D", backup, "-c", "fast", "-N", user="postgres"), check=True)
+        self.writer.goes_on()
+        until("a later stamp", lambda: (old.folder / "state/db.stamp").read_text() > (backup / "clustd.stamp").read_text())
+        server = int((old.data / "postmaster.pid").read_text().split()[0])
+        old.data.rename(old.own / "previous")
+        backup.rename(old.data)
+        os.kill(server, signal.SIGQUIT)
+        until("another primary", lambda: self.primary() not in (None, old))
+        self.await_replicas(2)
+        self.writer.goes_on()
         self.assert_nothing_is_lost()
 
     def test_a_promotion_cancels_a_pending_rebuild(self):
