@@ -129,19 +129,25 @@ int DataDirectory::majorVersion() const
     return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
 }
 
-/// Returns true if the `state` field in pg_control is DB_SHUTDOWNED: the primary shut down cleanly.
-/// The field follows the system identifier and two version numbers (see PostgreSQL's
-/// catalog/pg_control.h).
-bool DataDirectory::hasShutdownCheckpoint() const
+/// Reads the fields `state` and `checkPoint` of pg_control (see PostgreSQL's catalog/pg_control.h).
+std::optional<quint64> DataDirectory::shutdownCheckpointLsn() const
 {
-    constexpr qint64 kStateOffset = 16;
-    constexpr qint32 kShutDown = 1;
+    constexpr qint32 kShutDown = 1; // DB_SHUTDOWNED
+    struct
+    {
+        quint64 systemIdentifier;
+        quint32 controlVersion;
+        quint32 catalogVersion;
+        qint32 state;
+        qint64 time;
+        quint64 checkpoint;
+    } header = {};
+    constexpr qint64 kHeaderBytes = sizeof header;
     const ScopedFileSystemUser fsUser(m_ownerAccount);
     QFile file(m_path + u"/global/pg_control"_s);
-    qint32 state = 0;
-    return file.open(QIODevice::ReadOnly) && file.seek(kStateOffset)
-        && file.read(reinterpret_cast<char *>(&state), sizeof state) == sizeof state
-        && state == kShutDown;
+    const bool isRead = file.open(QIODevice::ReadOnly)
+        && file.read(reinterpret_cast<char *>(&header), kHeaderBytes) == kHeaderBytes;
+    return isRead && header.state == kShutDown ? std::optional(header.checkpoint) : std::nullopt;
 }
 
 qsizetype DataDirectory::unarchivedWalFileCount() const

@@ -66,7 +66,9 @@ public:
     [[nodiscard]] int majorVersion() const;
 
     /// Whether pg_control shows that the primary has written its shutdown checkpoint.
-    [[nodiscard]] bool hasShutdownCheckpoint() const;
+    [[nodiscard]] bool hasShutdownCheckpoint() const { return shutdownCheckpointLsn().has_value(); }
+    /// The WAL position at which that checkpoint begins; empty if there is none.
+    [[nodiscard]] std::optional<quint64> shutdownCheckpointLsn() const;
     /// The number of WAL files that are waiting to be archived.
     [[nodiscard]] qsizetype unarchivedWalFileCount() const;
     /// The names of the replication slots in the data directory.

@@ -208,6 +208,9 @@ void PostgresqlDriver::setStep(Step step)
 {
     if (step == Step::RunningAsPrimary && m_step != Step::RunningAsPrimary)
         m_primarySince = clusterNow();
+    if (step != Step::StoppedOrFailed && step != Step::InspectingDataDirectory
+        && step != Step::Launching)
+        m_positionAtShutdown.reset();
     if ((std::exchange(m_step, step) == Step::StoppedUntilMasterKnown)
         != (step == Step::StoppedUntilMasterKnown))
         Q_EMIT rowChanged();
@@ -384,9 +387,10 @@ Driver::Done PostgresqlDriver::beginStopOperation()
 void PostgresqlDriver::stop(const Activation &activation, Done done)
 {
     queueStartOrStop(std::move(done), true, [this, activation] {
+        const bool wasPrimary = m_step == Step::RunningAsPrimary;
         stopMonitorsAndCloseSessions();
         setStep(Step::Stopping);
-        stopUnmanagedServer(clusterNow() + config().timeouts.stop, [this, activation] {
+        stopUnmanagedServer(clusterNow() + config().timeouts.stop, [this, activation, wasPrimary] {
             // After a crash or on a hung disk, a clean shutdown is impossible.
             if (servicePid() == 0 || m_diskProbe.isDiskHung()) {
                 ExecDriver::fence(activation, Duration::zero(),
@@ -395,7 +399,12 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
                 return;
             }
             m_shutdownStallMonitor.startPolling(servicePid());
-            ExecDriver::stop(activation, beginStopOperation());
+            ExecDriver::stop(activation,
+                [this, wasPrimary, finish = beginStopOperation()](const Outcome &outcome) {
+                    if (wasPrimary && outcome.isOk)
+                        recordPositionAtShutdown();
+                    finish(outcome);
+                });
         });
     });
 }

@@ -245,6 +245,7 @@ private:
     /// driver knows about them. It must succeed before a stopped server's data are used or
     /// reported.
     Result<void> checkForReplacedData();
+    void recordPositionAtShutdown();
     void readStoppedServerPosition(const DataRead &then);
     void readPositionFromWalOnDisk(const DataRead &then);
     [[nodiscard]] DataCopy toReportedPosition(const LocalDataPosition &position) const;
@@ -295,6 +296,8 @@ private:
     Term m_tenureWithReplacedData;
     /// The end of the WAL that was on disk before the server's last start.
     std::optional<quint64> m_walEndBeforeServerStart;
+    /// The position of a primary that clustd has shut down cleanly, until its server runs again.
+    std::optional<DataCopy> m_positionAtShutdown;
     /// The command-line options that the driver added at the server's last start.
     QStringList m_serverCommandLineOptions;
     /// True if the server was started with the command-line options for synchronous replication.

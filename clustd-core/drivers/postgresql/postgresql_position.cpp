@@ -121,6 +121,7 @@ Result<void> PostgresqlDriver::checkForReplacedData()
     m_inspectedDataPosition.reset();
     m_systemIdIfNotEmpty = 0;
     m_walEndBeforeServerStart.reset();
+    m_positionAtShutdown.reset();
     m_tenureWithReplacedData = std::max(m_activation.token, m_topology.fencingToken);
     return {};
 }
@@ -164,8 +165,23 @@ void PostgresqlDriver::readPosition(const DataRead &then)
         }));
 }
 
+/// No commit follows the shutdown checkpoint, so a replica that is past its start has them all. The
+/// service is down until the master knows this position (M8), and scanning the WAL would take
+/// longer.
+void PostgresqlDriver::recordPositionAtShutdown()
+{
+    const WriteHistory history
+        = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
+    if (const std::optional<quint64> checkpoint = m_dataDirectory.shutdownCheckpointLsn()) {
+        m_positionAtShutdown = toReportedPosition({history, *checkpoint + 1});
+        m_positionAtShutdown->isWhole = false;
+    }
+}
+
 void PostgresqlDriver::readStoppedServerPosition(const DataRead &then)
 {
+    if (m_positionAtShutdown)
+        return then(*m_positionAtShutdown);
     // The disk may hang, so the `&&` conditions below skip each disk access whose result is not
     // needed.
     StoppedServerFacts facts;

@@ -198,6 +198,7 @@ void PostgresqlDriver::enterPrimaryRole()
     if (!std::exchange(m_settingsMismatchMessage, {}).isEmpty())
         Q_EMIT alarmed(u"settings-differ"_s, {});
     setStep(Step::RunningAsPrimary);
+    m_inspectedDataPosition.reset(); // Its write history lacks this tenure.
     m_followedMasterConninfo.clear();
     reportRepairProblem({});
     finishRunningAction(Outcome::ok());
