@@ -243,6 +243,7 @@ private:
     void considerMoves();
     void considerFinalCheck();
     void cancelMove(const std::string &why);
+    [[nodiscard]] bool awaitsSuccessor() const;
 
     // Suspension: engine_suspension.cpp
     [[nodiscard]] bool isSuspended() const
@@ -395,6 +396,7 @@ private:
 
     std::optional<Mandate> m_mandate; ///< Engaged while it exists
     std::vector<PendingMove> m_pendingMoves; ///< M7: they are answered even if the tenure ends.
+    NamedSuccessor m_namedSuccessor;
     Instant m_automaticMovesFrom = Instant::min(); ///< M8
     std::uint64_t m_seq = 0; ///< Of heartbeats; goes on through mandates
 

@@ -72,7 +72,8 @@ bool ElectionEngine::mayStand() const
     // the election that follows.
     const bool isAllowed = !m_isPaused || m_now < m_calledUntil;
     return !m_mandate && !m_candidacy && !m_recovery && isAllowed && !awaitsLastMaster()
-        && m_now >= std::max(m_promise.freeForAll(), m_standFrom) && standingRefusal().empty();
+        && !awaitsSuccessor() && m_now >= std::max(m_promise.freeForAll(), m_standFrom)
+        && standingRefusal().empty();
 }
 
 std::size_t ElectionEngine::rank() const

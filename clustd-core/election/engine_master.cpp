@@ -206,6 +206,7 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
         m_calledUntil = m_now + m_timing.failoverWithin;
     const std::optional<HandOver> &handOver = m_mandate->handOver;
     const bool acceptsLoss = successor && handOver->acceptsLoss && handOver->to == successor;
+    m_namedSuccessor = {successor.value_or(NodeId{}), acceptsLoss, m_now + m_timing.promise};
     dropMandate();
     notice(EventKind::Released, m_self.machine, token,
         why + " -> released up to term " + number(m_term)

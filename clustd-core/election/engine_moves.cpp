@@ -219,4 +219,17 @@ void ElectionEngine::cancelMove(const std::string &why)
     m_turn = Turn{m_now, 0, false};
 }
 
+/// Whether this machine lets the named successor campaign first (M6). On a busy host, reading the
+/// positions takes longer than the usual two turns.
+bool ElectionEngine::awaitsSuccessor() const
+{
+    if (!m_machine.data || m_now >= std::min(m_namedSuccessor.awaitedUntil, m_calledUntil))
+        return false;
+    const Peer *peer = m_peers.find(m_namedSuccessor.id);
+    if (!peer || !hears(peer->id))
+        return false;
+    const bool isBehind = peer->service.data && peer->service.data < m_machine.service.data;
+    return m_namedSuccessor.acceptsLoss || (peer->isEligible && !isBehind);
+}
+
 } // namespace clustd::election

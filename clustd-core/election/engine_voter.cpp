@@ -369,6 +369,8 @@ void ElectionEngine::takeIn(
 void ElectionEngine::onMessage(const Received &event, const Released &message)
 {
     takeIn({{event.from.machine, message.incarnation}, message.upTo}, message.successor, false);
+    if (message.successor && message.upTo >= m_term)
+        m_namedSuccessor = {*message.successor, message.acceptsLoss, m_now + m_timing.promise};
     // M7: the operator's consent covers only the election that follows this release.
     if (message.acceptsLoss && message.successor == m_self.machine && message.upTo >= m_term
         && !m_master && !m_candidacy) {

@@ -34,4 +34,12 @@ struct FinalCheck
     std::optional<DataPosition> position = {};
 };
 
+/// The machine that the last master named in its release (M6).
+struct NamedSuccessor
+{
+    NodeId id;
+    bool acceptsLoss = false;
+    Instant awaitedUntil = Instant::min();
+};
+
 } // namespace clustd::election

@@ -79,6 +79,7 @@ class TestRedisMoves(unittest.TestCase):
         network.create()
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="clustd-redis-")))
         self.machines = [Machine(network, index, self.folder, PROGRAM, None) for index in range(3)]
+        self.addCleanup(TestPostgresql.end, self)
         secret = subprocess.run([PROGRAM, "keygen"], check=True, capture_output=True, text=True).stdout.split()[-1]
         example = re.search(r"drivers:\n  - name: cache\n[^`]*", EXEC_PAGE.read_text())[0].replace("valkey", "redis")
         # The hook runs when the master has decided to stop, and before Redis is demoted.
@@ -86,7 +87,6 @@ class TestRedisMoves(unittest.TestCase):
         self.hook.write_text("")
         example += f"  - {{name: hook, type: exec, start: 'true', stop: 'sh {self.hook}'}}\n"
         for machine in self.machines:
-            self.addCleanup(machine.cut_power)
             machine.configure(self.machines, secret)
             file = machine.folder / "config.yml"
             options = f"--dir {machine.folder} --protected-mode no --repl-diskless-sync-delay 0"

@@ -143,8 +143,13 @@ void ReplicatedDriver::storeTermOfLastDataWriter(Term token)
 
 void ReplicatedDriver::readData(const DataRead &then)
 {
-    if (own().position.isEmpty() || m_positionCommand)
+    if (own().position.isEmpty())
         return;
+    // The running command may have read the position before this request, so another one follows.
+    if (m_positionCommand) {
+        m_queuedPositionRequest = then;
+        return;
+    }
     m_positionCommandOutput.clear();
     m_positionCommand = new CommandRun(this);
     m_positionCommand->start(
@@ -154,6 +159,8 @@ void ReplicatedDriver::readData(const DataRead &then)
             std::exchange(m_positionCommand, nullptr)->deleteLater();
             bool isNumber = false;
             const quint64 offset = m_positionCommandOutput.trimmed().toULongLong(&isNumber);
+            if (const DataRead queued = std::exchange(m_queuedPositionRequest, {}))
+                QTimer::singleShot(0, this, [this, queued] { readData(queued); });
             if (outcome.isOk && isNumber) {
                 m_lastReplicaState = DataCopy{m_lastWriterTerm, offset, true};
                 m_lastReplicaState->isReplicating

@@ -46,6 +46,7 @@ private:
     Term m_lastWriterTerm;
     bool m_isTermFileOutdated = false; ///< m_lastWriterTerm could not be stored yet.
     std::optional<DataCopy> m_lastReplicaState;
+    DataRead m_queuedPositionRequest;
     QString m_positionCommandOutput; ///< The last line that the `position` command printed.
     CommandRun *m_positionCommand = nullptr;
 };
