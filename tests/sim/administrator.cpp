@@ -146,15 +146,8 @@ void Administrator::leave(std::size_t host)
     Machine &machine = m_cluster.machine(host);
     if (machine.isWell()
         && election::isLastMachineInCluster(
-            machine.view(), machine.id(), machine.configuration().size() == 1)) {
-        // The command would end the cluster and keep the service here. The run goes on instead.
-        // A master that needs this machine's vote ends with its lease, which the command waits for.
-        if (const auto master = m_cluster.master(); master && master != host
-            && !m_cluster.machine(*master).file()->set->contains(machine.id()))
-            m_cluster.judge().report(1, m_cluster.now(),
-                machine.id().value() + " keeps the service as the last machine, beside a master");
-        return;
-    }
+            machine.view(), machine.id(), machine.configuration().size() == 1))
+        return judgeLastMachine(host);
     m_isLeaving[host] = true;
     obtain({ApprovalAsked::Command::Leave, m_cluster.machine(host).id()},
         m_cluster.now() + m_cluster.plan().timing.failoverWithin * 2,
@@ -165,6 +158,26 @@ void Administrator::leave(std::size_t host)
             m_cluster.machine(host).setDeparting(true);
             finishLeaving(host);
         });
+}
+
+bool Administrator::leaveWithoutDaemon(std::size_t host)
+{
+    m_cluster.say(host, "clustd leave, while clustd is stopped");
+    const Machine &machine = m_cluster.machine(host);
+    const bool isLast
+        = machine.file() && election::isLastMachineByStoredState(*machine.file(), machine.id());
+    if (isLast)
+        judgeLastMachine(host);
+    return isLast;
+}
+
+/// The command would end the cluster and keep the service on @p host. The run goes on instead.
+void Administrator::judgeLastMachine(std::size_t host)
+{
+    if (const auto master = m_cluster.master(); master && master != host)
+        m_cluster.judge().report(1, m_cluster.now(),
+            m_cluster.machine(host).id().value()
+                + " keeps the service as the last machine, beside a master");
 }
 
 void Administrator::finishLeaving(std::size_t host)

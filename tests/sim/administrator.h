@@ -22,6 +22,8 @@ public:
     void replace(std::size_t host, std::size_t inviter, std::optional<Term> broughtToken = {});
     /// Asks the master, and finishes in the background once that has approved.
     void leave(std::size_t host);
+    /// Returns whether the command regards the host as the last machine. Otherwise it refuses.
+    bool leaveWithoutDaemon(std::size_t host);
     /// Removes a machine from the configuration without `leave`, as for one that is dead.
     void forget(std::size_t host);
     void maintenanceOn(std::size_t host);
@@ -52,6 +54,7 @@ private:
         const std::function<void(bool isApproved)> &then);
     [[nodiscard]] std::optional<election::Approval> askMaster(const election::ApprovalAsked &asked);
     void finishLeaving(std::size_t host);
+    void judgeLastMachine(std::size_t host);
 
     SimCluster &m_cluster;
     std::optional<election::DataRules> m_rules;

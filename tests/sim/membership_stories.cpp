@@ -49,6 +49,25 @@ void standbyWithAFileOfItsOwn(SimCluster &cluster)
     grown.wait(4);
 }
 
+/// J7: `leave` is typed on the only voter while its standby is master. The voter's daemon is
+/// stopped at first, and then runs without having heard from the master.
+void onlyVoterLeavesBesideItsStandby(SimCluster &cluster)
+{
+    GrownCluster grown(cluster, 2, std::nullopt);
+    grown[0].handOver(grown[1].id(), election::HandOverReason::Switchover);
+    grown.expect([&] { return cluster.master() == 1U; }, "the standby as master");
+    grown[0].powerOff();
+    grown.administrator.leaveWithoutDaemon(0);
+    cluster.isolate(0);
+    grown[0].powerOn();
+    grown.expect([&] { return grown[0].isWell(); }, "the daemon's start");
+    grown.administrator.leave(0);
+    grown.expect([&] { return cluster.master() == 0U; }, "the voter as master");
+    grown[0].powerOff();
+    if (!cluster.isBroken() && !grown.administrator.leaveWithoutDaemon(0))
+        cluster.judge().report(3, cluster.now(), "the latest master cannot end the cluster");
+}
+
 /// J2: of five voters, the two up-to-date replicas leave.
 void upToDateReplicasLeave(SimCluster &cluster)
 {
@@ -186,9 +205,10 @@ void reloadEverywhere(SimCluster &cluster)
 }
 
 constexpr std::array kMembershipStories{oldFileOnThePrimary, staleReplicaAfterSynchronousEnds,
-    standbyWithAFileOfItsOwn, upToDateReplicasLeave, witnessesTakeOver,
-    replicaReplacedWhileThePrimaryReboots, onlyVoterReplacedFromStaleStandby, onlyVoterAdopted,
-    firstFileAfterLeaving, maintenanceEverywhere, threeBecomeOne, reloadEverywhere};
+    standbyWithAFileOfItsOwn, onlyVoterLeavesBesideItsStandby, upToDateReplicasLeave,
+    witnessesTakeOver, replicaReplacedWhileThePrimaryReboots, onlyVoterReplacedFromStaleStandby,
+    onlyVoterAdopted, firstFileAfterLeaving, maintenanceEverywhere, threeBecomeOne,
+    reloadEverywhere};
 
 } // namespace
 
