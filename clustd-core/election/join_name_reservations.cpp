@@ -42,6 +42,14 @@ void JoinNameReservations::release(const std::string &name)
     m_reservationsByName.erase(lowerCaseMachineName(name));
 }
 
+void JoinNameReservations::releaseRemoved(const std::function<bool(const std::string &)> &isListed)
+{
+    std::erase_if(m_reservationsByName,
+        [&](const auto &entry) { return entry.second.wasListed && !isListed(entry.first); });
+    for (auto &[name, held] : m_reservationsByName)
+        held.wasListed = isListed(name);
+}
+
 std::map<std::string, MachineRole> JoinNameReservations::rolesOfOtherJoiningHosts(
     const std::string &name, Instant now) const
 {

@@ -3,6 +3,7 @@
 #include "election/voter_set.h"
 #include "util/instant.h"
 
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -29,6 +30,9 @@ public:
     void recordRole(const std::string &name, MachineRole role);
     /// Frees the name and the reserved role of a machine that leaves the cluster.
     void release(const std::string &name);
+    /// Frees the reservations of machines that the configuration listed at an earlier call, and no
+    /// longer lists.
+    void releaseRemoved(const std::function<bool(const std::string &name)> &isListed);
 
     /// Returns the recorded roles of all joining hosts except the one that reserved @p name. The
     /// map's keys are machine names in lower case.
@@ -41,6 +45,7 @@ private:
         std::string hostAddress;
         Instant expiresAt;
         std::optional<MachineRole> role = {};
+        bool wasListed = false;
     };
     std::map<std::string, NameReservation> m_reservationsByName;
 };

@@ -140,8 +140,15 @@ QString MembershipApprovals::nameConflictError(
            u"that machine, use a join command from 'clustd invite --new %1'"_s.arg(name, host);
 }
 
+void MembershipApprovals::updateReservations()
+{
+    m_joinNameReservations.releaseRemoved(
+        [this](const std::string &name) { return isMachineConfigured(text(name)); });
+}
+
 void MembershipApprovals::decideJoin(const ApprovalRequest &request, const serving::Reply &reply)
 {
+    updateReservations();
     if (const QString why = nameConflictError(request.id, request.addresses); !why.isEmpty())
         return refuse(reply, u"refused"_s, why);
     const std::optional<std::string> holder = m_joinNameReservations.reserveOrGetHolderAddress(

@@ -50,6 +50,9 @@ public:
     {
         return !configuredHostAddress(name).isEmpty();
     }
+    /// Frees the names and roles of machines that have joined and were then removed from the
+    /// configuration. Call it about once a second.
+    void updateReservations();
 
 private:
     void requestUntilDeadline(

@@ -121,6 +121,7 @@ void Node::tick()
     p.file.look();
     p.joining.tell(p.election.view(), p.alarms);
     p.membership.updateAlarms();
+    p.membershipChangeApprovals.updateReservations();
     notifyPeople();
 }
 

@@ -279,6 +279,20 @@ private Q_SLOTS:
             "debian", "10.0.0.4", at(1s + JoinNameReservations::kLifetime)));
     }
 
+    void aReservationEndsWhenItsMachineIsRemovedFromTheConfiguration()
+    {
+        JoinNameReservations claims;
+        QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.3", at(0s)));
+        claims.recordRole("cm-3", MachineRole::Witness);
+        for (const bool isListed : {false, true}) {
+            claims.releaseRemoved([isListed](const std::string &) { return isListed; });
+            QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s)).contains("cm-3"));
+        }
+        claims.releaseRemoved([](const std::string &) { return false; });
+        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s)).empty());
+        QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.4", at(1s)));
+    }
+
     void aRoleIsReservedFromTheLastRequestUntilTheMachineLeaves()
     {
         JoinNameReservations claims;
