@@ -2,6 +2,7 @@
 
 #include "config/config_checks.h"
 #include "drivers/contract/driver_type.h"
+#include "election/last_machine.h"
 #include "node/node_text.h"
 
 #include <QCborArray>
@@ -18,6 +19,9 @@ namespace {
 /// How long to keep asking the master for approval. It is short enough that the reply arrives
 /// before the client, or the machine that forwarded the request, times out.
 constexpr Duration kApprovalTimeout = 3500ms;
+/// The timeout for the master's own `leave` or `maintenance on`, for which a successor must catch
+/// up.
+constexpr Duration kStepDownApprovalTimeout = 10s;
 constexpr std::chrono::milliseconds kApprovalRetryInterval = 50ms;
 
 } // namespace
@@ -36,7 +40,10 @@ MembershipApprovals::MembershipApprovals(const OwnMachine &self, const DriverRol
 void MembershipApprovals::requestApprovalWithRetries(
     const ApprovalRequest &request, const serving::Reply &reply)
 {
-    requestUntilDeadline(request, reply, m_self.clock.now() + kApprovalTimeout);
+    const bool stepsDown = request.command != ApprovalRequest::Command::Join
+        && m_election.situation().master == m_self.nodeId();
+    requestUntilDeadline(request, reply,
+        m_self.clock.now() + (stepsDown ? kStepDownApprovalTimeout : kApprovalTimeout));
 }
 
 void MembershipApprovals::requestUntilDeadline(
@@ -71,12 +78,16 @@ void MembershipApprovals::requestApprovalWithoutRetry(
     const std::optional<NodeId> master = m_election.situation().master;
     if (master == m_self.nodeId())
         return decideAsMaster(request, reply);
-    const auto translate = [reply](const tl::expected<QCborMap, wire::ResponseError> &answer) {
+    const auto translate = [this, master, command = request.command, reply](
+                               const tl::expected<QCborMap, wire::ResponseError> &answer) {
         const QString code = answer ? QString() : answer.error().code;
         if (code == u"unknown-method")
             refuse(reply, u"unsupported"_s, u"the master runs an earlier release"_s);
         else if (answer || code == u"refused" || code == u"busy")
             reply(answer);
+        else if (code == u"forbidden" && command == ApprovalRequest::Command::Leave
+            && election::isRemovalConfirmedBy(*master, m_election.view(), m_self.nodeId()))
+            reply(QCborMap{{u"done"_s, true}, {u"non_member"_s, true}});
         else
             refuse(reply, u"no-master"_s, answer.error().message);
     };

@@ -27,6 +27,8 @@ constexpr Duration kReplicationModeAlarmDelay = 30s;
 void MembershipRequests::handleMaintenanceRequest(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
+    if (!request.on && isLeavingCluster())
+        return cancelDeparture(request, reply);
     if (!request.on || m_collaborators.viewSources.settings.isInMaintenance())
         return m_collaborators.roleRequests.handleMaintenance(request, reply);
     // Ask the master to approve the maintenance, so that it does not overlap a conflicting command.
@@ -39,6 +41,27 @@ void MembershipRequests::handleMaintenanceRequest(
                 reply(answer);
             else
                 m_collaborators.roleRequests.handleMaintenance(request, reply);
+        });
+}
+
+/// Ends the maintenance and the departure, unless the master reports that it is too late (J7).
+/// Without a master the departure is cancelled, because the cluster may need this machine to elect
+/// one.
+void MembershipRequests::cancelDeparture(
+    const serving::MaintenanceRequest &request, const serving::Reply &reply)
+{
+    const QString self = m_collaborators.viewSources.self.id();
+    m_collaborators.approvals.requestApprovalWithoutRetry(
+        {ApprovalRequest::Command::Leave, self, true},
+        [this, self, request, reply](const auto &answer) {
+            if (answer && answer->value(u"non_member"_s).toBool())
+                return refuse(reply, u"refused"_s,
+                    u"it is too late to cancel 'clustd leave': the master no longer lists %1. Run "
+                    u"'clustd leave' on %1 to finish it. To keep the machine, add it to "
+                    u"cluster.machines again, run 'clustd apply', and repeat this command"_s.arg(
+                        self));
+            m_collaborators.roleRequests.handleMaintenance(request, reply);
+            updateAlarms();
         });
 }
 

@@ -44,6 +44,7 @@ public:
     void updateAlarms();
 
 private:
+    void cancelDeparture(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     [[nodiscard]] bool isLeavingCluster() const;
     [[nodiscard]] bool canLeaveAsLastMachine(bool isForced) const;
     [[nodiscard]] QCborMap buildLeaveReply(QCborMap approval, bool isLastMachine) const;

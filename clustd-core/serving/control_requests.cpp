@@ -29,6 +29,7 @@ constexpr qint64 kForMsMax = 10000LL * 3600 * 1000; ///< The longest time of a c
 
 /// What a machine does before it answers, when nothing was asked to wait.
 constexpr qint64 kUsualWaitMs = 2000;
+constexpr qint64 kStepDownWaitMs = control::kStepDownWaitMax / std::chrono::milliseconds(1);
 
 QString readName(MapReader &reader, const QString &key)
 {
@@ -332,9 +333,10 @@ void ControlServer::maintenance(
     asked.asker = askerOf(requester->text(), request);
     if (!isWellFormed(requester, request, reader))
         return;
-    if (isMeantForUs(requester, request, asked.id)) {
+    const qint64 waitMs = asked.on ? kStepDownWaitMs : kUsualWaitMs;
+    if (isMeantForUs(requester, request, asked.id, waitMs)) {
         asked.id = m_backend.journal().node();
-        m_backend.maintenance(asked, replyTo(requester, request, kUsualWaitMs));
+        m_backend.maintenance(asked, replyTo(requester, request, waitMs));
     }
 }
 
@@ -387,20 +389,21 @@ void ControlServer::order(const std::shared_ptr<Requester> &requester, const wir
     MapReader reader(request.params);
     reader.allowOnly({u"id"_s});
     const QString id = readName(reader, u"id"_s);
-    if (isWellFormed(requester, request, reader) && isMeantForUs(requester, request, id))
+    if (isWellFormed(requester, request, reader)
+        && isMeantForUs(requester, request, id, kUsualWaitMs))
         m_backend.order(request.method, askerOf(requester->text(), request),
             replyTo(requester, request, kUsualWaitMs));
 }
 
 /// What is meant for another machine is passed on, or refused. @param id empty: this one
-bool ControlServer::isMeantForUs(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request, const QString &id)
+bool ControlServer::isMeantForUs(const std::shared_ptr<Requester> &requester,
+    const wire::Request &request, const QString &id, qint64 waitMs)
 {
     if (id.isEmpty() || id == m_backend.journal().node())
         return true;
     if (m_machines.contains(NodeId{id.toStdString()})) {
-        passOn(requester, request, id, kUsualWaitMs);
-    } else if (requester->isMachine() || !askElsewhere(requester, request, id, kUsualWaitMs)) {
+        passOn(requester, request, id, waitMs);
+    } else if (requester->isMachine() || !askElsewhere(requester, request, id, waitMs)) {
         const bool isKnown = m_backend.status().find(id) != nullptr;
         refuse(requester, request, isKnown ? u"failed"_s : u"not-found"_s,
             isKnown ? u"%1 is not connected to this machine"_s.arg(id)

@@ -141,7 +141,7 @@ private:
     void approve(const std::shared_ptr<Requester> &requester, const wire::Request &request);
     void order(const std::shared_ptr<Requester> &requester, const wire::Request &request);
     [[nodiscard]] bool isMeantForUs(const std::shared_ptr<Requester> &requester,
-        const wire::Request &request, const QString &id);
+        const wire::Request &request, const QString &id, qint64 waitMs);
     void pause(const std::shared_ptr<Requester> &requester, const wire::Request &request);
     void resume(const std::shared_ptr<Requester> &requester, const wire::Request &request);
     void reload(const std::shared_ptr<Requester> &requester, const wire::Request &request);
