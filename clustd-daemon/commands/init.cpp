@@ -12,6 +12,7 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/differences.h"
 #include "provisioning/driver_hooks.h"
+#include "provisioning/founder.h"
 #include "provisioning/invitations.h"
 #include "provisioning/keepalived.h"
 #include "provisioning/membership.h"
@@ -263,16 +264,25 @@ QString optionsKey(const Arguments &arguments)
     return words.join(u' ');
 }
 
-Result<void> setUp(const config::Loaded &loaded, FirstStart &start, bool isAlone)
+Result<void> setUp(
+    const config::Loaded &loaded, FirstStart &start, bool isAlone, const Arguments &arguments)
 {
     const config::Config &config = *loaded.config;
+    const bool isForced = arguments.isSet(u"force"_s);
     return start.setup().write(loaded, [&] {
         OwnDaemonAccess daemon(config);
         // With the vote of a cluster of one, it would not wait for the others.
-        const Result<void> left = isAlone || storedVoters(config).size() == 1
+        Result<void> done = isAlone || storedVoters(config).size() == 1
             ? start.setup().leavePreviousCluster(config, daemon)
             : Result<void>();
-        return left && isAlone ? beginCluster(config) : left;
+        if (done && isAlone)
+            done = beginCluster(config);
+        if (!done)
+            return done;
+        if (const Result<runner::JoinKey> key = joinKeyOf(config); !key)
+            return Result<void>(fail(key.error()));
+        // With --force, the listed machines may already run the service in another cluster.
+        return config.cluster.machines.empty() || isForced ? done : recordFounder(config);
     });
 }
 
@@ -396,7 +406,7 @@ ExitCode executeInit(const Arguments &arguments)
     Result<void> done = start.clearTheWay(loaded, optionsKey(arguments),
         {{u"alone"_s, *isAlone}, {u"service"_s, serviceText(*cluster)}});
     if (done)
-        done = setUp(loaded, start, *isAlone);
+        done = setUp(loaded, start, *isAlone, arguments);
     if (!done)
         return report(done.error(), arguments);
     printNote(u"wrote "_s + file->path());

@@ -19,7 +19,7 @@ void forgetCancelledDeparture(const QString &file)
     if (CommandLock::isHeld(file))
         return;
     Unfinished leave(file, Unfinished::Kind::Leave);
-    if (Departure::isOnlyRequested(leave))
+    if (Departure::isCancellable(leave))
         leave.remove();
     if (!leave.exists())
         Unfinished(file, Unfinished::Kind::LeaveAll).remove();

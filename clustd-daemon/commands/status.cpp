@@ -49,7 +49,7 @@ QJsonArray noteUnfinished(const Arguments &arguments, const control::ClusterStat
     QJsonArray commands;
     for (const Unfinished &record : Unfinished::allOf(file)) {
         // The departure was cancelled, or never reached the daemon.
-        if (Departure::isOnlyRequested(record) && !isLeaving)
+        if (Departure::isCancellable(record) && !isLeaving)
             continue;
         printNote(record.text());
         commands += QJsonObject{{u"command"_s, record.command()}, {u"remedy"_s, record.remedy()}};

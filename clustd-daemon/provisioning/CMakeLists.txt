@@ -9,6 +9,7 @@ add_library(clustd_provisioning STATIC
     driver_checks.cpp
     driver_hooks.cpp
     config_apply_session.cpp
+    founder.cpp
     give_back.cpp
     host_setup.cpp
     invitations.cpp

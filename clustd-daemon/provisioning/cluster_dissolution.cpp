@@ -81,6 +81,19 @@ Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus 
         // the machines with data form that majority on their own.
         m_hostsInLeaveOrder.insert(row.role == u"witness" ? 0 : m_hostsInLeaveOrder.size(), host);
     }
+    // Each departure needs a majority of the remaining voters, until a single voter remains. That
+    // can get past one unreachable voter, but not past two.
+    QStringList downVoters;
+    for (const auto &voter : status.set.voters) {
+        const control::NodeRow *row = status.find(voter.first);
+        if (voter.first != status.self && (row == nullptr || row->link != u"up"))
+            downVoters += voter.first;
+    }
+    if (downVoters.size() > 1)
+        return fail(ErrorCode::Refused, {},
+            u"%1 cannot be reached, so the cluster would lose its quorum while the others leave"_s
+                .arg(downVoters.join(u", "_s)),
+            u"start them, or if they are permanently lost, remove them from cluster.machines and run 'clustd apply'"_s);
     if (down.isEmpty())
         return {};
     return fail(ErrorCode::Refused, {}, u"%1 cannot be reached"_s.arg(down.join(u", "_s)),

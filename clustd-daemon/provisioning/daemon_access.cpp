@@ -2,6 +2,8 @@
 
 #include <QCborArray>
 
+#include <algorithm>
+
 namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
@@ -41,6 +43,35 @@ QStringList changedKeysIn(const QCborMap &reply)
     for (QString &key : keys)
         key = key.section(u':', 0, 0);
     return keys;
+}
+
+std::optional<QString> maintenanceEndReason(const QCborMap &events, const QString &machine)
+{
+    std::optional<QString> reason;
+    for (const QCborValue value : events.value(u"entries"_s).toArray()) {
+        const Result<control::EventEntry> entry = control::eventFromCbor(value.toMap());
+        if (!entry || entry->node != machine)
+            continue;
+        if (entry->event == u"maintenance-on") {
+            reason.reset();
+        } else if (entry->event == u"maintenance-off") {
+            reason = entry->detail.value(u"reason"_s).toString();
+            if (reason->isEmpty())
+                reason
+                    = entry->detail.value(u"by"_s).toString() + u" ran 'clustd maintenance off'"_s;
+        }
+    }
+    return reason;
+}
+
+const control::AlarmRow *findPendingAdmissionAlarm(
+    const control::ClusterStatus &status, const QString &machine)
+{
+    const auto found
+        = std::ranges::find_if(status.alarms, [&machine](const control::AlarmRow &alarm) {
+              return alarm.code == u"admission-waits" && alarm.node == machine;
+          });
+    return found == status.alarms.end() ? nullptr : &*found;
 }
 
 } // namespace clustd::provisioning

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/control_client.h"
+#include "control/request_limits.h"
 
 #include <QUrl>
 
@@ -15,6 +16,9 @@ class DaemonAccess
 public:
     using Answer = control::ControlClient::Answer;
     static constexpr std::chrono::milliseconds kDefaultRequestTimeout{8000};
+    /// The timeout for `leave` and `maintenance`, including the time to forward the request.
+    static constexpr std::chrono::milliseconds kStepDownRequestTimeout
+        = control::kStepDownWaitMax + std::chrono::seconds(5);
 
     DaemonAccess() = default;
     virtual ~DaemonAccess() = default;
@@ -45,5 +49,15 @@ public:
 /// Extracts the list of changed configuration keys from a reply. The reply answers either a
 /// `reload` request or the `check` step of `clustd apply`.
 [[nodiscard]] QStringList changedKeysIn(const QCborMap &reply);
+
+/// Returns why the latest maintenance of @p machine was ended, according to @p events, which is the
+/// reply to an `events` request. Returns nothing if the events do not show that it has ended.
+[[nodiscard]] std::optional<QString> maintenanceEndReason(
+    const QCborMap &events, const QString &machine);
+
+/// Returns the alarm by which @p machine reports that it cannot write a join or a departure into
+/// its configuration file, or nullptr.
+[[nodiscard]] const control::AlarmRow *findPendingAdmissionAlarm(
+    const control::ClusterStatus &status, const QString &machine);
 
 } // namespace clustd::provisioning

@@ -1,6 +1,8 @@
 #include "provisioning/departure.h"
 
+#include "election/last_machine.h"
 #include "provisioning/deferred_signals.h"
+#include "provisioning/founder.h"
 #include "provisioning/give_back.h"
 #include "provisioning/keepalived_restart_policy.h"
 #include "provisioning/membership.h"
@@ -29,6 +31,8 @@ const QString kStageRemovalRequested = u"requested"_s;
 const QString kStageRemovedFromCluster
     = u"removed"_s; ///< The other machines have removed this one, or it is the last machine.
 const QString kStageClustdStopped = u"stopped"_s; ///< clustd is stopped and disabled
+/// The key that is true if no master has approved the departure, as with --force or etcd.
+const QString kUnapprovedKey = u"unapproved"_s;
 
 /// Returns whether @p error means that the daemon rejected the request without changing anything.
 bool isDefiniteRejection(const wire::ResponseError &error)
@@ -46,15 +50,6 @@ KeepalivedRestartPolicy::RestartDecision decideKeepalivedRestart(const config::C
         : KeepalivedRestartPolicy::RestartDecision();
 }
 
-/// Returns whether @p machine has raised the alarm that it cannot write a join or a departure into
-/// its configuration file.
-bool hasPendingAdmissionAlarm(const control::ClusterStatus &status, const QString &machine)
-{
-    return std::ranges::any_of(status.alarms, [&machine](const control::AlarmRow &alarm) {
-        return alarm.code == u"admission-waits" && alarm.node == machine;
-    });
-}
-
 } // namespace
 
 Departure::Departure(config::Config config, DaemonAccess &daemon, Options options)
@@ -67,10 +62,14 @@ Departure::Departure(config::Config config, DaemonAccess &daemon, Options option
     m_progressFile.setLine(m_options.retryCommandLine);
 }
 
-bool Departure::isOnlyRequested(const Unfinished &record)
+bool Departure::isCancellable(const Unfinished &record)
 {
-    return record.kind() == Unfinished::Kind::Leave
-        && record.value(kLeaveStageKey) == kStageRemovalRequested;
+    const QString stage = record.value(kLeaveStageKey).toString();
+    if (record.kind() != Unfinished::Kind::Leave || stage.isEmpty())
+        return false;
+    return stage == kStageRemovalRequested
+        || (stage == kStageRemovedFromCluster && !record.value(u"last"_s).toBool()
+            && !record.value(kUnapprovedKey).toBool());
 }
 
 std::optional<Departure::Outcome> Departure::resumeLeaveIfConfigRenamed(const QString &file)
@@ -87,7 +86,12 @@ Result<Departure::Plan> Departure::createPlan()
 {
     if (const std::optional<Plan> resumed = planFromInterruptedAttempt())
         return *resumed;
+    if (isUnjoinedCluster())
+        return Plan{.isLastMachine = true};
     const bool isRunning = m_daemon.isRunning();
+    if (!isRunning && !storedState(m_config)
+        && Unfinished(m_config.file, Unfinished::Kind::Join).exists())
+        return Plan{.cannotNotifyPeersReason = u"'clustd join' did not finish"_s};
     const bool isForced = m_options.force == ForcedLeaveMode::EvenWithoutApproval;
     Result<Plan> planned = isRunning
         ? planByQueryingDaemon()
@@ -98,7 +102,10 @@ Result<Departure::Plan> Departure::createPlan()
         return planned;
     Error why = planned.error();
     const bool hasAnswered = why.code != ErrorCode::Unreachable && why.code != ErrorCode::Timeout;
-    if ((!isRunning || (isForced && !hasAnswered)) && storedStateShowsNoOtherMachine())
+    const bool isLastByState
+        = (!isRunning || (isForced && !hasAnswered)) && storedStateShowsNoOtherMachine();
+    if (isLastByState
+        && (m_options.force != ForcedLeaveMode::None || m_config.cluster.machines.empty()))
         return Plan{.isLastMachine = true};
     if (isForced)
         return Plan{.cannotNotifyPeersReason = why.what};
@@ -107,9 +114,13 @@ Result<Departure::Plan> Departure::createPlan()
             u"this machine is the only voter, but its configuration still lists machines that are "
             u"unreachable or witnesses"_s,
             u"let them leave first, or add --force to end the cluster and keep the service here"_s);
-    why.remedy += (why.remedy.isEmpty() ? u"with"_s : u". With"_s)
-        + u" --force this machine leaves all the same, which can stop the service or lose data "
-          u"that only this machine has"_s;
+    // `leave --all` never skips the master's approval, so --force is no remedy there.
+    if (m_options.force == ForcedLeaveMode::None)
+        why.remedy += (why.remedy.isEmpty() ? u"with"_s : u". With"_s)
+            + (isLastByState ? u" --force the cluster ends, and the service runs here"_s
+                             : u" --force this machine leaves all the same, which can stop the "
+                               u"service or lose data "
+                               u"that only this machine has"_s);
     if (m_isRemovalRequested)
         return fail(m_progressFile.failure(why));
     // Report a timeout as Unreachable. Callers take the code Timeout to mean that the departure is
@@ -133,7 +144,12 @@ std::optional<Departure::Plan> Departure::planFromInterruptedAttempt()
     // Check that the stored progress is still valid. clustd may have run since the interruption,
     // and the voter set may have changed.
     if (resumed.isLastMachine)
-        return m_daemon.isRunning() || haveVotersChanged() ? std::nullopt : std::optional(resumed);
+        return m_daemon.isRunning() || !isStillLastMachine() ? std::nullopt
+                                                             : std::optional(resumed);
+    // J7: the progress file replaces the master's approval only while the departure is stored.
+    if (m_config.cluster.election == config::ElectionMode::Quorum
+        && (!isDepartureStored(m_config) || m_progressFile.value(kUnapprovedKey).toBool()))
+        return std::nullopt;
     if (!m_daemon.isRunning())
         return isOnlyVoter(m_config) ? std::nullopt : std::optional(resumed);
     const Result<control::ClusterStatus> status = m_daemon.status();
@@ -142,16 +158,27 @@ std::optional<Departure::Plan> Departure::planFromInterruptedAttempt()
     return isNonMember ? std::optional(resumed) : std::nullopt;
 }
 
-/// Whether other machines have become voters since `leave` determined that this machine is the last
-/// member.
-bool Departure::haveVotersChanged() const
+/// Whether the stored state still shows what `leave` determined earlier: that this machine is the
+/// last member.
+bool Departure::isStillLastMachine() const
 {
-    return !isOnlyVoter(m_config)
-        && storedVoters(m_config) != m_progressFile.value(u"voters"_s).toVariant().toStringList();
+    if (m_config.cluster.election == config::ElectionMode::Quorum)
+        return storedStateShowsNoOtherMachine() || isUnjoinedCluster();
+    return isOnlyVoter(m_config)
+        || storedVoters(m_config) == m_progressFile.value(u"voters"_s).toVariant().toStringList();
+}
+
+/// Whether `init --machine` was run here, and none of the listed machines has ever connected.
+bool Departure::isUnjoinedCluster() const
+{
+    return m_config.cluster.election == config::ElectionMode::Quorum
+        && isFounderWithoutPeers(m_config);
 }
 
 bool Departure::wouldForcedLeaveDissolveCluster()
 {
+    if (!isOnlyVoter(m_config))
+        return false;
     const Result<QCborMap> reply
         = m_daemon.request(u"leave"_s, {{u"dry_run"_s, true}, {u"force"_s, true}});
     return reply && reply->value(u"last"_s).toBool();
@@ -164,20 +191,21 @@ bool Departure::storedStateShowsNoOtherMachine() const
     // stored voter is therefore not enough: the configuration must also list no other machine.
     if (cluster.election == config::ElectionMode::Naive)
         return cluster.machines.empty() && storedVoters(m_config).size() == 1;
-    // Never treat a machine whose data has not caught up (a learner) as the last machine. The last
-    // machine keeps its services running after it leaves, so it must have their data.
-    return cluster.election == config::ElectionMode::Quorum && isOnlyVoter(m_config)
-        && !readCommitmentFile(m_config).isLearner;
+    const std::optional<election::DurableState> state = storedState(m_config);
+    return cluster.election == config::ElectionMode::Quorum && state
+        && election::isLastMachineByStoredState(*state, cluster.id);
 }
 
 Result<Departure::Plan> Departure::planByQueryingDaemon()
 {
     Result<Plan> planned = Plan();
+    bool isListedByMaster = true;
     if (m_config.cluster.election != config::ElectionMode::Quorum) {
         planned = planForEtcdOrNaiveElection();
     } else if (const DaemonAccess::Answer reply = m_daemon.sendRequest({}, u"leave"_s,
                    {{u"dry_run"_s, true}, {u"force"_s, m_options.force != ForcedLeaveMode::None}},
-                   DaemonAccess::kDefaultRequestTimeout)) {
+                   DaemonAccess::kStepDownRequestTimeout)) {
+        isListedByMaster = !reply->value(u"non_member"_s).toBool();
         m_isRemovalRequested = reply->value(u"leaving"_s).toBool();
         planned = Plan{.isLastMachine = reply->value(u"last"_s).toBool(),
             .remainingVoters = toStringListFromCbor(reply->value(u"voters"_s)),
@@ -199,7 +227,7 @@ Result<Departure::Plan> Departure::planByQueryingDaemon()
             u"an earlier release of clustd runs here or on the master"_s,
             u"upgrade all machines first"_s);
     }
-    const bool needsKey = planned && !planned->isLastMachine
+    const bool needsKey = planned && !planned->isLastMachine && isListedByMaster
         && m_options.force != ForcedLeaveMode::EvenWithoutApproval
         && m_config.cluster.election != config::ElectionMode::Etcd;
     if (needsKey && !runner::JoinKey::readFrom(m_config.stateDir))
@@ -245,14 +273,14 @@ QStringList Departure::describeConsequences(const Plan &plan) const
         QStringList others;
         for (const config::Machine &machine : m_config.cluster.machines)
             others += machine.id ? QString::fromStdString(machine.id->value()) : machine.uri.host();
-        if (!others.isEmpty())
+        if (!others.isEmpty() && !isUnjoinedCluster())
             lines += u"the configuration still lists %1; run 'clustd leave --force' there unless "
                      u"that was done"_s.arg(others.join(u", "_s));
         return lines;
     }
     if (!plan.cannotNotifyPeersReason.isEmpty())
         return {u"this machine leaves, and the service stays stopped here"_s,
-            u"the other machines are not told (%1), so they still count this one as a member: "
+            u"the other machines are not told (%1), so they may still count this one as a member: "
             u"remove it from cluster.machines there"_s.arg(plan.cannotNotifyPeersReason)};
     QStringList lines{
         u"this machine leaves; the service runs on the others, and stays stopped here"_s};
@@ -321,6 +349,9 @@ Result<void> Departure::endMembership(Plan &plan)
     }
     const Result<void> stored = m_progressFile.saveProgress(
         {{kLeaveStageKey, kStageRemovedFromCluster}, {u"last"_s, plan.isLastMachine},
+            {kUnapprovedKey,
+                !plan.cannotNotifyPeersReason.isEmpty()
+                    || m_config.cluster.election != ElectionMode::Quorum},
             {u"voters"_s, QJsonArray::fromStringList(storedVoters(m_config))}});
     return stored || !m_progressFile.exists() ? stored
                                               : fail(m_progressFile.failure(stored.error()));
@@ -331,10 +362,20 @@ Result<void> Departure::awaitRemoval(Plan &plan)
     Result<void> result;
     QString waitsFor;
     QString reported;
+    bool hasBegun = false;
     const auto isDecided = [&] {
+        if (const std::optional<Error> cancelled = hasBegun ? findCancellation() : std::nullopt) {
+            m_isRemovalRequested = false;
+            result = fail(*cancelled);
+            return true;
+        }
+        // Once the departure has begun, only ask for its progress. A repeated request would begin a
+        // cancelled departure again.
         const DaemonAccess::Answer reply = m_daemon.sendRequest({}, u"leave"_s,
-            {{u"force"_s, m_options.force != ForcedLeaveMode::None}},
-            DaemonAccess::kDefaultRequestTimeout);
+            {{u"force"_s, m_options.force != ForcedLeaveMode::None}, {u"dry_run"_s, hasBegun}},
+            hasBegun ? DaemonAccess::kDefaultRequestTimeout
+                     : DaemonAccess::kStepDownRequestTimeout);
+        hasBegun = hasBegun || (reply && reply->value(u"leaving"_s).toBool());
         if (!reply && !m_isRemovalRequested && isDefiniteRejection(reply.error())) {
             result = fail(control::toError(reply.error(), {}));
             return true;
@@ -363,6 +404,21 @@ Result<void> Departure::awaitRemoval(Plan &plan)
     return fail(ErrorCode::Timeout, {},
         u"the master has not removed this machine yet (%1)"_s.arg(waitsFor),
         u"clustd keeps trying, unless you cancel that with 'clustd maintenance off'"_s);
+}
+
+/// Returns the error to report if the departure that had begun is no longer in effect. An operator
+/// can cancel it, and so can a master whose successor does not catch up.
+std::optional<Error> Departure::findCancellation()
+{
+    const Result<control::ClusterStatus> status = m_daemon.status();
+    const control::NodeRow *self = status ? status->find(m_localMachineId) : nullptr;
+    if (self == nullptr || self->maintenance)
+        return std::nullopt;
+    const QString reason
+        = maintenanceEndReason(m_daemon.request(u"events"_s).value_or(QCborMap()), m_localMachineId)
+              .value_or(u"see 'clustd events'"_s);
+    return Error{ErrorCode::Refused, {}, u"the departure was cancelled: "_s + reason,
+        u"this machine stays in the cluster until you run 'clustd leave' again"_s};
 }
 
 Result<void> Departure::handOverIfMaster()
@@ -413,8 +469,8 @@ void Departure::announceDeparture()
             // Also stop waiting if the other machine raises the alarm that it cannot update its
             // configuration file. Ignore that alarm if it was raised before the announcement.
             return !isListed
-                || (hasPendingAdmissionAlarm(*remote, row.id)
-                    && !hasPendingAdmissionAlarm(*before, row.id));
+                || (findPendingAdmissionAlarm(*remote, row.id)
+                    && !findPendingAdmissionAlarm(*before, row.id));
         };
         static_cast<void>(waitUntil(hasReceivedAnnouncement, kLeaveAnnouncementTimeout));
         if (isListed)
@@ -444,7 +500,7 @@ Result<void> Departure::stopAsLastMachine()
     if (m_daemon.isRunning()) {
         const DaemonAccess::Answer released
             = m_daemon.sendRequest({}, u"let_go"_s, {}, DaemonAccess::kDefaultRequestTimeout);
-        if (!released && released.error().code == u"refused"
+        if (!released && released.error().code == u"refused" && !isUnjoinedCluster()
             && !(m_options.force == ForcedLeaveMode::EvenWithoutApproval
                 && storedStateShowsNoOtherMachine()))
             return refuse(control::toError(released.error(), {}));
@@ -455,12 +511,12 @@ Result<void> Departure::stopAsLastMachine()
     // Check again that this machine is the last member: another machine may have joined as a voter
     // before clustd stopped. That machine could become master and start the service, while the
     // service is still running here without clustd.
-    if (haveVotersChanged()) {
+    if (!isStillLastMachine()) {
         const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file);
         const bool isRestarted
             = instance && hasSystemUnit(*instance) && enableAndStartClustdUnit(*instance);
         return refuse({ErrorCode::Refused, {},
-            u"other machines have become voters meanwhile, so this one is not the last"_s,
+            u"another machine has become a voter or master meanwhile, so this one is not the last"_s,
             isRestarted ? u"see 'clustd status'"_s : u"start clustd again"_s});
     }
     const Result<void> stored = waitOutLeasesAndSaveProgress(!wasMaster);

@@ -48,7 +48,7 @@ public:
         QStringList unreachableMachines = {};
         bool endsSynchronousReplication = false;
         /// Why the other machines cannot be notified. Only set with
-        /// ForcedLeaveMode::EvenWithoutApproval.
+        /// ForcedLeaveMode::EvenWithoutApproval, or when an unfinished `join` is undone.
         QString cannotNotifyPeersReason = {};
     };
     struct Outcome
@@ -73,9 +73,9 @@ public:
     /// dissolves the cluster.
     [[nodiscard]] static QStringList describeClusterDissolution(const config::Config &config);
 
-    /// Whether @p record describes a `leave` that was interrupted while it was asking the daemon to
-    /// remove this machine. The user can still cancel such a departure.
-    [[nodiscard]] static bool isOnlyRequested(const Unfinished &record);
+    /// Whether @p record describes a `leave` that depends on the departure which the daemon stores.
+    /// Such a record is void if the daemon runs and is not leaving (J7).
+    [[nodiscard]] static bool isCancellable(const Unfinished &record);
     /// Finishes a departure that was interrupted after it had renamed the configuration @p file.
     /// Returns nothing if there is no such departure.
     [[nodiscard]] static std::optional<Outcome> resumeLeaveIfConfigRenamed(const QString &file);
@@ -86,7 +86,9 @@ private:
     [[nodiscard]] Result<Plan> planForEtcdOrNaiveElection();
     [[nodiscard]] bool wouldForcedLeaveDissolveCluster();
     [[nodiscard]] bool storedStateShowsNoOtherMachine() const;
-    [[nodiscard]] bool haveVotersChanged() const;
+    [[nodiscard]] bool isStillLastMachine() const;
+    [[nodiscard]] bool isUnjoinedCluster() const;
+    [[nodiscard]] std::optional<Error> findCancellation();
     [[nodiscard]] Result<void> endMembership(Plan &plan);
     [[nodiscard]] Result<void> awaitRemoval(Plan &plan);
     [[nodiscard]] Result<void> handOverIfMaster();

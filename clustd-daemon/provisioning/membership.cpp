@@ -2,6 +2,7 @@
 
 #include "drivers/chain/former_run.h"
 #include "provisioning/driver_hooks.h"
+#include "provisioning/founder.h"
 #include "storage/machine_names.h"
 #include "storage/settings.h"
 #include "storage/state_file.h"
@@ -46,7 +47,7 @@ Result<void> removeStateKeepCommitmentFile(const config::Config &config)
     return removeStateFiles(config,
         {kVoteName, storage::kNamesName, storage::kSettingsName, drivers::kRunRecordName,
             runner::kJoinKeyFileName, runner::kAdmissionsFileName, runner::kDepartureFileName,
-            runner::kJoinNotesFileName});
+            runner::kJoinNotesFileName, kFounderFileName});
 }
 
 } // namespace
@@ -109,15 +110,37 @@ Result<void> beginCluster(const config::Config &config)
         storage::formatState({config.cluster.name.toStdString(), id}, election::firstState(id)));
 }
 
-QStringList storedVoters(const config::Config &config)
+std::optional<NodeId> storedVoteOwner(const config::Config &config)
+{
+    const auto owner = storage::ownerOf(runner::readStateFile(config.stateDir, kVoteName) + '\n');
+    return owner ? std::optional(owner->machine) : std::nullopt;
+}
+
+std::optional<election::DurableState> storedState(const config::Config &config)
 {
     const QByteArray vote = runner::readStateFile(config.stateDir, kVoteName) + '\n';
     const std::optional<storage::StateOwner> owner = storage::ownerOf(vote);
     if (!owner)
-        return {};
-    const Result<election::DurableState> state = storage::parseState(*owner, vote);
+        return std::nullopt;
+    Result<election::DurableState> state = storage::parseState(*owner, vote);
+    if (!state)
+        return std::nullopt;
+    state->commitment = readCommitmentFile(config);
+    return *state;
+}
+
+bool isDepartureStored(const config::Config &config)
+{
+    const Result<storage::Settings> settings = storage::Settings::fromJson(
+        runner::readStateFile(config.stateDir, storage::kSettingsName));
+    return settings && settings->maintenance.isDeparture
+        && settings->maintenance.holds(QDateTime::currentDateTimeUtc());
+}
+
+QStringList storedVoters(const config::Config &config)
+{
     QStringList ids;
-    if (state) {
+    if (const std::optional<election::DurableState> state = storedState(config)) {
         for (const election::Member &member : state->set->members())
             ids += QString::fromStdString(member.id.value());
     }

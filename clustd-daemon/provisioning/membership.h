@@ -24,6 +24,14 @@ namespace clustd::provisioning {
 /// Undoes markAsLeftAndRemoveState(), for a machine that creates or joins a cluster.
 [[nodiscard]] Result<void> clearLeftClusterMarker(const config::Config &config);
 
+/// Returns the stored vote with its commitment, or nothing if the file `vote` is missing or
+/// invalid.
+[[nodiscard]] std::optional<election::DurableState> storedState(const config::Config &config);
+/// Returns the machine that wrote the file `vote`, or nothing if that file is missing or invalid.
+[[nodiscard]] std::optional<NodeId> storedVoteOwner(const config::Config &config);
+/// Returns whether the master has approved this machine's departure (rule J4), and the departure
+/// has not been cancelled.
+[[nodiscard]] bool isDepartureStored(const config::Config &config);
 /// Returns the sorted ids of the voters that are stored in the state directory. The list is empty
 /// if the file `vote` is missing or invalid.
 [[nodiscard]] QStringList storedVoters(const config::Config &config);

@@ -111,13 +111,14 @@ public:
     }
 
     /// Stores a vote with this voter set, and a join key.
-    void storeVoters(const std::vector<const char *> &ids) const
+    void storeVoters(const std::vector<const char *> &ids, const char *votedFor = "a") const
     {
         std::vector<election::Member> members;
         members.reserve(ids.size());
         for (const char *id : ids)
             members.push_back({NodeId(id)});
         election::DurableState state = election::firstState(NodeId("a"));
+        state.votedFor = {NodeId(votedFor), Incarnation{1}};
         state.set = std::make_shared<election::VoterSet>(state.set->epoch(), members);
         QVERIFY(provisioning::writeStateFile(
             config(), "vote", storage::formatState({"clustd", NodeId("a")}, state)));

@@ -1,6 +1,8 @@
 // Does `leave` happen completely or not at all, and does only the last machine keep the service?
 
 #include "provisioning/cluster_dissolution.h"
+#include "provisioning/founder.h"
+#include "storage/settings.h"
 #include "unit/provisioning/scripted_host.h"
 
 #include <QCborArray>
@@ -156,6 +158,7 @@ private Q_SLOTS:
 
     void aRefusalSaysIfForceWouldKeepTheService()
     {
+        m_host->storeVoters({"a"});
         m_host->daemon.script[u"leave"_s] = [](const QCborMap &params) -> DaemonAccess::Answer {
             return params[u"force"_s].toBool() ? QCborMap{{u"last"_s, true}}
                                                : ScriptedDaemon::error(u"refused"_s);
@@ -178,6 +181,95 @@ private Q_SLOTS:
         QVERIFY(leave().value().wasLastMachine);
     }
 
+    void theOnlyVoterIsNotLastAfterItHasElectedAStandby()
+    {
+        m_host->daemon.runs = false;
+        m_host->storeVoters({"a"}, "b");
+        QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
+        // An interrupted leave from the time before that election changes nothing.
+        QVERIFY(Unfinished(m_host->file(), Unfinished::Kind::Leave)
+                    .saveProgress({{u"stage"_s, u"removed"_s}, {u"last"_s, true}}));
+        QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
+        QVERIFY(!leave(Force::EvenWithoutApproval).value().wasLastMachine);
+        QVERIFY(!isServiceStarted());
+    }
+
+    void aProgressFileCountsOnlyWhileTheDepartureIsStored()
+    {
+        m_host->daemon.runs = false;
+        QVERIFY(Unfinished(m_host->file(), Unfinished::Kind::Leave)
+                    .saveProgress({{u"stage"_s, u"removed"_s}}));
+        QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
+        storage::Settings settings;
+        settings.maintenance.on = settings.maintenance.isDeparture = true;
+        m_host->write(u"state/settings.json"_s, settings.toJson());
+        QVERIFY(leave());
+        QVERIFY(hasLeft());
+    }
+
+    void aCancelledDepartureFailsWithTheReasonAndIsNotRepeated()
+    {
+        addOther(u"a"_s, u"voter"_s, u"self"_s);
+        m_host->daemon.script[u"leave"_s] = [](const QCborMap &params) {
+            return QCborMap{{u"leaving"_s, !params[u"dry_run"_s].toBool()}};
+        };
+        m_host->daemon.script[u"events"_s] = [](const QCborMap &) {
+            const control::EventEntry ended{1, u"2026-01-01T00:00:00.000Z"_s, 0, u"a"_s, 2,
+                u"maintenance-off"_s, {{u"reason"_s, u"b is behind"_s}}};
+            return QCborMap{{u"entries"_s, QCborArray{control::toCbor(ended)}}};
+        };
+        const auto before = m_host->files();
+        Departure departure(m_host->config(), m_host->daemon, {});
+        const Result<Departure::Outcome> outcome = departure.run(departure.createPlan().value());
+        QCOMPARE(errorOf(outcome), ErrorCode::Refused);
+        QCOMPARE(outcome.error().what, u"the departure was cancelled: b is behind"_s);
+        QCOMPARE(m_host->daemon.orders.count(u"leave"_s), 1);
+        QCOMPARE(m_host->files(), before);
+    }
+
+    void anUnfinishedJoinIsUndoneUnlessTheMachineHasAVote()
+    {
+        m_host->daemon.runs = false;
+        QVERIFY(Unfinished(m_host->file(), Unfinished::Kind::Join).saveProgress());
+        QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
+        QVERIFY(QFile::remove(m_host->path(u"state/vote"_s)));
+        QVERIFY(leave());
+        QVERIFY(hasLeft());
+        QVERIFY(!isServiceStarted());
+    }
+
+    void aFounderKeepsTheServiceOnlyIfItHasMetNoMachine()
+    {
+        m_host->daemon.runs = false;
+        QVERIFY(QFile::remove(m_host->path(u"state/vote"_s)));
+        QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
+        QVERIFY(recordFounder(m_host->config()));
+        for (const char *log :
+            {"{\"seq\":1,\"event\":\"link-up\"}", "{\"seq\":9,\"event\":\"started\"}"}) {
+            m_host->write(u"state/events.jsonl"_s, log);
+            QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
+        }
+        m_host->write(u"state/events.jsonl"_s, "{\"seq\":1,\"event\":\"started\"}");
+        QVERIFY(leave());
+        QVERIFY(isServiceStarted());
+    }
+
+    void allDoesNotAdviseForceIfTwoVotersAreDown()
+    {
+        for (const QString &id : {u"b"_s, u"c"_s, u"d"_s, u"e"_s}) {
+            addOther(id, u"voter"_s, id < u"d"_s ? u"up"_s : u"down"_s);
+            m_host->daemon.cluster.set.voters[id] = u"voter"_s;
+        }
+        const auto ask = [](const QString &, const QJsonObject &) { return Result<QJsonObject>(); };
+        for (const Force force : {Force::None, Force::EvenWithoutApproval}) {
+            const Result<void> checked
+                = ClusterDissolution(m_host->config(), m_host->daemon, ask, {.force = force})
+                      .checkPreconditions();
+            QCOMPARE(errorOf(checked), ErrorCode::Refused);
+            QVERIFY(checked.error().remedy.endsWith(u"'clustd apply'"));
+        }
+    }
+
     void aLearnerIsNeverLast()
     {
         m_host->daemon.runs = false;
@@ -194,8 +286,9 @@ private Q_SLOTS:
         QVERIFY(writeStateFile(
             m_host->config(), "commitment", storage::formatCommitment({600ms, "votes", {}})));
         QElapsedTimer timer;
+        QCOMPARE(errorOf(leave()), ErrorCode::Unreachable);
         timer.start();
-        QVERIFY(leave().value().wasLastMachine);
+        QVERIFY(leave(Force::EvenWithoutApproval).value().wasLastMachine);
         QVERIFY(timer.elapsed() >= 600);
         QVERIFY(isServiceStarted());
     }
