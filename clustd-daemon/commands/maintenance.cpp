@@ -25,6 +25,74 @@ void forgetCancelledDeparture(const QString &file)
         Unfinished(file, Unfinished::Kind::LeaveAll).remove();
 }
 
+/// Waits until the master @p id, which has accepted maintenance, has a successor, and returns it.
+/// @param since the number of the last event before the request
+Result<QString> awaitSuccessor(ControlSession &session, const QString &id, qint64 since)
+{
+    constexpr std::chrono::seconds kSuccessorTimeout{90};
+    Result<QString> successor = fail(ErrorCode::Timeout, {},
+        u"%1 is in maintenance, but no other machine serves yet"_s.arg(id),
+        u"see 'clustd status'"_s);
+    const auto isDecided = [&] {
+        const Result<control::ClusterStatus> status = session.status();
+        if (!status) {
+            successor = fail(ErrorCode::Timeout, {},
+                u"%1 is in maintenance, but its switchover could not be followed: %2"_s.arg(
+                    id, status.error().what),
+                u"see 'clustd status'"_s);
+            return true;
+        }
+        if (status->active && status->master && status->master != id) {
+            successor = *status->master;
+            return true;
+        }
+        const QCborMap events
+            = session.request(u"events"_s, {{u"since"_s, since}}).value_or(QCborMap());
+        since = events.value(u"next"_s).toInteger(since);
+        const std::optional<QString> reason = provisioning::maintenanceEndReason(events, id);
+        if (reason)
+            successor = fail(ErrorCode::Refused, {},
+                u"the maintenance of %1 was cancelled: %2"_s.arg(id, *reason),
+                u"see 'clustd status'"_s);
+        return reason.has_value();
+    };
+    static_cast<void>(provisioning::waitUntil(isDecided, kSuccessorTimeout));
+    return successor;
+}
+
+/// Sends the request. If that makes a master step down, waits for its successor and adds that
+/// machine to the reply as `to`. Prints any failure, and returns its exit code.
+tl::expected<QCborMap, ExitCode> requestMaintenance(
+    const Arguments &arguments, const QCborMap &params)
+{
+    const auto opened = ControlSession::make(arguments);
+    if (!opened)
+        return tl::unexpected(opened.error());
+    ControlSession &session = **opened;
+    const ControlSession::Answer newest = session.request(u"events"_s, {{u"limit"_s, 1}});
+    const ControlSession::Answer before = newest ? session.request(u"get_master"_s) : newest;
+    ControlSession::Answer reply = before ? session.request(u"maintenance"_s, params,
+                                       provisioning::DaemonAccess::kStepDownRequestTimeout)
+                                          : before;
+    if (!reply)
+        return tl::unexpected(reportRefusal(arguments, reply.error(), session.where()));
+    if (!params.value(u"on"_s).toBool())
+        return *reply;
+    const QString id = reply->value(u"id"_s).toString();
+    const auto namesAsMaster = [&id](const ControlSession::Answer &answer) {
+        return answer && answer->value(u"master"_s) == id;
+    };
+    // The machine may have become master while the request waited for its approval.
+    if (!namesAsMaster(before) && !namesAsMaster(session.request(u"get_master"_s)))
+        return *reply;
+    const Result<QString> successor
+        = awaitSuccessor(session, id, newest->value(u"next"_s).toInteger());
+    if (!successor)
+        return tl::unexpected(report(successor.error(), arguments));
+    reply->insert(u"to"_s, *successor);
+    return *reply;
+}
+
 ExitCode executeMaintenance(const Arguments &arguments)
 {
     const QString word = arguments.positional(0);
@@ -47,14 +115,14 @@ ExitCode executeMaintenance(const Arguments &arguments)
         return report(reason.error());
     if (*reason)
         params[u"reason"_s] = **reason;
-    ExitCode exitCode = ExitCode::Failed;
-    const auto data
-        = askOnce(arguments, u"maintenance"_s, params, ControlSession::kUsual, exitCode);
+    const auto data = requestMaintenance(arguments, params);
     if (!data)
-        return exitCode;
+        return data.error();
     const QString id = data->value(u"id"_s).toString();
     if (!isOn && arguments.positional(1).isEmpty() && arguments.connectUri().isEmpty())
         forgetCancelledDeparture(meantConfigFile(arguments));
+    if (data->contains(u"to"_s) && !arguments.isJson())
+        printNote(u"%1 has taken over from %2"_s.arg(data->value(u"to"_s).toString(), id));
     if (arguments.isJson())
         printJson(doneJson(*data));
     else if (!isOn)
