@@ -254,4 +254,17 @@ Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry)
     return newEntry ? *changed : removeFromPreferList(*changed, entry);
 }
 
+election::MachineRole listedRoleOf(const QByteArray &yaml, const QString &id)
+{
+    using election::MachineRole;
+    const MachineListEditor list(yaml);
+    for (const MachineEntryFields &one : list.entries) {
+        for (const MachineRole role : {MachineRole::Witness, MachineRole::Standby}) {
+            if (one.id.compare(id, Qt::CaseInsensitive) == 0 && one.role == toText(role))
+                return role;
+        }
+    }
+    return MachineRole::Voter;
+}
+
 } // namespace clustd::config

@@ -37,4 +37,8 @@ struct MachineEntry
 /// line.
 [[nodiscard]] Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry);
 
+/// Returns the role that `cluster.machines` in the configuration text @p yaml gives to the machine
+/// @p id. Returns the default role, Voter, if no entry has that id.
+[[nodiscard]] election::MachineRole listedRoleOf(const QByteArray &yaml, const QString &id);
+
 } // namespace clustd::config

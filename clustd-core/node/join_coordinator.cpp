@@ -126,7 +126,8 @@ void JoinCoordinator::acceptOrRefuseJoin(const QString &invitation, const servin
         {u"open"_s, isOpen},
         {u"admissions"_s, QCborArray::fromStringList(handout.signedAdmissions)},
         {u"seal"_s, QString::fromLatin1(handout.joinKeyMac)},
-        {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true}};
+        {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true},
+        {u"cluster"_s, qint64(m_approvals.clusterNumber())}};
     if (!isOpen || m_approvals.isMachineConfigured(id))
         return sendConfig(invitation, joiner, id, data, reply);
     // Ask the master to approve the join, because only the master knows which other hosts are

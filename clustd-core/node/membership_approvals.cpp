@@ -151,6 +151,12 @@ QString MembershipApprovals::nameConflictError(
            u"that machine, use a join command from 'clustd invite --new %1'"_s.arg(name, host);
 }
 
+quint64 MembershipApprovals::clusterNumber() const
+{
+    const election::SharedVoterSet set = m_election.view().set;
+    return set && set->identity().isSettled ? set->identity().number : 0;
+}
+
 void MembershipApprovals::updateReservations()
 {
     m_joinNameReservations.releaseRemoved(

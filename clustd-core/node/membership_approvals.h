@@ -50,6 +50,8 @@ public:
     {
         return !configuredHostAddress(name).isEmpty();
     }
+    /// The settled number of this cluster (rule S6), or 0 if there is none.
+    [[nodiscard]] quint64 clusterNumber() const;
     /// Frees the names and roles of machines that have joined and were then removed from the
     /// configuration. Call it about once a second.
     void updateReservations();

@@ -10,6 +10,7 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/differences.h"
 #include "provisioning/driver_hooks.h"
+#include "provisioning/join_decisions.h"
 #include "provisioning/join_request.h"
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
@@ -56,7 +57,7 @@ Result<OwnFile> ownFileOf(const JoinRequest &request, const JoinRequest::Answer 
     const config::MachineEntry entry{
         answer.isOpen ? self->id : QString::fromStdString(listed.cluster.id.value()),
         answer.isOpen ? self->uri : listed.server.remoteAddress,
-        isWitness ? MachineRole::Witness : MachineRole::Voter};
+        isWitness ? MachineRole::Witness : defaultJoinRole(answer, self->id)};
     const Result<QByteArray> yaml = config::withEntry(answer.yaml, entry);
     if (!yaml)
         return fail(yaml.error());
@@ -156,13 +157,8 @@ Result<void> prepareState(const OwnFile &own, FirstStart &start, const JoinReque
     const JoinRequest::Answer &answer, const Arguments &arguments)
 {
     const config::Config &config = *own.loaded.config;
-    // With the vote of another cluster it might elect itself beside the master. A machine that has
-    // only lost its configuration keeps its vote if the others need that for an election.
-    const bool isSameCluster
-        = config::loadConfig(config.file).asFarAsRead.cluster.secret == config.cluster.secret
-        || (!answer.hasMaster && request.key() == runner::JoinKey::readFrom(config.stateDir));
     Result<void> done = createStateDirectory(config);
-    if (done && !isSameCluster && (answer.hasMaster || storedVoters(config).size() == 1)) {
+    if (done && mustDiscardStoredState(config, request.key(), answer)) {
         OwnDaemonAccess daemon(config);
         done = start.setup().leavePreviousCluster(config, daemon);
     }
@@ -217,20 +213,51 @@ QString outlook(const config::Config &config, bool hasMaster)
            u"status' shows their progress."_s;
 }
 
+/// Waits until the master has admitted this machine. See checkAdmission() for the result.
+/// @param isListed the cluster's configuration had this machine's entry before, so no master is
+/// needed
+Result<QString> awaitAdmission(DaemonAccess &daemon, bool isListed)
+{
+    Result<QString> admitted;
+    const auto isDecided = [&] {
+        admitted = checkAdmission(daemon);
+        return admitted.has_value();
+    };
+    // After ^C the master still gets the few seconds that it usually takes.
+    if (waitUntil(isDecided, 5s))
+        return admitted;
+    if (isListed && admitted.error().code == ErrorCode::NoMaster)
+        return QString();
+    static_cast<void>(waitUnlessInterrupted(isDecided, 15s));
+    return admitted;
+}
+
 ExitCode finish(const config::Config &config, FirstStart &start, const JoinRequest &request,
     const Arguments &arguments)
 {
     const DeferredSignals deferred;
     const bool hasMaster = start.setup().record().value(u"has_master"_s).toBool();
+    const bool isListed = start.setup().record().value(u"listed"_s).toBool();
+    OwnDaemonAccess daemon(config);
+    Result<QString> admitted;
+    const auto confirm = [&] {
+        if (hasMaster && config.cluster.election == config::ElectionMode::Quorum)
+            admitted = awaitAdmission(daemon, isListed);
+        return admitted ? Result<void>() : fail(admitted.error());
+    };
     Result<void> done = request.noteDone();
-    done = done ? start.startClustd(config) : fail(start.setup().record().failure(done.error()));
+    done = done ? start.setup().start(config, daemon, confirm)
+                : fail(start.setup().record().failure(done.error()));
     if (!done)
         return report(done.error(), arguments);
     const QString id = QString::fromStdString(config.cluster.id.value());
-    const QString next = start.startsClustd() ? outlook(config, hasMaster) : QString();
+    const QString next
+        = start.startsClustd() && admitted->isEmpty() ? outlook(config, hasMaster) : QString();
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, true},
             {u"id"_s, id}, {u"file"_s, config.file}, {u"started"_s, start.startsClustd()}});
+    else if (!admitted->isEmpty())
+        printOut(u"This machine is set up as %1. %2\n"_s.arg(id, *admitted));
     else if (start.startsClustd())
         printOut(
             u"This machine has joined as %1. %2\n"_s.arg(id, next.arg(start.instanceOption())));
@@ -353,8 +380,8 @@ ExitCode enter(const config::Config &checked, const Result<Member> &self, bool i
             arguments);
 
     const DeferredSignals deferred;
-    Result<void> done = start.clearTheWay(
-        own->loaded, request.inviter().toString(), {{u"has_master"_s, answer->hasMaster}});
+    Result<void> done = start.clearTheWay(own->loaded, request.inviter().toString(),
+        {{u"has_master"_s, answer->hasMaster}, {u"listed"_s, own->loaded.yaml == answer->yaml}});
     if (done)
         done = start.setup().write(
             own->loaded, [&] { return prepareState(*own, start, request, *answer, arguments); });

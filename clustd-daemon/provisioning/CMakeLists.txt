@@ -13,6 +13,7 @@ add_library(clustd_provisioning STATIC
     give_back.cpp
     host_setup.cpp
     invitations.cpp
+    join_decisions.cpp
     join_notes.cpp
     join_request.cpp
     keepalived.cpp

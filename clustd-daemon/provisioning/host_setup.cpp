@@ -159,7 +159,8 @@ Result<void> HostSetup::write(
     return done ? done : fail(m_progressRecord.failure(done.error()));
 }
 
-Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon)
+Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon,
+    const std::function<Result<void>()> &confirm)
 {
     if (m_shouldStartClustd) {
         // Do not restart a clustd that an interrupted run of this command has started. The restart
@@ -177,6 +178,8 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
             for (const drivers::DriverConfig &driver : config.drivers)
                 driver.type->provisioning().cleanUpAfterAdoptingService(driver);
         }
+        if (const Result<void> confirmed = confirm ? confirm() : Result<void>(); !confirmed)
+            return fail(m_progressRecord.failure(confirmed.error()));
     }
     Unfinished::removeProgressFilesForConfig(m_configFile.path());
     return {};

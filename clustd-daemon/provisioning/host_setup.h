@@ -60,7 +60,10 @@ public:
         const config::Loaded &loaded, const std::function<Result<void>()> &prepareState);
     /// Starts clustd, unless the user will start it manually. Then deletes the file that marks the
     /// command as unfinished.
-    [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon);
+    /// @param confirm Runs after clustd has been started. If it fails, the command stays
+    /// unfinished.
+    [[nodiscard]] Result<void> start(const config::Config &config, DaemonAccess &daemon,
+        const std::function<Result<void>()> &confirm = {});
     /// Starts clustd on a host where `init` or `join` has already finished. A running clustd is not
     /// restarted. Errors: System.
     [[nodiscard]] Result<void> startClustdAfterSetup(const config::Config &config) const;

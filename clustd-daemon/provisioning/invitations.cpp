@@ -105,6 +105,10 @@ std::optional<Error> whyNotForMore(const config::Loaded &loaded)
     if (!yaml)
         return yaml.error();
     grown.yaml = *yaml;
+    if (const config::Loaded here = config::parseConfig(*yaml, loaded.file); !here.config)
+        return Error{ErrorCode::Refused, loaded.file,
+            u"does not suit one more machine: "_s + here.faultText().section(u'\n', 0, 0),
+            u"to replace a machine, run 'clustd invite --new' with its name"_s};
     return whyNotFor(more, grown);
 }
 
@@ -121,11 +125,18 @@ Result<QList<Invitation>> invite(const config::Loaded &loaded, DaemonAccess &dae
             return fail(std::move(*why));
     }
     const bool isOpen = machines.first().isEmpty();
-    if (std::optional<Error> why = isOpen ? whyNotForMore(loaded) : std::nullopt)
+    if (std::optional<Error> why
+        = isOpen && replaces.isEmpty() ? whyNotForMore(loaded) : std::nullopt)
         return fail(std::move(*why));
     if (hasUnreadChanges(daemon))
         return fail(ErrorCode::Refused, loaded.file, u"has changed since the daemon read it"_s,
             u"run 'clustd reload' first"_s);
+    // The other machines would not trust a key that is created here. A listed machine needs no
+    // admission, so any key will do for it.
+    if (isOpen && !config.cluster.machines.empty() && !runner::JoinKey::readFrom(config.stateDir))
+        return fail(ErrorCode::Refused, {},
+            u"this machine has no join key, so the other machines would ignore the new one"_s,
+            u"run 'clustd apply' to distribute the join key, then try again"_s);
     const Result<runner::JoinKey> joinKey = joinKeyOf(config);
     if (!joinKey)
         return fail(joinKey.error());

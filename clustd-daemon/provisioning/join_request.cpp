@@ -96,6 +96,7 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     answer.yaml = data->value(u"config"_s).toString().toUtf8();
     answer.isOpen = data->value(u"open"_s).toBool();
     answer.hasMaster = data->value(u"has_master"_s).toBool();
+    answer.clusterNumber = quint64(data->value(u"cluster"_s).toInteger());
     answer.reservesRole = data->value(u"reserves_role"_s).toBool();
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());

@@ -50,6 +50,9 @@ public:
         /// Whether the join token also admits a machine that the configuration does not list.
         bool isOpen = false;
         bool hasMaster = false;
+        /// The cluster's settled number (rule S6). It is 0 if there is none, or if the inviting
+        /// machine runs an earlier release.
+        quint64 clusterNumber = 0;
         /// Whether the inviting machine supports the `isWitness` argument of ask(). Earlier
         /// releases refuse a request that sets it.
         bool reservesRole = false;

@@ -1,0 +1,88 @@
+#include "provisioning/join_decisions.h"
+
+#include "config/config_loader.h"
+#include "config/stored_machine_id.h"
+#include "provisioning/membership.h"
+
+#include <algorithm>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// Whether the state was stored under another name and another address, as on a cloned disk.
+bool isStateOfAnotherMachine(const config::Config &config)
+{
+    const QByteArray name
+        = runner::readStateFile(config.stateDir, config::kKeptName).split(' ').constFirst();
+    const NodeId owner = storedVoteOwner(config).value_or(NodeId(name.toStdString()));
+    return owner != NodeId() && owner != config.cluster.id
+        && !config::isThisMachinesStateDirectory(config, config.stateDir);
+}
+
+} // namespace
+
+election::MachineRole defaultJoinRole(const JoinRequest::Answer &answer, const QString &id)
+{
+    // A read-only configuration file can still list a machine that has left.
+    const bool hasLeft
+        = std::ranges::any_of(answer.pending.all(), [&id](const runner::Admission &one) {
+              return !one.entry.role && one.entry.id.compare(id, Qt::CaseInsensitive) == 0;
+          });
+    return hasLeft ? election::MachineRole::Voter : config::listedRoleOf(answer.yaml, id);
+}
+
+bool mustDiscardStoredState(
+    const config::Config &config, const runner::JoinKey &key, const JoinRequest::Answer &answer)
+{
+    const std::optional<election::DurableState> state = storedState(config);
+    const bool hasDeparted
+        = state && !state->set->contains(config.cluster.id) && isDepartureStored(config);
+    if (hasDeparted || isStateOfAnotherMachine(config))
+        return true;
+    if (config::loadConfig(config.file).asFarAsRead.cluster.secret == config.cluster.secret)
+        return false;
+    if (state && storedVoteOwner(config) == config.cluster.id) {
+        const election::Identity &stored = state->set->identity();
+        const bool isSameCluster = stored.isSettled && answer.clusterNumber != 0
+            ? stored.number == answer.clusterNumber
+            : key == runner::JoinKey::readFrom(config.stateDir);
+        if (isSameCluster)
+            return false;
+    }
+    // The only voter of another cluster would elect itself. Any other vote is kept while there is
+    // no master, in case the election needs it. If it is foreign, rule S6 sets it aside later.
+    return answer.hasMaster || (state && state->set->size() == 1);
+}
+
+Result<QString> checkAdmission(DaemonAccess &daemon)
+{
+    const control::ClusterStatus own = daemon.status().value_or(control::ClusterStatus());
+    const control::NodeRow *master = own.master ? own.find(*own.master) : nullptr;
+    if (master == nullptr)
+        return fail(ErrorCode::NoMaster, {}, u"no master has admitted this machine yet"_s,
+            u"see 'clustd status'"_s);
+    if (master->id == own.self || own.set.voters.contains(own.self))
+        return QString();
+    const Result<control::ClusterStatus> remote = daemon.status(QUrl(master->uri));
+    if (!remote)
+        return fail(ErrorCode::NoMaster, remote.error().where,
+            u"the master cannot be asked whether it has admitted this machine: "_s
+                + remote.error().what,
+            remote.error().remedy);
+    // A status has no rows for non-members (rule S5).
+    if (const control::NodeRow *row = remote->find(own.self); row != nullptr && row->link == u"up")
+        return QString();
+    if (const control::AlarmRow *alarm = findPendingAdmissionAlarm(*remote, master->id))
+        return u"It becomes a member once the configuration of %1 lists it: %2"_s.arg(
+            master->id, alarm->text);
+    return fail(ErrorCode::Refused, {},
+        u"the master %1 has not admitted this machine, probably because it has another join key"_s
+            .arg(master->id),
+        u"on %1, add this machine to cluster.machines, then run 'clustd reload' and 'clustd apply'"_s
+            .arg(master->id));
+}
+
+} // namespace clustd::provisioning
