@@ -10,6 +10,7 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/rollout.h"
+#include "runner/admissions.h"
 
 #include <QJsonArray>
 
@@ -71,6 +72,20 @@ bool confirmSendingSecretToHosts(
     return hosts.isEmpty()
         || Questions(arguments).askYesOrNo(
             u"Send the file, with its secret, to %1?"_s.arg(hosts.join(u", "_s)), true);
+}
+
+/// Prints the consequences of applying @p proposed that the changed keys do not show.
+void noteSideEffects(const config::Config &proposed, const control::ClusterStatus &status)
+{
+    if (!proposed.cluster.machines.empty() && !runner::JoinKey::readFrom(proposed.stateDir))
+        printNote(u"this machine has no join key, so all machines get a new one"_s);
+    const std::vector<RolloutTarget> listed = listRolloutTargets(proposed, status, {});
+    for (const control::NodeRow &row : status.nodes) {
+        if (row.link == u"up"
+            && std::ranges::count(listed, row.id, &RolloutTarget::machineName) == 0)
+            printNote(u"%1 is not in the new file, but still runs; run 'clustd leave' there"_s.arg(
+                row.id));
+    }
 }
 
 ExitCode executeApply(const Arguments &arguments)
@@ -152,6 +167,7 @@ ExitCode executeApply(const Arguments &arguments)
             arguments);
     if (!arguments.isJson())
         printOut(changes.isEmpty() ? u"no key changes\n"_s : changes.join(u'\n') + u'\n');
+    noteSideEffects(*loaded.config, *status);
     const bool isDryRun = arguments.isSet(u"dry-run"_s);
     if (!isDryRun && !changes.isEmpty()
         && !Questions(arguments).askYesOrNo(u"Apply on %1?"_s.arg(names.join(u", "_s)), true))

@@ -65,6 +65,8 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
                 QString::fromStdString(proposed.cluster.id.value()),
                 QString::fromStdString(previous.cluster.id.value())),
             u"remove cluster.id; to rename a machine, copy the file yourself"_s);
+    if (const Result<void> kept = checkKeepsRecentAdmissions(); !kept)
+        return fail(kept.error());
     if (proposed.drivers != previous.drivers) {
         for (const Finding &one : examineDrivers(proposed)) {
             if (one.health == Health::Fault && !one.isFaultUncertain && !one.isMissingFile
@@ -95,6 +97,36 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
     return QJsonObject{{u"ok"_s, true}, {u"changes"_s, QJsonArray::fromStringList(lines)},
         {u"keys"_s, QJsonArray::fromStringList(keys)},
         {u"previous"_s, QString::fromLatin1(m_previousConfig.yaml.toBase64())}};
+}
+
+/// Fails if the proposed configuration undoes a join or departure that the applying machine has not
+/// processed. clustd does not write to a file that is being edited, so the user may not know of it.
+Result<void> ConfigApplySession::checkKeepsRecentAdmissions() const
+{
+    const auto key
+        = runner::JoinKey::fromText(m_configCheckRequest[u"key"_s].toString().toLatin1());
+    if (!key)
+        return {};
+    const runner::Admissions processed(
+        *key, m_configCheckRequest[u"admissions"_s].toVariant().toStringList());
+    const QList<runner::Admission> applied
+        = runner::Admissions::readFrom(*key, m_previousConfig.asFarAsRead.stateDir).all();
+    for (const runner::Admission &one : applied) {
+        const auto isReflectedIn = [&one](const QByteArray &yaml) {
+            return config::withEntry(yaml, one.entry).value_or(QByteArray()) == yaml;
+        };
+        if (one.sequenceNumber <= processed.numberOf(one.entry.id)
+            || !isReflectedIn(m_previousConfig.yaml) || isReflectedIn(m_proposedConfig.yaml))
+            continue;
+        if (one.entry.role)
+            return fail(ErrorCode::Refused, {},
+                u"%1 has joined, but the new file lacks its entry"_s.arg(one.entry.id),
+                u"write '- %1' in cluster.machines"_s.arg(config::formatMachineEntry(one.entry)));
+        return fail(ErrorCode::Refused, {},
+            u"%1 has left, but the new file still lists it"_s.arg(one.entry.id),
+            u"remove it from cluster.machines"_s);
+    }
+    return {};
 }
 
 /// Fails unless the file still contains @p yaml. A user may edit the file while `apply` waits, and

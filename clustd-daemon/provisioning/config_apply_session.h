@@ -47,6 +47,7 @@ public:
 
 private:
     [[nodiscard]] Result<QJsonObject> validateProposedConfig();
+    [[nodiscard]] Result<void> checkKeepsRecentAdmissions() const;
     [[nodiscard]] Result<void> installProposedConfig();
     [[nodiscard]] Result<void> rollBackConfig(const QByteArray &previous);
     [[nodiscard]] Result<void> restoreConfigAndBackupFiles() const;

@@ -68,8 +68,9 @@ MachineList::UpdateResult MachineList::applyAdmissions(
     const std::optional<JoinKey> key = JoinKey::readFrom(m_stateDirectory);
     if (!key)
         return {};
-    for (const Admission &one : Admissions(*key, receivedLines).all())
-        m_receivedAdmissions.add(one);
+    // Verify the earlier admissions again, because `clustd apply` may have replaced the key.
+    m_receivedAdmissions
+        = Admissions(*key, m_receivedAdmissions.signedAdmissionTexts() + receivedLines);
     if (const auto localDeparture = key->verify(
             QString::fromUtf8(runner::readStateFile(m_stateDirectory, runner::kDepartureFileName))))
         m_receivedAdmissions.add(*localDeparture);
@@ -101,6 +102,15 @@ MachineList::UpdateResult MachineList::applyAdmissions(
         if (const Result<void> kept = replaceTrustedFile(path, applied.toFileContent()); !kept)
             qCWarning(lcDaemon).noquote() << kept.error().text();
     }
+    // Forget what is stored as applied. While `clustd apply` replaces the key, that list can be
+    // unreadable for a moment, and these admissions would then be applied again.
+    QStringList pending = m_receivedAdmissions.signedAdmissionTexts();
+    const Admissions durable = Admissions::readFrom(*key, m_stateDirectory);
+    for (const Admission &one : m_receivedAdmissions.all()) {
+        if (one.sequenceNumber <= durable.numberOf(one.entry.id))
+            pending.removeAll(one.signedText);
+    }
+    m_receivedAdmissions = Admissions(*key, pending);
     if (problem.isEmpty() && updatedYaml != loadedYaml)
         problem = writeConfigFile(loadedYaml, updatedYaml);
     return {problem.isEmpty() ? QString()

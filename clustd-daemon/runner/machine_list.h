@@ -69,7 +69,7 @@ private:
     bool m_isWorkerBusy = false;
     /// True if follow() must run again, because it was called while the worker thread was busy.
     bool m_isAnotherUpdatePending = false;
-    /// The valid joins and departures that have been received since the runner started. Only the
+    /// The valid joins and departures that have been received but not yet applied. Only the
     /// worker thread uses this member.
     runner::Admissions m_receivedAdmissions;
     /// The text that this class last wrote to the configuration file. It may not be reloaded yet.
