@@ -12,6 +12,8 @@
 #include <QDir>
 #include <QSaveFile>
 
+#include <algorithm>
+
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -62,6 +64,38 @@ bool hasRunningGuard(const QString &planDir)
 {
     const auto guard = guard::runningGuard(QFile::encodeName(planDir).toStdString());
     return guard && guard->has_value();
+}
+
+/// Deletes the state that this machine left in @p to when it used that directory earlier. Other
+/// files, such as a configuration, stay.
+bool removeOutdatedState(const QDir &from, const QDir &to, const config::Config &config)
+{
+    if (!to.exists(u"salt"_s) || from == to)
+        return true;
+    const auto isSuperseded = [&](const QString &name) {
+        return from.exists(name)
+            && QFileInfo(from, name).lastModified() >= QFileInfo(to, name).lastModified();
+    };
+    QStringList names{
+        u"commitment"_s, u"machines"_s, u"settings.json"_s, u"departure"_s, u"founder"_s};
+    if (isSuperseded(u"events.jsonl"_s))
+        names += {u"events.jsonl"_s, u"events.jsonl.1"_s};
+    // `clustd join` may just have stored a newer key in the new directory.
+    if (isSuperseded(u"join-key"_s))
+        names += {u"join-key"_s, u"admissions"_s, u"join-notes"_s};
+    // Beside the configuration, a file that is named after a driver may be the user's.
+    const bool isShared = to == QFileInfo(config.file).absoluteDir();
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        for (const QString &name : to.entryList({driver.name + u".*"_s}, QDir::Files)) {
+            if (!isShared || (isSuperseded(name) && name != QFileInfo(config.file).fileName()))
+                names += name;
+        }
+    }
+    // The salt marks the directory as used, so it goes last.
+    names += u"salt"_s;
+    return std::ranges::all_of(names, [&to](const QString &name) {
+        return !to.exists(name) || QFile::remove(to.filePath(name));
+    });
 }
 
 /// Moves the state files to a new directory. The next start treats the move as complete if the new
@@ -129,7 +163,8 @@ bool takeFormerState(const config::Config &config)
             return false;
     }
     if (!previousDir.isEmpty()) {
-        const bool isMoved = moveStateFiles(previousDir, config.stateDir);
+        const bool isMoved = removeOutdatedState(previousDir, config.stateDir, config)
+            && moveStateFiles(previousDir, config.stateDir);
         qCWarning(lcDaemon).noquote() << u"the state of this machine was in %1 -> %2 %3"_s.arg(
             previousDir, isMoved ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
     }
