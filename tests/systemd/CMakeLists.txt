@@ -6,6 +6,8 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
             --program $<TARGET_FILE:clustd> --service $<TARGET_FILE:stamp_service>)
         set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 600)
     endforeach()
+    add_test(NAME tst_systemd_membership COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_systemd_membership.py --program $<TARGET_FILE:clustd>)
+    set_tests_properties(tst_systemd_membership PROPERTIES LABELS integration TIMEOUT 900 SKIP_RETURN_CODE 77 COST 600 PROCESSORS 2)
     # Three Docker engines and Compose keep two CPUs busy, so other tests must not share them.
     set_tests_properties(tst_systemd_container PROPERTIES PROCESSORS 5)
 endif()

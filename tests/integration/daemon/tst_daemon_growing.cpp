@@ -5,6 +5,7 @@
 
 #include <QDir>
 #include <QFileInfo>
+#include <QRegularExpression>
 
 using namespace clustd::test;
 using namespace Qt::Literals::StringLiterals;
@@ -53,6 +54,28 @@ class TestDaemonGrowing : public QObject
         join(2, ofThird);
         for (int i = 0; i < 3; ++i)
             QTRY_COMPARE_WITH_TIMEOUT(status(i)[u"can_lose"_s].toInt(), 1, kWait);
+    }
+
+    [[nodiscard]] QDir stateDirectory(int i) const
+    {
+        return QFileInfo(m_hosts->file(i)).dir().filePath(u"state-"_s + m_hosts->id(i));
+    }
+
+    [[nodiscard]] CommandResult applyOnFirst() const
+    {
+        return m_hosts->clustd(0, {u"apply"_s, u"--ssh"_s, m_hosts->ssh()});
+    }
+
+    [[nodiscard]] bool runnerHasApplied(int i, const QByteArray &id) const
+    {
+        QFile admissions(stateDirectory(i).filePath(u"admissions"_s));
+        return admissions.open(QIODevice::ReadOnly) && admissions.readAll().contains(id + ' ');
+    }
+
+    void removeFromFirstFile(int i) const
+    {
+        const QRegularExpression entry(u".*id: '%1'.*\n"_s.arg(m_hosts->id(i)));
+        write(m_hosts->file(0), QString::fromUtf8(m_hosts->contents(0)).remove(entry).toUtf8());
     }
 
 private Q_SLOTS:
@@ -259,6 +282,87 @@ private Q_SLOTS:
             m_hosts->clustd(1, {u"status"_s, u"--json"_s}).json().contains(u"self"_s), kWait);
         const CommandResult left = m_hosts->clustd(1, {u"leave"_s});
         QVERIFY2(left.code == 0, left.err.constData());
+    }
+
+    void aMachineLeavesAfterApplyHasRemovedIt()
+    {
+        growToThree();
+        // The third machine is a voter when it leaves, and the second is a standby.
+        for (const int i : {2, 1}) {
+            removeFromFirstFile(i);
+            const CommandResult applied = applyOnFirst();
+            QVERIFY2(applied.code == 0 && applied.err.contains("run 'clustd leave' there"),
+                applied.err.constData());
+            const CommandResult left = m_hosts->clustd(i, {u"leave"_s});
+            QVERIFY2(left.code == 0, left.err.constData());
+        }
+        QCOMPARE(voters(0), 1);
+    }
+
+    void aNewJoinKeyBringsNoRemovedMachineBack()
+    {
+        growToThree();
+        m_hosts->stop(2);
+        removeFromFirstFile(2);
+        QCOMPARE(applyOnFirst().code, 0);
+        QVERIFY(stateDirectory(0).remove(u"join-key"_s));
+        QCOMPARE(applyOnFirst().code, 0);
+        // This departure makes both runners process their admissions.
+        const CommandResult left = m_hosts->clustd(1, {u"leave"_s});
+        QVERIFY2(left.code == 0, left.err.constData());
+        QVERIFY(!m_hosts->contents(0).contains("cm-2"));
+        QVERIFY(!(m_hosts->contents(0) + m_hosts->contents(1, u".left"_s)).contains("cm-3"));
+    }
+
+    void anEditedFileDoesNotUndoAJoin()
+    {
+        join(1);
+        QTRY_COMPARE_WITH_TIMEOUT(status(0)[u"nodes"_s].toArray().size(), 2, kWait);
+        const QStringList line = m_hosts->invite({u"--new"_s}).value(0);
+        QCOMPARE(
+            m_hosts->clustd(2, line + QStringList{u"--address"_s, m_hosts->member(2)}).code, 0);
+        const QByteArray edit = "log: {level: warning}\n";
+        write(m_hosts->file(0), m_hosts->contents(0) + edit);
+        m_hosts->start(2);
+        QTRY_VERIFY_WITH_TIMEOUT(runnerHasApplied(1, "cm-3"), kWait);
+        const CommandResult refused = applyOnFirst();
+        QVERIFY2(
+            refused.code == 1 && refused.err.contains("cm-3 has joined"), refused.err.constData());
+        write(m_hosts->file(0), m_hosts->contents(1) + edit);
+        QCOMPARE(applyOnFirst().code, 0);
+        QTRY_COMPARE_WITH_TIMEOUT(voters(0), 3, kWait);
+    }
+
+    void aCloneDoesNotInheritMaintenance()
+    {
+        join(1);
+        QTRY_COMPARE_WITH_TIMEOUT(status(0)[u"nodes"_s].toArray().size(), 2, kWait);
+        QCOMPARE(m_hosts->clustd(1, {u"maintenance"_s, u"on"_s}).code, 0);
+        QTRY_VERIFY_WITH_TIMEOUT(stateDirectory(1).exists(u"settings.json"_s), kWait);
+        QVERIFY(QDir().mkpath(stateDirectory(2).path()));
+        QVERIFY(QFile::copy(m_hosts->file(1), m_hosts->file(2)));
+        for (const QString &name : {u"machine"_s, u"settings.json"_s, u"join-key"_s})
+            QVERIFY(
+                QFile::copy(stateDirectory(1).filePath(name), stateDirectory(2).filePath(name)));
+        join(2, {u"--force"_s});
+        QTRY_COMPARE_WITH_TIMEOUT(status(0)[u"can_lose"_s].toInt(), 1, kWait);
+        const CommandResult moved = m_hosts->clustd(0, {u"maintenance"_s, u"on"_s, u"--json"_s});
+        QCOMPARE(moved.json()[u"to"_s].toString(), u"cm-3"_s);
+        QVERIFY(status(2)[u"active"_s].toBool());
+    }
+
+    void anEarlierStateDirectoryBringsNoMaintenanceBack()
+    {
+        join(1);
+        QTRY_VERIFY_WITH_TIMEOUT(stateDirectory(1).exists(u"vote"_s), kWait);
+        const QByteArray original = m_hosts->contents(1);
+        for (const bool isOn : {true, false}) {
+            QCOMPARE(m_hosts->clustd(1, {u"maintenance"_s, isOn ? u"on"_s : u"off"_s}).code, 0);
+            m_hosts->stop(1);
+            write(m_hosts->file(1), original + (isOn ? "state_dir: elsewhere\n" : ""));
+            m_hosts->start(1);
+            QCOMPARE(status(1)[u"nodes"_s].toArray().at(1)[u"maintenance"_s], QJsonValue(isOn));
+        }
     }
 
     void machinesLeaveOneAfterTheOther()

@@ -1,0 +1,194 @@
+#!/usr/bin/env python3
+"""Do `leave`, `join`, `invite` and `maintenance off` report only what the master has confirmed (J7)?
+After each refusal the test follows the remedy, and checks that one primary serves every row.
+
+    tst_systemd_membership.py --program build/dev/bin/clustd
+
+Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no PostgreSQL).
+"""
+
+import argparse
+import json
+import os
+import pathlib
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.dont_write_bytecode = True
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "commands"))
+
+import hosts  # noqa: E402
+import tst_systemd  # noqa: E402
+from hosts import CONFIG  # noqa: E402
+from tst_systemd import check  # noqa: E402
+
+TIMEOUT = 120
+PSQL = f"{hosts.AS_POSTGRES} timeout 60 /usr/lib/postgresql/{hosts.VERSION}/bin/psql -XAtqc"
+# With this directory in its PATH, a command fails at the step that starts or stops clustd.
+BROKEN = "PATH=/exchange/broken:$PATH"
+BROKEN_SYSTEMCTL = '#!/bin/sh\ncase "$*" in *able*clustd*|*start*clustd*) exit 1;; esac\nexec /usr/bin/systemctl "$@"\n'
+
+
+def until(what, condition):
+    tst_systemd.until(what, condition, TIMEOUT)
+
+
+def run(host, line):
+    process = host.start(line, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    out, err = process.communicate(timeout=TIMEOUT)
+    return subprocess.CompletedProcess(line, process.returncode, out.strip(), err)
+
+
+def expect(host, line, code=0, text=""):
+    done = run(host, line)
+    check(f"{host}: {done}", done.returncode == code and text in done.stdout + done.stderr)
+    return done.stdout
+
+
+def status(host):
+    return json.loads(run(host, "clustd status --json").stdout or "{}")
+
+
+def voters(host):
+    return status(host).get("set", {}).get("voters", {})
+
+
+def invite(host, words="--new"):
+    return json.loads(expect(host, f"clustd invite --json {words}"))["invitations"][0]["command"]
+
+
+def rows_as_primary(host):
+    return run(host, f"{PSQL} 'SELECT count(*) FROM orders HAVING NOT pg_is_in_recovery()'").stdout
+
+
+class Story:
+    def __init__(self, lab):
+        self.lab = lab
+        self.rows = 0
+        self.first, self.second, self.third = (lab.add_host() for _ in range(3))
+        for host in lab.hosts:
+            host.boot()
+            host.box.write("exchange/systemctl", BROKEN_SYSTEMCTL)
+            expect(host, "install -D /exchange/systemctl /exchange/broken/systemctl")
+            until("the database runs", lambda: run(host, f"{PSQL} 'SELECT 1'").returncode == 0)
+
+    def check_serves_every_row(self, primary):
+        """Also commits another row."""
+        until(f"{primary} serves {self.rows} rows", lambda: rows_as_primary(primary) == str(self.rows))
+        check("there is a second primary", not any(rows_as_primary(host) for host in self.lab.hosts if host.is_on and host is not primary))
+        expect(primary, f"{PSQL} 'INSERT INTO orders VALUES (1)'")
+        self.rows += 1
+
+    def switch_over(self, target):
+        until("a master serves", lambda: status(target).get("active"))
+        if status(target)["master"] != target.name:
+            until(f"{target} can take over", lambda: run(target, f"clustd switchover --dry-run --to {target.name}").returncode == 0)
+            expect(target, f"clustd switchover --to {target.name}")
+        self.check_serves_every_row(target)
+
+    def leave_undoes_an_init_that_nobody_has_joined(self):
+        expect(self.first, f"clustd init --postgresql {hosts.CLUSTER} --machine {self.second.address} --machine {self.third.address}")
+        expect(self.first, "clustd leave", 0, "runs as a primary")
+        expect(self.first, f"{PSQL} 'CREATE TABLE orders (id int)'")
+        expect(self.first, f"clustd init --postgresql {hosts.CLUSTER}")
+        self.check_serves_every_row(self.first)
+
+    def leave_undoes_an_unfinished_join(self):
+        expect(self.second, f"{BROKEN} {invite(self.first)}", 7)
+        expect(self.second, "clustd leave")
+        expect(self.second, invite(self.first), 0, "has joined")
+
+    def the_only_voter_keeps_its_vote_without_its_configuration(self):
+        self.switch_over(self.second)
+        line = invite(self.second, self.first.name)
+        expect(self.first, f"rm {CONFIG}; systemctl stop clustd")
+        expect(self.first, f"{line} --replace-data")
+        until("a master serves again", lambda: status(self.first).get("active"))
+        self.switch_over(self.second)
+
+    def a_stopped_replica_does_not_dissolve_the_cluster(self):
+        until("the replica can take over", lambda: run(self.second, "clustd switchover --dry-run").returncode == 0)
+        expect(self.first, "systemctl stop clustd")
+        expect(self.first, "clustd leave", 4, "start it and try again")
+        expect(self.first, "systemctl start clustd")
+        until("the voter follows a master", lambda: status(self.first).get("active"))
+        self.switch_over(self.second)
+
+    def invite_needs_the_join_key(self):
+        expect(self.first, "rm /var/lib/clustd/join-key")
+        expect(self.first, "clustd invite --new", 1, "run 'clustd apply'")
+        expect(self.first, "clustd apply")
+
+    def a_join_that_the_master_ignores_is_unfinished(self):
+        line = invite(self.first) + " --witness"
+        expect(self.third, f"{BROKEN} {line}", 7)
+        expect(self.second, "clustd apply --new-join-key")
+        expect(self.third, line, 7, "has not admitted this machine")
+        self.second.write(CONFIG, self.third.read(CONFIG))
+        expect(self.second, "clustd reload; clustd apply")
+        expect(self.third, line, 0, "has joined")
+        until("three machines vote", lambda: len(voters(self.second)) == 3)
+        self.check_serves_every_row(self.second)
+
+    def a_departure_is_cancelled_completely_or_not_at_all(self):
+        expect(self.third, f"{BROKEN} clustd leave", 7)
+        expect(self.third, "clustd maintenance off", 1, "too late")
+        expect(self.third, "clustd apply")
+        expect(self.second, f"clustd maintenance off {self.third.name}")
+        until("three machines vote", lambda: len(voters(self.second)) == 3)
+        check("leave is still unfinished", "unfinished" not in status(self.third))
+        expect(self.third, "systemctl stop clustd")
+        expect(self.third, "clustd leave", 4, "--force")
+        expect(self.third, "systemctl start clustd")
+        self.check_serves_every_row(self.second)
+
+    def a_witness_stays_a_witness_at_another_address(self):
+        expect(self.second, f"sed -i '/type: postgresql/a\\    synchronous: true' {CONFIG}; clustd apply")
+        until("replication is synchronous", lambda: status(self.second).get("synchronous"))
+        expect(self.third, "systemctl stop clustd")
+        self.third.power_off()
+        replacement = self.lab.add_host()
+        replacement.name = self.third.name
+        replacement.boot()
+        expect(replacement, invite(self.second, f"--new {replacement.name}"))
+        until("the witness votes", lambda: voters(replacement).get(replacement.name) == "witness" and status(replacement).get("can_lose"))
+        self.switch_over(self.first)
+
+    STEPS = (leave_undoes_an_init_that_nobody_has_joined, leave_undoes_an_unfinished_join, the_only_voter_keeps_its_vote_without_its_configuration,
+             a_stopped_replica_does_not_dissolve_the_cluster, invite_needs_the_join_key, a_join_that_the_master_ignores_is_unfinished,
+             a_departure_is_cancelled_completely_or_not_at_all, a_witness_stays_a_witness_at_another_address)
+
+
+def is_possible():
+    probe = "test -x /lib/systemd/systemd && unshare --mount --pid --fork --net --cgroup true && findmnt -t cgroup2 -O rw"
+    return os.geteuid() == 0 and hosts.VERSION and subprocess.run(probe, shell=True, capture_output=True, check=False).returncode == 0
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("--program", required=True)
+    program = parser.parse_args().program
+    if not is_possible():
+        print("skipped: needs root, systemd, namespaces and PostgreSQL")
+        return 77
+    with tempfile.TemporaryDirectory(prefix="clustd-membership-") as directory:
+        lab = hosts.Lab(pathlib.Path(directory), program)
+        try:
+            story = Story(lab)
+            for step in Story.STEPS:
+                begin = time.monotonic()
+                step(story)
+                print(f"passed: {step.__name__} ({time.monotonic() - begin:.0f} s)", flush=True)
+        except tst_systemd.Failure:
+            for host in lab.hosts:
+                print(f"---- {host} ----\n{host.box.read('exchange/log')[-3000:]}")
+            raise
+        finally:
+            lab.close()
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
