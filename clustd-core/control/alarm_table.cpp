@@ -102,8 +102,23 @@ QList<AlarmText> databaseAlarms()
             u"re-cloning it, or the data directory holds a different database than the "
             u"primary's. The machine cannot become master in this state."_s,
             u"Wait for the repair to finish; `clustd status` shows its progress or its error. "
-            u"If the directory holds a different database, save what you need of it and run "
-            u"`clustd rebuild` on the machine."_s},
+            u"If the directory holds a different database, that database is lost in a rebuild. "
+            u"Save what you need of it, and run `clustd rebuild` on the machine."_s},
+        {u"commits-missing"_s,
+            u"The machine's database has acknowledged commits that the primary lacks. The alarm "
+            u"is also raised if clustd cannot rule that out, because the data were written in "
+            u"another cluster or are too old to compare. clustd leaves the data untouched, and the "
+            u"machine does not replicate."_s,
+            u"Save both databases, then choose one. **The commits that only the other one has are "
+            u"lost.** To keep this machine's, run `clustd switchover --to ID --accept-loss`. To "
+            u"keep the primary's, run `clustd rebuild` on this machine. The troubleshooting guide "
+            u"has the steps, under 'The primary lacks commits'."_s},
+        {u"commit-mark-unsaved"_s,
+            u"The machine cannot record in `state_dir` which commits were acknowledged. The "
+            u"database keeps working. After a restart of clustd, the machine would not notice if "
+            u"a new primary lacked the latest commits."_s,
+            u"Free disk space, or repair the file system and its permissions. The alarm clears "
+            u"within seconds."_s},
         {u"replica-not-streaming"_s,
             u"The replica on the machine has received nothing from the primary for 10 s, so "
             u"new transactions are not replicated to it."_s,
@@ -199,7 +214,8 @@ QList<AlarmText> databaseAlarms()
         {u"data-damaged"_s,
             u"A data page on the primary has failed its checksum. PostgreSQL's log names the "
             u"page."_s,
-            u"Switch over to a replica that was cloned before the damage occurred. Then run "
+            u"Switch over to a replica that was cloned before the damage occurred. A rebuild "
+            u"discards a machine's own copy of the data, so check the new primary first. Then run "
             u"`clustd rebuild` on each of the other machines. To clear the alarm, run `SELECT "
             u"pg_stat_reset()` in the affected database."_s},
         {u"pending-restart"_s,
@@ -228,7 +244,8 @@ QList<AlarmText> machineAlarms()
             u"master, and hands the service over if it is. If files were deleted or a vote "
             u"cannot be stored, clustd restarts on the machine."_s,
             u"Free disk space, or repair the file system and its permissions; `clustd doctor` "
-            u"shows what is wrong. You may delete `events.jsonl.1`, but never delete `vote`. "
+            u"shows what is wrong. If you can do without the older events, delete "
+            u"`events.jsonl.1`, but never delete `vote`. "
             u"The alarm clears within seconds."_s},
         {u"settings-lost"_s,
             u"clustd could not read or store the maintenance and pause settings in "
@@ -408,9 +425,11 @@ QList<AlarmText> connectionAlarms()
             u"`cluster.machines`."_s,
             u"If the address is wrong, correct it. Otherwise, you usually need to do nothing: "
             u"the machine renames the file to `vote.foreign` and joins when it hears from the "
-            u"master. If there is no master, or that machine follows a different one, stop "
-            u"clustd on it. Then delete `vote` and `commitment` in its `state_dir`, and start "
-            u"clustd again."_s},
+            u"master. If there is no master, or that machine follows a different one, you "
+            u"must give up one of the two clusters. **The data that only that cluster has "
+            u"written are lost, and they may be the newest: save them first.** Then stop clustd "
+            u"on its machines, delete `vote` and `commitment` in their `state_dir`, and start "
+            u"clustd again. See 'A lost machine has come back' in the troubleshooting guide."_s},
         {u"unknown-key"_s,
             u"Another machine uses a different cluster secret, so the two machines cannot "
             u"connect."_s,
@@ -462,8 +481,9 @@ QList<AlarmText> electionAlarms()
         {u"invalid-term"_s,
             u"A machine sent an election number (term) that is impossibly high, so its state "
             u"file or its memory is corrupt. clustd drops these messages."_s,
-            u"Stop clustd on the machine that sent the term, delete `vote` in its `state_dir`, "
-            u"and start clustd again."_s},
+            u"Reset the machine that sent the term. It loses its record of votes, which it "
+            u"recovers from the others, and keeps the service's data. Stop clustd on it, delete "
+            u"`vote` in its `state_dir`, and start clustd again."_s},
         {u"adopted"_s,
             u"An operator has run `clustd adopt` to declare machines permanently lost. This "
             u"code appears only in the event log, not as a lasting alarm."_s,

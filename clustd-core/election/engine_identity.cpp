@@ -39,8 +39,11 @@ void ElectionEngine::onForeigner(const Received &event, const SharedVoterSet &it
             + " has the state of another cluster and is ignored here: a disk or state_dir was "
               "moved, or an address in cluster.machines points to the wrong machine -> the moved "
               "machine sets that state aside as soon as it hears this cluster's master; if there "
-              "is no master, or it has its own, which runs the service a second time: stop clustd "
-              "on it, delete 'vote' and 'commitment' in its state_dir and start clustd again",
+              "is no master, or it has its own, which runs the service a second time, give up one "
+              "of the two clusters. The data that only that cluster has written will be LOST, and "
+              "may be the newest: save them first. Then stop clustd on its machines, delete 'vote' "
+              "and 'commitment' in their state_dir and start clustd again. See 'A lost machine has "
+              "come back' in /usr/share/doc/clustd/TROUBLESHOOTING.md",
         m_effects.notices);
     const auto isOfFile = [this](const NodeId &id) {
         return id == m_self.machine

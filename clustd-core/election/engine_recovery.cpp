@@ -78,7 +78,8 @@ void ElectionEngine::tellWhomWeWaitFor()
     }
     if (!m_recovery->onlyCluster())
         text += "machines of different clusters answer: correct the addresses in cluster.machines, "
-                "or delete 'vote' and 'commitment' on the machines that were moved here";
+                "or reset the machines that were moved here. The data that only they have will be "
+                "LOST: save them, then delete 'vote' and 'commitment' on those machines";
     else if (!missing.empty())
         text += "no usable answer from " + join(missing);
     if (m_wanted.complete && m_wanted.others.empty() && !missing.empty())

@@ -315,7 +315,7 @@ static std::ptrdiff_t spareReplicaCount(
             status.alarms.begin(), status.alarms.end(), [&node](const control::AlarmRow &alarm) {
                 return alarm.node == node.id
                     && (alarm.code == u"replica-not-whole" || alarm.code == u"replica-not-streaming"
-                        || alarm.code == u"replay-held-up");
+                        || alarm.code == u"replay-held-up" || alarm.code == u"commits-missing");
             });
         usableReplicas += isUp && isReplicating && !node.learner ? 1 : 0;
     }

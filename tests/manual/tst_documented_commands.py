@@ -58,6 +58,8 @@ ELSEWHERE = {
     "clustd pause --for 2h": "tst_postgresql_debian",
     "clustd pause --for 1h": "tst_postgresql_debian",
     "clustd rebuild cm-3": "tst_postgresql_debian",
+    "clustd rebuild cm-1": "tst_postgresql_commits",
+    "runuser -u postgres -- pg_dumpall > /root/saved.sql": "tst_postgresql_commits",
     "clustd rebuild": "tst_postgresql_later",
     "clustd stop": "tst_postgresql_debian",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials")

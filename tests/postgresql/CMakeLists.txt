@@ -9,6 +9,7 @@ endfunction()
 
 clustd_postgresql_test(tst_pgbouncer TestPgbouncer)
 clustd_postgresql_test(tst_planned_moves TestPostgresqlMoves TestRedisMoves)
+clustd_postgresql_test(tst_postgresql_commits TestMissingCommits)
 clustd_postgresql_test(tst_postgresql TestAsynchronous TestWitness TestSynchronous TestSynchronousWithWitness)
 clustd_postgresql_test(tst_postgresql_neighbours TestNeighbours)
 clustd_postgresql_test(tst_postgresql_debian TestFirstStart TestCopies TestUpkeep)

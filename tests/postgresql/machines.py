@@ -170,6 +170,10 @@ class Machine:
         """Its text, if this machine has it."""
         return next((one["text"] for one in self.status().get("alarms", []) if one["code"] == code and one["node"] == self.id), "")
 
+    def has_raised(self, code):
+        """Whether the machine's event log mentions the alarm."""
+        return any(f'"{code}"' in file.read_text(errors="replace") for file in self.folder.glob("state/events.jsonl*"))
+
     def begin_report(self):
         """A query that sees the table 'reported' as it is now, for ten minutes."""
         sql = "BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT count(*) FROM reported; SELECT pg_sleep(600)"

@@ -85,6 +85,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     , m_primarySettingsSync(
           m_longRunningQuerySession, m_dataDirectory, this->scope(), this->config().name, this)
     , m_synchronousStandbys(m_localSession, m_longRunningQuerySession, this->config().name, this)
+    , m_commitProtection(m_localSession, this->scope(), this->config().name, this)
     , m_repair(
           settings(), m_dataDirectory, m_persistentState, m_sessionToMaster,
           [this](const QStringList &argv) { return makeToolChildSpec(argv); }, this->scope(),
@@ -102,6 +103,7 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
     connect(&m_replicaLagMonitor, &ReplicaLagMonitor::lagChanged, this, &Driver::rowChanged);
     connect(&m_replicaLagMonitor, &ReplicaLagMonitor::alarmed, this, &Driver::alarmed);
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::alarmed, this, &Driver::alarmed);
+    connect(&m_commitProtection, &CommitProtection::alarmed, this, &Driver::alarmed);
     connect(&m_diskProbe, &DiskProbe::alarmed, this, &Driver::alarmed);
     connect(&m_thirdPartySlotMonitor, &ThirdPartySlotMonitor::alarmed, this, &Driver::alarmed);
     connect(&m_primarySettingsSync, &PrimarySettingsSync::alarmed, this, &Driver::alarmed);
@@ -157,6 +159,10 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
     row.isDelayed = m_replicaLagMonitor.hasApplyDelay()
         || (m_step == Step::RunningAsReplica && m_serverHealthMonitor.hasCollationMismatch());
     row.copy = m_repair.baseBackupProgress();
+    if (m_commitProtection.isHoldingData() && row.healthy) {
+        row.healthy = false;
+        row.detail = u"its data have diverged from the primary's"_s;
+    }
     if (m_step == Step::StoppedUntilMasterKnown && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
         row.detail = m_topology.master.isEmpty()
@@ -345,6 +351,7 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
     m_masterPollTimer.stop();
     m_replicaLagMonitor.clearLagAndAlarms();
     m_synchronousStandbys.stop();
+    m_commitProtection.stopTracking();
     m_serverHealthMonitor.stopPolling();
     m_diskProbe.stopProbing();
     m_blockingQueryTerminator.stopPolling();

@@ -2,6 +2,7 @@
 
 #include "drivers/contract/pending_action.h"
 #include "drivers/exec/exec_driver.h"
+#include "drivers/postgresql/commit_protection.h"
 #include "drivers/postgresql/control_data.h"
 #include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/database_role_maintainer.h"
@@ -209,6 +210,7 @@ private:
     void recordMasterPort(quint16 port);
     void decideHowToFollowMaster(const queries::MasterServerState &master);
     void followMasterOrRepairReplica(const LocalDataPosition &local, const WriteHistory &master);
+    [[nodiscard]] bool holdDataIfProtected(const std::optional<LocalDataPosition> &local);
     void startFollowingMaster(const WriteHistory &master);
     void prepareReplicationSlots();
     void configureReplication(const QString &extraSql);
@@ -374,6 +376,7 @@ private:
     StandbySlotsUpdater m_standbySlotsUpdater;
     PrimarySettingsSync m_primarySettingsSync;
     SynchronousStandbys m_synchronousStandbys;
+    CommitProtection m_commitProtection;
     ReplicaRepair m_repair;
 };
 

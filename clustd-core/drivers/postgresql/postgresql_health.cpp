@@ -76,6 +76,7 @@ void PostgresqlDriver::onReplicationProgress(const queries::ReplicationProgress 
     m_replicaLagMonitor.recordProgress(progress);
     m_persistentState.generation().recordProgress(
         m_dataDirectory, std::max(row.receivedPosition, row.replayedPosition), clusterNow());
+    m_commitProtection.recordReceivedLsn(quint64(row.receivedPosition));
     if (progress.isStreaming && progress.primaryWalEnd > 0)
         m_repair.recordReplicaStreaming();
     restoreHbaRulesIfFileChanged();

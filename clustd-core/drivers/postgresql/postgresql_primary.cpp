@@ -4,6 +4,8 @@
 #include "drivers/postgresql/shared_sql.h"
 #include "util/log_categories.h"
 
+#include <QRandomGenerator>
+
 #include <utility>
 
 namespace clustd::drivers {
@@ -32,6 +34,18 @@ constexpr auto kRestorePartialWalScript = R"(cd "$1" && for f in *.partial; do
     cp "$f" xlogtemp.clustd && sync xlogtemp.clustd && touch "archive_status/$n.done" &&
         mv xlogtemp.clustd "$n"
 done)";
+
+/// Returns the write history entry for the tenure @p activation.
+/// @param recorded the history in clustd's state files. If it already has the tenure, the
+/// identifier is kept, so that the files and the database agree even after a crash.
+WriteHistory::Entry makeTenureEntry(
+    const Activation &activation, quint64 startLsn, const WriteHistory &recorded)
+{
+    const quint64 id = recorded.lastEntryTerm() == activation.token
+        ? recorded.lastEntry().id
+        : QRandomGenerator::system()->generate64() | 1U;
+    return {activation.token, startLsn, id, activation.isLossAccepted};
+}
 
 } // namespace
 
@@ -73,7 +87,7 @@ void PostgresqlDriver::recordPositionAndPromote(const LocalDataPosition &positio
 {
     WriteHistory history = position.writeHistory;
     if (history.lastEntryTerm() != m_activation.token)
-        history.add({m_activation.token, position.walEndLsn});
+        history.add(makeTenureEntry(m_activation, position.walEndLsn, history));
     if (!failUnlessStored(m_persistentState.recordRoleAndHistory(
             PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history)))
         return;
@@ -140,14 +154,15 @@ void PostgresqlDriver::recordTenureInWriteHistory()
             // date.
             const Term token = m_activation.token;
             WriteHistory history = tenure->writeHistory;
+            const WriteHistory recorded
+                = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
             // If the database has no write history, use the copy in clustd's state files. The
             // database stores the history as a setting of the role `clustd` (ALTER ROLE ... SET),
             // so dropping that role deletes the history.
             if (history.lastEntryTerm() == Term{})
-                history
-                    = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
+                history = recorded;
             if (history.lastEntryTerm() != token)
-                history.add({token, tenure->walPosition});
+                history.add(makeTenureEntry(m_activation, tenure->walPosition, recorded));
             m_localSession.runQuery(DatabaseRoleMaintainer::storeWriteHistorySql(history),
                 config().timeouts.check,
                 bindToCurrentStep([this, history](const Result<QStringList> &written) {
@@ -202,8 +217,11 @@ void PostgresqlDriver::enterPrimaryRole()
     m_followedMasterConninfo.clear();
     reportRepairProblem({});
     finishRunningAction(Outcome::ok());
-    m_databaseRoleMaintainer.startMaintainingLoginRole(
-        m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier));
+    const WriteHistory history
+        = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
+    m_databaseRoleMaintainer.startMaintainingLoginRole(history);
+    m_commitProtection.trackAsPrimary(m_controlData->systemIdentifier, history.lastEntry(),
+        [this] { return m_synchronousStandbys.isCommittingAlone(); });
     // A rewound replica cannot start until the new primary has run a checkpoint.
     m_longRunningQuerySession.runQuery(u"CHECKPOINT;"_s, 1h,
         bindToCurrentStep([this](const auto &) { m_repair.startOldDataCleanup(); }));

@@ -39,6 +39,7 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     m_topology = topology;
     m_replicaLagMonitor.setTopology(topology);
     m_synchronousStandbys.setTopology(topology);
+    m_commitProtection.setTopology(topology);
     m_databaseRoleMaintainer.setPassword(topology.password);
     if (!hasMasterChanged || topology.master.isEmpty())
         return;
@@ -67,6 +68,7 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
     if (std::exchange(m_synchronousCommitRule, rule) == rule)
         return;
     m_synchronousStandbys.setCommitRule(rule);
+    m_commitProtection.setSynchronous(rule.isSynchronous());
     m_serverHealthMonitor.setSynchronous(rule.isSynchronous());
     if (m_step != Step::RunningAsReplica)
         return;
@@ -171,7 +173,8 @@ void PostgresqlDriver::pollMaster()
                     tryOtherPortOfMaster();
                 if (!state || !state->isPromoted)
                     scheduleMasterPoll(state ? kMasterPollRetryDelay : kMasterPollInterval);
-                else if (isFollowing)
+                // The diagnosis may replace the data, so it needs the history that was compared.
+                else if (isFollowing && state->writeHistory == m_masterWriteHistory)
                     diagnoseStalledStream();
                 else
                     decideHowToFollowMaster(*state);
@@ -205,8 +208,15 @@ void PostgresqlDriver::decideHowToFollowMaster(const queries::MasterServerState 
         .isServerStartDeferred = m_step == Step::StoppedUntilMasterKnown};
     using ExistingData = BaseBackupJob::LocalDataState;
     const QString otherDatabase = u"it holds another database than the master"_s;
-    switch (decideFollowStep(facts)) {
+    const FollowStep step = decideFollowStep(facts);
+    const bool replacesDataUnasked = step == FollowStep::CloneBecauseNoUsableData
+        || step == FollowStep::CloneBecauseDatabaseEmpty
+        || step == FollowStep::MoveDataAsideAndClone;
+    if (replacesDataUnasked && holdDataIfProtected(std::nullopt))
+        return;
+    switch (step) {
     case FollowStep::CloneOnRequest:
+        m_commitProtection.recordConsent();
         return takeBaseBackup(u"a new copy was asked for"_s, ExistingData::Diverged);
     case FollowStep::CloneBecauseNoUsableData:
         return takeBaseBackup(u"there are no data yet"_s, ExistingData::MissingOrBehind);
@@ -243,6 +253,10 @@ void PostgresqlDriver::followMasterOrRepairReplica(
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
         .isStreaming = m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax,
         .wasRewindAttempted = m_wasRewindAttempted});
+    const bool discardsData = step.action == HistoryComparisonResult::ReplicaAction::Rewind
+        || step.action == HistoryComparisonResult::ReplicaAction::Clone;
+    if (discardsData && holdDataIfProtected(local))
+        return;
     switch (step.action) {
     case HistoryComparisonResult::ReplicaAction::Follow:
         return startFollowingMaster(master);
@@ -259,6 +273,31 @@ void PostgresqlDriver::followMasterOrRepairReplica(
     }
 }
 
+/// Returns true if only an operator may discard the local data (D11). A running server then stays
+/// up for read-only queries, without a connection to the primary.
+/// @param local the position of the running server; without it, the state files are used
+bool PostgresqlDriver::holdDataIfProtected(const std::optional<LocalDataPosition> &local)
+{
+    QString systemId;
+    if (m_dataDirectory.hasData())
+        systemId
+            = m_controlData ? m_controlData->systemIdentifier : m_commitProtection.mark().systemId;
+    if (m_commitProtection.checkDiscard({.localSystemId = systemId,
+            .localHistory
+            = local ? local->writeHistory : m_persistentState.writeHistoryForSystemId(systemId),
+            .localEndLsn = local ? std::optional(local->walEndLsn) : std::nullopt,
+            .masterHistory = m_masterWriteHistory}))
+        return false;
+    if (!std::exchange(m_followedMasterConninfo, {}).isEmpty())
+        m_localSession.runQuery(
+            u"ALTER SYSTEM SET primary_conninfo = ''; SELECT pg_reload_conf();"_s,
+            config().timeouts.check, [](const auto &) {});
+    m_replicaLagMonitor.setNotStreamingReason(
+        u"its data have diverged; see the alarm commits-missing"_s);
+    scheduleMasterPoll(kMasterPollInterval);
+    return true;
+}
+
 /// Makes the local replica stream from the master. It first stores the master's write history on
 /// disk. The replica acknowledges commits as soon as it streams, and in a later election it must
 /// know which master wrote them.
@@ -268,6 +307,9 @@ void PostgresqlDriver::startFollowingMaster(const WriteHistory &master)
             PersistentReplicationState::Role::Replica, m_controlData->systemIdentifier, master)))
         return;
     m_inspectedDataPosition.reset();
+    m_commitProtection.trackAsReplica(m_controlData->systemIdentifier, master.lastEntry(),
+        makeToolChildSpec(
+            psqlCommand(settings().binDirectory, masterConninfo() + u" dbname=postgres"_s)));
     recordMasterPort(m_masterPort);
     if (const Result<void> written = m_dataDirectory.writePasswordFile(m_topology.password);
         !written) {

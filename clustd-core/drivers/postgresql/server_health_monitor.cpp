@@ -141,7 +141,8 @@ void ServerHealthMonitor::poll()
                 health->checksumFailures == 0
                     ? QString()
                     : u"a page of the database has failed its checksum; the server's log names it. "
-                      u"To fix: switch over to a machine whose copy is older than the damage, then "
+                      u"To fix: switch over to a machine whose copy is older than the damage, and "
+                      u"check it. Then discard the other machines' copies: "
                       u"run 'clustd rebuild' on the others"_s);
             checkSynchronousCommit(*health);
         });

@@ -47,6 +47,11 @@ public:
     /// master.
     void resumeAfterServerRestart();
     void stop();
+    /// Whether a majority has allowed the primary to commit without a replica (D4).
+    [[nodiscard]] bool isCommittingAlone() const
+    {
+        return m_synchronousCommitRule.isSynchronous() && !m_doCommitsWaitForReplicas;
+    }
 
 Q_SIGNALS:
     void caughtUpReplicasReported(const clustd::drivers::CaughtUpReplicasReport &report);

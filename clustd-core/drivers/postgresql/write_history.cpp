@@ -11,6 +11,8 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr std::size_t kWriteHistoryEntriesMax = 100;
+constexpr QLatin1StringView kTenureIdPrefix{"id-"};
+constexpr QLatin1StringView kLossAcceptedItem{"loss-accepted"};
 
 } // namespace
 
@@ -25,6 +27,10 @@ WriteHistory WriteHistory::fromText(const QString &text)
             Term{words.value(0).toULongLong(&isToken)}, words.value(1).toULongLong(&isPosition)};
         if (isToken && isPosition && words.size() == 2)
             history.m_entries.push_back(entry);
+        else if (!history.m_entries.empty() && part.startsWith(kTenureIdPrefix))
+            history.m_entries.back().id = part.mid(kTenureIdPrefix.size()).toULongLong(nullptr, 16);
+        else if (!history.m_entries.empty() && part == kLossAcceptedItem)
+            history.m_entries.back().isLossAccepted = true;
     }
     return history;
 }
@@ -32,8 +38,13 @@ WriteHistory WriteHistory::fromText(const QString &text)
 QString WriteHistory::toText() const
 {
     QStringList parts;
-    for (const Entry &entry : m_entries)
+    for (const Entry &entry : m_entries) {
         parts += u"%1@%2"_s.arg(entry.masterTerm.value()).arg(entry.startLsn);
+        if (entry.id != 0)
+            parts += kTenureIdPrefix + QString::number(entry.id, 16);
+        if (entry.isLossAccepted)
+            parts += kLossAcceptedItem;
+    }
     return parts.join(u',');
 }
 
@@ -53,15 +64,14 @@ WriteHistory WriteHistory::truncatedAt(quint64 end) const
 
 bool WriteHistory::extendsOrEquals(const WriteHistory &older) const
 {
-    return older.m_entries.empty()
-        || std::find(m_entries.begin(), m_entries.end(), older.m_entries.back()) != m_entries.end();
+    return older.m_entries.empty() || find(older.m_entries.back()) != m_entries.end();
 }
 
 bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
 {
     auto next = master.m_entries.begin();
     if (!m_entries.empty()) {
-        next = std::find(next, master.m_entries.end(), m_entries.back());
+        next = master.find(m_entries.back());
         if (next == master.m_entries.end())
             return false;
         ++next;
@@ -77,18 +87,45 @@ quint64 WriteHistory::findDivergenceLsn(const WriteHistory &master, quint64 end)
     auto localEntry = m_entries.begin();
     auto masterEntry = master.m_entries.end();
     for (; localEntry != m_entries.end() && masterEntry == master.m_entries.end(); ++localEntry)
-        masterEntry = std::find(master.m_entries.begin(), master.m_entries.end(), *localEntry);
+        masterEntry = master.find(*localEntry);
     if (masterEntry == master.m_entries.end())
         return 0;
     ++masterEntry;
     while (localEntry != m_entries.end() && masterEntry != master.m_entries.end()
-        && *localEntry == *masterEntry) {
+        && localEntry->isSameTenure(*masterEntry)) {
         ++localEntry;
         ++masterEntry;
     }
     const quint64 localNextLsn = localEntry == m_entries.end() ? end : localEntry->startLsn;
     return masterEntry == master.m_entries.end() ? localNextLsn
                                                  : std::min(localNextLsn, masterEntry->startLsn);
+}
+
+quint64 WriteHistory::findTenureEndLsn(const Entry &tenure, quint64 limit) const
+{
+    const auto entry = find(tenure);
+    if (entry == m_entries.end())
+        return 0;
+    const auto next = std::next(entry);
+    return next == m_entries.end() ? limit : std::min(limit, next->startLsn);
+}
+
+std::optional<WriteHistory::Entry> WriteHistory::findFirstEntryAfter(Term term) const
+{
+    const auto found = std::find_if(m_entries.begin(), m_entries.end(),
+        [term](const Entry &entry) { return entry.masterTerm > term; });
+    return found == m_entries.end() ? std::nullopt : std::optional(*found);
+}
+
+bool WriteHistory::mayHaveDropped(Term term) const
+{
+    return m_entries.size() >= kWriteHistoryEntriesMax && m_entries.front().masterTerm > term;
+}
+
+std::vector<WriteHistory::Entry>::const_iterator WriteHistory::find(const Entry &tenure) const
+{
+    return std::find_if(m_entries.begin(), m_entries.end(),
+        [&tenure](const Entry &entry) { return entry.isSameTenure(tenure); });
 }
 
 } // namespace clustd::drivers

@@ -4,6 +4,7 @@
 
 #include <QString>
 
+#include <optional>
 #include <vector>
 
 namespace clustd::drivers {
@@ -21,15 +22,29 @@ public:
         Term masterTerm;
         /// The WAL position at which this master began to write.
         quint64 startLsn = 0;
+        /// A random number, because two clusters with copies of one database can begin the same
+        /// term at the same position. It is 0 if an earlier release has stored the entry.
+        quint64 id = 0;
+        bool isLossAccepted = false; ///< An operator chose this master with `--accept-loss`.
+
+        /// Whether both entries describe one tenure. A missing identifier matches every other.
+        [[nodiscard]] bool isSameTenure(const Entry &other) const
+        {
+            return masterTerm == other.masterTerm && startLsn == other.startLsn
+                && (id == other.id || id == 0 || other.id == 0);
+        }
         friend bool operator==(const Entry &, const Entry &) = default;
     };
 
-    /// Parses text such as "5@50331648,7@83886080". Malformed entries are skipped.
+    /// Parses text such as "5@50331648,7@83886080,id-3fa9,loss-accepted". Malformed items are
+    /// skipped. An entry's identifier and flag follow it as separate items, because earlier
+    /// releases skip those, but would drop an extended entry.
     [[nodiscard]] static WriteHistory fromText(const QString &text);
     [[nodiscard]] QString toText() const;
 
     /// Appends @p entry, and drops the oldest entry if the history is full.
     void add(const Entry &entry);
+    [[nodiscard]] Entry lastEntry() const { return m_entries.empty() ? Entry() : m_entries.back(); }
     [[nodiscard]] Term lastEntryTerm() const
     {
         return m_entries.empty() ? Term{} : m_entries.back().masterTerm;
@@ -58,9 +73,19 @@ public:
     /// @param end the position at which the local WAL ends
     [[nodiscard]] quint64 findDivergenceLsn(const WriteHistory &master, quint64 end) const;
 
+    /// Returns the position at which the WAL of @p tenure ends, but at most @p limit. Returns 0 if
+    /// the history lacks that tenure.
+    [[nodiscard]] quint64 findTenureEndLsn(const Entry &tenure, quint64 limit) const;
+    /// Returns the oldest entry whose term is above @p term.
+    [[nodiscard]] std::optional<Entry> findFirstEntryAfter(Term term) const;
+    /// Whether the history is full and begins after @p term.
+    [[nodiscard]] bool mayHaveDropped(Term term) const;
+
     friend bool operator==(const WriteHistory &, const WriteHistory &) = default;
 
 private:
+    [[nodiscard]] std::vector<Entry>::const_iterator find(const Entry &tenure) const;
+
     std::vector<Entry> m_entries;
 };
 

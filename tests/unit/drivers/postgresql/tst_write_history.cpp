@@ -30,6 +30,10 @@ private Q_SLOTS:
             << u"2@100,5@300,7@400"_s << quint64(400) << master << false;
         QTest::newRow("the same token began elsewhere")
             << u"2@100,5@299"_s << quint64(299) << master << false;
+        QTest::newRow("another cluster began the same term at the same position")
+            << u"2@100,5@300,id-a"_s << quint64(350) << u"2@100,5@300,id-b"_s << false;
+        QTest::newRow("an earlier release has dropped the identifier")
+            << u"2@100,5@300,id-a,loss-accepted"_s << quint64(350) << master << true;
         QTest::newRow("a copy from before clustd") << u""_s << quint64(100) << master << true;
         QTest::newRow("one that was written to since") << u""_s << quint64(101) << master << false;
     }
