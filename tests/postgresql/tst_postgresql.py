@@ -7,6 +7,7 @@ import contextlib
 import os
 import pathlib
 import re
+import shutil
 import signal
 import subprocess
 import sys
@@ -60,6 +61,11 @@ class TestPostgresql(unittest.TestCase):
         found = [machine for machine in self.machines if machine.ask("SELECT pg_is_in_recovery()") == "f"]
         self.assertLess(len(found), 2)
         return found[0] if found else None
+
+    @staticmethod
+    def generation(machine):
+        """How often clustd has found the machine's database replaced."""
+        return int((machine.folder / "state/db.generation").read_text().split()[0])
 
     def await_replicas(self, count):
         until(f"{count} replicas", lambda: (machine := self.primary()) and machine.follower_count() == count)
@@ -307,6 +313,7 @@ class TestSynchronous(TestPostgresql):
         replica.start()
         self.await_replicas(2)
         self.assertIn("there are no data yet -> repair", (replica.folder / "log").read_text(errors="replace"))
+        self.assertEqual([self.generation(machine) for machine in self.machines], [0, 0, 0])
         self.assert_nothing_is_lost()
 
     def test_a_master_does_not_serve_data_that_were_restored_during_its_tenure(self):
@@ -401,6 +408,40 @@ class TestSynchronousWithWitness(TestPostgresql):
         first.start()
         self.await_replicas(1)
         self.assert_nothing_is_lost()
+
+    def test_a_restored_or_recreated_replica_waits_for_the_primary(self):
+        first, second, witness = self.machines
+        backup = second.own / "backup"
+        self.assertIs(self.primary(), first)
+
+        def is_learner():
+            return any(node.get("learner") for node in witness.status().get("nodes", []) if node["id"] == second.id)
+
+        second.cut_power()
+        subprocess.run(["cp", "-a", second.data, backup], check=True)
+        second.start()
+        for replace in (lambda: backup.rename(second.data), second.create):
+            self.await_replicas(1)
+            until("the replica may take over", lambda: first.status().get("can_lose") == 1 and not is_learner())
+            self.writer.goes_on()
+            for machine in reversed(self.machines):
+                machine.cut_power()
+            shutil.rmtree(second.data)
+            replace()
+            second.start()
+            witness.start()
+            until("the replica is a learner", is_learner)
+            until("the election is overdue", lambda: f"start or reconnect {first.id}" in second.command("status").stdout)
+            self.assertIsNone(self.primary())
+            first.start()
+            self.writer.goes_on()
+            self.assertIs(self.primary(), first)
+        # The re-created database has a table, so clustd replaces it only on request.
+        until("the rebuild", lambda: second.command("rebuild").returncode == 0)
+        self.await_replicas(1)
+        until("the replica has caught up", lambda: not is_learner())
+        self.assert_nothing_is_lost()
+        self.assertEqual([self.generation(first), self.generation(second)], [0, 2])
 
     def test_a_person_may_accept_the_loss(self):
         _, second = self.lose_the_newest_data()
