@@ -10,6 +10,7 @@
 #include "output.h"
 #include "provisioning/check_choice.h"
 #include "provisioning/deferred_signals.h"
+#include "provisioning/departure.h"
 #include "provisioning/differences.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/founder.h"
@@ -348,6 +349,7 @@ ExitCode executeInit(const Arguments &arguments)
     const Result<CommandLock> lock = file ? CommandLock::acquire(file->path()) : fail(file.error());
     if (!lock)
         return report(lock.error(), arguments);
+    Departure::discardCancelledProgress(file->path());
     FirstStart start(arguments, *file, Unfinished::Kind::Init);
     if (start.resumes(optionsKey(arguments)))
         return resumeInit(file->path(), start, arguments);

@@ -8,6 +8,7 @@
 #include "control/control_api.h"
 #include "output.h"
 #include "provisioning/deferred_signals.h"
+#include "provisioning/departure.h"
 #include "provisioning/differences.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/join_decisions.h"
@@ -401,6 +402,7 @@ ExitCode executeJoin(const Arguments &arguments)
     const Result<CommandLock> lock = file ? CommandLock::acquire(path) : fail(file.error());
     if (!lock)
         return report(lock.error(), arguments);
+    Departure::discardCancelledProgress(path);
     FirstStart start(arguments, *file, Unfinished::Kind::Join);
     const bool isLeaving = Unfinished(path, Unfinished::Kind::Leave).exists();
     if (arguments.isSet(u"if-needed"_s)) {

@@ -1,5 +1,6 @@
 #include "provisioning/departure.h"
 
+#include "config/config_loader.h"
 #include "election/last_machine.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/founder.h"
@@ -70,6 +71,17 @@ bool Departure::isCancellable(const Unfinished &record)
     return stage == kStageRemovalRequested
         || (stage == kStageRemovedFromCluster && !record.value(u"last"_s).toBool()
             && !record.value(kUnapprovedKey).toBool());
+}
+
+void Departure::discardCancelledProgress(const QString &file)
+{
+    Unfinished record(file, Unfinished::Kind::Leave);
+    if (!isCancellable(record))
+        return;
+    const std::optional<config::Config> config = config::loadConfig(file).config;
+    if (config && config->cluster.election == config::ElectionMode::Quorum
+        && !isDepartureStored(*config))
+        record.remove();
 }
 
 std::optional<Departure::Outcome> Departure::resumeLeaveIfConfigRenamed(const QString &file)

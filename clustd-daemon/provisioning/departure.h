@@ -76,6 +76,9 @@ public:
     /// Whether @p record describes a `leave` that depends on the departure which the daemon stores.
     /// Such a record is void if the daemon runs and is not leaving (J7).
     [[nodiscard]] static bool isCancellable(const Unfinished &record);
+    /// Deletes the progress file of a departure that was cancelled, for example from another
+    /// machine. The caller must hold the CommandLock for the configuration @p file.
+    static void discardCancelledProgress(const QString &file);
     /// Finishes a departure that was interrupted after it had renamed the configuration @p file.
     /// Returns nothing if there is no such departure.
     [[nodiscard]] static std::optional<Outcome> resumeLeaveIfConfigRenamed(const QString &file);

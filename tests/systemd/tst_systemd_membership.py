@@ -141,7 +141,7 @@ class Story:
         check("leave is still unfinished", "unfinished" not in status(self.third))
         expect(self.third, "systemctl stop clustd")
         expect(self.third, "clustd leave", 4, "--force")
-        expect(self.third, "systemctl start clustd")
+        expect(self.third, invite(self.second) + " --witness --if-needed", 0, "has been started")
         self.check_serves_every_row(self.second)
 
     def a_witness_stays_a_witness_at_another_address(self):
