@@ -8,7 +8,7 @@ import judge
 from faults import EVERYWHERE, EXCLUSIVE, NEEDS_FENCER, ON_CABLE
 
 THAW_GUARD_FIRST = 0.15  # Seconds; by then a guard that is overdue has acted
-ORDER_MOST = 15.0
+ORDER_MOST = 45.0  # `maintenance on` waits for a successor, or until the maintenance has ended.
 
 
 class Skipped(Exception):

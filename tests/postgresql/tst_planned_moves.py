@@ -119,10 +119,23 @@ class TestRedisMoves(unittest.TestCase):
             self.assertGreaterEqual(int(self.redis(self.await_master(), "get", "counter")), acknowledged)
 
     def test_the_master_serves_again_if_replication_stalls_during_the_stop(self):
+        self.check_move_is_called_off("switchover")
+
+    def test_maintenance_fails_if_the_move_is_called_off(self):
+        self.check_move_is_called_off("maintenance", "on")
+
+    def test_leave_fails_if_the_move_is_called_off(self):
+        master = self.await_master()
+        (master.folder / "state/join-key").write_text("A" * 22)  # `leave` requires one.
+        self.check_move_is_called_off("leave", "--yes")
+        self.assertNotIn("unfinished", master.status())
+        until("three voters", lambda: master.status()["quorum"]["voters"] == 3)
+
+    def check_move_is_called_off(self, *words):
         master = self.await_master()
         block = "table ip stall { chain out { type filter hook output priority 0; oif != lo tcp sport 6379 drop; }; }"
         self.hook.write_text(f"nft '{block}' && redis-cli set last write\n")
-        moved = master.command("switchover")
+        moved = master.command(*words)
         self.assertNotEqual(moved.returncode, 0)
         self.assertIn("is behind the master", moved.stderr)
         subprocess.run(master.enter("nft", "delete table ip stall"), check=True)
