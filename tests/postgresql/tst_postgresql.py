@@ -332,6 +332,19 @@ class TestSynchronous(TestPostgresql):
         self.writer.goes_on()
         self.assert_nothing_is_lost()
 
+    def test_a_master_is_elected_if_the_wal_ends_with_a_large_record(self):
+        self.writer.end()
+        # Nothing commits, so the WAL writer flushes only whole pages, and the second record stays incomplete.
+        first_end = self.primary().ask("SELECT min(pg_logical_emit_message(false, 'large', repeat('x', 1000000))) FROM generate_series(1, 2)")
+        until("the first record on all machines", lambda: all(
+            machine.ask(f"SELECT NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '{first_end}'") == "t" for machine in self.machines))
+        for machine in sorted(self.machines, key=lambda one: one is self.primary()):
+            machine.cut_power()
+        for machine in self.machines:
+            machine.start()
+        self.await_replicas(2)
+        self.assert_nothing_is_lost()
+
     def test_a_promotion_cancels_a_pending_rebuild(self):
         old = self.primary()
         old.cut_power()

@@ -77,7 +77,8 @@ void PostgresqlDriver::findWalEnd(const std::function<void(quint64)> &then)
 
 void PostgresqlDriver::findWalEnd(const WalFile &file, const std::function<void(quint64)> &then)
 {
-    const QString last = u"\"$1\" \"$2\" 2>/dev/null | tail -n 1"_s;
+    // The description of one record can exceed the limit for a tool's output.
+    const QString last = u"\"$1\" \"$2\" 2>/dev/null | tail -n 1 | cut -b 1-1000"_s;
     m_onlineToolRunner.start(makeToolChildSpec({u"/bin/sh"_s, u"-c"_s, last, u"sh"_s,
                                  settings().binDirectory + u"/pg_waldump"_s,
                                  m_dataDirectory.path() + u"/pg_wal/"_s + file.name()}),
