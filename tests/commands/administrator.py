@@ -9,6 +9,7 @@ from faults import Faults, Loss
 from history import Outcome
 from hosts import CLUSTER, CONFIG
 from observer import now
+from planned_moves import MoveWatch
 from spares import Spares
 from terminal import Job
 
@@ -24,13 +25,14 @@ class Administrator:
         self.cluster, self.faults, self.spares = cluster, Faults(cluster), Spares(cluster)
         self._durations = {}  # How long the latest successful command of each kind took.
         self._busy = []  # The hosts of the current move.
+        self._only = None  # The host on which the current move must be typed.
         self._allows_faults = True
 
     def situation(self):
         cluster = self.cluster
         members = cluster.members()
-        return plan.Situation(len(members), sum(host.is_away for host in cluster.lab.hosts), len(self._open_vacancies()), len(cluster.unfinished),
-                              any(config_text.is_synchronous(host.read(CONFIG)) for host in members))
+        return plan.Situation(len(members), sum(host.is_impaired for host in cluster.lab.hosts), len(self._open_vacancies()), len(cluster.unfinished),
+                              any(config_text.is_synchronous(host.read(CONFIG)) for host in members), tuple(map(cluster.role, members)))
 
     def play(self, move, rng):
         """Returns False if the move does not apply."""
@@ -43,19 +45,29 @@ class Administrator:
         for name in move.commands:
             jobs += getattr(self, name)(rng)
             self._busy = [job.host for job in jobs]
+        self._only = None
         if not jobs:
             return False
+        watch = MoveWatch(cluster, jobs, bool(move.fault))
         attempts = cluster.begin(jobs)
 
         def have_ended():
             return not any(attempt.is_running() for attempt in attempts)
 
-        if move.fault == "interrupt" or (move.fault and self._allows_faults):
+        if move.moment is None:
+            wait_until(lambda: have_ended() or jobs[0].host.progress_files(), now() + cluster.bound, 0.002)
+            wait_until(have_ended, now() + rng.choice((0, 0.02, 0.1, 0.3)), 0.002)
+            if move.fault == "interrupt":
+                self.faults.interrupt(attempts[0])
+            else:
+                self.faults.take_away(jobs[0].host, move.fault)
+        elif move.fault == "interrupt" or (move.fault and self._allows_faults):
             wait_until(have_ended, now() + move.moment * self._durations.get(jobs[0].kind, 1.5), 0.005)
             self.faults.inject(move.fault, rng, attempts)
         elif wait_until(have_ended, now() + 5 * cluster.failover_within, 0.02) and len(jobs) == 1:
             self._durations[jobs[0].kind] = max(now() - attempts[0].begin, self._durations.get(jobs[0].kind, 0) / 2)
-        if not wait_until(have_ended, now() + 3 * cluster.failover_within, 0.05) and any(host.is_away for host in cluster.lab.hosts):
+        if not wait_until(have_ended, now() + 3 * cluster.failover_within, 0.05) and any(host.is_impaired for host in cluster.lab.hosts):
+            watch.conclude()
             # The command may be waiting for a machine. The administrator gives up, or fetches the machine.
             if rng.random() < 0.5:
                 for attempt in attempts:
@@ -63,6 +75,7 @@ class Administrator:
             if not wait_until(have_ended, now() + cluster.failover_within, 0.05):
                 cluster.bring_all_back()
         cluster.finish(attempts)
+        watch.conclude()
         if move.fault:
             self._let_fault_last(rng)
         return True
@@ -79,8 +92,10 @@ class Administrator:
             return []
         host = self.spares.take(rng, self._busy, name)
         has_witness = self._busy or cluster.unfinished or cluster.round.vacancies or any(map(cluster.is_witness, cluster.members()))
+        if not cluster.lab.has_postgresql and rng.random() < 0.25:  # With PostgreSQL, `join` would notice the blocked port.
+            self.faults.stall(host)
         # Without --replace-data, a host with data must be refused.
-        return [self._join_job(rng, host, invitation, not has_witness and rng.random() < 0.15, replaces_data=rng.random() < 0.9)]
+        return [self._join_job(rng, host, invitation, not has_witness and rng.random() < (0.3 if len(cluster.members()) == 2 else 0.1), replaces_data=rng.random() < 0.9)]
 
     def join_namesake(self, rng):
         return self.join(rng, rng.choice(self.cluster.members()).name)
@@ -97,29 +112,113 @@ class Administrator:
         name, address, is_witness = self._open_vacancies()[0]
         if any(host.address == address and host not in self.spares.idle() for host in cluster.lab.hosts):
             return []
-        host = self.spares.take(rng, name=name, address=address)
-        invitation = self._invite(rng, name)
+        has_new_address = rng.random() < 0.25
+        host = self.spares.take(rng, name=name, address=cluster.lab.new_address() if has_new_address else address)
+        invitation = self._invite(rng, "--new " * has_new_address + name)
+        if [cluster.role(member) for member in cluster.members()] == ["voter", "voter"] and rng.random() < 0.3:
+            is_witness = not is_witness
         return [self._join_job(rng, host, invitation, is_witness, replaces_data=True)] if invitation else []
 
-    def remove(self, rng):
-        """Takes a machine out of the file that is dead, or that only looks dead."""
-        addresses = [address for _, address, _ in self._open_vacancies()] + [host.address for host in self.cluster.members() if host.is_away]
-        if not addresses:
+    def readdress(self, rng):
+        """Follows "Change the address of a machine" in docs/MACHINES.md, which replaces the machine's data."""
+        cluster = self.cluster
+        for host in self._pick(rng, self._uninvolved()):
+            if not cluster.round.has_old_file and self.faults.loss_of(host, is_immediate=True) is Loss.ALLOWED:
+                self.faults.take_away(host, "stop")
+                cluster.round.moved[host] = cluster.is_witness(host)
+                cluster.round.stale.add(host)
+                cluster.round.has_loss = cluster.round.has_edits = cluster.round.is_over = True
+                cluster.commands["new address"] += 1
+                address = cluster.lab.new_address()
+                cluster.change_by_hand(host, f"its address is now {address}", lambda: host.set_address(address))
+                host.is_stopped = False  # `join` starts clustd.
+                return self.rejoin(rng, host)
+        return []
+
+    def rejoin(self, rng, host):
+        invitation = self._invite(rng, f"--new {host.name}")
+        if not invitation:
             return []
-        address = rng.choice(addresses)
+        job = self._join_job(rng, host, invitation, self.cluster.round.moved[host], replaces_data=True)
+        job.line += " --force"
+        return [job]
+
+    def role(self, rng):
+        """Gives a machine another role. The new layout has a voter, and at most one witness."""
+        cluster, this_round = self.cluster, self.cluster.round
+        if cluster.unfinished or this_round.vacancies or this_round.has_loss or this_round.has_old_file or this_round.has_new_role:
+            return []
+        members = cluster.members()
+        [host] = rng.choices(members, [1 if cluster.role(one) == "voter" else 4 for one in members])
+        others = [cluster.role(other) for other in members if other is not host]
+        role = rng.choice([one for one in ("voter", "voter", "standby", "witness") if one != cluster.role(host)])
+        if "voter" not in others or (role == "witness" and role in others):
+            return []
+        this_round.has_new_role = True
+        if "witness" in (role, cluster.role(host)):
+            this_round.restarts.add(host)
+        cluster.commands["new role"] += 1
+        return self._apply(rng, f"with {host.name} as a {role}", lambda text: config_text.with_role(text, host.address, role))
+
+    def rotate(self, rng):
+        """The previous secret stays in the file, so a cluster rotates only once."""
+        cluster = self.cluster
+        for host in self._pick(rng, self._uninvolved()):
+            if not (cluster.unfinished or cluster.round.has_edits or config_text.is_rotated(host.read(CONFIG))):
+                secret = host.set_up("clustd keygen 2>/dev/null").strip()
+                cluster.round.is_over = True
+                return [self.apply_job(host, "with a new secret", lambda text: config_text.with_rotated_secret(text, secret))]
+        return []
+
+    def remove(self, rng):
+        """Takes a machine out of the file that is dead, that only looks dead, or that is to leave afterwards."""
+        members = self.cluster.members()
+        addresses = [address for _, address, _ in self._open_vacancies()] + [host.address for host in members if host.is_away]
+        address = rng.choice(addresses or [host.address for host in members])
         return self._apply(rng, f"without {address}", lambda text: config_text.without_machine(text, address), but=address)
 
     def leave(self, rng):
-        return [Job("leave", host, "clustd leave --yes") for host in self._pick(rng, self._uninvolved())]
+        hosts = self._uninvolved()
+        unlisted = [host for host in hosts if any(host.address not in config_text.entries(other.read(CONFIG)) for other in hosts)]
+        return self._leave(rng, hosts + 3 * unlisted)
+
+    def master_leaves(self, rng):
+        return self._leave(rng, [host for host in self._uninvolved() if host is self.cluster.master()[0]])
+
+    def replica_leaves(self, rng):
+        return self._leave(rng, [host for host in self._uninvolved() if host is not self.cluster.master()[0] and not host.is_impaired])
 
     def leave_all(self, rng):
-        hosts = [host for host in self._uninvolved() if not self.cluster.is_witness(host)]
+        hosts = [host for host in self._uninvolved() if not self.cluster.is_witness(host) and self.cluster.lab.has_postgresql]
         return [Job("leave", host, "clustd leave --all --yes") for host in self._pick(rng, hosts)]
+
+    def cancel(self, rng):
+        """Takes an unfinished command back, as "Interrupted commands" in docs/SETUP.md describes."""
+        cluster = self.cluster
+        for job in self._pick(rng, [job for job in cluster.unfinished if job.host.is_on and job.kind in ("init", "join", "leave")]):
+            wait_until(lambda: cluster.status(job.host), now() + cluster.failover_within)
+            cluster.round.has_edits = True
+            self._allows_faults = False
+            if job.kind == "leave":
+                return [Job("cancel", job.host, "clustd maintenance off", cancels=job)]
+            return [Job("leave", job.host, "clustd leave --yes", cancels=job)]
+        return []
+
+    def without_daemon(self, rng):
+        """Stops clustd on a machine, and then types a command there."""
+        for host in self._pick(rng, self._uninvolved()):
+            if not host.is_stopped:
+                self.faults.take_away(host, "stop")
+            self._only = host
+            return getattr(self, plan.pick(rng, {"leave": 6, "leave_all": 1, "apply": 1, "role": 1, "maintenance": 1, "switchover": 1, "join": 1}))(rng)
+        return []
 
     def purge(self, rng):
         """A forced leave may end as a lost state, so it is typed only where the machine may lose it, or in a healthy cluster."""
         cluster = self.cluster
         for host in self._pick(rng, self._uninvolved()):
+            if not self._may_leave(host):
+                continue
             self._allows_faults = self.faults.loss_of(host) is Loss.ALLOWED
             if self._allows_faults or not (cluster.round.has_faults or cluster.round.has_changes or cluster.round.has_pause or cluster.in_maintenance):
                 cluster.round.vacancies.append((host.name, host.address, cluster.is_witness(host)))
@@ -132,6 +231,8 @@ class Administrator:
         return self._apply(rng, f"with work_mem {megabytes}MB", lambda text: config_text.with_parameter(text, megabytes))
 
     def synchronous(self, rng):
+        if not self.cluster.lab.has_postgresql:
+            return []
         is_on = not self.situation().wants_synchronous
         return self._apply(rng, f"with synchronous {'on' if is_on else 'off'}", lambda text: config_text.with_synchronous(text, is_on))
 
@@ -166,6 +267,13 @@ class Administrator:
         hosts = self._running()
         return [Job("maintenance on", host, f"clustd maintenance on {host.name}") for host in (hosts if rng.random() < 0.3 else self._pick(rng, hosts))]
 
+    def master_maintenance(self, _):
+        master, _ = self.cluster.master()
+        return [Job("maintenance on", master, f"clustd maintenance on {master.name}")] if master else []
+
+    def drill(self, rng):
+        return [Job("drill", host, "clustd drill") for host in self._pick(rng, self._running())]
+
     def pause(self, rng):
         self.cluster.round.has_pause = True
         return [Job("pause", host, "clustd pause") for host in self._pick(rng, self._running())]
@@ -192,13 +300,22 @@ class Administrator:
         self.cluster.round.has_edits = True
         return Job("apply", host, f"clustd apply {NEW_FILE} --yes{options}", prepare)
 
+    def _leave(self, rng, hosts):
+        return [Job("leave", host, "clustd leave --yes") for host in self._pick(rng, list(filter(self._may_leave, hosts)))]
+
+    def _may_leave(self, host):
+        """The last machine would stop the service of an exec driver for good."""
+        cluster = self.cluster
+        involved = [host, *self._busy, *(job.host for job in cluster.unfinished)]
+        return cluster.lab.has_postgresql or any(cluster.role(other) == "voter" for other in cluster.members() if other not in involved)
+
     def _apply(self, rng, what, edit, but=None):
         cluster = self.cluster
         hosts = [host for host in self._uninvolved() if host not in cluster.round.stale and host.address != but]
         for host in self._pick(rng, hosts):
-            unreachable = [other.name for other in cluster.members() if not other.is_on or other.is_cut_off != host.is_cut_off]
+            unreachable = [other.name for other in cluster.members() if not other.is_on or (other.is_stopped and other is not host) or other.is_cut_off != host.is_cut_off]
             unreachable += [name for name, _, _ in self._open_vacancies()]
-            options = "".join(f" --without {name}" for name in unreachable) if rng.random() < 0.6 else ""
+            options = "".join(f" --without {name}" for name in unreachable) if rng.random() < 0.8 else ""
             return [self.apply_job(host, what, edit, options)]
         return []
 
@@ -236,11 +353,12 @@ class Administrator:
     def _open_vacancies(self):
         cluster = self.cluster
         listed = {address for host in cluster.members() for address in config_text.entries(host.read(CONFIG))}
-        taken = {host.address for host in cluster.members() + [job.host for job in cluster.unfinished]}
-        return [vacancy for vacancy in cluster.round.vacancies if vacancy[1] in listed - taken]
+        hosts = cluster.members() + [job.host for job in cluster.unfinished]
+        free = listed - {host.address for host in hosts}
+        return [vacancy for vacancy in cluster.round.vacancies if vacancy[1] in free and all(host.name != vacancy[0] for host in hosts)]
 
     def _running(self):
-        return [host for host in self.cluster.members() if host.is_on]
+        return [host for host in self.cluster.members() if host.is_on and self._only in (None, host) and host not in self.cluster.round.moved]
 
     def _uninvolved(self):
         """Returns the running members on which no other command has begun to change the membership or the file."""

@@ -1,4 +1,4 @@
-"""Minimal clients for clustd's control socket and for PostgreSQL, so that polling starts no process."""
+"""Minimal clients for clustd's control socket, for PostgreSQL and for `store`, so that polling starts no process."""
 
 import socket
 import struct
@@ -96,6 +96,20 @@ class Database(Connection):
         super().__init__(socket.AF_INET, (address, 5432), stopped)
         self._has_started = False
 
+    def has_orders(self):
+        return self.query("SELECT to_regclass('orders') IS NULL") == [["f"]]
+
+    def role(self):
+        """Returns whether the server is a primary, and its newest row."""
+        [[in_recovery, newest]] = self.query("SELECT pg_is_in_recovery(), max(id) FROM orders")
+        return in_recovery == "f", int(newest or 0)
+
+    def rows(self):
+        return frozenset(int(row[0]) for row in self.query("SELECT id FROM orders"))
+
+    def insert(self, row):
+        self.query(f"INSERT INTO orders VALUES ({row})")
+
     def query(self, text):
         """Returns the rows as lists of strings. A warning is a failure, because a cancelled wait for replicas is only a warning."""
         if not self._has_started:
@@ -123,3 +137,31 @@ class Database(Connection):
                     row.append(body[at + 4:at + 4 + length].decode())
                     at += 4 + length
                 rows.append(row)
+
+
+class Store(Connection):
+    """A session with the program `store`. The methods are those of `Database`."""
+
+    def __init__(self, address, stopped):
+        super().__init__(socket.AF_INET, (address, 5432), stopped)
+
+    def has_orders(self):
+        return True
+
+    def role(self):
+        role, newest = self._request("role")
+        return role == "primary", int(newest)
+
+    def rows(self):
+        return frozenset(map(int, self._request("rows")))
+
+    def insert(self, row):
+        if self._request(f"insert {row}") != ["ok"]:
+            raise ConnectionAbortedError("the server is a replica")
+
+    def _request(self, line):
+        self._socket.sendall(line.encode() + b"\n")
+        reply = b""
+        while not reply.endswith(b"\n"):
+            reply += self._read(len(self._buffer) or 1)
+        return reply.decode().split()

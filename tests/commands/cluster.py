@@ -33,12 +33,20 @@ class Round:
     """What has happened since the cluster was last complete."""
 
     begin: float
+    was_synchronous: bool = False  # At `begin`.
     has_faults: bool = False
+    has_stall: bool = False
+    has_blackout: bool = False
+    has_loss: bool = False  # A machine has lost its data or its state, and is still a member.
+    is_over: bool = False  # The latest move must be completed before the next.
     has_changes: bool = False  # Of members, files or copies of the data.
     has_edits: bool = False  # The administrator may have made the files differ, and has to repair that.
     has_pause: bool = False
     has_old_file: bool = False
+    has_new_role: bool = False
     stale: set = dataclasses.field(default_factory=set)  # Hosts whose file must not be applied to the others.
+    restarts: set = dataclasses.field(default_factory=set)  # Hosts that have become a witness, or have ceased to be one.
+    moved: dict = dataclasses.field(default_factory=dict)  # For each host that got another address, whether it is a witness.
     vacancies: list = dataclasses.field(default_factory=list)  # (name, address, is_witness) of machines that have lost their state.
 
 
@@ -55,7 +63,7 @@ class Cluster:
         self.strays = set()  # Hosts that have left, and run clustd again with an old file.
         self.in_maintenance = set()  # Names for which `maintenance on` was not refused.
         self.old_files = []
-        self.last_event = 0.0
+        self.last_event = self.last_fault = 0.0  # The end of a fault counts as a fault too.
         self.commands, self.faults = collections.Counter(), collections.Counter()
 
     def members(self):
@@ -72,12 +80,29 @@ class Cluster:
                 return host, status
         return None, None
 
+    def steady_master(self, event):
+        """Like `master`, but first gives the master time to notice what happened at the time `event`."""
+        quiet = max(now(), event + 1.5 * self.failover_within)
+
+        def fresh():
+            master, status = self.master()
+            return (master, status) if master and self.observers[master].status_asked >= quiet else None
+
+        return wait_until(fresh, quiet + 1, 0.02) or (None, None)
+
+    def record_fault(self):
+        self.last_event = self.last_fault = now()
+
     def standalone(self):
         """Returns the host that runs the service without clustd, if there is one."""
         return next((host for host, observer in self.observers.items() if observer.is_primary and host.read(CONFIG) is None), None)
 
+    def role(self, host):
+        """Returns the role that the host's own file gives it."""
+        return config_text.roles(host.read(CONFIG)).get(host.address, "voter")
+
     def is_witness(self, host):
-        return "witness" in config_text.entries(host.read(CONFIG)).get(host.address, "")
+        return self.role(host) == "witness"
 
     def is_served(self, since, without=None):
         return judge.is_served(self.history, since, now(), without)
@@ -102,13 +127,13 @@ class Cluster:
 
     def watch(self, host):
         self.observers[host] = Observer(host, self.history)
-        self.last_event = now()
+        self.record_fault()
 
     def power_off(self, host):
         host.power_off()
         if host in self.observers:
             self.observers.pop(host).stop()
-        self.last_event = now()
+        self.record_fault()
 
     def discard(self, host):
         self.power_off(host)
@@ -119,10 +144,23 @@ class Cluster:
         if host.is_cut_off:
             self.say(f"{host} is connected again")
             host.set_cut_off(False)
-            self.last_event = now()
+            self.record_fault()
+        if host.is_stalled:
+            self.say(f"{host} can replicate again")
+            host.set_stalled(False)
+            self.record_fault()
+        if host.is_on and host.is_stopped:
+            host.is_stopped = False
+            if host.read(ENABLED) and host.read(CONFIG):
+                self.systemctl(host, "start --no-block")
         if not host.is_on:
             self.say(f"{host} boots")
             self.boot(host)
+
+    def systemctl(self, host, verb):
+        self.say(f"{host}# systemctl {verb} clustd")
+        host.set_up(f"systemctl {verb} clustd || true")
+        self.record_fault()
 
     def bring_all_back(self):
         for host in self.lab.hosts:
@@ -171,11 +209,13 @@ class Cluster:
             self.round.has_changes |= command.changes_cluster or job.kind == "rebuild"
             if job.kind == "maintenance on":
                 self.in_maintenance.add(job.line.split()[-1])
+        if job.cancels in self.unfinished and (job.outcome is Outcome.DONE or (job.outcome is Outcome.UNFINISHED and job.kind == "leave")):
+            self.unfinished.remove(job.cancels)
         has_nothing_to_finish = job.outcome is Outcome.REFUSED and job.kind != "init" and job.host.read(CONFIG) is None
         if job in self.unfinished:
             if job.outcome is Outcome.DONE or has_nothing_to_finish:
                 self.unfinished.remove(job)
-        elif job.outcome is Outcome.UNFINISHED and command.changes_cluster:
+        elif job.outcome is Outcome.UNFINISHED and command.changes_cluster and job.kind != "cancel":
             self.unfinished.append(job)
 
     def require(self, what, condition):

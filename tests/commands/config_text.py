@@ -5,6 +5,16 @@ import re
 ENTRY = re.compile(r"^ +- .*ws://([\d.]+):.*\n", re.MULTILINE)
 SYNCHRONOUS = "    synchronous: true\n"
 DRIVER = "    type: postgresql\n"
+ROLE = re.compile(r", role: '?(\w+)'?")
+STORE_DRIVER = """drivers:
+  - name: store
+    type: exec
+    run: [/programs/store]
+    check: tcp://127.0.0.1:5432
+    promote: /programs/store-client promote $CLUSTD_TERM
+    demote: /programs/store-client demote $CLUSTD_MASTER_HOST
+    position: /programs/store-client position
+"""
 
 
 def entries(text):
@@ -18,6 +28,33 @@ def with_entries(text, lines):
 
 def without_machine(text, address):
     return with_entries(text, [line for other, line in entries(text).items() if other != address])
+
+
+def entry(name, address):
+    return f"    - {{uri: 'ws://{address}:3001', id: '{name}'}}\n"
+
+
+def roles(text):
+    """Returns the roles by address."""
+    return {address: match[1] if (match := ROLE.search(line)) else "voter" for address, line in entries(text).items()}
+
+
+def with_role(text, address, role):
+    end = "}" if role == "voter" else f", role: {role}}}"
+    return with_entries(text, [ROLE.sub("", line).replace("}", end) if other == address else line for other, line in entries(text).items()])
+
+
+def allows_synchronous(text):
+    layout = sorted(roles(text).values())
+    return "witness" not in layout or len(layout) - layout.count("standby") < 3 or layout == ["voter", "voter", "witness"]
+
+
+def is_rotated(text):
+    return "\n  previous_secrets:" in text
+
+
+def with_rotated_secret(text, new):
+    return text if is_rotated(text) else re.sub(r"^  secret: (\S+).*", rf"  secret: '{new}'\n  previous_secrets: [\1]", text, flags=re.MULTILINE)
 
 
 def secret(text):
@@ -35,6 +72,8 @@ def with_synchronous(text, is_on):
 
 def with_parameter(text, megabytes):
     """Changes the database's driver without touching replication."""
+    if DRIVER not in text:
+        return re.sub(r"(    type: exec\n)(    env: .*\n)?", rf"\1    env: {{WORK_MEM: {megabytes}MB}}\n", text)
     return re.sub(r"    parameters: .*\n", "", text).replace(DRIVER, DRIVER + f"    parameters: {{work_mem: {megabytes}MB}}\n")
 
 

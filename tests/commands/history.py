@@ -94,6 +94,33 @@ class Recovery:
 
 
 @dataclasses.dataclass
+class PlannedMove:
+    """A command that may move the service was typed under a steady master. No fault began or ended until `audit`, or else `deadline`."""
+
+    text: str
+    master: str
+    primary_since: float  # An earlier failover may have lost the master's writes from before this time.
+    deadline: float = 0.0
+    audit: Audit = None  # Of the first primary after the command.
+
+
+@dataclasses.dataclass
+class Blackout:
+    """All machines of a synchronous cluster lost power, and were back at `end`. At most one file asked for another mode until `deadline`."""
+
+    end: float
+    deadline: float
+
+
+@dataclasses.dataclass
+class Alarm:
+    time: float
+    machine: str
+    code: str
+    text: str
+
+
+@dataclasses.dataclass
 class History:
     primaries: list = dataclasses.field(default_factory=list)  # Spans in which a copy of the service's database was not in recovery.
     tenures: list = dataclasses.field(default_factory=list)
@@ -103,3 +130,6 @@ class History:
     snapshots: list = dataclasses.field(default_factory=list)
     removals: list = dataclasses.field(default_factory=list)
     recoveries: list = dataclasses.field(default_factory=list)
+    moves: list = dataclasses.field(default_factory=list)
+    blackouts: list = dataclasses.field(default_factory=list)
+    alarms: list = dataclasses.field(default_factory=list)

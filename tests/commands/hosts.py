@@ -14,6 +14,7 @@ import socket
 import subprocess
 import sys
 import threading
+import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "systemd"))
 
@@ -31,11 +32,20 @@ CONFIG = "/etc/clustd/config.yml"
 ENABLED = "/etc/systemd/system/multi-user.target.wants/clustd.service"
 SETTINGS = f"/etc/postgresql/{CLUSTER}"
 DATA = f"/var/lib/postgresql/{CLUSTER}"
+STORE_DATA = "/var/lib/store"
 AS_POSTGRES = "setpriv --reuid=postgres --regid=postgres --init-groups env -C /"
 SETUP_TIMEOUT = 180  # Seconds for a step that only prepares a host.
 
 NO_EARLY_UNITS = "[Unit]\nDefaultDependencies=no\n"
 LOG_TO_FILE = "[Service]\nStandardOutput=append:/exchange/log\nStandardError=append:/exchange/log\n"
+STORE_IS_WRITABLE = f"ReadWritePaths=-{STORE_DATA}\n"
+STORE_CLIENT = """#!/bin/bash -e
+exec 3<>/dev/tcp/127.0.0.1/5432
+echo "$*" >&3
+read -r reply <&3
+echo "$reply"
+"""
+STALL_RULE = f"dport 5432 to {NETWORK}.0/24 blackhole"
 # This stand-in passes its streams to the test, which runs the command on the other host.
 SSH = """#!/usr/bin/python3 -IS
 import json, signal, socket, sys
@@ -68,7 +78,7 @@ dd if=/dev/urandom of={DATA}/global/pg_control bs=4 count=1 conv=notrunc
 START_UNITS = f"""
 rm -f {DATA}/postmaster.pid
 systemctl daemon-reload
-if grep -q ^auto {SETTINGS}/start.conf; then systemctl start --no-block {DATABASE_UNIT}; fi
+if grep -qs ^auto {SETTINGS}/start.conf; then systemctl start --no-block {DATABASE_UNIT}; fi
 if [ -L {ENABLED} ]; then systemctl start --no-block clustd; fi
 """
 
@@ -94,11 +104,12 @@ class Sandbox(tst_systemd.Sandbox):
         for name in ("units/clustd.service.d", "units/postgresql@.service.d", "programs", "exchange/disk"):
             os.makedirs(self.path(name))
         self.write("units/clustd.service", pathlib.Path(tst_systemd.UNIT).read_text().replace("/usr/bin/clustd", "/programs/clustd"))
-        self.write("units/clustd.service.d/test.conf", NO_EARLY_UNITS + LOG_TO_FILE)
+        self.write("units/clustd.service.d/test.conf", NO_EARLY_UNITS + LOG_TO_FILE + STORE_IS_WRITABLE)
         self.write("units/postgresql@.service.d/test.conf", NO_EARLY_UNITS)
         self.write("units/clustd-test.target", tst_systemd.TARGET)
-        self.write("programs/ssh", SSH)
-        os.chmod(self.path("programs/ssh"), 0o755)
+        for name, text in (("ssh", SSH), ("store", pathlib.Path(__file__).with_name("store").read_text()), ("store-client", STORE_CLIENT)):
+            self.write(f"programs/{name}", text)
+            os.chmod(self.path(f"programs/{name}"), 0o755)
         os.link(program, self.path("programs/clustd"))
 
 
@@ -107,6 +118,9 @@ class Host:
         self.lab, self.serial, self.name, self.address = lab, serial, name, address
         self.is_on = False
         self.is_cut_off = False
+        self.is_stalled = False  # It cannot replicate, while clustd's own links work.
+        self.is_stopped = False  # The administrator has stopped clustd.
+        self._needs_database = True
         self.boots = 0
         self.box = Sandbox(lab.memory / f"host-{serial}", lab.program)
         self.disk = pathlib.Path(self.box.path("exchange/disk"))
@@ -124,25 +138,42 @@ class Host:
 
     @property
     def is_away(self):
-        return not self.is_on or self.is_cut_off
+        return not self.is_on or self.is_cut_off or self.is_stopped
+
+    @property
+    def is_impaired(self):
+        return self.is_away or self.is_stalled
+
+    @property
+    def _mac(self):
+        """A replacement has the hardware address of its predecessor, so that no ARP cache has to expire."""
+        return f"02:00:00:00:00:{int(self.address.split('.')[-1]):02x}"
 
     def boot(self):
         self.box.start()
         self.boots += 1
-        # A replacement has the hardware address of its predecessor, so that no ARP cache has to expire.
-        mac = f"02:00:00:00:00:{int(self.address.split('.')[-1]):02x}"
-        run("ip", "-batch", "-", text=f"link add {self._port} type veth peer name eth0 address {mac} netns {self.box.init}\n"
+        run("ip", "-batch", "-", text=f"link add {self._port} type veth peer name eth0 address {self._mac} netns {self.box.init}\n"
                                       f"link set {self._port} master side{int(self.is_cut_off)} up\n")
-        self.is_on = True
+        self.is_on, self.is_stopped = True, False
         self.set_up(f"hostname {self.name}; ip address add {self.address}/24 dev eth0; ip link set eth0 up" + MOUNT_DISK)
-        if self.boots == 1:
+        if self.is_stalled:
+            self.set_up(f"ip rule add {STALL_RULE}")
+        if self._needs_database:
+            self._needs_database = False
             self._install_database()
         self.set_up(START_UNITS)
 
+    def recreate_database(self):
+        """The host must be off. It boots with an empty database, and keeps all other files."""
+        shutil.rmtree(self.disk / self.lab.data_directory[1:], ignore_errors=True)
+        self._needs_database = True
+
     def _install_database(self):
         template = self.lab.memory / "template"
-        if template.exists():
-            run("tar", "-C", self.disk, "-xf", template)
+        if not self.lab.has_postgresql:
+            self.set_up(f"mkdir {STORE_DATA}")
+        elif template.exists():
+            run("tar", "-C", self.disk, "-xf", template, DATA[1:], *[SETTINGS[1:]] * (self.boots == 1))
             self.set_up(RENEW_IDENTIFIER)
         else:
             self.set_up(CREATE_DATABASE)
@@ -159,6 +190,30 @@ class Host:
         self.is_cut_off = is_cut_off
         if self.is_on:
             run("ip", "link", "set", self._port, "master", f"side{int(is_cut_off)}")
+
+    def set_stalled(self, is_stalled):
+        if self.is_on and is_stalled != self.is_stalled:
+            self.set_up(f"ip rule {'add' if is_stalled else 'delete'} {STALL_RULE}")
+        self.is_stalled = is_stalled
+
+    def set_address(self, address):
+        self.address = address
+        self.set_up(f"ip address flush dev eth0; ip link set eth0 address {self._mac}; ip address add {address}/24 dev eth0")
+
+    @contextlib.contextmanager
+    def frozen(self):
+        """Stops the host's processes, as a hypervisor does for a snapshot."""
+        group = pathlib.Path(self.box.read("exchange/cgroup").strip())
+        (group / "cgroup.freeze").write_text("1")
+        try:
+            deadline = time.monotonic() + SETUP_TIMEOUT
+            while "frozen 1" not in (group / "cgroup.events").read_text():
+                if time.monotonic() > deadline:
+                    raise Failure(f"{self} does not freeze")
+                time.sleep(0.005)
+            yield
+        finally:
+            (group / "cgroup.freeze").write_text("0")
 
     def start(self, line, stdin=subprocess.DEVNULL, **streams):
         """Starts a shell line as root. SIGINT or SIGHUP to the process group reaches the command, while nsenter goes on waiting for it."""
@@ -182,6 +237,10 @@ class Host:
             return os.readlink(file) if file.is_symlink() else file.read_text()
         except FileNotFoundError:
             return None
+
+    def progress_files(self):
+        """Returns the names of the files in which unfinished commands keep their progress."""
+        return sorted(file.name for file in self.disk.glob("etc/clustd/*unfinished-*"))
 
     def write(self, path, text):
         temporary = self.disk / "new"
@@ -231,12 +290,14 @@ class Host:
 class Lab:
     """The switch and the hosts. Create it before any thread, because it moves this process into new namespaces."""
 
-    def __init__(self, directory, program):
+    def __init__(self, directory, program, has_postgresql=True):
         if LIBC.unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
             raise PermissionError("namespaces cannot be created here")
         os.umask(0o022)
         self.directory, self.memory = directory, directory / "memory"
         self.program = self.memory / "clustd"
+        self.has_postgresql = has_postgresql  # Otherwise the service is `store`, under an exec driver.
+        self.data_directory = DATA if has_postgresql else STORE_DATA
         self.hosts = []
         self._serial = 0
         self.memory.mkdir()
@@ -247,12 +308,20 @@ class Lab:
 
     def add_host(self):
         """Returns a new host that is still off, with a name and an address that no other host has."""
+        address = self.new_address()
+        self.hosts.append(Host(self, self._serial, f"cm-{self._serial}", address))
+        return self.hosts[-1]
+
+    def new_address(self):
         while True:
             self._serial += 1
             address = f"{NETWORK}.{(self._serial - 1) % 250 + 1}"
             if all(host.address != address for host in self.hosts):
-                self.hosts.append(Host(self, self._serial, f"cm-{self._serial}", address))
-                return self.hosts[-1]
+                return address
+
+    def unplug_all(self):
+        """Disconnects the running hosts at once, so that none can react while they lose power one by one."""
+        run("ip", "-batch", "-", text="".join(f"link set port{host.serial} nomaster\n" for host in self.hosts if host.is_on))
 
     def remove_host(self, host):
         self.hosts = [other for other in self.hosts if other is not host]

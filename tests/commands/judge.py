@@ -1,8 +1,11 @@
-"""The five checks of a run. Each is a pure function of the history, and yields one sentence per violation."""
+"""The checks of a run. Each is a pure function of the history, and yields one sentence per violation."""
 
 import math
 
 from history import Outcome
+
+# These alarms report that a guarantee was broken.
+FORBIDDEN_ALARMS = ("commits-missing", "two-masters")
 
 
 def one_service(history):
@@ -100,7 +103,39 @@ def service_returns(history):
             yield f"all machines were back at {recovery.begin:.1f} s, but at {recovery.end:.1f} s {recovery.problem}"
 
 
-CHECKS = (one_service, rising_tokens, no_lost_write, refusals_change_nothing, can_lose_was_true, service_returns)
+def planned_moves_are_safe(history):
+    """A planned move, whether it was done or refused, left a primary with every write of the previous one, in either replication mode."""
+    for move in history.moves:
+        if not move.audit:
+            yield f"{move.master} was master before {move.text}, and then there was no primary until {move.deadline:.1f} s"
+            continue
+        lost = [write for write in list(history.writes) if write.host == move.master and write.sent >= move.primary_since
+                and write.committed < move.audit.time and write.row not in move.audit.rows]
+        if lost:
+            yield (f"after {move.text}, {move.audit.host} lacks {len(lost)} writes "
+                   f"that {move.master} committed from {lost[0].committed:.2f} to {lost[-1].committed:.2f} s")
+
+
+def is_synchronous_after(history, blackout):
+    return any(one.is_synchronous and one.end >= blackout.end and one.begin <= blackout.deadline for one in history.tenures)
+
+
+def mode_survives(history):
+    """Replication was synchronous again after a power cut of all machines."""
+    for blackout in history.blackouts:
+        if not is_synchronous_after(history, blackout):
+            yield f"replication was synchronous before all machines lost power, but not from {blackout.end:.1f} to {blackout.deadline:.1f} s"
+
+
+def no_forbidden_alarm(history):
+    """No machine reported missing commits or a second master."""
+    for code in FORBIDDEN_ALARMS:
+        if alarm := next((one for one in history.alarms if one.code == code), None):
+            yield f"{alarm.machine} raised {code} at {alarm.time:.1f} s: {alarm.text}"
+
+
+CHECKS = (one_service, rising_tokens, no_lost_write, refusals_change_nothing, can_lose_was_true, service_returns, planned_moves_are_safe,
+          mode_survives, no_forbidden_alarm)
 
 
 def violations(history):

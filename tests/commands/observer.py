@@ -10,8 +10,8 @@ import threading
 import time
 
 import config_text
-from clients import Control, Database
-from history import Audit, Span, Tenure, Write
+from clients import Control, Database, Store
+from history import Alarm, Audit, Span, Tenure, Write
 from hosts import CONFIG, enter_network
 
 POLL_INTERVAL = 0.1
@@ -37,6 +37,8 @@ class Observer:
         self.audit_wanted = threading.Event()
         self._host, self._label, self._pid, self._boot, self._history = host, str(host), host.box.init, host.boots, history
         self._has_synchronous_replica = False
+        self._connect = Database if host.lab.has_postgresql else Store
+        self._alarms = set()
         self._stopped = threading.Event()
         for session in (self._watch_daemon, self._watch_database, self._write):
             threading.Thread(target=self._repeat, args=(session,), daemon=True).start()
@@ -76,6 +78,7 @@ class Observer:
             asked = now()
             status = daemon.request("get_cluster").get("data")
             self.status, self.status_asked = status, asked
+            self._record_alarms(status["alarms"] if status else [])
             facts = None
             if status and status["master"] == status["self"] and status["active"] and status["lease_ms_left"]:
                 facts = (status["token"], status["set"], self.is_synchronous(status))
@@ -87,10 +90,14 @@ class Observer:
             previous = facts
             self._stopped.wait(STATUS_INTERVAL)
 
+    def _record_alarms(self, alarms):
+        self._history.alarms += [Alarm(now(), one["node"], one["code"], one["text"]) for one in alarms if (one["node"], one["code"]) not in self._alarms]
+        self._alarms = {(one["node"], one["code"]) for one in alarms}
+
     def _watch_database(self):
         try:
-            with Database("127.0.0.1", self._stopped) as database:
-                while database.query("SELECT to_regclass('orders') IS NULL") == [["t"]]:
+            with self._connect("127.0.0.1", self._stopped) as database:
+                while not database.has_orders():
                     if self._stopped.wait(RECONNECT_INTERVAL):
                         return
                 self._poll_role(database)
@@ -101,18 +108,19 @@ class Observer:
         span = None
         while not self._stopped.is_set():
             asked = now()
-            [[in_recovery, newest]] = database.query("SELECT pg_is_in_recovery(), max(id) FROM orders")
-            self.is_primary, self.newest_row = in_recovery == "f", int(newest or 0)
-            if span:
+            is_primary, self.newest_row = database.role()
+            if not is_primary:
+                span = None
+            elif span:
                 span.end = asked
-            elif self.is_primary:
+            else:
                 span = Span(self._label, now(), asked)
                 self._history.primaries.append(span)
-            if self.is_primary and Observer.reports_synchronous is False:
+            self.is_primary = is_primary
+            if self.is_primary and Observer.reports_synchronous is False and self._connect is Database:
                 self._has_synchronous_replica = bool(database.query("SELECT 1 FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')"))
             if self.is_primary and self.audit_wanted.is_set():
-                rows = frozenset(int(row[0]) for row in database.query("SELECT id FROM orders"))
-                self._history.audits.append(Audit(asked, self._label, rows))
+                self._history.audits.append(Audit(asked, self._label, database.rows()))
                 self.audit_wanted.clear()
             self._stopped.wait(POLL_INTERVAL if self.is_primary else STATUS_INTERVAL)
 
@@ -120,9 +128,9 @@ class Observer:
         """Uses the host's public address, so that a server which locks its clients out counts as unavailable."""
         if not self.is_primary:
             return
-        with Database(self._host.address, self._stopped) as database:
+        with self._connect(self._host.address, self._stopped) as database:
             while not self._stopped.is_set():
                 row, sent = next(ROWS), now()
-                database.query(f"INSERT INTO orders VALUES ({row})")
+                database.insert(row)
                 self._history.writes.append(Write(row, self._label, sent, now()))
                 self._stopped.wait(POLL_INTERVAL)

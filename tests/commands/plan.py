@@ -6,15 +6,27 @@ import random
 MACHINES_MAX = 5
 # These commands may be typed while another one runs.
 CONCURRENT = ("join", "leave", "leave_all", "apply", "synchronous", "maintenance", "pause", "switchover", "rebuild")
+FAULTS = ("stall", "lag", "odd_file", "blackout", "swap", "bring_back", "restore_machine", "restore_data", "recreate_data", "burn")
+MOVES_AWAY = {"master_leaves": 4, "switchover": 3, "master_maintenance": 2, "drill": 0.5}
+# Independent draws rarely line up the three or four moves that endanger data. A round with a theme draws one move from each of the
+# theme's tables instead. An empty name skips the step.
+THEMES = {
+    "planned move": ({"stall": 4, "lag": 1}, {"replica_leaves": 3, "stall": 2, "synchronous": 1, "role": 1, "": 1}, MOVES_AWAY, {**MOVES_AWAY, "": 15}),
+    "lost data": ({"lag": 3, "stall": 2, "": 1}, {"restore_machine": 4, "restore_data": 2, "recreate_data": 2, "burn": 2}, {"replace": 1}),
+    "blackout": ({"odd_file": 3, "": 1}, {"lag": 1, "stall": 1, "": 2}, {"blackout": 1}),
+    "new layout": ({"lag": 2, "stall": 1, "": 2}, {"synchronous": 1, "": 3}, {"role": 2, "readdress": 1}, {"swap": 2, "blackout": 1, "": 1}),
+    "cancelled command": ({"leave": 3, "join": 2}, {"bring_back": 1}, {"cancel": 1}, {"without_daemon": 1, "": 2}),
+}
 
 
 @dataclasses.dataclass(frozen=True)
 class Situation:
     machines: int
-    away: int  # Machines that are off or cut off.
+    away: int  # Machines that are off, cut off, stalled or without their daemon.
     vacancies: int  # Machines that are gone for good, but still listed.
     unfinished: int
     wants_synchronous: bool
+    roles: tuple
 
 
 @dataclasses.dataclass(frozen=True)
@@ -23,7 +35,7 @@ class Move:
 
     commands: tuple = ()
     fault: str = ""
-    moment: float = 0.0  # When the fault strikes, as a fraction of the command's usual duration.
+    moment: float = 0.0  # When the fault strikes, as a fraction of the command's usual duration. None: once the command has stored progress.
 
 
 def generator(seed, *position):
@@ -40,6 +52,23 @@ def pause_after_fault(rng):
     return rng.choice((0, 0.3, 1, 2))
 
 
+def theme(rng):
+    """Returns the name of the round's theme, or an empty string for a round of independent moves."""
+    return pick(rng, {"": 9, "planned move": 3, "lost data": 3.5, "blackout": 1.5, "new layout": 2.5, "cancelled command": 1.5})
+
+
+def themed_move(rng, situation, name, step):
+    """Returns None if the step is skipped."""
+    move = pick(rng, THEMES[name][step])
+    if name == "lost data" and step == 0 and "witness" in situation.roles and rng.random() < 0.8:
+        return None  # If the only replica lags, nothing depends on its data (D4).
+    if not move or move in FAULTS:
+        return Move(fault=move) if move else None
+    if name == "cancelled command" and step == 0:
+        return Move((move,), pick(rng, {"interrupt": 1, "power_cut": 2}), None)
+    return Move((move,), fault_during_command(rng) if rng.random() < 0.2 else "", rng.random())
+
+
 def moves_in_round(rng):
     return rng.randint(2, 6)
 
@@ -51,7 +80,7 @@ def command_weights(situation):
         "join": (0, 50, 30, 2, 1, 0)[size],
         "join_namesake": 0.5,
         "replace": 12 if situation.vacancies else (7 if situation.away else 3) * has_others,
-        "remove": 1.5 * bool(situation.away or situation.vacancies),
+        "remove": 1.5 if situation.away or situation.vacancies else 0.5 * (size > 2),
         "leave": (0, 1, 2, 3, 6, 9)[size],
         "leave_all": 0.7 * has_others,
         "purge": 1.2,
@@ -63,12 +92,18 @@ def command_weights(situation):
         "pause": 0.7,
         "switchover": 1.5 * has_others,
         "rebuild": 1.2 * has_others,
+        "drill": 0.4 * has_others,
+        "role": (6 if "standby" in situation.roles else 1.5) * has_others,
+        "readdress": 1 * has_others,
+        "rotate": 0.5,
+        "without_daemon": (0, 1, 6, 2, 2, 2)[size],
+        "cancel": 4 * bool(situation.unfinished),
         "repeat": 5 * bool(situation.unfinished),
     }
 
 
 def fault_during_command(rng):
-    return pick(rng, {"": 10, "interrupt": 4, "power_cut": 3, "partition": 2, "reboot": 1})
+    return pick(rng, {"": 10, "interrupt": 4, "power_cut": 3, "partition": 2, "reboot": 1, "blackout": 0.5})
 
 
 def first_move(rng):
@@ -83,7 +118,8 @@ def last_move(rng, situation):
 def next_move(rng, situation):
     if rng.random() < (0.4 if situation.machines >= 3 else 0.15):
         is_any_away = bool(situation.away)
-        return Move(fault=pick(rng, {"power_cut": 4, "partition": 3, "reboot": 2, "swap": 6 * is_any_away, "bring_back": 2 * is_any_away}))
+        return Move(fault=pick(rng, {"power_cut": 4, "partition": 3, "reboot": 2, "stop": 1, "stall": 2, "blackout": 1, "restore_machine": 0.5,
+                                     "restore_data": 0.5, "recreate_data": 0.5, "swap": 6 * is_any_away, "bring_back": 2 * is_any_away}))
     weights = command_weights(situation)
     commands = [pick(rng, weights)]
     if commands[0] in CONCURRENT and rng.random() < 0.25:

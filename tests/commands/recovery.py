@@ -5,10 +5,12 @@ ordered. After that, the administrator also repairs the files that were edited, 
 """
 
 import itertools
+import random
 
 import config_text
+import judge
 from cluster import Round, wait_until
-from history import Outcome, Recovery
+from history import Blackout, Outcome, Recovery
 from hosts import CONFIG
 from observer import now
 from terminal import Job
@@ -22,7 +24,8 @@ def recover(administrator):
     cluster.bring_all_back()
     cluster.say("all machines are back")
     recovery = Recovery(now(), now() + cluster.bound)
-    if _restore_service(cluster, recovery):
+    if _restore_service(administrator, recovery):
+        _await_synchronous_mode(cluster)
         recovery.problem = _complete(administrator)
     else:
         recovery.problem = "the service is down"
@@ -33,11 +36,47 @@ def recover(administrator):
     if not recovery.problem:
         cluster.say(_summary(cluster))
         cluster.in_maintenance -= {host.name for host in cluster.members()}
-        cluster.round = Round(now())
+        master, status = cluster.master()
+        cluster.round = Round(now(), bool(master) and cluster.observers[master].is_synchronous(status))
+        administrator.faults.backups.drop_outdated()
         administrator.spares.trim()
 
 
-def _restore_service(cluster, recovery):
+def _await_synchronous_mode(cluster):
+    """This precedes the repair of the files, after which the machines would agree on the mode again."""
+    this_round = cluster.round
+    if this_round.has_blackout and this_round.was_synchronous and not this_round.has_changes and not this_round.vacancies:
+        _end_orders(cluster)
+        blackout = Blackout(now(), now() + cluster.bound)
+        wait_until(lambda: judge.is_synchronous_after(cluster.history, blackout), blackout.deadline)
+        cluster.history.blackouts.append(blackout)
+
+
+def _finish_address_changes(administrator, attempt):
+    """A join command expires when the inviting daemon restarts, so the administrator asks for a new one."""
+    cluster = administrator.cluster
+    for host in cluster.round.moved:
+        if host.address not in config_text.entries(host.read(CONFIG)):
+            cluster.unfinished = [job for job in cluster.unfinished if job.host is not host]
+            for job in administrator.rejoin(random.Random(attempt), host):
+                cluster.run(job)
+
+
+def _finish_role_changes(cluster):
+    """Drivers start or end on a machine only when clustd restarts. A previous witness may hold an unrelated database."""
+    if _file_problem(cluster.members()):
+        return
+    for host in cluster.members():
+        if host in cluster.round.restarts:
+            cluster.round.restarts.remove(host)
+            cluster.systemctl(host, "restart")
+        elif cluster.round.has_new_role and (status := cluster.status(host)):
+            if any(one["node"] == host.name and one["code"] == "replica-not-whole" and "clustd rebuild" in one["text"] for one in status["alarms"]):
+                cluster.run(Job("rebuild", host, "clustd rebuild"))
+
+
+def _restore_service(administrator, recovery):
+    cluster = administrator.cluster
     # A lease from before may keep the service up for a moment.
     recovery.begin += cluster.failover_within * (cluster.round.has_faults or bool(cluster.in_maintenance))
     for attempt in itertools.count():
@@ -47,6 +86,8 @@ def _restore_service(cluster, recovery):
             return False
         # Maintenance alone must not stop the service. With a fault it may, if the machine with the newest data is in maintenance.
         _end_orders(cluster, ends_maintenance=cluster.round.has_faults)
+        _finish_address_changes(administrator, attempt)
+        _finish_role_changes(cluster)
         for job in list(cluster.unfinished):
             # A forced leave waits for no election, so the cluster gets time for one first.
             if job.kind != "purge" or attempt >= 4:
@@ -79,6 +120,7 @@ def _complete(administrator):
     deadline = now() + cluster.bound
     for attempt in itertools.count():
         _end_orders(cluster)
+        _finish_address_changes(administrator, attempt)
         if cluster.standalone() and not any(job.kind == "init" for job in cluster.unfinished):
             # The cluster has ended, so there is nothing to join or to configure any more.
             cluster.unfinished = [job for job in cluster.unfinished if job.kind not in ("join", "apply")]
@@ -91,6 +133,7 @@ def _complete(administrator):
             _repair_files(administrator, attempt)
         elif attempt >= 2:
             _repair_files(administrator, attempt)  # The command may be waiting for a dead machine to be removed.
+        _finish_role_changes(cluster)
         pause = min(attempt + 1, 4) * cluster.failover_within
         if wait_until(lambda: not _problem(cluster, row), now() + pause, 0.25) and not wait_until(lambda: _problem(cluster, row), now() + STABLE_TIME, 0.25):
             cluster.unfinished.clear()
@@ -111,12 +154,22 @@ def _purge_leftovers(administrator):
 def _repair_files(administrator, attempt):
     cluster = administrator.cluster
     members = cluster.members()
-    if not cluster.round.has_edits or not _file_problem(members):
+    is_moving = any(host.address not in config_text.entries(host.read(CONFIG)) for host in cluster.round.moved)
+    if not cluster.round.has_edits or not _file_problem(members) or is_moving:
         return
-    lines = [config_text.entries(host.read(CONFIG)).get(host.address) or f"    - {{uri: 'ws://{host.address}:3001', id: '{host.name}'}}\n" for host in members]
+    lines = [config_text.entries(host.read(CONFIG)).get(host.address) or config_text.entry(host.name, host.address) for host in members]
     hosts = [host for host in members if host not in cluster.round.stale] or members
     cluster.run(administrator.apply_job(hosts[attempt % len(hosts)], f"with exactly {', '.join(host.name for host in members)}",
-                                        lambda text: config_text.with_entries(text, lines)))
+                                        lambda text: _with_valid_layout(config_text.with_entries(text, lines))))
+
+
+def _with_valid_layout(text):
+    """The machines that are left may lack a voter, or have roles that rule out synchronous replication."""
+    roles = config_text.roles(text)
+    for address, role in roles.items():
+        if role == "standby" and "voter" not in roles.values():
+            text = config_text.with_role(text, address, "voter")
+    return text if config_text.allows_synchronous(text) else config_text.with_synchronous(text, False)
 
 
 def _file_problem(members):
@@ -124,7 +177,7 @@ def _file_problem(members):
         text = host.read(CONFIG)
         if set(config_text.entries(text)) != {member.address for member in members}:
             return f"the file of {host} lists {', '.join(config_text.entries(text))}, while the members are {', '.join(map(str, members))}"
-        if config_text.settings(text) != config_text.settings(members[0].read(CONFIG)):
+        if any(part(text) != part(members[0].read(CONFIG)) for part in (config_text.settings, config_text.roles)):
             return f"the files of {host} and {members[0]} differ"
     return ""
 
@@ -154,6 +207,8 @@ def _member_problem(cluster, host, master, row):
         return f"{host} does not follow the master {master}"
     if sorted(node["id"] or "" for node in status["nodes"]) != sorted(member.name for member in cluster.members()):
         return f"the status of {host} lists {', '.join(node['id'] or node['uri'] for node in status['nodes'])}"
+    if files := host.progress_files():
+        return f"{host} still has {', '.join(files)}"
     if status["paused"]:
         return f"{host} is paused"
     for node in status["nodes"]:
@@ -165,9 +220,10 @@ def _member_problem(cluster, host, master, row):
 
 
 def _protection_problem(cluster, master, status):
-    size, voters = len(cluster.members()), status["set"]["voters"]
-    if status["new_set"] or len(voters) != (size if size >= 3 else 1):
-        return f"{size} machines have the voters {', '.join(voters)}"
+    wanted = {host.name: cluster.role(host) for host in cluster.members() if cluster.role(host) != "standby"}
+    size, voters = len(wanted), status["set"]["voters"]
+    if status["new_set"] or (voters != wanted if size >= 3 else len(voters) != 1):
+        return f"the files ask for the voters {wanted}, but the set has {voters}"
     if size >= 3 and not status["can_lose"]:
         return "the cluster can lose no machine"
     is_wanted = size >= 3 and config_text.is_synchronous(master.read(CONFIG))
@@ -180,5 +236,5 @@ def _summary(cluster):
     master, status = cluster.master()
     if not master:
         return f"complete: {cluster.standalone()} runs the service without clustd"
-    names = ", ".join(str(host) + " (witness)" * cluster.is_witness(host) for host in cluster.members())
+    names = ", ".join(str(host) + f" ({cluster.role(host)})" * (cluster.role(host) != "voter") for host in cluster.members())
     return f"complete: {names}; {master} is master with token {status['token']}" + ", synchronous" * cluster.observers[master].is_synchronous(status)

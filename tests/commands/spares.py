@@ -1,5 +1,6 @@
 """Provides hosts for the cluster: the first one with the service's database, and spares with an empty or an old one."""
 
+import config_text
 import plan
 from hosts import AS_POSTGRES, CLUSTER, CONFIG, DATABASE_UNIT, SETTINGS, VERSION
 
@@ -16,12 +17,26 @@ class Spares:
     def create_first_host(self):
         host = self._cluster.lab.add_host()
         host.boot()
+        if self._cluster.lab.has_postgresql:
+            self._start_database(host)
+        else:
+            self._start_store(host)
+        self._cluster.watch(host)
+        self._cluster.require("the first host commits", lambda: self._cluster.is_served(0))
+
+    @staticmethod
+    def _start_store(host):
+        """`init` has no option for an exec driver, and the store never runs without clustd."""
+        host.set_up("clustd init --yes")
+        host.write(CONFIG, host.read(CONFIG) + config_text.STORE_DRIVER)
+        host.set_up("clustd apply --yes")
+
+    @staticmethod
+    def _start_database(host):
         host.set_up(f"""{START_DATABASE}
             echo "listen_addresses = '*'" >>{SETTINGS}/postgresql.conf
             systemctl restart {DATABASE_UNIT}
             {PSQL} 'CREATE TABLE orders (id integer PRIMARY KEY)'""")
-        self._cluster.watch(host)
-        self._cluster.require("the first host commits", lambda: self._cluster.is_served(0))
 
     def idle(self):
         """Returns the hosts that are outside the cluster, and have nothing to do."""
@@ -30,7 +45,7 @@ class Spares:
         return [host for host in cluster.lab.hosts if host.read(CONFIG) is None and not host.is_away and host not in busy]
 
     def has_data(self, host):
-        return host not in self._empty
+        return self._cluster.lab.has_postgresql and host not in self._empty
 
     def mark_used(self, host):
         self._empty.discard(host)
@@ -51,7 +66,7 @@ class Spares:
                 host.name, host.address = name, address or host.address
                 cluster.boot(host)
             return host
-        return self._create(plan.pick(rng, {"empty": 5, "used": 3, "tried": 1}), name, address)
+        return self._create(plan.pick(rng, {"empty": 5, "used": 3, "tried": 1}) if cluster.lab.has_postgresql else "empty", name, address)
 
     def trim(self):
         """Discards namesakes that were turned away, and the oldest spares."""

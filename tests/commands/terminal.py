@@ -8,13 +8,14 @@ import re
 import tempfile
 import time
 
+import config_text
 from history import Command, Outcome
 from hosts import CONFIG
 from observer import now
 
 # The codes of `--json` that mean that nothing was changed.
 REFUSALS = ("refused", "no-master", "no-quorum", "busy", "forbidden", "usage", "config", "not-found")
-CHANGING = ("init", "join", "leave", "purge", "apply")
+CHANGING = ("init", "join", "leave", "purge", "apply", "cancel")
 
 
 @dataclasses.dataclass(eq=False)
@@ -25,6 +26,7 @@ class Job:
     host: object
     line: str
     prepare: object = None  # Called before each attempt.
+    cancels: object = None  # The unfinished job that this one takes back.
     attempts: int = 0
     outcome: Outcome = None  # Of the latest attempt.
     reply: dict = None
@@ -55,7 +57,7 @@ class Attempt:
         self.is_interrupted = False
         job.attempts += 1
         transcript.say(f"{job.host}# {job}" + ("   (again)" if job.attempts > 1 else ""))
-        self._boot = job.host.boots
+        self._boot, self._has_daemon = job.host.boots, not job.host.is_stopped
         self._output, self._errors = (tempfile.TemporaryFile("w+", errors="replace") for _ in range(2))
         self.begin = now()
         self._process = job.host.start(f"exec {job.line} --json", stdout=self._output, stderr=self._errors)
@@ -101,7 +103,9 @@ class Attempt:
             return Outcome.UNFINISHED
         if self.job.reply.get("code") in REFUSALS or re.search("nothing was (changed|written)", errors):
             return Outcome.REFUSED
+        if code == 4 and not self._has_daemon:
+            return Outcome.REFUSED
         # A join that has not reached the cluster cannot be finished once the inviting daemon has forgotten the token.
-        if self.job.kind == "join" and code in (4, 5) and host.read(CONFIG) is None:
+        if self.job.kind == "join" and code in (4, 5) and host.address not in config_text.entries(host.read(CONFIG)):
             return Outcome.REFUSED
         return Outcome.UNFINISHED

@@ -7,7 +7,7 @@ import unittest
 sys.dont_write_bytecode = True
 
 import judge  # noqa: E402
-from history import Audit, Command, History, Outcome, Recovery, Removal, Snapshot, Span, Tenure, Write  # noqa: E402
+from history import Alarm, Audit, Blackout, Command, History, Outcome, PlannedMove, Recovery, Removal, Snapshot, Span, Tenure, Write  # noqa: E402
 
 FILE = ("a", "config.yml")
 
@@ -121,6 +121,49 @@ class Availability(unittest.TestCase):
 
     def test_a_command_cannot_be_finished(self):
         self.assertEqual(failed(recoveries=[Recovery(10, 70, 80, "`clustd leave` is unfinished")], writes=[Write(1, "a", 15, 16)]), ["service_returns"])
+
+
+class PlannedMoves(unittest.TestCase):
+    def moved(self, write, rows=()):
+        return failed(moves=[PlannedMove("`clustd leave` on a", "a", 5, 90, Audit(20, "b", frozenset(rows)))], writes=[write])
+
+    def test_no_primary_is_left(self):
+        self.assertEqual(failed(moves=[PlannedMove("`clustd leave` on a", "a", 5, 90)]), ["planned_moves_are_safe"])
+
+    def test_an_asynchronous_write_is_lost(self):
+        self.assertEqual(self.moved(Write(1, "a", 6, 7)), ["planned_moves_are_safe"])
+
+    def test_the_write_is_kept(self):
+        self.assertEqual(self.moved(Write(1, "a", 6, 7), rows=[1]), [])
+
+    def test_an_earlier_failover_may_have_lost_the_write(self):
+        self.assertEqual(self.moved(Write(1, "a", 2, 3)), [])
+
+    def test_the_audit_need_not_have_later_writes(self):
+        self.assertEqual(self.moved(Write(1, "a", 19, 21)), [])
+
+
+class Blackouts(unittest.TestCase):
+    def after_blackout(self, begin, is_synchronous):
+        return failed(blackouts=[Blackout(10, 70)],
+                      tenures=[Tenure("a", 0, 5, is_synchronous=True), Tenure("b", begin, 90, token=2, is_synchronous=is_synchronous)])
+
+    def test_the_mode_is_forgotten(self):
+        self.assertEqual(self.after_blackout(12, False), ["mode_survives"])
+
+    def test_the_mode_returns_only_when_the_files_are_repaired(self):
+        self.assertEqual(self.after_blackout(75, True), ["mode_survives"])
+
+    def test_the_mode_is_back_before_the_last_machine(self):
+        self.assertEqual(self.after_blackout(8, True), [])
+
+
+class Alarms(unittest.TestCase):
+    def test_missing_commits_are_reported_once(self):
+        self.assertEqual(failed(alarms=[Alarm(time, "a", "commits-missing", "") for time in (1, 2)]), ["no_forbidden_alarm"])
+
+    def test_a_fault_may_raise_other_alarms(self):
+        self.assertEqual(failed(alarms=[Alarm(1, "a", "replica-not-streaming", "")]), [])
 
 
 if __name__ == "__main__":
