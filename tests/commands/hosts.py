@@ -32,6 +32,7 @@ CONFIG = "/etc/clustd/config.yml"
 ENABLED = "/etc/systemd/system/multi-user.target.wants/clustd.service"
 SETTINGS = f"/etc/postgresql/{CLUSTER}"
 DATA = f"/var/lib/postgresql/{CLUSTER}"
+DROP_IN = pathlib.Path(__file__).resolve().parents[2] / "resources/systemd/postgresql.conf"
 STORE_DATA = "/var/lib/store"
 AS_POSTGRES = "setpriv --reuid=postgres --regid=postgres --init-groups env -C /"
 SETUP_TIMEOUT = 180  # Seconds for a step that only prepares a host.
@@ -195,6 +196,11 @@ class Host:
         if self.is_on and is_stalled != self.is_stalled:
             self.set_up(f"ip rule {'add' if is_stalled else 'delete'} {STALL_RULE}")
         self.is_stalled = is_stalled
+
+    def install_drop_in(self):
+        """Lets clustd run PostgreSQL after its next start. `join --witness` omits this."""
+        self.write("/etc/systemd/system/clustd.service.d/postgresql.conf", DROP_IN.read_text())
+        self.set_up("systemctl daemon-reload")
 
     def set_address(self, address):
         self.address = address

@@ -69,6 +69,8 @@ def _finish_role_changes(cluster):
     for host in cluster.members():
         if host in cluster.round.restarts:
             cluster.round.restarts.remove(host)
+            if cluster.lab.has_postgresql and not cluster.is_witness(host):
+                host.install_drop_in()
             cluster.systemctl(host, "restart")
         elif cluster.round.has_new_role and (status := cluster.status(host)):
             if any(one["node"] == host.name and one["code"] == "replica-not-whole" and "clustd rebuild" in one["text"] for one in status["alarms"]):
