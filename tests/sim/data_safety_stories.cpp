@@ -143,6 +143,7 @@ void replicaBecomesWitness(SimCluster &cluster)
     grown.powerOff({0});
     grown.powerOn({1});
     grown.wait(4);
+    grown.administrator.applyAll(); // The primary may have missed the change.
     grown.powerOn({0});
     grown.blockReplicas(false);
     grown.settle("the primary's return");
@@ -167,12 +168,12 @@ void masterBecomesWitness(SimCluster &cluster)
 void switchoverAfterARestart(SimCluster &cluster)
 {
     GrownCluster grown(cluster, 3, std::nullopt);
-    grown.powerOff({2});
-    grown.powerOn({2});
-    grown.expect([&] { return grown[2].view().isEligible; }, "an eligible successor");
+    grown.powerOff({1});
+    grown.powerOn({1});
+    grown.expect([&] { return grown[1].view().isEligible; }, "an eligible successor");
     cluster.runFor(cluster.random().upTo(cluster.plan().timing.heartbeat));
-    grown[0].handOver(grown[2].id(), HandOverReason::Switchover);
-    grown.expect([&] { return cluster.master() == 2U; }, "the switchover");
+    grown[0].handOver(grown[1].id(), HandOverReason::Switchover);
+    grown.expect([&] { return cluster.master() == 1U; }, "the switchover");
 }
 
 /// M7: replication has stalled. Every planned move is refused, unless the loss is accepted.
