@@ -331,10 +331,12 @@ void ClusterView::fillFailureTolerance(
     QStringList eligibleIds;
     for (const election::Successor &one : succession) {
         // Check whether the machine's replica has stopped replaying its log. Such a replica could
-        // become master, but only after an unknown delay.
+        // become master, but only after an unknown delay. One with `commits-missing` replicates
+        // nothing.
         const bool isReplayBlocked = std::any_of(
             status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
-                return alarm.code == u"replay-held-up" && alarm.node == text(one.id);
+                return (alarm.code == u"replay-held-up" || alarm.code == u"commits-missing")
+                    && alarm.node == text(one.id);
             });
         if (one.lastRun == election::LastRun::Good && !isReplayBlocked && !isDisconnected(one.id))
             eligibleIds.append(text(one.id));
