@@ -148,6 +148,9 @@ void StoryBuilder::learnCause(Story &story, const TimelineEvent &event)
         if (const QString by = event.word("by"_L1); isPerson(by) || story.by.isEmpty())
             take(Cause::Requested, by, event.word("reason"_L1));
     } else if ((event.kind == K::ServiceUnhealthy || event.kind == K::DriverFailed) && isOwn) {
+        // A fence follows the loss of the lease, so its failure is not the cause.
+        if (story.cause == Cause::CutOff && event.word("action"_L1) == u"fence")
+            return;
         take(Cause::ServiceFailed);
         story.driver = event.word("driver"_L1);
         story.why = event.word("why"_L1);

@@ -9,6 +9,7 @@
 #include <QTimer>
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -126,6 +127,8 @@ private:
         bool isForced = false;
         Instant forcedAt{};
         Duration within{}; ///< D, when forced
+        /// The last failure of each driver in a forced stop, which is reported when the stop ends.
+        std::map<const ManagedDriver *, Outcome> unreported;
         QStringList failures;
         Instant straysKilledAt{}; ///< The first time
 

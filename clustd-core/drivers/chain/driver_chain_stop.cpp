@@ -367,10 +367,16 @@ void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcom
 void DriverChain::settle(ManagedDriver &driver, const QString &failure, const QString &output)
 {
     driver.part = Part::StopFinished;
+    m_descent->unreported.erase(&driver);
     if (failure.isEmpty()) {
         driver.recordStopped(m_descent->kind == DescentKind::Restart);
     } else {
-        driver.recordStopFailed(failure, output);
+        // A forced stop gives each driver only a slice of the time, and then tries again. Until the
+        // time is up, a process that is still exiting has not survived anything.
+        if (m_descent->isForced && driver.isActive())
+            m_descent->unreported[&driver] = Outcome::failed(failure, output);
+        else
+            driver.recordStopFailed(failure, output);
         m_descent->failures += driver.name() + u": "_s + failure;
     }
 }
@@ -385,6 +391,8 @@ void DriverChain::finishDescent()
         m_roleSince.reset();
     std::vector<ManagedDriver *> stuck;
     for (ManagedDriver *driver : drivers()) {
+        if (const auto failed = ended.unreported.find(driver); failed != ended.unreported.end())
+            driver->recordStopFailed(failed->second.why, failed->second.output);
         if (std::exchange(driver->part, Part::None) != Part::None && driver->isActive())
             stuck.push_back(driver);
     }

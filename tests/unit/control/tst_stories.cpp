@@ -151,6 +151,18 @@ private Q_SLOTS:
         QVERIFY2(!story.contains(u"cut off"), qPrintable(story));
     }
 
+    void aSlowFenceIsNotTheCauseOfAFailover()
+    {
+        Timeline timeline;
+        timeline.at(0, "cm-1", 1, EventKind::Active);
+        timeline.at(60'000, "cm-1", 1, EventKind::Fencing);
+        timeline.at(60'250, "cm-1", 1, EventKind::DriverFailed,
+            {{u"driver"_s, u"db"_s}, {u"action"_s, u"fence"_s}, {u"why"_s, u"survived SIGKILL"_s}});
+        timeline.at(60'600, "cm-2", 2, EventKind::Active);
+        const QString story = timeline.told().constLast();
+        QVERIFY2(story.contains(u"cut off") && !story.contains(u"SIGKILL"), qPrintable(story));
+    }
+
     void aMasterIsNeverElectedBecauseItWasLost_data()
     {
         QTest::addColumn<bool>("isRestarted");

@@ -310,6 +310,22 @@ private Q_SLOTS:
         QVERIFY(!seen.contains(u"kill a"_s));
     }
 
+    void aFenceThatSucceedsInTimeReportsNoFailure()
+    {
+        Chain c(1);
+        c.start();
+        QStringList events;
+        connect(c.chain.get(), &MachineDrivers::said, this, [&events](const News &news) {
+            if (const auto *event = newsOf<DriverEvent>(news))
+                events += event->detail[u"why"_s].toString(u"stopped"_s);
+        });
+        c.at[0]->failures[u"fence"_s] = 1;
+        c.chain->fence(Term{1}, u"lease"_s, 60s);
+        c.upTo(u"stopped(1)"_s);
+        c.chain->disconnect(this);
+        QCOMPARE(events, lines("stopped"));
+    }
+
     void fenceSharesItsTime()
     {
         Chain c(3);
