@@ -151,7 +151,8 @@ void PolicyLoop::askHandOver(
     election::HandOverAsked asked, const HandOvers::Then &then, Duration timeout)
 {
     asked.byPerson = true;
-    if (asked.isTrial)
+    // A suspended service cannot prepare anything, and a shutdown kills it at once (U4).
+    if (asked.isTrial || m_election.situation().phase == election::Phase::Suspended)
         order(asked, timeout, then);
     else
         prepareAndOrder(asked, timeout, then);

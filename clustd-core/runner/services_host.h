@@ -49,6 +49,7 @@ public:
     [[nodiscard]] bool isPaused() const { return m_isPaused; }
     /// The next one could go on at this moment: nothing is begun and not ended.
     [[nodiscard]] bool isQuiet() const;
+    [[nodiscard]] bool isSuspended() const { return m_isSuspended; }
     [[nodiscard]] bool wasUp() const { return m_wasUp; }
     /// The exit was announced, with this code.
     [[nodiscard]] std::optional<int> leaving() const { return m_leaving; }

@@ -81,6 +81,29 @@ bool answers(const config::Config &config)
     return session && (*session)->request(u"get_cluster"_s, {}, 2s);
 }
 
+bool isServiceSuspendedOn(const QString &id, const config::Config &config)
+{
+    const auto session = ControlSession::toOwn(config);
+    if (!session)
+        return false;
+    const Result<control::ClusterStatus> status = (*session)->status();
+    const control::NodeRow *node = status ? status->find(id) : nullptr;
+    return node != nullptr && node->state == u"suspended";
+}
+
+ExitCode reportDeferredUpgrade(const QString &id, const Arguments &arguments)
+{
+    const QString version = QStringLiteral(CLUSTD_VERSION);
+    if (arguments.isJson())
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"node"_s, id},
+            {u"version"_s, version}, {u"complete"_s, false}, {u"deferred"_s, true}});
+    else
+        printOut(
+            u"%1 has suspended the service, and switches to version %2 when the suspension ends\n"_s
+                .arg(id, version));
+    return ExitCode::Done;
+}
+
 ExitCode executeUpgrade(const Arguments &arguments)
 {
     if (arguments.isSet(u"all"_s))
@@ -107,11 +130,14 @@ ExitCode executeUpgrade(const Arguments &arguments)
                                         : whyNotExchange(own->config, before);
         !why.isEmpty())
         return report({ErrorCode::Refused, id, why, remedy}, arguments);
+    const bool isDeferred = isServiceSuspendedOn(id, own->config);
     if (!own->guard->signal(SIGUSR2))
         return report(
             {ErrorCode::System, u"pid %1"_s.arg(guard), errnoText(u"cannot be told"_s, errno),
                 u"run this as root or as the user of the daemon"_s},
             arguments);
+    if (isDeferred)
+        return reportDeferredUpgrade(id, arguments);
 
     for (const Instant end = clusterNow() + wait->value_or(kUpgradeWaitDefault); clusterNow() < end;
          std::this_thread::sleep_for(kLookAgain)) {

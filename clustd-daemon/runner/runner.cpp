@@ -481,6 +481,9 @@ void Runner::onUpgradeAsked()
 {
     if (m_isAskedToEnd || m_isOnTrial || m_isBeginningAnew || m_exchange.isActive())
         return;
+    // No daemon can take over a suspended service, so the upgrade follows the suspension.
+    if (m_host.isSuspended())
+        return QTimer::singleShot(std::chrono::seconds(1), this, [this] { onUpgradeAsked(); });
     if (const Result<void> ordered = m_renewal.order(m_clock.now()); !ordered) {
         qCWarning(lcDaemon).noquote() << "upgrade:" << ordered.error().text();
         return;
@@ -496,7 +499,7 @@ void Runner::exchangeDaemon()
         return;
     if (!m_host.active())
         return beginAnew();
-    if (++m_exchangeTries > kExchangeTriesMost)
+    if (!m_host.isSuspended() && ++m_exchangeTries > kExchangeTriesMost)
         return keepPrevious(u"no other daemon can go on under the running services"_s);
     // What is seen of it must still be so when it dies.
     if (m_daemon->suspend()) {
