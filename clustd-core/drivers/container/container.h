@@ -27,6 +27,7 @@ struct Container
     /// The result of Docker's health check: "starting", "healthy" or "unhealthy". Empty if unknown.
     QString healthStatus;
     QString healthCheckOutput; ///< The last line that the health check printed.
+    QDateTime healthCheckStartedAt; ///< When the last completed health check began.
     /// Docker's restart policy for the container: "no", "always", "unless-stopped" or "on-failure".
     QString restartPolicy;
     bool isAutoRemoved = false; ///< True if the container was created with `--rm`.

@@ -53,6 +53,7 @@ public:
     void cutShort() override;
     void killNow() override { m_processes.kill(); }
     [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze() const override;
+    void resume() override;
     void leaveRunning() override { m_shouldLeaveContainersRunning = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
@@ -194,6 +195,8 @@ private:
     /// Until this time, the driver assumes that an operator is replacing containers with Docker
     /// commands, and does not treat a stopped container as a failure.
     Instant m_manualChangeGraceEnd{};
+    QDateTime m_thawedBy; ///< Docker's health checks from before this time saw frozen containers.
+    bool m_wasUnhealthy = false; ///< Docker's verdict at the driver's last check.
     /// Times of the recent container restarts, within the period that `restarts.within` configures.
     QList<Instant> m_restartTimes;
     /// Number of restarts by container ID, for the exponential back-off.

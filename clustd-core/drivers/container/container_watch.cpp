@@ -220,6 +220,12 @@ void ContainerDriver::stopStrayContainers(const Containers &running)
     stopContainers(running);
 }
 
+void ContainerDriver::resume()
+{
+    // The thaw follows when the other drivers have resumed too.
+    m_thawedBy = QDateTime::currentDateTimeUtc().addSecs(1);
+}
+
 void ContainerDriver::check(const Activation &activation, Done done)
 {
     m_activation = activation;
@@ -228,9 +234,13 @@ void ContainerDriver::check(const Activation &activation, Done done)
         // If Docker does not respond, use the last known state. pollContainerProcesses() detects
         // exits without Docker.
         const Containers known = found ? *found : m_containers;
-        const auto unhealthy = std::find_if(known.begin(), known.end(), [](const Container &one) {
-            return one.isRunning() && one.healthStatus == u"unhealthy";
-        });
+        const auto unhealthy
+            = std::find_if(known.begin(), known.end(), [this](const Container &one) {
+                  const bool isDueToSuspension = !m_wasUnhealthy && m_thawedBy.isValid()
+                      && one.healthCheckStartedAt < m_thawedBy;
+                  return one.isRunning() && one.healthStatus == u"unhealthy" && !isDueToSuspension;
+              });
+        m_wasUnhealthy = unhealthy != known.end();
         if (unhealthy != known.end())
             m_pendingHealthCheck.answer(Outcome::failed(
                 unhealthy->name + u" is unhealthy"_s, unhealthy->healthCheckOutput));

@@ -34,9 +34,10 @@ const QString kInspectFormat
         u"{{index .Config.Labels \"com.docker.compose.project.config_files\"}}"_s,
         u"{{with .Config.StopTimeout}}{{.}}{{end}}"_s, u"{{.Config.StopSignal}}"_s,
         u"{{with .HostConfig}}{{.NetworkMode}} {{.IpcMode}} {{.PidMode}}{{end}}"_s,
-        u"{{index .Config.Labels \"com.docker.compose.project.environment_file\"}}"_s}
+        u"{{index .Config.Labels \"com.docker.compose.project.environment_file\"}}"_s,
+        u"{{with .State.Health}}{{range .Log}} {{json .Start}}{{end}}{{end}}"_s}
           .join(u'\t');
-constexpr qsizetype kInspectFieldCount = 19;
+constexpr qsizetype kInspectFieldCount = 20;
 
 /// Returns the last line of a text that Go's `%q` has quoted.
 QString unquoteLastLine(QString quoted)
@@ -77,6 +78,8 @@ Container parseContainer(const QStringList &fields)
     one.startedAt = parseDockerTimestamp(fields[4]);
     one.healthStatus = fields[5];
     one.healthCheckOutput = unquoteLastLine(fields[6]);
+    one.healthCheckStartedAt
+        = QDateTime::fromString(fields[19].section(u' ', -1).remove(u'"'), Qt::ISODateWithMs);
     one.restartPolicy = fields[7].isEmpty() ? u"no"_s : fields[7];
     one.isAutoRemoved = fields[8] == u"true";
     one.isOneOff = fields[9].compare(u"true", Qt::CaseInsensitive) == 0;

@@ -527,6 +527,19 @@ private Q_SLOTS:
         QCOMPARE(m_hand->check(), u"bot is unhealthy | no answer"_s);
     }
 
+    void aHealthCheckOfAFrozenContainerIsIgnored()
+    {
+        makeBot("no");
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        write(u"all/bot/health"_s, "unhealthy");
+        write(u"all/bot/checked"_s, " \"2020-01-01T00:00:00.123456789Z\"");
+        m_hand->driver->resume();
+        QCOMPARE(m_hand->check(), u"ok"_s);
+        write(u"all/bot/checked"_s,
+            " \"2020-01-01T00:00:00Z\" \"2120-01-01T00:00:00.123456789+01:00\"");
+        QCOMPARE(m_hand->check(), u"bot is unhealthy | no answer"_s);
+    }
+
     void whatSomebodyElseStartsIsStopped()
     {
         makeBot("always");
