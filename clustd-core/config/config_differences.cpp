@@ -2,6 +2,7 @@
 
 #include "config/config_keys.h"
 #include "drivers/chain/driver_changes.h"
+#include "drivers/chain/suspension.h"
 
 #include <algorithm>
 
@@ -28,8 +29,20 @@ QList<Difference> configDifferences(const Config &old, const Config &fresh)
                 found += {setting.key, what, needsRestart};
         }
     }
-    for (const drivers::DriverChange &change : drivers::driverChanges(old.drivers, fresh.drivers))
-        found += {u"drivers."_s + change.name, toText(change.kind), false};
+    const bool wasSuspended = old.cluster.election == ElectionMode::Quorum && !old.drivers.empty()
+        && drivers::whyDriversCannotSuspend(old.drivers).isEmpty();
+    for (const drivers::DriverChange &change : drivers::driverChanges(old.drivers, fresh.drivers)) {
+        QString what = toText(change.kind);
+        const auto driver
+            = std::ranges::find(fresh.drivers, change.name, &drivers::DriverConfig::name);
+        if (wasSuspended && driver != fresh.drivers.end()) {
+            if (const QString why = drivers::whyDriversCannotSuspend({*driver}); !why.isEmpty())
+                what
+                    += u"; a network outage will now kill the service instead of suspending it, because "_s
+                    + why;
+        }
+        found += {u"drivers."_s + change.name, what, false};
+    }
     return found;
 }
 

@@ -273,11 +273,13 @@ const QList<KeyRow> &keyTable()
         {u"`log.journal`"_s, AtStart, u"`events.jsonl` in `state_dir`"_s,
             u"the file for the event log, or `none` to keep events in memory only"_s,
             {settingWithChangeReport<&Config::log, &Log::journal>()}},
-        {u"`timing.suspension`"_s, AtStart, u"`30s`, or `failover_within` if that is longer"_s,
+        {u"`timing.suspension`"_s, AtStart,
+            u"`30s`; `3s` for a database without a `vip`; at least `failover_within`"_s,
             u"how long a master without a lease keeps its service suspended before it "
             u"kills the service"_s,
-            {settingWithChangeReport<&Config::timing, &Timing::suspension>(
-                u"timing.suspension"_s)}},
+            {settingWithChangeReport<&Config::timing, &Timing::suspension>(u"timing.suspension"_s),
+                settingWithChangeReport<&Config::timing, &Timing::suspensionWithoutAddress>(
+                    u"timing.suspension"_s)}},
         {u"`timing.heartbeat`, `lease`, `fence`, `promise`, `stagger`, `campaign`, `rtt`, "
          u"`write`"_s,
             AtStart, u"derived from `failover_within`"_s,

@@ -309,7 +309,7 @@ const QList<KeyText> &commonKeys()
             u"whether a driver that keeps failing causes a failover (`handover`) or only "
             u"an alarm (`ignore`)"_s},
         {u"suspend"_s, u"`true`, `false`"_s,
-            u"false; `vip`, `postgresql`, `dns`, `webhook`, `pgbouncer`: true"_s,
+            u"false; `vip`, `postgresql`, `dns`, `webhook`, `pgbouncer`, timers: true"_s,
             u"whether clustd freezes the service instead of killing it when the master "
             u"loses its lease"_s}};
     return keys;

@@ -47,6 +47,8 @@ Timing Timing::derive(Duration failoverWithin, const TimingOverrides &overrides)
     t.stagger = overrides.stagger.value_or(std::max(2 * t.rtt, t.heartbeat / 2));
     t.campaign = overrides.campaign.value_or(std::max(4 * t.rtt + 2 * t.write, t.heartbeat));
     t.suspension = overrides.suspension.value_or(std::max<Duration>(30s, failoverWithin));
+    t.suspensionWithoutAddress
+        = overrides.suspension.value_or(std::max<Duration>(3s, failoverWithin));
     t.uncappedHeartbeat = t.heartbeat;
     return t;
 }

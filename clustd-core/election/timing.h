@@ -35,6 +35,9 @@ struct Timing
     Duration rtt{}; ///< Longest round trip that failoverWithin must bear
     Duration write{}; ///< W: longest durable write that it must bear
     Duration suspension{}; ///< U1: how long a service may stay suspended before it is killed.
+    /// The same for a database without a virtual IP, whose clients would wait on the frozen
+    /// primary.
+    Duration suspensionWithoutAddress{};
     /// H as it would be without the cap of deriveForQuorum(). Checks for hung processes use it, so
     /// that they grow more patient with F.
     Duration uncappedHeartbeat{};

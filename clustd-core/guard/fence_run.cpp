@@ -203,8 +203,8 @@ bool FenceRun::killOnce(bool isChildless)
             m_plan->words(step, directory);
             // G9: a suspended service has no lease, so systemd must not restart it even for a
             // moment. It stays frozen until the commands have told systemd to stop it.
-            const bool isKilledLast
-                = m_phase == Phase::KillFirst && hasCommands() && isCgroupFrozen(directory[0]);
+            const bool isKilledLast = (m_phase == Phase::KillFirst || m_hasFailed) && hasCommands()
+                && thawAroundFrozenChild(directory[0]);
             isDone = (isKilledLast || killCgroupOnce(directory[0])) && isDone;
         }
     }

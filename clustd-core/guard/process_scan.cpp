@@ -244,11 +244,8 @@ static bool killMembersOnce(std::string_view directory)
     return killListed(path.data()) == 0;
 }
 
-bool killCgroupOnce(std::string_view directory)
+static void thawCgroup(std::string_view directory)
 {
-    if (!killMembersOnce(directory))
-        return false;
-    // The next process to start in the cgroup of a suspended service would be frozen at once.
     static PathBuffer path;
     const int file
         = join(path, directory, "cgroup.freeze") ? ::open(path.data(), O_WRONLY | O_CLOEXEC) : -1;
@@ -256,6 +253,31 @@ bool killCgroupOnce(std::string_view directory)
         [[maybe_unused]] const ssize_t written = write(file, "0", 1);
         close(file);
     }
+}
+
+bool killCgroupOnce(std::string_view directory)
+{
+    static PathBuffer child;
+    const bool isChildEmpty
+        = join(child, directory, kFrozenChildCgroup) && killMembersOnce(child.data());
+    if (!killMembersOnce(directory) || !isChildEmpty)
+        return false;
+    rmdir(child.data());
+    // The next process to start in the cgroup of a suspended service would be frozen at once.
+    thawCgroup(directory);
+    return true;
+}
+
+bool thawAroundFrozenChild(std::string_view directory)
+{
+    static PathBuffer child;
+    static PathBuffer path;
+    // The child's own freezer must be set. It also appears frozen while only its parent is.
+    std::array<char, 4> freezer{};
+    if (!join(child, directory, kFrozenChildCgroup) || !join(path, child.data(), "cgroup.freeze")
+        || readWhole(path.data(), freezer) <= 0 || freezer[0] != '1')
+        return false;
+    thawCgroup(directory);
     return true;
 }
 

@@ -53,9 +53,17 @@ std::size_t killDescendantsOnce(pid_t root = 0);
 bool killGroupOnce(pid_t leader, std::uint64_t start);
 
 /// SIGKILL to everything in a cgroup: cgroup.kill for the whole tree, or where the kernel lacks it
-/// (before 5.14, or version 1) the processes of that one directory. An empty cgroup is thawed.
+/// (before 5.14, or version 1) the processes of that directory and of kFrozenChildCgroup. An empty
+/// cgroup is thawed.
 /// @return true when nothing is left in it, or there is no such directory
 bool killCgroupOnce(std::string_view directory);
+
+/// G10: the child of a unit's cgroup in which its processes wait while it is suspended.
+inline constexpr const char *kFrozenChildCgroup = "clustd-frozen";
+
+/// If the processes of a cgroup wait in kFrozenChildCgroup, thaws the cgroup itself and returns
+/// true. systemd can then run a stop command there, while the processes stay frozen.
+bool thawAroundFrozenChild(std::string_view directory);
 
 /// Whether the kernel reports all processes of the cgroup as frozen.
 [[nodiscard]] bool isCgroupFrozen(std::string_view directory);

@@ -36,8 +36,8 @@ void ServiceControl::suspend(Term token)
     };
     QMetaObject::invokeMethod(
         m_chain,
-        [this, control, token, reportFrozen, fenceTime = m_config.timing.fence] {
-            m_chain->suspend(*control, token, fenceTime, reportFrozen);
+        [this, control, token, reportFrozen, timing = m_config.timing] {
+            m_chain->suspend(*control, token, timing, reportFrozen);
         },
         Qt::QueuedConnection);
 }

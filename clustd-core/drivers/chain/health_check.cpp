@@ -46,6 +46,24 @@ void HealthCheck::end()
     m_timer.stop();
 }
 
+void HealthCheck::suspend()
+{
+    if (!m_isOn)
+        return;
+    m_remainingAtSuspension = m_timer.remainingTimeAsDuration();
+    m_timer.stop();
+    m_check.forget();
+    m_driver.cutShort();
+}
+
+void HealthCheck::resume()
+{
+    // The service gets a moment to notice that the network is back.
+    const Duration earliest = std::min(m_driver.config().checkInterval, kFirstLookAfter);
+    if (const auto remaining = std::exchange(m_remainingAtSuspension, std::nullopt))
+        m_timer.start(timerSpan(std::max(*remaining, earliest)));
+}
+
 void HealthCheck::checkNow()
 {
     if (m_isOn && !m_check.isOn())

@@ -25,6 +25,10 @@ public:
     void begin(const Activation &activation);
     /// No verdict comes after this. A running check is ended by the driver's cutShort().
     void end();
+    /// Stops the clock for a suspension, and discards a running check. Earlier failures still count
+    /// after resume().
+    void suspend();
+    void resume();
     [[nodiscard]] bool isOn() const { return m_isOn; }
     /// Now instead of when the interval is over; nothing while one runs or none is wanted.
     void checkNow();
@@ -54,6 +58,7 @@ private:
     bool m_isDecisive = false; ///< The check under way
     int m_failures = 0; ///< In a row
     Instant m_since{}; ///< Of the check under way
+    std::optional<Duration> m_remainingAtSuspension; ///< Until the next check.
     QTimer m_timer;
 };
 

@@ -41,8 +41,8 @@ public:
     [[nodiscard]] Result<guard::FencePlan> fencePlan(const Activation &activation);
 
     /// G9: suspends the master's service, and returns when @p suspension has ended. Unless the
-    /// service resumes, it is fenced within @p fenceTime. A failure is a SuspensionFailed.
-    void suspend(Suspension &suspension, Term token, Duration fenceTime,
+    /// service resumes, it is fenced within the fence time. A failure is a SuspensionFailed.
+    void suspend(Suspension &suspension, Term token, const election::Timing &timing,
         const std::function<void()> &onSuspended);
 
 public Q_SLOTS:

@@ -267,19 +267,14 @@ void ManagedDriver::checkNow()
 
 void ManagedDriver::suspendHealthChecks()
 {
-    if (!m_healthCheck || !m_healthCheck->isOn())
-        return;
-    m_healthCheck->end();
-    m_driver->cutShort();
+    if (m_healthCheck)
+        m_healthCheck->suspend();
 }
 
-void ManagedDriver::resumeAfterSuspension()
+void ManagedDriver::resumeHealthChecks()
 {
-    if (m_phase != Phase::Started)
-        return;
-    m_driver->resume();
     if (m_healthCheck)
-        m_healthCheck->begin(m_activation);
+        m_healthCheck->resume();
 }
 
 void ManagedDriver::applyConfigWithoutRestart(const DriverConfig &config)

@@ -105,10 +105,10 @@ public:
     /// waiting for that, it continues.
     void notePlanHeld();
     void checkNow();
-    /// Stops the health checks before the service is frozen, because a frozen service would fail
-    /// them.
+    /// Stops the health checks before the service is frozen, because the time of the suspension
+    /// would count towards their timeouts.
     void suspendHealthChecks();
-    void resumeAfterSuspension();
+    void resumeHealthChecks();
 
     void noteStarted();
     void noteNotStarted(const Outcome &outcome);

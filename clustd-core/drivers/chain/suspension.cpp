@@ -1,8 +1,10 @@
 #include "drivers/chain/suspension.h"
 
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/timer_limits.h"
 #include "drivers/processes/driver_cgroup.h"
 #include "guard/process_scan.h"
+#include "util/clock.h"
 
 #include <QFile>
 
@@ -30,11 +32,29 @@ QString whyDriverCannotSuspend(const DriverConfig &driver)
     return driver.suspends ? QString() : driver.name + u" does not have 'suspend: true'"_s;
 }
 
+QList<ExclusiveResource> ownedByMaster(const std::vector<DriverConfig> &drivers)
+{
+    QList<ExclusiveResource> resources;
+    for (const DriverConfig &driver : drivers) {
+        if (driver.runOn == RunOn::Master)
+            resources += driver.type->owned(driver.own);
+    }
+    return resources;
+}
+
 bool areCgroupsFrozen(const QList<QByteArray> &cgroups)
 {
     return std::all_of(cgroups.begin(), cgroups.end(), [](const QByteArray &directory) {
         return guard::isCgroupFrozen({directory.constData(), std::size_t(directory.size())});
     });
+}
+
+/// A signal makes the kernel report a frozen cgroup as running for a moment, although no process
+/// returns to user space. Only the freezer's setting shows whether somebody has thawed it.
+bool isFreezerSet(const QByteArray &directory)
+{
+    QFile freezer(QFile::decodeName(directory + "/cgroup.freeze"));
+    return freezer.open(QIODevice::ReadOnly) && freezer.read(1) == "1";
 }
 
 Result<void> suspendDrivers(const std::vector<ManagedDriver *> &drivers)
@@ -58,13 +78,44 @@ QString whyDriversCannotSuspend(const std::vector<DriverConfig> &drivers)
     return {};
 }
 
+QString whyServicesCannotSuspend(const std::vector<DriverConfig> &drivers)
+{
+    const QList<ExclusiveResource> suspended = ownedByMaster(drivers);
+    for (const DriverConfig &driver : drivers) {
+        if (!driver.needsLease() || !driver.suspends)
+            continue;
+        if (const QString why = driver.type->inspectSuspensionObstacle(driver, suspended);
+            !why.isEmpty())
+            return u"%1 cannot be suspended: %2"_s.arg(driver.name, why);
+    }
+    return {};
+}
+
+/// The kernel keeps acknowledging packets for a frozen primary. Unless a virtual IP moves away, its
+/// clients therefore wait until it is killed.
+Duration suspensionLimit(const std::vector<DriverConfig> &drivers, const election::Timing &timing)
+{
+    const bool hasDatabase = std::ranges::any_of(
+        drivers, [](const DriverConfig &driver) { return driver.runOn == RunOn::Promotable; });
+    const bool hasAddress
+        = std::ranges::any_of(ownedByMaster(drivers), [](const ExclusiveResource &resource) {
+              return resource.kind == ExclusiveResource::Kind::Address;
+          });
+    return hasDatabase && !hasAddress ? timing.suspensionWithoutAddress : timing.suspension;
+}
+
 Result<QList<QByteArray>> cgroupsToFreeze(const std::vector<ManagedDriver *> &drivers)
 {
+    QList<ExclusiveResource> suspended;
+    for (const ManagedDriver *driver : drivers)
+        suspended += ownedByMaster({driver->config()});
     QList<QByteArray> all;
     for (const ManagedDriver *driver : drivers) {
         if (const QString why = whyDriverCannotSuspend(driver->config()); !why.isEmpty())
             return fail(ErrorCode::Config, {}, why);
-        const Result<QList<QByteArray>> driverCgroups = driver->driver().cgroupsToFreeze();
+        Result<QList<QByteArray>> driverCgroups = driver->driver().cgroupsToFreeze();
+        if (const QString why = driver->driver().suspensionObstacle(suspended); !why.isEmpty())
+            driverCgroups = fail(ErrorCode::System, {}, why);
         if (!driverCgroups)
             return fail(ErrorCode::System, {},
                 u"%1 cannot be suspended: %2"_s.arg(driver->name(), driverCgroups.error().what));
@@ -88,56 +139,68 @@ std::optional<Suspension::End> Suspension::waitForEndRequest(std::chrono::millis
     return m_requestedResumeOrKill;
 }
 
-Result<Suspension::End> Suspension::run(const std::vector<ManagedDriver *> &drivers,
-    const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended)
+Result<Suspension::End> Suspension::run(const Service &service)
 {
-    for (ManagedDriver *driver : drivers)
-        driver->suspendHealthChecks();
-    Result<End> end = freezeAndWait(drivers, cgroups, onSuspended);
-    const bool resumes = end && *end == End::Resume;
-    // If the service will not resume, kill it before the cgroups are thawed. SIGKILL works on
-    // frozen processes, so they never run again.
-    if (!resumes) {
-        for (ManagedDriver *driver : drivers)
+    Result<End> end = freezeAndWait(service);
+    // The cgroups are thawed last. A service that resumes then finds its addresses in place. One
+    // that does not has received SIGKILL, which works on frozen processes, and never runs again.
+    for (ManagedDriver *driver : service.drivers) {
+        if (!end || *end == End::Kill)
             driver->driver().killNow();
+        else
+            driver->driver().resume();
     }
-    for (const QByteArray &directory : cgroups)
+    for (const QByteArray &directory : service.cgroups)
         setCgroupFrozen(directory, false);
-    if (resumes) {
-        for (ManagedDriver *driver : drivers)
-            driver->resumeAfterSuspension();
-    }
     return end;
 }
 
-Result<Suspension::End> Suspension::freezeAndWait(const std::vector<ManagedDriver *> &drivers,
-    const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended)
+/// If this takes too long, the guard process kills the service (rule G3). Returns a value only if
+/// the suspension has ended meanwhile.
+std::optional<Suspension::End> Suspension::waitUntilFrozen(const QList<QByteArray> &cgroups)
 {
+    std::optional<End> end;
+    while (!end && !areCgroupsFrozen(cgroups))
+        end = waitForEndRequest(kFreezePollInterval);
+    return end;
+}
+
+Result<Suspension::End> Suspension::freezeAndWait(const Service &service)
+{
+    const Instant begin = clusterNow();
     if (const std::optional<End> end = waitForEndRequest(0ms))
         return *end;
-    for (const QByteArray &directory : cgroups) {
+    for (const QByteArray &directory : service.cgroups) {
         if (!setCgroupFrozen(directory, true))
             return fail(ErrorCode::System, {},
                 errnoText(u"cannot freeze "_s + QFile::decodeName(directory), errno));
     }
-    // Wait until all cgroups are frozen. If that takes too long, the guard process kills the
-    // service (rule G3).
-    while (!areCgroupsFrozen(cgroups)) {
-        if (const std::optional<End> end = waitForEndRequest(kFreezePollInterval))
-            return *end;
-    }
-    for (int polls = 0;; ++polls) {
-        if (polls % kResuspendEveryNPolls == 0) {
-            if (const Result<void> suspended = suspendDrivers(drivers); !suspended)
-                return fail(suspended.error());
-        }
-        if (polls == 0)
-            onSuspended();
+    if (const std::optional<End> end = waitUntilFrozen(service.cgroups))
+        return *end;
+    if (const Result<void> suspended = suspendDrivers(service.drivers); !suspended)
+        return fail(suspended.error());
+    // A driver may have moved its processes to another cgroup.
+    const Result<QList<QByteArray>> cgroups = cgroupsToFreeze(service.drivers);
+    if (!cgroups)
+        return fail(cgroups.error());
+    if (const std::optional<End> end = waitUntilFrozen(*cgroups))
+        return *end;
+    service.onSuspended();
+    for (int polls = 1;; ++polls) {
         const std::optional<End> end = waitForEndRequest(kThawDetectionInterval);
-        if (!areCgroupsFrozen(cgroups))
+        if (!std::ranges::all_of(*cgroups, isFreezerSet))
             return fail(ErrorCode::System, {}, u"another program has thawed or stopped it"_s);
         if (end)
             return *end;
+        if (clusterNow() - begin >= service.limit)
+            return fail(ErrorCode::Timeout, {},
+                u"no majority answered for %1, the limit for a database without a virtual IP"_s.arg(
+                    spanText(service.limit)));
+        if (polls % kResuspendEveryNPolls == 0) {
+            if (const Result<void> suspended = suspendDrivers(service.drivers); !suspended)
+                return fail(suspended.error());
+        }
+        service.whileWaiting();
     }
 }
 

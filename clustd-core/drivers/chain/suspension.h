@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/chain/managed_driver.h"
+#include "election/timing.h"
 #include "util/result.h"
 
 #include <condition_variable>
@@ -14,6 +15,13 @@ namespace clustd::drivers {
 /// names the driver. It is empty if every driver allows suspension.
 /// Thread: any.
 [[nodiscard]] QString whyDriversCannotSuspend(const std::vector<DriverConfig> &drivers);
+
+/// The same for the services as they are installed on this machine (rule G10). The call blocks.
+[[nodiscard]] QString whyServicesCannotSuspend(const std::vector<DriverConfig> &drivers);
+
+/// Returns how long a service with these drivers may stay suspended.
+[[nodiscard]] Duration suspensionLimit(
+    const std::vector<DriverConfig> &drivers, const election::Timing &timing);
 
 /// Returns the cgroups that must be frozen to suspend the drivers' processes.
 /// Errors: the service cannot be suspended at present; the text names the driver.
@@ -31,6 +39,16 @@ class Suspension
 public:
     enum class End { Resume, Kill };
 
+    /// What run() works on.
+    struct Service
+    {
+        std::vector<ManagedDriver *> drivers;
+        QList<QByteArray> cgroups;
+        Duration limit{}; ///< After this time the suspension fails.
+        std::function<void()> onSuspended;
+        std::function<void()> whileWaiting; ///< Called every few milliseconds.
+    };
+
     /// Ends the suspension by resuming or killing the service, which makes run() return. Only the
     /// first call has an effect. Thread: any.
     void requestResumeOrKill(End how);
@@ -39,12 +57,11 @@ public:
     /// thread calls requestResumeOrKill(). On return, the service either runs again or has been
     /// sent SIGKILL. Thread: the driver thread. Errors: the service could not be frozen, or another
     /// program thawed it. The service is then killed.
-    [[nodiscard]] Result<End> run(const std::vector<ManagedDriver *> &drivers,
-        const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
+    [[nodiscard]] Result<End> run(const Service &service);
 
 private:
-    [[nodiscard]] Result<End> freezeAndWait(const std::vector<ManagedDriver *> &drivers,
-        const QList<QByteArray> &cgroups, const std::function<void()> &onSuspended);
+    [[nodiscard]] Result<End> freezeAndWait(const Service &service);
+    [[nodiscard]] std::optional<End> waitUntilFrozen(const QList<QByteArray> &cgroups);
     [[nodiscard]] std::optional<End> waitForEndRequest(std::chrono::milliseconds timeout);
 
     std::mutex m_mutex;

@@ -2,6 +2,7 @@
 
 #include "drivers/contract/activation.h"
 #include "drivers/contract/driver_config.h"
+#include "drivers/contract/exclusive_resource.h"
 #include "drivers/contract/news.h"
 #include "drivers/contract/orders.h"
 #include "drivers/contract/process_scope.h"
@@ -112,13 +113,22 @@ public:
     // Suspension (G9), only for a type without a DriverType::suspensionObstacle(). The event loop
     // does not run between suspend() and either resume() or killNow().
 
+    /// A suspension is about to begin. The driver may block briefly to refresh what it knows.
+    virtual void prepareSuspension() { }
+    /// G10: why freezing the started service would be weaker than stopping it; empty if it is not.
+    /// @param suspended what the drivers own that would be suspended together
+    [[nodiscard]] virtual QString suspensionObstacle(
+        const QList<ExclusiveResource> & /*suspended*/) const
+    {
+        return {};
+    }
     /// The directories of the cgroups that hold all processes of the started service. Errors: why
     /// the service cannot be suspended at present.
     [[nodiscard]] virtual Result<QList<QByteArray>> cgroupsToFreeze() const { return {}; }
     /// The cgroups are frozen. The driver withdraws whatever else serves clients, and verifies that
     /// nothing has escaped. The call is repeated while the suspension lasts.
     [[nodiscard]] virtual Outcome suspend() { return Outcome::ok(); }
-    /// The cgroups are thawed.
+    /// The lease is back. The cgroups are thawed after all drivers have returned from this call.
     virtual void resume() { }
 
     /// False: it goes on while what comes before it in the file is restarted.

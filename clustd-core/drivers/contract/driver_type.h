@@ -82,6 +82,13 @@ public:
     [[nodiscard]] virtual Duration fenceTime() const { return {}; }
     /// U1: why a driver with these settings cannot be suspended; empty if it can.
     [[nodiscard]] virtual QString suspensionObstacle(const Settings &own) const;
+    /// G10: the same for the service as it is installed on this machine. The call blocks.
+    /// @param suspended see Driver::suspensionObstacle()
+    [[nodiscard]] virtual QString inspectSuspensionObstacle(
+        const DriverConfig & /*driver*/, const QList<ExclusiveResource> & /*suspended*/) const
+    {
+        return {};
+    }
     /// Whether a suspension has processes of this type to freeze.
     [[nodiscard]] virtual bool hasProcesses() const { return true; }
     /// The driver runs on every machine, and what it does on the master is more than that: its

@@ -65,6 +65,7 @@ public:
     void readData(const DataRead &then) override;
     void describe(control::DriverRow &row) const override;
     void prepareStop(const std::function<void()> &then) override;
+    void resume() override { m_synchronousStandbys.restartAlarmDelay(); }
     void requestReplicaRebuild();
 
 protected:

@@ -240,6 +240,12 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
     setCommitsWaitForReplicas(isBack);
 }
 
+void SynchronousStandbys::restartAlarmDelay()
+{
+    if (!m_isCommitsBlockedAlarmRaised)
+        m_commitsLastUnblockedAt = clusterNow();
+}
+
 /// Emits commitsBlockedChanged() when commits become blocked by missing replicas, and when they are
 /// unblocked. The operator needs this alarm, because to clients the database just appears to hang.
 void SynchronousStandbys::updateCommitsBlockedAlarm(bool isAnyNearlyCaughtUp)

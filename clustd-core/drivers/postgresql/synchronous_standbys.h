@@ -47,6 +47,8 @@ public:
     /// master.
     void resumeAfterServerRestart();
     void stop();
+    /// Gives the replicas time to reconnect after a suspension, before commits count as blocked.
+    void restartAlarmDelay();
     /// Whether a majority has allowed the primary to commit without a replica (D4).
     [[nodiscard]] bool isCommittingAlone() const
     {

@@ -46,7 +46,7 @@ void killControlGroup(const QByteArray &directory)
 {
     const int fd = ::open(QByteArray(directory + "/cgroup.kill").constData(), O_WRONLY | O_CLOEXEC);
     if (fd < 0)
-        return;
+        return signalControlGroup(directory, SIGKILL);
     [[maybe_unused]] const ssize_t written = ::write(fd, "1", 1);
     ::close(fd);
 }
@@ -54,16 +54,24 @@ void killControlGroup(const QByteArray &directory)
 void signalControlGroup(const QByteArray &directory, int signal)
 {
     const auto tell = [signal](const QByteArray &group) {
-        for (const QByteArray &line : readKernelFile(group + "/cgroup.procs").split('\n')) {
-            if (const int pid = line.toInt(); pid > 0)
-                ::kill(pid, signal);
-        }
+        for (const pid_t pid : controlGroupMembers(group))
+            ::kill(pid, signal);
     };
     tell(directory);
     QDirIterator below(QFile::decodeName(directory), QDir::Dirs | QDir::NoDotAndDotDot,
         QDirIterator::Subdirectories);
     while (below.hasNext())
         tell(QFile::encodeName(below.next()));
+}
+
+QList<pid_t> controlGroupMembers(const QByteArray &directory)
+{
+    QList<pid_t> members;
+    for (const QByteArray &line : readKernelFile(directory + "/cgroup.procs").split('\n')) {
+        if (const int pid = line.toInt(); pid > 0)
+            members += pid;
+    }
+    return members;
 }
 
 bool isControlGroupUsed(const QByteArray &directory)

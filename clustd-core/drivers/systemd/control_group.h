@@ -1,7 +1,10 @@
 #pragma once
 
 #include <QByteArray>
+#include <QList>
 #include <QString>
+
+#include <sys/types.h>
 
 /// The control group (version 2) of a unit, without asking systemd. Thread: any.
 namespace clustd::drivers {
@@ -9,11 +12,14 @@ namespace clustd::drivers {
 /// The directory of "/system.slice/nginx.service"; empty where the machine has no such tree.
 [[nodiscard]] QByteArray controlGroupDirectory(const QString &controlGroup);
 
-/// SIGKILL to all of its processes in one step (Linux 5.14). Does not wait.
+/// SIGKILL to all of its processes in one step, or one by one before Linux 5.14. Does not wait.
 void killControlGroup(const QByteArray &directory);
 
 /// To each of its processes, and of those below it, that lives now.
 void signalControlGroup(const QByteArray &directory, int signal);
+
+/// The processes in the group itself, without those of the groups below it.
+[[nodiscard]] QList<pid_t> controlGroupMembers(const QByteArray &directory);
 
 /// Whether a process lives in it or below.
 [[nodiscard]] bool isControlGroupUsed(const QByteArray &directory);

@@ -123,7 +123,8 @@ QList<SystemdBus::Signal> SystemdBus::wantedSignals() const
     QList<Signal> wanted{{u"/org/freedesktop/DBus/Local"_s, kBus + u".Local"_s, u"Disconnected"_s,
                              SLOT(onDisconnected())},
         {kBusPath, kBus, u"NameOwnerChanged"_s, SLOT(onOwnerChanged(QDBusMessage))},
-        {kSystemdPath, kManager, u"JobRemoved"_s, SLOT(onJobRemoved(QDBusMessage))}};
+        {kSystemdPath, kManager, u"JobRemoved"_s, SLOT(onJobRemoved(QDBusMessage))},
+        {kSystemdPath, kManager, u"Reloading"_s, SLOT(onUnitSignal(QDBusMessage))}};
     for (const QString &unit : m_units)
         wanted += changeOf(unit);
     return wanted;
@@ -138,6 +139,7 @@ void SystemdBus::askForSignalsOf(const QString &unit)
 {
     for (const QString &rule :
         {u"type='signal',sender='%1',member='JobRemoved',arg2='%2'"_s.arg(kSystemd, unit),
+            u"type='signal',sender='%1',member='Reloading'"_s.arg(kSystemd),
             u"type='signal',sender='%1',path='%2',interface='%3'"_s.arg(
                 kSystemd, unitObjectPath(unit), kProperties)})
         send(kBus, kBusPath, kBus, u"AddMatch"_s, {rule}, kJoinWithin, {});
@@ -198,6 +200,21 @@ void SystemdBus::callManager(
     const QString &method, const QVariantList &arguments, Duration within, const Then &then)
 {
     send(kSystemd, kSystemdPath, kManager, method, arguments, within, then);
+}
+
+QDBusMessage SystemdBus::callAndWait(const QString &path, const QString &interface,
+    const QString &method, const QVariantList &arguments, Duration within)
+{
+    QDBusMessage message = QDBusMessage::createMethodCall(kSystemd, path, interface, method);
+    message.setArguments(arguments);
+    message.setAutoStartService(false);
+    return m_connection.call(message, QDBus::Block, static_cast<int>(timerSpan(within).count()));
+}
+
+QDBusMessage SystemdBus::callManagerAndWait(
+    const QString &method, const QVariantList &arguments, Duration within)
+{
+    return callAndWait(kSystemdPath, kManager, method, arguments, within);
 }
 
 void SystemdBus::send(const QString &service, const QString &path, const QString &interface,

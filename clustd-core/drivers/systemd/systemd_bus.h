@@ -16,7 +16,7 @@ namespace clustd::drivers {
 ///
 /// Qt's own way to join a bus waits for the answer to Hello, up to 25 s where the bus hangs. So the
 /// connection is opened as one to a peer, and what joins it to the bus is called like everything
-/// else: nothing here ever waits.
+/// else: only the functions named ...AndWait() wait.
 ///
 /// Signals are hints that something may have changed. They come twice, late, or from a stranger, so
 /// whoever gets one asks for the state.
@@ -48,6 +48,11 @@ public:
     /// Calls a method of systemd's manager.
     void callManager(const QString &method, const QVariantList &arguments, Duration within,
         const Then &then = {});
+    /// The same for a thread whose event loop does not run. They return the reply or an error.
+    QDBusMessage callAndWait(const QString &path, const QString &interface, const QString &method,
+        const QVariantList &arguments, Duration within);
+    QDBusMessage callManagerAndWait(
+        const QString &method, const QVariantList &arguments, Duration within);
 
 Q_SIGNALS:
     /// systemd can be asked, for the first time or again: anything may have changed.

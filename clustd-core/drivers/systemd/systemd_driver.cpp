@@ -4,7 +4,6 @@
 #include "drivers/systemd/control_group.h"
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/shutdown_order.h"
-#include "drivers/systemd/systemd_examination.h"
 #include "util/clock.h"
 
 #include <QMetaMethod>
@@ -12,6 +11,8 @@
 #include <algorithm>
 #include <csignal>
 #include <utility>
+
+#include <unistd.h>
 
 namespace clustd::drivers {
 
@@ -71,7 +72,7 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
 SystemdDriver::~SystemdDriver()
 {
     const bool isRunning = m_step != Step::Unknown && m_step != Step::Down;
-    if (isRunning && !m_isLeft)
+    if (isRunning && !m_isLeft && !m_frozen)
         killProcesses();
 }
 
@@ -80,6 +81,8 @@ SystemdDriver::~SystemdDriver()
 void SystemdDriver::setStep(Step step)
 {
     m_step = step;
+    if (step != Step::Stopping && step != Step::Unknown)
+        m_processesBeforeStop.clear();
     m_inStep.forget();
     const bool isInAction = step != Step::Up && step != Step::Down && step != Step::Ended;
     if (step == Step::Unknown)
@@ -197,6 +200,8 @@ void SystemdDriver::start(const Activation &activation, Done done)
     m_isIntruder = false;
     m_activation = activation;
     m_jobResult.clear();
+    m_frozen.reset();
+    m_isTimerSuspended = false;
     setStep(Step::Examining);
     m_isOfPackage = m_isOfPackage && arePackagesChanging();
     if (m_isOfPackage) {
@@ -390,6 +395,10 @@ void SystemdDriver::beginStop(Duration killAfter, Duration killWithin, Done done
 {
     m_action.begin(std::move(done));
     m_timerWatch.stop();
+    // Without the privilege to kill the processes itself, the driver depends on KillUnit.
+    if (m_step == Step::Up && !m_last.list(u"ExecStopPost"_s).isEmpty()
+        && (::geteuid() == 0 || own().isOfUser))
+        m_processesBeforeStop = controlGroupMembers(m_last.controlGroup(own().isOfUser));
     m_killWithin = killWithin;
     m_isKilling = false;
     m_areLeft = false;
@@ -475,12 +484,14 @@ void SystemdDriver::cutShort()
 
 void SystemdDriver::killNow()
 {
+    if (m_frozen)
+        return killFrozenProcesses();
     // In this order: a unit with a job to stop is not started again by its Restart=.
     for (const QString &unit : std::as_const(m_units.units)) {
         if (!m_bus.isReady())
             break;
         m_bus.callManager(u"StopUnit"_s, {unit, u"replace"_s}, kAnswerWithin);
-        if (m_units.endsBy != EndsBy::ItsStop)
+        if (m_units.endsBy != EndsBy::ItsStop && !sparesCleanUp())
             m_bus.callManager(u"KillUnit"_s, {unit, u"all"_s, SIGKILL}, kAnswerWithin);
     }
     killProcesses();
@@ -491,20 +502,20 @@ void SystemdDriver::killProcesses()
 {
     if (m_units.endsBy == EndsBy::ItsStop && !m_areLeft)
         return;
-    for (const QByteArray &group : std::as_const(m_units.groups))
-        killControlGroup(group);
+    for (const QByteArray &group : std::as_const(m_units.groups)) {
+        // ExecStopPost= begins only after the processes from before the stop have ended.
+        const auto isFromBeforeStop
+            = [this](pid_t pid) { return m_processesBeforeStop.contains(pid); };
+        if (!sparesCleanUp() || std::ranges::any_of(controlGroupMembers(group), isFromBeforeStop))
+            killControlGroup(group);
+    }
 }
 
-Result<QList<QByteArray>> SystemdDriver::cgroupsToFreeze() const
+/// Whether SIGKILL must not reach the unit's ExecStopPost=, which may remove what the next master
+/// needs. If that command outlasts the lease, the guard still kills it.
+bool SystemdDriver::sparesCleanUp() const
 {
-    QString why = freezeObstacle(m_last);
-    if (m_step != Step::Up)
-        why = own().unit + u" is not active"_s;
-    else if (why.isEmpty() && (m_units.endsBy != EndsBy::Kill || !areProcessesLeft()))
-        why = own().unit + u" has no process in a cgroup (v2)"_s;
-    if (!why.isEmpty())
-        return fail(ErrorCode::System, {}, why);
-    return m_units.groups;
+    return !m_processesBeforeStop.isEmpty() && !m_areLeft;
 }
 
 bool SystemdDriver::areProcessesLeft() const

@@ -3,6 +3,7 @@
 #include "drivers/checks/service_probe.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/processes/command_run.h"
+#include "drivers/systemd/frozen_unit.h"
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/systemd_settings.h"
@@ -59,6 +60,11 @@ public:
     void cutShort() override;
     void killNow() override;
     [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze() const override;
+    void prepareSuspension() override;
+    [[nodiscard]] QString suspensionObstacle(
+        const QList<ExclusiveResource> &suspended) const override;
+    [[nodiscard]] Outcome suspend() override;
+    void resume() override;
     void leaveRunning() override { m_isLeft = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
@@ -108,7 +114,15 @@ private:
     void stopByCommand();
     void onDown();
     void killProcesses();
+    [[nodiscard]] bool sparesCleanUp() const;
     [[nodiscard]] bool areProcessesLeft() const;
+
+    [[nodiscard]] bool isTimer() const { return own().unit.endsWith(u".timer"); }
+    void updateDependencies();
+    [[nodiscard]] Result<void> holdProcesses();
+    [[nodiscard]] bool queueStopJobs();
+    [[nodiscard]] Outcome stopTimerAndJob();
+    void killFrozenProcesses();
 
     void look();
     void onLooked(const QList<UnitState> &units);
@@ -141,6 +155,7 @@ private:
     UnitState m_last; ///< That of the file, when it was last looked at
     Duration m_killWithin{}; ///< From SIGKILL until the stop has failed
     bool m_isKilling = false;
+    QList<pid_t> m_processesBeforeStop; ///< Recorded only for a unit with ExecStopPost=.
     bool m_areLeft = false; ///< The unit has stopped, and processes of it have not
     bool m_isIntruder = false; ///< What is being stopped was started by somebody else
     bool m_isOfPackage = false; ///< The unit was stopped while packages were changing
@@ -149,6 +164,11 @@ private:
     QList<Instant> m_restartedAt; ///< By systemd, within restarts.within
     bool m_isWorking = false; ///< The last check has succeeded, or it has none
     bool m_isLeft = false;
+
+    QList<UnitState> m_dependencies; ///< See dependenciesOf().
+    QString m_reportedObstacle;
+    std::optional<FrozenUnit> m_frozen; ///< Set until the processes have resumed or were killed.
+    bool m_isTimerSuspended = false;
 
     bool m_isLooking = false;
     bool m_looksAgain = false;

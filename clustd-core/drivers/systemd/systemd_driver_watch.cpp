@@ -60,8 +60,10 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
             look();
         return;
     }
-    if (m_step == Step::Starting || m_step == Step::Probing || m_step == Step::Up)
+    if (m_step == Step::Starting || m_step == Step::Probing || m_step == Step::Up) {
         m_timerWatch.updateAlarms(units);
+        updateDependencies();
+    }
     switch (m_step) {
     case Step::Starting:
         if (unit.isUp())

@@ -1,5 +1,6 @@
 #include "drivers/systemd/systemd_examination.h"
 
+#include "drivers/systemd/freeze_obstacle.h"
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/systemd_settings.h"
 #include "drivers/systemd/unit_names.h"
@@ -45,31 +46,11 @@ bool isContainerOutside(const UnitState &unit)
     return text.contains("podman ") && !text.contains("--cgroups=split");
 }
 
-} // namespace
-
-QString freezeObstacle(const UnitState &unit)
-{
-    const std::optional<Duration> watchdog = unit.limit(u"WatchdogUSec"_s);
-    if (watchdog && *watchdog < kEndless)
-        return u"systemd would kill %1 for its WatchdogSec="_s.arg(unit.unit());
-    // The unit would start again, without a lease, between its kill and the job that stops it.
-    const QString restart = unit.text(u"Restart"_s);
-    if (!restart.isEmpty() && restart != u"no"
-        && unit.limit(u"RestartUSec"_s).value_or(Duration::zero()) < std::chrono::milliseconds(100))
-        return u"%1 has Restart= with a RestartSec= below 100ms"_s.arg(unit.unit());
-    if (isContainerOutside(unit))
-        return u"the container runs outside "_s + unit.unit();
-    return {};
-}
-
-QList<Finding> examineSystemd(const DriverConfig &driver)
+UnitsExamined examineUnitsAndWait(SystemdBus &bus, const DriverConfig &driver)
 {
     const auto &own = driver.own.as<SystemdSettings>();
-    const QString name = driver.name;
-    const QString subject = u"driver"_s;
     UnitsExamined examined;
     QEventLoop loop;
-    SystemdBus bus(own.isOfUser);
     QObject::connect(&bus, &SystemdBus::ready, &loop, [&] {
         examineUnits(
             bus, {own.unit, own.isOfUser, driver.runOn}, kWithin, [&](const UnitsExamined &answer) {
@@ -80,7 +61,32 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
     QTimer::singleShot(kWithin, &loop, &QEventLoop::quit);
     bus.open();
     loop.exec();
+    return examined;
+}
 
+} // namespace
+
+QString inspectFreezeObstacle(const DriverConfig &driver, const QList<ExclusiveResource> &suspended)
+{
+    const auto &own = driver.own.as<SystemdSettings>();
+    // sd_booted(3): without systemd there is no answer to wait for.
+    if (!own.unit.endsWith(u".service") || !QFile::exists(u"/run/systemd/system"_s))
+        return {};
+    SystemdBus bus(own.isOfUser);
+    const UnitState unit = examineUnitsAndWait(bus, driver).units.value(0);
+    QList<UnitState> dependencies;
+    for (const QString &name : dependenciesOf(unit))
+        dependencies += readUnit(bus, {name, {}}, kWithin).value_or(UnitState());
+    return freezeObstacle(unit, dependencies, suspended);
+}
+
+QList<Finding> examineSystemd(const DriverConfig &driver)
+{
+    const auto &own = driver.own.as<SystemdSettings>();
+    const QString name = driver.name;
+    const QString subject = u"driver"_s;
+    SystemdBus bus(own.isOfUser);
+    const UnitsExamined examined = examineUnitsAndWait(bus, driver);
     if (examined.units.isEmpty())
         return {{.subject = subject,
             .health = Health::Fault,
@@ -109,11 +115,6 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             u"%1: the container runs outside %2, so it would survive a kill"_s.arg(
                 name, examined.units.last().unit()),
             u"add --cgroups=split to its 'podman run'"_s};
-    if (const QString why = freezeObstacle(unit);
-        driver.suspends && driver.runOn == RunOn::Master && !why.isEmpty())
-        list += {subject, Health::Warning,
-            u"%1: it is killed instead of suspended, because %2"_s.arg(name, why),
-            u"change the unit, or set 'suspend: false'"_s};
     if (driver.runOn != RunOn::All && hasRelativeTrigger(unit))
         list += {subject, Health::Warning,
             u"%1: %2 counts from the boot or from its last run on the same machine, so its job "

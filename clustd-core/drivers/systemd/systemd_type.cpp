@@ -71,9 +71,23 @@ public:
 
     [[nodiscard]] QString suspensionObstacle(const Settings &settings) const override
     {
-        return settings.as<SystemdSettings>().unit.endsWith(u".service")
+        const QString &unit = settings.as<SystemdSettings>().unit;
+        return unit.endsWith(u".service") || unit.endsWith(u".timer")
             ? QString()
-            : u"only a .service unit can be frozen"_s;
+            : u"only a .service or .timer unit can be suspended"_s;
+    }
+
+    [[nodiscard]] QString inspectSuspensionObstacle(
+        const DriverConfig &driver, const QList<ExclusiveResource> &suspended) const override
+    {
+        return inspectFreezeObstacle(driver, suspended);
+    }
+
+    [[nodiscard]] Advice advice(const Settings &settings) const override
+    {
+        Advice advice = DriverType::advice(settings);
+        advice.suspends = settings.as<SystemdSettings>().unit.endsWith(u".timer");
+        return advice;
     }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override

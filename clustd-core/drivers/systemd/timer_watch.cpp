@@ -98,7 +98,8 @@ void TimerWatch::updateAlarms(const QList<UnitState> &units)
     const UnitState &job = units.at(1);
     m_triggeredUnit = job.unit();
     const qulonglong startedAt = unitTransitionTimestamp(job, u"InactiveExit"_s);
-    if (std::exchange(m_jobStartedAt, startedAt) < startedAt) {
+    if (std::exchange(m_jobStartedAt, startedAt) < startedAt
+        && startedAt >= unitTransitionTimestamp(timer, u"ActiveEnter"_s)) {
         m_hasJobFailedToStart = false;
         clearSkippedRunAlarm();
     }
@@ -126,6 +127,29 @@ void TimerWatch::handleJobEnd(const QString &unit, const QString &result)
         return;
     m_hasJobFailedToStart = true;
     setJobFailedAlarm(u"%1 was not started (result: %2)"_s.arg(unit, result));
+}
+
+void TimerWatch::suspend(const UnitState &timer, bool isJobRunning)
+{
+    m_wasJobInterrupted = isJobRunning;
+    // With Persistent=true, systemd makes up for the run when the timer starts again.
+    const QVariantMap &properties = timer.properties();
+    m_runDueAtMs = properties.value(u"Persistent"_s).toBool()
+        ? 0
+        : properties.value(u"NextElapseUSecRealtime"_s).toLongLong() / 1000;
+}
+
+void TimerWatch::resume()
+{
+    const bool wasDue = m_runDueAtMs > 0 && m_runDueAtMs < QDateTime::currentMSecsSinceEpoch();
+    if (!m_wasJobInterrupted && !wasDue)
+        return;
+    m_clearSkippedJobAlarmTimer.start(kSkippedRunAlarmDuration);
+    Q_EMIT alarmed(u"job-skipped"_s,
+        u"a run of %1 %2 while the service was suspended; remedy: see 'journalctl -u %1', and if "
+        u"the "
+        u"run is needed, run 'systemctl start %1' on the master"_s.arg(m_triggeredUnit,
+            m_wasJobInterrupted ? u"was interrupted"_s : u"may have been skipped"_s));
 }
 
 void TimerWatch::stop()

@@ -34,6 +34,10 @@ public:
     /// Handles systemd's report that a start or stop of @p unit has ended. Raises an alarm if the
     /// unit that the timer triggers could not start because of a failed dependency or assertion.
     void handleJobEnd(const QString &unit, const QString &result);
+    /// Call this before stopping @p timer for a suspension.
+    void suspend(const UnitState &timer, bool isJobRunning);
+    /// Raises an alarm if the suspension has interrupted or skipped a run.
+    void resume();
     /// Stops watching the timer and clears the alarms.
     void stop();
 
@@ -57,6 +61,9 @@ private:
     /// Set when this machine has become master and has not yet checked whether the timer skipped a
     /// run.
     std::optional<Activation> m_activationToCheckForSkippedRun;
+    bool m_wasJobInterrupted = false; ///< By the last suspension.
+    /// The next calendar run at the last suspension, in ms since 1970; 0 if it cannot be skipped.
+    qint64 m_runDueAtMs = 0;
     Term m_termCheckedForSkippedRun;
     /// The running systemd-analyze command, or null. A QObject child.
     ToolRun *m_systemdAnalyzeRun = nullptr;

@@ -49,6 +49,29 @@ UnitState::UnitState(QString unit, QVariantMap properties)
 {
 }
 
+QStringList UnitState::list(const QString &property) const
+{
+    const QVariant value = m_properties.value(property);
+    if (!value.canConvert<QDBusArgument>())
+        return value.toStringList();
+    // Each command is a structure that begins with the program and its argument vector.
+    const auto argument = value.value<QDBusArgument>();
+    if (!argument.currentSignature().startsWith(u"a(sas"))
+        return {};
+    QStringList commands;
+    argument.beginArray();
+    while (!argument.atEnd()) {
+        QString program;
+        QStringList words;
+        argument.beginStructure();
+        argument >> program >> words;
+        argument.endStructure();
+        commands += (QStringList(program) + words.mid(1)).join(u' ');
+    }
+    argument.endArray();
+    return commands;
+}
+
 bool UnitState::isUp() const
 {
     const QString state = text(u"ActiveState"_s);
@@ -145,6 +168,18 @@ void askUnits(SystemdBus &bus, const QStringList &units, bool isWhole, Duration 
             bus.call(unitObjectPath(units[i]), u"org.freedesktop.DBus.Properties"_s, u"GetAll"_s,
                 {interface}, within, [take, i](const QDBusMessage &reply) { take(i, reply); });
     }
+}
+
+std::optional<UnitState> readUnit(SystemdBus &bus, const UnitState &known, Duration within)
+{
+    const QDBusMessage reply
+        = bus.callAndWait(unitObjectPath(known.unit()), u"org.freedesktop.DBus.Properties"_s,
+            u"GetAll"_s, {u"org.freedesktop.systemd1.Unit"_s}, within);
+    if (reply.type() != QDBusMessage::ReplyMessage)
+        return std::nullopt;
+    QVariantMap properties = known.properties();
+    properties.insert(qdbus_cast<QVariantMap>(reply.arguments().value(0)));
+    return UnitState(known.unit(), properties);
 }
 
 QStringList pullersOf(const UnitState &unit)

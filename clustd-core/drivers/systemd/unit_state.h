@@ -29,6 +29,8 @@ public:
     {
         return m_properties.value(property).toString();
     }
+    /// A list of units, or the command lines of a setting such as ExecStop=.
+    [[nodiscard]] QStringList list(const QString &property) const;
     [[nodiscard]] const QVariantMap &properties() const { return m_properties; }
 
     /// The unit does what it is there for.
@@ -67,6 +69,11 @@ private:
 /// @param isWhole with what only units of that type have, such as how the process ended
 void askUnits(SystemdBus &bus, const QStringList &units, bool isWhole, Duration within,
     const std::function<void(const std::optional<QList<UnitState>> &)> &then);
+
+/// Returns @p known with the present values of the properties that all units have, or nothing if
+/// systemd does not answer. The call blocks.
+[[nodiscard]] std::optional<UnitState> readUnit(
+    SystemdBus &bus, const UnitState &known, Duration within);
 
 struct UnitFault
 {

@@ -111,6 +111,18 @@ private Q_SLOTS:
             (QList<Difference>{{u"drivers.a"_s,
                 u"has changed: it will be restarted where it is running"_s, false}}));
     }
+
+    void aDriverThatEndsSuspensionIsNamed()
+    {
+        const QByteArray before
+            = kSample + "drivers:\n- {name: a, type: exec, run: x, suspend: true}\n";
+        const auto textOf = [&before](const QByteArray &unit) {
+            const QByteArray added = "- {name: b, type: systemd, unit: " + unit + "}\n";
+            return configDifferences(configOf(before), configOf(before + added)).at(0).what;
+        };
+        QVERIFY(textOf("srv.mount").contains(u"because b cannot be suspended"));
+        QVERIFY(!textOf("job.timer").contains(u"suspend"));
+    }
 };
 
 QTEST_GUILESS_MAIN(TestConfigDifferences)

@@ -73,6 +73,25 @@ private Q_SLOTS:
         QCOMPARE(unhealthy.size(), 0);
     }
 
+    void aSuspensionNeitherAddsNorForgetsAFailure()
+    {
+        QStringList journal;
+        RecordingDriver driver(configOf(1), journal);
+        driver.held = {u"check"_s};
+        HealthCheck health(driver);
+        QSignalSpy unhealthy(&health, &HealthCheck::turnedUnhealthy);
+        health.begin({});
+        QTRY_VERIFY(driver.isHeld());
+        driver.release(Outcome::failed(u"hangs"_s));
+        QTRY_COMPARE(journal.size(), 2);
+        health.suspend();
+        health.resume();
+        QTRY_COMPARE(journal.count(journal.first()), 3);
+        QCOMPARE(unhealthy.size(), 0);
+        driver.release(Outcome::failed(u"hangs"_s));
+        QTRY_COMPARE(unhealthy.size(), 1);
+    }
+
     void saysNothingAfterItsEnd()
     {
         QStringList journal;

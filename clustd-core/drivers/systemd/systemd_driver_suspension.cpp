@@ -1,0 +1,158 @@
+// Suspends a service unit by freezing it, and a timer by stopping it (rules G9 and G10). The event
+// loop does not run during a suspension, so the calls to systemd in this file block.
+
+#include "drivers/systemd/control_group.h"
+#include "drivers/systemd/freeze_obstacle.h"
+#include "drivers/systemd/systemd_driver.h"
+#include "util/clock.h"
+
+#include <algorithm>
+#include <thread>
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// A busy systemd must not cost the lease. After this time, the last known state of a unit applies.
+constexpr Duration kRefreshTimeout = 20ms;
+/// The guard fences much earlier if the lease is at stake (G3).
+constexpr Duration kBlockingCallTimeout = 2s;
+/// The time between SIGTERM and SIGKILL for the job of a timer.
+constexpr Duration kJobKillDelay = 20ms;
+constexpr Duration kTimerPollInterval = 2ms;
+
+} // namespace
+
+// ---- Whether the unit can be suspended
+
+/// Keeps the facts for suspensionObstacle() up to date, and has the chain decide again.
+void SystemdDriver::updateDependencies()
+{
+    if (!config().suspends || !config().needsLease() || isTimer())
+        return;
+    const auto update = [this](const std::optional<QList<UnitState>> &dependencies) {
+        m_dependencies = dependencies.value_or(m_dependencies);
+        const QString obstacle = suspensionObstacle({});
+        if (std::exchange(m_reportedObstacle, obstacle) != obstacle)
+            Q_EMIT rowChanged();
+    };
+    if (const QStringList names = dependenciesOf(m_last); names.isEmpty())
+        update(QList<UnitState>());
+    else
+        askUnits(m_bus, names, false, kAnswerWithin, update);
+}
+
+/// systemd sends no signal when it loads another unit that stops with this one.
+void SystemdDriver::prepareSuspension()
+{
+    if (const auto unit = isTimer() ? std::nullopt : readUnit(m_bus, m_last, kRefreshTimeout))
+        m_last = *unit;
+}
+
+QString SystemdDriver::suspensionObstacle(const QList<ExclusiveResource> &suspended) const
+{
+    return isTimer() ? QString() : freezeObstacle(m_last, m_dependencies, suspended);
+}
+
+Result<QList<QByteArray>> SystemdDriver::cgroupsToFreeze() const
+{
+    if (m_frozen)
+        return QList{m_frozen->directory()};
+    if (m_step != Step::Up)
+        return fail(ErrorCode::System, {}, own().unit + u" is not active"_s);
+    if (isTimer())
+        return QList<QByteArray>();
+    QList<QByteArray> groups = m_units.groups;
+    groups.removeIf([](const QByteArray &group) { return !isControlGroupUsed(group); });
+    if (m_units.endsBy != EndsBy::Kill || groups.size() != 1)
+        return fail(ErrorCode::System, {}, own().unit + u" has no process in a cgroup (v2)"_s);
+    return groups;
+}
+
+// ---- Suspending and resuming
+
+Outcome SystemdDriver::suspend()
+{
+    if (isTimer())
+        return std::exchange(m_isTimerSuspended, true) ? Outcome::ok() : stopTimerAndJob();
+    const Result<void> held = m_frozen ? m_frozen->verify() : holdProcesses();
+    return held ? Outcome::ok() : Outcome::failed(held.error().what);
+}
+
+Result<void> SystemdDriver::holdProcesses()
+{
+    const Result<QList<QByteArray>> groups = cgroupsToFreeze();
+    if (!groups)
+        return fail(groups.error());
+    FrozenUnit frozen(groups->first());
+    Result<void> held = frozen.hold();
+    if (held)
+        m_frozen = std::move(frozen);
+    return held;
+}
+
+/// Returns true once systemd has accepted a stop job for each unit.
+bool SystemdDriver::queueStopJobs()
+{
+    return std::ranges::all_of(std::as_const(m_units.units), [this](const QString &unit) {
+        const QDBusMessage reply
+            = m_bus.callManagerAndWait(u"StopUnit"_s, {unit, u"replace"_s}, kBlockingCallTimeout);
+        return reply.type() == QDBusMessage::ReplyMessage
+            || reply.errorName().endsWith(u"NoSuchUnit");
+    });
+}
+
+Outcome SystemdDriver::stopTimerAndJob()
+{
+    const Instant begin = clusterNow();
+    m_timerWatch.suspend(m_last, areProcessesLeft());
+    if (!queueStopJobs())
+        return Outcome::failed(u"systemd does not stop "_s + own().unit);
+    for (const QString &name : std::as_const(m_units.units)) {
+        for (;; std::this_thread::sleep_for(kTimerPollInterval)) {
+            const auto unit = readUnit(m_bus, {name, {}}, kBlockingCallTimeout);
+            const bool isJob = name != m_units.units.first();
+            if (unit && unit->isDown() && unit->job().isEmpty() && !(isJob && areProcessesLeft()))
+                break;
+            if (!unit || clusterNow() >= begin + kBlockingCallTimeout)
+                return Outcome::failed(name + u" has not stopped in time"_s);
+            // The job's own stop commands must finish, as in an ordinary stop.
+            const QString phase = unit->text(u"SubState"_s);
+            if (isJob && clusterNow() >= begin + kJobKillDelay && phase != u"stop"
+                && phase != u"stop-post")
+                killProcesses();
+        }
+    }
+    return Outcome::ok();
+}
+
+void SystemdDriver::resume()
+{
+    if (const std::optional<FrozenUnit> frozen = std::exchange(m_frozen, std::nullopt))
+        frozen->release();
+    if (!std::exchange(m_isTimerSuspended, false))
+        return;
+    // Frequent outages must not exhaust the timer's start limit.
+    const QString timer = m_units.units.first();
+    m_bus.callManager(u"ResetFailedUnit"_s, {timer}, kAnswerWithin);
+    // The mode "fail" cannot cancel a stop by the guard. If the start fails, look() reports that.
+    m_bus.callManagerAndWait(u"StartUnit"_s, {timer, u"fail"_s}, kBlockingCallTimeout);
+    m_timerWatch.resume();
+    setStep(Step::Up); // This discards the replies from before the suspension.
+    look();
+}
+
+/// The processes stay frozen until systemd has a stop job, because Restart= would otherwise start
+/// the unit again without a lease. The chain repeats the call until the unit has stopped.
+void SystemdDriver::killFrozenProcesses()
+{
+    m_frozen->admitCommands();
+    if (queueStopJobs())
+        std::exchange(m_frozen, std::nullopt)->kill();
+}
+
+} // namespace clustd::drivers
