@@ -3,6 +3,7 @@
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
 #include "commands/questions.h"
+#include "commands/stall_tolerance.h"
 #include "config/config_text.h"
 #include "control/control_api.h"
 #include "output.h"
@@ -107,6 +108,7 @@ ExitCode executeApply(const Arguments &arguments)
         return ExitCode::Config;
     }
     printWarnings(loaded);
+    printObstacleOfServices(*loaded.config);
     const QString path = loaded.config->file;
     OwnDaemonAccess daemon(*loaded.config);
     const Result<QJsonObject> offer = buildConfigValidationRequest(loaded);

@@ -9,6 +9,7 @@
 #include "config/config_text.h"
 #include "control/control_api.h"
 #include "drivers/chain/machine_examination.h"
+#include "drivers/chain/suspension.h"
 #include "output.h"
 #include "runner/instance_conflicts.h"
 #include "util/duration_text.h"
@@ -119,9 +120,9 @@ QString summary(const config::Config &config, const Lacks &lacks)
         line({}, tradeOffOf(config));
         const QString why = whyNotSuspended(config);
         line(u"outage"_s,
-            why.isEmpty()
-                ? u"the service is suspended for up to "_s + durationText(config.timing.suspension)
-                : u"the service is killed, because "_s + why);
+            why.isEmpty() ? u"the service is suspended for up to "_s
+                    + durationText(drivers::suspensionLimit(config.drivers, config.timing))
+                          : u"the service is killed, because "_s + why);
     }
     const QList<NamedSpan> named = spansOf(config.timing);
     QStringList spans;

@@ -215,6 +215,7 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
                           u"'clustd%1 invite' prints them"_s.arg(start.instanceOption())},
             arguments);
     printNote(u"with three machines, this cluster "_s + tradeOffOf(config));
+    printSuspensionObstacle(whyNotSuspended(config));
     if (!trouble.isEmpty())
         printNote(u"the service does NOT run: %1; see 'clustd%2 status'"_s.arg(
             trouble, start.instanceOption()));

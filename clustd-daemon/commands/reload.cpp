@@ -1,6 +1,7 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
 #include "commands/own_daemon.h"
+#include "commands/stall_tolerance.h"
 #include "commands/text_table.h"
 #include "output.h"
 
@@ -57,6 +58,11 @@ ExitCode executeReload(const Arguments &arguments)
         printOut(u"nothing has changed\n"_s);
     for (const QCborValue change : changes)
         printOut(printable(change.toString()) + u'\n');
+    if (const auto file = config::findConfigFile(arguments.config());
+        file && !arguments.isSet(u"connect"_s)) {
+        if (const config::Loaded loaded = loadFile(*file, Uses::File); loaded.config)
+            printObstacleOfServices(*loaded.config);
+    }
     if (isDryRun && !changes.isEmpty())
         printNote(u"dry run: nothing was changed"_s);
     return ExitCode::Done;

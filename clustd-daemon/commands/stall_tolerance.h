@@ -18,4 +18,9 @@ namespace clustd::daemon {
 /// empty with `election: naive`, in which two machines fail over without a majority.
 [[nodiscard]] QString tradeOffOf(const config::Config &config);
 
+/// Prints a note with the result of whyNotSuspended(), unless that is empty.
+void printSuspensionObstacle(const QString &why);
+/// Prints that note if the configuration allows a suspension that an installed service prevents.
+void printObstacleOfServices(const config::Config &config);
+
 } // namespace clustd::daemon

@@ -81,7 +81,7 @@ QString driverYamlForUnits(const NewCluster &cluster)
         text += drivers::systemdDriverYaml(names.last(), unit, cluster.checks.value(unit));
         if (cluster.areServicesEverywhere)
             text += kRunOnAllYaml;
-        else if (isServiceUnit(unit)) // Suspension freezes processes, so it needs a .service unit.
+        else if (isServiceUnit(unit)) // A timer is suspended by default, and other units cannot be.
             text += drivers::yamlLineAllowingSuspension();
     }
     return text;
