@@ -1,7 +1,7 @@
 # The unit under a real systemd in namespaces of its own. Sanitizers need what the unit forbids.
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
-    foreach(name tst_systemd tst_systemd_container tst_systemd_driver tst_systemd_growing tst_systemd_init tst_systemd_instances tst_systemd_names tst_systemd_postgresql)
+    foreach(name tst_systemd tst_systemd_container tst_systemd_driver tst_systemd_growing tst_systemd_init tst_systemd_instances tst_systemd_names tst_systemd_postgresql tst_systemd_suspension)
         add_test(NAME ${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py
             --program $<TARGET_FILE:clustd> --service $<TARGET_FILE:stamp_service>)
         set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 600)
@@ -9,7 +9,8 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     add_test(NAME tst_systemd_membership COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_systemd_membership.py --program $<TARGET_FILE:clustd>)
     set_tests_properties(tst_systemd_membership PROPERTIES LABELS integration TIMEOUT 900 SKIP_RETURN_CODE 77 COST 600 PROCESSORS 2)
     # Three Docker engines and Compose keep two CPUs busy, so other tests must not share them.
-    set_tests_properties(tst_systemd_container PROPERTIES PROCESSORS 5)
+    # On a starved host, the guard rightly kills a service before it can be suspended.
+    set_tests_properties(tst_systemd_container tst_systemd_suspension PROPERTIES PROCESSORS 5)
 endif()
 if(Python3_FOUND)
     add_test(NAME tst_package_scripts COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_package_scripts.py)

@@ -14,6 +14,7 @@ import sys
 import three_hosts
 from three_hosts import hosts, ip, run
 from tst_systemd import SKIP, check, until
+from tst_systemd_suspension import KILLS
 
 DROP_IN = """\
 [Unit]
@@ -205,6 +206,47 @@ def is_cut_off(_):
     until("it follows again", lambda: status(master).get("master") == f"cm-{hosts.index(heir) + 1}")
 
 
+def is_frozen(box):
+    return "frozen 1" in run(box, "cat /sys/fs/cgroup/system.slice/docker-*.scope/cgroup.events").stdout
+
+
+def set_ports(words):
+    for port in ("port1", "port2"):
+        ip(hosts[0], f"link set {port} {words}")
+
+
+def await_steady_master():
+    until("a cluster without alarms", lambda: run(hosts[0], "clustd status").returncode == 0)
+    master = await_master()
+    until("it can be suspended", lambda: status(master).get("suspends"))
+    return master
+
+
+def resumes_after_an_outage(_):
+    master = await_steady_master()
+    process = "docker inspect -f '{{.State.Pid}}' web_app_1"
+    before = good(master, process)
+    set_ports("nomaster")
+    until("it is frozen", lambda: is_frozen(master))
+    set_ports("master eth0")
+    until("it is thawed", lambda: not is_frozen(master))
+    check("it was restarted", await_master() is master and good(master, process) == before)
+
+
+def is_killed_while_it_is_suspended(_):
+    for kill in KILLS.values():
+        master = await_steady_master()
+        set_ports("nomaster")
+        until("it is frozen", lambda: is_frozen(master) and "suspended" in run(master, "clustd status").stdout)
+        before = master.read("exchange/stamps")
+        good(master, kill)
+        until("its containers end", lambda: running(master) == [])
+        check("it has run again", master.read("exchange/stamps") == before)
+        set_ports("master eth0")
+    await_steady_master()
+    never_two()
+
+
 def engine_comes_back(_):
     """As at a boot: on a machine that was master, with `restart: always` in the file."""
     master = await_master()
@@ -309,7 +351,8 @@ def begins_anew_with_further_files(first):
 
 
 STORY = [set_up, moves_by_order, one_that_crashes_is_started_again, is_replaced_by_hand, is_killed_whole, is_killed_whole_while_docker_hangs,
-    is_killed_while_it_starts, is_cut_off, engine_comes_back, is_rebooted, cannot_be_started_elsewhere, is_cleaned_away,
+    is_killed_while_it_starts, is_cut_off, resumes_after_an_outage, is_killed_while_it_is_suspended,
+    engine_comes_back, is_rebooted, cannot_be_started_elsewhere, is_cleaned_away,
     engine_stays_stopped, is_started_where_it_must_not, is_known_by_its_name, begins_anew_with_further_files]
 
 
