@@ -48,6 +48,27 @@ private Q_SLOTS:
         QVERIFY(store.load().value().value().set->policy() == expected);
     }
 
+    void keepsTheReplicationModeThroughARename()
+    {
+        const QTemporaryDir folder;
+        copyTo(folder, u"0742cd26-synchronous"_s);
+        VoteStore store(folder.path(), {"clustd", NodeId{"db-1"}});
+        QVERIFY(store.open());
+        MachineNames names = parseNames(store.loadFile(QLatin1StringView(kNamesName)));
+        names.front().id = NodeId{"db-1"};
+        store.setNames(names);
+        QVERIFY(store.load().value().value().set->isSynchronous());
+        QVERIFY(store.loadFile(u"vote"_s).contains("voter db-1\n"));
+    }
+
+    void opensACommitmentThatNamesItsData()
+    {
+        QFile file(kReleased + u"/2f5ab40b/commitment"_s);
+        QVERIFY(file.open(QIODevice::ReadOnly));
+        const QByteArray text = file.readAll();
+        QCOMPARE(formatCommitment(parseCommitment(text)), text);
+    }
+
     /// Each is that of cm-3, a machine in maintenance that had voted for cm-2 in term 2.
     void opens_data()
     {
@@ -57,8 +78,9 @@ private Q_SLOTS:
         QTest::newRow("f3ffb2d") << true;
         QTest::newRow("55baaf5") << true;
         QTest::newRow("d189b20a") << true;
-        // tst_released_membership opens five more, and opensFormatTwo() one.
-        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 5 + 5 + 1);
+        QTest::newRow("0742cd26") << true;
+        // tst_released_membership opens five more, and the functions above three.
+        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 6 + 5 + 3);
     }
 
     void opens()

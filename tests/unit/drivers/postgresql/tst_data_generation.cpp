@@ -1,5 +1,6 @@
 // Does the generation rise exactly when somebody other than clustd has replaced the database?
 
+#include "drivers/postgresql/commit_mark.h"
 #include "drivers/postgresql/persistent_replication_state.h"
 
 #include <QDir>
@@ -61,6 +62,22 @@ private Q_SLOTS:
         reachPosition(100);
         shell(u"cp -a data backup; cp -a state earlier-state"_s);
         reachPosition(200);
+    }
+
+    void opensTheFilesOfARelease()
+    {
+        const QString released
+            = QStringLiteral(CLUSTD_SOURCE_DIR "/tests/unit/storage/released/2f5ab40b");
+        shell(u"cp '%1'/db.* state; cp '%1'/clustd.stamp data"_s.arg(released));
+        QCOMPARE(numberAfterRestart(), 0);
+        QFile file(released + u"/db.mark"_s);
+        QVERIFY(file.open(QIODevice::ReadOnly));
+        const CommitMark mark = CommitMark::fromText(file.readAll()).value();
+        QCOMPARE(mark.acknowledgedLsn, 83'901'488U);
+        QCOMPARE(
+            m_state->writeHistoryForSystemId(mark.systemId).lastEntry().id, 0x42ac8ed54eff68a3ULL);
+        shell(u"rm data/clustd.stamp"_s);
+        QCOMPARE(numberAfterRestart(), 1);
     }
 
     void countsEachReplacementOnce_data()
