@@ -87,9 +87,11 @@ MoveVerdict ElectionEngine::judgeSuccessor(const Peer &peer, const PendingMove &
     const bool isBarredByVoters = m_set->isSynchronous() && isAlone();
     if (!acceptsLoss && (peer.membership.lacksOnlyWrites || isBarredByVoters))
         return {name + " has not caught up with the master" + acceptLossRemedy(peer.id), true};
-    // A replica is ineligible for a moment whenever its server starts.
+    // A replica is ineligible for a moment whenever its server starts. So is any machine that has
+    // just returned, which is worth waiting for if an operator has named it.
+    const bool isNamed = move.request.to && move.request.byPerson;
     if (!peer.isEligible && !peer.membership.lacksOnlyWrites)
-        return {name + " is not eligible", m_machine.data.has_value()};
+        return {name + " is not eligible", m_machine.data || isNamed};
     if (comparesPositions(move.request) && !peer.isEarlierRelease
         && !mutated(Mutation::MoveWithoutBarrier)) {
         const auto barrier = m_mandate->barriers.firstPositionRequestedSince(move.requestedAt);
