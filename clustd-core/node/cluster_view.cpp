@@ -306,9 +306,11 @@ static std::ptrdiff_t spareReplicaCount(
     std::ptrdiff_t usableReplicas = 0;
     for (const control::NodeRow &node : status.nodes) {
         const election::Member *member = set.find(NodeId{node.id.toStdString()});
+        // A voter that is still catching up is listed as a witness. It is no usable replica, but
+        // its presence keeps the master from committing alone.
+        machines += member && (!member->isWitness || node.role == u"voter") ? 1 : 0;
         if (!member || member->isWitness)
             continue;
-        ++machines;
         const bool isUp = std::any_of(node.drivers.begin(), node.drivers.end(),
             [&driver](const control::DriverRow &one) { return one.name == driver && one.isUp(); });
         const bool isReplicating = std::none_of(
