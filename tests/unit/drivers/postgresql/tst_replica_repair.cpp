@@ -29,10 +29,10 @@ while read -r line; do
 done
 )";
 constexpr auto kTool = R"(#!/bin/sh
+case "$*" in *host=dead*) ;; *--dry-run*) echo 'servers diverged at WAL location 0/10'; exit ;; esac
 echo "$*" >"$0.arguments"
 echo x >>"$0.runs"
 case "$*" in *host=dead*) echo 'error: connection to server failed'; exit 1 ;; esac
-case "$*" in *--dry-run*) echo 'servers diverged at WAL location 0/10'; exit 0 ;; esac
 if [ -e "$0.error" ]; then cat "$0.error"; exit 1; fi
 until [ -e "$0.go" ]; do sleep 0.01; done
 mkdir -p "$2/pg_tblspc" "$2/pg_wal" && echo 15 >"$2/PG_VERSION"
