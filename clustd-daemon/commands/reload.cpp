@@ -3,6 +3,7 @@
 #include "commands/own_daemon.h"
 #include "commands/stall_tolerance.h"
 #include "commands/text_table.h"
+#include "config/config_text.h"
 #include "output.h"
 
 #include <QCborArray>

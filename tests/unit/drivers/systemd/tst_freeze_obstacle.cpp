@@ -17,8 +17,7 @@ private Q_SLOTS:
     {
         QTest::addColumn<bool>("isObstacle");
         for (const char *line : {"ExecStop=/bin/kill -s TERM $MAINPID", "ExecStop=kill ${MAINPID}",
-                 "ExecStop=/sbin/start-stop-daemon --quiet --stop --retry QUIT/5 --pidfile "
-                 "/run/nginx.pid",
+                 "ExecStop=/sbin/start-stop-daemon --stop --retry QUIT/5 --pidfile /run/a.pid",
                  "ExecStop=/bin/sh -c /bin/kill -s TERM $(/bin/cat /var/run/nginx.pid)",
                  "ExecStop=/usr/sbin/nginx -s quit", "ExecStart=/usr/bin/docker-registry serve",
                  "ExecStart=/usr/bin/backup /var/lib/docker", "FailureAction=none",
