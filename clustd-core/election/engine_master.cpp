@@ -59,7 +59,7 @@ void ElectionEngine::sendHeartbeats()
     const Heartbeat heartbeat{m_mandate->heartbeatTerm, ++m_seq, durableSet(), m_timing.promise};
     m_mandate->lease.noteSent(heartbeat.seq, heartbeat.term, m_now);
     for (const Peer &peer : m_peers.all()) {
-        Heartbeat own = heartbeat;
+        Heartbeat own{heartbeat.term, heartbeat.seq, heartbeat.set, heartbeat.promise};
         own.isCaughtUp = peer.membership.isLearner && hasReachedFirstBarrier(peer.id);
         if (own.isCaughtUp)
             own.caughtUpGeneration = peer.membership.dataGeneration;

@@ -153,15 +153,18 @@ QString Explanations::causeOfChange(const QString &master) const
         entries.end() - std::min<std::ptrdiff_t>(std::ssize(entries), kLookBackMax), entries.end());
     control::sortByTime(latest); // Events of others arrive late.
     control::StoryBuilder stories;
-    std::optional<std::size_t> active;
+    bool isActive = false;
+    std::size_t activation = 0;
     for (const control::EventEntry &entry : latest) {
-        if (entry.node == master && control::kindOf(entry) == EventKind::Active)
-            active = stories.size();
-        else if (entry.node == master && control::kindOf(entry) == EventKind::Promoting)
-            active.reset(); // The cause of an earlier tenure does not explain this one.
+        if (entry.node == master && control::kindOf(entry) == EventKind::Active) {
+            isActive = true;
+            activation = stories.size();
+        } else if (entry.node == master && control::kindOf(entry) == EventKind::Promoting) {
+            isActive = false; // The cause of an earlier tenure does not explain this one.
+        }
         stories.add(control::timelineEvent(entry));
     }
-    const control::Story *story = active ? stories.storyOf(*active) : nullptr;
+    const control::Story *story = isActive ? stories.storyOf(activation) : nullptr;
     m_cause = {newest, master, story ? control::causeText(*story) : QString()};
     return m_cause.text;
 }
