@@ -160,7 +160,7 @@ private Q_SLOTS:
         QCOMPARE(machines.cluster.startOnFirst(), QString());
         QTRY_COMPARE_WITH_TIMEOUT(machines.status(0, u"/master"_s), 200, kWait);
         const QList<qint64> paused = DaemonCluster::processesOf(machines.cluster.configFile(0))
-            + DaemonCluster::processesOf(u"stamps-cm-1"_s);
+            + DaemonCluster::processesOf(machines.cluster.folder() + u"/stamps-cm-1"_s);
         QVERIFY(paused.size() >= 3);
         for (const qint64 pid : paused)
             ::kill(pid_t(pid), SIGSTOP);
