@@ -23,7 +23,8 @@ def ip(box, words):
 def connect(first, net, prepare):
     """@param prepare changes the files of the other two before they start"""
     hosts.append(first)
-    ip(first, "link add eth0 type bridge")
+    # Without an address of its own, a bridge changes its address when a port is removed or added.
+    ip(first, "link add eth0 address 02:00:00:00:00:01 type bridge")
     for index in (1, 2):
         box = lab.Sandbox(first.path("programs/clustd"), first.path("programs/stamp_service"))
         hosts.append(box)

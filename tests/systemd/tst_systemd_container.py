@@ -228,6 +228,8 @@ def resumes_after_an_outage(_):
     before = good(master, process)
     set_ports("nomaster")
     until("it is frozen", lambda: is_frozen(master))
+    # Only followers that have noticed the outage wait for the last master (U6).
+    until("the others have lost it", lambda: not any(status(host)["master"] for host in hosts if host is not master))
     set_ports("master eth0")
     until("it is thawed", lambda: not is_frozen(master))
     check("it was restarted", await_master() is master and good(master, process) == before)
