@@ -158,6 +158,7 @@ QString VipDriver::removeAll()
 void VipDriver::killNow()
 {
     m_isUp = false;
+    m_announcer.close(); // It would defend the addresses against the next master.
     if (m_isRefused)
         return;
     if (const QString stuck = m_interface.remove(); !stuck.isEmpty())

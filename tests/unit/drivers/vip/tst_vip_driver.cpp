@@ -463,6 +463,25 @@ private Q_SLOTS:
         QVERIFY(machine.doubts.isEmpty());
     }
 
+    /// The successor's announcements wait in the socket until the suspension ends.
+    void doesNotDefendTheAddressAfterAKilledSuspension()
+    {
+        Machine former(m_network->name(0), settings({kV4 + u"/24"_s}));
+        Machine successor(m_network->name(1), settings({kV4 + u"/24"_s}));
+        QCOMPARE(former.start(), QString());
+        former.run([&] {
+            QVERIFY(former.driver->suspend().isOk);
+            QCOMPARE(successor.start(), QString());
+            former.driver->killNow();
+        });
+        // Each check passes through the event loop of its driver, which reads the socket.
+        QVERIFY(!former.check().isEmpty());
+        QCOMPARE(successor.check(), QString());
+        QCoreApplication::processEvents();
+        QCOMPARE(former.alarms.value(u"address-conflict"_s), QString());
+        QCOMPARE(successor.alarms.value(u"address-conflict"_s), QString());
+    }
+
     /// Two interfaces on one link: Linux answers for each address on both.
     void thisMachineIsNoOther()
     {
