@@ -14,6 +14,6 @@ foreach(area unit/util unit/election unit/etcd unit/guard unit/crypto unit/confi
 endforeach()
 
 # What breaks the daily build, which compiles several files as one, without that build.
-add_test(NAME unity_names COMMAND ${CMAKE_SOURCE_DIR}/resources/unity-names)
+add_test(NAME unity_names COMMAND ${CMAKE_SOURCE_DIR}/.dev/unity-names)
 set_tests_properties(unity_names PROPERTIES LABELS unit TIMEOUT 30)
 clustd_everyday(TESTS unity_names)

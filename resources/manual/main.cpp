@@ -1,5 +1,5 @@
 // Writes what is installed beside the programs and made from their own tables: manual pages, and
-// completions for bash, zsh and fish. And the tables of the docs, which resources/doc-tables puts
+// completions for bash, zsh and fish. And the tables of the docs, which .dev/doc-tables puts
 // in their places. Runs in the build; nobody installs it.
 
 #include "completions.h"
