@@ -1,11 +1,6 @@
 #pragma once
 
 // Included by every Qt target before anything else: the headers that most translation units need.
-// The driver contract is among them because its variants take longer to parse than all of Qt Core,
-// and every library above it includes it.
-#include "drivers/contract/driver.h"
-#include "drivers/contract/driver_type.h"
-
 #include <QByteArray>
 #include <QCborArray>
 #include <QCborMap>

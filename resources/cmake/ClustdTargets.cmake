@@ -22,7 +22,7 @@ if(CLUSTD_COVERAGE)
 endif()
 # ld.mold and ld.lld link these programs several times faster than ld.bfd. A g++ for another architecture does not find them.
 find_program(CLUSTD_MOLD mold)
-if(CLUSTD_MOLD AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT CMAKE_CROSSCOMPILING)
+if(CLUSTD_MOLD AND NOT CLUSTD_FUZZ AND NOT CMAKE_CROSSCOMPILING)
     target_link_options(clustd_warnings INTERFACE -fuse-ld=mold)
 endif()
 
@@ -64,6 +64,9 @@ function(clustd_moc target)
     target_sources(${target} PRIVATE ${folder}/all.cpp ${made})
 endfunction()
 
+# The precompiled header that clustd_qt_target() uses. A directory may choose a smaller one.
+set(CLUSTD_PCH_TARGET clustd_drivers_pch)
+
 # A target with Qt: moc, the precompiled header. WITHOUT_MOC: no class in it has signals or slots.
 function(clustd_qt_target target)
     target_link_libraries(${target} PRIVATE clustd_warnings clustd_qt_rules)
@@ -73,7 +76,7 @@ function(clustd_qt_target target)
     if(CLUSTD_PCH)
         # The header was compiled for a library, and a program's -fPIE would not fit: from 6.5 on, Qt no longer asks for -fPIC.
         target_compile_options(${target} PRIVATE $<$<VERSION_GREATER_EQUAL:${Qt6_VERSION},6.5>:-fPIC> ${clustd_pch_options} -Winvalid-pch)
-        target_precompile_headers(${target} REUSE_FROM clustd_pch)
+        target_precompile_headers(${target} REUSE_FROM ${CLUSTD_PCH_TARGET})
         target_include_directories(${target} PRIVATE ${CMAKE_SOURCE_DIR}/clustd-core) # The header includes some of ours.
     endif()
 endfunction()

@@ -16,6 +16,7 @@ foreach(target clustd_sim clustd_election_mutable clustd_policy_mutable)
     target_compile_options(${target} PRIVATE $<$<NOT:$<CONFIG:Debug>>:-O2>)
 endforeach()
 
+set(CLUSTD_PCH_TARGET clustd_util_pch)
 add_executable(clustd-sim main.cpp)
 clustd_qt_target(clustd-sim WITHOUT_MOC)
 target_link_libraries(clustd-sim PRIVATE clustd_sim Qt6::Core)
