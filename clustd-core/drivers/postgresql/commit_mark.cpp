@@ -14,7 +14,8 @@ std::optional<CommitMark> CommitMark::fromText(const QByteArray &text)
     const CommitMark mark{.clusterNumber = fields.value(0).toULongLong(&isNumber),
         .systemId = QString::fromLatin1(fields.value(1)),
         .acknowledgedLsn = fields.value(2).toULongLong(&isPosition),
-        .tenure = WriteHistory::fromText(QString::fromLatin1(fields.value(3))).lastEntry()};
+        .tenure = WriteHistory::fromText(QString::fromLatin1(fields.value(3))).lastEntry(),
+        .formerClusterNumber = fields.value(4).toULongLong()};
     const bool isComplete = mark.acknowledgedLsn == 0 || mark.tenure.masterTerm != Term{};
     return isNumber && isPosition && isComplete ? std::optional(mark) : std::nullopt;
 }
@@ -24,7 +25,9 @@ QByteArray CommitMark::toText() const
     WriteHistory history;
     history.add(tenure);
     return QByteArray::number(clusterNumber) + ' ' + systemId.toLatin1() + ' '
-        + QByteArray::number(acknowledgedLsn) + ' ' + history.toText().toLatin1() + '\n';
+        + QByteArray::number(acknowledgedLsn) + ' ' + history.toText().toLatin1()
+        + (formerClusterNumber == 0 ? QByteArray() : ' ' + QByteArray::number(formerClusterNumber))
+        + '\n';
 }
 
 DiscardVerdict judgeDiscard(
@@ -34,6 +37,8 @@ DiscardVerdict judgeDiscard(
     if (mark.systemId != data.localSystemId)
         return DiscardVerdict::NoCommitLost;
     if (mark.clusterNumber != 0 && mark.clusterNumber != clusterNumber)
+        return DiscardVerdict::OtherCluster;
+    if (mark.formerClusterNumber != 0 && mark.formerClusterNumber == clusterNumber)
         return DiscardVerdict::OtherCluster;
 
     // Only commits that are still in the local data count. A restored backup or an accepted loss

@@ -19,6 +19,8 @@ struct CommitMark
     /// lie beyond the end of the local WAL.
     quint64 acknowledgedLsn = 0;
     WriteHistory::Entry tenure = {}; ///< The tenure that wrote the record.
+    /// The number of the cluster that the database has left, while its new cluster has none yet.
+    quint64 formerClusterNumber = 0;
 
     /// Parses the result of toText(). Returns nothing if @p text is malformed.
     [[nodiscard]] static std::optional<CommitMark> fromText(const QByteArray &text);

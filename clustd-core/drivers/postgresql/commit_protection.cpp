@@ -55,14 +55,20 @@ void CommitProtection::setTopology(const Topology &topology)
 {
     m_topology = topology;
     // A cluster's number is settled during its first tenure.
-    if (m_trackedTenure && m_mark.clusterNumber == 0)
+    if (m_trackedTenure && !m_hasAdoptedClusterNumber)
         adoptClusterNumber();
 }
 
 void CommitProtection::adoptClusterNumber()
 {
-    if (m_topology.fencingToken == m_trackedTenure->masterTerm)
-        m_mark.clusterNumber = m_topology.clusterNumber;
+    if (m_topology.fencingToken != m_trackedTenure->masterTerm)
+        return;
+    m_hasAdoptedClusterNumber = m_topology.clusterNumber != 0;
+    if (m_mark.clusterNumber == m_topology.clusterNumber)
+        return;
+    m_mark.formerClusterNumber = m_hasAdoptedClusterNumber ? 0 : m_mark.clusterNumber;
+    m_mark.clusterNumber = m_topology.clusterNumber;
+    startWriteIfChanged();
 }
 
 void CommitProtection::trackAsPrimary(const QString &systemId, const WriteHistory::Entry &tenure,
@@ -85,7 +91,7 @@ void CommitProtection::startTracking(const QString &systemId, const WriteHistory
     m_trackedTenure = tenure;
     if (m_mark.systemId != systemId)
         m_mark = {.systemId = systemId};
-    m_mark.clusterNumber = 0;
+    m_hasAdoptedClusterNumber = false;
     adoptClusterNumber();
     reportHold({});
 }

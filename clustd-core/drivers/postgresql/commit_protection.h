@@ -79,6 +79,7 @@ private:
     CommitMark m_mark;
     /// The tenure whose commits advance the mark; empty while the mark must stay as it is.
     std::optional<WriteHistory::Entry> m_trackedTenure;
+    bool m_hasAdoptedClusterNumber = false; ///< The mark has the number of the tracked tenure.
     std::function<bool()> m_isCommittingAlone; ///< Set on the primary.
     std::optional<ChildSpec> m_psqlToMaster; ///< Set on a replica.
     quint64 m_receivedLsn = 0;

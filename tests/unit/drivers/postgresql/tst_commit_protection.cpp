@@ -256,6 +256,23 @@ private Q_SLOTS:
         QTRY_COMPARE(machine.stored().clusterNumber, 78U);
     }
 
+    void holdsDataOfANewClusterThatHadNoNumberYet()
+    {
+        const QTemporaryDir directory;
+        {
+            ProtectedMachine before(directory.path());
+            before.protection.trackAsReplica(u"42"_s, kMarkedTenure, {});
+            before.setClusterNumber(0);
+            before.becomePrimary(ProtectedMachine::psql(0));
+            QTRY_COMPARE(before.stored().formerClusterNumber, 77U);
+        }
+        ProtectedMachine machine(directory.path());
+        QVERIFY(!machine.mayRewindTo(800));
+        // The new cluster may repair its first master.
+        machine.setClusterNumber(78);
+        QVERIFY(machine.mayRewindTo(800));
+    }
+
     void aFailedWriteRaisesAnAlarmAndIsRetried()
     {
         const QTemporaryDir directory;
