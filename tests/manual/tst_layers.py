@@ -1,0 +1,59 @@
+#!/usr/bin/env python3
+"""Does every include of the product point downwards in the diagram of docs/ARCHITECTURE.md?"""
+
+import pathlib
+import re
+import tempfile
+import unittest
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+
+
+def documented_heights():
+    """Returns the row of each directory in the diagram, counted from the bottom."""
+    section = (TOP / "docs/ARCHITECTURE.md").read_text(encoding="utf-8").split("\n## Directories\n")[1]
+    rows = section.split("```")[1].splitlines()[1:]
+    return {name: height for height, row in enumerate(reversed(rows)) for name in row.split()}
+
+
+def layer_of(top, path):
+    parts = path.resolve().relative_to(top.resolve()).parts
+    return parts[1] if parts[0] == "clustd-core" else parts[0]
+
+
+def forbidden_includes(top):
+    heights = documented_heights()
+    found = []
+    for file in sorted([*top.glob("clustd-*/**/*.cpp"), *top.glob("clustd-*/**/*.h")]):
+        for name in re.findall(r'^\s*#\s*include\s*["<](.+?)[">]', file.read_text(encoding="utf-8"), re.M):
+            roots = (file.parent, top / "clustd-core", top / file.relative_to(top).parts[0], top / "clustd-daemon")
+            header = next((root / name for root in roots if (root / name).is_file()), None)
+            if not header:
+                continue
+            user, used = layer_of(top, file), layer_of(top, header)
+            if user != used and heights[used] >= heights[user]:
+                found.append(f"{file.relative_to(top)} includes {name}, but {used} is not below {user}")
+    return found
+
+
+class TestLayers(unittest.TestCase):
+    def test_the_diagram_names_every_directory(self):
+        directories = {path.name for path in (TOP / "clustd-core").iterdir() if path.is_dir()}
+        self.assertEqual(set(documented_heights()), directories | {"clustd-daemon", "clustd-monitor"})
+
+    def test_all_includes_point_downwards(self):
+        self.assertEqual(forbidden_includes(TOP), [])
+
+    def test_upward_and_sideways_includes_are_found(self):
+        files = {"util/a.h": '#include "node/b.h"', "node/b.h": '#include "../runner/c.h"', "runner/c.h": '#include "util/a.h"'}
+        with tempfile.TemporaryDirectory() as directory:
+            for name, text in files.items():
+                path = pathlib.Path(directory, "clustd-core", name)
+                path.parent.mkdir(parents=True)
+                path.write_text(text)
+            found = forbidden_includes(pathlib.Path(directory))
+        self.assertEqual([line.split()[0] for line in found], ["clustd-core/node/b.h", "clustd-core/util/a.h"])
+
+
+if __name__ == "__main__":
+    unittest.main()
