@@ -1,5 +1,5 @@
 // Do the state directories that d189b20a wrote during init, join and leave open whole?
-// CONTRIBUTING.md describes them. Their join key belongs to a cluster that no longer exists.
+// ../storage/README.md describes them. Their join key belongs to a cluster that no longer exists.
 
 #include "config/stored_machine_id.h"
 #include "runner/admissions.h"

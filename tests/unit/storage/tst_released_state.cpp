@@ -1,4 +1,4 @@
-// Does a state folder of every released format open whole? CONTRIBUTING.md names the commits.
+// Does a state folder of every released format open whole? README.md names the commits.
 
 #include "storage/journal.h"
 #include "storage/settings.h"
