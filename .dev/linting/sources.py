@@ -62,7 +62,7 @@ def read_sources() -> dict[str, Source]:
         path = os.path.relpath(entry["file"], ROOT)
         command, output = entry["command"].replace("-isystem ", "-isystem").split(" -o ")
         if not path.startswith("build/"):
-            sources.setdefault(path, Source(path, output.split(".dir/")[0], tuple(shlex.split(command)[1:])))
+            sources.setdefault(path, Source(path, output.split(".dir/")[0], tuple(flag for flag in shlex.split(command)[1:] if not flag.startswith("-O"))))
     return sources
 
 

@@ -162,8 +162,7 @@ QList<KeyRow> fillMissingSettingKeys(QList<KeyRow> rows)
 
 const QList<KeyRow> &keyTable()
 {
-    constexpr auto Live = KeyRow::Live;
-    constexpr auto AtStart = KeyRow::AtStart;
+    using enum KeyRow::TakesEffect;
     static const QList<KeyRow> rows = fillMissingSettingKeys({
         {u"`cluster.name`"_s, AtStart, u"`clustd`"_s,
             u"the name of the cluster. Machines with a different name are refused"_s,

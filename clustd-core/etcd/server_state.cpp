@@ -25,7 +25,8 @@ double usedQuotaFraction(const Fill &fill)
 
 } // namespace
 
-void lookAtServers(Servers &servers, std::function<void(const std::vector<ServerState> &)> done)
+void lookAtServers(
+    Servers &servers, const std::function<void(const std::vector<ServerState> &)> &done)
 {
     const auto metricsPoll = std::make_shared<MetricsPoll>();
     metricsPoll->pendingReplyCount = servers.count();

@@ -24,7 +24,8 @@ struct ServerState
 
 /// Fetches /metrics from all etcd servers. @p done is called once, asynchronously, with the results
 /// in the order of the servers. It is not called if @p servers is destroyed first.
-void lookAtServers(Servers &servers, std::function<void(const std::vector<ServerState> &)> done);
+void lookAtServers(
+    Servers &servers, const std::function<void(const std::vector<ServerState> &)> &done);
 
 /// The server that uses the largest fraction of its quota, or null if none reports its size.
 [[nodiscard]] const ServerState *fullestOf(const std::vector<ServerState> &servers);

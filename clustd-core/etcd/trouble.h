@@ -11,22 +11,21 @@ class QNetworkReply;
 namespace clustd::etcd {
 
 /// The gRPC status codes that etcd's JSON gateway passes on.
-enum GrpcStatusCode : int {
-    /// etcd also returns this code for a wrong user name or password, and for an authentication
-    /// token that a change to etcd's user accounts has invalidated.
-    kInvalidArgument = 3,
-    kPermissionDenied = 7,
-    kResourceExhausted = 8,
-    /// In reply to a login, this means that authentication is not enabled.
-    kFailedPrecondition = 9,
-    kUnavailable = 14,
-    kUnauthenticated = 16
-};
+
+/// etcd also returns this code for a wrong user name or password, and for an authentication
+/// token that a change to etcd's user accounts has invalidated.
+inline constexpr int kInvalidArgument = 3;
+inline constexpr int kPermissionDenied = 7;
+inline constexpr int kResourceExhausted = 8;
+/// In reply to a login, this means that authentication is not enabled.
+inline constexpr int kFailedPrecondition = 9;
+inline constexpr int kUnavailable = 14;
+inline constexpr int kUnauthenticated = 16;
 
 /// The reason why a request to an etcd server failed.
 struct Trouble
 {
-    int code = 0; ///< A gRPC status code (see GrpcStatusCode), or 0 if the server gave none.
+    int code = 0; ///< A gRPC status code, or 0 if the server gave none.
     QString what;
     QString remedy; ///< What the operator of etcd can do. Empty if no remedy is known.
 };

@@ -227,7 +227,7 @@ void JoinCoordinator::hear(const QCborMap &detail)
         m_forwardedAdmissions.clear();
         m_nextAdmissionPurgeAt = m_self.clock.now() + std::chrono::minutes(1);
     }
-    for (const QCborValue &value : lines) {
+    for (const auto value : lines) {
         const QString line = value.toString();
         if (line.size() > kAdmissionLengthMax || m_admissions.contains(line)
             || m_forwardedAdmissions.contains(line)

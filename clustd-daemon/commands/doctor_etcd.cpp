@@ -39,7 +39,7 @@ QList<Finding> checkEtcdNoSpaceAlarm(etcd::Servers &server)
     const Result<QJsonObject> answer
         = sendEtcdRequestAndWait(server, u"/v3/maintenance/alarm"_s, {{u"action"_s, u"GET"_s}});
     const QJsonArray alarms = answer ? (*answer)[u"alarms"].toArray() : QJsonArray();
-    for (const QJsonValue &alarm : alarms) {
+    for (const QJsonValue alarm : alarms) {
         if (alarm[u"alarm"].toString() == u"NOSPACE")
             return {{kEtcdFindingSubject, Health::Fault,
                 server.nameOf(0) + u": etcd was full and refuses to write"_s,

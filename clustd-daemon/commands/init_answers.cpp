@@ -88,7 +88,7 @@ Result<QString> determineLocalAddress(const NewCluster &cluster, Questions &ques
 {
     const QStringList local = localAddressesReachableByPeers(cluster.address);
     if (!cluster.others.isEmpty()) {
-        const Result<QString> found = addressTowards(cluster.others.first().uri);
+        Result<QString> found = addressTowards(cluster.others.first().uri);
         if (!found || *found != cluster.address.section(u'/', 0, 0))
             return found;
     }

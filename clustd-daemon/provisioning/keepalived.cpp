@@ -68,7 +68,7 @@ QString addressOfKeepalived(const config::Config &config, const QString &directo
     static const QRegularExpression separators(u"[\\s/{}=]+"_s);
     const QStringList words = keepalivedConfigText(directory).split(separators);
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
-        const QString host = one.address.section(u'/', 0, 0);
+        QString host = one.address.section(u'/', 0, 0);
         if (words.contains(host, Qt::CaseInsensitive))
             return host;
     }

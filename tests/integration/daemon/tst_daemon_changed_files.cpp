@@ -7,6 +7,8 @@
 #include <QFile>
 #include <QJsonArray>
 
+#include <csignal>
+
 using namespace clustd::test;
 using namespace Qt::Literals::StringLiterals;
 
