@@ -25,7 +25,7 @@ namespace {
 /// Docker needs it for plugins, credentials and `~` in Compose files.
 QString homeDirectory()
 {
-    if (const QString home = qEnvironmentVariable("HOME"); !home.isEmpty())
+    if (QString home = qEnvironmentVariable("HOME"); !home.isEmpty())
         return home;
     const passwd *user = ::getpwuid(::getuid());
     return user ? QFile::decodeName(user->pw_dir) : u"/"_s;

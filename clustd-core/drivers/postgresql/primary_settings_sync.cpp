@@ -123,7 +123,7 @@ void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByt
             return;
         }
         qCInfo(lcDrivers).noquote() << u"%1: ALTER SYSTEM on %2 has changed %3 -> here too"_s.arg(
-            m_driverName, master, changes.keys().join(u", "_s));
+            m_driverName, master, QStringList(changes.keyBegin(), changes.keyEnd()).join(u", "_s));
         m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     }
     m_lastReadPrimarySettings.writeOrWarn(head + file);

@@ -109,7 +109,8 @@ void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
         if (!isLocalPrimary && slot.isPhysical)
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
-    for (const QString &missingSlot : m_primarySlotNames - names) {
+    const QSet<QString> missingSlots = m_primarySlotNames - names;
+    for (const QString &missingSlot : missingSlots) {
         // Report a missing slot as lost only if the master has changed. Otherwise, somebody has
         // dropped the slot on purpose.
         if (master != m_masterAtLastPoll)

@@ -35,7 +35,7 @@ template <typename Header, typename Segment> QString elfDynamicLoaderPath(const 
     std::memcpy(&header, bytes.constData(), sizeof header);
     for (unsigned i = 0; i < header.e_phnum; ++i) {
         Segment segment{};
-        const auto at = qsizetype(header.e_phoff + i * sizeof segment);
+        const auto at = qsizetype(header.e_phoff) + qsizetype(i) * qsizetype(sizeof segment);
         if (at < 0 || at + qsizetype(sizeof segment) > bytes.size())
             return {};
         std::memcpy(&segment, bytes.constData() + at, sizeof segment);
