@@ -279,8 +279,8 @@ QList<AlarmText> machineAlarms()
             u"settings under `notify` or its network access, and run the test again."_s},
         {u"certificate-expires"_s,
             u"A certificate named in the configuration, or the certificate of an etcd server, "
-            u"expires within two weeks. For a certificate that is valid for less than three "
-            u"days, the alarm is raised in the last quarter of its lifetime."_s,
+            u"expires within two weeks. For a certificate that is valid for less than eight "
+            u"weeks, the alarm is raised in the last quarter of its lifetime."_s,
             u"Renew the certificate and replace its file, keeping the same path. clustd loads "
             u"the new file automatically. Renew etcd's certificate on the etcd server."_s},
         {u"guard-unresponsive"_s,

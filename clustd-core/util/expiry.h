@@ -6,10 +6,8 @@
 /// Decides when to warn users that a certificate or a similar credential expires. Thread: any.
 namespace clustd {
 
-/// Whether a credential has expired or expires soon. "Soon" means:
-/// - normally, within two weeks;
-/// - for a lifetime under three days, within a quarter of that lifetime, because such a credential
-///   is assumed to be renewed automatically.
+/// Whether a credential has expired or expires soon. "Soon" means within two weeks or within a
+/// quarter of its lifetime, whichever is shorter.
 /// @param begin, end the period in which the credential is valid
 [[nodiscard]] bool endsSoon(const QDateTime &begin, const QDateTime &end, const QDateTime &now);
 

@@ -3,3 +3,4 @@ clustd_test(NAME tst_release_startup_memory LABEL unit SOURCES tst_release_start
 clustd_test(NAME tst_trusted_path LABEL unit SOURCES tst_trusted_path.cpp LIBS clustd_util)
 clustd_test(NAME tst_escaped_text LABEL unit SOURCES tst_escaped_text.cpp LIBS clustd_util)
 clustd_test(NAME tst_words LABEL unit SOURCES tst_words.cpp LIBS clustd_util)
+clustd_test(NAME tst_expiry LABEL unit SOURCES tst_expiry.cpp LIBS clustd_util)
