@@ -92,6 +92,17 @@ QString Redaction::apply(QString text) const
 {
     for (const QString &secret : m_secrets)
         text.replace(secret, kHidden);
+    // The log and the journal cut long texts, possibly in the middle of a secret.
+    static const QRegularExpression cutMark(u" ?(?:…|\\.\\.\\.|\\[cut)"_s);
+    for (qsizetype cut = text.indexOf(cutMark); cut >= 0; cut = text.indexOf(cutMark, cut + 1)) {
+        for (const QString &secret : m_secrets) {
+            qsizetype size = std::min(cut, secret.size());
+            while (size >= kShortest && !secret.startsWith(QStringView(text).mid(cut - size, size)))
+                --size;
+            if (size >= kShortest)
+                text.replace(cut - size, size, QString(size, u'*'));
+        }
+    }
     for (const QRegularExpression &telltale : telltales())
         text.replace(telltale, u"\\1***"_s);
     return text;

@@ -9,9 +9,9 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// What a server said beside its status, where that is a line for people.
-QString excerpt(const QByteArray &body)
+QString excerpt(const QString &body)
 {
-    const QString line = QString::fromUtf8(body.trimmed()).section(u'\n', 0, 0);
+    const QString line = body.trimmed().section(u'\n', 0, 0);
     return line.isEmpty() || line.startsWith(u'<') ? QString() : quoted(line);
 }
 
@@ -22,7 +22,7 @@ WebReply judge(
         = secret.hide(answer.status == 0 ? u"no answer from %1: %2"_s.arg(server, answer.text())
                                          : server + u' ' + answer.text());
     const bool isExpected = web.request.isExpected(answer.status);
-    return {answer, text, secret.hide(excerpt(answer.body)), isExpected,
+    return {answer, text, excerpt(secret.hide(QString::fromUtf8(answer.body))), isExpected,
         !isExpected && (answer.isPassing() || isStatusAmong(answer.status, web.retryOn))};
 }
 

@@ -252,7 +252,8 @@ private Q_SLOTS:
 
     void nobodySeesTheSecret()
     {
-        const QByteArray secret = "s3cr3t+/=";
+        // It is longer than the part of a reply that clustd quotes.
+        const QByteArray secret = QByteArray("s3cr3t+/").repeated(12) + '=';
         const QString file = secretFile(secret + '\n');
         QCOMPARE(m_hand->make(yaml(
                      "headers: {Authorization: 'Bearer {secret}'}, secret_file: " + file.toUtf8())),
