@@ -51,4 +51,10 @@ void lockUsedMemory()
         mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT);
 }
 
+void forbidRealtimePriority()
+{
+    const rlimit none{0, 0};
+    ::setrlimit(RLIMIT_RTPRIO, &none);
+}
+
 } // namespace clustd

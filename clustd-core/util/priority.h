@@ -18,4 +18,8 @@ void raiseSessionPriority();
 /// nothing if RLIMIT_MEMLOCK applies, because later allocations could then fail.
 void lockUsedMemory();
 
+/// Keeps this process and its children from taking real-time priority, with which they could starve
+/// the guard. It is safe to call after fork().
+void forbidRealtimePriority();
+
 } // namespace clustd

@@ -56,6 +56,7 @@ void become(const drivers::Account &account, bool bindsLowPorts)
     raiseThreadPriority();
     const rlimit unlimited{RLIM_INFINITY, RLIM_INFINITY};
     ::setrlimit(RLIMIT_MEMLOCK, &unlimited);
+    forbidRealtimePriority();
     if (rights.account) {
         become(*rights.account, rights.bindsLowPorts);
         ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0);

@@ -1,5 +1,6 @@
 #include "drivers/processes/account.h"
 
+#include "util/priority.h"
 #include "util/words.h"
 
 #include <algorithm>
@@ -95,6 +96,8 @@ bool takeGroups(const Account &account)
 
 bool takeUser(const Account &account)
 {
+    if (account.uid != 0)
+        forbidRealtimePriority();
     return ::syscall(kSetGroup, account.gid, account.gid, account.gid) == 0
         && ::syscall(kSetUser, account.uid, account.uid, account.uid) == 0;
 }

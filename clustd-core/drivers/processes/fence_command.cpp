@@ -23,6 +23,8 @@ bool addFenceCommand(guard::FencePlan &plan, const DriverConfig &driver, const C
     const Activation &activation, bool isRequired)
 {
     std::vector<std::string> argv;
+    if (account && account->uid != 0)
+        argv = {"/usr/bin/prlimit", "--rtprio=0"};
     if (account) {
         QStringList groups;
         for (const gid_t group : account->groups)

@@ -51,8 +51,8 @@ bool addWebhookFence(guard::FencePlan &plan, const DriverConfig &driver, const W
     std::vector<std::string> env;
     if (isHelperUserToBeHad()) {
         const std::string user = std::to_string(kHelperUser);
-        env.push_back("CLUSTD_HELPER=/usr/bin/setpriv --reuid=" + user + " --regid=" + user
-            + " --clear-groups --no-new-privs");
+        env.push_back("CLUSTD_HELPER=/usr/bin/prlimit --rtprio=0 /usr/bin/setpriv --reuid=" + user
+            + " --regid=" + user + " --clear-groups --no-new-privs");
     }
     const std::string name = driver.name.toStdString();
     return plan.run({.name = name,

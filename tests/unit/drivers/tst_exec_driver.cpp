@@ -16,6 +16,7 @@
 #include <array>
 #include <csignal>
 
+#include <sys/resource.h>
 #include <unistd.h>
 
 namespace clustd::drivers {
@@ -486,13 +487,29 @@ private Q_SLOTS:
             if (step.kind != guard::FencePlan::StepKind::Run)
                 continue;
             QCOMPARE(plan->words(step, words) > 6, true);
-            QCOMPARE(QByteArray(words[1]), QByteArray("/usr/bin/setpriv"));
-            QCOMPARE(QByteArray(words[2]), QByteArray("--reuid=65534"));
+            QCOMPARE(QByteArray(words[2]), QByteArray("--rtprio=0"));
+            QCOMPARE(QByteArray(words[3]), QByteArray("/usr/bin/setpriv"));
+            QCOMPARE(QByteArray(words[4]), QByteArray("--reuid=65534"));
             isFound = true;
         }
         QVERIFY(isFound);
         QVERIFY(f.stops());
         QCOMPARE(f.printed.last(), u"a: nobody games /nonexistent"_s);
+    }
+
+    void onlyRootCommandsMayTakeRealtimePriority()
+    {
+        const rlimit asInTheUnit{20, 20};
+        if (::geteuid() != 0 || ::setrlimit(RLIMIT_RTPRIO, &asInTheUnit) != 0)
+            QSKIP("needs root with CAP_SYS_RESOURCE");
+        ExecFixture f;
+        const QString command = u"ulimit -Hr; exec sleep 1000"_s;
+        f.addRun(u"a"_s, command);
+        f.addRun(u"b"_s, command).exec.account = findAccount(u"nobody"_s, {}).value();
+        QVERIFY(QFile(f.folder.path()).setPermissions(QFile::Permissions(0x7777)));
+        QVERIFY(f.starts());
+        QTRY_VERIFY(f.printed.contains(u"a: 20"_s) && f.printed.contains(u"b: 0"_s));
+        QVERIFY(f.stops());
     }
 
     void cleanUpEndsWhatAFormerIncarnationLeft()
