@@ -66,9 +66,10 @@ Query<PrimaryHealth> primaryHealth()
         = u"SELECT CASE WHEN current_setting('archive_mode') <> 'off' AND "
           u"coalesce(last_archived_time, '-infinity') < now() - interval '1min' AND EXISTS (SELECT "
           u"FROM pg_ls_archive_statusdir() WHERE name LIKE '%.ready') THEN "
-          u"translate(coalesce(nullif(current_setting('archive_library', true), ''), "
-          u"nullif(current_setting('archive_command'), ''), 'archive_command is empty'), chr(10), "
-          u"' ') END FROM pg_stat_archiver; SELECT coalesce(sum(checksum_failures), 0) FROM "
+          u"CASE WHEN current_setting('archive_library', true) <> '' THEN 'archive_library fails' "
+          u"WHEN current_setting('archive_command') = '' THEN 'archive_command is empty' ELSE "
+          u"'archive_command fails' END END "
+          u"FROM pg_stat_archiver; SELECT coalesce(sum(checksum_failures), 0) FROM "
           u"pg_stat_database; SELECT CASE WHEN setdatabase = 0 THEN 'all roles' ELSE 'database ' "
           u"|| (SELECT datname FROM pg_database d WHERE d.oid = setdatabase) END FROM "
           u"pg_db_role_setting, unnest(setconfig) c WHERE setrole = 0 AND c ~* "
@@ -77,7 +78,7 @@ Query<PrimaryHealth> primaryHealth()
           u"'^(off|local|remote_write|false|no|0)$' ORDER BY seqno DESC LIMIT 1;"_s;
     const auto parse = [](const QStringList &rows) {
         PrimaryHealth result;
-        result.failingArchiveCommand = rows.value(0);
+        result.archivingProblem = rows.value(0);
         RowReader failures(rows.value(1));
         result.checksumFailures = failures.readInteger();
         result.scopesWithWeakSyncCommit = rows.mid(2);

@@ -25,8 +25,8 @@ struct PendingRestartInfo
 
 struct PrimaryHealth
 {
-    /// The archive_command or archive_library that is failing; empty if archiving works or is off.
-    QString failingArchiveCommand;
+    /// Empty if archiving works or is off. It never quotes the command, which may hold a password.
+    QString archivingProblem;
     qint64 checksumFailures = 0;
     /// Lists where synchronous_commit is set to a level weaker than `on`: "database NAME" for ALTER
     /// DATABASE, and "all roles" for ALTER ROLE ALL. A value for a single role or session is not

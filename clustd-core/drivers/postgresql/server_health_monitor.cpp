@@ -136,7 +136,7 @@ void ServerHealthMonitor::poll()
         queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
             if (!health || !m_pollTimer.isActive())
                 return;
-            checkArchiving(health->failingArchiveCommand);
+            checkArchiving(health->archivingProblem);
             reportAlarm(u"data-damaged"_s,
                 health->checksumFailures == 0
                     ? QString()
@@ -284,10 +284,9 @@ void ServerHealthMonitor::checkArchiving(const QString &failing)
         m_archivingLastWorkedAt = now;
     reportAlarm(u"archive-fails"_s,
         now - m_archivingLastWorkedAt >= kArchiveAlarmDelay
-            ? u"no WAL could be archived for 10 min, and all of it is kept until then. See the "
-              u"server's log; 'clustd doctor' names folders that clustd's unit does not let it "
-              u"write to: "_s
-                + failing
+            ? u"%1, so no WAL has been archived for 10 min, and the WAL keeps growing. See the "
+              u"server's log; 'clustd doctor' names the directories that it may not write to"_s.arg(
+                  failing)
             : QString());
 }
 

@@ -101,8 +101,8 @@ QString shown(const queries::PendingRestartInfo &row)
 
 QString shown(const queries::PrimaryHealth &row)
 {
-    return joined(row.failingArchiveCommand, row.checksumFailures,
-        shown(row.scopesWithWeakSyncCommit), row.configFileWeakeningSyncCommit);
+    return joined(row.archivingProblem, row.checksumFailures, shown(row.scopesWithWeakSyncCommit),
+        row.configFileWeakeningSyncCommit);
 }
 
 QString shown(const queries::FailoverRelevantSettings &row)
