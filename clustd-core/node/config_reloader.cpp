@@ -30,8 +30,13 @@ ConfigReloader::ConfigReloader(const OwnMachine &self, const DriverRollout &roll
     , m_applyConfig(std::move(apply))
 {
     connect(&services, &mastership::Services::said, this, [this](const drivers::News &report) {
-        if (const auto *preflight = drivers::newsOf<drivers::FreshExamined>(report))
+        const auto *preflight = drivers::newsOf<drivers::FreshExamined>(report);
+        if (preflight == nullptr)
+            return;
+        if (std::exchange(m_preflight, Preflight::Idle) == Preflight::Running)
             handlePreflightResult(preflight->missingPrerequisites);
+        else if (m_configAwaitingPreflight)
+            startPreflight();
     });
 }
 
@@ -47,8 +52,10 @@ void ConfigReloader::reload(bool isDryRun, ReloadResultHandler onFinished)
 
 void ConfigReloader::look()
 {
-    if (m_self.clock.now() >= m_preflightDeadline)
-        handlePreflightResult({});
+    if (!m_configAwaitingPreflight || m_self.clock.now() < m_preflightDeadline)
+        return;
+    m_preflight = Preflight::TimedOut;
+    handlePreflightResult({});
 }
 
 void ConfigReloader::readConfig()
@@ -65,8 +72,17 @@ void ConfigReloader::handleConfigRead(const Result<FreshConfig> &newConfig)
         || newConfig->config.drivers == m_self.config.drivers)
         return finishReload(acceptConfig(*newConfig));
     m_configAwaitingPreflight = *newConfig;
+    startPreflight();
+}
+
+/// A result does not say which request it answers, so a check that has timed out must end first.
+void ConfigReloader::startPreflight()
+{
     m_preflightDeadline = m_self.clock.now() + kPreflightTimeout;
-    m_services.examineFresh(newConfig->config.drivers);
+    if (m_preflight == Preflight::TimedOut)
+        return;
+    m_preflight = Preflight::Running;
+    m_services.examineFresh(m_configAwaitingPreflight->config.drivers);
 }
 
 /// Continues a reload after the preflight check of the new drivers.

@@ -49,10 +49,12 @@ public:
 private:
     void readConfig();
     void handleConfigRead(const Result<FreshConfig> &newConfig);
+    void startPreflight();
     void handlePreflightResult(const QString &problems);
     [[nodiscard]] QStringList acceptConfig(const FreshConfig &newConfig);
     void finishReload(const Result<QStringList> &result);
 
+    enum class Preflight { Idle, Running, TimedOut };
     struct PendingReload
     {
         bool isDryRun = false;
@@ -71,6 +73,7 @@ private:
     /// The reloaded configuration whose drivers are undergoing the preflight check. Empty if no
     /// check is running.
     std::optional<FreshConfig> m_configAwaitingPreflight;
+    Preflight m_preflight = Preflight::Idle;
     Instant m_preflightDeadline{};
     QStringList m_changedKeys;
 };
