@@ -111,7 +111,11 @@ bool moveStateFiles(const QDir &from, const QDir &to)
     }
     const Descriptor directory(
         ::open(QFile::encodeName(to.path()).constData(), O_RDONLY | O_CLOEXEC));
-    ::syncfs(directory.get());
+    if (::syncfs(directory.get()) != 0) {
+        if (hasVote)
+            QFile::remove(to.filePath(kVoteFileName));
+        return false;
+    }
     // Remove the files that mark the old directory as a state directory, so that no later run can
     // use the outdated vote. The election assumes that a stored vote never rolls back (A2).
     QFile::remove(from.filePath(QLatin1StringView(config::kKeptName)));
