@@ -69,8 +69,7 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
     }
     // Refuse the file only if it introduces a conflict with another running instance. A conflict
     // that already exists must not block other changes.
-    if (const auto conflict = harmfulConflict(loaded, Against::Running);
-        conflict && !harmfulConflict(latest, Against::Running)) {
+    if (const auto conflict = harmfulConflict(loaded, Against::Running, &latest)) {
         answer.faults = conflict->text(loaded.file);
         loaded.config.reset();
         return reading;

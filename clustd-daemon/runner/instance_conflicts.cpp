@@ -77,7 +77,8 @@ QList<yaml::Finding> conflictsWithOtherInstances(const config::Loaded &loaded)
     return findings.warnings;
 }
 
-std::optional<yaml::Finding> harmfulConflict(const config::Loaded &loaded, Against against)
+std::optional<yaml::Finding> harmfulConflict(
+    const config::Loaded &loaded, Against against, const config::Loaded *previous)
 {
     const QString own = loaded.asFarAsRead.file;
     if (against != Against::Running && !isInstanceConfigFile(loaded))
@@ -85,8 +86,13 @@ std::optional<yaml::Finding> harmfulConflict(const config::Loaded &loaded, Again
     for (const config::Config &other : otherInstanceConfigs(own)) {
         const QList<config::ResourceConflict> claimed
             = config::findResourceConflicts(loaded, other);
-        const auto harmful = std::find_if(claimed.begin(), claimed.end(),
-            [](const config::ResourceConflict &one) { return one.shouldPreventStart; });
+        const auto known = previous ? config::findResourceConflicts(*previous, other)
+                                    : QList<config::ResourceConflict>();
+        const auto harmful = std::ranges::find_if(claimed, [&known](const auto &one) {
+            return one.shouldPreventStart && std::ranges::none_of(known, [&one](const auto &old) {
+                return old.warning.what == one.warning.what;
+            });
+        });
         const bool isSelected = against == Against::All
             || (against == Against::Earlier && other.file < own)
             || (against == Against::Running && ControlSocket::find(other));

@@ -21,7 +21,8 @@ enum class Against {
 };
 /// Returns the first harmful conflict with the instances that @p against selects. A conflict is
 /// harmful if the two instances would undo each other's work, and so must not both run.
+/// @param previous a configuration whose conflicts are ignored
 [[nodiscard]] std::optional<yaml::Finding> harmfulConflict(
-    const config::Loaded &loaded, Against against);
+    const config::Loaded &loaded, Against against, const config::Loaded *previous = nullptr);
 
 } // namespace clustd::daemon
