@@ -315,6 +315,12 @@ void AssignmentDriver::handleAssignmentUnconfirmed(const Outcome &outcome)
             + (outcome.output.isEmpty() ? QString() : u": "_s + outcome.output)
             + u" -> will try again"_s);
     }
+    // Some providers block a machine after a few failed logins.
+    if (m_assignmentFailureReason == AssignmentFailureReason::AssignmentCheckImpossible
+        && m_isAssignmentConfirmed) {
+        m_backOffDelay = assignmentCheckSettings().lookEvery;
+        m_isAlarmRaised = true;
+    }
     if (m_isAlarmRaised || m_consecutiveFailureCount >= kFailureCountAlarmThreshold
         || (!m_isAssignmentConfirmed && now - m_assignmentUnconfirmedSince >= moveTimeout))
         setAssignmentUnconfirmedAlarm(true);
@@ -338,9 +344,11 @@ void AssignmentDriver::setAssignmentUnconfirmedAlarm(bool isRaised)
         : u"the provider has not confirmed that the address is assigned to this machine, so "
           u"clients may not reach the service"_s;
     Q_EMIT alarmed(u"assignment-unconfirmed"_s,
-        isRaised ? u"%1 (%2). clustd keeps trying. Check the provider's status, its request limit "
-                   u"and the token"_s.arg(state, m_lastFailure.why)
-                 : QString());
+        isRaised
+            ? u"%1 (%2). clustd keeps trying. The log of this machine has the provider's reply. "
+              u"Also check the provider's status, its request limit and the token"_s.arg(
+                  state, m_lastFailure.why)
+            : QString());
 }
 
 } // namespace clustd::drivers

@@ -172,6 +172,16 @@ private Q_SLOTS:
         QCOMPARE(m_api.assignments, 1);
     }
 
+    void aRefusedLoginRaisesTheAlarmWithoutMoreAttempts()
+    {
+        QCOMPARE(make("move_timeout: 2s, look_every: 15m"), QString());
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        m_api.readStatus = 401;
+        const qsizetype before = m_server->requests.size();
+        QTRY_VERIFY(m_alarm.contains(u"cannot verify"));
+        QCOMPARE(m_server->requests.size(), before + 1);
+    }
+
     void aRefusalFailsTheStartAndIsNotRepeatedAtOnce()
     {
         QCOMPARE(make("move_timeout: 1m"), QString());
