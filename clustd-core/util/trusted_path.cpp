@@ -302,9 +302,7 @@ std::string PathFault::remedy() const
         return {};
     case Kind::Owner:
         if (isOnTheWay)
-            return "run this as " + userText(owner)
-                + ", keep it in a directory owned by root, or, if "
-                + "nobody else needs that one, chown " + own + ' ' + path;
+            return "run this as " + userText(owner) + ", or keep it in a directory owned by root";
         return "run this as " + userText(owner) + ", or, after reviewing it, chown -h " + own + ' '
             + path;
     case Kind::Writable:

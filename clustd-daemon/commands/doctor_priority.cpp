@@ -55,8 +55,9 @@ Finding examinePriorities(pid_t guard)
     }
     return {u"priority"_s, isProtected ? Health::Ok : Health::Warning, parts.join(u"; "_s),
         isProtected ? QString()
-                    : u"a busy or swapping host may cause a failover. Set LimitNICE=-20 and "
-                      u"LimitMEMLOCK=infinity in the unit"_s};
+                    : u"a busy or swapping host may cause a failover. The packaged unit sets "
+                      u"LimitNICE=-20 and LimitMEMLOCK=infinity; if clustd runs under it, the "
+                      u"container or its host must allow these limits"_s};
 }
 
 } // namespace clustd::daemon
