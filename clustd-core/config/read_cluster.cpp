@@ -253,7 +253,7 @@ void readServer(const Section &top, LoadOptions options, Config &config, Reading
         top, u"server"_s, {u"bind_address"_s, u"bind_port"_s, u"remote_address"_s}, reading);
     config.server.bindAddress = u"0.0.0.0"_s;
     if (const auto text = server.text(u"bind_address"_s)) {
-        const QHostAddress address(*text == u"localhost" ? u"127.0.0.1"_s : *text);
+        const QHostAddress address(text->toLower() == u"localhost" ? u"127.0.0.1"_s : *text);
         if (address.isNull())
             server.fault(u"bind_address"_s, quoted(*text) + u" is not an IP address"_s,
                 u"use 0.0.0.0 or '::' for every address of this machine, or one of them"_s);
@@ -291,7 +291,7 @@ void readCluster(const Section &top, const Host &host, Config &config, Reading &
                       {u"naive"_s, ElectionMode::Naive}})
               .value_or(ElectionMode::Quorum);
     const YamlNode *failback = cluster.find(u"failback"_s);
-    if (failback != nullptr && failback->text != u"never" && !meansNone(failback->text))
+    if (failback != nullptr && failback->text.toLower() != u"never" && !meansNone(failback->text))
         config.cluster.failback = cluster.duration(u"failback"_s, {1s, 1s});
     // The service goes on while etcd elects another leader, which takes it one to two seconds.
     const Duration usual = config.cluster.election == ElectionMode::Etcd ? 10s : 2s;

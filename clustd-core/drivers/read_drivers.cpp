@@ -117,7 +117,7 @@ const DriverType *readType(const Section &section, DriverTypes types)
         return nullptr;
     }
     const auto found = std::find_if(types.begin(), types.end(),
-        [&word](const DriverType *type) { return type->name() == *word; });
+        [&](const DriverType *type) { return section.isKeyword(key, type->name()); });
     if (found != types.end())
         return *found;
     const QString meant = nearestWord(*word, known);
@@ -146,26 +146,34 @@ void takeAdvice(const Section &section, const yaml::LineMap &lines, DriverConfig
         driver.suspends = advice.suspends;
 }
 
-/// The same for all ways to write one value: the order of keys, quotation marks, units of time.
-QString plainText(const YamlNode &node)
+/// The same for all ways to write one value: the order of keys, quotation marks, units of time,
+/// the letter case of keywords.
+QString plainText(const YamlNode &node, const QString &path, const Reading &reading)
 {
     if (node.kind == YamlNode::Kind::Scalar) {
         const Result<Duration> span = parseDuration(node.text);
-        return span ? durationText(*span) : node.text;
+        return span ? durationText(*span) : reading.keywords.value(path, node.text);
     }
     QStringList parts;
-    for (const YamlNode &child : node.children)
-        parts += child.key + u'=' + plainText(child);
+    for (const YamlNode &child : node.children) {
+        const QString step
+            = node.kind == YamlNode::Kind::Map ? u'.' + child.key : u"[%1]"_s.arg(parts.size());
+        parts += child.key + u'=' + plainText(child, path + step, reading);
+    }
     if (node.kind == YamlNode::Kind::Map)
         parts.sort();
     return u'(' + parts.join(u'\n') + u')';
 }
 
-std::map<QString, QString> writtenKeys(const YamlNode &entry, RunOn runOn)
+std::map<QString, QString> writtenKeys(
+    const YamlNode &entry, const QString &path, const Reading &reading, RunOn runOn)
 {
     std::map<QString, QString> keys;
-    for (const YamlNode &value : entry.children)
-        keys[value.key] = QString::number(qChecksum(plainText(value).toUtf8()), 16);
+    for (const YamlNode &value : entry.children) {
+        const QString text = plainText(value, path + u'.' + value.key, reading);
+        keys[value.key]
+            = QString::number(qChecksum((meansNone(text) ? text.toLower() : text).toUtf8()), 16);
+    }
     keys.erase(u"name"_s);
     keys.erase(u"type"_s);
     keys[u"run_on"_s] = toText(runOn); // By this the others know what runs here.
@@ -195,7 +203,7 @@ std::optional<DriverConfig> readDriver(
     if (driver.type->isPromotable(driver.own))
         driver.runOn = RunOn::Promotable;
     takeAdvice(section, reading.lines, driver);
-    driver.written = writtenKeys(element, driver.runOn);
+    driver.written = writtenKeys(element, path, reading, driver.runOn);
     return driver;
 }
 

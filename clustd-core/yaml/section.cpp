@@ -149,6 +149,15 @@ bool Section::isInDoubt(const QString &key) const
     return m_reading.findings.isInDoubt(path(key));
 }
 
+bool Section::isKeyword(const QString &key, const QString &keyword) const
+{
+    const YamlNode *node = find(key);
+    if (node == nullptr || node->text.compare(keyword, Qt::CaseInsensitive) != 0)
+        return false;
+    m_reading.keywords[path(key)] = keyword;
+    return true;
+}
+
 void Section::refuseChoice(const QString &key, const QString &word, const QStringList &words) const
 {
     const QString meant = nearestWord(word, words);

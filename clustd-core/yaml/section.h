@@ -37,6 +37,8 @@ struct Reading
 {
     Findings findings;
     LineMap lines; ///< Key path -> line, of every key that is present
+    /// The usual spelling of each keyword that was read, by the path of its key.
+    QHash<QString, QString> keywords;
     QString directory; ///< Absolute; relative paths of the file start here
     /// Keys that people write elsewhere than they belong -> their section; empty: the top level.
     QHash<QString, QString> homes;
@@ -91,6 +93,9 @@ public:
     /// A list; a value that is none is a fault.
     [[nodiscard]] std::vector<YamlNode> list(const QString &key) const;
 
+    /// Returns whether the value is @p keyword in any letter case, and records that spelling.
+    bool isKeyword(const QString &key, const QString &keyword) const;
+
     template <typename T>
     [[nodiscard]] std::optional<T> choice(
         const QString &key, std::initializer_list<std::pair<QString, T>> choices) const
@@ -100,7 +105,7 @@ public:
             return std::nullopt;
         QStringList words;
         for (const auto &[known, value] : choices) {
-            if (word->compare(known, Qt::CaseInsensitive) == 0)
+            if (isKeyword(key, known))
                 return value;
             words += known;
         }

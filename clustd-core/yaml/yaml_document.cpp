@@ -80,6 +80,9 @@ public:
         if (m_blockIndent && (indent > *m_blockIndent || text.trimmed().isEmpty()))
             return std::nullopt;
         m_blockIndent = blockStart.match(text).hasMatch() ? std::optional(indent) : std::nullopt;
+        static const QRegularExpression tab(u"^ *\\t\\s*[^\\s#]"_s);
+        if (m_firstLineWithTab == 0 && tab.match(text).hasMatch())
+            m_firstLineWithTab = line;
         if (space.match(text).hasMatch())
             return {
                 {line, u"the line has a non-breaking space, as text from a web page often does"_s,
@@ -90,7 +93,11 @@ public:
         return std::nullopt;
     }
 
+    /// Returns the first line that is indented with a tab, or 0. That is valid inside brackets.
+    [[nodiscard]] int firstLineWithTab() const { return m_firstLineWithTab; }
+
 private:
+    int m_firstLineWithTab = 0;
     std::optional<qsizetype> m_blockIndent; ///< Indentation of the line that began a block scalar.
 };
 
@@ -213,7 +220,12 @@ YamlDocument parseYaml(const QByteArray &bytes)
             document.root = Converter(document).convert(YAML::Load(text), 0);
         }
     } catch (const YAML::Exception &exception) {
-        document.faults.push_back(syntaxFault(lineOf(exception.mark), exception.msg));
+        // yaml-cpp reports most tabs as some other error, on that line or a later one.
+        const int line = lineOf(exception.mark);
+        const int tab = invisibleCharacters.firstLineWithTab();
+        document.faults.push_back(tab != 0 && tab <= line
+                ? syntaxFault(tab, YAML::ErrorMsg::TAB_IN_INDENTATION)
+                : syntaxFault(line, exception.msg));
     } catch (const std::exception &) { // Its text may quote the file, too.
         document.faults.push_back(
             {0, u"the YAML reader gave up"_s, u"check that the file is a clustd configuration"_s});

@@ -14,14 +14,15 @@ ServiceCheck readServiceCheck(const yaml::Section &driver, yaml::Reading &readin
 {
     const QString key = u"check"_s;
     const yaml::YamlNode *node = driver.find(key);
-    static const QRegularExpression form(u"^([a-z]+)://\\S*$"_s);
+    static const QRegularExpression form(u"^([A-Za-z]+)://\\S*$"_s);
     const QRegularExpressionMatch match = node && node->kind == yaml::YamlNode::Kind::Scalar
         ? form.match(node->text)
         : QRegularExpressionMatch();
     if (!match.hasMatch())
         return {readCommand(driver, key, reading), {}};
 
-    const QString scheme = match.captured(1);
+    const QString scheme = match.captured(1).toLower();
+    driver.isKeyword(key, scheme + node->text.mid(scheme.size()));
     if (scheme == u"https") {
         driver.fault(key, u"addresses with https are not supported"_s,
             u"use a command: 'curl -fsS -o /dev/null %1'"_s.arg(node->text));

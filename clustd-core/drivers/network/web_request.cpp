@@ -59,6 +59,7 @@ void readWebRequest(const Section &section, Reading &reading, WebRequest &reques
     if (const std::optional<QString> method = section.text(u"method"_s)) {
         static const QRegularExpression form(u"^[A-Za-z]{1,16}$"_s);
         request.method = method->toUpper();
+        section.isKeyword(u"method"_s, request.method);
         if (!form.match(*method).hasMatch())
             section.fault(u"method"_s, quoted(*method) + u" is not an HTTP method"_s,
                 u"use GET, POST, PUT, PATCH or DELETE"_s);

@@ -106,7 +106,7 @@ std::optional<QString> readDestination(const Section &route, const QString &via)
     const std::optional<QString> text = route.text(key);
     if (!text)
         return std::nullopt;
-    if (*text == u"default") {
+    if (route.isKeyword(key, u"default"_s)) {
         if (!via.isEmpty())
             return isV6(via) ? u"::/0"_s : u"0.0.0.0/0"_s;
         route.fault(u"via"_s, u"is missing"_s, u"name the gateway of the default route"_s);

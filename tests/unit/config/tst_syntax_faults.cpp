@@ -77,6 +77,17 @@ private Q_SLOTS:
             QVERIFY2(fault.line == 2 && fault.what.contains(says), qPrintable(fault.what));
     }
 
+    void namesATabInTheIndentation()
+    {
+        for (const char *text :
+            {"a:\n\tb: 1\n", "a:\n  \tb: 1\n", "a:\n\t- b\n", "a: '1'\n\tb: 1\n"}) {
+            const YamlDocument document = parseYaml(text);
+            QVERIFY2(document.faults.size() == 1 && document.faults[0].line == 2, text);
+            QVERIFY2(document.faults[0].what.contains(u"with a tab"), text);
+        }
+        QVERIFY(parseYaml("a: [\n\tb]\nc: |\n  x\n  \ty\n").faults.empty());
+    }
+
     void limitsWhatAliasesCopy()
     {
         const QByteArray text = "a: &a " + QByteArray(500'000, 'x') + "\nb: [";
