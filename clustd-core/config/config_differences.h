@@ -14,6 +14,12 @@ struct Difference
     QString what; ///< "100 -> 200"; for secrets only that they changed
     bool needsRestart = false; ///< Otherwise it takes effect at once
 
+    [[nodiscard]] QString text() const
+    {
+        return key + QStringLiteral(": ") + what
+            + (needsRestart ? QStringLiteral(" (takes effect when the daemon is restarted)")
+                            : QString());
+    }
     friend bool operator==(const Difference &, const Difference &) = default;
 };
 

@@ -235,7 +235,7 @@ Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry)
     if (isListed && newEntry) {
         const MachineEntryFields &old = expected[index];
         if (old.hasAddress(entry.uri)
-            && (old.role.toLower() == u"voter" ? QString() : old.role.toLower()) == newEntry->role)
+            && (old.role == u"voter" ? QString() : old.role) == newEntry->role)
             return yaml;
         newEntry->priority = old.priority;
     }

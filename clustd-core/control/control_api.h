@@ -306,6 +306,7 @@ struct ClusterStatus
     std::int64_t typicalFailoverMs = 0; ///< 0: not known, as is the next.
     std::int64_t toleratedStallMs = 0;
     bool keepsData = false; ///< A driver replicates data, so elections compare data positions.
+    bool reloading = false; ///< The drivers of `self` have not yet taken the latest reload.
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -335,7 +336,8 @@ struct ClusterStatus
             Field("suspends", &ClusterStatus::suspends, Shown::IfSet),
             Field("typical_failover_ms", &ClusterStatus::typicalFailoverMs, Shown::IfSet),
             Field("tolerated_stall_ms", &ClusterStatus::toleratedStallMs, Shown::IfSet),
-            Field("keeps_data", &ClusterStatus::keepsData, Shown::IfSet));
+            Field("keeps_data", &ClusterStatus::keepsData, Shown::IfSet),
+            Field("reloading", &ClusterStatus::reloading, Shown::IfSet));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };

@@ -249,6 +249,7 @@ void ClusterView::fillMasterFields(control::ClusterStatus &status, const electio
         return;
     status.master = text(*master);
     const HeardPeer *other = m_sources.peers.find(*master);
+    status.reloading = m_sources.rollout.isUnfinished(m_sources.services.drivers());
     status.synchronous = other != nullptr ? other->detail.isSyncReplicationActive
                                           : m_sources.election.situation().areCommitsProtected;
     const config::Config &config = m_sources.self.config;

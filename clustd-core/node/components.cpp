@@ -85,7 +85,8 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
               ? std::make_unique<EtcdFleet>(self, election, peers, events, alarms)
               : nullptr)
     , clusterViewSources{self, mesh, peers, election, policy, *services, persistentSettings,
-          suitability, history, lookout, alarms, notifications, events.journal(), fleet, probe}
+          suitability, history, lookout, alarms, notifications, events.journal(), fleet, probe,
+          rollout}
     , explanations(clusterViewSources)
     , clusterView(clusterViewSources, explanations)
     , sender(self, mesh,

@@ -124,9 +124,7 @@ QStringList ConfigReloader::acceptConfig(const FreshConfig &newConfig)
     accepted.drivers = m_rollout.acceptedDrivers();
     for (const config::Difference &difference :
         config::configDifferences(accepted, newConfig.config)) {
-        lines << u"%1: %2%3"_s.arg(difference.key, difference.what,
-            difference.needsRestart ? u" (takes effect when the daemon is restarted)"_s
-                                    : QString());
+        lines << difference.text();
         m_changedKeys += difference.key;
         needsRestart = needsRestart || difference.needsRestart;
     }

@@ -82,6 +82,16 @@ std::optional<DriverRollout::Drivers> DriverRollout::take()
     return std::exchange(m_pendingDriverConfigs, std::nullopt);
 }
 
+bool DriverRollout::isUnfinished(const std::vector<control::DriverRow> &rows) const
+{
+    const auto matches = [](const control::DriverRow &row, const drivers::DriverConfig &driver) {
+        return row.name == driver.name && (row.keys.empty() || row.keys == driver.written);
+    };
+    return m_pendingDriverConfigs
+        || (!rows.empty() && !m_self.isWitness()
+            && !std::ranges::equal(rows, m_self.config.drivers, matches));
+}
+
 bool DriverRollout::isDataDue() const
 {
     if (m_allHaveNewDatabaseSince == kNever)

@@ -58,6 +58,8 @@ public:
     /// Whether a reload has changed the database or its data directory, and the election that must
     /// follow such a change has not taken place yet (rule D9).
     [[nodiscard]] bool hasNewData() const { return m_needsElectionForNewDatabase; }
+    /// Returns whether a reload waits, or whether the running drivers, @p rows, predate it.
+    [[nodiscard]] bool isUnfinished(const std::vector<control::DriverRow> &rows) const;
 
 private:
     [[nodiscard]] bool changesDatabaseLocation() const;

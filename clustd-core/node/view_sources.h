@@ -4,6 +4,7 @@
 #include "node/address_probe.h"
 #include "node/alarms.h"
 #include "node/availability_tracker.h"
+#include "node/driver_rollout.h"
 #include "node/etcd_fleet.h"
 #include "node/master_history.h"
 #include "node/master_suitability.h"
@@ -34,6 +35,7 @@ struct ViewSources
     /// Exchanges status with the other machines through etcd. Null unless etcd elects the master.
     const std::unique_ptr<EtcdFleet> &fleet;
     const AddressProbe &virtualIpProbe;
+    const DriverRollout &rollout;
 };
 
 } // namespace clustd::node

@@ -6,6 +6,7 @@
 #include "commands/stall_tolerance.h"
 #include "config/certificates.h"
 #include "config/config_checks.h"
+#include "config/config_differences.h"
 #include "config/config_text.h"
 #include "control/control_api.h"
 #include "drivers/chain/machine_examination.h"
@@ -236,6 +237,15 @@ ExitCode executeCheck(const Arguments &arguments)
     findUnknownPreference(loaded);
     printFaults(loaded);
     printWarnings(loaded);
+    QStringList changes;
+    if (loaded.config && arguments.isSet(u"against"_s)) {
+        const config::Loaded previous = loadFile(arguments.value(u"against"_s), Uses::File);
+        if (!previous.config)
+            return report({ErrorCode::Config, u"--against"_s, previous.faultText(), {}}, arguments);
+        const auto differences = config::configDifferences(*previous.config, *loaded.config);
+        for (const config::Difference &difference : differences)
+            changes += difference.text();
+    }
     std::vector<PeerReport> peers;
     if (loaded.config && arguments.isSet(u"peers"_s))
         peers = askPeers(*loaded.config);
@@ -255,9 +265,13 @@ ExitCode executeCheck(const Arguments &arguments)
             object.insert(u"lacks"_s, *lacks);
         if (!peers.empty())
             object.insert(u"peers"_s, peersJson(peers));
+        if (arguments.isSet(u"against"_s))
+            object.insert(u"changes"_s, QJsonArray::fromStringList(changes));
         printJson(object);
     } else if (loaded.config) {
         printOut(u"%1 is valid\n"_s.arg(loaded.file) + summary(*loaded.config, lacks));
+        for (const QString &change : std::as_const(changes))
+            printOut(u"change     %1\n"_s.arg(change));
         if (!peers.empty())
             printOut(u'\n' + peersText(peers));
     }
@@ -281,6 +295,7 @@ Command checkCommand()
         = {{u"peers"_s,
                u"Also compare this file with the configuration of the other machines. The exit "
                u"code is 1 if they differ, and 4 if a machine could not be queried."_s},
+            {u"against"_s, u"Also list what changes if the file replaces this one."_s, u"FILE"_s},
             {u"file-only"_s,
                 u"Do not check whether this machine can run the service. That check queries "
                 u"systemd or Docker, and creates the missing containers of a Compose project."_s}},
