@@ -4,6 +4,7 @@
 - name: Set up, change and upgrade a clustd cluster
   hosts: "{{ clustd_group | default('clustd') }}"
   become: true
+  strategy: linear # The machines take turns, and a failure on one must stop all.
   gather_facts: false
   roles:
     - clustd

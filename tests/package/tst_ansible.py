@@ -3,7 +3,9 @@
 
 Clean machines, each with a systemd of its own. Ansible runs here and reaches them through a stand-in for ssh. As root:
 
-    tst_ansible.py --packages build/package [--only web|database]
+    tst_ansible.py --packages build/package [--only web|database] [--login root] [--ansible-playbook PROGRAM]
+
+Ansible logs in as a user with sudo. The web cluster uses pipelining, and the database cluster does not.
 
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
@@ -27,9 +29,9 @@ CLIENT = "10.99.77.200"
 # The last two arguments of ssh are the host and the command. Exit code 255 means that the host is unreachable.
 SSH = """\
 #!/bin/bash
-read -r pid <"${0%/*}/init-of-${*: -2:1}" && [ "$pid" != 0 ] || { echo "No route to host" >&2; exit 255; }
+read -r pid user home <"${0%/*}/init-of-${*: -2:1}" && [ "$pid" != 0 ] || { echo "No route to host" >&2; exit 255; }
 exec nsenter --target "$pid" --mount --pid --uts --ipc --net --cgroup --root --wd=/ \\
-    env -i -C /root HOME=/root PATH=/usr/sbin:/usr/bin sh -c "${*: -1}"
+    setpriv --reuid="$user" --regid="$user" --init-groups env -i -C "$home" HOME="$home" PATH=/usr/sbin:/usr/bin sh -c "${*: -1}"
 """
 STAMP = {"name": "stamp", "type": "exec", "run": "/programs/stamp_service /exchange/stamps"}
 
@@ -37,7 +39,7 @@ STAMP = {"name": "stamp", "type": "exec", "run": "/programs/stamp_service /excha
 class Server(Machine):
     @staticmethod
     def needs(package):
-        return needs_of(package) + ["nginx-light", "postgresql", "python3", "python3-apt"]
+        return needs_of(package) + ["nginx-light", "postgresql", "python3", "python3-apt", "sudo"]
 
 
 def without(unit):
@@ -48,7 +50,13 @@ def without(unit):
 class Site:
     """The inventory of a cluster, the playbook from its package, and a client of its virtual IP."""
 
+    login = "deploy"
+    ansible_playbook = "/usr/bin/ansible-playbook"
+
     def __init__(self, cluster, protocol, options):
+        for machine in cluster.machines:
+            machine.enter("sh", "-c", f"useradd --create-home deploy; echo 127.0.1.1 {machine.name} >>/etc/hosts")
+            machine.put("/etc/sudoers.d/deploy", "deploy ALL=(ALL) NOPASSWD: ALL\n")
         self.cluster = cluster
         self.protocol = protocol
         self.folder = pathlib.Path(cluster.folder)
@@ -89,13 +97,15 @@ class Site:
     def run_playbook(self, options):
         addresses = {name: network.Network.address(i) for i, name in enumerate(self.machines)}
         for name, machine in self.machines.items():
-            (self.folder / f"init-of-{addresses[name]}").write_text(f"{machine.init}\n")
+            (self.folder / f"init-of-{addresses[name]}").write_text(f"{machine.init} {self.login} {'/root' if self.login == 'root' else '/home/deploy'}\n")
         hosts = {name: {"ansible_host": addresses[name], **own} for name, own in self.hosts.items()}
         (self.folder / "inventory.json").write_text(json.dumps({"clustd": {"hosts": hosts, "vars": self.variables}}))
-        environment = {"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C.UTF-8", "HOME": str(self.folder), "ANSIBLE_REMOTE_USER": "root",
-            "ANSIBLE_SSH_EXECUTABLE": str(self.folder / "ssh"), "ANSIBLE_SSH_TRANSFER_METHOD": "piped", "ANSIBLE_PIPELINING": "1",
+        environment = {"PATH": "/usr/sbin:/usr/bin", "LC_ALL": "C.UTF-8", "HOME": str(self.folder), "ANSIBLE_REMOTE_USER": self.login,
+            "ANSIBLE_SSH_EXECUTABLE": str(self.folder / "ssh"), "ANSIBLE_SSH_TRANSFER_METHOD": "piped", "ANSIBLE_PIPELINING": str(self.protocol == "http"),
             "ANSIBLE_PYTHON_INTERPRETER": "/usr/bin/python3"}
-        return subprocess.run(["ansible-playbook", "-vvv", "--diff", "-i", self.folder / "inventory.json", *options,
+        # Extra variables outrank those of the role, as the results that a user's playbook registers do.
+        names = "status machines present absent entries uris ids unknown lost secrets inviter inviters invitation harmless".split()
+        return subprocess.run([self.ansible_playbook, "-e", json.dumps(dict.fromkeys(names, [])), "-vvv", "--diff", "-i", self.folder / "inventory.json", *options,
             self.folder / "unpacked/usr/share/clustd/ansible/clustd.yml"], env=environment, stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900, check=False)
 
@@ -174,11 +184,23 @@ def takes_drivers_and_settings(cluster):
     site.variables["clustd_drivers"] = [{"name": "nginx", "type": "systemd", "unit": "nginx", "run_on": "all"},
         {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}, STAMP]
     before = site.files(*site.hosts)
-    site.apply("--check", "--check")
+    lab.check("--check does not name the new driver", "drivers.stamp: is new" in site.apply("--check", "--check"))
     lab.check("--check has changed a file", site.files(*site.hosts) == before)
     site.apply("own driver and setting")
     lab.check("the new driver does not run on the master", cluster.settled().name == "cm-2")
     lab.check("the setting has no effect", ":3080" in site.machines["cm-1"].enter("ss", "-ltn").stdout)
+
+
+def rotates_the_secret(cluster):
+    site = cluster.site
+    first = site.machines["cm-1"]
+    old = re.search(r"^ +secret: '?([^'\n]+)", first.enter("cat", CONFIG).stdout, re.M)[1]
+    new = first.done("keygen").strip()
+    site.variables["clustd_settings"]["cluster"] = {"secret": new, "previous_secrets": [old]}
+    lab.check("the old secret was logged", old not in site.apply("new secret"))
+    # The next run drops previous_secrets.
+    site.variables["clustd_settings"]["cluster"] = {"secret": new}
+    lab.check("the file lacks the new secret", new in first.enter("cat", CONFIG).stdout)
 
 
 def adds_a_machine(cluster):
@@ -257,6 +279,7 @@ def takes_over_a_database(cluster):
     version = cluster.machines[0].enter("ls", "/etc/postgresql").stdout.strip()
     site = cluster.site = Site(cluster, "postgresql", f"--postgresql {version}/main")
     site.hosts["cm-3"] = {"clustd_role": "witness"}
+    site.hosts["cm-2"] = {"clustd_priority": 200}
     first = site.machines["cm-2"]
     # The machines share one root, so their databases have the same system identifier.
     # That root is the lower layer of an overlay, whose directories cannot be renamed, so cm-1 copies its own up.
@@ -273,6 +296,21 @@ def takes_over_a_database(cluster):
     roles = {node["id"]: node["role"] for node in site.status()["nodes"]}
     lab.check(f"the roles are {roles}", roles == {"cm-1": "voter", "cm-2": "voter", "cm-3": "witness"})
     lab.check("the replica lacks the table", sql(site.machines["cm-1"], "table kept").stdout == "42\n")
+    lab.check("the priority has no effect", 200 in [node["priority"] for node in site.status()["nodes"]])
+    # From here on, the role must keep what the inventory no longer states.
+    site.hosts = {name: {} for name in site.hosts}
+
+
+def waits_for_the_restart_of_the_primary(cluster):
+    site = cluster.site
+    version = cluster.machines[0].enter("ls", "/etc/postgresql").stdout.strip()
+    site.variables["clustd_drivers"] = [
+        {"name": "db", "type": "postgresql", "cluster": f"{version}/main", "parameters": {"shared_buffers": "64MB"}, "synchronous": True},
+        {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}]
+    lab.check("--check does not name the restart", re.search(r"drivers.db: .*restarted", site.apply("--check", "--check")))
+    site.apply("restart of the database", downtime_max=20)
+    for name in ("cm-2", "cm-1"):
+        lab.check(f"{name} has not restarted yet", sql(site.machines[name], "show shared_buffers").stdout == "64MB\n")
 
 
 def keeps_manual_settings(cluster):
@@ -293,9 +331,10 @@ def sql(machine, statement):
 
 
 STORIES = {
-    "web": ([takes_over_a_web_server, changes_nothing, takes_drivers_and_settings, adds_a_machine, upgrades_the_master_last,
+    "web": ([takes_over_a_web_server, changes_nothing, takes_drivers_and_settings, rotates_the_secret, adds_a_machine, upgrades_the_master_last,
         clustd_leaves_the_files_alone, replaces_the_master, restarts_for_a_setting, removes_a_dead_machine], "postgresql.service", 4),
-    "database": ([takes_over_a_database, changes_nothing, keeps_manual_settings, upgrades_under_the_database], "nginx.service", 3),
+    "database": ([takes_over_a_database, changes_nothing, keeps_manual_settings, upgrades_under_the_database,
+        waits_for_the_restart_of_the_primary], "nginx.service", 3),
 }
 
 
@@ -304,8 +343,11 @@ def main():
     parser.add_argument("--packages", required=True, help="directory with clustd_*.deb")
     parser.add_argument("--release", default="bookworm", help="the release of Debian that they are for")
     parser.add_argument("--only", choices=STORIES, help="run one of the two clusters")
+    parser.add_argument("--login", choices=("deploy", "root"), default=Site.login, help="the user that Ansible logs in as")
+    parser.add_argument("--ansible-playbook", default=Site.ansible_playbook, help="the program of another version of ansible-core")
     options = parser.parse_args()
-    if not shutil.which("ansible-playbook", path="/usr/bin"):
+    Site.login, Site.ansible_playbook = options.login, options.ansible_playbook
+    if not shutil.which(Site.ansible_playbook):
         print("skipped: needs ansible-core")
         return SKIP
     for name in [options.only] if options.only else STORIES:

@@ -22,8 +22,10 @@ clustd_wait: 300
 
 # present: a member. absent: the machine leaves. dead: it is gone for good, and is not contacted.
 clustd_state: present
-# voter or witness
-clustd_role: voter
+# voter, witness or standby. If this is empty, a member keeps its role, and a new machine is a voter.
+clustd_role: ""
+# With null, a member keeps its priority.
+clustd_priority: null
 clustd_id: "{{ inventory_hostname }}"
 # The address at which the other machines reach this one.
 clustd_address: "{{ ansible_host | default(inventory_hostname) }}"

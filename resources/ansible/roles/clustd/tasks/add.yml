@@ -20,34 +20,35 @@
   when: clustd_self in clustd_joining and clustd_begun is skipped
   vars:
     # An interrupted join continues only through the same inviter. A witness has no pg_hba.conf to pass on.
-    inviters: >-
+    clustd_inviters: >-
       {{ clustd_members | selectattr('is_running') | rejectattr('unfinished', 'contains', 'join')
          | selectattr('entry.role', 'eq', 'voter') | map(attribute='host') | list }}
-    inviter: "{{ clustd_first if clustd_first in inviters or inviters | length == 0 else inviters[0] }}"
+    clustd_inviter: "{{ clustd_first if clustd_first in clustd_inviters or clustd_inviters | length == 0 else clustd_inviters[0] }}"
   block:
     - name: Create a join token
       ansible.builtin.command: clustd invite --new --json --config {{ clustd_file }}
-      delegate_to: "{{ inviter | default(inventory_hostname, true) }}"
+      delegate_to: "{{ clustd_inviter | default(inventory_hostname, true) }}"
       register: clustd_invited
+      changed_when: true
       no_log: true
       failed_when: false
 
     - name: Report a failed invitation
       ansible.builtin.fail:
         msg: >-
-          clustd invite on {{ inviter }} ended with {{ clustd_invited.rc }}: {{ clustd_invited.stderr | default(clustd_invited.msg, true) }}
+          clustd invite on {{ clustd_inviter }} ended with {{ clustd_invited.rc }}: {{ clustd_invited.stderr | default(clustd_invited.msg, true) }}
           {{ (clustd_invited.stdout | default('{}', true) | from_json).error | default('') }}
       when: clustd_invited.rc != 0
 
     - name: Join with the token on standard input
       vars:
-        invitation: "{{ (clustd_invited.stdout | from_json).invitations[0] }}"
+        clustd_invitation: "{{ (clustd_invited.stdout | from_json).invitations[0] }}"
       ansible.builtin.command:
         cmd: >-
-          clustd join {{ invitation.at | quote }} --if-needed --yes --json --config {{ clustd_file }}
+          clustd join {{ clustd_invitation.at | quote }} --if-needed --yes --json --config {{ clustd_file }}
           --address {{ (clustd_id ~ '=' ~ clustd_endpoint) | quote }}
-          {{ '--witness' if clustd_role == 'witness' else '' }} {{ clustd_join_options }}
-        stdin: "{{ invitation.token }}"
+          {{ '--witness' if clustd_self.entry.role == 'witness' else '' }} {{ clustd_join_options }}
+        stdin: "{{ clustd_invitation.token }}"
       register: clustd_joined
       throttle: 1
       no_log: true

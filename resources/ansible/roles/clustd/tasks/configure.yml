@@ -1,5 +1,6 @@
 # clustd_listed: the machines for cluster.machines.
-- ansible.builtin.import_tasks: read.yml
+- name: Read the present configuration
+  ansible.builtin.import_tasks: read.yml
 
 - name: Write the configuration
   ansible.builtin.template:
@@ -8,9 +9,13 @@
     owner: root
     group: root
     mode: "0400"
-    validate: clustd check --file-only %s
+    validate: sh -c {{ ('exec <"$1"; ' ~ clustd_check_script) | quote }} sh %s
   diff: false # The file contains the secret.
   register: clustd_written
+
+- name: Preview the new configuration
+  ansible.builtin.include_tasks: preview.yml
+  when: ansible_check_mode and clustd_written is changed
 
 - name: Start clustd, now and at boot
   ansible.builtin.systemd:
@@ -27,4 +32,5 @@
 
 - name: Reload the configuration
   ansible.builtin.command: clustd reload --config {{ clustd_file }}
+  changed_when: true
   when: not ansible_check_mode and (clustd_written is changed or (clustd_pending.stdout | from_json).changes | length > 0)

@@ -3,7 +3,7 @@
   ansible.builtin.assert:
     that:
       - clustd_state in ['present', 'absent', 'dead']
-      - clustd_role in ['voter', 'witness']
+      - clustd_role in ['', 'voter', 'witness', 'standby']
       - clustd_settings is mapping and 'drivers' not in clustd_settings
       - "'machines' not in clustd_settings.cluster | default({})"
       - clustd_init_options is not search('--(machine|prefer|address|force|no-start|config|instance)')
@@ -46,35 +46,38 @@
 
 - name: Describe this machine
   vars:
-    status: "{{ clustd_asked.stdout | default('{}', true) | from_json }}"
+    clustd_seen: "{{ clustd_asked.stdout | default('{}', true) | from_json }}"
+    clustd_stated: "{{ {'uri': 'ws://' ~ clustd_endpoint, 'id': clustd_id, 'role': clustd_role, 'priority': clustd_priority} }}"
+    clustd_file_hosts: "{{ [inventory_hostname] + groups[clustd_group] }}"
   ansible.builtin.set_fact:
     clustd_self:
       host: "{{ inventory_hostname }}"
       id: "{{ clustd_id }}"
       state: "{{ clustd_state }}"
-      entry: {uri: "ws://{{ clustd_endpoint }}", id: "{{ clustd_id }}", role: "{{ clustd_role }}"}
+      entry: >-
+        {{ clustd_stated | clustd_machine_entry(clustd_file_hosts | map('extract', hostvars, 'clustd_current') | select('defined') | list) }}
       is_member: "{{ clustd_is_member }}"
-      is_running: "{{ 'nodes' in status }}"
-      is_master: "{{ status.master | default(none) == clustd_id }}"
-      hears: "{{ status.nodes | default([]) | selectattr('link', 'eq', 'up') | map(attribute='id') | list }}"
-      admission_waits: "{{ 'admission-waits' in status.alarms | default([]) | map(attribute='code') }}"
+      is_running: "{{ 'nodes' in clustd_seen }}"
+      is_master: "{{ clustd_seen.master | default(none) == clustd_id }}"
+      hears: "{{ clustd_seen.nodes | default([]) | selectattr('link', 'eq', 'up') | map(attribute='id') | list }}"
+      admission_waits: "{{ 'admission-waits' in clustd_seen.alarms | default([]) | map(attribute='code') }}"
       unfinished: >-
         {{ clustd_found.stdout | default('') | regex_findall('(?m)^[.]config[.]yml[.]unfinished-(init|join|leave)$') }}
 
 - name: Describe the cluster
   vars:
-    machines: "{{ groups[clustd_group] | map('extract', hostvars, 'clustd_self') | list }}"
-    present: "{{ machines | selectattr('state', 'eq', 'present') | list }}"
-    absent: "{{ machines | selectattr('state', 'eq', 'absent') | list }}"
+    clustd_described: "{{ groups[clustd_group] | map('extract', hostvars, 'clustd_self') | list }}"
+    clustd_wanted: "{{ clustd_described | selectattr('state', 'eq', 'present') | list }}"
+    clustd_unwanted: "{{ clustd_described | selectattr('state', 'eq', 'absent') | list }}"
   ansible.builtin.set_fact:
-    clustd_machines: "{{ machines }}"
-    clustd_members: "{{ machines | selectattr('is_member') | list }}"
-    clustd_present: "{{ present }}"
+    clustd_machines: "{{ clustd_described }}"
+    clustd_members: "{{ clustd_described | selectattr('is_member') | list }}"
+    clustd_present: "{{ clustd_wanted }}"
     clustd_joining: >-
-      {{ present | rejectattr('is_member') | list
-         + present | selectattr('is_member') | selectattr('unfinished', 'contains', 'init') | list
-         + present | selectattr('is_member') | selectattr('unfinished', 'contains', 'join') | list }}
-    clustd_leaving: "{{ (absent | selectattr('is_member') | list) | union(absent | selectattr('unfinished') | list) }}"
+      {{ clustd_wanted | rejectattr('is_member') | list
+         + clustd_wanted | selectattr('is_member') | selectattr('unfinished', 'contains', 'init') | list
+         + clustd_wanted | selectattr('is_member') | selectattr('unfinished', 'contains', 'join') | list }}
+    clustd_leaving: "{{ (clustd_unwanted | selectattr('is_member') | list) | union(clustd_unwanted | selectattr('unfinished') | list) }}"
 
 - name: Refuse an inventory that leaves no machine for the service
   ansible.builtin.assert:
@@ -105,48 +108,57 @@
   block:
     - name: Refuse to drop or rename a machine
       vars:
-        entries: "{{ clustd_current.cluster.machines | default([]) }}"
-        uris: "{{ entries | select('string') | list + entries | select('mapping') | map(attribute='uri') | list }}"
-        ids: "{{ entries | select('mapping') | selectattr('id', 'defined') | map(attribute='id') | map('string') | list }}"
-        unknown: >-
-          {{ ids | difference(clustd_machines | map(attribute='id') | map('string'))
-             + uris | difference(clustd_machines | map(attribute='entry.uri')) }}
+        clustd_entries: "{{ clustd_current.cluster.machines | default([]) }}"
+        clustd_uris: "{{ clustd_entries | select('string') | list + clustd_entries | select('mapping') | map(attribute='uri') | list }}"
+        clustd_ids: "{{ clustd_entries | select('mapping') | selectattr('id', 'defined') | map(attribute='id') | map('string') | list }}"
+        clustd_unknown: >-
+          {{ clustd_ids | difference(clustd_machines | map(attribute='id') | map('string'))
+             + clustd_uris | difference(clustd_machines | map(attribute='entry.uri')) }}
       ansible.builtin.assert:
-        that: unknown | length == 0
+        that: clustd_unknown | length == 0
         fail_msg: >-
-          The cluster has machines that the inventory lacks: {{ unknown | join(', ') }}. Correct clustd_id or clustd_address.
+          The cluster has machines that the inventory lacks: {{ clustd_unknown | join(', ') }}. Correct clustd_id or clustd_address.
           To remove a machine, keep it in the inventory for one run, with clustd_state set to absent or dead.
         quiet: true
 
     - name: Refuse to drop settings that were made by hand
       vars:
-        lost: >-
+        clustd_lost: >-
           {{ clustd_current | difference(['cluster', 'state_dir', 'drivers'] + clustd_settings | list)
              + clustd_current.cluster | difference(['name', 'secret', 'machines'] + clustd_settings.cluster | default({}) | list)
                | map('regex_replace', '^', 'cluster.') | list }}
       ansible.builtin.assert:
-        that: lost | length == 0
-        fail_msg: "{{ clustd_file }} has keys that clustd_settings lacks: {{ lost | join(', ') }}. Copy them there, or delete them from the file."
+        that: clustd_lost | length == 0
+        fail_msg: "{{ clustd_file }} has keys that clustd_settings lacks: {{ clustd_lost | join(', ') }}. Copy them there, or delete them from the file."
         quiet: true
       when: not clustd_is_owned
 
     # While the secret is rotated, some machines have the new one already.
     - name: Refuse to merge two clusters
       vars:
-        secrets: >-
+        clustd_secrets: >-
           {{ clustd_members | map(attribute='host') | map('extract', hostvars, ['clustd_current', 'cluster'])
              | selectattr('secret', 'defined') | map(attribute='secret') | unique
              | reject('eq', clustd_settings.cluster.secret | default('')) | list }}
       ansible.builtin.assert:
-        that: secrets | length <= 1
+        that: clustd_secrets | length <= 1
         fail_msg: The machines have different secrets, so they belong to different clusters. Run 'clustd leave' on those that are in the wrong one.
         quiet: true
 
 - name: Show the machines that would join or leave
   ansible.builtin.debug:
-    msg: "{{ inventory_hostname }} would {{ 'join' if clustd_state == 'present' else 'leave' }}"
+    msg: >-
+      {{ inventory_hostname }} would {{ 'leave' if clustd_state != 'present' else 'join' if clustd_members or inventory_hostname != clustd_first
+        else 'create the cluster' ~ (', which restarts its database once' if '--postgresql' in clustd_init_options else '') }}
   changed_when: true
   when: ansible_check_mode and clustd_self in clustd_joining + clustd_leaving
+
+- name: Warn of an even number of votes
+  vars:
+    clustd_votes: "{{ clustd_present | rejectattr('entry.role', 'eq', 'standby') | list | length }}"
+  ansible.builtin.debug:
+    msg: "{{ clustd_votes }} voters and witnesses tolerate no more failures than {{ clustd_votes | int - 1 }}. Add a witness, or make a machine a standby."
+  when: clustd_votes | int is even and clustd_self == clustd_present[0]
 
 - name: Skip dead machines from here on
   ansible.builtin.meta: end_host

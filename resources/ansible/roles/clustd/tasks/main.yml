@@ -3,8 +3,11 @@
 - name: Manage the cluster
   any_errors_fatal: true
   block:
-    - ansible.builtin.import_tasks: inspect.yml
-    - ansible.builtin.import_tasks: package.yml
+    - name: Inspect the machines
+      ansible.builtin.import_tasks: inspect.yml
+
+    - name: Install the package
+      ansible.builtin.import_tasks: package.yml
 
     # clustd ignores the return of a machine whose departure is not yet in the files.
     - name: Record earlier changes of the membership

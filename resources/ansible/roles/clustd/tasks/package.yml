@@ -12,6 +12,7 @@
         src: "{{ clustd_deb }}"
         dest: "{{ clustd_cached_deb }}"
         mode: "0644"
+      register: clustd_copied
 
     - name: Compare the package with the installed version
       ansible.builtin.shell: >-
@@ -19,6 +20,13 @@
       register: clustd_compared
       changed_when: false
       failed_when: false
+
+    - name: Show the machines that would be upgraded
+      ansible.builtin.debug:
+        msg: >-
+          {{ inventory_hostname }} would be upgraded. {{ 'If a live upgrade is not possible, the service would move to another machine.'
+            if clustd_self.is_master else 'Its running drivers would restart.' }}
+      when: ansible_check_mode and clustd_self.is_member and clustd_copied is changed
 
     # The members come first, because a machine can only join through one that is not older.
     - name: Upgrade the members one at a time, the master last

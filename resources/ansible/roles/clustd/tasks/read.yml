@@ -6,6 +6,6 @@
 
 - name: Parse the configuration as YAML
   ansible.builtin.set_fact:
-    clustd_current: "{{ clustd_slurped.content | b64decode | from_yaml }}"
+    clustd_current: "{{ clustd_slurped.content | b64decode | clustd_parse_config }}"
     clustd_is_owned: "{{ (clustd_slurped.content | b64decode).startswith(clustd_marker) }}"
   no_log: true

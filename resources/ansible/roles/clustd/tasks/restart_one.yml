@@ -5,17 +5,17 @@
     # The status cannot be OK before the last machine has restarted, so "status --wait" does not apply.
     - name: Wait until the cluster can do without {{ clustd_turn }}
       vars:
-        status: "{{ clustd_ready.stdout | default('{}', true) | from_json }}"
-        harmless: [restart-required, timing-mismatch, single-voter, near-miss, job-skipped]
+        clustd_seen: "{{ clustd_ready.stdout | default('{}', true) | from_json }}"
+        clustd_harmless: [restart-required, timing-mismatch, single-voter, near-miss, job-skipped]
       ansible.builtin.command: clustd status --json --config {{ clustd_file }}
       register: clustd_ready
       changed_when: false
       until: >-
-        clustd_ready.rc == 0 and status.active and not status.paused
-        and (status.can_lose > 0 or clustd_present | length < 3)
-        and status.nodes | rejectattr('link', 'in', ['self', 'up']) | list | length == 0
-        and status.nodes | rejectattr('healthy') | list | length == 0
-        and status.alarms | rejectattr('code', 'in', harmless) | list | length == 0
+        clustd_ready.rc == 0 and clustd_seen.active and not clustd_seen.paused
+        and (clustd_seen.can_lose > 0 or clustd_present | length < 3)
+        and clustd_seen.nodes | rejectattr('link', 'in', ['self', 'up']) | list | length == 0
+        and clustd_seen.nodes | rejectattr('healthy') | list | length == 0
+        and clustd_seen.alarms | rejectattr('code', 'in', clustd_harmless) | list | length == 0
       retries: "{{ clustd_wait }}"
       delay: 1
 

@@ -5,7 +5,8 @@
     clustd_size: "{{ clustd_members | length }}"
   block:
     # A machine whose clustd is down cannot be lost a second time, and the package may repair it.
-    - ansible.builtin.import_tasks: wait.yml
+    - name: Wait before the upgrade
+      ansible.builtin.import_tasks: wait.yml
       when: clustd_self.is_running
 
     - name: Upgrade the package on {{ clustd_turn }}
@@ -18,5 +19,6 @@
       ansible.builtin.command: clustd check --file-only {{ clustd_file }}
       changed_when: false
 
-    - ansible.builtin.import_tasks: wait.yml
+    - name: Wait after the upgrade
+      ansible.builtin.import_tasks: wait.yml
       when: clustd_self.is_running
