@@ -93,7 +93,7 @@ QString Redaction::apply(QString text) const
     for (const QString &secret : m_secrets)
         text.replace(secret, kHidden);
     // The log and the journal cut long texts, possibly in the middle of a secret.
-    static const QRegularExpression cutMark(u" ?(?:…|\\.\\.\\.|\\[cut)"_s);
+    static const QRegularExpression cutMark(u"…|\\.{3}"_s);
     for (qsizetype cut = text.indexOf(cutMark); cut >= 0; cut = text.indexOf(cutMark, cut + 1)) {
         for (const QString &secret : m_secrets) {
             qsizetype size = std::min(cut, secret.size());

@@ -149,6 +149,16 @@ def what_has_one_owner_stays_with_it(first):
     good(first, f"sed -i 's/{NET}.100/{NET}.101/' /etc/clustd/web.yml; systemctl restart clustd@web")
 
 
+def one_conflict_excuses_no_other(first):
+    """The file of db is edited to claim the address of web, and another one that web then wants too."""
+    more = f"  - {{name: more, type: vip, address: {NET}.110/24, interface: eth0}}"
+    good(first, f"cd /etc/clustd; cp db.yml web.yml /root; sed -i 's/{NET}.100/{NET}.101/' db.yml; echo '{more}' >>db.yml")
+    good(first, f"clustd -i web reload --dry-run && echo '{more}' >>/etc/clustd/web.yml")
+    refused = run(first, "clustd -i web reload --dry-run")
+    check(f"the second conflict is accepted: {refused.stderr}", refused.returncode != 0 and f"{NET}.110 belongs to" in refused.stderr)
+    good(first, "cp db.yml web.yml /etc/clustd")
+
+
 def one_has_the_watchdog(first):
     """`check` names the one that has it."""
     good(first, "echo 'watchdog: /dev/watchdog' >>/etc/clustd/db.yml; echo 'watchdog: /dev/watchdog' >>/etc/clustd/web.yml")
@@ -157,7 +167,7 @@ def one_has_the_watchdog(first):
 
 
 STORY = [set_up, each_is_on_its_machine, one_is_killed_alone, one_that_does_not_stop_is_fenced_alone, avoids_the_other, comes_back, gives_way,
-    what_has_one_owner_stays_with_it, one_has_the_watchdog]
+    what_has_one_owner_stays_with_it, one_conflict_excuses_no_other, one_has_the_watchdog]
 
 
 if __name__ == "__main__":

@@ -4,7 +4,6 @@
 #include "util/ipv6_brackets.h"
 #include "util/words.h"
 
-#include <QHostAddress>
 #include <QJsonDocument>
 #include <QRegularExpression>
 #include <QUrl>
@@ -126,9 +125,9 @@ void verifyWebRequest(const WebRequest &request, const QStringList &placeholders
         fault(u"url"_s, u"is not a web server address"_s,
             u"write https://HOST/PATH; percent-encode everything except letters, digits and "
             u"-._~/?=&"_s);
-    const QUrl url(filled.url);
-    if (request.usesSecret() && url.scheme() == u"http" && url.host() != u"localhost"
-        && !QHostAddress(url.host()).isLoopback())
+    static const QRegularExpression loopback(uR"(^(localhost|127(\.\d+){3}|::1)$)"_s);
+    const QUrl url = QUrl::fromEncoded(filled.url);
+    if (request.usesSecret() && url.scheme() == u"http" && !url.host().contains(loopback))
         (own.has(u"url"_s) ? own : above)
             .warn(u"url"_s, u"sends {secret} unencrypted"_s, u"use https://"_s);
     QStringList texts{request.url, request.body.value_or(QString())};

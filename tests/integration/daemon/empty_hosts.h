@@ -127,7 +127,8 @@ public:
         if (result.code != 0)
             qWarning("%s", result.err.constData());
         QList<QStringList> lines;
-        for (const QJsonValue one : result.json()[u"invitations"_s].toArray())
+        const QJsonArray items = result.json()[u"invitations"_s].toArray();
+        for (const QJsonValue one : items)
             lines += one[u"command"_s].toString().split(u' ').sliced(1);
         return lines;
     }

@@ -159,5 +159,3 @@ private Q_SLOTS:
 
 QTEST_GUILESS_MAIN(TestDaemonChangedFiles)
 #include "tst_daemon_changed_files.moc"
-
-#include <csignal>

@@ -2,6 +2,7 @@
 
 #include "support/daemon_cluster.h"
 
+#include <QDir>
 #include <QFile>
 
 using namespace clustd::test;
@@ -70,6 +71,28 @@ private Q_SLOTS:
     {
         m_cluster.reset();
         m_marks.reset();
+    }
+
+    void aLatePreflightResultDoesNotAnswerTheNextReload()
+    {
+        const QTemporaryDir root;
+        QVERIFY(QDir(root.path()).mkpath(u"resource.d/test"_s));
+        QFile agent(root.filePath(u"resource.d/test/Slow"_s));
+        QVERIFY(agent.open(QIODevice::WriteOnly, QFile::Permissions(0x7755)));
+        // Its preflight check outlasts the 3 to 4 s for which a reload waits.
+        agent.write("#!/bin/sh\n[ $1 != validate-all ] || sleep 4.5\n"
+                    "echo '<resource-agent><actions><action name=\"start\"/><action name=\"stop\"/>"
+                    "<action name=\"monitor\"/><action "
+                    "name=\"validate-all\"/></actions></resource-agent>'\n");
+        agent.close();
+        qputenv("OCF_ROOT", root.path().toLocal8Bit());
+        QCOMPARE(startCluster(), QString());
+        const QString slow = u"type: ocf, agent: 'ocf:test:Slow'"_s;
+        m_cluster->replaceInConfig(
+            0, u"drivers:\n"_s, u"drivers:\n  - {name: new, %1}\n"_s.arg(slow));
+        QCOMPARE(m_cluster->command(0, {u"reload"_s, u"--dry-run"_s}).code, 0);
+        m_cluster->replaceInConfig(0, slow, u"type: exec, run: [/nonexistent]"_s);
+        QVERIFY(m_cluster->command(0, {u"reload"_s}).err.contains("/nonexistent"));
     }
 
     void aReadThatHangsIsRefused_data()

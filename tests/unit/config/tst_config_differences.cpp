@@ -29,6 +29,34 @@ class TestConfigDifferences : public QObject
 private Q_SLOTS:
     void init() { QTest::failOnWarning(QRegularExpression(u".*"_s)); }
 
+    void theCaseOfAKeywordIsNoDifference()
+    {
+        const auto with = [](const QByteArray &keys) {
+            return configOf(kSample + "drivers:\n  - {name: a, " + keys + "}\n").drivers;
+        };
+        const auto usual
+            = with("type: exec, run: x, on_failure: ignore, suspend: true, check: 'tcp://a:1'");
+        QCOMPARE(usual.size(), 1U);
+        QVERIFY(usual
+            == with("type: EXEC, run: x, on_failure: Ignore, suspend: True, check: 'TCP://a:1'"));
+        QVERIFY(with("type: exec, run: x")[0].written != with("type: exec, run: X")[0].written);
+    }
+
+    void warnsOfASecretOverPlainHttp()
+    {
+        const auto warnings = [](const QByteArray &server) {
+            const Loaded loaded = parseConfig(kSample
+                    + "drivers:\n  - {name: a, type: webhook, secret_file: t, url: '" + server
+                    + "/{secret}'}\n",
+                u"/etc/clustd/config.yml"_s);
+            return std::ranges::count(
+                loaded.findings.warnings, u"use https://"_s, &yaml::Finding::remedy);
+        };
+        QCOMPARE(warnings("http://example.org"), 1);
+        QCOMPARE(warnings("https://example.org"), 0);
+        QCOMPARE(warnings("http://127.0.0.1"), 0);
+    }
+
     void findsNoneInEqualFiles()
     {
         QVERIFY(configDifferences(configOf(kSample), configOf(kSample)).isEmpty());

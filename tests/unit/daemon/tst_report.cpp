@@ -1,6 +1,7 @@
 // Does a report hold what a bug report needs, and no secret that the configuration or its files
 // hold?
 
+#include "report/redaction.h"
 #include "support/command_folder.h"
 #include "unit/config/sample_config.h"
 
@@ -113,6 +114,14 @@ class TestReport : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void hidesASecretThatTheLogHasCut()
+    {
+        clustd::daemon::Redaction redaction;
+        redaction.add(u"0123456789abcdefghij"_s);
+        QCOMPARE(redaction.apply(u"got 0123456789ab… and waits..."_s),
+            u"got ************… and waits..."_s);
+    }
+
     void noSecretIsInIt_data()
     {
         QTest::addColumn<QByteArray>("config");

@@ -65,13 +65,13 @@ private Q_SLOTS:
 
     void v3TheNextIncarnationWaitsAsLongAsThisOneHasPromised()
     {
-        const Duration long_ = 5 * roundTiming().promise;
-        ElectionByHand hand = machineWith(stored({long_, kByVotes, {}}));
+        const Duration longer = 5 * roundTiming().promise;
+        ElectionByHand hand = machineWith(stored({longer, kByVotes, {}}));
         settle(hand);
         const PreVote question{1, {}, hand.set};
         QCOMPARE(verdict(sentTo<PreVoteReply>("n2", hand.tell(node("n2"), question))),
             QByteArray("starting"));
-        hand.setNow(long_);
+        hand.setNow(longer);
         QCOMPARE(verdict(sentTo<PreVoteReply>("n2", hand.tell(node("n2"), question))),
             QByteArray("granted"));
     }

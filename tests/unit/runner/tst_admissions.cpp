@@ -33,7 +33,7 @@ private Q_SLOTS:
         const Admission gone = m_key.sign({u"CM-2"_s, m_entry.uri, std::nullopt}, 2);
         Admissions all(m_key, {gone.signedText, m_key.sign(m_entry, 1).signedText, u"nonsense"_s});
         QCOMPARE(all.signedAdmissionTexts(), QStringList{gone.signedText});
-        QVERIFY(!all.all().first().entry.role);
+        QVERIFY(!all.all().constFirst().entry.role);
         QVERIFY(all.add(m_key.sign(m_entry, 3)));
     }
 };

@@ -28,7 +28,7 @@ class TestConfigRevision : public QObject
                           "cluster:\n  id: cm-1\n  secret_file: secret\n  machines: []\n"
                           "drivers:\n  - {name: job, type: exec, run: job, check: probe}\n"
                           "notify: {command: page}\n";
-        const config::Loaded loaded
+        config::Loaded loaded
             = config::parseConfig(yaml.replace(before, after), m_folder->filePath(u"config.yml"_s));
         if (!loaded.config)
             qFatal("%s", qPrintable(loaded.faultText()));
