@@ -97,8 +97,8 @@ private:
                     QCoreApplication::exit(Done);
                 else
                     QCoreApplication::exit(complain(
-                        {ErrorCode::System, m_options.screenshot, u"cannot write the picture"_s,
-                            u"choose a file in a writable folder"_s},
+                        {ErrorCode::System, m_options.screenshot, u"cannot write the screenshot"_s,
+                            u"choose a file in a writable directory"_s},
                         Failed));
             });
         });

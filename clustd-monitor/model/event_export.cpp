@@ -45,7 +45,7 @@ Result<void> writeEvents(
     QSaveFile file(path);
     const auto refuse = [&] {
         return fail(ErrorCode::System, path, file.errorString(),
-            u"choose another folder, or check its permissions and free space"_s);
+            u"choose another directory, or check its permissions and free space"_s);
     };
     if (!file.open(QIODevice::WriteOnly))
         return refuse();

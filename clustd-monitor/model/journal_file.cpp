@@ -60,11 +60,11 @@ Result<JournalFile> readJournal(const QString &path, qint64 bytesMax)
     QFile file(path);
     const QLocale locale;
     if (QFileInfo(path).isDir())
-        return fail(ErrorCode::System, path, u"is a folder"_s,
+        return fail(ErrorCode::System, path, u"is a directory"_s,
             u"choose the file: events.jsonl in the state_dir of a machine"_s);
     if (!file.open(QIODevice::ReadOnly))
         return fail(ErrorCode::System, path, file.errorString(),
-            u"check the path and who may read the file"_s);
+            u"check the path and the file's permissions"_s);
     const auto refuse = [&] {
         return fail(ErrorCode::Refused, path,
             u"is larger than %1"_s.arg(locale.formattedDataSize(bytesMax)),
@@ -106,7 +106,7 @@ Result<JournalFile> readJournal(const QString &path, qint64 bytesMax)
         });
         if (isBlank)
             continue;
-        Result<EventEntry> entry = fail(ErrorCode::Malformed, {}, u"longer than any event"_s);
+        Result<EventEntry> entry = fail(ErrorCode::Malformed, {}, u"too long for an event"_s);
         if (!isTooLong)
             entry = eventOf(line);
         if (entry) {
@@ -120,7 +120,7 @@ Result<JournalFile> readJournal(const QString &path, qint64 bytesMax)
                     u"the line is skipped; a power failure can leave an incomplete last line"_s});
     }
     if (file.error() != QFileDevice::NoError)
-        return fail(ErrorCode::System, path, file.errorString(), u"check the disk it is on"_s);
+        return fail(ErrorCode::System, path, file.errorString(), u"check the file's disk"_s);
     if (number == 0)
         return fail(ErrorCode::Storage, path, u"is empty"_s,
             u"choose the events.jsonl of a machine that has been running, or the output of 'clustd "

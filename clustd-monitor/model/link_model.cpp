@@ -149,7 +149,7 @@ QVariant LinkModel::data(const QModelIndex &index, int role) const
         if (own.state.isEmpty())
             return tr("%1 has not reported whether it hears %2").arg(from, to);
         if (isOneWay(index.row(), index.column()))
-            return tr("%1 does not hear %2, but is heard by it").arg(from, to);
+            return tr("%1 does not hear %2, but %2 hears %1").arg(from, to);
         if (!isHeard(own.state))
             return tr("%1 does not hear %2").arg(from, to);
         return own.rttUs > 0

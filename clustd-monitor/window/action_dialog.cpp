@@ -48,7 +48,7 @@ void ActionDialog::build()
         m_machine = new QComboBox;
         m_machine->setObjectName(u"machine"_s);
         if (m_action == Action::Switchover)
-            m_machine->addItem(tr("the next in order"), QString());
+            m_machine->addItem(tr("the next candidate"), QString());
         for (const control::NodeRow &node :
             status ? status->nodes : std::vector<control::NodeRow>()) {
             const bool isTarget = m_action == Action::Maintenance
@@ -142,7 +142,7 @@ void ActionDialog::setForecast(const QString &text, bool isPossible)
     m_forecast->setPalette(colors);
     const bool hasChanged = std::exchange(m_hasChanged, false);
     m_forecast->setText(
-        printable(hasChanged ? tr("This has changed meanwhile. %1").arg(text) : text));
+        printable(hasChanged ? tr("The cluster's state has changed. %1").arg(text) : text));
     m_do->setEnabled(isPossible);
 }
 

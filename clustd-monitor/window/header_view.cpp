@@ -341,7 +341,7 @@ void HeaderView::showAlarms()
     m_alarmText->setAccessibleName(tr("Alarms"));
     m_alarmMore->setVisible(lines.size() > 1 || isCut);
     m_alarmMore->setText(
-        lines.size() > 1 ? tr("and %n more", nullptr, int(lines.size()) - 1) : tr("all of it"));
+        lines.size() > 1 ? tr("and %n more", nullptr, int(lines.size()) - 1) : tr("show all"));
 }
 
 void HeaderView::showBanner()
@@ -357,7 +357,7 @@ void HeaderView::showBanner()
         text = m_cluster->isJournal()
             ? tr("From the journal %1: as it was at %2")
                   .arg(m_cluster->title(), timeWords(at, QDateTime::currentMSecsSinceEpoch()))
-            : tr("You see the past: as it was at %1")
+            : tr("Showing the past: as it was at %1")
                   .arg(timeWords(at, QDateTime::currentMSecsSinceEpoch()));
         tone = Tone::Accent;
         button = m_cluster->isJournal() ? QString() : tr("Back to live");

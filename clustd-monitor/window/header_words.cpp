@@ -101,13 +101,13 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
     if (!maintained.isEmpty())
         parts << HeaderView::tr("in maintenance: %1").arg(maintained.join(u", "_s));
     if (!status.waitingFor.isEmpty())
-        parts << inTone(
-            HeaderView::tr("waits for %1").arg(escapeForRichText(status.waitingFor.join(u", "_s))),
+        parts << inTone(HeaderView::tr("waiting for %1")
+                            .arg(escapeForRichText(status.waitingFor.join(u", "_s))),
             Tone::Warning, colors);
     if (status.election == u"naive")
         parts << inTone(electionWord(status.election), Tone::Warning, colors, true);
     if (cluster.lastGapMs())
-        parts << HeaderView::tr("last gap %1").arg(spanWords(*cluster.lastGapMs()));
+        parts << HeaderView::tr("last downtime %1").arg(spanWords(*cluster.lastGapMs()));
     if (status.failoverWithinMs > 0)
         parts << HeaderView::tr("failover within %1").arg(spanWords(status.failoverWithinMs));
     if (!status.election.isEmpty() && status.election != u"naive")

@@ -55,7 +55,7 @@ void KnownClusters::offerOthers(const control::ClusterStatus &status)
         m_offered.insert(it.key());
         Q_EMIT offering();
         m_book.setWaiting({{ClusterBook::newKey(), it.key(), {it.value()}, {}}, WaitsFor::Interest,
-            tr("It runs on %1, too. Give a token to watch it.").arg(printable(status.self))});
+            tr("This cluster also runs on %1. Enter its token.").arg(printable(status.self))});
     }
 }
 

@@ -135,7 +135,7 @@ void MainWindow::buildMenus()
                "+ and -: zoom; F: fit the topology\n"
                "Home, End: all of the timeline, back to now\n"
                "Enter: go to the moment of an event; W: why it happened\n"
-               "Right, Left: unfold and fold a story; Ctrl+C: copy rows\n"
+               "Right, Left: expand or fold an incident; Ctrl+C: copy rows\n"
                "Ctrl+F: search; Esc or Ctrl+L: back to now"));
     });
     help->addAction(tr("&About"), this, [this] {
@@ -180,12 +180,12 @@ void MainWindow::buildAppearance(QMenu *settings)
         return group;
     };
     const QActionGroup *theme = choice(tr("&Theme"), kThemeSetting,
-        {{{}, tr("As the desktop")}, {u"light"_s, tr("Light")}, {u"dark"_s, tr("Dark")}});
+        {{{}, tr("System default")}, {u"light"_s, tr("Light")}, {u"dark"_s, tr("Dark")}});
     connect(theme, &QActionGroup::triggered, this,
         [](const QAction *action) { setTheme(themeFrom(action->data().toString())); });
     // Each in its own words, so that nobody is lost in a language that he cannot read.
     const QActionGroup *language = choice(tr("&Language"), kLanguageSetting,
-        {{{}, tr("As the desktop")}, {u"en"_s, u"English"_s}, {u"de"_s, u"Deutsch"_s},
+        {{{}, tr("System default")}, {u"en"_s, u"English"_s}, {u"de"_s, u"Deutsch"_s},
             {u"zh"_s, u"中文"_s}});
     connect(language, &QActionGroup::triggered, this, [this] {
         statusBar()->showMessage(

@@ -252,7 +252,7 @@ void Tray::tellStaying()
 {
     if (!std::exchange(m_isStayingTold, true))
         give(tr("clustd monitor"),
-            tr("It goes on watching in the tray. Quit it in the menu of its icon."), false);
+            tr("The monitor keeps running in the tray. Use its icon's menu to quit."), false);
 }
 
 void Tray::listen(Cluster *cluster)

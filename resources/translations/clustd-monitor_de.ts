@@ -234,7 +234,7 @@
 <context>
     <name>clustd::monitor::ActionDialog</name>
     <message>
-        <source>the next in order</source>
+        <source>the next candidate</source>
         <translation>die nächste in der Reihenfolge</translation>
     </message>
     <message>
@@ -398,7 +398,7 @@
         <translation>Abgewiesen: %1</translation>
     </message>
     <message>
-        <source>This has changed meanwhile. %1</source>
+        <source>The cluster&apos;s state has changed. %1</source>
         <translation>Das hat sich inzwischen geändert. %1</translation>
     </message>
 </context>
@@ -428,8 +428,8 @@
 <context>
     <name>clustd::monitor::CardCells</name>
     <message>
-        <source>last heard: %1</source>
-        <translation>zuletzt gehört: %1</translation>
+        <source>last known: %1</source>
+        <translation>zuletzt bekannt: %1</translation>
     </message>
     <message>
         <source>+%1</source>
@@ -513,8 +513,8 @@
         <translation>Jitter je Verbindung</translation>
     </message>
     <message>
-        <source>Failover gaps</source>
-        <translation>Failover-Lücken</translation>
+        <source>Failover downtime</source>
+        <translation>Failover-Ausfallzeit</translation>
     </message>
     <message numerus="yes">
         <source>%n links, the worst highlighted</source>
@@ -547,7 +547,7 @@
         <translation>jetzt %1, niedrigster Wert %2</translation>
     </message>
     <message>
-        <source>whole lease %1</source>
+        <source>full lease %1</source>
         <translation>ganze Lease %1</translation>
     </message>
     <message>
@@ -575,8 +575,8 @@
         <translation>kein Masterwechsel in diesem Zeitraum</translation>
     </message>
     <message>
-        <source>promised %1</source>
-        <translation>zugesagt %1</translation>
+        <source>limit %1</source>
+        <translation>Grenze %1</translation>
     </message>
     <message>
         <source>fencing begins here</source>
@@ -745,7 +745,7 @@
         <translation>Übliche Spalten</translation>
     </message>
     <message>
-        <source>Newest first. Right unfolds a story, Enter shows the cluster at that moment, W explains why.</source>
+        <source>Newest first. Right expands an incident, Enter shows the cluster at that moment, W explains why.</source>
         <translation>Neueste zuerst. Pfeil rechts klappt einen Vorgang auf, Enter zeigt den Cluster in diesem Moment, W erklärt den Grund.</translation>
     </message>
     <message>
@@ -902,15 +902,15 @@
         <translation>Failover binnen %1</translation>
     </message>
     <message>
-        <source>last gap %1</source>
-        <translation>letzte Lücke %1</translation>
+        <source>last downtime %1</source>
+        <translation>letzte Ausfallzeit %1</translation>
     </message>
     <message>
         <source>in maintenance: %1</source>
         <translation>in Wartung: %1</translation>
     </message>
     <message>
-        <source>waits for %1</source>
+        <source>waiting for %1</source>
         <translation>wartet auf %1</translation>
     </message>
     <message>
@@ -929,7 +929,7 @@
         <translation>Aus dem Journal %1: Stand von %2</translation>
     </message>
     <message>
-        <source>You see the past: as it was at %1</source>
+        <source>Showing the past: as it was at %1</source>
         <translation>Anzeige der Vergangenheit: Stand von %1</translation>
     </message>
     <message>
@@ -953,7 +953,7 @@
         <translation>Erneut versuchen</translation>
     </message>
     <message>
-        <source>all of it</source>
+        <source>show all</source>
         <translation>ganz zeigen</translation>
     </message>
     <message>
@@ -1064,7 +1064,7 @@
         <translation>%1 ist auf %2 ausgefallen, startet auf %3</translation>
     </message>
     <message>
-        <source>says %1</source>
+        <source>according to %1</source>
         <translation>laut %1</translation>
     </message>
     <message>
@@ -1102,8 +1102,8 @@
         <translation>Das Admin-Token wurde abgelehnt: %1</translation>
     </message>
     <message>
-        <source>It runs on %1, too. Give a token to watch it.</source>
-        <translation>Er läuft ebenfalls auf %1. Mit einem Token lässt er sich beobachten.</translation>
+        <source>This cluster also runs on %1. Enter its token.</source>
+        <translation>Dieser Cluster läuft ebenfalls auf %1. Mit einem Token lässt er sich beobachten.</translation>
     </message>
     <message>
         <source>Remove a cluster</source>
@@ -1189,7 +1189,7 @@
         <translation>%1 hat nicht gemeldet, ob %2 gehört wird</translation>
     </message>
     <message>
-        <source>%1 does not hear %2, but is heard by it</source>
+        <source>%1 does not hear %2, but %2 hears %1</source>
         <translation>%1 hört %2 nicht, wird aber von dort gehört</translation>
     </message>
     <message>
@@ -1235,7 +1235,7 @@
         <translation>einen Moment lang still</translation>
     </message>
     <message>
-        <source>one way: heard by it, does not hear it</source>
+        <source>one way: only the reverse works</source>
         <translation>einseitig: wird dort gehört, hört selbst nicht</translation>
     </message>
     <message>
@@ -1440,7 +1440,7 @@
 <context>
     <name>clustd::monitor::Machines</name>
     <message>
-        <source>As measured by the machine that answers</source>
+        <source>As measured by the machine that the monitor is connected to</source>
         <translation>Gemessen von der Maschine, die antwortet</translation>
     </message>
     <message>
@@ -1722,7 +1722,7 @@ Arrow keys: from machine to machine; in the timeline: pan
 + and -: zoom; F: fit the topology
 Home, End: all of the timeline, back to now
 Enter: go to the moment of an event; W: why it happened
-Right, Left: unfold and fold a story; Ctrl+C: copy rows
+Right, Left: expand or fold an incident; Ctrl+C: copy rows
 Ctrl+F: search; Esc or Ctrl+L: back to now</source>
         <translation>Strg+0: alle Cluster; Enter öffnet einen
 Strg+1 … Strg+4: Topologie, Maschinen, Verbindungen, Diagramme
@@ -1738,7 +1738,7 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>&amp;Farben</translation>
     </message>
     <message>
-        <source>As the desktop</source>
+        <source>System default</source>
         <translation>Wie der Desktop</translation>
     </message>
     <message>
@@ -1882,11 +1882,11 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>wartet auf den Schlüsselbund der Arbeitsumgebung</translation>
     </message>
     <message>
-        <source>Its token is missing</source>
+        <source>The token is missing</source>
         <translation>Das Token fehlt</translation>
     </message>
     <message>
-        <source>it holds the token, and may ask for a password</source>
+        <source>the keyring may ask for a password</source>
         <translation>er soll das Token herausgeben; vielleicht fragt er nach einem Passwort</translation>
     </message>
     <message>
@@ -1906,8 +1906,8 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>von %1 bis %2</translation>
     </message>
     <message>
-        <source>last heard: %1</source>
-        <translation>zuletzt gehört: %1</translation>
+        <source>last known: %1</source>
+        <translation>zuletzt bekannt: %1</translation>
     </message>
     <message>
         <source>waiting for the keyring</source>
@@ -2213,8 +2213,8 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>Reserve</translation>
     </message>
     <message>
-        <source>this one answers</source>
-        <translation>diese antwortet</translation>
+        <source>reporting machine</source>
+        <translation>meldende Maschine</translation>
     </message>
     <message>
         <source>up</source>
@@ -2360,7 +2360,7 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>Alarme</translation>
     </message>
     <message>
-        <source>Starts and ends of machines</source>
+        <source>Machine starts and stops</source>
         <translation>Starts und Enden von Maschinen</translation>
     </message>
     <message>
@@ -2452,7 +2452,7 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>Stand von %1</translation>
     </message>
     <message>
-        <source>Group events into stories</source>
+        <source>Group events into incidents</source>
         <translation>Ereignisse zu Vorgängen zusammenfassen</translation>
     </message>
     <message>
@@ -2596,8 +2596,8 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
         <translation>%1 hört %2 nicht mehr</translation>
     </message>
     <message>
-        <source>It goes on watching in the tray. Quit it in the menu of its icon.</source>
-        <translation>Er beobachtet im Systembereich weiter. Beenden lässt er sich im Menü seines Symbols.</translation>
+        <source>The monitor keeps running in the tray. Use its icon&apos;s menu to quit.</source>
+        <translation>Der Monitor beobachtet im Systembereich weiter. Beenden lässt er sich im Menü seines Symbols.</translation>
     </message>
 </context>
 <context>

@@ -234,7 +234,7 @@
 <context>
     <name>clustd::monitor::ActionDialog</name>
     <message>
-        <source>the next in order</source>
+        <source>the next candidate</source>
         <translation>按顺序的下一台</translation>
     </message>
     <message>
@@ -398,7 +398,7 @@
         <translation>已被拒绝：%1</translation>
     </message>
     <message>
-        <source>This has changed meanwhile. %1</source>
+        <source>The cluster&apos;s state has changed. %1</source>
         <translation>情况已经改变。%1</translation>
     </message>
 </context>
@@ -428,7 +428,7 @@
 <context>
     <name>clustd::monitor::CardCells</name>
     <message>
-        <source>last heard: %1</source>
+        <source>last known: %1</source>
         <translation>最后得知：%1</translation>
     </message>
     <message>
@@ -513,7 +513,7 @@
         <translation>各连接的抖动</translation>
     </message>
     <message>
-        <source>Failover gaps</source>
+        <source>Failover downtime</source>
         <translation>故障切换中断时间</translation>
     </message>
     <message numerus="yes">
@@ -545,7 +545,7 @@
         <translation>当前 %1，最低 %2</translation>
     </message>
     <message>
-        <source>whole lease %1</source>
+        <source>full lease %1</source>
         <translation>完整租约 %1</translation>
     </message>
     <message>
@@ -573,8 +573,8 @@
         <translation>此时段内没有主机变更</translation>
     </message>
     <message>
-        <source>promised %1</source>
-        <translation>承诺 %1</translation>
+        <source>limit %1</source>
+        <translation>上限 %1</translation>
     </message>
     <message>
         <source>fencing begins here</source>
@@ -743,7 +743,7 @@
         <translation>默认列</translation>
     </message>
     <message>
-        <source>Newest first. Right unfolds a story, Enter shows the cluster at that moment, W explains why.</source>
+        <source>Newest first. Right expands an incident, Enter shows the cluster at that moment, W explains why.</source>
         <translation>最新的在前。右箭头展开一个过程，回车显示当时的集群，W 说明原因。</translation>
     </message>
     <message>
@@ -899,7 +899,7 @@
         <translation>故障切换在 %1 内完成</translation>
     </message>
     <message>
-        <source>last gap %1</source>
+        <source>last downtime %1</source>
         <translation>最近一次中断 %1</translation>
     </message>
     <message>
@@ -907,7 +907,7 @@
         <translation>维护中：%1</translation>
     </message>
     <message>
-        <source>waits for %1</source>
+        <source>waiting for %1</source>
         <translation>正在等待 %1</translation>
     </message>
     <message>
@@ -925,7 +925,7 @@
         <translation>来自日志 %1：%2 时的状态</translation>
     </message>
     <message>
-        <source>You see the past: as it was at %1</source>
+        <source>Showing the past: as it was at %1</source>
         <translation>显示的是过去：%1 时的状态</translation>
     </message>
     <message>
@@ -949,7 +949,7 @@
         <translation>重试</translation>
     </message>
     <message>
-        <source>all of it</source>
+        <source>show all</source>
         <translation>全文</translation>
     </message>
     <message>
@@ -1060,7 +1060,7 @@
         <translation>%1 在 %2 上失败，正在 %3 上启动</translation>
     </message>
     <message>
-        <source>says %1</source>
+        <source>according to %1</source>
         <translation>据 %1 报告</translation>
     </message>
     <message>
@@ -1097,7 +1097,7 @@
         <translation>管理员令牌被拒绝：%1</translation>
     </message>
     <message>
-        <source>It runs on %1, too. Give a token to watch it.</source>
+        <source>This cluster also runs on %1. Enter its token.</source>
         <translation>它也在 %1 上运行。提供令牌即可监视。</translation>
     </message>
     <message>
@@ -1182,7 +1182,7 @@
         <translation>%1 未报告是否能听到 %2</translation>
     </message>
     <message>
-        <source>%1 does not hear %2, but is heard by it</source>
+        <source>%1 does not hear %2, but %2 hears %1</source>
         <translation>%1 听不到 %2，但能被对方听到</translation>
     </message>
     <message>
@@ -1228,7 +1228,7 @@
         <translation>短暂无声</translation>
     </message>
     <message>
-        <source>one way: heard by it, does not hear it</source>
+        <source>one way: only the reverse works</source>
         <translation>单向：对方能听到，自己听不到对方</translation>
     </message>
     <message>
@@ -1429,7 +1429,7 @@
 <context>
     <name>clustd::monitor::Machines</name>
     <message>
-        <source>As measured by the machine that answers</source>
+        <source>As measured by the machine that the monitor is connected to</source>
         <translation>由应答的机器测得</translation>
     </message>
     <message>
@@ -1709,7 +1709,7 @@ Arrow keys: from machine to machine; in the timeline: pan
 + and -: zoom; F: fit the topology
 Home, End: all of the timeline, back to now
 Enter: go to the moment of an event; W: why it happened
-Right, Left: unfold and fold a story; Ctrl+C: copy rows
+Right, Left: expand or fold an incident; Ctrl+C: copy rows
 Ctrl+F: search; Esc or Ctrl+L: back to now</source>
         <translation>Ctrl+0：所有集群；回车打开一个
 Ctrl+1 … Ctrl+4：拓扑、机器、连接、图表
@@ -1725,7 +1725,7 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>主题(&amp;T)</translation>
     </message>
     <message>
-        <source>As the desktop</source>
+        <source>System default</source>
         <translation>跟随桌面</translation>
     </message>
     <message>
@@ -1869,11 +1869,11 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>正在等待桌面密钥环</translation>
     </message>
     <message>
-        <source>Its token is missing</source>
+        <source>The token is missing</source>
         <translation>缺少令牌</translation>
     </message>
     <message>
-        <source>it holds the token, and may ask for a password</source>
+        <source>the keyring may ask for a password</source>
         <translation>由它提供令牌；它可能会询问密码</translation>
     </message>
     <message>
@@ -1893,7 +1893,7 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>从 %1 到 %2</translation>
     </message>
     <message>
-        <source>last heard: %1</source>
+        <source>last known: %1</source>
         <translation>最后得知：%1</translation>
     </message>
     <message>
@@ -2199,7 +2199,7 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>备用</translation>
     </message>
     <message>
-        <source>this one answers</source>
+        <source>reporting machine</source>
         <translation>由本机应答</translation>
     </message>
     <message>
@@ -2346,7 +2346,7 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>警报</translation>
     </message>
     <message>
-        <source>Starts and ends of machines</source>
+        <source>Machine starts and stops</source>
         <translation>机器的启动和结束</translation>
     </message>
     <message>
@@ -2438,7 +2438,7 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>%1 时的状态</translation>
     </message>
     <message>
-        <source>Group events into stories</source>
+        <source>Group events into incidents</source>
         <translation>将相关事件合并显示</translation>
     </message>
     <message>
@@ -2581,7 +2581,7 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
         <translation>%1 已收不到 %2 的消息</translation>
     </message>
     <message>
-        <source>It goes on watching in the tray. Quit it in the menu of its icon.</source>
+        <source>The monitor keeps running in the tray. Use its icon&apos;s menu to quit.</source>
         <translation>它将在托盘中继续监视。可在图标菜单中退出。</translation>
     </message>
 </context>

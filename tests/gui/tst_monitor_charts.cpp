@@ -180,13 +180,13 @@ private Q_SLOTS:
 
     void longBarIsCutOffAndStillNamed()
     {
-        ChartWidget chart(u"Failover gaps"_s);
+        ChartWidget chart(u"Failover downtime"_s);
         chart.resize(500, 260);
         chart.setSource([] {
             ChartData made;
             made.bars = {{kBegin + 10'000, 118, u"a → b in 118 ms"_s},
                 {kBegin + 40'000, 600'000, u"b → c in 10 min"_s}};
-            made.marks = {{2000, u"promised 2 s"_s, Tone::Warning}};
+            made.marks = {{2000, u"limit 2 s"_s, Tone::Warning}};
             return made;
         });
         chart.setRange({kBegin, kBegin + 60'000});

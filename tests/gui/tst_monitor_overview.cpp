@@ -156,7 +156,7 @@ private Q_SLOTS:
         old.heardMs = kNow;
         QTest::newRow("nobody answers: what is told was so once")
             << old << Tone::Bad
-            << QStringList{u"Out of date since 12:00:00"_s, u"last heard: a is master"_s};
+            << QStringList{u"Out of date since 12:00:00"_s, u"last known: a is master"_s};
         ClusterCard refused;
         refused.title = u"web"_s;
         refused.state = ConnectionState::Refused;

@@ -91,8 +91,8 @@ ChartsView::ChartsView(QWidget *parent)
     area->viewport()->setAutoFillBackground(false);
     page->setAutoFillBackground(false);
 
-    const std::array<QString, kCharts> titles{
-        tr("Round trip per link"), tr("Lease margin"), tr("Jitter per link"), tr("Failover gaps")};
+    const std::array<QString, kCharts> titles{tr("Round trip per link"), tr("Lease margin"),
+        tr("Jitter per link"), tr("Failover downtime")};
     for (int i = 0; i < kCharts; ++i) {
         auto *chart = new ChartWidget(titles[static_cast<std::size_t>(i)], page);
         m_charts[static_cast<std::size_t>(i)] = chart;
@@ -312,7 +312,7 @@ ChartData ChartsView::leaseData() const
     const std::optional<control::ClusterStatus> &status = m_cluster->liveStatus();
     if (status && status->leaseMs > 0)
         made.marks.push_back({static_cast<double>(status->leaseMs),
-            tr("whole lease %1").arg(valueWords(static_cast<double>(status->leaseMs))),
+            tr("full lease %1").arg(valueWords(static_cast<double>(status->leaseMs))),
             Tone::Muted});
     if (status && status->fenceMs > 0)
         made.zone
@@ -345,7 +345,7 @@ ChartData ChartsView::gapData() const
     const std::optional<control::ClusterStatus> &status = m_cluster->liveStatus();
     if (status && status->failoverWithinMs > 0) {
         const auto within = static_cast<double>(status->failoverWithinMs);
-        made.marks.push_back({within, tr("promised %1").arg(valueWords(within)), Tone::Warning});
+        made.marks.push_back({within, tr("limit %1").arg(valueWords(within)), Tone::Warning});
     }
     return made;
 }

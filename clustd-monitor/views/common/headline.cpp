@@ -86,7 +86,7 @@ Headline Headline::of(const ClusterStatus &status)
     }
     if (status.hearsay)
         return {Tone::Warning, tr("%1 is master").arg(master),
-            tr("says %1").arg(name(status.hearsay->saidBy))};
+            tr("according to %1").arg(name(status.hearsay->saidBy))};
     return {Tone::Text, tr("%1 is master").arg(master), {}, status.since};
 }
 

@@ -217,7 +217,7 @@ QString roleWord(const QString &role)
 QString linkWord(const QString &state)
 {
     static const QHash<QString, const char *> words{
-        {u"self"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "this one answers")},
+        {u"self"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "reporting machine")},
         {u"up"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "up")},
         {u"suspect"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "suspect")},
         {u"down"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "down")},

@@ -151,7 +151,7 @@ void CardCells::paint(
         words.isOld || !card.status ? Tone::Muted
             : hasMaster             ? Tone::Text
                                     : Tone::Bad,
-        words.isOld && !words.master.isEmpty() ? tr("last heard: %1").arg(words.master)
+        words.isOld && !words.master.isEmpty() ? tr("last known: %1").arg(words.master)
                                                : words.master);
     y += line * 1.15;
     put(inner.left(), y, inner.right(), option.font, words.isOld ? Tone::Muted : words.marginTone,

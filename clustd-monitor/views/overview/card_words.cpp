@@ -131,8 +131,8 @@ CardWords wordsOf(const ClusterCard &card, qint64 nowMs)
         words.tone = isAsked ? Tone::Off : Tone::Warning;
         words.sign = isAsked ? u"clock"_s : u"lock"_s;
         words.verdict = isAsked ? Overview::tr("waiting for the desktop's keyring")
-                                : Overview::tr("Its token is missing");
-        words.master = isAsked ? Overview::tr("it holds the token, and may ask for a password")
+                                : Overview::tr("The token is missing");
+        words.master = isAsked ? Overview::tr("the keyring may ask for a password")
                                : Overview::tr("open it to enter the token");
     } else if (card.isJournal) {
         words.sign = u"folder"_s;
@@ -170,7 +170,7 @@ QString CardWords::spoken(const QString &title) const
     parts.reserve(4 + qsizetype(troubles.size()));
     parts << title << verdict;
     if (!master.isEmpty())
-        parts << (isOld ? Overview::tr("last heard: %1").arg(master) : master);
+        parts << (isOld ? Overview::tr("last known: %1").arg(master) : master);
     if (!margin.isEmpty())
         parts << margin;
     for (const Trouble &trouble : troubles)

@@ -62,7 +62,7 @@ private:
         const std::array<Entry, 6> entries{{{{u"up"_s, 1, 0}, false, LinksView::tr("heard")},
             {{u"up"_s, 1, 5000}, false, LinksView::tr("slow or lossy")},
             {{u"suspect"_s, 0, 0}, false, LinksView::tr("silent for a moment")},
-            {{u"down"_s, 0, 0}, true, LinksView::tr("one way: heard by it, does not hear it")},
+            {{u"down"_s, 0, 0}, true, LinksView::tr("one way: only the reverse works")},
             {{u"down"_s, 0, 0}, false, LinksView::tr("not heard")},
             {{}, false, LinksView::tr("not reported")}}};
         QFont small = font();

@@ -45,7 +45,7 @@ QString toolTipOf(const MachineRow &row, int column)
     if (column == ClusterModel::Address)
         return printable(row.node.uri);
     if (column == ClusterModel::RoundTrip || column == ClusterModel::Loss)
-        return Machines::tr("As measured by the machine that answers");
+        return Machines::tr("As measured by the machine that the monitor is connected to");
     return cellWords(row, column);
 }
 

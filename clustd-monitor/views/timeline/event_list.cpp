@@ -23,9 +23,9 @@ EventList::EventList(QWidget *parent)
 {
     setObjectName(u"timelineList"_s);
     setAccessibleName(tr("Events"));
-    setAccessibleDescription(tr(
-        "Newest first. Right unfolds a story, Enter shows the cluster at that moment, W explains "
-        "why."));
+    setAccessibleDescription(
+        tr("Newest first. Right expands an incident, Enter shows the cluster at that moment, W "
+           "explains why."));
     QTableView::setModel(&m_model);
     setItemDelegate(&m_cells);
     setFrameShape(QFrame::NoFrame);

@@ -94,7 +94,7 @@ void TimelineView::makeFilterMenu()
     m_filterMenu->installEventFilter(this);
     const std::array<QString, kEventGroups.size()> names{tr("Who is master"), tr("Links"),
         tr("Drivers and services"), tr("Operator actions"), tr("Alarms"),
-        tr("Starts and ends of machines")};
+        tr("Machine starts and stops")};
     for (const QString &name : names) {
         QAction *action = m_filterMenu->addAction(name);
         action->setCheckable(true);
@@ -126,7 +126,7 @@ void TimelineView::makeFilterMenu()
     m_machineAction = addChoice(tr("Only the chosen machine"));
     m_inViewAction = addChoice(tr("Only the visible period"));
     m_filterMenu->addSeparator();
-    m_storiesAction = m_filterMenu->addAction(tr("Group events into stories"));
+    m_storiesAction = m_filterMenu->addAction(tr("Group events into incidents"));
     m_storiesAction->setCheckable(true);
     connect(m_storiesAction, &QAction::toggled, this, [this](bool isGrouped) {
         m_list->events().setGrouped(isGrouped);
