@@ -61,7 +61,7 @@ Result<std::optional<QString>> Arguments::reason() const
     QString text = value(option);
     if (text.size() > control::kReasonLengthMax)
         return fail(ErrorCode::Usage, u"--reason"_s,
-            u"its text has %1 characters"_s.arg(text.size()),
+            u"the text has %1 characters"_s.arg(text.size()),
             u"use %1 at most"_s.arg(control::kReasonLengthMax));
     return std::optional<QString>(std::move(text));
 }

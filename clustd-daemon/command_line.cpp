@@ -170,7 +170,7 @@ std::optional<Answer> swallowedOption(const Command &command, const QStringList 
         const QString name = u"--"_s + option->names().constLast();
         return wrongUsage(u"%1: %2 needs a value, and %3 looks like an option"_s.arg(
                               command.name, name, quoted(value)),
-            u"give it one, or write %1=%2 if that is meant"_s.arg(name, value));
+            u"add the value, or write %1=%2 if that is the value"_s.arg(name, value));
     }
     return std::nullopt;
 }
@@ -195,9 +195,9 @@ std::optional<Answer> misuse(const Command &command, const QCommandLineParser &p
 
     for (const QString &option : kRemoteOptions) {
         if (command.isLocal && parser.isSet(option))
-            return wrongUsage(u"%1: it acts on this machine only and does not take --%2"_s.arg(
-                                  command.name, option),
-                u"run it on the machine you mean"_s);
+            return wrongUsage(
+                u"%1 acts on this machine only and does not take --%2"_s.arg(command.name, option),
+                u"run the command on the target machine"_s);
     }
 
     const QString instance = parser.value(u"instance"_s);
@@ -207,7 +207,7 @@ std::optional<Answer> misuse(const Command &command, const QCommandLineParser &p
             u"use letters, digits, '.', '_' and '-'"_s);
     if (parser.isSet(u"instance"_s) && parser.isSet(u"config"_s))
         return wrongUsage(
-            u"%1: --instance and --config both name a file"_s.arg(command.name), u"give one"_s);
+            u"%1: --instance and --config both name a file"_s.arg(command.name), u"use only one"_s);
 
     const QStringList given = parser.positionalArguments();
     if (given.size() < command.argumentsMin)

@@ -56,7 +56,7 @@ Result<void> Daemon::start()
     auto services = std::make_unique<runner::RemoteServices>(
         m_runner, begin.active, m_setup.config.timing.uncappedHeartbeat);
     connect(services.get(), &runner::RemoteServices::hung, this, [] {
-        qCCritical(lcDaemon, "the process that runs the services hangs -> ending at once");
+        qCCritical(lcDaemon, "the runner process does not respond -> exiting");
         std::_Exit(static_cast<int>(ExitCode::Failed));
     });
     connect(services.get(), &runner::RemoteServices::leaveAsked, this, &Daemon::leave);
@@ -73,7 +73,7 @@ Result<void> Daemon::start()
     if (!begin.memory.isEmpty()) {
         node.resumed = election::IncarnationMemory::decode(std::as_bytes(std::span(begin.memory)));
         if (!node.resumed)
-            return fail(ErrorCode::System, {}, u"what the former daemon knew is damaged"_s);
+            return fail(ErrorCode::System, {}, u"the previous daemon's state is corrupt"_s);
         node.lastEnd = begin.lastEnd;
     }
     node.remember = [this](const election::IncarnationMemory &memory) {
@@ -95,7 +95,7 @@ Result<void> Daemon::start()
     connect(m_node.get(), &node::Node::failed, this, [](const QString &why) {
         // What runs here is stopped, and the daemon starts anew, which reads what the disk really
         // holds.
-        qCCritical(lcDaemon).noquote() << why << "-> ending at once";
+        qCCritical(lcDaemon).noquote() << why << "-> exiting";
         std::_Exit(static_cast<int>(ExitCode::Failed));
     });
     connect(m_node.get(), &node::Node::worked, this, &Daemon::onWorked);
@@ -113,7 +113,7 @@ Result<void> Daemon::start()
     connect(&m_config, &RemoteConfig::filesRenewed, m_node.get(), &node::Node::takeRenewedFiles);
     connect(&m_runner, &runner::RunnerLine::lost, this, [] {
         // The guard stops everything that ran there, and this process can stop nothing.
-        qCCritical(lcDaemon, "the process that runs the services is gone -> ending at once");
+        qCCritical(lcDaemon, "the runner process has exited -> exiting");
         std::_Exit(static_cast<int>(ExitCode::Failed));
     });
 

@@ -169,8 +169,8 @@ bool takeFormerState(const config::Config &config)
     if (!previousDir.isEmpty()) {
         const bool isMoved = removeOutdatedState(previousDir, config.stateDir, config)
             && moveStateFiles(previousDir, config.stateDir);
-        qCWarning(lcDaemon).noquote() << u"the state of this machine was in %1 -> %2 %3"_s.arg(
-            previousDir, isMoved ? u"now in"_s : u"it cannot be moved to"_s, config.stateDir);
+        qCWarning(lcDaemon).noquote() << u"found this machine's state files in %1 -> %2 %3"_s.arg(
+            previousDir, isMoved ? u"moved to"_s : u"cannot move them to"_s, config.stateDir);
     }
     updateStateDirPointer(config);
     return true;

@@ -17,7 +17,7 @@ using namespace Qt::Literals::StringLiterals;
 
 bool isConfirmed()
 {
-    printOut(u"Type 'yes' if every one of them is switched off for good: "_s);
+    printOut(u"Type 'yes' if all of these machines are permanently off: "_s);
     QTextStream input(stdin);
     return input.readLine().trimmed() == u"yes";
 }

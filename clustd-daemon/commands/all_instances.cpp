@@ -102,8 +102,8 @@ ExitCode runForAll(const Arguments &arguments, Extent extent)
 {
     if (!arguments.config().isEmpty() || !arguments.connectUri().isEmpty()
         || !arguments.tokenFile().isEmpty())
-        return report({ErrorCode::Usage, u"--all"_s, u"means all of this machine"_s,
-            u"remove the option that names one"_s});
+        return report({ErrorCode::Usage, u"--all"_s, u"selects all local instances"_s,
+            u"remove --instance, --config, --connect and --token-file"_s});
     const QList<config::Instance> instances = config::Instance::all();
     if (instances.isEmpty())
         return report({ErrorCode::Config, u"/etc/clustd"_s, u"has no configuration"_s,

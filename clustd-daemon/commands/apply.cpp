@@ -55,7 +55,7 @@ Result<void> checkHostsAreUp(const std::vector<RolloutTarget> &targets)
     return fail(ErrorCode::Refused, {},
         u"%1 cannot be reached, so the configuration was not applied on any machine"_s.arg(
             down.join(u", "_s)),
-        u"add '--without %1' to go on, and apply again when it is back"_s.arg(
+        u"add '--without %1' to skip it, and apply again when it is back"_s.arg(
             down.join(u" --without "_s)));
 }
 
@@ -168,7 +168,7 @@ ExitCode executeApply(const Arguments &arguments)
                 u"is down"_s},
             arguments);
     if (!arguments.isJson())
-        printOut(changes.isEmpty() ? u"no key changes\n"_s : changes.join(u'\n') + u'\n');
+        printOut(changes.isEmpty() ? u"no setting changes\n"_s : changes.join(u'\n') + u'\n');
     noteSideEffects(*loaded.config, *status);
     const bool isDryRun = arguments.isSet(u"dry-run"_s);
     if (!isDryRun && !changes.isEmpty()

@@ -203,7 +203,7 @@ void findUnknownPreference(config::Loaded &loaded)
     for (const QString &name : unseen) {
         if (!ids.contains(QString()) && !ids.contains(name, Qt::CaseInsensitive))
             yaml::KeyReport(loaded.lines, loaded.findings)
-                .warn(u"cluster.prefer"_s, quoted(name) + u" is no machine of this cluster"_s,
+                .warn(u"cluster.prefer"_s, quoted(name) + u" is not in this cluster"_s,
                     u"use one of "_s + ids.join(u", "_s));
     }
 }

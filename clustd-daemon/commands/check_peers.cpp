@@ -299,9 +299,9 @@ QString peersText(const std::vector<PeerReport> &reports)
                 ? u"alarm %1"_s.arg(one.there)
                 : u"%1: %2 there, %3 in this file"_s.arg(one.key, one.there, one.here);
         if (!report.ownKeys.isEmpty())
-            lines += u"%1 differs, which may be meant"_s.arg(report.ownKeys.join(u", "_s));
+            lines += u"%1 differs, possibly on purpose"_s.arg(report.ownKeys.join(u", "_s));
         if (lines.isEmpty())
-            lines += u"the same"_s;
+            lines += u"no differences"_s;
         QString name = report.id.isEmpty() ? u"(id not yet known)"_s : report.id;
         if (report.isSelf)
             name += u" (this)"_s;

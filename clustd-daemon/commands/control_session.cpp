@@ -66,8 +66,8 @@ std::optional<Error> whyUserMayNotAsk(const Arguments &arguments)
     if ((!isDenied && !lacksSecret) || ControlSocket::find(loaded.asFarAsRead))
         return std::nullopt;
     return Error{ErrorCode::Forbidden, file,
-        isDenied ? u"this user cannot read it"_s
-                 : u"this user cannot read the secret that it names"_s,
+        isDenied ? u"this user cannot read the file"_s
+                 : u"this user cannot read the file in cluster.secret_file"_s,
         u"run this as root or as a member of the group clustd, or give --connect and --token-file"_s};
 }
 
@@ -306,7 +306,7 @@ void noteUnconfirmed(const QCborMap &data)
     for (const QCborValue id : data[u"unconfirmed"_s].toArray())
         machines.append(id.toString());
     if (!machines.isEmpty())
-        printNote(u"not confirmed yet by %1, which may still act as before"_s.arg(
+        printNote(u"not confirmed yet by %1, where the change may not be in effect"_s.arg(
             machines.join(u", "_s)));
 }
 

@@ -132,7 +132,7 @@ ExitCode play(Demo &demo, const Look &look)
 {
     if (!look.isScreen)
         printOut(
-            u"three machines on this one, service on %1\n"
+            u"three machines on this host, service on %1\n"
             "keys from standard input: 1 2 3 choose, k kill -9, h hang, c continue, p power off,\n"
             "  s stop, b start, w switchover, m maintenance, a pause, x cut, o cut one way, l heal, q quit\n"_s
                 .arg(demo.serviceUrl()));
@@ -161,7 +161,7 @@ QStringList verdictLines(const std::vector<ServiceRun> &runs, const QString &fau
         gaps.push_back(gapMsBefore(runs, n));
     if (!gaps.empty()) {
         std::sort(gaps.begin(), gaps.end());
-        lines << u"gaps: shortest %1 ms, median %2 ms, longest %3 ms (failover_within: 2s)"_s
+        lines << u"downtime: shortest %1 ms, median %2 ms, longest %3 ms (failover_within: 2s)"_s
                      .arg(gaps.front(), 0, 'f', 0)
                      .arg(gaps[gaps.size() / 2], 0, 'f', 0)
                      .arg(gaps.back(), 0, 'f', 0);

@@ -50,8 +50,8 @@ std::pair<bool, QList<Finding>> askDaemon(const Arguments &arguments, const conf
         return {true, {{u"daemon"_s, Health::Fault, status.error().text(), {}}}};
     QList<Finding> list{{u"daemon"_s, status->master ? Health::Ok : Health::Warning,
         status->master
-            ? u"answers; the master is "_s + *status->master
-            : (status->hearsay ? u"answers; "_s : u"answers; there is no master: "_s) + status->why,
+            ? u"running; the master is "_s + *status->master
+            : (status->hearsay ? u"running; "_s : u"running; there is no master: "_s) + status->why,
         {}}};
     for (const control::AlarmRow &alarm : status->alarms)
         list.push_back({u"alarm"_s, Health::Warning,
@@ -96,17 +96,17 @@ Finding goWhereTheDaemonStands(const OwnDaemon &own)
     const QString subject = u"environment"_s;
     if (!own.guard)
         return {subject, Health::Warning,
-            u"this shell, because no clustd is running here: programs, permissions and limits may "
-            u"differ for the daemon"_s,
-            u"run this again once it is running"_s};
+            u"the checks use this shell's environment, because no clustd is running here: the "
+            u"daemon's programs, permissions and limits may differ"_s,
+            u"run 'clustd doctor' again when clustd is running"_s};
     const Result<QStringList> missing = standWhere(own.guard->pid());
     if (!missing)
         return {subject, Health::Warning,
-            u"this shell, not that of the daemon: "_s + missing.error().what,
+            u"the checks use this shell's environment: "_s + missing.error().what,
             missing.error().remedy};
-    const QString place = u"that of the daemon (pid %1)"_s.arg(own.guard->pid());
+    const QString place = u"same as that of the daemon (pid %1)"_s.arg(own.guard->pid());
     if (!missing->isEmpty())
-        return {subject, Health::Ok, place + u", but without "_s + missing->join(u", "_s), {}};
+        return {subject, Health::Ok, place + u", except for "_s + missing->join(u", "_s), {}};
     return {subject, Health::Ok, place, {}};
 }
 

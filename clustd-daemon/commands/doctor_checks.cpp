@@ -68,11 +68,11 @@ Finding fileSystemOf(const QString &folder)
 {
     struct statfs system = {};
     if (::statfs(QFile::encodeName(folder).constData(), &system) != 0)
-        return {u"state"_s, Health::Warning, folder + u": its file system is not known"_s, {}};
+        return {u"state"_s, Health::Warning, folder + u": unknown file system type"_s, {}};
     switch (static_cast<quint32>(system.f_type)) {
     case kTmpfs:
         return {u"state"_s, Health::Fault,
-            folder + u" is in memory: the vote would be lost at a reboot"_s,
+            folder + u" is in memory: the state file would be lost at a reboot"_s,
             u"set state_dir to a local disk"_s};
     case kNfs:
     case kCifs:
@@ -95,7 +95,7 @@ Finding limitOf(const QString &subject, int capability, int resource, quint64 en
     if (isFine)
         return {subject, Health::Ok, u"is allowed"_s, {}};
     return {subject, Health::Warning,
-        u"limited to %1%2: under heavy load this machine may fence late"_s
+        u"limited to %1%2: under heavy load this machine may stop the service too late"_s
             .arg(quint64(limit.rlim_cur))
             .arg(unit),
         remedy};
@@ -112,7 +112,7 @@ QList<Finding> examineServer(
         = literal.isNull() ? host.addresses() : QList<QHostAddress>{literal};
     if (addresses.isEmpty())
         return {{what, Health::Warning,
-            u"%1: no address: %2"_s.arg(uri.toString(), host.errorString()),
+            u"%1 cannot be resolved: %2"_s.arg(uri.toString(), host.errorString()),
             u"correct the name in the configuration, or make sure that this machine can resolve "
             u"it"_s}};
     QList<Finding> list;
@@ -130,13 +130,12 @@ QList<Finding> examineServer(
                 addresses.size() == 1
                     ? u"check that %1 is running there and that no firewall blocks the port"_s.arg(
                         program)
-                    : u"make %1 listen there too, or remove this address from the name"_s.arg(
-                        program)});
+                    : u"make %1 listen there too, or remove this address from DNS"_s.arg(program)});
         else
             list.push_back({what, took <= rtt ? Health::Ok : Health::Warning,
-                u"%1 accepted after %2; timing.rtt is %3"_s.arg(
+                u"%1 accepted a connection after %2; timing.rtt is %3"_s.arg(
                     where, roundedUp(took), roundedUp(rtt)),
-                took <= rtt ? QString() : u"a larger failover_within"_s});
+                took <= rtt ? QString() : u"increase failover_within"_s});
     }
     return list;
 }
@@ -164,7 +163,7 @@ QList<Finding> examineClock()
             u"the kernel does not report whether the clock is synchronised"_s, {}}};
     if (verdict == TIME_ERROR || (state.status & STA_UNSYNC) != 0)
         return {{u"clock"_s, Health::Warning,
-            u"the wall clock is not synchronised: no decision depends on it, but events of "
+            u"the wall clock is not synchronised: failover is not affected, but events of "
             u"different machines will appear out of order"_s,
             u"run chrony or systemd-timesyncd"_s}};
     return {{u"clock"_s, Health::Ok, u"the wall clock is synchronised"_s, {}}};
@@ -173,9 +172,9 @@ QList<Finding> examineClock()
 QList<Finding> examineRights()
 {
     return {limitOf(u"locked memory"_s, CAP_IPC_LOCK, RLIMIT_MEMLOCK, 64ULL * 1024 * 1024,
-                u" bytes"_s, u"LimitMEMLOCK=infinity in the unit"_s),
-        limitOf(
-            u"real-time"_s, CAP_SYS_NICE, RLIMIT_RTPRIO, 1, {}, u"LimitRTPRIO=10 in the unit"_s)};
+                u" bytes"_s, u"set LimitMEMLOCK=infinity in clustd's unit"_s),
+        limitOf(u"real-time"_s, CAP_SYS_NICE, RLIMIT_RTPRIO, 1, {},
+            u"set LimitRTPRIO=10 in the unit"_s)};
 }
 
 QList<Finding> examineLastNets(const config::Config &config)
@@ -187,7 +186,7 @@ QList<Finding> examineLastNets(const config::Config &config)
     const QString trigger = u"/proc/sysrq-trigger"_s;
     if (config.lastResort != config::LastResort::Reset)
         list.push_back({u"last resort"_s, Health::Warning,
-            u"alarm: a process that survives SIGKILL may run beside a second master"_s,
+            u"alarm only: a process that survives SIGKILL can cause split brain"_s,
             u"set last_resort: reset in production"_s});
     else if (canWrite(trigger))
         list.push_back({u"last resort"_s, Health::Ok, u"this machine can be reset"_s, {}});
@@ -247,7 +246,7 @@ QList<Finding> examineState(const config::Config &config)
             u"the slowest of %1 durable writes took %2; %3"_s.arg(kWrites).arg(
                 roundedUp(*slowest), bound),
             *slowest <= config.timing.write ? QString()
-                                            : u"a faster disk, or a larger failover_within"_s});
+                                            : u"use a faster disk, or increase failover_within"_s});
     return list;
 }
 
@@ -256,11 +255,11 @@ Finding examinePort(const config::Config &config, bool isDaemonUp)
     const QString port = u"port %1"_s.arg(config.server.bindPort);
     QTcpServer server;
     if (isDaemonUp)
-        return {u"port"_s, Health::Ok, port + u": clustd answers there"_s, {}};
+        return {u"port"_s, Health::Ok, port + u": in use by clustd"_s, {}};
     if (server.listen(link::addressToListenOn(config.server.bindAddress), config.server.bindPort))
-        return {u"port"_s, Health::Ok, port + u" is free; the daemon does not run"_s, {}};
+        return {u"port"_s, Health::Ok, port + u" is free; clustd is not running"_s, {}};
     return {u"port"_s, Health::Fault, u"%1 is not available: %2"_s.arg(port, server.errorString()),
-        u"find out with 'ss -ltnp' who uses it, or change server.bind_port"_s};
+        u"find the process with 'ss -ltnp', or change server.bind_port"_s};
 }
 
 QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp)
@@ -291,8 +290,9 @@ QList<Finding> examineTiming(const config::Config &config)
     if (const QString tradeOff = tradeOffOf(config); !tradeOff.isEmpty()) {
         const QString why = whyNotSuspended(config);
         list.push_back({u"stalls"_s, Health::Ok,
-            why.isEmpty() ? tradeOff
-                          : u"%1; an outage kills the service, because %2"_s.arg(tradeOff, why),
+            why.isEmpty()
+                ? tradeOff
+                : u"%1; a network outage kills the service, because %2"_s.arg(tradeOff, why),
             {}});
     }
     if (config.cluster.election != config::ElectionMode::Quorum)
@@ -302,7 +302,7 @@ QList<Finding> examineTiming(const config::Config &config)
         u"%1 of %2 voters are needed, %3 may fail"_s.arg(tolerance.needed)
             .arg(tolerance.voters)
             .arg(tolerance.mayFail),
-        tolerance.mayFail > 0 ? QString() : u"add a machine, at least as role: witness"_s});
+        tolerance.mayFail > 0 ? QString() : u"add a machine; a witness is enough"_s});
     return list;
 }
 

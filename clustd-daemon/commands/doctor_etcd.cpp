@@ -43,7 +43,7 @@ QList<Finding> checkEtcdNoSpaceAlarm(etcd::Servers &server)
         if (alarm[u"alarm"].toString() == u"NOSPACE")
             return {{kEtcdFindingSubject, Health::Fault,
                 server.nameOf(0) + u": etcd was full and refuses to write"_s,
-                u"'etcdctl compact' and 'etcdctl defrag', if that is not done yet, then 'etcdctl "
+                u"run 'etcdctl compact' and 'etcdctl defrag' if you have not yet, then 'etcdctl "
                 u"alarm disarm'"_s}};
     }
     return {};
@@ -54,12 +54,12 @@ QList<Finding> checkEtcdStorageAndCertificate(const etcd::ServerState &state)
     QList<Finding> list;
     if (const std::optional<etcd::Fill> &fill = state.fill) {
         list.push_back({kEtcdFindingSubject, fill->isNearlyFull() ? Health::Fault : Health::Ok,
-            u"%1: the database takes %2"_s.arg(state.server, fill->text()),
-            fill->isNearlyFull() ? u"compact and defragment it: a full etcd refuses to write"_s
+            u"%1: the database uses %2"_s.arg(state.server, fill->text()),
+            fill->isNearlyFull() ? u"compact and defragment etcd: a full etcd refuses to write"_s
                                  : QString()});
         if (fill->keepsAll)
             list.push_back({kEtcdFindingSubject, Health::Warning,
-                state.server + u": old values are never removed"_s,
+                state.server + u": old revisions are never compacted"_s,
                 u"start etcd with --auto-compaction-retention=1h"_s});
     }
     const QDateTime now = QDateTime::currentDateTimeUtc();
@@ -67,7 +67,7 @@ QList<Finding> checkEtcdStorageAndCertificate(const etcd::ServerState &state)
     if (!state.certificate.isNull() && endsSoon(state.certificate.effectiveDate(), end, now))
         list.push_back({kEtcdFindingSubject, Health::Warning,
             u"the certificate of %1 %2"_s.arg(state.server, expiryText(end, now)),
-            u"renew it, else no machine trusts etcd any more"_s});
+            u"renew the certificate, or clustd cannot connect to etcd"_s});
     return list;
 }
 

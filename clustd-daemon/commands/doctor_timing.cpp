@@ -22,13 +22,13 @@ QString whyFailoverCannotBeFaster(const config::Config &config)
     if (config.cluster.election != config::ElectionMode::Quorum)
         return u"delays are measured with election: quorum only"_s;
     if (!config.watchdog.isEmpty())
-        return u"a watchdog needs 2.2s at least"_s;
+        return u"a watchdog needs a failover_within of at least 2.2s"_s;
     const Timing &set = config.timing;
     const Timing derived = Timing::deriveForQuorum(set.failoverWithin);
     for (const auto span : {&Timing::heartbeat, &Timing::lease, &Timing::fence, &Timing::promise,
              &Timing::stagger, &Timing::campaign, &Timing::rtt, &Timing::write}) {
         if (set.*span != derived.*span)
-            return u"the file sets times of its own under timing"_s;
+            return u"the configuration overrides values under 'timing'"_s;
     }
     return {};
 }
@@ -51,8 +51,8 @@ std::optional<Finding> adviseLongerFailoverTimeout(const control::ClusterStatus 
     return Finding{u"slower"_s, Health::Warning,
         u"heartbeats were up to %1 late on %2, and a stall of more than %3 can cause a failover"_s
             .arg(roundedDurationText(worst), where, roundedDurationText(tolerated)),
-        u"set 'failover_within: %1' in every file, and restart clustd on one machine after the "
-        u"other, the master last"_s.arg(
+        u"set 'failover_within: %1' on every machine, and restart clustd on one machine at a time, "
+        u"the master last"_s.arg(
             durationText(election::comfortableFailoverWithin(worst, status.suspends)))};
 }
 
@@ -75,11 +75,11 @@ Finding examineDelays(const config::Config &config, const control::ClusterStatus
     const Timing advised
         = Timing::derive(std::chrono::milliseconds(*advice.recommendedFailoverWithinMs));
     return {subject, Health::Ok,
-        u"failover_within: %1 would do: %2. After a power cut another machine would take over in about %3 instead of %4, but a forced stop would have %5 instead of %6"_s
+        u"failover_within: %1 is sufficient: %2. A failover after a power cut would take about %3 instead of %4, but a forced stop would have to finish in %5 instead of %6"_s
             .arg(durationText(advised.failoverWithin), advice.explanation,
                 roundedDurationText(advised.promise), roundedDurationText(current.promise),
                 roundedDurationText(advised.fence), roundedDurationText(current.fence)),
-        u"if that is enough to end your service, set it in every file and restart clustd on one machine after the other, the master last"_s};
+        u"if your service can be killed in that time, set the value on every machine and restart clustd on one at a time, the master last"_s};
 }
 
 } // namespace clustd::daemon

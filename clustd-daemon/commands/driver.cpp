@@ -62,8 +62,8 @@ std::optional<Error> objection(
     };
     if (!standing.status) {
         const bool runs = own.guard.has_value();
-        return refused(u"%1, so it is not known who is active: %2"_s.arg(
-                           runs ? u"its daemon does not respond"_s : u"no daemon is running here"_s,
+        return refused(u"%1, so the current master is unknown: %2"_s.arg(
+                           runs ? u"the daemon does not respond"_s : u"no daemon is running here"_s,
                            standing.trouble),
             u"make sure that the service is not running on any machine"_s);
     }
@@ -71,13 +71,13 @@ std::optional<Error> objection(
     const control::NodeRow *row = status.find(status.self);
     const QString state = row ? row->state : QString();
     if (status.master == status.self || (state != u"follower" && state != u"maintenance"))
-        return refused(u"this machine is '%1', and the daemon starts and stops the service"_s.arg(
+        return refused(u"this machine is '%1', so the daemon controls the service"_s.arg(
                            status.active && status.master == status.self ? u"active"_s : state),
-            u"hand over first, with 'clustd maintenance on'"_s);
+            u"run 'clustd maintenance on' first"_s);
     if (action != u"start")
         return std::nullopt;
     if (status.master)
-        return refused(u"%1 is master, and the service would run twice"_s.arg(*status.master),
+        return refused(u"%1 is master, so this would cause split brain"_s.arg(*status.master),
             u"try it while the cluster is paused and has no master"_s);
     if (!status.paused)
         return refused(u"there is no master, but an election may start the service elsewhere"_s,
@@ -172,16 +172,16 @@ private:
 void standWhereTheDaemonDoes(const OwnDaemon &own)
 {
     if (!own.guard) {
-        printNote(u"no clustd is running here, so this uses the environment and permissions of "
+        printNote(u"no clustd is running here, so the test uses the environment and permissions of "
                   u"this shell, which may differ from the daemon's"_s);
         return;
     }
     const Result<QStringList> missing = standWhere(own.guard->pid());
     if (!missing)
-        printNote(u"this uses the environment and permissions of this shell, not the daemon's: "_s
+        printNote(u"the test uses this shell's environment and permissions, not the daemon's: "_s
             + missing.error().text());
     else if (!missing->isEmpty())
-        printNote(u"run as by the daemon, but without %1"_s.arg(missing->join(u", "_s)));
+        printNote(u"the test runs like the daemon, except for %1"_s.arg(missing->join(u", "_s)));
 }
 
 Result<drivers::DriverConfig> findDriver(const config::Config &config, const QString &name)
@@ -194,7 +194,7 @@ Result<drivers::DriverConfig> findDriver(const config::Config &config, const QSt
     }
     return fail(ErrorCode::Usage, u"driver"_s,
         u"the configuration has no driver %1"_s.arg(quoted(name)),
-        names.isEmpty() ? u"it has none at all"_s : u"it has "_s + names.join(u", "_s));
+        names.isEmpty() ? u"add one under 'drivers'"_s : u"use one of "_s + names.join(u", "_s));
 }
 
 ExitCode executeDriver(const Arguments &arguments)
@@ -210,8 +210,8 @@ ExitCode executeDriver(const Arguments &arguments)
         return report({ErrorCode::Usage, u"driver"_s,
             quoted(arguments.positional(0)) + u" is not a subcommand of driver"_s, usage});
     if (!QStringList{u"start"_s, u"stop"_s, u"check"_s}.contains(action))
-        return report({ErrorCode::Usage, u"driver"_s,
-            quoted(action) + u" is not one of its actions"_s, usage});
+        return report(
+            {ErrorCode::Usage, u"driver"_s, quoted(action) + u" is not a driver action"_s, usage});
     const std::optional<config::Config> config = loadConfigFor(arguments);
     if (!config)
         return ExitCode::Config;
@@ -222,12 +222,12 @@ ExitCode executeDriver(const Arguments &arguments)
     scope.usesCgroups = false;
     const auto probe = driver->type->make(*driver, scope);
     if (action == u"check" && !probe->hasCheck())
-        return report({ErrorCode::Refused, name, u"it has no check"_s, {}}, arguments);
+        return report({ErrorCode::Refused, name, u"the driver has no check"_s, {}}, arguments);
     const bool isStoppedAgain = !probe->canOutliveUs();
     if (action == u"stop" && isStoppedAgain)
         return report(
             {ErrorCode::Refused, name,
-                u"what it starts ends with the daemon, so there is nothing to stop by hand"_s, {}},
+                u"this service exits with the daemon, so it cannot be stopped by hand"_s, {}},
             arguments);
     // Else a daemon that starts here meanwhile would take it for its own.
     if (isStoppedAgain)
@@ -241,7 +241,7 @@ ExitCode executeDriver(const Arguments &arguments)
     if (const std::optional<Error> why = objection(*own, standing, action)) {
         if (!arguments.isSet(u"force"_s))
             return report(*why, arguments);
-        printNote(u"forced, though %1"_s.arg(why->what));
+        printNote(u"--force overrides this refusal: %1"_s.arg(why->what));
     }
     const Duration within = action == u"check" ? driver->timeouts.check
         : action == u"stop"                    ? driver->timeouts.stop
@@ -263,8 +263,8 @@ ExitCode executeDriver(const Arguments &arguments)
     const Tried tried = trial.run(action, activation);
     const qint64 took = (clusterNow() - from) / 1ms;
     if (tried.isOutputHeld)
-        printNote(u"%1: processes that it left running still write to this command and may be "
-                  u"killed by their next line; redirect their output to a file"_s.arg(name));
+        printNote(u"%1: the driver's background processes still write to this command's output and "
+                  u"may die of SIGPIPE; redirect their output to a file"_s.arg(name));
     if (arguments.isJson()) {
         QJsonObject object{{u"schema"_s, control::kSchema}, {u"ok"_s, tried.outcome.isOk},
             {u"driver"_s, name}, {u"action"_s, action}, {u"duration_ms"_s, took},
@@ -280,7 +280,7 @@ ExitCode executeDriver(const Arguments &arguments)
         return ExitCode::Failed;
     }
     printNote(u"%1: %2 succeeded in %3 ms"_s.arg(name,
-        isStoppedAgain && action == u"start" ? u"start, and then the stop,"_s : action,
+        isStoppedAgain && action == u"start" ? u"start (followed by stop)"_s : action,
         QString::number(took)));
     return ExitCode::Done;
 }

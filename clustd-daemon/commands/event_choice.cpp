@@ -78,8 +78,8 @@ Result<void> readTimes(const Arguments &arguments, const QDateTime &now, EventCh
     if (!arguments.isSet(until))
         return {};
     if (arguments.isSet(u"follow"_s))
-        return fail(ErrorCode::Usage, u"--until"_s,
-            u"--follow prints events that are still to come"_s, u"use one of the two"_s);
+        return fail(ErrorCode::Usage, u"--until"_s, u"cannot be combined with --follow"_s,
+            u"use one of the two"_s);
     const Result<QString> end = momentOf(arguments, until, now);
     if (!end)
         return fail(end.error());
@@ -116,7 +116,7 @@ Result<QDateTime> readMoment(const QString &text, const QDateTime &now)
             u"write 1h, 08:30, 2026-11-25 or '2026-11-25 08:30:00'; add Z for UTC"_s);
     if (moment > now)
         return fail(ErrorCode::Usage, {}, quoted(text) + u" is in the future"_s,
-            u"local time is meant; add Z for UTC"_s);
+            u"times are local; add Z for UTC"_s);
     return moment;
 }
 

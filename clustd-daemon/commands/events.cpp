@@ -44,9 +44,9 @@ struct Pages
 void noteLoss(const EventChoice &choice)
 {
     printNote(choice.filter.from.isEmpty()
-            ? u"event %1 is not in the journal (any more, or yet): the output may be incomplete"_s
-                  .arg(choice.after.value_or(0))
-            : u"the journal does not go back to %1: the output may be incomplete"_s.arg(
+            ? u"event %1 is not in the event log: the output may be incomplete"_s.arg(
+                choice.after.value_or(0))
+            : u"the event log does not go back to %1: the output may be incomplete"_s.arg(
                 choice.filter.from));
 }
 
@@ -130,9 +130,9 @@ void addFromElsewhere(ControlSession &session, const EventChoice &choice, bool i
     if (!pages)
         return;
     printNote(own
-            ? u"%1 is cut off from the majority or has no master; events that it does not know come from %2"_s
+            ? u"%1 is cut off from the majority or has no master; missing events come from %2"_s
                   .arg(own->self, view->status.self)
-            : u"these are the events that %1 knows"_s.arg(view->status.self));
+            : u"showing the events recorded on %1"_s.arg(view->status.self));
     std::set<std::tuple<QString, std::int64_t, QString>> known;
     for (const EventEntry &entry : entries)
         known.emplace(entry.node, entry.bootUs, entry.event);
@@ -178,7 +178,7 @@ ExitCode executeEvents(const Arguments &arguments)
     const bool follows = arguments.isSet(u"follow"_s);
     const bool tellsStories = arguments.isSet(u"stories"_s);
     if (tellsStories && (follows || arguments.isJson()))
-        return report({ErrorCode::Usage, u"--stories"_s, u"prints what has happened, for people"_s,
+        return report({ErrorCode::Usage, u"--stories"_s, u"prints past incidents as text only"_s,
             u"leave out --follow and --json"_s});
     if (follows && !choice->after && choice->filter.from.isEmpty() && !choice->limit)
         choice->limit = kShownBeforeFollowing;

@@ -18,7 +18,7 @@ ExitCode executeExplain(const Arguments &arguments)
         const qint64 number = seq.toLongLong(&isNumber);
         if (!isNumber || number < 1)
             return report({ErrorCode::Usage, u"explain"_s, u"not the number of an event"_s,
-                u"see 'clustd events': each line begins with it"_s});
+                u"see the first column of 'clustd events'"_s});
         params[u"seq"_s] = number;
     }
     ExitCode exitCode = ExitCode::Failed;

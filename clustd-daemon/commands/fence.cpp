@@ -49,8 +49,8 @@ ExitCode executeFence(const Arguments &arguments)
     }
     if (isStopped && !arguments.isJson() && !directories->isEmpty())
         printNote(
-            u"nothing that a previous clustd started is left running, according to the plans in "
-            u"%1"_s.arg(directories->join(u" and "_s)));
+            u"nothing that a previous clustd started is left running, according to the fence plans "
+            u"in %1"_s.arg(directories->join(u" and "_s)));
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"stopped"_s, isStopped}});
     return isStopped ? ExitCode::Done : ExitCode::Failed;

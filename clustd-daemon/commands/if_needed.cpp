@@ -52,7 +52,7 @@ bool isMembershipUnfinished(const QString &file)
 QStringList membershipDifferences(const config::Loaded &loaded)
 {
     if (!loaded.config)
-        return {u"it has an error (%1)"_s.arg(loaded.faultText().section(u'\n', 0, 0))};
+        return {u"the file has an error (%1)"_s.arg(loaded.faultText().section(u'\n', 0, 0))};
     if (hasLeftCluster(*loaded.config))
         return {u"this machine has left that cluster"_s};
     return {};
@@ -79,7 +79,7 @@ ExitCode confirmMember(
     reply.insert(u"file"_s, config.file);
     reply.insert(u"started"_s, isRunning || start.startsClustd());
     if (isRunning)
-        return reportUnchanged(fact + u", and clustd runs"_s, arguments, std::move(reply));
+        return reportUnchanged(fact + u", and clustd is running"_s, arguments, std::move(reply));
     if (!start.startsClustd())
         return reportUnchanged(u"%1. Now start clustd here: %2"_s.arg(fact, start.startCommand()),
             arguments, std::move(reply));

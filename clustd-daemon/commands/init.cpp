@@ -90,8 +90,7 @@ Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config
         if (namesOthers && arguments.isSet(u"force"_s))
             return false;
         return fail(ErrorCode::Refused, u"init"_s,
-            u"a clustd answers at %1, and a second cluster would run the service twice"_s.arg(
-                other),
+            u"clustd is running at %1, and a second cluster would cause split brain"_s.arg(other),
             u"a cluster already exists. Run 'clustd invite' there, then run the printed join "
             u"command on this machine"_s);
     }
@@ -102,8 +101,8 @@ Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config
                 ? u"init is for ONE machine. If clustd runs there, run 'clustd invite' there, "
                   u"then run the printed join command on this machine. If keepalived runs "
                   u"there, disable it on all machines but one"_s
-                : u"run init on that ONE machine, then run the printed join command on this "
-                  u"machine; or choose a free address"_s);
+                : u"run init only on the machine that has the address, then run the printed join "
+                  u"command here; or choose a free address"_s);
     return true;
 }
 
@@ -141,8 +140,8 @@ QStringList changesFor(
         changes += u"%1 is here already, and clustd takes it over; remove it from this machine's "
                    u"network configuration, so that it is not added at boot"_s.arg(address);
     if (!isAlone && !serviceText(cluster).isEmpty())
-        changes += u"%1 is DOWN until all machines have joined; without --machine it would be "
-                   u"served at once"_s.arg(serviceText(cluster));
+        changes += u"%1 is DOWN until all machines have joined; without --machine it would start "
+                   u"at once"_s.arg(serviceText(cluster));
     else
         changes += takeoverEffects(cluster);
     if (const auto database = localDataOf(config); isAlone && database && !database->hasUserData())
@@ -182,9 +181,9 @@ void warnOfKeepalivedBackup(const config::Config &config)
         if (one.address.section(u'/', 0, 0) == host
             && doesBackupTakeOver(one.address, config.server.bindPort))
             printNote(
-                u"WARNING: another machine has taken %1 as well, probably a backup of "
-                u"keepalived. Run 'systemctl disable --now keepalived' there NOW, and then one "
-                u"of the join commands below, not init"_s.arg(host));
+                u"WARNING: another machine has taken %1 as well, probably a keepalived BACKUP "
+                u"node. Run 'systemctl disable --now keepalived' there NOW, and then one of the "
+                u"join commands below, not init"_s.arg(host));
     }
 }
 
@@ -301,7 +300,7 @@ ExitCode resumeInit(const QString &file, FirstStart &start, const Arguments &arg
                 && isTakenElsewhere(one.address, config.server.bindPort))
                 return report(start.setup().record().failure({ErrorCode::Refused, {},
                                   u"another machine has %1 now"_s.arg(one.address),
-                                  u"remove it there, or join that machine with --force"_s}),
+                                  u"remove the address there, or use 'clustd join --force'"_s}),
                     arguments);
         }
     }
@@ -373,8 +372,8 @@ ExitCode executeInit(const Arguments &arguments)
         return giveUp(report(cluster.error(), arguments));
     const std::optional<QByteArray> secret = crypto::generateSecret();
     if (!secret)
-        return report({ErrorCode::System, {}, u"the system's random generator gave no bytes"_s,
-                          u"try again; see that /dev/urandom can be read"_s},
+        return report({ErrorCode::System, {}, u"the random number generator failed"_s,
+                          u"check that /dev/urandom is readable"_s},
             arguments);
     cluster->secret = *secret;
     if (instance)

@@ -99,7 +99,7 @@ Result<QString> determineLocalAddress(const NewCluster &cluster, Questions &ques
         return fail(ErrorCode::Usage, u"--vip"_s,
             u"%1 is the only address of this machine, and it would move away with the service"_s
                 .arg(floating),
-            u"choose a free address, or first give this machine another one of its own"_s);
+            u"choose a free address, or first give this machine another permanent address"_s);
     const QString answer = questions.ask(
         u"Address of this machine, as the others reach it (%1)"_s.arg(local.join(u", "_s)));
     if (!answer.isEmpty())
@@ -143,8 +143,8 @@ Result<Member> readOwnMember(const QString &text, int port)
     if (self->id.isEmpty())
         self->id = host.id.isEmpty() ? host.shortName() : host.id;
     if (!isName(self->id))
-        return fail(ErrorCode::Refused, {}, u"this host has no name of its own"_s,
-            u"give it one with 'hostnamectl set-hostname NAME', and likewise on the others"_s);
+        return fail(ErrorCode::Refused, {}, u"this machine has no usable host name"_s,
+            u"set one with 'hostnamectl set-hostname NAME' on each machine"_s);
     return self;
 }
 
@@ -198,7 +198,7 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
     const Result<QString> address
         = given.isEmpty() ? determineLocalAddress(cluster, questions) : given;
     if (questions.isCancelled())
-        return fail(ErrorCode::Refused, u"init"_s, u"the input ended"_s, u"run it again"_s);
+        return fail(ErrorCode::Refused, u"init"_s, u"no answer was given"_s, u"run init again"_s);
     const Result<Member> self = address ? readOwnMember(*address, port) : fail(address.error());
     if (!self)
         return fail(self.error());
@@ -209,7 +209,7 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
         if (!isName(name))
             return fail(ErrorCode::Usage, u"--prefer"_s,
                 quoted(name) + u" is not the name of a machine"_s,
-                u"use its host name, such as cm-2; repeat --prefer for the next best"_s);
+                u"use its host name, such as cm-2; repeat --prefer for the next choice"_s);
     }
     if (cluster.interface.isEmpty()) {
         const QStringList candidates = localAddressesReachableByPeers(cluster.address);

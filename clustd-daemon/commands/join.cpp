@@ -197,7 +197,7 @@ QString outlook(const config::Config &config, bool hasMaster)
     // Without a master, only the replacement of a single voter has something to wait for.
     static_cast<void>(waitUnlessInterrupted(isSettled, hasMaster ? 15s : isThird ? 0s : 5s));
     if (now.waitingFor.contains(now.self))
-        return u"It replaces the only voter, so nothing is served until you confirm with "
+        return u"It replaces the only voter, so the service is down until you confirm with "
                u"'clustd%1 adopt' here that the previous machine is permanently lost."_s;
     if (!now.master)
         return hasMaster ? u"It has no contact with a master yet; 'clustd%1 status' says why."_s
@@ -276,7 +276,7 @@ Result<QStringList> differencesFromRequest(
         return differences;
     const config::Config &config = *loaded.config;
     if (!request.isFor(config))
-        return QStringList{u"this machine is a member of another cluster than that of "_s
+        return QStringList{u"this machine belongs to another cluster, not that of "_s
             + request.inviter().toString()};
     const Result<Member> self = readRequestedMember(arguments, config.server.remoteAddress.port());
     if (!self)

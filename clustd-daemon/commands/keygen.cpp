@@ -12,8 +12,8 @@ ExitCode executeKeygen(const Arguments &arguments)
 {
     const std::optional<QByteArray> made = crypto::generateSecret();
     if (!made)
-        return report({ErrorCode::System, {}, u"the system's random generator gave no bytes"_s,
-                          u"try again; see that /dev/urandom can be read"_s},
+        return report({ErrorCode::System, {}, u"the random number generator failed"_s,
+                          u"check that /dev/urandom is readable"_s},
             arguments);
     const QString secret = QString::fromLatin1(*made);
     if (arguments.isJson())

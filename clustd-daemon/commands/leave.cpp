@@ -54,7 +54,7 @@ std::optional<ExitCode> leaveWithoutConfigFile(const QString &file, const Argume
         return report(wasAbandoned.error(), arguments);
     if (!*wasAbandoned)
         return std::nullopt;
-    printNote(u"the unfinished set-up is undone, and the system starts the services as before"_s);
+    printNote(u"the unfinished set-up was rolled back; the system starts the services again"_s);
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, true},
             {u"last"_s, false}});

@@ -31,13 +31,13 @@ Result<QString> awaitSuccessor(ControlSession &session, const QString &id, qint6
 {
     constexpr std::chrono::seconds kSuccessorTimeout{90};
     Result<QString> successor = fail(ErrorCode::Timeout, {},
-        u"%1 is in maintenance, but no other machine serves yet"_s.arg(id),
+        u"%1 is in maintenance, but no other machine is active yet"_s.arg(id),
         u"see 'clustd status'"_s);
     const auto isDecided = [&] {
         const Result<control::ClusterStatus> status = session.status();
         if (!status) {
             successor = fail(ErrorCode::Timeout, {},
-                u"%1 is in maintenance, but its switchover could not be followed: %2"_s.arg(
+                u"%1 is in maintenance, but the result of its switchover is unknown: %2"_s.arg(
                     id, status.error().what),
                 u"see 'clustd status'"_s);
             return true;
@@ -104,7 +104,7 @@ ExitCode executeMaintenance(const Arguments &arguments)
     if (!span)
         return report(span.error());
     if (*span && !isOn)
-        return report({ErrorCode::Usage, u"--for"_s, u"only 'on' can have an end"_s, {}});
+        return report({ErrorCode::Usage, u"--for"_s, u"is valid only with 'on'"_s, {}});
     QCborMap params{{u"on"_s, isOn}};
     if (const QString id = arguments.positional(1); !id.isEmpty())
         params[u"id"_s] = id;

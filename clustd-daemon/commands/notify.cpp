@@ -20,7 +20,7 @@ ExitCode executeNotify(const Arguments &arguments)
 {
     if (arguments.positional(0) != u"test")
         return report({ErrorCode::Usage, u"notify"_s,
-            quoted(arguments.positional(0)) + u" is not something that it does"_s,
+            quoted(arguments.positional(0)) + u" is not a subcommand of notify"_s,
             u"use clustd notify test"_s});
     ExitCode exitCode = ExitCode::Failed;
     const auto data = askOnce(arguments, u"notify_test"_s, {}, kSentWithin, exitCode);

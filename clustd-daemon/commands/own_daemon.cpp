@@ -74,7 +74,7 @@ std::optional<OwnDaemon> findOwnDaemon(const Arguments &arguments, Uses uses)
         refuse(loaded, arguments);
         return std::nullopt;
     }
-    noteFaults(loaded, u"the rest of it"_s);
+    noteFaults(loaded, u"the valid settings"_s);
     return own;
 }
 
@@ -99,7 +99,7 @@ std::optional<QStringList> ownPlanDirectories(const Arguments &arguments)
         refuse(loaded, arguments);
         return std::nullopt;
     }
-    noteFaults(loaded, u"the plans that are there"_s);
+    noteFaults(loaded, u"the existing fence plans"_s);
     return found;
 }
 

@@ -27,10 +27,10 @@ QString whyNoDaemon(const config::Config &config)
             continue;
         const QString what = QString::fromStdString(trouble->what);
         return trouble->isPlanLeft
-            ? u"%1; this is tried again until it succeeds, and no daemon starts before: correct "
-              u"what fails, or make sure that nothing of it is running, stop clustd, delete "
-              u"%2/plan and start clustd"_s.arg(what, directory)
-            : what + u"; its log says why it ended"_s;
+            ? u"%1; clustd retries, and starts no daemon until that succeeds. Fix the cause, or "
+              u"make sure that the service is not running, stop clustd, delete %2/plan and start "
+              u"clustd"_s.arg(what, directory)
+            : what + u"; clustd's log shows why the daemon exited"_s;
     }
     return {};
 }

@@ -40,7 +40,7 @@ bool Questions::confirm(const QStringList &changes)
 {
     for (const QString &change : changes)
         printNote(change);
-    return changes.isEmpty() || askYesOrNo(u"Go on?"_s, true);
+    return changes.isEmpty() || askYesOrNo(u"Continue?"_s, true);
 }
 
 } // namespace clustd::daemon

@@ -19,7 +19,7 @@ ExitCode executeRebuild(const Arguments &arguments)
     if (arguments.isJson())
         printJson(doneJson(*data));
     else
-        printOut(u"%1 fetches a new copy from %2; 'clustd status' says how far it is\n"_s.arg(
+        printOut(u"%1 is cloning its replica from %2; see 'clustd status' for progress\n"_s.arg(
             data->value(u"id"_s).toString(), data->value(u"from"_s).toString()));
     return ExitCode::Done;
 }

@@ -41,10 +41,8 @@ ExitCode executeReload(const Arguments &arguments)
         if (!mayHaveChanged || isDryRun || isMeantElsewhere || !isToldBySignal(arguments))
             return reportRefusal(arguments, data.error(), (*session)->where());
         static_cast<void>(report(why));
-        printNote(
-            u"so the daemon of this machine was told to reload by SIGHUP, as is necessary after "
-            u"a change of secret, name or address; see its log for the settings that were "
-            u"applied"_s);
+        printNote(u"sent SIGHUP to reload the daemon instead, which is necessary after a change of "
+                  u"secret, name or address; its log shows the settings that were applied"_s);
         if (arguments.isJson())
             printJson(
                 {{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changes"_s, QJsonValue()}});

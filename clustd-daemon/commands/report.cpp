@@ -25,11 +25,11 @@ QByteArray introduction(const std::vector<ReportFile> &files, bool withOutput)
     for (const ReportFile &file : files)
         text += u"%1 %2\n"_s.arg(file.name, -16).arg(file.what);
     text += u"\nSecrets, tokens and passwords that clustd knows of were replaced by ***"_s;
-    text += withOutput ? u".\nWhat drivers printed is included, as you asked.\n"_s
-                       : u", and what drivers printed was left out.\n"_s;
+    text += withOutput ? u".\nThe output of the drivers is included, as you asked.\n"_s
+                       : u", and the output of the drivers was left out.\n"_s;
     return (text
-        + u"Look through it before you pass it on: a command may hold a password that "
-          u"looks like any other word.\n"_s)
+        + u"Review the report before you share it: a command line may contain a password that "
+          u"clustd did not recognise.\n"_s)
         .toUtf8();
 }
 
@@ -79,7 +79,7 @@ ExitCode executeReport(const Arguments &arguments)
     const QString path = QDir::current().absoluteFilePath(
         arguments.isSet(u"output"_s) ? arguments.value(u"output"_s) : name + u".tar.gz"_s);
     const bool withOutput = arguments.isSet(u"with-output"_s);
-    printNote(u"collecting, which may take a minute"_s);
+    printNote(u"collecting data, which may take a minute"_s);
     std::vector<ReportFile> files = reportContents(
         config::findConfigFile(arguments.config()).value_or(QString()), withOutput);
     files.insert(files.begin(),
@@ -101,7 +101,7 @@ ExitCode executeReport(const Arguments &arguments)
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"file"_s, path},
             {u"contents"_s, list}});
     else
-        printOut(u"\nin %1\nLook through it before you pass it on.\n"_s.arg(path));
+        printOut(u"\nin %1\nReview the report before you share it.\n"_s.arg(path));
     return ExitCode::Done;
 }
 

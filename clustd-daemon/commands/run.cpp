@@ -113,7 +113,7 @@ ExitCode runDaemon(const Arguments &arguments, std::vector<Descriptor> files)
     setUpApplication();
     if (qgetenv(DaemonProcess::kLanguageName) != runner::kProtocolVersion)
         return report({ErrorCode::System, {},
-            u"the process that runs the services is of another release"_s, {}});
+            u"the runner process belongs to a different release of clustd"_s, {}});
     const std::optional<QByteArray> packet
         = runner::PacketSocket::receiveFirst(files[0], kFirstPacketWait);
     const std::optional<runner::FromRunner> first
@@ -122,7 +122,7 @@ ExitCode runDaemon(const Arguments &arguments, std::vector<Descriptor> files)
     const std::optional<config::Config> config
         = begin ? KeptConfig::inForce(begin->config) : std::nullopt;
     if (!config)
-        return report({ErrorCode::System, {}, u"the process that runs the services is gone"_s, {}});
+        return report({ErrorCode::System, {}, u"the runner process has exited"_s, {}});
     setLogLevel(config->log.level);
 
     Daemon::Setup setup;

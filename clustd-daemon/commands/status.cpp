@@ -66,7 +66,7 @@ ExitCode showForPlugin(const Arguments &arguments)
     };
     const auto session = ControlSession::make(arguments);
     if (!session)
-        return say(u"UNKNOWN: clustd cannot be asked; 'clustd status' as this user says why"_s,
+        return say(u"UNKNOWN: cannot query clustd; run 'clustd status' as this user to see why"_s,
             session.error());
     const ControlSession::Answer data
         = (*session)->request(u"get_cluster"_s, {}, ControlSession::kElsewhere);
@@ -140,8 +140,8 @@ ExitCode waitAndShow(const StatusWait &wait, const Arguments &arguments)
     if (code == ExitCode::Forbidden)
         return code;
     return report({ErrorCode::Timeout, u"--wait"_s,
-        u"the %1 after %2"_s.arg(
-            wait.goal == StatusWait::Goal::Ok ? u"status is not OK"_s : u"service is not served"_s,
+        u"the %1 after %2"_s.arg(wait.goal == StatusWait::Goal::Ok ? u"status is not OK"_s
+                                                                   : u"service is not available"_s,
             arguments.value(u"wait"_s)),
         {}});
 }

@@ -42,18 +42,18 @@ ExitCode executeStop(const Arguments &arguments)
     if (!guard->signal(SIGTERM)) {
         return report(
             {ErrorCode::System, u"pid %1"_s.arg(guard->pid()),
-                u"cannot be told to end: %1"_s.arg(QString::fromLocal8Bit(std::strerror(errno))),
+                u"cannot send SIGTERM: %1"_s.arg(QString::fromLocal8Bit(std::strerror(errno))),
                 u"run this as the user of the daemon, or as root"_s},
             arguments);
     }
     if (!own->trouble.isEmpty())
         printNote(own->trouble);
     if (!guard->waitForEnd(wait->value_or(kStopWaitDefault))) {
-        printNote(u"the clustd of %1 (pid %2) has not stopped in time; %3"_s.arg(id)
-                      .arg(guard->pid())
-                      .arg(own->trouble.isEmpty()
-                              ? u"it is still handing over or stopping its services"_s
-                              : u"its guard is still stopping what the daemon has left"_s));
+        printNote(
+            u"clustd on %1 (pid %2) has not stopped in time; %3"_s.arg(id)
+                .arg(guard->pid())
+                .arg(own->trouble.isEmpty() ? u"it is still handing over or stopping its services"_s
+                                            : u"the guard is still stopping leftover services"_s));
         return end(false);
     }
     return end(true);

@@ -15,9 +15,9 @@ using namespace Qt::Literals::StringLiterals;
 QString doneText(const QString &from, const QString &to, std::optional<double> gap, bool isDryRun)
 {
     if (isDryRun)
-        return u"would move the role from %1 to %2\n"_s.arg(from, to);
+        return u"would switch over from %1 to %2\n"_s.arg(from, to);
     if (from.isEmpty())
-        return u"%1 has become master with the data that it had\n"_s.arg(to);
+        return u"%1 has become master; any writes that it had not received are lost\n"_s.arg(to);
     if (to.isEmpty())
         return u"%1 is handing over; see 'clustd status'\n"_s.arg(from);
     return gap

@@ -76,9 +76,9 @@ ExitCode executeToken(const Arguments &arguments)
     if (!token)
         return report(token.error(), arguments);
     if (*role == crypto::PeerRole::Driver)
-        printNote(u"the role 'driver' is obsolete, and nothing uses it: a program that must know "
-                  u"whether it is master connects to a driver of 'type: app'; one that only reads "
-                  u"needs an observer's token"_s);
+        printNote(u"the role 'driver' is obsolete. To tell a program whether its machine is "
+                  u"master, use a driver of 'type: app'; for read-only access, use an observer "
+                  u"token"_s);
     const QString id = prefix + QString::fromStdString(client.id());
     if (arguments.isJson()) {
         printJson({{u"schema"_s, 1}, {u"cluster"_s, config->cluster.name},
@@ -89,8 +89,8 @@ ExitCode executeToken(const Arguments &arguments)
     } else {
         printOut(QString::fromLatin1(*token) + u'\n');
         printNote(u"%1; to revoke it, set 'access: {revoked: [%2]}' on every machine"_s.arg(
-            until.isValid() ? u"it expires at "_s + until.toString(Qt::ISODate)
-                            : u"it does not expire"_s,
+            until.isValid() ? u"the token expires at "_s + until.toString(Qt::ISODate)
+                            : u"the token does not expire"_s,
             id));
     }
     return ExitCode::Done;

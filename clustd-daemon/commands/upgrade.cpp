@@ -64,15 +64,15 @@ bool isOfThisVersion(pid_t pid)
 QString whyNotExchange(const config::Config &config, pid_t daemon)
 {
     if (config.cluster.election == config::ElectionMode::Naive)
-        return u"with 'election: naive' there is no lease within which it could be exchanged"_s;
+        return u"a live upgrade is not possible with 'election: naive'"_s;
     QFile file(placeOf(daemon, "environ"));
     const QByteArray expected
         = QByteArray(DaemonProcess::kLanguageName) + '=' + runner::kProtocolVersion;
     if (!file.open(QIODevice::ReadOnly))
-        return u"what runs cannot be examined: %1"_s.arg(file.errorString());
+        return u"cannot inspect the running daemon: %1"_s.arg(file.errorString());
     return file.readAll().split('\0').contains(expected)
         ? QString()
-        : u"the version that runs cannot be exchanged for this one under its services"_s;
+        : u"a live upgrade from the running version to this one is not possible"_s;
 }
 
 bool answers(const config::Config &config)
@@ -125,15 +125,15 @@ ExitCode executeUpgrade(const Arguments &arguments)
             {ErrorCode::Refused, id, u"no clustd is running here"_s, u"start it"_s}, arguments);
     const pid_t guard = own->guard->pid();
     const pid_t before = daemonOf(guard);
-    const QString remedy = u"restart clustd ('systemctl restart clustd'): it hands over first"_s;
-    if (const QString why = before == 0 ? u"its daemon is being replaced at this moment"_s
+    const QString remedy = u"run 'systemctl restart clustd'; a master switches over first"_s;
+    if (const QString why = before == 0 ? u"the daemon is being restarted right now"_s
                                         : whyNotExchange(own->config, before);
         !why.isEmpty())
         return report({ErrorCode::Refused, id, why, remedy}, arguments);
     const bool isDeferred = isServiceSuspendedOn(id, own->config);
     if (!own->guard->signal(SIGUSR2))
         return report(
-            {ErrorCode::System, u"pid %1"_s.arg(guard), errnoText(u"cannot be told"_s, errno),
+            {ErrorCode::System, u"pid %1"_s.arg(guard), errnoText(u"cannot signal it"_s, errno),
                 u"run this as root or as the user of the daemon"_s},
             arguments);
     if (isDeferred)
@@ -150,10 +150,9 @@ ExitCode executeUpgrade(const Arguments &arguments)
                 {u"version"_s, QStringLiteral(CLUSTD_VERSION)}, {u"complete"_s, isWhole}});
         else
             printOut(isWhole ? u"%1 now runs version %2\n"_s.arg(id, QStringLiteral(CLUSTD_VERSION))
-                             : u"%1 now runs version %2, and its services kept running. The part "
-                               u"that runs them follows a minute after "
-                               "the role has moved to another machine\n"_s.arg(
-                                   id, QStringLiteral(CLUSTD_VERSION)));
+                             : u"%1 now runs version %2, and its services kept running. The runner "
+                               u"process is upgraded a minute after another machine becomes "
+                               u"master\n"_s.arg(id, QStringLiteral(CLUSTD_VERSION)));
         return ExitCode::Done;
     }
     return report({ErrorCode::Timeout, id, u"the new version did not take over in time"_s,

@@ -87,7 +87,7 @@ void Demo::start(int i)
 
 void Demo::killDaemon(int i)
 {
-    note(u"kill -9"_s, u"the daemon of %1; what runs the service stays"_s.arg(DemoCluster::id(i)));
+    note(u"kill -9"_s, u"the daemon of %1; the service keeps running"_s.arg(DemoCluster::id(i)));
     if (const pid_t pid = m_cluster.daemonPid(i))
         ::kill(pid, SIGKILL);
 }
@@ -95,7 +95,7 @@ void Demo::killDaemon(int i)
 void Demo::killRunner(int i)
 {
     note(u"kill -9"_s,
-        u"the runner of %1, which runs the service; its guard stays"_s.arg(DemoCluster::id(i)));
+        u"the runner of %1, which runs the service; its guard survives"_s.arg(DemoCluster::id(i)));
     m_cluster.signalRunner(i, SIGKILL);
 }
 
@@ -115,14 +115,14 @@ void Demo::goOn(int i)
 void Demo::powerOff(int i)
 {
     note(u"power off"_s,
-        u"%1: guard, daemon and service are gone at once"_s.arg(DemoCluster::id(i)));
+        u"%1: guard, daemon and service are killed at once"_s.arg(DemoCluster::id(i)));
     m_cluster.cutPower(i);
     m_watch.close(i);
 }
 
 void Demo::stop(int i)
 {
-    note(u"stop"_s, u"SIGTERM to %1: it hands over and ends"_s.arg(DemoCluster::id(i)));
+    note(u"stop"_s, u"SIGTERM to %1: clustd shuts down cleanly"_s.arg(DemoCluster::id(i)));
     m_cluster.signalGuard(i, SIGTERM);
 }
 
@@ -160,7 +160,7 @@ void Demo::togglePause()
         if (!view.isHeard)
             continue;
         const bool isPaused = view.status->paused;
-        note(isPaused ? u"resume"_s : u"pause"_s, u"asked of %1"_s.arg(DemoCluster::id(i)));
+        note(isPaused ? u"resume"_s : u"pause"_s, u"request sent to %1"_s.arg(DemoCluster::id(i)));
         m_watch.ask(i, isPaused ? u"resume"_s : u"pause"_s, {}, kRequestWithin,
             [this](const ControlClient::Answer &answer) {
                 if (!answer)
@@ -175,10 +175,10 @@ void Demo::cutCables(int i, Cut cut)
     const QString id = DemoCluster::id(i);
     switch (cut) {
     case Cut::Nothing:
-        note(u"heal"_s, u"the cables of %1"_s.arg(id));
+        note(u"heal"_s, u"the network links of %1"_s.arg(id));
         break;
     case Cut::Outgoing:
-        note(u"cut"_s, u"one way: %1 hears, but is not heard"_s.arg(id));
+        note(u"cut"_s, u"one way: %1 can receive, but cannot send"_s.arg(id));
         break;
     case Cut::Everything:
         note(u"cut"_s, u"%1 from the others"_s.arg(id));

@@ -90,7 +90,7 @@ const ClusterStatus *bestView(const BoardModel &model)
 Line headLine(const BoardModel &model)
 {
     Line line(u" clustd demo"_s, Ink::Strong);
-    line.add(u"  three machines on this one, service on "_s + model.serviceUrl, Ink::Dim);
+    line.add(u"  three machines on this host, service on "_s + model.serviceUrl, Ink::Dim);
     return line;
 }
 
@@ -203,7 +203,7 @@ Line leaseLine(const BoardModel &model, const Signs &signs, int columns)
     line.add(u"%1 of %2 ms, held by %3"_s.arg(
         ms(model.holder->left), ms(model.lease), model.holder->id));
     if (model.holder->left <= model.fence)
-        line.add(u": stops by force"_s, Ink::Bad);
+        line.add(u": fencing"_s, Ink::Bad);
     return line;
 }
 
@@ -213,9 +213,9 @@ Line serviceLine(const BoardModel &model)
     line.to(kLabel);
     const ServiceProbe::Report &clients = model.clients;
     if (clients.server.isEmpty())
-        return line.add(u"nobody has answered yet"_s, Ink::Warn);
+        return line.add(u"no response yet"_s, Ink::Warn);
     if (!clients.isAnswering)
-        return line.add(u"nobody answers for %1 ms; it was %2"_s.arg(clients.silentMs, 0, 'f', 0)
+        return line.add(u"no response for %1 ms; last from %2"_s.arg(clients.silentMs, 0, 'f', 0)
                             .arg(clients.server),
             Ink::Bad);
     return line.add(clients.server, Ink::Good)
@@ -231,11 +231,11 @@ Line gapLine(const BoardModel &model)
     if (model.gaps.empty())
         return line.add(u"none yet"_s, Ink::Dim);
     const BoardModel::Gap &last = model.gaps.back();
-    line.add(u"%1 > %2: nobody served for "_s.arg(last.from, last.to));
+    line.add(u"%1 > %2: downtime of "_s.arg(last.from, last.to));
     line.add(u"%1 ms"_s.arg(last.ms, 0, 'f', 0),
         last.ms <= double(model.failoverWithin / 1ms) ? Ink::Good : Ink::Warn);
     if (model.clients.gapMs)
-        line.add(u" (its clients: %1 ms)"_s.arg(*model.clients.gapMs, 0, 'f', 0));
+        line.add(u" (for clients: %1 ms)"_s.arg(*model.clients.gapMs, 0, 'f', 0));
     if (model.gaps.size() > 1) {
         const auto longest = std::max_element(model.gaps.begin(), model.gaps.end(),
             [](const BoardModel::Gap &a, const BoardModel::Gap &b) { return a.ms < b.ms; });

@@ -66,7 +66,7 @@ Result<void> DemoCluster::prepare()
 
     const std::optional<QByteArray> secret = crypto::generateSecret();
     if (!secret)
-        return fail(ErrorCode::System, {}, u"the system's random generator gave no bytes"_s);
+        return fail(ErrorCode::System, {}, u"the random number generator failed"_s);
     auto keys = crypto::keysOf(*secret, kDemoName);
     if (!keys)
         return fail(keys.error());

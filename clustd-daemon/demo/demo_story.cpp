@@ -83,7 +83,7 @@ bool DemoStory::step(const QString &what, int old, const std::function<void(int)
         const std::optional<double> clientsMs = m_demo.clients().gapMs;
         row.insert(u"gap_ms"_s, ms);
         row.insert(u"clients_ms"_s, clientsMs ? QJsonValue(*clientsMs) : QJsonValue());
-        gap = u", gap %1 ms"_s.arg(ms, 0, 'f', 0);
+        gap = u", downtime %1 ms"_s.arg(ms, 0, 'f', 0);
     }
     m_steps.append(row);
     m_tell(u"%1  ->  %2 serves in term %3%4"_s.arg(what, -38).arg(id).arg(run.term).arg(gap));
@@ -104,7 +104,7 @@ bool DemoStory::goesOn()
         },
         kStepWithin);
     if (!isDone || m_demo.runs().size() != runs)
-        return failed(what, u"the service did not go on"_s);
+        return failed(what, u"the service did not keep running"_s);
     const QString id = DemoCluster::id(m_master);
     m_steps.append(QJsonObject{{u"step"_s, what}, {u"master"_s, id}});
     m_tell(u"%1  ->  %2 keeps serving, with a new daemon"_s.arg(what, -38).arg(id));

@@ -84,7 +84,7 @@ int runKept(const std::string &folder, const std::function<int()> &demo)
     }
     std::error_code ignored; // Nobody is left who could want it.
     std::filesystem::remove_all(folder, ignored);
-    std::fprintf(stderr, "clustd: the demo was killed by signal %d; all it had started is gone\n",
+    std::fprintf(stderr, "clustd: the demo was killed by signal %d; its processes were stopped\n",
         WTERMSIG(status));
     return 1;
 }

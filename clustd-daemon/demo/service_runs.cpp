@@ -10,12 +10,12 @@ QString judge(const std::vector<ServiceRun> &runs)
         const ServiceRun &before = runs[n - 1];
         const ServiceRun &after = runs[n];
         if (after.firstNs <= before.lastNs)
-            return u"%1 (term %2) and %3 (term %4) ran at one instant"_s.arg(before.machine)
+            return u"%1 (term %2) and %3 (term %4) ran at the same time"_s.arg(before.machine)
                 .arg(before.term)
                 .arg(after.machine)
                 .arg(after.term);
         if (after.machine != before.machine && after.term <= before.term)
-            return u"the term did not rise from %1 (%2) to %3 (%4)"_s.arg(before.machine)
+            return u"the term did not increase from %1 (%2) to %3 (%4)"_s.arg(before.machine)
                 .arg(before.term)
                 .arg(after.machine)
                 .arg(after.term);

@@ -27,8 +27,8 @@ Result<void> ClusterDissolution::checkPreconditions()
 {
     if (m_config.cluster.role == election::MachineRole::Witness
         || m_config.cluster.election == config::ElectionMode::Etcd)
-        return fail(ErrorCode::Usage, u"--all"_s, u"is not for a witness, nor with etcd"_s,
-            u"run it on the machine that is to keep the service, or without --all on each"_s);
+        return fail(ErrorCode::Usage, u"--all"_s, u"cannot be used on a witness or with etcd"_s,
+            u"run it on the machine that should keep the service, or 'clustd leave' on each"_s);
     // If an earlier `leave --all` was interrupted, the progress file lists the hosts that must
     // still leave. Use that list, because the configuration may no longer contain all of them.
     m_machineIdsYetToLeaveByHost = m_progressFile.value(u"others"_s).toObject();
@@ -140,8 +140,8 @@ Result<Departure::Outcome> ClusterDissolution::run()
     for (const QString &host : std::as_const(m_hostsInLeaveOrder)) {
         const QString name = m_machineIdsYetToLeaveByHost.value(host).toString();
         if (DeferredSignals::isInterrupted())
-            return failWith(
-                {ErrorCode::Timeout, {}, u"it was interrupted before %1 left"_s.arg(name), {}});
+            return failWith({ErrorCode::Timeout, {},
+                u"interrupted before %1 left the cluster"_s.arg(name), {}});
         m_options.reportProgress(name + u" leaves"_s);
         const Result<QJsonObject> left = m_sendRequestToHost(host,
             {{u"step"_s, u"leave"_s},
@@ -185,7 +185,7 @@ Result<Departure::Outcome> ClusterDissolution::leaveAsLastMachine()
     if (waitUnlessInterrupted(isLast, m_hostsInLeaveOrder.isEmpty() ? 0s : 10s))
         return departure->run(*plan);
     return fail(ErrorCode::Refused, {},
-        u"this machine is not known to be the last"_s
+        u"cannot confirm that all other machines have left"_s
             + (plan ? QString() : u": "_s + plan.error().what),
         u"see 'clustd status'"_s);
 }

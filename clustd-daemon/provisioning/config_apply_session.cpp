@@ -30,7 +30,7 @@ Result<QJsonObject> ConfigApplySession::handleRequest(const QJsonObject &questio
         return validateProposedConfig();
     }
     if (!m_proposedConfig.config || (step != u"put" && step != u"undo"))
-        return fail(ErrorCode::Usage, {}, u"this is no step of 'clustd apply'"_s);
+        return fail(ErrorCode::Usage, {}, u"unexpected step of 'clustd apply'"_s);
     const DeferredSignals deferred;
     const Result<void> done = step == u"put"
         ? installProposedConfig()
@@ -45,7 +45,7 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
     m_previousConfig = config::loadConfig(m_configFilePath);
     if (m_previousConfig.yaml.isEmpty() || m_previousConfig.isOfOthers)
         return fail(ErrorCode::Refused, {}, m_previousConfig.faultText().section(u'\n', 0, 0),
-            u"a new machine gets its file by 'clustd join'"_s);
+            u"set up a new machine with 'clustd join'"_s);
     if (!m_commandLock) {
         Result<CommandLock> lock = CommandLock::acquire(m_configFilePath);
         if (!lock)
@@ -61,7 +61,7 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
     const config::Config &previous = m_previousConfig.asFarAsRead;
     if (m_previousConfig.config && proposed.cluster.id != previous.cluster.id)
         return fail(ErrorCode::Refused, m_configFilePath,
-            u"would make this machine %1, and it is %2"_s.arg(
+            u"would rename this machine from %2 to %1"_s.arg(
                 QString::fromStdString(proposed.cluster.id.value()),
                 QString::fromStdString(previous.cluster.id.value())),
             u"remove cluster.id; to rename a machine, copy the file yourself"_s);
@@ -214,7 +214,7 @@ Result<void> ConfigApplySession::rollBackConfig(const QByteArray &previous)
     if (!restored.config || restored.config->cluster.id != m_proposedConfig.config->cluster.id
         || !runner::isRevisionRecordOfConfig(record, restored))
         return fail(ErrorCode::Refused, m_configFilePath,
-            u"was edited in place, and has no previous text"_s);
+            u"was edited in place, and there is no previous version to restore"_s);
     // Roll back the running daemon, but keep the user's edit in the configuration file. The daemon
     // can reload only from that file. So save the edit as FILE.edited, write and reload the
     // previous configuration, and then put the edit back.

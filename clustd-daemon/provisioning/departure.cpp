@@ -125,14 +125,13 @@ Result<Departure::Plan> Departure::createPlan()
         return fail(ErrorCode::Refused, {},
             u"this machine is the only voter, but its configuration still lists machines that are "
             u"unreachable or witnesses"_s,
-            u"let them leave first, or add --force to end the cluster and keep the service here"_s);
+            u"remove them, or add --force to dissolve the cluster and keep the service here"_s);
     // `leave --all` never skips the master's approval, so --force is no remedy there.
     if (m_options.force == ForcedLeaveMode::None)
         why.remedy += (why.remedy.isEmpty() ? u"with"_s : u". With"_s)
-            + (isLastByState ? u" --force the cluster ends, and the service runs here"_s
-                             : u" --force this machine leaves all the same, which can stop the "
-                               u"service or lose data "
-                               u"that only this machine has"_s);
+            + (isLastByState ? u" --force the cluster is dissolved; the service runs here"_s
+                             : u" --force this machine leaves anyway, which can stop the service "
+                               u"or lose data that only this machine has"_s);
     if (m_isRemovalRequested)
         return fail(m_progressFile.failure(why));
     // Report a timeout as Unreachable. Callers take the code Timeout to mean that the departure is
@@ -397,7 +396,7 @@ Result<void> Departure::awaitRemoval(Plan &plan)
             if (!plan.isLastMachine)
                 result = fail(ErrorCode::Refused, {},
                     u"the other machines have left meanwhile, so this one is the last"_s,
-                    u"another 'clustd leave' ends the cluster"_s);
+                    u"run 'clustd leave' again to dissolve the cluster"_s);
             return true;
         }
         // The daemon may have stored the removal request, even if no reply arrived. From now on,
@@ -573,7 +572,7 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
     if (!outcome.doServicesWorkWithoutClustd
         && m_options.force != ForcedLeaveMode::EvenWithoutApproval)
         return fail(m_progressFile.failure({ErrorCode::System, {}, u"a service does not work"_s,
-            u"correct that, or add --force to leave it as it is"_s}));
+            u"fix the service, or add --force to leave the cluster anyway"_s}));
     QFile::remove(NewConfigFile::joinNoteOf(m_config.file));
     if (QFile::exists(m_config.file)) {
         QFile::remove(outcome.renamedConfigPath);

@@ -48,7 +48,7 @@ void keepServicesStopped(const config::Config &config, const ProgressCallback &r
             && driver.type->provisioning().tryRestartAfterLeavingCluster(driver);
         report(driver.type->describe(driver)
             + (runs ? u" keeps running"_s
-                    : u" stays down here, since another machine may have it"_s));
+                    : u" stays down here, since it may be active on another machine"_s));
     }
 }
 

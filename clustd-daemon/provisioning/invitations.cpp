@@ -80,7 +80,7 @@ std::optional<Error> whyNotFor(const config::Machine &machine, const config::Loa
     options.host = hostOf(machine);
     const config::Loaded there = config::parseConfig(loaded.yaml, loaded.file, options);
     if (!there.config)
-        return refuse(u"does not suit %1: %2"_s.arg(
+        return refuse(u"is not valid for %1: %2"_s.arg(
             machine.id == NodeId("one-more") ? u"one more machine"_s : machine.uri.toString(),
             there.faultText().section(u'\n', 0, 0)));
     const config::Server &server = there.config->server;
@@ -107,7 +107,7 @@ std::optional<Error> whyNotForMore(const config::Loaded &loaded)
     grown.yaml = *yaml;
     if (const config::Loaded here = config::parseConfig(*yaml, loaded.file); !here.config)
         return Error{ErrorCode::Refused, loaded.file,
-            u"does not suit one more machine: "_s + here.faultText().section(u'\n', 0, 0),
+            u"would be invalid with one more machine: "_s + here.faultText().section(u'\n', 0, 0),
             u"to replace a machine, run 'clustd invite --new' with its name"_s};
     return whyNotFor(more, grown);
 }
@@ -151,8 +151,8 @@ Result<QList<Invitation>> invite(const config::Loaded &loaded, DaemonAccess &dae
     for (const QUrl &machine : machines) {
         const std::optional<std::string> name = crypto::freshSerial();
         if (!name)
-            return fail(ErrorCode::System, {}, u"the system's random generator gave no bytes"_s,
-                u"try again; see that /dev/urandom can be read"_s);
+            return fail(ErrorCode::System, {}, u"the random number generator failed"_s,
+                u"check that /dev/urandom is readable"_s);
         const auto credentials = keys->credentialsFor(crypto::PeerRole::Joiner, *name);
         if (!credentials)
             return fail(credentials.error());

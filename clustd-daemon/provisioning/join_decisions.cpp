@@ -69,8 +69,7 @@ Result<QString> checkAdmission(DaemonAccess &daemon)
     const Result<control::ClusterStatus> remote = daemon.status(QUrl(master->uri));
     if (!remote)
         return fail(ErrorCode::NoMaster, remote.error().where,
-            u"the master cannot be asked whether it has admitted this machine: "_s
-                + remote.error().what,
+            u"cannot ask the master whether it has admitted this machine: "_s + remote.error().what,
             remote.error().remedy);
     // A status has no rows for non-members (rule S5).
     if (const control::NodeRow *row = remote->find(own.self); row != nullptr && row->link == u"up")
@@ -79,7 +78,7 @@ Result<QString> checkAdmission(DaemonAccess &daemon)
         return u"It becomes a member once the configuration of %1 lists it: %2"_s.arg(
             master->id, alarm->text);
     return fail(ErrorCode::Refused, {},
-        u"the master %1 has not admitted this machine, probably because it has another join key"_s
+        u"the master %1 has not admitted this machine, probably because their join keys differ"_s
             .arg(master->id),
         u"on %1, add this machine to cluster.machines, then run 'clustd reload' and 'clustd apply'"_s
             .arg(master->id));

@@ -107,14 +107,14 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     if (m_joinKey->signJoinConfig(answer.yaml, lines)
         != data->value(u"seal"_s).toString().toLatin1())
         return tl::unexpected(wire::ResponseError{u"refused"_s,
-            u"the configuration that it sent could not be verified with this token; copy the "
-            u"whole join command again. If it was complete, check that the file there is in "
-            u"UTF-8, or copy the file yourself"_s,
+            u"the received configuration could not be verified with this token; copy the whole "
+            u"join command again. If it was complete, check that the file there is in UTF-8, or "
+            u"copy the file yourself"_s,
             {}});
     if (!lines.contains(runner::formatNonceForJoinReply(QString::fromLatin1(m_nonce))))
         return tl::unexpected(wire::ResponseError{u"refused"_s,
-            u"its answer was not made for this request. If it runs an earlier release, upgrade "
-            u"clustd there and use a new join command"_s,
+            u"the reply does not match this request. If that machine runs an earlier release, "
+            u"upgrade clustd there and use a new join command"_s,
             {}});
     answer.notes = JoinNotes::fromJoinReplyLines(lines);
     answer.admissions = runner::Admissions(*m_joinKey, lines);

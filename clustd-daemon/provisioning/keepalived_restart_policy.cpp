@@ -65,7 +65,7 @@ KeepalivedRestartPolicy::RestartDecision KeepalivedRestartPolicy::decideWhetherT
     if (const QString other = findVirtualIpOfOtherInstance(); !other.isEmpty())
         return {false,
             u"keepalived is not started for %1, because it would also claim %2, which another "
-            u"instance of clustd drives"_s.arg(address, other)};
+            u"instance of clustd manages"_s.arg(address, other)};
     if (!mayHaveStoppedKeepalived(config))
         return {false,
             u"keepalived is not started, because clustd did not stop it here. To let it move %1 "

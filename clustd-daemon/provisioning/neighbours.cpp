@@ -107,7 +107,7 @@ Result<QString> addressTowards(const QUrl &other)
     if (!socket.waitForConnected(kHostLookupTimeoutMs) || socket.localAddress().isNull())
         return fail(ErrorCode::Usage, u"--machine"_s,
             u"there is no route to %1: %2"_s.arg(other.host(), socket.errorString()),
-            u"correct it, or give this machine's own address with --address"_s);
+            u"correct the address, or give this machine's own address with --address"_s);
     QHostAddress address = socket.localAddress();
     address.setScopeId({});
     return address.toString();

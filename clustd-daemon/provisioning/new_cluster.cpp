@@ -134,7 +134,7 @@ std::optional<Error> conflictIn(const NewCluster &cluster)
             return Error{ErrorCode::Usage, u"--machine"_s, what, remedy};
         };
         if (other.uri == cluster.self.uri)
-            return refuse(uri + u" is this machine"_s, u"name only the others"_s);
+            return refuse(uri + u" is this machine"_s, u"list only the other machines"_s);
         if (isLoopback(other.uri) && !isLoopback(cluster.self.uri))
             return refuse(uri + u" is a loopback address, which other machines cannot reach"_s,
                 u"use the address at which the other machines reach it"_s);

@@ -117,8 +117,8 @@ Result<void> runRollout(const std::vector<RolloutTarget> &targets,
         }
         Error why{ErrorCode::Refused, next->machineName, put.error().what,
             uncertain.isEmpty()
-                ? u"all others have their former file again"_s
-                : u"the new file may be in force on %1"_s.arg(uncertain.join(u", "_s))};
+                ? u"all other machines have their previous file"_s
+                : u"the new file may be in effect on %1"_s.arg(uncertain.join(u", "_s))};
         if (wasUnfinished || !uncertain.isEmpty())
             return fail(record.failure(why));
         record.remove();

@@ -58,9 +58,9 @@ Error SshCommand::describeProcessFailure() const
         m_process.error() == QProcess::FailedToStart
             ? u"%1 cannot be run: %2"_s.arg(m_process.program(), m_process.errorString())
             : m_process.state() == QProcess::NotRunning
-            ? u"%1 has ended with %2"_s.arg(m_process.program()).arg(m_process.exitCode())
-            : u"it does not answer"_s,
-        u"see that 'ssh %1 clustd status' works, as root there or with --sudo; --ssh names another "
+            ? u"%1 exited with code %2"_s.arg(m_process.program()).arg(m_process.exitCode())
+            : u"no response over SSH"_s,
+        u"check that 'ssh %1 clustd status' works as root, or add --sudo; use --ssh for another "
         u"user or key"_s.arg(m_host)};
 }
 
@@ -71,7 +71,7 @@ Result<QJsonObject> SshCommand::sendRequest(const QJsonObject &question)
     while (m_process.canReadLine() || m_process.waitForReadyRead(kSshTimeoutMs)) {
         if (received + m_process.bytesAvailable() > kSshReplyBytesMax) {
             m_process.kill();
-            return fail(ErrorCode::System, m_host, u"its answer is longer than 4 MiB"_s,
+            return fail(ErrorCode::System, m_host, u"the SSH reply exceeds 4 MiB"_s,
                 u"see what 'ssh %1 true' prints"_s.arg(m_host));
         }
         if (!m_process.canReadLine())

@@ -56,7 +56,7 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Syst
         || file.write(dropIn.content) < 0 || !file.commit())
         return fail(ErrorCode::System, file.fileName(),
             u"cannot be written: "_s + file.errorString(),
-            u"the drivers need it: copy %1 there"_s.arg(dropIn.pathInClustdRepository));
+            u"the drivers need this drop-in: copy %1 there"_s.arg(dropIn.pathInClustdRepository));
     return runSystemctlForUnit(unit, {u"daemon-reload"_s});
 }
 

@@ -160,7 +160,7 @@ Result<CommandLock> CommandLock::acquire(const QString &file)
                 return fail(ErrorCode::System, path, errnoText(u"cannot be locked"_s, errno));
             return fail(ErrorCode::Refused, {},
                 u"another init, join, leave or apply is running on this machine"_s,
-                u"wait until it has ended"_s);
+                u"wait until that command has finished"_s);
         }
         // Try again if the previous holder deleted the file between open() and fcntl(). A lock on a
         // deleted file would not exclude other commands.

@@ -61,7 +61,7 @@ public:
         addCommand(u"check"_s, u"what is wrong with the configuration"_s, {u"--file-only"_s});
         addCommand(u"doctor"_s, u"what is wrong with this machine"_s);
         addFromDaemon();
-        addCommand(u"links"_s, u"which machines hear each other"_s);
+        addCommand(u"links"_s, u"the links between the machines"_s);
         add(u"files.txt"_s, u"names and sizes in state_dir"_s, files());
         addJournals();
         add(u"log.txt"_s, u"the log of the unit %1"_s.arg(unit()), log());
@@ -94,7 +94,7 @@ private:
         if (!isOver) {
             process.kill();
             process.waitForFinished(1000);
-            text += u"(ended after %1 s)\n"_s.arg(kProgramWithin.count());
+            text += u"(killed after %1 s)\n"_s.arg(kProgramWithin.count());
         } else if (process.exitCode() != 0) {
             text += u"(exit code %1)\n"_s.arg(process.exitCode());
         }
@@ -168,7 +168,7 @@ private:
         }
         add(statusText, whatStatus,
             control::statusText(shown(*status), QDateTime::currentDateTimeUtc()));
-        add(u"status.json"_s, u"the same for programs"_s,
+        add(u"status.json"_s, u"the status as JSON"_s,
             QString::fromUtf8(QJsonDocument(control::toJson(shown(*status))).toJson()));
         const auto events
             = (*session)->request(u"events"_s, {{u"limit"_s, kEventsAsked}}, kDaemonWithin);
@@ -220,8 +220,8 @@ private:
                 text += QString::fromUtf8(QJsonDocument(event).toJson(QJsonDocument::Compact))
                     + u'\n';
             }
-            add(path == journal ? u"events.jsonl"_s : u"events.jsonl.1"_s,
-                u"the journal of events"_s, text);
+            add(path == journal ? u"events.jsonl"_s : u"events.jsonl.1"_s, u"the event log"_s,
+                text);
         }
     }
 

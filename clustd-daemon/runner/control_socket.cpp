@@ -122,7 +122,7 @@ void ControlSocket::open(const config::Config &config)
         m_socket = std::move(socket);
     else
         qCWarning(lcDaemon).noquote()
-            << errnoText(m_socketPath, errno) << "-> commands on this machine use the network";
+            << errnoText(m_socketPath, errno) << "-> local commands use TCP instead";
 }
 
 Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)

@@ -54,10 +54,10 @@ void warnAboutUnknownAvoidedInstances(const config::Loaded &loaded, yaml::Findin
             .warn(u"cluster.avoid"_s,
                 name == file.completeBaseName()
                     ? u"%1 is this instance itself"_s.arg(quoted(name))
-                    : u"%1 is no instance of this machine: there is no %2"_s.arg(
+                    : u"%1 is not an instance on this machine: there is no %2"_s.arg(
                         quoted(name), file.absoluteDir().filePath(name + u".yml"_s)),
                 !suggestion.isEmpty() ? u"did you mean '%1'?"_s.arg(suggestion)
-                    : known.isEmpty() ? u"remove it, unless one of that name will follow"_s
+                    : known.isEmpty() ? u"remove it, unless you will create that instance"_s
                                       : u"use one of "_s + known.join(u", "_s));
     }
 }

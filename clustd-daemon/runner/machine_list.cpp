@@ -125,18 +125,18 @@ QString MachineList::writeConfigFile(const QByteArray &loadedYaml, const QByteAr
     // Do not touch a file that the user has edited but not reloaded. The reload that follows this
     // write would also apply those edits, which may be unfinished.
     if (now.yaml != loadedYaml && now.yaml != m_lastWrittenYaml)
-        return m_configFilePath + u" was changed and not reloaded, so clustd leaves it alone"_s;
+        return m_configFilePath + u" was changed and not reloaded, so clustd does not edit it"_s;
     if (!QFileInfo(m_configFilePath).permission(QFile::WriteOwner))
-        return m_configFilePath + u" is read-only, so clustd leaves it alone"_s;
+        return m_configFilePath + u" is read-only, so clustd does not edit it"_s;
     if (const config::Loaded parsed = config::parseConfig(updatedYaml, m_configFilePath);
         !parsed.config)
-        return u"with it the file would be refused: "_s + parsed.faultText().section(u'\n', 0, 0);
+        return u"the updated file would be invalid: "_s + parsed.faultText().section(u'\n', 0, 0);
     if (now.yaml != updatedYaml) {
         if (const Result<void> written = replaceTrustedFile(m_configFilePath, updatedYaml);
             !written)
             return written.error().text();
         qCInfo(lcDaemon).noquote()
-            << u"a machine has joined or leaves -> written to "_s + m_configFilePath;
+            << u"a machine has joined or is leaving -> updated "_s + m_configFilePath;
     }
     m_lastWrittenYaml = updatedYaml;
     return {};

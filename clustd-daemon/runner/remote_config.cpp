@@ -36,7 +36,7 @@ RemoteConfig::RemoteConfig(runner::RunnerLine &line, QString file)
     connect(&m_readTimeoutTimer, &QTimer::timeout, this, [this] {
         finishReadRequest(m_pendingReadRequest->requestedAt,
             fail(ErrorCode::System, {}, u"reading the configuration takes too long"_s,
-                u"see whether its disk responds, then try again"_s));
+                u"check the disk that holds the file, then try again"_s));
     });
 }
 
@@ -60,7 +60,7 @@ void RemoteConfig::handleConfigRead(const runner::ConfigRead &answer)
             const std::optional<config::Config> &config) {
             if (!config)
                 return finishReadRequest(answer.askedAt,
-                    fail(ErrorCode::System, {}, u"the configuration arrived damaged"_s));
+                    fail(ErrorCode::System, {}, u"the runner sent an unreadable configuration"_s));
             const auto accept = [this, answer, services, level = config->log.level] {
                 m_runnerConnection.say(runner::AcceptConfig{answer.askedAt});
                 services->setDriversRefusal(answer.driversRefusal);

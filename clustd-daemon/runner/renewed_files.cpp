@@ -104,10 +104,10 @@ void RenewedFiles::handleWatchedFilesRead(
     m_readFailureCount = 0;
     if (!files || m_areWatchedFilesInvalid)
         m_servicesHost.setAlarm(kConfigInvalidAlarm,
-            files ? QString() : files.error().text() + u" (what was there before stays in use)"_s);
+            files ? QString() : files.error().text() + u" (the previous version stays in use)"_s);
     m_areWatchedFilesInvalid = !files;
     if (files && m_configInSharedMemory.takeFiles(*files)) {
-        qCInfo(lcConfig, "a certificate, password or token was renewed -> it is in use");
+        qCInfo(lcConfig, "a certificate, password or token was renewed -> using the new one");
         m_daemonConnection.say(runner::FilesRenewed{m_configInSharedMemory.content()});
         m_hasSentRenewedFiles = true;
     }

@@ -210,7 +210,7 @@ Runner::Runner(Setup setup)
     });
     // The guard stops what runs here and starts anew, with what the disk really holds.
     const auto startAnew = [](const QString &why) {
-        qCCritical(lcDaemon).noquote() << why << "-> ending at once";
+        qCCritical(lcDaemon).noquote() << why << "-> exiting";
         std::_Exit(static_cast<int>(ExitCode::Failed));
     };
     connect(&m_storage, &runner::StorageHost::failed, this, startAnew);
@@ -264,7 +264,8 @@ void Runner::answer(const runner::TellManager &order)
 void Runner::answer(const runner::AcceptConfig &order)
 {
     if (!m_reader.accept(order.askedAt)) {
-        qCCritical(lcDaemon, "the daemon accepts an unknown configuration -> it is ignored");
+        qCCritical(
+            lcDaemon, "the daemon accepted an unknown configuration -> keeping the current one");
         return;
     }
     const config::Loaded &loaded = m_reader.latest();
@@ -354,7 +355,7 @@ Result<void> Runner::startDaemon(const QString &lastEnd)
 {
     auto [ours, its] = runner::PacketSocket::makePair();
     if (!ours.isOpen())
-        return fail(ErrorCode::System, {}, errnoText(u"cannot make a pair of sockets"_s, errno));
+        return fail(ErrorCode::System, {}, errnoText(u"cannot create a socket pair"_s, errno));
     m_daemon = std::make_unique<DaemonProcess>();
     connect(m_daemon.get(), &DaemonProcess::ended, this, &Runner::onEnded, Qt::QueuedConnection);
     const Descriptor past = m_storage.past();
@@ -400,7 +401,7 @@ DaemonProcess::Rights Runner::rights() const
     // A daemon of another user must also be killed.
     if (!hasCapability(CAP_SETUID) || !hasCapability(CAP_SETGID) || !hasCapability(CAP_KILL)) {
         qCWarning(lcDaemon,
-            "the process that listens runs as root, since clustd may not change its user: add "
+            "the network daemon runs as root, because clustd may not change its user: add "
             "CapabilityBoundingSet=CAP_SETUID CAP_SETGID CAP_KILL to its unit");
         return rights;
     }
@@ -440,13 +441,12 @@ void Runner::onEnded(int status)
         keepPrevious(end);
     const bool isNoDeath = isExchanged || (isUnfit && !m_host.wasUp());
     if (const QString why = isNoDeath ? QString() : whyNotGoOn(); !why.isEmpty()) {
-        qCWarning(lcDaemon).noquote() << u"the daemon has ended (%1), %2 -> stop everything that "
-                                         u"runs here, and begin anew"_s.arg(end, why);
+        qCWarning(lcDaemon).noquote() << u"the daemon has ended (%1), %2 -> stopping all services "
+                                         u"here and restarting clustd"_s.arg(end, why);
         dieLike(status, m_host.wasUp());
     }
     qCWarning(lcDaemon).noquote()
-        << u"the daemon has ended (%1) -> another one goes on, and the services keep running"_s.arg(
-               end);
+        << u"the daemon has ended (%1) -> starting a new one; the services keep running"_s.arg(end);
     m_isFirst = false;
     m_setup.start.formerIncarnations.clear(); // The one before has told the others of them.
     if (const Result<void> started = startDaemon(end); !started) {
@@ -463,15 +463,15 @@ QString Runner::whyNotGoOn()
         m_deaths.pop_front();
     m_deaths.push_back(now);
     if (!m_host.wasUp())
-        return u"while it started"_s;
+        return u"while it was starting"_s;
     if (m_isAskedToEnd)
-        return u"while it was leaving"_s;
+        return u"while it was shutting down"_s;
     if (m_guard.isLost())
-        return u"and there is no guard"_s;
+        return u"and the guard process is not running"_s;
     if (!m_host.isSettled())
         return u"while the services were starting or stopping"_s;
     if (!m_host.hasMemory())
-        return u"and had nothing to go on from"_s;
+        return u"and left no state to resume from"_s;
     if (m_deaths.size() >= kDeathsMost)
         return u"too often within a minute"_s;
     return {};
@@ -500,7 +500,7 @@ void Runner::exchangeDaemon()
     if (!m_host.active())
         return beginAnew();
     if (!m_host.isSuspended() && ++m_exchangeTries > kExchangeTriesMost)
-        return keepPrevious(u"no other daemon can go on under the running services"_s);
+        return keepPrevious(u"the daemon cannot be replaced while the services run"_s);
     // What is seen of it must still be so when it dies.
     if (m_daemon->suspend()) {
         m_line.hear();
@@ -518,8 +518,8 @@ void Runner::keepPrevious(const QString &why)
 {
     m_renewal.fallBack();
     m_host.setAlarm(kUpgradeAlarm,
-        u"the installed version does not take over (%1), so the previous one keeps running; run "
-        u"'clustd check', then restart clustd: it hands over first"_s.arg(why));
+        u"the live upgrade failed (%1), so the previous version keeps running; run 'clustd check', "
+        u"then restart clustd (a master switches over first)"_s.arg(why));
 }
 
 /// Nothing runs here under the lease. The guard's process becomes the new program, if that accepts
@@ -542,8 +542,8 @@ void Runner::beginAnew()
             if (!m_isBeginningAnew)
                 return;
             qCInfo(lcDaemon,
-                "another version is installed, and no service runs here as on the master -> begin "
-                "anew with it");
+                "another version is installed, and this machine is not the active master -> "
+                "restarting clustd to upgrade");
             askToLeave();
         });
 }
@@ -559,7 +559,7 @@ void Runner::onNotLeaving()
 {
     if (!m_host.isSettled())
         return m_leave.start();
-    qCWarning(lcDaemon, "the daemon was asked to leave and does not -> it is killed");
+    qCWarning(lcDaemon, "the daemon did not shut down in time -> killing it");
     m_daemon->kill();
 }
 
@@ -596,7 +596,7 @@ void Runner::watch()
     if (m_silentTurns <= kSilentTurnsMost
         || (m_silentTurns <= kStarvedTurnsMost && m_daemon->isStarved()))
         return;
-    qCWarning(lcDaemon, "the daemon does not answer -> it is replaced");
+    qCWarning(lcDaemon, "the daemon does not answer -> restarting it");
     m_daemon->kill();
 }
 

@@ -66,7 +66,7 @@ def declined(box, line):
     state = "find /var/lib/clustd ! -type d -printf '%p %s %T@\\n' 2>/dev/null | sort"
     before = snapshot(box) + good(box, state)
     answer = run(box, f"echo n | script -qec {shlex.quote(line)} /dev/null")
-    check(f"{line} was not declined: {answer.stdout}{answer.stderr}", answer.returncode == 1 and "Go on?" in answer.stdout)
+    check(f"{line} was not declined: {answer.stdout}{answer.stderr}", answer.returncode == 1 and "Continue?" in answer.stdout)
     after = snapshot(box) + good(box, state)
     check(f"{line} changed {sorted(set(before.splitlines()) ^ set(after.splitlines()))}", after == before)
     return answer.stdout
@@ -181,7 +181,7 @@ def no_second_cluster(first):
     refused(hosts[1], INIT, 1, f"another machine has {NET}.100")
     good(hosts[1], f"ip address del {NET}.100/24 dev eth0")
     refused(hosts[1], f"clustd init --vip {NET}.2/24", 2, "is the only address of this machine")
-    refused(hosts[1], f"clustd init --machine {NET}.1", 1, "a clustd answers")
+    refused(hosts[1], f"clustd init --machine {NET}.1", 1, "clustd is running at")
 
 
 def read_only_commands_change_nothing(first):

@@ -156,7 +156,7 @@ private Q_SLOTS:
         const auto beside = tried(1, u"start"_s);
         QCOMPARE(beside.code, 1);
         QVERIFY2(
-            beside.err.contains("cm-1 is master, and the service would run twice"), beside.err);
+            beside.err.contains("cm-1 is master, so this would cause split brain"), beside.err);
         QCOMPARE(tried(1, u"stop"_s).code, 0);
         QCOMPARE(cluster.activeMaster(0), u"cm-1"_s);
     }

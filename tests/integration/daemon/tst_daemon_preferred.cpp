@@ -51,7 +51,7 @@ private Q_SLOTS:
         QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-2"_s, kWait);
         const auto checked = cluster.command(0, {u"check"_s});
         QCOMPARE(checked.code, 0);
-        QVERIFY2(checked.err.contains("cluster.prefer: 'cm-9' is no machine"), checked.err);
+        QVERIFY2(checked.err.contains("cluster.prefer: 'cm-9' is not in"), checked.err);
         QVERIFY2(!checked.err.contains("CM-2"), checked.err);
     }
 };

@@ -66,7 +66,7 @@ private Q_SLOTS:
         for (const int i : {0, 1})
             cluster.signalGuard(i, SIGUSR2);
         for (const int i : {0, 1})
-            QTRY_VERIFY_WITH_TIMEOUT(cluster.log(i).contains(u"does not take over"_s), kWait);
+            QTRY_VERIFY_WITH_TIMEOUT(cluster.log(i).contains(u"live upgrade failed"_s), kWait);
         cluster.install();
         for (const int i : {0, 1})
             QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(i).contains(u"upgrade-failed"_s), kWait);
@@ -146,7 +146,7 @@ private Q_SLOTS:
         cluster.install(QStringLiteral(CLUSTD_BINARY_DIR "/tests/hostile_daemon"));
         cluster.signalGuard(0, SIGUSR2);
         // It says nothing more, so the program that ran before takes its place, within the lease.
-        QTRY_VERIFY_WITH_TIMEOUT(cluster.log(0).contains(u"does not take over"_s), kWait);
+        QTRY_VERIFY_WITH_TIMEOUT(cluster.log(0).contains(u"live upgrade failed"_s), kWait);
         cluster.install();
         QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(1), u"cm-1"_s, kWait);
         QCOMPARE(cluster.runs().size(), size_t(1));

@@ -209,7 +209,7 @@ private Q_SLOTS:
         row("an option instead of a value in front", "--config --help switchover", ExitCode::Usage,
             "--config needs a value");
         row("another machine where this one is meant", "token admin a --connect ws://h:1",
-            ExitCode::Usage, "does not take --connect; run it on the machine");
+            ExitCode::Usage, "does not take --connect; run the command on the target");
         row("a token where this machine is meant", "token admin a --token-file f", ExitCode::Usage,
             "does not take --token-file");
         row("an argument where none is taken", "switchover cm-2", ExitCode::Usage, "'cm-2'");

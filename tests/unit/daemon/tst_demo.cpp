@@ -106,7 +106,7 @@ private Q_SLOTS:
         QVERIFY(text.contains(u"600 of 1200 ms, held by cm-2\n"_s));
         model.holder->left = 400ms;
         text = textOf(drawBoard(model, kPlain, {80, 24}));
-        QVERIFY(text.contains(u"held by cm-2: stops by force"_s));
+        QVERIFY(text.contains(u"held by cm-2: fencing"_s));
         model.holder.reset();
         QVERIFY(textOf(drawBoard(model, kPlain, {80, 24})).contains(u"nobody holds it"_s));
     }
@@ -171,9 +171,9 @@ private Q_SLOTS:
         QTest::newRow("the same machine again in its term")
             << Runs{run(u"cm-1"_s, 1, 10, 20), run(u"cm-1"_s, 1, 30, 40)} << QString();
         QTest::newRow("two at once") << Runs{run(u"cm-1"_s, 1, 10, 30), run(u"cm-2"_s, 2, 30, 40)}
-                                     << u"cm-1 (term 1) and cm-2 (term 2) ran at one instant"_s;
+                                     << u"cm-1 (term 1) and cm-2 (term 2) ran at the same time"_s;
         QTest::newRow("a term that did not rise") << Runs{run(u"cm-1"_s, 2, 10, 20),
-            run(u"cm-2"_s, 2, 30, 40)} << u"the term did not rise from cm-1 (2) to cm-2 (2)"_s;
+            run(u"cm-2"_s, 2, 30, 40)} << u"the term did not increase from cm-1 (2) to cm-2 (2)"_s;
     }
 
     void theJudgeSees()

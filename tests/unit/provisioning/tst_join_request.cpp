@@ -59,7 +59,7 @@ private Q_SLOTS:
         QCOMPARE(join([&](const QString &nonce) { return recorded = sealedReply({nonce}); }),
             QString::fromUtf8(m_yaml));
         const QString refusal = join([&](const QString &) { return recorded; });
-        QVERIFY2(refusal.contains(u"not made for this request"_s), qPrintable(refusal));
+        QVERIFY2(refusal.contains(u"does not match this request"_s), qPrintable(refusal));
     }
 
     void aNonceOutsideTheSealIsRefused()

@@ -40,7 +40,7 @@ private Q_SLOTS:
         QFETCH(QString, noise);
         const Result<QJsonObject> reply = askAfter(noise);
         QVERIFY(!reply);
-        QCOMPARE(reply.error().what, u"its answer is longer than 4 MiB"_s);
+        QCOMPARE(reply.error().what, u"the SSH reply exceeds 4 MiB"_s);
     }
 };
 
