@@ -198,7 +198,8 @@ void ControlClient::dialHere()
         QMetaObject::invokeMethod(
             this,
             [this, why] {
-                tryNext({ErrorCode::Unreachable, uri().toString(), u"no connection: "_s + why,
+                tryNext({ErrorCode::Unreachable, {},
+                    u"no connection to %1: %2"_s.arg(uri().path(), why),
                     u"check that clustd is running here"_s});
             },
             Qt::QueuedConnection);
@@ -211,7 +212,7 @@ void ControlClient::dialHere()
     connect(m_here, &link::LocalChannel::lost, this, [this](const QString &why) {
         std::exchange(m_here, nullptr)->deleteLater();
         m_server.clear();
-        tryNext({ErrorCode::Unreachable, uri().toString(), u"the connection was lost: "_s + why,
+        tryNext({ErrorCode::Unreachable, {}, u"the connection was lost: "_s + why,
             u"check that clustd is running here"_s});
     });
 }
@@ -422,7 +423,7 @@ void ControlClient::sendSubscription()
 Error toError(const wire::ResponseError &error, const QString &where)
 {
     const QString &code = error.code;
-    Error result{ErrorCode::Refused, where, error.message, {}};
+    Error result{ErrorCode::Refused, isHere(QUrl(where)) ? QString() : where, error.message, {}};
     if (code == QLatin1StringView(kUnreachable)) {
         result.code = ErrorCode::Unreachable;
     } else if (code == u"forbidden") {

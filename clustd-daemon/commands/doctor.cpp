@@ -41,10 +41,11 @@ std::pair<bool, QList<Finding>> askDaemon(const Arguments &arguments, const conf
     if (!session)
         return {false, {}};
     const ControlSession::Answer answer = (*session)->request(u"get_cluster"_s, {}, 3s);
-    if (!answer)
-        return {false,
-            {{u"daemon"_s, Health::Warning,
-                u"%1: %2"_s.arg((*session)->where(), answer.error().message), {}}}};
+    if (!answer) {
+        Error why = control::toError(answer.error(), (*session)->where());
+        why.remedy.clear(); // The general remedies are for requests that change something.
+        return {false, {{u"daemon"_s, Health::Warning, why.text(), {}}}};
+    }
     const Result<control::ClusterStatus> status = control::statusFromCbor(*answer);
     if (!status)
         return {true, {{u"daemon"_s, Health::Fault, status.error().text(), {}}}};

@@ -122,7 +122,7 @@ void ControlSocket::open(const config::Config &config)
         m_socket = std::move(socket);
     else
         qCWarning(lcDaemon).noquote()
-            << errnoText(m_socketPath, errno) << "-> local commands use TCP instead";
+            << "cannot listen on" << errnoText(m_socketPath, errno) << "-> commands use TCP";
 }
 
 Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)

@@ -110,6 +110,23 @@ private Q_SLOTS:
         QTRY_COMPARE(code, QString::fromLatin1(control::kUnreachable));
     }
 
+    void errorsDoNotBeginWithTheSocketPath()
+    {
+        const QTemporaryDir temporary;
+        const QString path = temporary.filePath(u"control"_s);
+        const QString uri = u"unix:"_s + path;
+        QString text;
+        const auto client = clientOf(path);
+        client->request(u"get_master"_s, {}, 5s, [&](const control::ControlClient::Answer &given) {
+            text = given ? QString() : control::toError(given.error(), uri).text();
+        });
+        QTRY_VERIFY2(text.startsWith(u"no connection to %1: "_s.arg(path)), qPrintable(text));
+
+        const wire::ResponseError refusal{u"refused"_s, u"cm-2 is a witness"_s, {}};
+        QCOMPARE(control::toError(refusal, uri).text(), refusal.message);
+        QCOMPARE(control::toError(refusal, u"ws://cm-1:3001"_s).where, u"ws://cm-1:3001"_s);
+    }
+
     /// A member of the group may not read the secret, and `clustd watch` looks elsewhere.
     void withoutASecretNobodyElseIsAsked()
     {
