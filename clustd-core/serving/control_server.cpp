@@ -316,7 +316,6 @@ void ControlServer::passOn(const std::shared_ptr<Requester> &requester,
         if (server && requester->open.contains(id))
             server->send(*requester, wire::Progress{id, text});
     };
-    progress(u"passed on to %1"_s.arg(machine));
     const Reply reply = [server = QPointer<ControlServer>(this), requester, id = request.id](
                             const Answer &answer) {
         if (server)

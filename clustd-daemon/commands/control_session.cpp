@@ -243,16 +243,10 @@ ControlSession::Answer ControlSession::request(
     std::optional<Answer> answer;
     const auto connection = QObject::connect(m_client.get(), &control::ControlClient::down, &loop,
         [this](const Error &why) { m_lost = why; });
-    m_client->request(
-        method, params, timeout,
-        [&](const Answer &given) {
-            answer = given;
-            loop.quit();
-        },
-        [this](const QString &text) {
-            if (std::exchange(m_lastProgress, text) != text && !m_hidesProgress)
-                printNote(text);
-        });
+    m_client->request(method, params, timeout, [&](const Answer &given) {
+        answer = given;
+        loop.quit();
+    });
     if (!m_isOpen) {
         m_isOpen = true;
         m_client->open();

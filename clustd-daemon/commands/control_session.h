@@ -38,14 +38,11 @@ public:
         crypto::Credentials token, const QUrl &uri);
 
     using Answer = control::ControlClient::Answer;
-    /// Asks and waits; connects first where that is still to be done. Progress is printed to
-    /// standard error. Errors: those of the protocol, `timeout`, and `unreachable` or `forbidden`
+    /// Asks and waits; connects first where that is still to be done.
+    /// Errors: those of the protocol, `timeout`, and `unreachable` or `forbidden`
     /// when there is no connection; once it was lost, these come at once.
     [[nodiscard]] Answer request(const QString &method, const QCborMap &params = {},
         std::chrono::milliseconds timeout = kUsual);
-
-    /// From now on no progress is printed.
-    void hideProgress() { m_hidesProgress = true; }
 
     /// Asks for `get_cluster`.
     [[nodiscard]] Result<control::ClusterStatus> status();
@@ -83,8 +80,6 @@ private:
         m_cluster; ///< Whose secrets open the others, unless a token does
     std::optional<crypto::Credentials> m_token;
     bool m_isOpen = false;
-    bool m_hidesProgress = false;
-    QString m_lastProgress; ///< Requests that are repeated print the same text only once
     QString m_trouble; ///< Why the daemon of this machine does not run, if it is to be asked
     std::optional<Error> m_lost; ///< Why there is no connection any more
 };

@@ -50,7 +50,6 @@ OwnDaemonAccess::Answer OwnDaemonAccess::sendRequest(const QUrl &machine, const 
                                            : ControlSession::makeFor(m_config, machine);
     if (!session)
         return tl::unexpected(wire::ResponseError{u"internal"_s, session.error().text(), {}});
-    (*session)->hideProgress();
     return (*session)->request(method, params, timeout);
 }
 

@@ -92,7 +92,7 @@ private Q_SLOTS:
             last, {u"switchover"_s, u"--to"_s, cluster.id(next), u"--json"_s}, 2 * kWait);
         QVERIFY2(moved.code == 0, moved.err);
         QVERIFY2(moved.json()[u"gap_ms"_s].isDouble(), moved.out);
-        QVERIFY(!moved.out.contains("passed on"));
+        QVERIFY2(!moved.err.contains("passed on"), moved.err);
         QTRY_VERIFY_WITH_TIMEOUT(
             out(cluster.command(master, {u"status"_s}))
                 .contains(u"%1 was elected: switchover from %2, requested by admin/cli"_s.arg(

@@ -548,6 +548,7 @@ private Q_SLOTS:
         QCOMPARE(passed.onBehalfOf, u"admin/alice"_s);
         QCOMPARE(passed.params.value(u"to"_s).toString(), u"cm-1"_s);
 
+        QVERIFY(f.links.toClient<wire::Progress>(kClient).empty());
         f.server.handleMachine(kPeer, wire::Progress{passed.id, u"stopping"_s});
         QCOMPARE(f.links.toClient<wire::Progress>(kClient).back().text, u"stopping"_s);
         QCOMPARE(f.links.toClient<wire::Progress>(kClient).back().id, f.lastId);
