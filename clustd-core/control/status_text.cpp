@@ -247,7 +247,7 @@ QString statusDetails(const ClusterStatus &status)
             tradeOffText(status.typicalFailoverMs, status.toleratedStallMs));
     // What is left when not even SIGKILL ends the service (A3).
     if (!status.lastResort.isEmpty())
-        text += u"fencing last resort if a service survives SIGKILL: %1; %2\n"_s.arg(
+        text += u"fencing (if a service survives SIGKILL): %1; %2\n"_s.arg(
             status.lastResort == u"reset" ? u"reset this machine"_s
                                           : u"alarm only, no reboot (last_resort: alarm)"_s,
             status.watchdog.isEmpty() ? u"no watchdog"_s

@@ -147,6 +147,12 @@ private Q_SLOTS:
         QVERIFY(electionRemedy(status).startsWith(u"repair the service on cm-2"));
     }
 
+    void theFencingLabelIsSeparateFromItsText()
+    {
+        const QString text = statusDetails(sampleStatus());
+        QVERIFY2(text.contains(u"\nfencing (if a service survives SIGKILL): "), qPrintable(text));
+    }
+
     void aMajorityOfLearnersHasAReasonAndARemedy()
     {
         ClusterStatus status = sampleStatus();
