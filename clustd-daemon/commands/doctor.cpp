@@ -6,6 +6,7 @@
 #include "commands/own_daemon.h"
 #include "commands/text_table.h"
 #include "config/config_text.h"
+#include "control/control_client.h"
 #include "output.h"
 #include "process_context.h"
 #include "runner/instance_conflicts.h"

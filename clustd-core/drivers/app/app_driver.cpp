@@ -109,7 +109,8 @@ Result<void> AppDriver::listen()
     }
     m_server->close();
     if (!m_server->listen(path.filePath()))
-        return fail(ErrorCode::System, path.filePath(), m_server->errorString(),
+        return fail(ErrorCode::System, u"cannot listen on "_s + path.filePath(),
+            m_server->errorString(),
             u"make sure that clustd can write to %1, or use another socket"_s.arg(
                 path.absolutePath()));
     // To give it away would take a right (CAP_CHOWN) that the unit withholds. So everybody may
@@ -118,7 +119,7 @@ Result<void> AppDriver::listen()
     if (::fchmodat(folder->descriptor(), name.constData(), mode, 0) != 0) {
         const QString why = errnoText(u"cannot give its user access"_s, errno);
         m_server->close();
-        return fail(ErrorCode::System, path.filePath(), why);
+        return fail(ErrorCode::System, u"cannot listen on "_s + path.filePath(), why);
     }
     m_file = fileAt(path.filePath());
     return {};
