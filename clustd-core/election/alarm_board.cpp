@@ -63,9 +63,9 @@ void AlarmBoard::compareTimes(const NodeId &self, Duration ownPromise, const Nod
     if (isSame)
         return clear(ElectionAlarm::TimingMismatch, self, term, notices);
     raise(ElectionAlarm::TimingMismatch, self, term,
-        "other times than in the configuration of " + master.value() + ": its lease asks for "
-            + milliseconds(promise) + ", those here for " + milliseconds(ownPromise)
-            + " -> the master's values apply. To fix: make cluster.failover_within and timing "
+        "the timing settings differ from those of " + master.value() + ": voters wait "
+            + milliseconds(promise) + " for a lost master there, but " + milliseconds(ownPromise)
+            + " here -> the master's values apply. To fix: make cluster.failover_within and timing "
               "identical everywhere, and restart clustd where they were changed, the master last",
         notices);
 }

@@ -325,8 +325,8 @@ bool ElectionEngine::isDamaged(const Received &event)
     // The text does not name the number, which may be another each time: one alarm is enough.
     m_alarms.raise(ElectionAlarm::InvalidTerm, event.from.machine, m_term,
         event.from.machine.value()
-            + " sent a term or a voter set number more than 2^32 above the known one, which no "
-              "election can reach -> these messages are dropped",
+            + " sent an impossibly high term or voter set version (over 2^32 ahead) -> these "
+              "messages are dropped",
         m_effects.notices);
     return true;
 }
@@ -465,8 +465,8 @@ void ElectionEngine::on(const FormerIncarnationDead &event)
     const ReleasedIncarnation released{{m_self.machine, event.incarnation}, kForEver};
     takeIn(released, std::nullopt, false);
     notice(EventKind::Released, m_self.machine, m_term,
-        "the previous daemon of this machine is dead and everything it started has stopped -> its "
-        "promises are void");
+        "the previous daemon on this machine has died and its services have stopped -> any lease "
+        "that it held is released");
     sendToAll(Released{event.incarnation, kForEver, std::nullopt, m_set});
 }
 

@@ -110,7 +110,7 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine, const std::optio
         remaining = {{*heir}}; // J5: the successor becomes the only voter.
     const VoterSet next(Epoch{}, remaining);
     if (next.contains(machine))
-        return obstacle(Verdict::Refused, "no other machine could become a voter that serves");
+        return obstacle(Verdict::Refused, "no other machine could vote and run the service");
     if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
     // Check that the change of voters cannot lose committed writes. Skip the check if the master

@@ -24,7 +24,7 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
     if (m_mandate)
         return "engaged";
     if (!m_foreignState.empty())
-        return "its state belongs to another cluster";
+        return "its state file belongs to another cluster";
     if (!m_transition.isOver())
         return m_transition.text();
     const Member *member = m_set->find(m_self.machine);
@@ -49,19 +49,19 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
     if (m_machine.isDataLate && !isLossAccepted)
         return "its data are further behind than max_lag";
     if (m_machine.data && m_dataRead && !m_dataRead->isWhole)
-        return "its copy of the data is not whole";
+        return "its replica is not consistent";
     // J3: without a master, D8 decides whether a learner stands.
     if (isLearner() && !m_machine.service.data && !isLossAccepted)
         return "it is new, and its data have not caught up yet";
     if (hasJustStarted())
-        return "has just started";
+        return "clustd has just started";
     const std::size_t heard = heardVoters();
     if (heard < m_set->majority())
-        return "hears " + std::to_string(heard) + " of " + std::to_string(m_set->size())
+        return "reaches only " + std::to_string(heard) + " of " + std::to_string(m_set->size())
             + " voters";
     if (!isLeaseKept())
         return "most voters run an earlier release with a shorter failover_within, and would not "
-               "wait for it";
+               "honor this machine's lease";
     const std::string refusal = isLossAccepted ? std::string() : onlyVoterRefusal();
     return refusal.empty() ? firstStartRefusal() : refusal;
 }
@@ -158,7 +158,7 @@ void ElectionEngine::ask()
     m_question.emplace(m_random.next() >> 1U, m_now + span, m_set);
     if (isVoter())
         m_question->grant(m_self.machine, votesAsLearner(claimedData()));
-    trace([&] { return "election timeout of rank " + std::to_string(rank()) + " -> pre-vote"; });
+    trace([&] { return "election timeout (rank " + std::to_string(rank()) + ") -> pre-vote"; });
     sendToVoters(PreVote{m_question->nonce(), m_released.last(), m_set, claimedData()});
     considerAnswers();
 }
@@ -176,7 +176,7 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
     if (message.why == Refusal::OlderData)
         m_heldUpBy = voter.value() + " has newer data";
     else if (message.why == Refusal::ReadingData)
-        m_heldUpBy = voter.value() + " does not know yet how far its data reach";
+        m_heldUpBy = voter.value() + " does not know its replication position yet";
     else if (message.granted && message.isLearner)
         m_heldUpBy = voter.value()
             + " is new and has not caught up, so its vote counts only if all voters agree";
@@ -231,11 +231,11 @@ void ElectionEngine::considerCandidacy()
         const bool isDataRead = !m_machine.data || mutated(Mutation::OldReadingCounts)
             || (m_dataRead && m_dataRead->askedAt >= m_candidacy->begunAt);
         if (isDataRead && m_machine.data && !m_dataRead->isWhole)
-            giveUp("its copy of the data is not whole");
+            giveUp("the local replica is not consistent");
         else if (isWritten && isDataRead)
             sendRequests();
         else if (isWritten && m_now >= m_candidacy->begunAt + m_timing.promise)
-            giveUp("its data could not be read in time");
+            giveUp("reading the local replication position timed out");
     }
     if (m_candidacy && m_candidacy->askedAt && m_now >= *m_candidacy->askedAt + campaignTime())
         giveUp("not enough votes in time");

@@ -70,8 +70,8 @@ void ElectionEngine::on(const DataRead &event)
         service.data = counted;
         service.origin = event.origin;
         trace([&] {
-            return "own data: " + number(event.position.token) + "/"
-                + std::to_string(event.position.offset) + (event.isWhole ? "" : ", not whole");
+            return "local data position: " + number(event.position.token) + "/"
+                + std::to_string(event.position.offset) + (event.isWhole ? "" : ", inconsistent");
         });
         sendToAll(ownStatus());
     }
@@ -166,7 +166,7 @@ std::string ElectionEngine::firstStartRefusal() const
     std::string missing;
     std::string newer;
     if (!m_wanted.complete || !m_wanted.wanted)
-        missing = "a machine of the configuration was never seen, and may have data";
+        missing = "a configured machine has never connected, and may have data";
     std::vector<NodeId> holders = m_wanted.others;
     std::erase_if(holders, [this](const NodeId &id) { return isWitnessByFile(id); });
     // A voter of the stored set may have data, whatever the configuration says of it (J1).
@@ -191,11 +191,11 @@ std::string ElectionEngine::firstStartRefusal() const
         } else if (std::find(m_gone.begin(), m_gone.end(), id) != m_gone.end()) {
             continue;
         } else if (isReachable) {
-            missing = id.value() + " has not said yet what data it has";
+            missing = id.value() + " has not reported its data position yet";
         } else {
             missing = id.value()
-                + " does not answer, and may have the only data: if it is gone for good, 'clustd "
-                  "switchover --to "
+                + " does not answer, and may have the only data: if it is permanently lost, "
+                  "'clustd switchover --to "
                 + m_self.machine.value() + " --accept-loss' starts without it";
         }
     }

@@ -36,14 +36,13 @@ void ElectionEngine::onForeigner(const Received &event, const SharedVoterSet &it
     }
     m_alarms.raise(ElectionAlarm::ForeignState, from, m_term,
         from.value()
-            + " has the state of another cluster and is ignored here: a disk or state_dir was "
-              "moved, or an address in cluster.machines points to the wrong machine -> the moved "
-              "machine sets that state aside as soon as it hears this cluster's master; if there "
-              "is no master, or it has its own, which runs the service a second time, give up one "
-              "of the two clusters. The data that only that cluster has written will be LOST, and "
-              "may be the newest: save them first. Then stop clustd on its machines, delete 'vote' "
-              "and 'commitment' in their state_dir and start clustd again. See 'A lost machine has "
-              "come back' in /usr/share/doc/clustd/TROUBLESHOOTING.md",
+            + " has the state of another cluster and is ignored. A disk or state_dir was moved, or "
+              "an address in cluster.machines is wrong. That machine joins when it hears from this "
+              "cluster's master. If there is no master, or each cluster has one (split brain), "
+              "give up one of the two clusters. The data that only that cluster has written will "
+              "be LOST, and may be the newest: save them first. Then stop clustd on its machines, "
+              "delete 'vote' and 'commitment' in their state_dir and start clustd again. See 'A "
+              "lost machine has come back' in /usr/share/doc/clustd/TROUBLESHOOTING.md",
         m_effects.notices);
     const auto isOfFile = [this](const NodeId &id) {
         return id == m_self.machine
@@ -62,7 +61,7 @@ void ElectionEngine::onForeigner(const Received &event, const SharedVoterSet &it
         = "the state stored here does not belong to the configured cluster, whose master is "
         + from.value();
     if (m_candidacy)
-        giveUp("its state belongs to another cluster");
+        giveUp("this machine's state file belongs to another cluster");
     endCampaign();
     if (isLeading())
         startFencing(m_foreignState);
@@ -117,19 +116,18 @@ bool ElectionEngine::considerIdentity()
         if (!doesMajority([](const VoterSet &) { return true; }))
             return false;
         issueSet(m_set->members(), Identity{(m_random.next() >> 1U) | 1U, false}, m_set->policy(),
-            "cluster number proposed");
+            "cluster id proposed");
         return true;
     }
     if (m_set->epoch().term != m_term) {
-        issueSet(m_set->members(), "unchanged, under this term");
+        issueSet(m_set->members(), "same voters, new term");
         return true;
     }
     if (!doesMajority([this](const VoterSet &held) {
             return held.epoch() == m_set->epoch() && held.identity() == m_set->identity();
         }))
         return false;
-    issueSet(
-        m_set->members(), Identity{own.number, true}, m_set->policy(), "cluster number confirmed");
+    issueSet(m_set->members(), Identity{own.number, true}, m_set->policy(), "cluster id confirmed");
     return true;
 }
 

@@ -24,7 +24,7 @@ void ElectionEngine::trackDataGeneration(const DataRead &read)
     if (isReplaced && m_set->epoch().term > Term{} && !mutated(Mutation::RestoredDataVote)) {
         const char *why = "the database on this machine was replaced or restored";
         m_commitment.isLearner = true;
-        trace([&] { return std::string(why) + " -> learner"; });
+        trace([&] { return std::string(why) + " -> it must catch up before its vote counts"; });
         endCampaign();
         if (m_candidacy)
             giveUp(why);
@@ -69,7 +69,7 @@ std::string ElectionEngine::onlyVoterRefusal() const
         if (isWitnessByFile(peer.id) || std::ranges::count(m_gone, peer.id) > 0)
             continue;
         if (!hears(peer.id) || !peer.service.data)
-            return peer.id.value() + " has not said yet what data it has";
+            return peer.id.value() + " has not reported its data position yet";
         if (peer.service.data > m_machine.service.data)
             return peer.id.value() + " has newer data";
     }
@@ -131,7 +131,7 @@ void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &hea
     m_effects.isDataWanted = true;
     if (m_dataRead && m_dataRead->isWhole && m_dataRead->isReplicating && peer->service.data
         && m_dataRead->position.token == peer->service.data->token)
-        endLearning("the data here follow " + master.value());
+        endLearning("this machine replicates from " + master.value());
 }
 
 /// Returns the data position that this machine uses in elections. A learner's data may come from
@@ -152,7 +152,7 @@ void ElectionEngine::endLearning(const std::string &why)
         return;
     m_gate.touch();
     recordDataDirectory();
-    trace([&] { return why + " -> no longer a learner"; });
+    trace([&] { return why + " -> this machine's vote now counts fully"; });
 }
 
 } // namespace clustd::election

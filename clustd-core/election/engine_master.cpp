@@ -40,7 +40,7 @@ void ElectionEngine::win()
         std::to_string(votes) + " votes for term " + number(term) + " -> master");
     notice(EventKind::Promoting, m_self.machine, term,
         "lease valid for " + milliseconds(m_mandate->lease.until() - m_now)
-            + " -> plan and deadline to the guard, then start the drivers");
+            + " -> arming the guard, then starting the drivers");
     command(ServiceCommand::Kind::Start, "elected for term " + number(term));
     m_effects.service.back().isLossAccepted = isLossAccepted;
     sendHeartbeats();
@@ -162,7 +162,7 @@ void ElectionEngine::on(const ServiceStarted &event)
         return;
     m_mandate->phase = Phase::Active;
     notice(EventKind::Active, m_self.machine, event.token,
-        "all drivers started -> active with token " + number(event.token));
+        "all drivers started -> active with fencing token " + number(event.token));
     sendToAll(ownStatus()); // Whoever ordered the switchover waits for it.
 }
 
@@ -187,9 +187,9 @@ void ElectionEngine::on(const StopFailed &event)
     if (!m_mandate || m_mandate->token != event.token)
         return;
     m_alarms.raise(ElectionAlarm::StopFailed, m_self.machine, event.token,
-        "not even a forced stop ended the service of token " + number(event.token)
-            + " -> this machine keeps the role and no other can take over: stop the service by "
-              "hand or reset this machine",
+        "a forced stop failed to stop the service of term " + number(event.token)
+            + " -> this machine stays master and no other can take over: stop the service by hand "
+              "or reset this machine",
         m_effects.notices);
 }
 
@@ -209,7 +209,7 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
     m_namedSuccessor = {successor.value_or(NodeId{}), acceptsLoss, m_now + m_timing.promise};
     dropMandate();
     notice(EventKind::Released, m_self.machine, token,
-        why + " -> released up to term " + number(m_term)
+        why + " -> stepped down in term " + number(m_term)
             + (successor ? ", successor " + successor->value() : ""));
     m_released.note({m_self, m_term});
     sendToAll(Released{m_self.incarnation, m_term, successor, m_set, {}, acceptsLoss});
@@ -228,7 +228,7 @@ void ElectionEngine::dropMandate()
     m_master.reset();
     m_alarms.clear(ElectionAlarm::StopFailed, m_self.machine, token, m_effects.notices);
     notice(EventKind::Inactive, m_self.machine, token,
-        "all drivers of token " + number(token) + " have stopped");
+        "all drivers of term " + number(token) + " have stopped");
     m_effects.deadlines.clear(); // A single voter may have renewed its lease earlier in this step.
     m_promise.forget({m_self, m_term});
 }
@@ -253,7 +253,7 @@ void ElectionEngine::seeNumber(Term seen, const NodeId &where)
 /// win it meanwhile: they hold a promise to this machine.
 void ElectionEngine::startRenewal(Term term, const std::string &why)
 {
-    setTerm(term, m_self, true, why + ", mandate to be renewed");
+    setTerm(term, m_self, true, why + ", so this master seeks re-election");
     promiseTo(m_self, term, m_timing.promise);
     m_mandate->renewal.emplace(term, VoteTally(m_set, m_oldSet));
     m_mandate->renewal->tally.count(m_self.machine);
@@ -280,7 +280,7 @@ void ElectionEngine::considerRenewal()
     m_mandate->renewal.reset();
     m_mandate->isReassertDue = true;
     notice(EventKind::MasterElected, m_self.machine, m_term,
-        "a majority granted term " + number(m_term) + " -> mandate renewed, token stays "
+        "a majority granted term " + number(m_term) + " -> still master, with fencing token "
             + number(m_mandate->token));
     sendHeartbeats();
 }
@@ -297,7 +297,7 @@ void ElectionEngine::askForRenewal()
 void ElectionEngine::on(const HandOverAsked &event)
 {
     if (isSuspended() && event.reason == HandOverReason::Shutdown && !event.isTrial)
-        startFencing("clustd stops");
+        startFencing("clustd is stopping");
     if (PendingMove move{event, m_now}; !answerMove(move))
         m_pendingMoves.push_back(std::move(move));
 }

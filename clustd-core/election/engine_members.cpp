@@ -71,7 +71,7 @@ void ElectionEngine::meetStranger(const NodeId &id)
 void ElectionEngine::onStranger(const Received &event, const SharedVoterSet &itsSet)
 {
     trace([&] {
-        return event.from.machine.value() + " is not a machine of this cluster -> ignored (S5)";
+        return event.from.machine.value() + " is not a machine of this cluster -> ignored";
     });
     if (const auto *question = std::get_if<Recover>(&event.message))
         onMessage(event, *question);

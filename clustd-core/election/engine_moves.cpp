@@ -22,7 +22,7 @@ constexpr Duration kCancelledMoveBackoff = 1min;
 
 std::string acceptLossRemedy(const NodeId &successor)
 {
-    return "; repair the replication, or discard what it lacks with 'clustd switchover --to "
+    return "; repair the replication, or discard unreplicated writes with 'clustd switchover --to "
         + successor.value() + " --accept-loss'";
 }
 
@@ -82,7 +82,7 @@ MoveVerdict ElectionEngine::judgeSuccessor(const Peer &peer, const PendingMove &
     if (!peer.canServe())
         return {name + " cannot run the service"};
     if (peer.membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart))
-        return {name + " has just started, and may not campaign yet", true};
+        return {name + " has just started, and cannot be elected yet", true};
     // While the master may commit alone, the voters refuse every other machine (D4).
     const bool isBarredByVoters = m_set->isSynchronous() && isAlone();
     if (!acceptsLoss && (peer.membership.lacksOnlyWrites || isBarredByVoters))
@@ -97,7 +97,7 @@ MoveVerdict ElectionEngine::judgeSuccessor(const Peer &peer, const PendingMove &
         const auto barrier = m_mandate->barriers.firstPositionRequestedSince(move.requestedAt);
         const std::string missing = barrier
             ? missingWrites(peer, *barrier)
-            : "the master cannot read its own position, so " + name + " may be behind";
+            : "the master cannot read its data position, so " + name + " may be behind";
         if (!missing.empty())
             return {missing + acceptLossRemedy(peer.id), true};
     }
@@ -116,7 +116,7 @@ MoveVerdict ElectionEngine::judgeMove(const PendingMove &move)
         || !mandateRefusal(request, situation(), m_self.machine, m_isPaused).empty())
         return {refusal, false, refusal.empty() ? successor(request.to) : std::nullopt};
     if (!request.byPerson && m_now < m_automaticMovesFrom)
-        return {"the last move was called off a moment ago"};
+        return {"a switchover was cancelled less than a minute ago"};
     if (comparesPositions(request))
         m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
     if (request.to) {
@@ -154,7 +154,7 @@ bool ElectionEngine::answerMove(const PendingMove &move)
     m_effects.answers.push_back(
         {move.request.request, isAccepted, verdict.obstacle, verdict.successor});
     trace([&] {
-        return std::string("hand over (") + toText(move.request.reason)
+        return std::string("handover (") + toText(move.request.reason)
             + "): " + (isAccepted ? "possible -> start" : verdict.obstacle + " -> refuse");
     });
     if (isAccepted && !move.request.isTrial)
@@ -214,7 +214,7 @@ void ElectionEngine::considerFinalCheck()
 void ElectionEngine::cancelMove(const std::string &why)
 {
     m_effects.moveCancelled = why;
-    trace([&] { return why + " -> the move is called off"; });
+    trace([&] { return why + " -> the switchover is cancelled"; });
     dropMandate();
     m_automaticMovesFrom = m_now + kCancelledMoveBackoff;
     m_calledUntil = m_now + m_timing.failoverWithin;

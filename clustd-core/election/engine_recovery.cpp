@@ -51,9 +51,9 @@ void ElectionEngine::tellWhomWeWaitFor()
     if (m_recovery->replacesOnlyVoter(m_self.machine)) {
         m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
             text + "and the previous " + m_self.machine.value()
-                + " was the only voter. No machine can tell whether it is dead or partitioned -> "
-                  "this machine waits. If the previous one is off for good, and no machines joined "
-                  "it that are unknown here, run 'clustd adopt' on this machine.",
+                + " was the only voter and may still be running -> this machine waits. If the "
+                  "previous one is permanently off, and no machines unknown here have joined it, "
+                  "run 'clustd adopt' on this machine.",
             m_effects.notices);
         return;
     }
@@ -72,7 +72,7 @@ void ElectionEngine::tellWhomWeWaitFor()
         m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
             text + "and the configuration names no other machine -> for "
                 + milliseconds(kListenForOthers)
-                + " after its start, this one listens for others that know it, then it begins",
+                + " after startup, this machine waits for an existing cluster, then creates one",
             m_effects.notices);
         return;
     }
@@ -83,7 +83,7 @@ void ElectionEngine::tellWhomWeWaitFor()
     else if (!missing.empty())
         text += "no usable answer from " + join(missing);
     if (m_wanted.complete && m_wanted.others.empty() && !missing.empty())
-        text += ", who know this machine, though its configuration does not name them: add them to "
+        text += ", which know this machine but are missing from its configuration: add them to "
                 "cluster.machines and run 'clustd reload'";
     if (!m_wanted.unmet.empty() && m_recovery->onlyCluster())
         text += (missing.empty() ? "" : ", and ") + ("never seen: " + join(m_wanted.unmet));
@@ -92,12 +92,12 @@ void ElectionEngine::tellWhomWeWaitFor()
     else if (missing.empty())
         text += "the configuration files name different machines, or only some machines have a "
                 "state file";
-    text += " -> this machine neither votes nor stands for election, and keeps asking.";
+    text += " -> this machine cannot vote or become master yet, and keeps trying.";
     if (!missing.empty())
-        text += " If machines are gone for good, run 'clustd adopt'.";
+        text += " If machines are permanently lost, run 'clustd adopt'.";
     if (!m_wanted.unmet.empty())
-        text += " Remove machines that will never be there from cluster.machines in every file, "
-                "and reload.";
+        text += " Remove machines that will never join from cluster.machines in every file, and "
+                "reload.";
     m_alarms.raise(
         ElectionAlarm::Recovering, m_self.machine, m_term, std::move(text), m_effects.notices);
 }
@@ -108,8 +108,8 @@ void ElectionEngine::considerTransition()
     if (!m_transition.isOver()) {
         m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
             m_transition.text()
-                + " -> this machine neither votes nor stands for election until they elect in the "
-                  "same way. If they are gone for good, run 'clustd adopt'.",
+                + " -> this machine cannot vote or become master until they use the same method. "
+                  "If they are permanently lost, run 'clustd adopt'.",
             m_effects.notices);
         return;
     }

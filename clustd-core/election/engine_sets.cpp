@@ -52,8 +52,8 @@ void ElectionEngine::meetSet(const SharedVoterSet &set, const NodeId &from)
         giveUp("there is a newer voter set");
     endCampaign();
     trace([&] {
-        return "set " + describe(set->epoch()) + " " + describe(set->members()) + " of "
-            + from.value() + ", own " + describe(m_set->epoch()) + " -> take it over";
+        return "voter set " + describe(set->epoch()) + " " + describe(set->members()) + " from "
+            + from.value() + " is newer than " + describe(m_set->epoch()) + " -> adopted";
     });
     m_set = withOwnNumber(set);
     m_provenSet.reset();
@@ -165,8 +165,8 @@ void ElectionEngine::considerSetChange()
         return;
     if (m_oldSet && (isSetHeld() || mutated(Mutation::NextSetBeforeHeld))) {
         trace([&] {
-            return "set " + describe(m_set->epoch())
-                + " is stored by a majority -> it alone is in force";
+            return "voter set " + describe(m_set->epoch())
+                + " is stored by a majority -> change complete";
         });
         m_oldSet.reset();
         m_provenSet.reset();
@@ -175,7 +175,7 @@ void ElectionEngine::considerSetChange()
     if (m_mandate->isReissueDue && !m_oldSet) {
         m_mandate->isReissueDue = false;
         if (m_set->epoch().term < m_mandate->heartbeatTerm) {
-            issueSet(m_set->members(), "unchanged, replacing that of a previous master");
+            issueSet(m_set->members(), "same voters, reissued by the new master");
             return;
         }
     }
@@ -211,7 +211,7 @@ void ElectionEngine::considerSetChange()
         && !mutated(Mutation::NextSetBeforeHeld))
         return;
     if (m_set->epoch().term != m_term) {
-        issueSet(m_set->members(), "unchanged, under this term");
+        issueSet(m_set->members(), "same voters, new term");
         return;
     }
     if (mutated(Mutation::SeveralVotersAtOnce)) {
@@ -296,7 +296,7 @@ void ElectionEngine::issueSet(
         m_tickAt = std::min(m_tickAt, m_now + m_timing.heartbeat / 8);
     m_gate.touch();
     trace([&] {
-        return "set " + describe(m_oldSet->epoch()) + " -> set " + describe(epoch) + " "
+        return "voter set " + describe(m_oldSet->epoch()) + " -> " + describe(epoch) + " "
             + describe(m_set->members()) + ": " + what;
     });
     meetMembers();
@@ -309,7 +309,7 @@ void ElectionEngine::compareWanted(const Peer &peer)
     if (isComparable && *peer.wanted != *m_wanted.wanted) {
         m_alarms.raise(ElectionAlarm::VoterSetMismatch, peer.id, m_term,
             "the configuration of " + peer.id.value() + " names the voters "
-                + describe(*peer.wanted) + ", that of this machine " + describe(*m_wanted.wanted)
+                + describe(*peer.wanted) + ", but this one names " + describe(*m_wanted.wanted)
                 + " -> the current voter set stays in force until both agree",
             m_effects.notices);
     } else {

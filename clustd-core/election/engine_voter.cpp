@@ -102,7 +102,7 @@ void ElectionEngine::answerQuestion(const NodeIncarnation &from, const PreVote &
     reply.isLearner = !refusal && votesAsLearner(message.data);
     trace([&] {
         return "pre-vote request from " + from.machine.value() + ": "
-            + (refusal ? toText(*refusal) + (", free in " + milliseconds(reply.freeIn)) : "free")
+            + (refusal ? toText(*refusal) + (", retry in " + milliseconds(reply.freeIn)) : "free")
             + " -> " + (refusal ? "refuse" : "grant");
     });
     send(from, std::move(reply));
@@ -171,8 +171,8 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
         m_alarms.raise(ElectionAlarm::TwoMasters, from.machine, message.term,
             "heartbeat from " + from.machine.value() + " for term " + number(message.term)
                 + " while this machine is master with term " + number(m_mandate->heartbeatTerm)
-                + ": a clock, a state file or a stop did not behave as assumed -> stopping by "
-                  "force",
+                + ": possible split brain, caused by a faulty clock, state file or stop command -> "
+                  "stopping by force",
             m_effects.notices);
         if (isLeading())
             startFencing(
@@ -192,7 +192,7 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     }
     // T4: this machine cannot tell whether a master was elected in the other way meanwhile.
     if (message.isResuming && !m_transition.isOver()) {
-        refuseHeartbeat(from, message, "the way of electing has changed");
+        refuseHeartbeat(from, message, "the election method has changed");
         return;
     }
     m_transition.end();
@@ -316,8 +316,7 @@ void ElectionEngine::loseMaster(EventKind how)
     const NodeId was = m_master->machine;
     m_master.reset();
     // Releases that knew no reasons look for ": released" in the text.
-    const char *fact = how == EventKind::MasterLost
-        ? ": no heartbeat until the promise to it expired"
+    const char *fact = how == EventKind::MasterLost ? ": no heartbeat arrived before the timeout"
         : how == EventKind::MasterDied ? " has died and everything it ran has stopped: released"
                                        : ": released";
     notice(how, was, m_term, was.value() + fact + " -> no master known");
@@ -347,9 +346,9 @@ void ElectionEngine::takeIn(
     if (!isNews && !isPromiseMatched && !isSuccessorNews)
         return;
     trace([&] {
-        return "released " + released.node.machine.value() + " up to term "
+        return "lease released by " + released.node.machine.value() + " up to term "
             + (released.upTo == kForEver ? "any" : number(released.upTo))
-            + (isPromiseMatched ? ": the promise to it ends" : ": no promise matches")
+            + (isPromiseMatched ? ": free to vote again" : ": no effect here")
             + (successor ? ", successor " + successor->value() : "")
             + (isRelayed ? " (relayed)" : "");
     });

@@ -9,7 +9,7 @@ std::string mandateRefusal(
         return situation.master ? "this machine is not master; " + situation.master->value() + " is"
                                 : "this machine is not master, and no master is known";
     if (situation.phase == Phase::Fencing)
-        return "it is already being stopped by force";
+        return "the service is already being stopped by force";
     if (situation.phase == Phase::Suspended)
         return "the service is suspended until a majority answers";
     if (situation.phase == Phase::Stopping)

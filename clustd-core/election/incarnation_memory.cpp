@@ -171,20 +171,20 @@ std::string goOnRefusal(const IncarnationMemory &memory, const std::optional<Dur
     const Timing &timing)
 {
     if (memory.unfinished == IncarnationMemory::Unfinished::Campaign)
-        return "it was asking for votes";
+        return "an election was in progress";
     if (memory.unfinished == IncarnationMemory::Unfinished::Mandate)
-        return "it was master, and its service, its mandate or its voter set was about to change";
+        return "the master's service, lease or voter set was about to change";
     if (!stored)
         return "there is no state file";
     if (stored->term < memory.term || stored->set->epoch() < memory.set)
-        return "the state file is older than what it had stored";
+        return "the state file is older than the last stored vote";
     if (!memory.master)
         return {};
     if (stored->term != memory.master->term || stored->votedFor != memory.self
         || stored->set->epoch() != memory.set)
-        return "it was master, and the state file is not that of its mandate";
+        return "the state file does not match the master's current term";
     if (timing.lease != memory.master->lease)
-        return "it was master, and the lease has another length in the configuration now";
+        return "the configured lease duration changed while this machine was master";
     return {};
 }
 

@@ -53,8 +53,8 @@ void NaiveElection::considerTransition()
     if (!m_transition.isOver()) {
         m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, Term{},
             m_transition.text()
-                + " -> this machine does not become active until they elect in the same way. If "
-                  "they are gone for good, run 'clustd adopt'.",
+                + " -> this machine cannot become master until they use the same method. If they "
+                  "are permanently lost, run 'clustd adopt'.",
             m_effects.notices);
         return;
     }
@@ -185,7 +185,7 @@ void NaiveElection::on(const ServiceStarted &event)
         return;
     enter(Phase::Active);
     notice(EventKind::Active, m_self.machine,
-        "all drivers started -> active with token " + number(m_token));
+        "all drivers started -> active with fencing token " + number(m_token));
     m_tickAt = m_now; // Whoever ordered the switchover waits for it.
 }
 
@@ -200,7 +200,7 @@ void NaiveElection::on(const StopFailed &event)
     if (!isEngaged() || event.token != m_token)
         return;
     m_alarms.raise(ElectionAlarm::StopFailed, m_self.machine, m_token,
-        "not even a forced stop ended the service of token " + number(m_token)
+        "a forced stop failed to stop the service of term " + number(m_token)
             + " -> this machine stays active: stop the service by hand or reset this machine",
         m_effects.notices);
 }

@@ -17,7 +17,7 @@ bool NaiveElection::isFirst() const
 std::string NaiveElection::standingRefusal() const
 {
     if (m_wanted.others.size() > 1)
-        return "naive is for two machines";
+        return "naive election supports only two machines";
     if (!m_transition.isOver())
         return m_transition.text();
     if (m_wanted.role == MachineRole::Witness)
@@ -32,7 +32,7 @@ std::string NaiveElection::standingRefusal() const
 std::string NaiveElection::waitReason() const
 {
     if (m_now < m_listenUntil)
-        return "it is still listening for the other machine";
+        return "this machine is still waiting to hear from the other";
     // C4: under a pause only a person's word moves the role, and then the one called takes it.
     if (m_isPaused && m_now >= m_calledUntil)
         return "the cluster is paused";
@@ -47,8 +47,8 @@ std::string NaiveElection::waitReason() const
     if (!m_other->isEligible || m_now < m_calledUntil)
         return {};
     if (m_now < m_yieldUntil)
-        return "it has just handed over";
-    return isFirst() ? "" : "the other machine is first in order";
+        return "this machine has just handed over";
+    return isFirst() ? "" : "the other machine ranks higher";
 }
 
 void NaiveElection::consider()
@@ -95,11 +95,11 @@ void NaiveElection::considerOtherActive()
     m_alarms.raise(ElectionAlarm::BothActive, m_self.machine, m_term,
         "both machines active at once -> "
             + (isFirst() ? m_other->node.machine : m_self.machine).value()
-            + ", the later in order, is stopped by force; reconcile by hand what both have written "
-              "meanwhile",
+            + ", which ranks lower, is stopped by force; reconcile by hand the data that both have "
+              "written",
         m_effects.notices);
     if (!isFirst() && m_phase != Phase::Fencing)
-        stepDown(Phase::Fencing, "both are active, and this one is later in order (N4)");
+        stepDown(Phase::Fencing, "both machines are active, and this one ranks lower");
 }
 
 /// It ends within moments of a heal, before a person has seen it, and is news all the same.
@@ -118,9 +118,8 @@ void NaiveElection::becomeActive()
     m_gate.touch();
     m_isStartOrdered = false;
     m_calledUntil = Instant::min();
-    const std::string why = !isOtherHeard(m_now) ? "the other machine is silent"
-                                                 : "neither is active and this machine is next in "
-                                                   "order";
+    const std::string why = !isOtherHeard(m_now) ? "the other machine does not answer"
+                                                 : "no machine is active and this one is next";
     enter(Phase::Starting);
     notice(EventKind::TermChanged, m_self.machine, "term " + number(m_term));
     notice(
@@ -132,7 +131,7 @@ void NaiveElection::considerStart()
     if (m_phase != Phase::Starting || m_isStartOrdered || durableTerm() < m_token)
         return;
     m_isStartOrdered = true;
-    notice(EventKind::Promoting, m_self.machine, "plan to the guard, then the drivers");
+    notice(EventKind::Promoting, m_self.machine, "arming the guard, then starting the drivers");
     command(ServiceCommand::Kind::Start, "active with term " + number(m_token));
 }
 
@@ -160,8 +159,8 @@ void NaiveElection::followMaster()
         const bool hasStopped = isOtherHeard(m_now) && m_other->doing == Doing::Nothing;
         notice(hasStopped ? EventKind::MasterReleased : EventKind::MasterLost, m_master->machine,
             m_master->machine.value()
-                + (isOtherHeard(m_now) ? " is no longer active" : " was silent for P")
-                + " -> no longer followed");
+                + (isOtherHeard(m_now) ? " is no longer active" : " stopped answering")
+                + " -> no master known");
     }
     m_master = master;
     if (m_master && *m_master != m_self)
@@ -215,9 +214,9 @@ void NaiveElection::finish()
     if (isHandedOver && callsSuccessor(m_handOverReason, m_isPaused) && canOtherStand())
         released.successor = m_other->node.machine;
     notice(EventKind::Inactive, m_self.machine,
-        "all drivers of token " + number(m_token) + " have stopped");
+        "all drivers of term " + number(m_token) + " have stopped");
     notice(EventKind::Released, m_self.machine,
-        "released up to term " + number(released.upTo)
+        "stepped down in term " + number(released.upTo)
             + (released.successor ? ", successor " + released.successor->value() : ""));
     sendToOther(released);
 }

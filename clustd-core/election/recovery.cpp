@@ -242,7 +242,7 @@ std::optional<Recovery::Outcome> Recovery::outcome(
         for (const Answer &answer : m_answers)
             term = std::max(term, answer.reply.term);
         return Outcome{{Term{term.value() + skipped}, std::nullopt, std::move(set)},
-            "(c) all configured machines answered and none has ever voted: first start"};
+            "all configured machines answered and none has ever voted: first start"};
     }
     return std::nullopt;
 }

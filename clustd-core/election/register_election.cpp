@@ -176,8 +176,8 @@ void RegisterElection::considerTransition(const std::string &store)
     if (!m_transition->isOver()) {
         m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
             m_transition->text()
-                + " -> this machine does not become master until they elect in the same way. If "
-                  "they are gone for good, run 'clustd adopt'.",
+                + " -> this machine cannot become master until they use the same method. If they "
+                  "are permanently lost, run 'clustd adopt'.",
             m_effects.notices);
         return;
     }
@@ -229,8 +229,8 @@ void RegisterElection::on(const FormerIncarnationDead &event)
         return;
     noteDead(dead);
     notice(EventKind::Released, m_self.machine, m_term,
-        "the previous daemon of this machine is dead and everything it started has stopped -> its "
-        "mandate is over");
+        "the previous daemon on this machine has died and its services have stopped -> any lease "
+        "that it held is released");
 }
 
 /// Only the one that the register names matters, or will in a moment.

@@ -39,10 +39,10 @@ void RegisterElection::win(const MasterRecord &record, Instant sentAt)
     m_successor.reset();
     setTerm(record.term, m_self);
     notice(EventKind::MasterElected, m_self.machine, record.term,
-        m_registerName + " holds this machine's term " + number(record.term) + " -> master");
+        m_registerName + " accepted this machine for term " + number(record.term) + " -> master");
     notice(EventKind::Promoting, m_self.machine, record.term,
         "lease valid for " + milliseconds(leaseUntil() - m_now)
-            + " -> plan and deadline to the guard, then start the drivers");
+            + " -> arming the guard, then starting the drivers");
     command(ServiceCommand::Kind::Start, "elected for term " + number(record.term));
 }
 
@@ -66,8 +66,8 @@ void RegisterElection::considerLease()
     if (!isLeading())
         return;
     if (m_now >= fenceAt())
-        startFencing(
-            m_registerName + " has confirmed nothing for " + milliseconds(m_now - m_mandate->q));
+        startFencing(m_registerName + " has not renewed the lease for "
+            + milliseconds(m_now - m_mandate->q));
 }
 
 /// E9. A value that is missing is written again.
@@ -83,8 +83,8 @@ void RegisterElection::considerContradiction()
         m_registerName + " names " + record.holder.machine.value() + " with term "
             + number(record.term) + " while this machine is active with token "
             + number(m_mandate->token)
-            + " -> this one stops by force. Check whether a backup was restored, or a clock stood "
-              "still",
+            + " -> stopping by force. Check whether etcd was restored from a backup or a clock "
+              "stopped",
         m_effects.notices);
     startFencing(m_registerName + " names another master");
 }
@@ -111,7 +111,7 @@ void RegisterElection::on(const ServiceStarted &event)
         return;
     m_mandate->phase = Phase::Active;
     notice(EventKind::Active, m_self.machine, event.token,
-        "all drivers started -> active with token " + number(event.token));
+        "all drivers started -> active with fencing token " + number(event.token));
 }
 
 void RegisterElection::on(const ServiceStopped &event)
@@ -128,9 +128,9 @@ void RegisterElection::on(const StopFailed &event)
     if (!m_mandate || m_mandate->token != event.token)
         return;
     m_alarms.raise(ElectionAlarm::StopFailed, m_self.machine, event.token,
-        "not even a forced stop ended the service of token " + number(event.token)
-            + " -> this machine keeps the role and no other can take over: stop the service by "
-              "hand or reset this machine",
+        "a forced stop failed to stop the service of term " + number(event.token)
+            + " -> this machine stays master and no other can take over: stop the service by hand "
+              "or reset this machine",
         m_effects.notices);
 }
 
@@ -154,7 +154,7 @@ void RegisterElection::endMandate()
     m_writesBefore = m_register.lastWrite();
     m_alarms.clear(ElectionAlarm::StopFailed, m_self.machine, token, m_effects.notices);
     notice(EventKind::Inactive, m_self.machine, token,
-        "all drivers of token " + number(token) + " have stopped");
+        "all drivers of term " + number(token) + " have stopped");
     notice(EventKind::Released, m_self.machine, token,
         std::string(isHandedOver ? "handed over" : "stopped by force") + " -> term " + number(token)
             + " released" + (m_successor ? ", successor " + m_successor->value() : ""));

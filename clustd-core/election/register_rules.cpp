@@ -145,8 +145,8 @@ void RegisterElection::takeOver()
 {
     const Term term{std::max(m_term, m_highestSaid).value() + 1};
     if (m_isTracing)
-        m_effects.trace.push_back({"election timeout of rank " + std::to_string(rank(m_now))
-                + " -> ask " + m_registerName + " for term " + number(term),
+        m_effects.trace.push_back({"election timeout (rank " + std::to_string(rank(m_now))
+                + ") -> asking " + m_registerName + " for term " + number(term),
             false});
     m_extraTurns = 0;
     m_effects.call = m_register.write({m_self, term, 0, false, {}}, m_now);
@@ -195,14 +195,14 @@ void RegisterElection::followMaster()
             m_master->machine.value()
                 + (isSilent ? " has not renewed its lease for " + milliseconds(patience())
                             : " is no longer active")
-                + " -> no longer followed");
+                + " -> no master known");
     }
     m_master = master;
     m_masterSince = m_now;
     if (m_master && m_master != m_self) {
         m_extraTurns = 0;
         notice(EventKind::MasterElected, m_master->machine, record->term,
-            m_master->machine.value() + " holds term " + number(record->term) + " -> follow "
+            m_master->machine.value() + " is master in term " + number(record->term) + " -> follow "
                 + m_master->machine.value());
     }
 }

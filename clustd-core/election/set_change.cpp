@@ -74,14 +74,14 @@ std::optional<std::string> changeRefusal(const VoterSet &present, const std::vec
             continue;
         const std::vector<Member> *theirs = wantedOf(id);
         if (!theirs || *theirs != wanted)
-            return id.value() + " is configured for another set";
+            return id.value() + " is configured with different voters";
     }
     // A master whose file is wrong and that hears nobody agrees with itself alone.
     if (!isMajority(present, isHeard))
-        return "no majority of the current set is reachable";
+        return "no majority of the current voters is reachable";
     const VoterSet target(Epoch{}, wanted);
     if (target.size() == 0 || !isMajority(target, isHeard))
-        return "no majority of the configured set is reachable";
+        return "no majority of the configured voters is reachable";
     return std::nullopt;
 }
 

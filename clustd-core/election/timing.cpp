@@ -109,23 +109,23 @@ std::vector<TimingViolation> violations(const Timing &t)
     }
     if (t.promise < stretched(t.lease))
         found.push_back({"I1", "promise", "promise >= lease x 1.01 / 0.99",
-            text(t.promise) + " < " + text(stretched(t.lease)), "raise promise or lower lease"});
+            text(t.promise) + " < " + text(stretched(t.lease)), "increase timing.promise"});
     if (t.lease - t.fence < 3 * t.heartbeat + t.rtt)
         found.push_back({"I2", "fence", "lease - fence >= 3 heartbeat + rtt",
             text(t.lease) + " - " + text(t.fence) + " < 3 x " + text(t.heartbeat) + " + "
                 + text(t.rtt),
-            "lower fence, heartbeat or rtt, or raise failover_within"});
+            "lower timing.fence, timing.heartbeat or timing.rtt, or raise failover_within"});
     if (t.campaign > t.lease - t.fence)
         found.push_back({"I3", "campaign", "campaign <= lease - fence",
             text(t.campaign) + " > " + text(t.lease) + " - " + text(t.fence),
-            "lower campaign, fence, rtt or write, or raise failover_within"});
+            "lower campaign, fence, rtt or write under 'timing', or raise failover_within"});
     if (t.worstCaseFailover() > t.failoverWithin)
         found.push_back({"I4", "failover_within",
             "rtt/2 + promise x 1.01 + 2 stagger + 3 rtt + 2 write <= failover_within",
             text(t.rtt / 2) + " + " + text(slowed(t.promise)) + " + 2 x " + text(t.stagger)
                 + " + 3 x " + text(t.rtt) + " + 2 x " + text(t.write) + " = "
                 + text(t.worstCaseFailover()) + " > " + text(t.failoverWithin),
-            "raise failover_within, or lower rtt or write if the network and the disk allow it"});
+            "raise failover_within, or lower timing.rtt or timing.write on fast hardware"});
     return found;
 }
 

@@ -77,8 +77,8 @@ std::string Transition::text() const
     std::string missing;
     for (const NodeId &id : waitingFor())
         missing += (missing.empty() ? "" : ", ") + id.value();
-    return "masters are elected in another way here than before, and " + missing
-        + " may still hold the role by the former one";
+    return "the election method has changed, and " + missing
+        + " may still be master under the previous method";
 }
 
 } // namespace clustd::election

@@ -21,7 +21,7 @@ Result<QList<QSslCertificate>> certificatesIn(const QString &key, const QByteArr
 {
     const QList<QSslCertificate> found = QSslCertificate::fromData(pem, QSsl::Pem);
     if (found.isEmpty())
-        return wrong(key, u"its file holds no certificate"_s);
+        return wrong(key, u"the file contains no certificate"_s);
     return found;
 }
 
@@ -32,7 +32,7 @@ Result<QSslKey> keyIn(const QByteArray &pem)
         if (!key.isNull())
             return key;
     }
-    return wrong(u"key_file"_s, u"its file holds no RSA or EC key without a passphrase"_s);
+    return wrong(u"key_file"_s, u"the file contains no unencrypted RSA or EC key"_s);
 }
 
 bool isKeyOf(const QSslKey &key, const QSslCertificate &certificate)
@@ -64,8 +64,8 @@ Result<QSslConfiguration> tlsOf(const Access &access)
             return fail(key.error());
         if (!isKeyOf(*key, chain->first()))
             return fail(ErrorCode::Config, u"cluster.etcd.key_file"_s,
-                u"holds the key of another certificate than cert_file"_s,
-                u"use the two files that were made together"_s);
+                u"the key does not match the certificate in cert_file"_s,
+                u"use a matching certificate and key"_s);
         tls.setLocalCertificateChain(*chain);
         tls.setPrivateKey(*key);
     }

@@ -81,7 +81,7 @@ void EtcdRegister::noteAnswer(std::uint64_t call, const Result<QJsonObject> &ans
     else if (answer)
         held = keyValuesOf(*answer).value(0);
     const QString trouble = held ? QString()
-        : answer                 ? u"an answer is not understood"_s
+        : answer                 ? u"etcd's reply is malformed"_s
                                  : answer.error().what;
     noteTrouble(trouble, answer ? QString() : answer.error().remedy);
     if (!held) {

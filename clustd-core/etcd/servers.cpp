@@ -298,7 +298,7 @@ void Servers::tryLogin(const Login &login)
             endLogin({});
             return;
         }
-        m_refusal = answer ? Error{ErrorCode::Unreachable, {}, u"the login gave no token"_s, {}}
+        m_refusal = answer ? Error{ErrorCode::Unreachable, {}, u"etcd returned no auth token"_s, {}}
                            : answer.error();
         m_refusal.what = u"login as "_s + login.user + u": "_s + m_refusal.what;
         if (isRefused) {

@@ -31,21 +31,21 @@ QString suggestRemedy(int code, const QNetworkReply &reply, bool isPlainText)
 {
     const int status = reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
     if (status == kHttpNotFound && isPlainText)
-        return u"its JSON interface is off: start etcd with --enable-grpc-gateway (in a "
+        return u"etcd's JSON interface is off: start etcd with --enable-grpc-gateway (in a "
                u"configuration file of etcd: 'enable-grpc-gateway: true')"_s;
     const QSslConfiguration tls = reply.sslConfiguration();
     if (status == kHttpBadRequest && isPlainText
         && !tls.localCertificate().subjectInfo(QSslCertificate::CommonName).isEmpty())
-        return u"where etcd has users, its JSON interface refuses certificates with a common name: "
-               u"use one without, or a password alone"_s;
+        return u"with authentication on, etcd's JSON interface refuses certificates with a common "
+               u"name: use one without, or only a password"_s;
     switch (code) {
     case kUnavailable:
         return lacksClientAuthKeyUsage(tls.peerCertificate())
             ? u"etcd's certificate lacks the extended key usage 'clientAuth', which its JSON "
-              u"interface needs as a client of etcd: create one with both"_s
+              u"interface needs: reissue it with serverAuth and clientAuth"_s
             : QString();
     case kResourceExhausted:
-        return u"make room: 'etcdctl compact', 'etcdctl defrag', then 'etcdctl alarm disarm'"_s;
+        return u"free space: 'etcdctl compact', 'etcdctl defrag', then 'etcdctl alarm disarm'"_s;
     case kPermissionDenied:
         return u"let the user read and write below cluster.etcd.prefix ('etcdctl role "
                u"grant-permission')"_s;

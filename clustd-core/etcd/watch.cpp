@@ -38,7 +38,7 @@ Watch::Watch(Servers &servers, QByteArray prefix, QObject *parent)
     });
     connect(&m_hangs, &QTimer::timeout, this, [this] {
         if (m_revision < m_expected)
-            beginAgain(u"it is behind the others"_s, true);
+            beginAgain(u"the server lags behind the others"_s, true);
     });
 }
 
@@ -113,7 +113,7 @@ void Watch::read()
         if (!line || !line->end.isEmpty()) {
             // A token that is no longer good ends it as well, and costs a login at most.
             m_servers.forgetToken();
-            beginAgain(line ? line->end : u"it is not understood"_s, false);
+            beginAgain(line ? line->end : u"the reply is malformed"_s, false);
             return;
         }
         if (line->begunAt) {
@@ -136,7 +136,7 @@ void Watch::checkHistory()
         [this, watch = QPointer(this), stream = m_stream](const Result<QJsonObject> &answer) {
             if (watch && stream && stream == m_stream && answer
                 && storeRevisionOf(*answer) < m_revision)
-                beginAgain(u"etcd has an older state than before"_s, false);
+                beginAgain(u"etcd's revision went backwards"_s, false);
         });
 }
 
@@ -145,7 +145,7 @@ void Watch::beginAgain(const QString &why, bool canGoOn)
     m_goesOn = canGoOn && m_revision > 0;
     qCDebug(lcElection).noquote() << "etcd: the watch at" << m_servers.nameOf(m_server)
                                   << "has ended:" << why << "->"
-                                  << (m_goesOn ? "go on" : "begin again") << "at the next server";
+                                  << (m_goesOn ? "resuming" : "restarting") << "at the next server";
     if (QNetworkReply *stream = std::exchange(m_stream, nullptr)) {
         stream->disconnect(this);
         stream->abort();

@@ -27,7 +27,7 @@ constexpr Duration kFailbackLook = 1s;
 /// that it was started by hand. What they do not is restarted.
 constexpr Duration kRestartAfterPause = 1s;
 
-constexpr const char *kHeld = "; the cluster is paused -> it stays so until 'clustd resume'";
+constexpr const char *kHeld = "; the cluster is paused -> no restart until 'clustd resume'";
 
 } // namespace
 
@@ -83,13 +83,13 @@ election::SelfChanged MastershipPolicy::self() const
     else if (m_isGuardSilent)
         self.barred = "the guard does not respond";
     else if (!m_isClean)
-        self.barred = "it is still verifying that nothing of a previous run is left";
+        self.barred = "clustd is still checking for services left from a previous run";
     else if (m_refusedUntil != kNever)
         self.barred = "the guard does not accept the fence plan";
     else if (!m_storageTrouble.empty())
         self.barred = "its state directory is not writable";
     else if (m_settings.isDataDue)
-        self.barred = "it is changing over to other data";
+        self.barred = "it is switching to a newly configured database";
     else if (m_settings.lacksDrivers)
         self.barred = "witness";
     return self;
@@ -192,9 +192,9 @@ void MastershipPolicy::tellServiceAlarms()
     setAlarm(PolicyAlarm::CannotServe,
         m_lacks.empty() || m_settings.maintenance ? std::string()
                                                   : "cannot run the service: " + m_lacks);
-    const std::string where = !m_refusal.empty() ? "the role cannot move: " + m_refusal
-        : m_outlook->successors.empty()          ? "no other machine can run it now"
-                                        : "it also failed on every other machine that may run it";
+    const std::string where = !m_refusal.empty() ? "failover is not possible: " + m_refusal
+        : m_outlook->successors.empty()          ? "no other machine can run the service now"
+                                        : "the service also failed on all eligible machines";
     const bool isHeld = m_settings.isPaused;
     const FailedDrivers &vital = m_service.vital();
     if (m_service.isFailing() && isHeld && !vital.isEmpty() && !vital.isRestarting())
@@ -202,8 +202,8 @@ void MastershipPolicy::tellServiceAlarms()
     else if (m_service.isFailing() && m_service.isStranded() && !vital.isEmpty())
         setAlarm(PolicyAlarm::ServiceUnhealthy,
             vital.text() + "; " + where
-                + " -> it is restarted here, with increasing delays; check the driver's output in "
-                  "the log");
+                + " -> the service is restarted here, with increasing delays; check the driver's "
+                  "output in the log");
     else if (!m_service.isStranded())
         setAlarm(PolicyAlarm::ServiceUnhealthy, {});
     const bool isOutsideRole = !vital.isEmpty() && !m_service.isFailing();
@@ -215,12 +215,12 @@ void MastershipPolicy::tellServiceAlarms()
     }
     setAlarm(PolicyAlarm::ServiceIgnored,
         isOutsideRole ? vital.text()
-                + " -> it is restarted, and other machines are preferred as the next master; check "
-                  "the driver's output in the log"
+                + " -> the driver is restarted, and other machines are preferred as the next "
+                  "master; check the driver's output in the log"
             : ignored.isEmpty() ? std::string()
                                 : ignored.text()
-                + " -> the role stays here (on_failure: ignore) and the driver is restarted; check "
-                  "the driver's output in the log");
+                + " -> the driver is restarted without a failover (on_failure: ignore); check the "
+                  "driver's output in the log");
 }
 
 void MastershipPolicy::on(const HandOverAnswered &event)
@@ -248,12 +248,12 @@ void MastershipPolicy::on(const CleanUpEnded &event)
     setAlarm(PolicyAlarm::StopBroken,
         !isStopBroken ? std::string()
                       : "a stop command fails even though nothing is running (" + event.why
-                + "), so the role could not leave this machine, and after a crash of clustd this "
-                  "machine could not rejoin: fix the command, which clustd retries every minute; "
-                  "after a change in the configuration file, restart clustd");
+                + "), so this machine could not hand the service over, or rejoin after a crash of "
+                  "clustd. Fix the command; clustd retries it every minute. If you change the "
+                  "configuration file, restart clustd");
     setAlarm(PolicyAlarm::NotCleanedUp,
         event.isClean ? std::string()
-                      : "something of a previous run may still be running here (" + event.why
+                      : "a service from a previous run may still be running here (" + event.why
                 + "), so this machine cannot become master: stop it by hand; clustd checks again "
                   "every 10 s");
 }
@@ -310,9 +310,9 @@ void MastershipPolicy::on(const GuardSilenceChanged &event)
 {
     m_isGuardSilent = event.isSilent;
     setAlarm(PolicyAlarm::GuardSilent,
-        event.isSilent ? "the guard does not respond, so nothing here would be stopped in time if "
-                         "this daemon hung as well: this machine cannot be master; find out what "
-                         "blocks the guard (if it was stopped, send it SIGCONT), or restart clustd"
+        event.isSilent ? "the guard does not respond and could not fence the service, so this "
+                         "machine cannot be master. If the guard process was stopped, send it "
+                         "SIGCONT; otherwise restart clustd"
                        : "");
     m_askAgainAt = m_now;
 }

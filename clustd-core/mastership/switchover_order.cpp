@@ -42,7 +42,7 @@ void SwitchoverOrder::noteActive(const QString &machine, Term term)
 
 void SwitchoverOrder::noteFailure(const QString &machine, const QString &why)
 {
-    m_failure = u"%1 gave up: %2"_s.arg(machine, why);
+    m_failure = u"%1 failed to take over: %2"_s.arg(machine, why);
     if (m_order && m_isBack)
         giveUpIfDue(m_order->giveUpAt);
 }

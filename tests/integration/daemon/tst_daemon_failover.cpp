@@ -169,7 +169,7 @@ private Q_SLOTS:
         // By the event: where it was tried before, the alarm ends with its stop.
         const auto hasAlarmed = [&] {
             return cluster.command(0, {u"events"_s, u"--json"_s})
-                .out.contains("it is restarted here");
+                .out.contains("the service is restarted here");
         };
         QTRY_VERIFY_WITH_TIMEOUT(hasAlarmed(), kWait);
         const QJsonObject settled = cluster.status(0);

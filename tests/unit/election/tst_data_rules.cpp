@@ -222,7 +222,7 @@ private Q_SLOTS:
     {
         ElectionByHand hand = voter();
         hand.step(DataRead{kOwn, false, hand.at(hand.now())});
-        QCOMPARE(hand.view().whyNotEligible, std::string("its copy of the data is not whole"));
+        QCOMPARE(hand.view().whyNotEligible, std::string("its replica is not consistent"));
         QVERIFY(refusalOf(hand, DataPosition{Term{5}, 99}) == Refusal::OlderData);
     }
 
@@ -277,7 +277,8 @@ private Q_SLOTS:
         QCOMPARE(hand.view().heldUpBy, std::string());
         hand.tell(
             node("n2"), PreVoteReply{nonce, Term{1}, false, Refusal::ReadingData, 10ms, hand.set});
-        QCOMPARE(hand.view().heldUpBy, std::string("n2 does not know yet how far its data reach"));
+        QCOMPARE(
+            hand.view().heldUpBy, std::string("n2 does not know its replication position yet"));
         hand.tell(
             node("n2"), PreVoteReply{nonce, Term{1}, false, Refusal::OlderData, {}, hand.set});
         QCOMPARE(hand.view().heldUpBy, std::string("n2 has newer data"));
@@ -353,7 +354,8 @@ private Q_SLOTS:
         QTest::newRow("only this one is used") << kUsed << kNothing << kNothing << stands;
         QTest::newRow("copies of one database") << kUsed << kUsed << kNothing << stands;
         QTest::newRow("one has not said it yet")
-            << kUsed << kSilent << kNothing << QByteArray("n2 has not said yet what data it has");
+            << kUsed << kSilent << kNothing
+            << QByteArray("n2 has not reported its data position yet");
         QTest::newRow("another one is used")
             << kNothing << kNothing << kUsed
             << QByteArray("n3 has data, and this machine has none yet");
@@ -419,7 +421,7 @@ private Q_SLOTS:
         ElectionByHand hand = machineWith(kNothing, setup);
         hand.status(node("n3"), false);
         QCOMPARE(QByteArray::fromStdString(hand.view().whyNotEligible),
-            QByteArray("n2 does not answer, and may have the only data: if it is gone for good, "
+            QByteArray("n2 does not answer, and may have the only data: if it is permanently lost, "
                        "'clustd switchover --to n1 --accept-loss' starts without it"));
         say(hand, "n2", {kOwn, kShop});
         QCOMPARE(

@@ -117,7 +117,7 @@ private Q_SLOTS:
     {
         QTest::addColumn<QByteArray>("reason");
         for (const char *reason : {"maintenance", "unhealthy", "leaving", "witness",
-                 "not in the voter set", "hears 1 of 3 voters"})
+                 "not in the voter set", "reaches only 1 of 3 voters"})
             QTest::newRow(reason) << QByteArray(reason);
     }
 
@@ -135,7 +135,7 @@ private Q_SLOTS:
         machine.unhealthy = reason == "unhealthy";
         machine.barred = reason == "leaving" ? "leaving" : "";
         hand.step(machine);
-        if (reason.startsWith("hears"))
+        if (reason.startsWith("reaches"))
             hand.setNow(hand.timing.promise);
         else
             settle(hand);

@@ -7,7 +7,6 @@ using namespace clustd::test;
 
 namespace {
 
-
 /// n1 is active with term 6; its request left at 1250 ms, so without an acknowledgement it fences
 /// at 1950.
 constexpr Duration kAsked = 1250ms;
@@ -442,7 +441,7 @@ private Q_SLOTS:
         QTest::newRow("none eligible") << QByteArray("no other eligible machine is reachable");
         QTest::newRow("paused") << QByteArray("the cluster is paused");
         QTest::newRow("twice") << QByteArray("a handover is already in progress");
-        QTest::newRow("fencing") << QByteArray("it is already being stopped by force");
+        QTest::newRow("fencing") << QByteArray("the service is already being stopped by force");
     }
 
     void m5RefusalsSayWhy()

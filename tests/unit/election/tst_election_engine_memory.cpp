@@ -173,17 +173,16 @@ private Q_SLOTS:
 
     void whatIsUnderWayIsNotGoneOnWith()
     {
-        const QByteArray ofMandate(
-            "it was master, and its service, its mandate or its voter set was about to change");
+        const QByteArray ofMandate("the master's service, lease or voter set was about to change");
         ElectionByHand hand;
         settle(hand);
         const std::vector<PreVote> question = sent<PreVote>(hand.step(Timeout{}));
         QCOMPARE(hand.refusal(), QByteArray()); // A pre-vote has changed nothing.
         hand.tell(
             node("n2"), PreVoteReply{question.front().nonce, Term{5}, true, {}, {}, hand.set});
-        QCOMPARE(hand.refusal(), QByteArray("it was asking for votes"));
+        QCOMPARE(hand.refusal(), QByteArray("an election was in progress"));
         hand.persisted();
-        QCOMPARE(hand.refusal(), QByteArray("it was asking for votes"));
+        QCOMPARE(hand.refusal(), QByteArray("an election was in progress"));
         hand.tell(node("n2"), VoteReply{Term{6}, true, {}, hand.set});
         QCOMPARE(hand.refusal(), ofMandate); // The service starts.
         hand.step(ServiceStarted{Term{6}});

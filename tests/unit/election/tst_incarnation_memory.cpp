@@ -110,19 +110,19 @@ private Q_SLOTS:
         state.votedFor = node("n1", 11);
         QCOMPARE(refusal(memory, state), QByteArray());
         state.term = Term{6};
-        QCOMPARE(
-            refusal(memory, state), QByteArray("the state file is older than what it had stored"));
+        QCOMPARE(refusal(memory, state),
+            QByteArray("the state file is older than the last stored vote"));
         state = stored(memory);
         state.set = voterSet({Term{6}, 1}, voters({"n1", "n2", "n3"}));
-        QCOMPARE(
-            refusal(memory, state), QByteArray("the state file is older than what it had stored"));
+        QCOMPARE(refusal(memory, state),
+            QByteArray("the state file is older than the last stored vote"));
     }
 
     void aMasterNeedsTheFileOfItsMandate()
     {
         const IncarnationMemory memory = master();
         const DurableState state = stored(memory);
-        const QByteArray isAnother("it was master, and the state file is not that of its mandate");
+        const QByteArray isAnother("the state file does not match the master's current term");
         QCOMPARE(refusal(memory, state), QByteArray());
         DurableState other = state;
         other.term = Term{8}; // A renewal had begun.
@@ -140,7 +140,7 @@ private Q_SLOTS:
         const Timing longer = Timing::derive(10s);
         const IncarnationMemory memory = master();
         QCOMPARE(QByteArray::fromStdString(goOnRefusal(memory, stored(memory), longer)),
-            QByteArray("it was master, and the lease has another length in the configuration now"));
+            QByteArray("the configured lease duration changed while this machine was master"));
         QVERIFY(goOnRefusal(followersMemory(), stored(memory), longer).empty());
     }
 };

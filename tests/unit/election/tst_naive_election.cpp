@@ -10,7 +10,6 @@ using namespace clustd::test;
 
 namespace {
 
-
 /// Two machines, a wire and two services in virtual time: 5 ms a message, 2 ms a write, 1 ms the
 /// guard, 10 ms a start, 30 ms a stop by force, 50 ms an ordinary one.
 class Pair
@@ -579,8 +578,8 @@ private Q_SLOTS:
     void whoMayNotStandDoesNot_data()
     {
         QTest::addColumn<QByteArray>("reason");
-        for (const char *reason :
-            {"witness", "maintenance", "unhealthy", "leaving", "naive is for two machines"})
+        for (const char *reason : {"witness", "maintenance", "unhealthy", "leaving",
+                 "naive election supports only two machines"})
             QTest::newRow(reason) << QByteArray(reason);
     }
 

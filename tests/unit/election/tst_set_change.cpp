@@ -8,7 +8,6 @@ using namespace clustd::test;
 
 namespace {
 
-
 QByteArray idsOf(const std::vector<Member> &members)
 {
     const VoterSet sorted({}, members);
@@ -124,17 +123,20 @@ private Q_SLOTS:
         QTest::addColumn<QByteArray>("against");
         QTest::addColumn<QByteArray>("refusal");
         QTest::newRow("all agree") << QByteArray("n1 n2 n3 n4") << QByteArray() << QByteArray();
-        QTest::newRow("one of the present set does not") << QByteArray(
-            "n1 n2 n3 n4") << QByteArray("n3") << QByteArray("n3 is configured for another set");
-        QTest::newRow("one of the wanted set does not") << QByteArray(
-            "n1 n2 n3 n4") << QByteArray("n4") << QByteArray("n4 is configured for another set");
+        QTest::newRow("one of the present set does not")
+            << QByteArray("n1 n2 n3 n4") << QByteArray("n3")
+            << QByteArray("n3 is configured with different voters");
+        QTest::newRow("one of the wanted set does not")
+            << QByteArray("n1 n2 n3 n4") << QByteArray("n4")
+            << QByteArray("n4 is configured with different voters");
         QTest::newRow("who is not heard is not asked")
             << QByteArray("n1 n2 n4") << QByteArray("n3") << QByteArray();
-        QTest::newRow("no majority of the current set") << QByteArray(
-            "n1 n4") << QByteArray() << QByteArray("no majority of the current set is reachable");
+        QTest::newRow("no majority of the current set")
+            << QByteArray("n1 n4") << QByteArray()
+            << QByteArray("no majority of the current voters is reachable");
         QTest::newRow("no majority of the configured set")
             << QByteArray("n1 n3") << QByteArray()
-            << QByteArray("no majority of the configured set is reachable");
+            << QByteArray("no majority of the configured voters is reachable");
     }
 
     /// From {n1, n2, n3} to {n1, n2, n4}.

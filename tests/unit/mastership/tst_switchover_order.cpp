@@ -95,7 +95,8 @@ private Q_SLOTS:
             order.noteFailure(u"n2"_s, u"web: exited with code 3"_s);
         QCOMPARE(code(), u"failed"_s);
         const QString said = m_answers[0].error().message;
-        QVERIFY2(said.contains(u"n2 gave up: web: exited with code 3"_s), qPrintable(said));
+        QVERIFY2(
+            said.contains(u"n2 failed to take over: web: exited with code 3"_s), qPrintable(said));
     }
 
     void whatFailedInAnEarlierOrderIsForgotten()
