@@ -276,15 +276,15 @@ void FenceRun::commandFailed(const char *how)
     m_command = 0;
     if (m_running->kind == FencePlan::StepKind::RemoveAddress) {
         logLine(LogLevel::Warning,
-            "removal of addresses %s -> the fence has failed, it will be repeated", how);
-        fail("an address that cannot be removed");
+            "removing the virtual IPs %s -> fencing failed and will be retried", how);
+        fail("a virtual IP that cannot be removed");
         return;
     }
     std::array<const char *, 1> name{};
     m_plan->words(*m_running, name);
     logLine(LogLevel::Warning, "fence command of \"%s\" %s -> %s", name[0], how,
-        m_running->isRequired ? "the fence has failed, it will be repeated"
-                              : "go on, it is not required");
+        m_running->isRequired ? "fencing failed and will be retried"
+                              : "ignored, because this command is optional");
     if (m_running->isRequired)
         fail(name[0], how);
 }
@@ -334,7 +334,7 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
         if (m_command != 0 && now >= m_commandUntil) {
             kill(-m_command, SIGKILL);
             kill(m_command, SIGKILL);
-            commandFailed("has not ended in time, killed");
+            commandFailed("timed out and was killed");
         }
         if (m_command == 0)
             goOn(now);
@@ -360,7 +360,7 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
         return m_state;
     }
     if (!isDone)
-        fail("a process that SIGKILL does not end");
+        fail("a process that survives SIGKILL");
     finish();
     return m_state;
 }

@@ -139,7 +139,7 @@ private:
         const unsigned long long token = number(seen.active.value_or(Term{}));
         logLine(LogLevel::Critical,
             "fencer: guard (pid %d) %s, runner (pid %d) %s, term %llu %s, lease valid for %lld ms "
-            "-> stop everything in the guard's place",
+            "-> the fencer stops all services",
             m_guard, seen.isGuardAlive ? "does not respond" : "is gone", m_page.runner(),
             seen.isRunnerAlive ? "alive" : "gone", token, seen.active ? "active" : "not active",
             seen.active ? milliseconds(seen.deadline - clusterNow()) : 0LL);
@@ -169,7 +169,7 @@ private:
             m_page.leaveFence(FenceWorker::Fencer);
             if (state == FenceRun::State::Idle) {
                 logLine(LogLevel::Warning,
-                    "fencer: the guard is responding again -> leave the rest to it");
+                    "fencer: the guard is responding again -> the guard takes over");
                 return;
             }
             if (state == FenceRun::State::Stopped) {
@@ -181,15 +181,15 @@ private:
             }
             // What fails for ever is said ever more rarely.
             if ((attempts & (attempts - 1)) == 0) {
-                logLine(LogLevel::Warning, "fencer: fence attempt %u failed at %.*s -> again",
+                logLine(LogLevel::Warning, "fencer: fence attempt %u failed at %.*s -> retrying",
                     attempts, static_cast<int>(m_run.culprit().size()), m_run.culprit().data());
                 noteFailure(m_plans, "fencer", m_run);
             }
             m_run.clear();
             if (clusterNow() >= end) {
                 logLine(LogLevel::Critical,
-                    "fencer: %.*s still fails -> giving up; stop by hand what is left; the next "
-                    "start and 'clustd fence' will try again",
+                    "fencer: %.*s still fails -> giving up; stop the remaining services by hand; "
+                    "the next start and 'clustd fence' will try again",
                     static_cast<int>(m_run.culprit().size()), m_run.culprit().data());
                 m_isGivenUp = true;
                 return;
@@ -281,7 +281,8 @@ bool Fencer::start(const std::function<void()> &letGo, bool wantsRealtime)
     forget();
     std::array<int, 2> ends{-1, -1};
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-        logLine(LogLevel::Warning, "pipe to the fencer: %s -> not started", std::strerror(errno));
+        logLine(
+            LogLevel::Warning, "no pipe to the fencer: %s -> not started", std::strerror(errno));
         return false;
     }
     std::fflush(nullptr); // or both processes would print what is buffered
@@ -307,7 +308,7 @@ bool Fencer::start(const std::function<void()> &letGo, bool wantsRealtime)
     prctl(PR_SET_CHILD_SUBREAPER, isSubreaper);
     close(ends[1]);
     if (status != 0) {
-        logLine(LogLevel::Warning, "fork of the fencer: not possible -> not started");
+        logLine(LogLevel::Warning, "cannot fork the fencer process -> not started");
         close(ends[0]);
         return false;
     }

@@ -127,7 +127,7 @@ void GuardLoop::advanceFence(bool isChildless)
     }
     // A plan that fails for ever is said ever more rarely.
     if (!isStopped && (m_attempts & (m_attempts - 1)) == 0) {
-        logLine(LogLevel::Warning, "fence attempt %u failed at %.*s -> again", m_attempts,
+        logLine(LogLevel::Warning, "fence attempt %u failed at %.*s -> retrying", m_attempts,
             static_cast<int>(m_fence.culprit().size()), m_fence.culprit().data());
         noteFailure(m_plans, "guard", m_fence);
     }

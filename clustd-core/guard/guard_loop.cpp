@@ -96,12 +96,12 @@ bool GuardLoop::setUp()
     m_timer = timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC);
     if (m_signals < 0 || m_timer < 0 || sigprocmask(SIG_BLOCK, &watched, nullptr) != 0
         || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0) {
-        logLine(LogLevel::Critical, "signals, timer or subreaper: %s -> not started",
+        logLine(LogLevel::Critical, "cannot set up signals, timer or subreaper: %s -> not started",
             std::strerror(errno));
         return false;
     }
     if (!m_page) {
-        logLine(LogLevel::Critical, "shared memory: %s -> not started", std::strerror(errno));
+        logLine(LogLevel::Critical, "no shared memory: %s -> not started", std::strerror(errno));
         return false;
     }
     prctl(PR_GET_NAME, m_childName.data());
@@ -204,7 +204,7 @@ int GuardLoop::run()
             startFencer();
         if (m_muteUntil != kNever && m_child.isRunning() && now >= m_muteUntil) {
             m_muteUntil = kNever;
-            perform(m_rules.step(ChildDied{}, now), "has closed its pipe without ending");
+            perform(m_rules.step(ChildDied{}, now), "closed its pipe but did not exit");
         }
         perform(m_rules.step(Look{}, now), "has not renewed the lease");
         advanceFence(isChildless);
@@ -243,7 +243,7 @@ void GuardLoop::wait()
         return;
     if (watched[3].revents != 0) {
         logLine(LogLevel::Warning,
-            "fencer has ended: until it is replaced only this guard enforces the lease");
+            "the fencer process exited; only the guard enforces the lease until it restarts");
         m_fencer->forget();
         m_fencerAgainAt = clusterNow() + kFencerAgain;
     }

@@ -60,14 +60,14 @@ bool GuardLoop::keepDirectory()
         ++m_directoryFaults;
         if ((m_directoryFaults & (m_directoryFaults - 1)) == 0) // Said ever more rarely
             logLine(LogLevel::Warning,
-                "plan directory was deleted or replaced, and cannot be opened again: %s -> no plan "
-                "can be kept; restore it, or restart clustd",
+                "the fence plan directory was deleted or replaced, and cannot be reopened: %s; "
+                "restore it, or restart clustd",
                 fault.c_str());
         return false;
     }
     m_directoryFaults = 0;
     if (place == PlanFile::Place::Other) {
-        logLine(LogLevel::Warning, "plan directory was deleted or replaced -> opened again");
+        logLine(LogLevel::Warning, "the fence plan directory was deleted or replaced -> reopened");
         m_isDirectoryPassed = false;
     }
     if (!m_isDirectoryPassed)

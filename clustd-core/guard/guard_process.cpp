@@ -54,8 +54,8 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
         return true;
     case PlanFile::Left::Damaged:
         logLine(LogLevel::Critical,
-            "the plan left by a previous guard is damaged -> not started; make sure that none of "
-            "its services is still running, then delete the file 'plan' in the plan directory");
+            "the fence plan left by a previous guard is damaged -> not started; make sure that all "
+            "services have stopped, then delete the file 'plan' in the plan directory");
         return false;
     case PlanFile::Left::Refused:
         return false;
@@ -63,7 +63,7 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
         break;
     }
     logLine(LogLevel::Warning,
-        "plan of term %llu was left by a guard that was killed (runner pid %d) -> carry it out",
+        "fence plan of term %llu was left by a guard that was killed (runner pid %d) -> fencing",
         number(owner.token), owner.runner);
 
     FenceRun run;
@@ -76,7 +76,7 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
         const FenceRun::State state = run.advance(run.reapChildren(), now);
         if (state == FenceRun::State::Stopped) {
             logLine(LogLevel::Info,
-                "plan of term %llu carried out: everything has stopped -> go on",
+                "fence plan of term %llu carried out: everything has stopped -> starting up",
                 number(owner.token));
             plans.remove();
             if (former && owner.incarnation.value() != 0)
@@ -95,8 +95,8 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
     }
     run.abandon();
     logLine(LogLevel::Critical,
-        "plan of term %llu cannot be carried out: %.*s -> not started; stop by hand what it names, "
-        "and only when none of it is running any more delete the file 'plan' in the plan directory",
+        "fence plan of term %llu cannot be carried out: %.*s -> not started; stop the services by "
+        "hand, and only then delete the file 'plan' in the plan directory",
         number(owner.token), static_cast<int>(culprit.size()), culprit.data());
     return false;
 }
@@ -121,7 +121,7 @@ int runGuarded(const GuardOptions &options, const ChildMain &childMain)
         return 1;
     Mark mark{};
     if (!makeMark(mark)) {
-        logLine(LogLevel::Critical, "random numbers of the kernel: %s -> not started",
+        logLine(LogLevel::Critical, "cannot get random numbers: %s -> not started",
             std::strerror(errno));
         return 1;
     }

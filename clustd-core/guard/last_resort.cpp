@@ -36,16 +36,16 @@ void LastResort::take(const char *who, Term token) const
 {
     logLine(LogLevel::Critical,
         "%slease of term %llu has ended, but not everything has stopped -> %s", who, number(token),
-        m_file >= 0 ? "reset this machine"
-                    : "keep killing; until it is gone two machines may be active (last_resort: "
+        m_file >= 0 ? "resetting this machine"
+                    : "still trying to kill the services; two machines may be active (last_resort: "
                       "alarm)");
     if (m_file < 0)
         return;
     const std::string &text = m_options->text;
     if (write(m_file, text.data(), text.size()) != static_cast<ssize_t>(text.size()))
         logLine(LogLevel::Critical,
-            "last resort: %s: %s -> keep killing; until everything is gone two machines may be "
-            "active",
+            "cannot reset this machine: %s: %s -> still trying to kill the services; two machines "
+            "may be active",
             m_options->file.c_str(), std::strerror(errno));
 }
 

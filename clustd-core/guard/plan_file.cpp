@@ -85,7 +85,7 @@ bool PlanFile::open(const std::string &directory, Duration waitMost)
     if (readWhole("/proc/sys/kernel/random/boot_id", m_boot)
         != static_cast<ssize_t>(m_boot.size())) {
         logLine(LogLevel::Critical,
-            "boot id of the kernel: %s -> not started; /proc must be mounted",
+            "cannot read the boot id: %s -> not started; /proc must be mounted",
             std::strerror(errno));
         close();
         return false;
@@ -197,7 +197,7 @@ PlanFile::Place PlanFile::keepPlace(std::string &fault)
         return Place::Lost;
     }
     if (flock(opened->descriptor(), LOCK_EX | LOCK_NB) != 0) {
-        fault = errno == EWOULDBLOCK ? "it is held by another clustd"
+        fault = errno == EWOULDBLOCK ? "another clustd is using it"
                                      : std::string("it cannot be locked: ") + std::strerror(errno);
         return Place::Lost;
     }
@@ -243,8 +243,7 @@ bool PlanFile::store(const PlanOwner &owner, const FencePlan &plan)
         return true;
     if (isWritten)
         error = errno;
-    logLine(LogLevel::Warning,
-        "fence plan of term %llu cannot be written: %s -> not confirmed, nothing starts",
+    logLine(LogLevel::Warning, "fence plan of term %llu cannot be written: %s -> no service starts",
         number(owner.token), std::strerror(error));
     return false;
 }
@@ -292,8 +291,8 @@ PlanFile::Left PlanFile::load(PlanOwner &owner, FencePlan &plan) const
         return Left::Damaged;
     if (info.st_uid != geteuid()) {
         logLine(LogLevel::Critical,
-            "plan in %s was written by uid %u, not by this user (uid %u) -> not carried out; run "
-            "'clustd fence' as that user",
+            "fence plan in %s was written by uid %u, not by this user (uid %u) -> not carried out; "
+            "run 'clustd fence' as that user",
             m_directory->path().c_str(), info.st_uid, geteuid());
         return Left::Refused;
     }

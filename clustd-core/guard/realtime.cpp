@@ -82,8 +82,8 @@ void becomeRealtime(bool isQuiet)
 
     if (!isQuiet && (memory || scheduling || sparing))
         logLine(LogLevel::Info,
-            "locked memory: %s; real-time priority: %s; spared when memory runs out: %s -> go on "
-            "with what is allowed; under heavy load this machine may fence late",
+            "locked memory: %s; real-time priority: %s; OOM killer protection: %s -> continuing, "
+            "but under heavy load this machine may fence late",
             memory ? memory : "yes", scheduling ? scheduling : "yes", sparing ? sparing : "yes");
 }
 

@@ -19,7 +19,8 @@ bool RunnerChild::start(const std::function<void(int pipe)> &enter, Instant now)
 {
     std::array<int, 2> ends{-1, -1};
     if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0) {
-        logLine(LogLevel::Warning, "pipe to the runner: %s -> not started", std::strerror(errno));
+        logLine(
+            LogLevel::Warning, "no pipe to the runner: %s -> not started", std::strerror(errno));
         return false;
     }
     std::fflush(nullptr); // or both processes would print what is buffered
@@ -31,7 +32,7 @@ bool RunnerChild::start(const std::function<void(int pipe)> &enter, Instant now)
     }
     close(ends[1]);
     if (pid < 0) {
-        logLine(LogLevel::Warning, "fork of the runner: %s -> not started", std::strerror(errno));
+        logLine(LogLevel::Warning, "cannot start the runner: fork: %s", std::strerror(errno));
         close(ends[0]);
         return false;
     }

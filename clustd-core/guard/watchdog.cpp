@@ -55,8 +55,8 @@ std::string watchdogTrouble(const WatchdogOptions &options)
         return "watchdog " + device + ": " + std::strerror(error)
             + (isHidden ? "; run clustd as root, in a unit with PrivateDevices=no and DeviceAllow="
                         + device + " rw ('systemctl edit clustd')"
-                        : "; 'modprobe softdog' makes one where the hardware has none, or use "
-                          "watchdog: none");
+                        : "; without a hardware watchdog, run 'modprobe softdog' or use watchdog: "
+                          "none");
     }
     if (S_ISCHR(file.st_mode) && attributeOf(options.sysfs, file.st_rdev, "state") == 'a'
         && attributeOf(options.sysfs, file.st_rdev, "nowayout") != '1')
@@ -81,7 +81,7 @@ bool Watchdog::open()
         return m_isUsable;
     m_device = ::open(m_options.device.c_str(), O_WRONLY | O_CLOEXEC | O_NONBLOCK);
     if (m_device < 0) {
-        logLine(LogLevel::Warning, "watchdog %s: %s -> not active, nothing starts",
+        logLine(LogLevel::Warning, "cannot open watchdog %s: %s -> no service starts",
             m_options.device.c_str(), std::strerror(errno));
         return false;
     }
@@ -97,8 +97,8 @@ bool Watchdog::open()
     m_isUsable = isSet || !isDevice;
     if (!m_isUsable) {
         logLine(LogLevel::Warning,
-            "watchdog %s does not take a timeout of %d s -> not active, nothing starts; use "
-            "another device, a longer failover_within, or watchdog: none",
+            "watchdog %s rejects a timeout of %d s -> no service starts; use another device, a "
+            "longer failover_within, or watchdog: none",
             m_options.device.c_str(), wanted);
         release();
         return false;
@@ -108,8 +108,8 @@ bool Watchdog::open()
             m_options.device.c_str());
     else if (!m_canStop)
         logLine(LogLevel::Info,
-            "watchdog %s cannot be stopped (nowayout) -> fed also while nothing is active; when "
-            "clustd ends, this machine is reset",
+            "watchdog %s cannot be stopped (nowayout) -> it stays armed, and resets this machine "
+            "when clustd exits",
             m_options.device.c_str());
     return true;
 }

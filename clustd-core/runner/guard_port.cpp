@@ -22,13 +22,13 @@ QString textOf(guard::PlanRefusal why)
 {
     switch (why) {
     case guard::PlanRefusal::NotStored:
-        return u"it cannot store the plan; its log says why"_s;
+        return u"the guard cannot store the fence plan; see its log"_s;
     case guard::PlanRefusal::NoWatchdog:
-        return u"it cannot use the watchdog device; its log says why"_s;
+        return u"the guard cannot use the watchdog device; see its log"_s;
     case guard::PlanRefusal::TooLate:
         break;
     }
-    return u"too little of the lease is left, or it is already fencing"_s;
+    return u"the lease is about to expire, or the guard is already fencing"_s;
 }
 
 } // namespace

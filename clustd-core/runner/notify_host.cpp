@@ -55,7 +55,7 @@ void NotifyHost::send(const notify::Notification &notification)
 {
     const std::optional<config::Notify> ways = m_latestWays();
     if (!ways || !ways->isSet()) {
-        finish({{QString(), u"no way to notify people is configured"_s, QString()}});
+        finish({{QString(), u"no notification channel is configured"_s, QString()}});
         return;
     }
     if (!(m_ways == *ways)) {

@@ -124,7 +124,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
     m_startTimer.setSingleShot(true);
     m_startTimer.setTimerType(Qt::PreciseTimer);
     connect(&m_startTimer, &QTimer::timeout, this,
-        [this] { refuseStart(u"it has not answered in time"_s); });
+        [this] { refuseStart(u"the guard did not answer in time"_s); });
     connect(&m_guard, &GuardPort::silenceChanged, this,
         [this](bool isSilent) { say(GuardSilenceChanged{isSilent}); });
     connect(&m_guard, &GuardPort::lost, this, [this] { say(GuardLost{}); });

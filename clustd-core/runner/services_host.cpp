@@ -173,7 +173,7 @@ void ServicesHost::take(const drivers::DriverOrder &order)
     // The names become part of SQL statements.
     if (const auto *rule = std::get_if<drivers::CommitRule>(&order); rule
         && !std::ranges::all_of(rule->members, [](const QString &name) { return isName(name); })) {
-        qCCritical(lcDaemon, "the daemon's commit rule has an invalid name -> it is ignored");
+        qCCritical(lcDaemon, "the daemon sent an invalid synchronous replica name -> ignored");
         return;
     }
     if (const auto *pause = std::get_if<drivers::Pause>(&order))
@@ -186,7 +186,7 @@ void ServicesHost::take(const drivers::Topology &said)
     m_said = said;
     const std::optional<drivers::Topology> known = m_machines.confirm(said);
     if (!known) {
-        qCCritical(lcDaemon, "the daemon names machines that cannot be -> it is ignored");
+        qCCritical(lcDaemon, "the daemon sent an invalid list of machines -> ignored");
         return;
     }
     const QString stranger = known->master == said.master ? QString() : said.master;
@@ -216,7 +216,7 @@ void ServicesHost::take(const TakeDrivers &)
     if (drivers && m_services.reconfigure(*drivers))
         Q_EMIT driversTaken();
     else
-        qCCritical(lcDaemon, "the daemon asks for drivers that were refused -> it is ignored");
+        qCCritical(lcDaemon, "the daemon requested a rejected driver configuration -> ignored");
 }
 
 } // namespace clustd::runner

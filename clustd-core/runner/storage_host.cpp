@@ -116,7 +116,7 @@ Descriptor StorageHost::past() const
               .join('\n');
     // What does not fit into memory is no journal that anybody could use.
     if (!file.isOpen() || ::write(file.get(), all.constData(), std::size_t(all.size())) < 0)
-        qCWarning(lcDaemon, "there is no memory for the past events -> the daemon begins without");
+        qCWarning(lcDaemon, "not enough memory to load past events -> starting without them");
     return file;
 }
 
@@ -125,7 +125,7 @@ void StorageHost::take(const StoreVote &order)
     const Result<election::DurableState> state = storage::parseState(m_owner, order.state);
     if (!state) {
         qCCritical(lcDaemon).noquote()
-            << "the daemon's vote is damaged -> it is not stored:" << state.error().text();
+            << "the daemon sent a malformed vote -> not stored:" << state.error().text();
         return;
     }
     election::DurableState whole = *state;
@@ -139,7 +139,7 @@ void StorageHost::take(const StoreFile &order)
     if (!isOfDaemon(order.name))
         return;
     if (order.bytes.size() > kSettingsMax) {
-        m_line.say(FileNotStored{order.name, u"it is too large"_s});
+        m_line.say(FileNotStored{order.name, u"the file is too large"_s});
         return;
     }
     m_settings = order.bytes;

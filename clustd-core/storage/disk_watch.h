@@ -9,7 +9,7 @@
 namespace clustd::storage {
 
 /// For a disk that is full, fails or hangs.
-inline constexpr auto kDiskRemedy = "free up or repair the disk, or set state_dir to another one";
+inline constexpr auto kDiskRemedy = "free disk space, repair the disk, or move state_dir";
 
 /// Does the state folder still take what is written to it? A machine that cannot store a vote is of
 /// no use as a master and should not find that out in the middle of an election. So a small file is

@@ -84,7 +84,7 @@ Result<Settings> Settings::fromJson(const QByteArray &json)
     const QJsonDocument document = QJsonDocument::fromJson(json, &parse);
     if (!document.isObject() || document[u"schema"_s].toInt() != 1) {
         return fail(ErrorCode::Storage, u"settings.json"_s,
-            parse.error == QJsonParseError::NoError ? u"it does not have schema 1"_s
+            parse.error == QJsonParseError::NoError ? u"the file's schema version is not 1"_s
                                                     : parse.errorString(),
             u"maintenance and pause are now off; set them again if they were on"_s);
     }

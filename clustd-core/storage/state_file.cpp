@@ -98,7 +98,7 @@ Result<election::DurableState> parseState(const StateOwner &owner, const QByteAr
         return damaged(1, u"%1 bytes is too large for a state file"_s.arg(bytes.size()));
     const qsizetype sumAt = bytes.lastIndexOf("sha256 ");
     if (sumAt < 1 || bytes.at(sumAt - 1) != '\n')
-        return damaged(1, u"it has no checksum line"_s);
+        return damaged(1, u"the checksum line is missing"_s);
     const QByteArray body = bytes.first(sumAt);
     const QList<QByteArray> lines = body.chopped(1).split('\n');
     if (bytes.mid(sumAt) != "sha256 " + checksum(body) + '\n')
@@ -167,7 +167,7 @@ Result<election::DurableState> parseState(const StateOwner &owner, const QByteAr
         = std::make_shared<const election::VoterSet>(*epoch, std::move(members), identity, policy);
     // A line that is missing, in another order or there twice was not written by formatState().
     if (formatState(owner, state) != bytes)
-        return damaged(1, u"its lines are not in the form that clustd writes"_s);
+        return damaged(1, u"the file is not in the format that clustd writes"_s);
     return state;
 }
 

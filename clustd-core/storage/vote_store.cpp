@@ -217,7 +217,7 @@ Result<std::optional<election::DurableState>> VoteStore::load()
     if (vote != loadFile(QLatin1StringView(kStateName))
         && !replaceFile(folder, kStateName, vote, kSpareName))
         return fail(ErrorCode::Storage, m_directory,
-            errnoText(u"the vote cannot be stored under the new names"_s, errno),
+            errnoText(u"cannot store the vote after the rename"_s, errno),
             QString::fromLatin1(kDiskRemedy));
     return state;
 }
@@ -243,9 +243,8 @@ bool VoteStore::setStrangerAside() const
     if (!owner || *owner == m_owner || !moveVoteAside(commitmentAfterForeignVote(bytes, m_owner)))
         return false;
     qCWarning(lcCluster).noquote()
-        << u"the vote in %1 is of machine '%2' in cluster '%3' -> moved to %4; this machine asks "
-           u"the "
-           u"others for the state"_s.arg(m_directory,
+        << u"the state file in %1 belongs to machine '%2' in cluster '%3' -> moved to %4; this "
+           u"machine asks the others for the state"_s.arg(m_directory,
                QString::fromStdString(owner->machine.value()),
                QString::fromStdString(owner->cluster), QLatin1StringView(kForeignName));
     return true;
@@ -318,11 +317,11 @@ void VoteStore::probe()
                 why = u"its files were deleted while clustd was running: find out what cleans that "
                       u"directory, or set state_dir to another one"_s;
             else if (!folder.isInPlace())
-                why = u"its path leads to another directory than when clustd started: restore the "
-                      u"original one; stop clustd before moving it"_s;
+                why = u"the directory was replaced while clustd was running: restore the original "
+                      u"one; stop clustd before moving it"_s;
             else if (!replaceFile(
                          folder, kProbeName, "clustd checks whether this directory is writable\n"))
-                why = diskFault(errnoText(u"a write fails"_s, errno));
+                why = diskFault(errnoText(u"a test write failed"_s, errno));
             else if (::fstatvfs(folder.descriptor(), &system) == 0
                 && quint64(system.f_bavail) * system.f_frsize < kRoomMin)
                 why = diskFault(u"less than %1 KiB is free"_s.arg(kRoomMin / 1024));
