@@ -149,7 +149,7 @@ Result<Credentials> parseToken(const QByteArray &token)
     };
     const QList<QByteArray> parts = token.trimmed().split(':');
     if (parts.size() != 5 || parts[0] != "clustd2")
-        return bad(u"it does not have the form clustd2:CLUSTER:ROLE:NAME:KEY"_s);
+        return bad(u"the format is not clustd2:CLUSTER:ROLE:NAME:KEY"_s);
     Credentials c;
     c.cluster = parts[1].toStdString();
     c.name = parts[3].toStdString();

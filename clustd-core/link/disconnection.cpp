@@ -23,11 +23,11 @@ QString meaning(CloseReason reason)
     case CloseReason::TooBig:
         return u"a message exceeds the size limit"_s;
     case CloseReason::Malformed:
-        return u"data that does not belong to this protocol"_s;
+        return u"the data received violate clustd's protocol"_s;
     case CloseReason::UnknownKey:
         return u"the two sides hold different secrets"_s;
     case CloseReason::NotAuthentic:
-        return u"the key for that name is wrong"_s;
+        return u"the key does not match the machine or token name"_s;
     case CloseReason::Revoked:
         return u"the name or its key is no longer accepted"_s;
     case CloseReason::WrongCluster:
@@ -35,13 +35,13 @@ QString meaning(CloseReason reason)
     case CloseReason::Self:
         return u"both ends have the same id"_s;
     case CloseReason::WrongNode:
-        return u"another machine answers there"_s;
+        return u"an unexpected machine answers at that address"_s;
     case CloseReason::Expired:
         return u"the token has expired"_s;
     case CloseReason::Timeout:
-        return u"silent for too long"_s;
+        return u"the connection timed out"_s;
     case CloseReason::DuplicateLink:
-        return u"another link between these machines is kept"_s;
+        return u"these machines already have another connection"_s;
     case CloseReason::DuplicateId:
         return u"another machine with this id is running"_s;
     case CloseReason::Counter:

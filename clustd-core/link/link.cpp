@@ -80,7 +80,7 @@ void Link::adoptSocket(QWebSocket *socket)
     connect(socket, &QWebSocket::disconnected, this, &Link::onDisconnected);
     connect(socket, &QWebSocket::binaryMessageReceived, this, &Link::onMessage);
     connect(socket, &QWebSocket::textMessageReceived, this,
-        [this] { fail(CloseReason::Malformed, u"a text message"_s); });
+        [this] { fail(CloseReason::Malformed, u"unexpected WebSocket text message"_s); });
     // Spelt errorOccurred from Qt 6.5 on. It is followed by disconnected(), with what had arrived
     // before still to be read.
     connect(socket, qOverload<QAbstractSocket::SocketError>(&QWebSocket::error), this, [this] {
@@ -118,7 +118,7 @@ void Link::onMessage(const QByteArray &message)
     case Stage::Judging:
         // A client waits for W; a server's frame 0 may come while the client's gatekeeper thinks.
         if (m_side == wire::Side::Server)
-            return fail(CloseReason::Malformed, u"more than the hello"_s);
+            return fail(CloseReason::Malformed, u"unexpected data during the handshake"_s);
         [[fallthrough]];
     case Stage::Frame0:
     case Stage::Up:
@@ -156,14 +156,14 @@ void Link::onBytes(QTcpSocket *tcp)
     // The side that dials also gets a ticket and a frame 0 before it has decided.
     const quint64 most = m_side == wire::Side::Server ? kBytesBeforeProof : 2 * kBytesBeforeProof;
     if (isUnproven && std::max(waiting, received) > most)
-        return fail(CloseReason::TooBig, u"more than a handshake takes"_s);
+        return fail(CloseReason::TooBig, u"the handshake exceeds the size limit"_s);
     if (!m_allowance)
         return;
     if (!m_allowance->bytes.take(static_cast<double>(fresh), m_clock.now()))
-        return fail(CloseReason::Busy, u"more bytes than a client may send"_s);
+        return fail(CloseReason::Busy, u"the client exceeded its data rate limit"_s);
     // Pongs are queued by the library itself.
     if (m_socket->bytesToWrite() > kQueueMaxToClient)
-        fail(CloseReason::Slow, u"%1 bytes wait to be read"_s.arg(m_socket->bytesToWrite()));
+        fail(CloseReason::Slow, u"%1 unsent bytes are queued"_s.arg(m_socket->bytesToWrite()));
 }
 
 bool Link::isFromClient() const
@@ -174,7 +174,7 @@ bool Link::isFromClient() const
 void Link::readFrame(const QByteArray &frame, Instant at)
 {
     if (m_allowance && !m_allowance->frames.take(1, at))
-        return fail(CloseReason::Busy, u"more frames than a client may send"_s);
+        return fail(CloseReason::Busy, u"the client exceeded its message rate limit"_s);
     const auto plaintext = m_channel->open(frame);
     if (!plaintext)
         return fail(plaintext.error());
@@ -186,12 +186,12 @@ void Link::readFrame(const QByteArray &frame, Instant at)
     if (isFirst) {
         const auto *ready = std::get_if<wire::Ready>(&*content);
         if (ready == nullptr)
-            return fail(CloseReason::Malformed, u"frame 0 is not ready"_s);
+            return fail(CloseReason::Malformed, u"the first frame is not a 'ready' message"_s);
         m_peerReady = *ready;
         return becomeUpIfReady();
     }
     if (m_stage != Stage::Up)
-        return fail(CloseReason::Malformed, u"a frame before both sides are ready"_s);
+        return fail(CloseReason::Malformed, u"data arrived before the handshake finished"_s);
     takeIn(*content, at);
 }
 
@@ -264,7 +264,7 @@ bool Link::send(const wire::Content &content)
         return false;
     const bool isToMachine = m_peer->role == crypto::PeerRole::Node;
     if (queued > (isToMachine ? kQueueMaxToMachine : kQueueMaxToClient)) {
-        fail(CloseReason::Slow, u"%1 bytes wait to be read"_s.arg(queued));
+        fail(CloseReason::Slow, u"%1 unsent bytes are queued"_s.arg(queued));
         return false;
     }
     return writeSealed(content);
@@ -328,7 +328,7 @@ void Link::onDeadline()
     case Stage::Handshake:
     case Stage::Judging:
     case Stage::Frame0:
-        return fail(CloseReason::Timeout, u"the link did not come up in time"_s);
+        return fail(CloseReason::Timeout, u"the handshake timed out"_s);
     case Stage::Up:
         return watchSilence(m_clock.now());
     case Stage::Closing:
@@ -467,7 +467,7 @@ void Link::setUserTimeout(Duration span)
     if (setsockopt(static_cast<int>(tcp->socketDescriptor()), IPPROTO_TCP, TCP_USER_TIMEOUT,
             &milliseconds, sizeof milliseconds)
         != 0)
-        qCDebug(lcLink, "%s: TCP_USER_TIMEOUT refused", qUtf8Printable(m_address));
+        qCDebug(lcLink, "%s: cannot set TCP_USER_TIMEOUT", qUtf8Printable(m_address));
 }
 
 } // namespace clustd::link

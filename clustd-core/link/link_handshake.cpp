@@ -66,7 +66,7 @@ void Link::onConnected(QWebSocket *socket, Duration timeLeft)
     if (auto *tcp = m_socket->findChild<QTcpSocket *>())
         watchBytes(tcp);
     if (m_socket->subprotocol() != QLatin1StringView(kSubprotocol))
-        return fail(CloseReason::Version, u"the other side does not speak clustd.2"_s);
+        return fail(CloseReason::Version, u"the peer does not support the protocol clustd.2"_s);
     auto random = crypto::HandshakeRandom::draw();
     if (!random)
         return fail(CloseReason::Unsealed, u"the random generator failed"_s);

@@ -102,7 +102,7 @@ Result<void> Listener::listen(const QHostAddress &address, quint16 port)
     if (m_tcp.serverError() == QAbstractSocket::AddressInUseError || why.isEmpty())
         why = u"the address is in use"_s;
     return fail(ErrorCode::System, addressText(address, port), u"cannot listen: %1"_s.arg(why),
-        u"stop what listens there ('ss -ltnp' shows it), or change server.bind_address or server.bind_port"_s);
+        u"free the port ('ss -ltnp' shows its user), or change server.bind_address or bind_port"_s);
 }
 
 void Listener::stop()
@@ -154,7 +154,7 @@ void Listener::admit(QTcpSocket *tcp)
         const bool hasOrigin = entry != m_strangers.end() && entry->second->hasOrigin;
         end(number,
             {CloseReason::Malformed, false, false,
-                hasOrigin ? u"an Origin header"_s : u"ended without an upgrade to WebSocket"_s});
+                hasOrigin ? u"Origin header not allowed"_s : u"closed before WebSocket upgrade"_s});
     });
     // Before the upgrader reads what came.
     connect(tcp, &QTcpSocket::readyRead, this, [this, number] {
@@ -182,7 +182,7 @@ void Listener::lookAtHead(Admission::Number number)
     if (head.toLower().contains("\r\norigin:"))
         stranger->second->hasOrigin = true;
     if (tcp->bytesAvailable() > kUpgradeHeadMax)
-        end(number, {CloseReason::TooBig, false, false, u"an endless head"_s});
+        end(number, {CloseReason::TooBig, false, false, u"the HTTP headers are too large"_s});
 }
 
 void Listener::sweep()
@@ -195,7 +195,7 @@ void Listener::sweep()
             late.push_back(number);
     }
     for (const Admission::Number number : late)
-        end(number, {CloseReason::Timeout, false, false, u"no upgrade to WebSocket in time"_s});
+        end(number, {CloseReason::Timeout, false, false, u"the WebSocket upgrade timed out"_s});
     if (m_strangers.empty())
         m_sweep.stop();
 }
@@ -234,16 +234,16 @@ void Listener::upgraded()
             }
         });
         if (socket->subprotocol() != QLatin1StringView(kSubprotocol)) {
-            link->close(CloseReason::Version, u"no subprotocol clustd.2"_s);
+            link->close(CloseReason::Version, u"the request lacks subprotocol clustd.2"_s);
             continue;
         }
         if (stranger.hasOrigin) {
             // An empty one, which Qt does not tell from none.
-            link->close(CloseReason::Malformed, u"an Origin header"_s);
+            link->close(CloseReason::Malformed, u"Origin header not allowed"_s);
             continue;
         }
         if (socket->requestUrl().path() != u"/") {
-            link->close(CloseReason::Malformed, u"another path than /"_s);
+            link->close(CloseReason::Malformed, u"the request path is not /"_s);
             continue;
         }
         Q_EMIT linkMade(link);

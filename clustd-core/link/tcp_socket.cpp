@@ -26,7 +26,7 @@ void limitSegments(qintptr socket)
     if (setsockopt(
             static_cast<int>(socket), IPPROTO_TCP, TCP_MAXSEG, &kSegmentMax, sizeof kSegmentMax)
         != 0)
-        qCDebug(lcLink, "TCP_MAXSEG refused: %s", std::strerror(errno));
+        qCDebug(lcLink, "cannot set TCP_MAXSEG: %s", std::strerror(errno));
 }
 
 std::optional<quint64> receivedBytes(qintptr socket)

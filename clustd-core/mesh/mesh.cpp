@@ -36,7 +36,7 @@ Mesh::Private::Private(Mesh &mesh, MeshConfig meshConfig, const Clock &systemClo
     connect(&alarms, &MeshAlarms::changed, &q, &Mesh::alarm);
     connect(&reports, &link::RefusalReports::report, this,
         [this](const QString &address, const QString &node, const QString &reason, int count) {
-            qCInfo(lcLink, "refused: %s%s%s: %s (%d since the last line) -> no link",
+            qCInfo(lcLink, "refused: %s%s%s: %s (attempts since the last report: %d)",
                 qUtf8Printable(address), node.isEmpty() ? "" : " as ", qUtf8Printable(node),
                 qUtf8Printable(reason), count);
             Q_EMIT q.refused(address, node, reason, count);
@@ -72,7 +72,7 @@ void Mesh::Private::deriveKeys()
 {
     auto derived = secretKeys.of(config.secrets);
     if (derived && derived->own.empty())
-        derived = fail(ErrorCode::Config, u"cluster.secret"_s, u"there is none"_s);
+        derived = fail(ErrorCode::Config, u"cluster.secret"_s, u"is not set"_s);
     if (derived) {
         std::vector<crypto::ClusterKeys> accepted = std::move(derived->own);
         keysToDial = accepted.size();

@@ -83,7 +83,7 @@ void Mesh::Private::judgeClient(Link &link, LinkNote &note)
     const std::shared_ptr<link::RateLimit> allowance = allowanceOf(link);
     const Instant now = clock.now();
     if (!allowance->links.take(1, now))
-        return link.close(CloseReason::Busy, u"it reconnects too often"_s);
+        return link.close(CloseReason::Busy, u"the client reconnects too often"_s);
     const auto arrival = places.arrive({link.peer().role, link.peer().name}, now);
     if (!arrival)
         return link.close(CloseReason::Busy, u"too many connections"_s);
@@ -214,7 +214,7 @@ void Mesh::Private::onClientUp(Link *link)
         noteUse(link);
         Q_EMIT q.clientContent(id, content);
     });
-    qCDebug(lcLink, "%s/%s at %s: proven -> linked", crypto::toText(link->peer().role),
+    qCDebug(lcLink, "%s/%s at %s: authenticated -> connected", crypto::toText(link->peer().role),
         link->peer().name.c_str(), qUtf8Printable(link->address()));
     Q_EMIT q.clientUp({id, link->peer().role, nameOf(*link), link->address()});
 }
@@ -234,7 +234,7 @@ void Mesh::Private::onMachineUp(Link *link)
         }
         replaced = peer.node;
         for (Link *old : std::exchange(peer.links, {}))
-            old->close(CloseReason::Timeout, u"silent, and a newer daemon has connected"_s);
+            old->close(CloseReason::Timeout, u"not responding, and a newer daemon has connected"_s);
     }
     const bool isNewIncarnation = peer.links.empty();
     const bool wasStalled = !isNewIncarnation && peer.links.back()->isStalled();
@@ -264,13 +264,13 @@ void Mesh::Private::onMachineUp(Link *link)
     }
     takeClaim(*link);
     // Both sides dial, so a second link that soon ends again is no news.
-    const char *dialled = link->side() == wire::Side::Server ? "dialled us" : "dialled by us";
+    const char *dialled = link->side() == wire::Side::Server ? "incoming" : "outgoing";
     if (isNewIncarnation)
-        qCInfo(lcLink, "%s at %s: proven, %s -> linked", link->peer().name.c_str(),
+        qCInfo(lcLink, "%s at %s: authenticated, %s -> connected", link->peer().name.c_str(),
             qUtf8Printable(link->address()), dialled);
     else
-        qCDebug(lcLink, "%s at %s: proven, %s -> another link", link->peer().name.c_str(),
-            qUtf8Printable(link->address()), dialled);
+        qCDebug(lcLink, "%s at %s: authenticated, %s -> additional connection",
+            link->peer().name.c_str(), qUtf8Printable(link->address()), dialled);
 
     connect(link, &Link::received, this, [this, node](const wire::Content &content, Instant at) {
         Q_EMIT q.peerContent(node, content, at);
@@ -282,7 +282,7 @@ void Mesh::Private::onMachineUp(Link *link)
     updateDialers();
     const wire::Ready ready = link->peerReady();
     if (replaced)
-        Q_EMIT q.peerDown(*replaced, u"a newer daemon of it has connected"_s);
+        Q_EMIT q.peerDown(*replaced, u"a newer daemon on that machine has connected"_s);
     if (isNewIncarnation)
         Q_EMIT q.peerUp(node, ready);
     if (isOneClosed)
@@ -332,7 +332,7 @@ void Mesh::Private::onLost(Link *link, const link::Disconnection &ending)
     if (note.client != 0) {
         clientLinks.erase(note.client);
         noteOldToken(link->peer());
-        qCDebug(lcLink, "%s/%s at %s: %s -> link ended", crypto::toText(link->peer().role),
+        qCDebug(lcLink, "%s/%s at %s: %s -> disconnected", crypto::toText(link->peer().role),
             link->peer().name.c_str(), qUtf8Printable(link->address()),
             qUtf8Printable(ending.text()));
         Q_EMIT q.clientDown(note.client);
@@ -344,10 +344,10 @@ void Mesh::Private::onLost(Link *link, const link::Disconnection &ending)
         std::erase_if(peer.waiting, [&](const Waiting &one) { return one.link == link; });
         const bool wasListed = std::erase(peer.links, link) > 0;
         if (wasUp && peer.links.empty())
-            qCInfo(lcLink, "%s at %s: %s -> no link any more", link->peer().name.c_str(),
+            qCInfo(lcLink, "%s at %s: %s -> disconnected", link->peer().name.c_str(),
                 qUtf8Printable(link->address()), qUtf8Printable(ending.text()));
         else if (wasUp)
-            qCDebug(lcLink, "%s at %s: %s -> link ended, %zu left", link->peer().name.c_str(),
+            qCDebug(lcLink, "%s at %s: %s -> closed, %zu links left", link->peer().name.c_str(),
                 qUtf8Printable(link->address()), qUtf8Printable(ending.text()), peer.links.size());
         noteOldSecret(known->first, peer);
         if (wasListed && peer.links.empty()) {
@@ -377,12 +377,12 @@ namespace {
 QString remedyOf(CloseReason reason)
 {
     if (reason == CloseReason::WrongCluster)
-        return u"give both the same cluster.name, or correct the address in cluster.machines"_s;
+        return u"use one cluster.name on both machines, or fix the address in cluster.machines"_s;
     if (reason == CloseReason::Revoked)
-        return u"remove it from access.revoked there, or give it a new token"_s;
+        return u"remove the name from access.revoked on that machine, or use a new token"_s;
     if (reason == CloseReason::Version)
         return u"use releases that speak the same protocol"_s;
-    return u"give both the same cluster.secret (keep the old one in previous_secrets) and reload"_s;
+    return u"use one cluster.secret on both machines (old one in previous_secrets) and reload"_s;
 }
 
 } // namespace

@@ -117,7 +117,7 @@ void Roster::derive()
         const auto [other, isFirst] = seen.emplace(*machine.id, machine.uri);
         if (!isFirst)
             m_problems.push_back({u"duplicate-entry"_s, id,
-                u"%1 and %2 both lead to %3"_s.arg(
+                u"%1 and %2 are both addresses of %3"_s.arg(
                     other->second.toString(), machine.uri.toString(), id)});
         const auto role = m_roles.find(*machine.id);
         if (role != m_roles.end() && role->second != roleText(machine.role))

@@ -284,7 +284,7 @@ private Q_SLOTS:
             return cluster.log(0)
                 .split(u'\n')
                 .filter(u"admin/cli at "_s)
-                .filter(u"-> link ended"_s);
+                .filter(u"-> disconnected"_s);
         };
         // One that asks once, one that asks for page after page, one that is refused.
         for (const QStringList &words :
