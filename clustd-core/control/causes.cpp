@@ -223,12 +223,12 @@ QString chainEndText(const ChainEnd &end)
     case ChainEnd::Ask::Nobody:
         return known;
     case ChainEnd::Ask::Person:
-        return u"this is the first cause: %1 asked for it"_s.arg(end.whom);
+        return u"the root cause is a request by %1"_s.arg(end.whom);
     case ChainEnd::Ask::Machine:
-        return u"this is the first known cause; %1 may know more: check its power and network, and "
+        return u"this is the first known cause; check the power and network of %1, and run "
                u"'journalctl -u clustd' there"_s.arg(end.whom);
     case ChainEnd::Ask::Service:
-        return u"this is the first known cause; the log of the service on %1 may tell more"_s.arg(
+        return u"this is the first known cause; for details, read the service's log on %1"_s.arg(
             end.whom);
     }
     return {};

@@ -392,7 +392,7 @@ void ControlClient::onTimeout()
             overdue.push_back(id);
     }
     for (const quint64 id : overdue)
-        finish(id, tl::unexpected(wire::ResponseError{u"timeout"_s, u"no answer in time"_s, {}}));
+        finish(id, tl::unexpected(wire::ResponseError{u"timeout"_s, u"request timed out"_s, {}}));
     armTimeout();
 }
 
@@ -433,7 +433,7 @@ Error toError(const wire::ResponseError &error, const QString &where)
         result.remedy = u"see 'clustd status' for the reason"_s;
     } else if (code == u"timeout") {
         result.code = ErrorCode::Timeout;
-        result.remedy = u"it may still take effect: see 'clustd status'"_s;
+        result.remedy = u"the request may still take effect: see 'clustd status'"_s;
     } else if (code == u"internal") {
         result.code = ErrorCode::Internal;
     } else if (code == u"unknown-method") {

@@ -79,9 +79,9 @@ QString electionRemedy(const ClusterStatus &status)
         return {};
     if (!missing.isEmpty())
         return u"start or reconnect %1"_s.arg(missing.join(u", "_s))
-            + (status.keepsData
-                    ? u"; if the newest data are gone for good: 'clustd switchover --to ID --accept-loss'"_s
-                    : QString());
+            + (status.keepsData ? u"; if the newest data are lost, run 'clustd switchover --to ID "
+                                  u"--accept-loss'"_s
+                                : QString());
     if (!unhealthy.isEmpty())
         return u"repair the service on %1; 'clustd events' shows how it failed"_s.arg(
             unhealthy.join(u", "_s));

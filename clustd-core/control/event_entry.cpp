@@ -33,7 +33,7 @@ Result<EventEntry> eventFromCbor(const QCborMap &map)
     entry.detail = reader.map(u"detail"_s);
     entry.clockOffsetMs = map[u"clock_offset_ms"_s].toInteger();
     if (!reader.fault() && (entry.event.isEmpty() || entry.node.isEmpty() || entry.time.isEmpty()))
-        reader.fail(u"event"_s, u"an entry without a name, a machine or a time"_s);
+        reader.fail(u"event"_s, u"an event lacks its name, machine or time"_s);
     if (reader.fault())
         return reader.malformed();
     usePresentNames(entry);
@@ -64,7 +64,7 @@ Result<EventEntry> eventFromJson(const QJsonObject &object)
     entry.clockOffsetMs = object[u"clock_offset_ms"].toInteger();
     if (entry.seq == 0 || entry.time.isEmpty() || entry.node.isEmpty() || entry.event.isEmpty())
         return fail(
-            ErrorCode::Malformed, {}, u"an event without a number, a time, a machine or a name"_s);
+            ErrorCode::Malformed, {}, u"an event lacks its number, time, machine or name"_s);
     usePresentNames(entry);
     return entry;
 }

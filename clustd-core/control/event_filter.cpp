@@ -28,7 +28,7 @@ QStringList readWords(MapReader &reader, const QString &key)
 {
     QStringList words = reader.texts(key);
     if (words.size() > kWordsMax)
-        reader.fail(key, u"more than %1"_s.arg(kWordsMax));
+        reader.fail(key, u"has more than %1 entries"_s.arg(kWordsMax));
     return words;
 }
 

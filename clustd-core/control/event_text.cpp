@@ -25,7 +25,7 @@ struct Sentence
 
 constexpr Sentence kSentences[] = {
     {"started"_L1, "[version {version}]"_L1, "incarnation pid"_L1},
-    {"daemon-replaced"_L1, "another daemon goes on[: {reason}]"_L1, "incarnation pid version"_L1},
+    {"daemon-replaced"_L1, "a new daemon took over[: {reason}]"_L1, "incarnation pid version"_L1},
     {"stopping"_L1, "[{reason}]"_L1},
     {"link-up"_L1, "connected to {peer}"_L1, "uri"_L1},
     {"link-down"_L1, "connection to {peer} lost[: {reason}]"_L1},

@@ -49,7 +49,7 @@ Result<QString> takeLinks(const QCborMap &reply, std::vector<LinkRow> &rows)
     }
     const QString next = reply[u"next"_s].toString();
     if (!next.isEmpty() && links.isEmpty())
-        return fail(ErrorCode::Malformed, u"next"_s, u"more links are promised after none"_s, {});
+        return fail(ErrorCode::Malformed, u"next"_s, u"is set, but 'links' is empty"_s, {});
     return next;
 }
 

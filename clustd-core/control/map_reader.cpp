@@ -34,12 +34,12 @@ QString MapReader::text(const QString &key, qsizetype lengthMax)
     if (value.isUndefined())
         return {};
     if (!value.isString()) {
-        fail(key, u"not a text"_s);
+        fail(key, u"not a string"_s);
         return {};
     }
     QString text = value.toString();
     if (text.size() > lengthMax) {
-        fail(key, u"longer than %1"_s.arg(lengthMax));
+        fail(key, u"longer than %1 characters"_s.arg(lengthMax));
         return {};
     }
     return text;
@@ -71,7 +71,7 @@ qint64 MapReader::integer(const QString &key, qint64 absent, qint64 min, qint64 
     if (value.isUndefined())
         return absent;
     if (!value.isInteger() || value.toInteger() < min || value.toInteger() > max) {
-        fail(key, u"not a whole number in its range"_s);
+        fail(key, u"not an integer in the allowed range"_s);
         return absent;
     }
     return value.toInteger();
@@ -97,13 +97,13 @@ QStringList MapReader::texts(const QString &key)
     if (value.isUndefined())
         return list;
     if (!value.isArray()) {
-        fail(key, u"not a list of texts"_s);
+        fail(key, u"not a list of strings"_s);
         return list;
     }
     const QCborArray array = value.toArray();
     for (const QCborValue element : array) {
         if (!element.isString() || element.toString().size() > kTextMax) {
-            fail(key, u"not a list of texts"_s);
+            fail(key, u"not a list of strings"_s);
             return {};
         }
         list.append(element.toString());
@@ -148,7 +148,7 @@ void MapReader::allowOnly(const QStringList &known)
     const QList<QCborValue> keys = m_map.keys();
     for (const QCborValue &key : keys) {
         if (!known.contains(key.toString()))
-            fail(key.toString().left(64), u"not a parameter here"_s);
+            fail(key.toString().left(64), u"unknown parameter"_s);
     }
 }
 

@@ -138,7 +138,7 @@ QString driverTable(const ClusterStatus &status)
 /// "fetching a copy: 41 % of 312 GB, about 38 min left"
 QString copyText(const CopyRow &copy)
 {
-    QString text = u"fetching a copy"_s;
+    QString text = u"copying the data"_s;
     if (copy.totalBytes > 0)
         text += u": %1 % of %2"_s.arg(copy.doneBytes * 100 / copy.totalBytes)
                     .arg(QLocale::c().formattedDataSize(
@@ -155,8 +155,8 @@ QString quorumText(const ClusterStatus &status)
     if (status.election == u"naive")
         return u"election naive"_s;
     QString text = status.election == u"etcd"
-        ? (hasQuorum(status) ? u"etcd decides, and answers"_s
-                             : u"etcd decides, and does not answer"_s)
+        ? (hasQuorum(status) ? u"election by etcd (reachable)"_s
+                             : u"election by etcd (unreachable)"_s)
         : u"%1 of %2 voters reachable, %3 needed"_s.arg(status.quorum.reachable)
               .arg(status.quorum.voters)
               .arg(status.quorum.needed);
@@ -303,7 +303,7 @@ QString statusLine(const ClusterStatus &status, const QDateTime &now)
     } else {
         line += u"%1 is master of %2%3, term %4%5; %6"_s.arg(*status.master, status.cluster,
             sinceText(status.since, now), QString::number(status.term),
-            verdict == Verdict::NotServed ? u", but the service fails"_s
+            verdict == Verdict::NotServed ? u", but the service is failing"_s
                 : status.active           ? QString()
                 : isEnding                ? u", stopping"_s
                                           : u", not active yet"_s,

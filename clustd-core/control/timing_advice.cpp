@@ -52,8 +52,8 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
         // unsafe, so give no advice.
         if (!node.delays)
             return {{},
-                u"%1 runs an earlier release, with which different values are not safe, even for a moment"_s
-                    .arg(name)};
+                u"%1 runs an earlier release, so failover_within cannot be changed safely while it "
+                u"runs"_s.arg(name)};
     }
     const auto extreme = [&status](std::int64_t DelayRow::*member, int sign) -> const NodeRow & {
         return *std::max_element(
@@ -67,8 +67,8 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
     const std::int64_t seconds = leastObserved.delays->observedS;
     if (seconds < kObservationSecondsMin)
         return {{},
-            u"%1 has seen heartbeats for %2 s only; ask again after 5 minutes, better after a day"_s
-                .arg(leastObserved.id, QString::number(seconds))};
+            u"%1 has measured heartbeats for only %2 s; try again after 5 minutes, or ideally a "
+            u"day"_s.arg(leastObserved.id, QString::number(seconds))};
 
     const std::int64_t safetyFactor = safetyFactorForObservation(seconds);
     const auto toleratesDelays = [&](std::int64_t ms) {
@@ -86,8 +86,8 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
     if (smallest == kFailoverWithinChoicesMs.end() || *smallest >= status.failoverWithinMs)
         return {{}, observation + u", which leaves no room for a smaller value"_s};
     return {*smallest,
-        u"%1; it bears %2 times that delay%3"_s.arg(observation, QString::number(safetyFactor),
-            seconds < kSecondsPerDay ? u" (ask again after a busy day)"_s : QString())};
+        u"%1; it tolerates %2 times that delay%3"_s.arg(observation, QString::number(safetyFactor),
+            seconds < kSecondsPerDay ? u" (check again after a busy day)"_s : QString())};
 }
 
 QString tradeOffText(std::int64_t failoverMs, std::int64_t toleratedStallMs)

@@ -53,7 +53,7 @@ QString brokenLinksText(const std::vector<LinkRow> &links)
     if (links.empty())
         return {};
     const QString first
-        = u"%1 and %2 do not hear each other"_s.arg(links.front().from, links.front().to);
+        = u"%1 and %2 cannot reach each other"_s.arg(links.front().from, links.front().to);
     return links.size() == 1
         ? first
         : u"%1, one of %2 such pairs"_s.arg(first, QString::number(links.size()));
@@ -68,7 +68,7 @@ QString whyNoneMayBeLost(const ClusterStatus &status)
         || (!hasEtcd && status.quorum.reachable <= status.quorum.needed))
         return {};
     if (status.needsCopies)
-        return u"commits would wait for another copy of the data"_s;
+        return u"commits would wait for a missing replica"_s;
     QStringList starting;
     for (const NodeRow &node : status.nodes) {
         if (node.state == u"starting")
@@ -89,7 +89,7 @@ QString whyNoneMayBeLost(const ClusterStatus &status)
         else if (node.maintenance)
             reasons << u"%1 is in maintenance"_s.arg(node.id);
         else
-            reasons << u"%1 cannot serve"_s.arg(node.id);
+            reasons << u"%1 cannot run the service"_s.arg(node.id);
     }
     return u"no other machine can take over (%1)"_s.arg(reasons.join(u", "_s));
 }

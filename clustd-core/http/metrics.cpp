@@ -134,7 +134,7 @@ void addStatus(const control::ClusterStatus &status, Snapshot &shot)
                     static_cast<double>(*driver.lagBytes), {{"driver", driver.name.toStdString()}});
             if (driver.copy && driver.copy->totalBytes > 0)
                 shot.ofMachine("clustd_copy_fetched_ratio",
-                    "While this machine fetches a new copy: how much of it is there",
+                    "Fraction of the data copied so far while this machine rebuilds its replica",
                     double(driver.copy->doneBytes) / double(driver.copy->totalBytes),
                     {{"driver", driver.name.toStdString()}});
         }
@@ -198,7 +198,7 @@ struct Tally::Families
         , actions(familyOf<Histogram>(registry, "clustd_driver_action_duration_seconds",
               "Duration of starts, stops and failed checks of drivers", groupLabels(cluster)))
         , stalls(familyOf<Histogram>(registry, "clustd_loop_stall_seconds",
-              "How long the daemon did not run, each time it was longer than a heartbeat interval",
+              "Duration of daemon stalls that exceeded the heartbeat interval",
               machineLabels(cluster))
                      .Add({}, bucketsOfGaps()))
     {

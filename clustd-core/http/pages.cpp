@@ -133,7 +133,7 @@ void Pages::serve(const Request &request, Take take)
     case Page::Replica: {
         const std::optional<std::uint64_t> lagMost = sizeOf(request.lag);
         if (!request.lag.empty() && !lagMost)
-            return take(refusal(400, "lag is not a size such as 1MB.\n"));
+            return take(refusal(400, "The lag parameter must be a size such as 1MB.\n"));
         return answer(Question::Replica, std::move(take), lagMost);
     }
     case Page::Browser:

@@ -135,8 +135,8 @@ QStringList ConfigReloader::acceptConfig(const FreshConfig &newConfig)
     m_alarms.set(false, u"config-invalid"_s, m_self.id(), {});
     m_events.record(EventKind::ConfigReloaded, {{u"changes"_s, QCborArray::fromStringList(lines)}});
     m_alarms.set(needsRestart, u"restart-required"_s, m_self.id(),
-        u"configuration keys were changed that take effect only after a restart: restart clustd on "
-        u"this machine; where several have to be restarted, one after the other, the master last"_s);
+        u"some changed settings take effect only after a restart: restart clustd on this machine; "
+        u"restart several machines one at a time, the master last"_s);
     return lines;
 }
 

@@ -128,12 +128,12 @@ QString DriverRollout::waitText() const
         return u"adding %1 triggers an election, so that the machine with the data becomes "
                u"master%2"_s.arg(driver,
                    m_election.view().isPaused ? u": that waits for 'clustd resume'"_s : QString());
-    return u"%1 waits until all machines have it, so that the one with the data becomes master: "
-           u"copy the file to %2 and run 'clustd reload' there%3"_s.arg(driver,
+    return u"driver %1 waits until all machines have it, so that the one with the data becomes "
+           u"master: copy the configuration to %2 and run 'clustd reload' there%3"_s.arg(driver,
                missing.join(u", "_s),
                m_self.dataDriver() == nullptr
                    ? QString()
-                   : u"; if only this machine's copy has moved, restart clustd here"_s);
+                   : u"; if only this machine's data_dir has moved, restart clustd here"_s);
 }
 
 bool DriverRollout::changesDatabaseLocation() const
@@ -193,8 +193,9 @@ QString DriverRollout::driverMoveWaitReason() const
             const control::DriverRow *row = findDriverRow(peerState.detail, reloaded.name);
             if (row != nullptr && row->state != u"stopped" && m_peers.isUp(id)
                 && (isMaster || master == id))
-                return u"%1 waits until it has stopped on %2, whose file has another run_on: copy "
-                       u"the file there and run 'clustd reload'"_s.arg(reloaded.name, text(id));
+                return u"driver %1 waits until it has stopped on %2, where run_on differs: copy "
+                       u"the configuration there and run 'clustd reload'"_s.arg(
+                           reloaded.name, text(id));
         }
     }
     return {};
@@ -215,8 +216,8 @@ void DriverRollout::updateDriversMismatchAlarm()
             const auto peerRunOn = row->keys.find(u"run_on"_s);
             if (peerRunOn != row->keys.end() && peerRunOn->second != toText(driver.runOn))
                 differs = u"%1 has run_on: %2 on %3, and %4 on %5, so it may run on more machines "
-                          u"than either file means: copy one file to all, and run 'clustd reload' "
-                          u"on each"_s.arg(driver.name, peerRunOn->second, text(id),
+                          u"than intended: copy one configuration to all machines, and run 'clustd "
+                          u"reload' on each"_s.arg(driver.name, peerRunOn->second, text(id),
                               toText(driver.runOn), m_self.id());
         }
     }

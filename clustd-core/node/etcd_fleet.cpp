@@ -150,10 +150,10 @@ void EtcdFleet::noteServers(const std::vector<etcd::ServerState> &servers)
 {
     if (const etcd::ServerState *fullest = etcd::fullestOf(servers))
         m_alarms.set(fullest->fill->isNearlyFull(), u"etcd-full"_s, m_self.id(),
-            u"the database of etcd at %1 takes %2; when that is reached, etcd refuses to "
-            u"write and there is no master: compact and defragment it ('etcdctl alarm disarm' "
-            u"if it is full already), and let it compact itself "
-            u"(--auto-compaction-retention=1h)"_s.arg(fullest->server, fullest->fill->text()));
+            u"the database of etcd at %1 uses %2. A full etcd refuses writes, and there is then no "
+            u"master. Compact and defragment it, set --auto-compaction-retention=1h, and run "
+            u"'etcdctl alarm disarm' if it is already full"_s.arg(
+                fullest->server, fullest->fill->text()));
     QStringList ending;
     const QDateTime now = QDateTime::currentDateTimeUtc();
     for (const etcd::ServerState &one : servers) {
@@ -162,7 +162,7 @@ void EtcdFleet::noteServers(const std::vector<etcd::ServerState> &servers)
             ending += u"the certificate of %1 %2"_s.arg(one.server, expiryText(end, now));
     }
     m_alarms.set(!ending.isEmpty(), u"certificate-expires"_s, u"etcd"_s,
-        ending.join(u", "_s) + u": renew it, else no machine trusts etcd any more"_s);
+        ending.join(u", "_s) + u": renew it, or no machine can connect to etcd"_s);
 }
 
 void EtcdFleet::publishSoon()

@@ -122,13 +122,12 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
     if (status.master)
         return u"%1 was elected and is not active yet"_s.arg(*status.master);
     if (status.hearsay)
-        return u"%1 does not hear the master %2, but %3 does"_s.arg(
+        return u"%1 cannot reach the master %2, but %3 can"_s.arg(
             status.self, status.hearsay->master, status.hearsay->saidBy);
     if (status.paused)
-        return u"the cluster is paused: no machine stands for election; 'clustd resume' ends "
-               u"the pause"_s;
+        return u"the cluster is paused: no master is elected; 'clustd resume' ends the pause"_s;
     if (status.quorum.reachable < status.quorum.needed && m_facts.fleet)
-        return u"etcd does not answer, and nobody else decides who is master"_s;
+        return u"etcd does not answer, so no master can be elected"_s;
     if (status.quorum.reachable < status.quorum.needed)
         return u"no quorum: this machine reaches %1 of %2 voters, %3 %4 needed"_s
             .arg(status.quorum.reachable)
@@ -136,7 +135,7 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
             .arg(status.quorum.needed)
             .arg(status.quorum.needed == 1 ? u"is"_s : u"are"_s);
     if (!view.isEligible && !view.whyNotEligible.empty())
-        return u"an election is due, but this machine does not stand: %1"_s.arg(
+        return u"an election is due, but this machine cannot become master: %1"_s.arg(
             QString::fromStdString(view.whyNotEligible));
     return control::electionStateText(status, QString::fromStdString(view.heldUpBy));
 }
@@ -225,11 +224,11 @@ QStringList Explanations::explain(
         lines << u"this machine follows %1 and acknowledges its heartbeats"_s.arg(
             text(view.master->machine));
     else
-        lines << u"this machine stands for election when its election timeout expires"_s;
+        lines << u"this machine starts an election when its election timeout expires"_s;
     if (const QString *lacking = m_facts.alarms.find(unableCode(), m_facts.self.id()))
-        lines << u"it %1 -> it takes over only if no other machine can"_s.arg(*lacking);
+        lines << u"this machine %1 -> it takes over only if no other can"_s.arg(*lacking);
     if (view.promisedTo && m_facts.self.clock.now() < view.promiseUntil)
-        lines << u"it has promised %1 to elect nobody else for %2 ms"_s
+        lines << u"this machine has promised %1 not to vote for another for %2 ms"_s
                      .arg(text(view.promisedTo->machine))
                      .arg((view.promiseUntil - m_facts.self.clock.now())
                          / std::chrono::milliseconds(1));
@@ -253,7 +252,7 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
     Follower answer;
     const election::View view = m_facts.election.view();
     if (!view.set) {
-        answer.why = u"this machine has no voter set yet"_s;
+        answer.why = u"this machine does not know yet which machines vote"_s;
         return answer;
     }
     const auto isGone = [&](const NodeId &id) { return down.contains(text(id)); };
@@ -301,7 +300,7 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
         answer.master = text(best->id);
         answer.why = u"first in election order among the remaining eligible machines"_s;
     } else if (reach && !reach->broken.empty()) {
-        answer.why = u"no machine that may serve would reach a majority: "_s
+        answer.why = u"no eligible machine would reach a majority: "_s
             + control::brokenLinksText(reach->brokenLinks());
     } else {
         answer.why = u"none of the remaining machines is eligible"_s;

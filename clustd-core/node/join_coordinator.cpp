@@ -159,7 +159,7 @@ void JoinCoordinator::sendConfig(const QString &invitation, const serving::Joine
     const QString address = joinerAddress(invitation);
     if (isFirst) {
         qCInfo(lcCluster).noquote()
-            << id << "joins from" << address << "with an invitation -> it gets the configuration";
+            << id << "joins from" << address << "with a join token -> sending it the configuration";
         m_events.record(EventKind::Joined, {{u"peer"_s, id}, {u"address"_s, address}});
     }
     probePortsAndReply(QUrl(u"//"_s + address).host(), joiner.ports, data, reply);
@@ -197,8 +197,8 @@ QString JoinCoordinator::configRefusalReason(const config::Loaded &loaded, bool 
 {
     if (loaded.yaml.isEmpty() || loaded.yaml.size() > kConfigBytesMax)
         return loaded.yaml.isEmpty()
-            ? u"%1 has no configuration to hand out; copy its file"_s.arg(m_self.id())
-            : u"the configuration of %1 is too large to hand out; copy its file"_s.arg(m_self.id());
+            ? u"%1 has no configuration to send; copy the file by hand"_s.arg(m_self.id())
+            : u"the configuration of %1 is too large to send; copy it by hand"_s.arg(m_self.id());
     if (mayBeUnlisted)
         return {};
     if (loaded.asFarAsRead.cluster.isUnlisted)
@@ -248,8 +248,8 @@ void JoinCoordinator::tell(const election::View &view, Alarms &alarms) const
         ? u"start the other machines; 'clustd invite' prints join commands for those that have "
           u"not joined"_s
         : others == 1
-        ? u"add a third with 'clustd invite'; a small host will do, with 'join --witness'"_s
-        : u"add two with 'clustd invite'; one may be a small host, with 'join --witness'"_s;
+        ? u"add a third machine with 'clustd invite'; it may be a small host ('join --witness')"_s
+        : u"add two machines with 'clustd invite'; one may be a small host ('join --witness')"_s;
     alarms.set(isSingle, u"single-voter"_s, m_self.id(),
         u"if this machine fails, no other can take over yet: "_s + remedy);
 }

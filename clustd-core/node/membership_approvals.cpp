@@ -74,7 +74,7 @@ void MembershipApprovals::requestApprovalWithoutRetry(
     const ApprovalRequest &request, const serving::Reply &reply)
 {
     if (m_self.config.cluster.election != config::ElectionMode::Quorum)
-        return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
+        return refuse(reply, u"unsupported"_s, u"this cluster does not use election: quorum"_s);
     const std::optional<NodeId> master = m_election.situation().master;
     if (master == m_self.nodeId())
         return decideAsMaster(request, reply);
@@ -92,7 +92,7 @@ void MembershipApprovals::requestApprovalWithoutRetry(
             refuse(reply, u"no-master"_s, answer.error().message);
     };
     if (!master || !m_controlServer.askApproval(*master, request, translate))
-        refuse(reply, u"no-master"_s, u"this machine does not hear a master"_s);
+        refuse(reply, u"no-master"_s, u"this machine cannot reach a master"_s);
 }
 
 void MembershipApprovals::decideAsMaster(

@@ -113,7 +113,7 @@ void MembershipRequests::handleLeaveRequest(
 {
     const OwnMachine &self = m_collaborators.viewSources.self;
     if (self.config.cluster.election != config::ElectionMode::Quorum)
-        return refuse(reply, u"unsupported"_s, u"this cluster has no voter set"_s);
+        return refuse(reply, u"unsupported"_s, u"this cluster does not use election: quorum"_s);
     if (canLeaveAsLastMachine(request.isForced))
         return reply(buildLeaveReply({}, true));
     const ApprovalRequest approvalRequest{
@@ -155,7 +155,7 @@ void MembershipRequests::handleKeepServicesOnExitRequest(
 {
     if (!canLeaveAsLastMachine(true))
         return refuse(reply, u"refused"_s,
-            u"other machines would start the service beside it; let them leave first"_s);
+            u"other machines would start the service a second time; they must leave first"_s);
     const OwnMachine &self = m_collaborators.viewSources.self;
     m_keepServicesRunningUntil = self.clock.now() + kKeepServicesRequestLifetime;
     reply(QCborMap{{u"id"_s, self.id()}, {u"by"_s, asker},

@@ -48,7 +48,7 @@ Result<void> Node::start()
             = election::goOnRefusal(*m_setup.resumed, *stored, m_setup.config.timing);
         if (!why.empty())
             return fail(
-                ErrorCode::System, {}, u"cannot go on as the former daemon: "_s + text(why));
+                ErrorCode::System, {}, u"cannot resume from the previous daemon: "_s + text(why));
     }
     m_parts = std::make_unique<Components>(m_setup, *stored, m_clock,
         [this](const config::Config &fresh, QStringList &lines) { return takeFile(fresh, lines); });
@@ -58,9 +58,8 @@ Result<void> Node::start()
         p.alarms.set(true, u"config-invalid"_s, p.self.id(), m_setup.configTrouble);
     if (p.self.advise && !p.self.config.drivers.empty())
         p.alarms.set(true, u"advise"_s, p.self.id(),
-            u"it runs with --advise: as master it would start no drivers, and the service would "
-            u"run nowhere; restart it without --advise, or put it into maintenance with 'clustd "
-            u"maintenance on'"_s);
+            u"clustd runs with --advise: as master it would start no drivers, and the service "
+            u"would run nowhere; restart it without --advise, or run 'clustd maintenance on'"_s);
     if (auto listening = p.mesh.listen(); !listening)
         return listening;
     connectMesh();
@@ -240,7 +239,7 @@ void Node::rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due)
     Components &p = *m_parts;
     if (const Result<void> taken = due ? takeDrivers(*due) : Result<void>(); !taken)
         p.alarms.set(true, u"restart-required"_s, p.self.id(),
-            taken.error().what + u": restart clustd on this machine for the new drivers"_s);
+            taken.error().what + u": restart clustd on this machine to apply the new drivers"_s);
     const bool isRestartNews = p.suitability.setRestartDue(p.rollout.isRestartDue());
     if (p.suitability.setDataDue(p.rollout.isDataDue()) || isRestartNews || due)
         p.policy.tell(p.suitability.now());
@@ -263,9 +262,9 @@ void Node::setInstances(const QMap<QString, QString> &addresses, bool comesLast)
     if (!p.suitability.setLast(comesLast))
         return;
     qCInfo(lcElection).noquote() << (comesLast
-            ? u"this machine is master of %1 -> it is the last choice here (cluster.avoid)"_s.arg(
-                p.self.config.cluster.avoid.join(u" or "_s))
-            : u"cluster.avoid: this machine is no longer the last choice here"_s);
+            ? u"this machine is master of %1 -> it ranks last in this cluster "
+              u"(cluster.avoid)"_s.arg(p.self.config.cluster.avoid.join(u" or "_s))
+            : u"cluster.avoid: this machine no longer ranks last in elections"_s);
     p.policy.tell(p.suitability.now());
 }
 
@@ -319,7 +318,7 @@ void Node::leave(const QString &why)
 
 void Node::onGuardLost()
 {
-    qCCritical(lcCluster, "the guard is gone -> stopping everything by force, then ending");
+    qCCritical(lcCluster, "the guard is gone -> stopping everything by force, then exiting");
     m_isLeaving = true;
     m_parts->events.record(EventKind::Stopping, {{u"reason"_s, u"the guard is gone"_s}});
     m_parts->policy.tell(mastership::GuardLost{});

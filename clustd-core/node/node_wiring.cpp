@@ -237,12 +237,12 @@ void Node::onStall(Duration gap)
     m_stallSaidAt = now;
     const election::Situation situation = p.election.situation();
     const QString decision = situation.phase == Phase::Fencing
-        ? u"the lease has expired, stop by force"_s
+        ? u"the lease has expired; stopping the service by force"_s
         : situation.phase == Phase::Suspended
         ? u"the service is suspended until a majority answers"_s
         : situation.role == election::Role::Master
         ? u"the lease is still valid, but a majority must confirm it before anything new starts"_s
-        : u"continue after hearing from the others"_s;
+        : u"waiting to hear from the other machines"_s;
     const auto ms = [](Duration span) { return qint64(span / 1ms); };
     const QString text = u"stalled for %1 ms, the heartbeat interval is %2 ms -> %3"_s.arg(ms(gap))
                              .arg(ms(p.self.config.timing.heartbeat))

@@ -76,7 +76,7 @@ std::vector<mesh::PeerView> Peers::machinesRegisteredInEtcd() const
         view.uri = QUrl(peer.detail.uri);
         view.state = peer.expiredAt ? mesh::LinkState::Down : mesh::LinkState::Up;
         if (peer.expiredAt)
-            view.detail = u"it no longer reaches etcd"_s;
+            view.detail = u"the machine has lost its connection to etcd"_s;
         view.incarnation = peer.incarnation;
         machines.push_back(std::move(view));
     }

@@ -29,7 +29,7 @@ void handleRebuildRequest(const Collaborators &parts, const std::optional<QStrin
             u"%1 is master, and the others copy its data; run 'clustd switchover' first"_s.arg(
                 self.id()));
     if (!master)
-        return refuse(reply, u"refused"_s, u"there is no master from which to fetch a copy now"_s);
+        return refuse(reply, u"refused"_s, u"there is no master to copy the data from"_s);
     parts.services.tell(drivers::RebuildCopy{});
     reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
 }

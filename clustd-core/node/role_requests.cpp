@@ -115,10 +115,10 @@ void RoleRequests::recordSwitchoverRequest(const serving::SwitchoverRequest &req
 void RoleRequests::handleCancelledMove(const QString &why)
 {
     qCWarning(lcElection).noquote()
-        << why << "-> the move is called off, and this machine serves again";
+        << why << "-> the switchover is cancelled, and the service stays here";
     m_pendingSwitchover.noteCancelled(why);
     if (m_collaborators.settings.isInMaintenance())
-        setMaintenance({false, {}, std::nullopt, u"the move was called off: "_s + why, {}, false},
+        setMaintenance({false, {}, std::nullopt, u"switchover cancelled: "_s + why, {}, false},
             [](const auto &) {});
 }
 
@@ -297,7 +297,7 @@ void RoleRequests::handleDeclareMachinesLost(
         adopted.append(text(id));
     m_collaborators.events.record(EventKind::Alarm,
         {{u"code"_s, u"adopted"_s}, {u"by"_s, asker}, {u"gone"_s, adopted},
-            {u"text"_s, u"an operator declared these machines gone for good"_s}});
+            {u"text"_s, u"an operator declared these machines permanently lost"_s}});
     m_collaborators.election.feed(election::Adopted{lostMachines});
     reply(QCborMap{{u"gone"_s, adopted}});
 }

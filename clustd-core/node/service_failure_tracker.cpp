@@ -60,7 +60,7 @@ void ServiceFailureTracker::tell(const Peers &peers, const std::optional<NodeId>
     QString what;
     if (isFailbackDelayed)
         what = u"the service has failed here %1, so it stays on %2 until %3 at least; once this "
-               u"machine is repaired, 'clustd maintenance off %4' lets it return"_s.arg(
+               u"machine is repaired, 'clustd maintenance off %4' allows the failback"_s.arg(
                    failures.count() == 1 ? u"lately"_s : u"%1 times"_s.arg(failures.count()),
                    text(*master), failures.until().toUTC().toString(u"yyyy-MM-dd HH:mm:ss'Z'"_s),
                    m_self.id());

@@ -59,7 +59,7 @@ QString newMasterText(const News &news, const ClusterStatus &status)
     const QString cause = status.why.section(u": "_s, 1);
     const QString why = cause.isEmpty() ? QString() : u": "_s + cause;
     if (news.former.isEmpty())
-        return u"%1 is master%2, after a time without one%3; %4"_s.arg(
+        return u"%1 is master%2, after a period with no master%3; %4"_s.arg(
             news.master, moment.isEmpty() ? QString() : u" since "_s + moment, why, remedy(status));
     return u"%1 took over from %2%3%4; %5"_s.arg(news.master, news.former.last(),
         moment.isEmpty() ? QString() : u" at "_s + moment, why, remedy(status));
@@ -84,7 +84,7 @@ QString protectionLostText(const ClusterStatus &status, const QString &since)
         why = u"%1 of %2 voters reachable, %3 needed"_s.arg(status.quorum.reachable)
                   .arg(status.quorum.voters)
                   .arg(status.quorum.needed);
-    return u"can lose no more machines since %1: %2; %3 before the next one fails"_s.arg(
+    return u"can lose no more machines since %1: %2; %3 before another machine fails"_s.arg(
         since, why, inTrouble(status).isEmpty() ? u"run 'clustd status'"_s : remedy(status));
 }
 
@@ -92,12 +92,12 @@ QString alarmText(const News &news)
 {
     const QString span = control::spanText(news.standing / std::chrono::seconds(1));
     if (news.alarms.size() == 1)
-        return u"alarm %1 on %2 for %3: %4"_s.arg(
+        return u"alarm %1 on %2 has lasted %3: %4"_s.arg(
             news.alarms.front().code, news.alarms.front().node, span, news.alarms.front().text);
     QStringList names;
     for (const control::AlarmRow &alarm : news.alarms)
         names += u"%1 on %2"_s.arg(alarm.code, alarm.node);
-    return u"%1 alarms for %2: %3; see below what to do"_s.arg(news.alarms.size())
+    return u"%1 alarms have lasted %2: %3; see the remedies below"_s.arg(news.alarms.size())
         .arg(span, names.join(u", "_s));
 }
 
@@ -113,7 +113,7 @@ QString subjectOf(const News &news, const ClusterStatus &status, const QDateTime
     case Occasion::ProtectionLost:
         return protectionLostText(status, since);
     case Occasion::ProtectionRegained:
-        return u"can lose %1 more %2 again since %3; %4"_s.arg(status.canLose)
+        return u"redundancy restored at %3: can lose %1 more %2; %4"_s.arg(status.canLose)
             .arg(status.canLose == 1 ? u"machine"_s : u"machines"_s, since, remedy(status));
     case Occasion::Alarm:
         return alarmText(news);

@@ -141,8 +141,8 @@ void Notifications::onDelivered(const QList<Delivery> &deliveries)
     }
     m_isFailing = !faults.isEmpty();
     Q_EMIT failureChanged(m_isFailing
-            ? u"this machine cannot notify people: %1; correct that, then run 'clustd notify test' "
-              u"here"_s.arg(faults.join(u"; "_s))
+            ? u"this machine cannot send notifications: %1; correct that, then run 'clustd notify "
+              u"test' here"_s.arg(faults.join(u"; "_s))
             : QString(),
         printed.join(u"; "_s));
     Q_EMIT readinessChanged();

@@ -132,7 +132,7 @@ void DirectSender::callWebhook(const Notification &notification)
 void DirectSender::finish(const QString &way, const Outcome &outcome)
 {
     if (!outcome.isOk)
-        qCWarning(lcNotify).noquote() << u"cannot notify people: "_s + outcome.why;
+        qCWarning(lcNotify).noquote() << u"cannot send notifications: "_s + outcome.why;
     m_deliveries.push_back({way, outcome.isOk ? QString() : outcome.why, outcome.output});
     if (--m_open == 0)
         Q_EMIT delivered(std::exchange(m_deliveries, {}));

@@ -267,7 +267,7 @@ void ControlServer::explain(
         = m_backend.explain(seq ? std::optional(static_cast<quint64>(*seq)) : std::nullopt);
     if (seq && lines.isEmpty()) {
         refuse(requester, request, u"not-found"_s,
-            u"this machine does not have event %1 (any more)"_s.arg(*seq));
+            u"event %1 is not in this machine's event log"_s.arg(*seq));
         return;
     }
     answer(requester, request.id, QCborMap{{u"lines"_s, QCborArray::fromStringList(lines)}});
@@ -306,13 +306,13 @@ void ControlServer::switchover(
     SwitchoverRequest asked;
     asked.to = readName(reader, u"to"_s);
     if (asked.to.isEmpty() && request.params[u"to"_s].isString())
-        reader.fail(u"to"_s, u"empty; omit it for the next machine in order"_s);
+        reader.fail(u"to"_s, u"is empty; omit it to let clustd choose the machine"_s);
     asked.reason = reader.text(u"reason"_s, control::kReasonLengthMax);
     asked.waitMs = reader.integer(u"wait_ms"_s, 0, 0, kWaitMsMax);
     asked.dryRun = reader.boolean(u"dry_run"_s);
     asked.acceptsLoss = reader.boolean(u"accept_loss"_s);
     if (asked.acceptsLoss && asked.to.isEmpty())
-        reader.fail(u"to"_s, u"is missing: which machine's data are to count"_s);
+        reader.fail(u"to"_s, u"is required with accept_loss"_s);
     asked.asker = askerOf(requester->text(), request);
     if (isWellFormed(requester, request, reader))
         m_backend.switchover(asked, replyTo(requester, request, asked.waitMs));
@@ -354,7 +354,7 @@ void ControlServer::approve(
     const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
     if (!requester->isMachine())
-        return refuse(requester, request, u"forbidden"_s, u"only a machine may ask for approval"_s);
+        return refuse(requester, request, u"forbidden"_s, u"only members may request approval"_s);
     MapReader reader(request.params);
     reader.allowOnly({u"command"_s, u"machine"_s, u"dry_run"_s, u"addresses"_s, u"witness"_s});
     const qsizetype command
@@ -483,7 +483,7 @@ void ControlServer::invite(
     reader.allowOnly({u"names"_s, u"for_ms"_s, u"open"_s, u"replaces"_s});
     const QStringList names = readNames(reader, u"names"_s);
     if (names.isEmpty())
-        reader.fail(u"names"_s, u"names nobody"_s);
+        reader.fail(u"names"_s, u"must not be empty"_s);
     const qint64 most = control::kInvitationMax / std::chrono::milliseconds(1);
     const qint64 forMs = reader.integer(u"for_ms"_s, most, 1, most);
     const bool isOpen = reader.boolean(u"open"_s);

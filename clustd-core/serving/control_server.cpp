@@ -181,14 +181,14 @@ void ControlServer::handleRequest(
     const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
     if (requester->open.size() >= kOpenRequestsMax) {
-        const QString why = u"%1 requests are open already"_s.arg(kOpenRequestsMax);
+        const QString why = u"too many requests are pending (limit: %1)"_s.arg(kOpenRequestsMax);
         send(*requester, wire::Response{request.id, {}, wire::ResponseError{u"busy"_s, why, {}}});
         return;
     }
     if (requester->open.contains(request.id)) {
         // Answering under this number would answer the other one.
         qCDebug(lcControl).noquote()
-            << requester->text() << "repeats the number of an open request -> ignored";
+            << requester->text() << "reused the id of a pending request -> ignored";
         return;
     }
     requester->open.insert(request.id);
@@ -202,7 +202,7 @@ void ControlServer::carryOut(
     const Method *method = findMethod(request.method);
     if (!method) {
         refuse(requester, request, u"unknown-method"_s,
-            u"this release has no request '%1'"_s.arg(request.method.left(64)));
+            u"this release does not support the request '%1'"_s.arg(request.method.left(64)));
         return;
     }
     if (!request.onBehalfOf.isEmpty()) {
@@ -212,15 +212,15 @@ void ControlServer::carryOut(
             && crypto::isName(request.onBehalfOf.mid(6).toStdString());
         if (!isPassedOn) {
             refuse(requester, request, u"forbidden"_s,
-                u"only a machine may ask for somebody else, an admin"_s);
+                u"only a cluster member may forward a request, and only for an admin"_s);
             return;
         }
     }
     if (!mayAsk(requester->role, method->audience)) {
         qCInfo(lcControl).noquote() << request.method << "asked by" << requester->text()
-                                    << ": its role may not -> forbidden";
+                                    << "-> denied: not permitted for this role";
         refuse(requester, request, u"forbidden"_s,
-            u"'%1' is not for the role '%2'"_s.arg(
+            u"'%1' is not permitted for the role '%2'"_s.arg(
                 request.method, QString::fromLatin1(crypto::toText(requester->role))));
         return;
     }
@@ -308,7 +308,7 @@ void ControlServer::passOn(const std::shared_ptr<Requester> &requester,
         return;
     if (to == m_machines.end()) {
         refuse(requester, request, u"failed"_s,
-            u"%1 is not connected to this machine, which cannot forward this"_s.arg(machine));
+            u"cannot forward the request: %1 is not connected to this machine"_s.arg(machine));
         return;
     }
     const auto progress = [server = QPointer<ControlServer>(this), requester, id = request.id](

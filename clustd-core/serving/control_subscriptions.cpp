@@ -49,7 +49,7 @@ void ControlServer::askForJournal(const std::shared_ptr<Requester> &machine)
                 machine->journal = isLost ? Requester::Journal::Wanted : Requester::Journal::Told;
                 qCDebug(lcControl).noquote()
                     << machine->name << "does not report its events:" << answer.error().message
-                    << (isLost ? "-> ask again" : "-> go on without");
+                    << (isLost ? "-> retrying" : "-> skipped");
                 return;
             }
             machine->journal = Requester::Journal::Told;

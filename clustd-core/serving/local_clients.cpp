@@ -44,7 +44,7 @@ LocalClients::LocalClients(Descriptor listening, QString node, QObject *parent)
 {
     connect(&m_server, &QLocalServer::newConnection, this, &LocalClients::acceptConnections);
     if (!m_server.listen(qintptr(listening.get()))) {
-        qCWarning(lcCluster, "the socket for programs of this machine: %s -> they use the network",
+        qCWarning(lcCluster, "cannot listen on the local socket: %s -> local clients use TCP",
             qUtf8Printable(m_server.errorString()));
         return;
     }

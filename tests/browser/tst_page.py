@@ -105,7 +105,7 @@ drivers:
         (self.folder / "broken").unlink()
 
         self.stop(0)
-        self.says("NO ANSWER", "cm-1 has not answered for", "Its last word", "Ask another machine")
+        self.says("NO ANSWER", "cm-1 has not answered for", "Last known status", "Ask another machine")
         self.fits("no-answer")
         self.assertEqual([one for one in browser.events if one["method"] == "Runtime.exceptionThrown"], [])
         asked = {one["params"]["request"]["url"] for one in browser.events if one["method"] == "Network.requestWillBeSent"}

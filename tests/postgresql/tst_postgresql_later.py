@@ -35,7 +35,7 @@ class TestLater(TestDebian):
         for machine in (shop, self.machines[0]):
             self.write(machine)
             self.assertIn("db waits until all machines have it", self.reload(machine))
-        until("the alarm", lambda: "copy the file to cm-2 and" in shop.command("status").stdout)
+        until("the alarm", lambda: "copy the configuration to cm-2 and" in shop.command("status").stdout)
         self.assertEqual(shop.ask("SELECT pg_is_in_recovery()"), "f")
         self.write(self.machines[1])
         self.reload(self.machines[1])

@@ -30,7 +30,7 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(2).contains(u"failback-waits"_s), kWait);
         QVERIFY(cluster.activeMaster(2) != u"cm-1"_s);
         const QByteArray told = cluster.command(2, {u"status"_s}).out;
-        QVERIFY2(told.contains("'clustd maintenance off cm-1' lets it return"), told);
+        QVERIFY2(told.contains("'clustd maintenance off cm-1' allows the failback"), told);
 
         QFile mended(cluster.folder() + u"/mended"_s);
         QVERIFY(mended.open(QIODevice::WriteOnly));

@@ -156,7 +156,7 @@ private Q_SLOTS:
         QCOMPARE(cluster.startOnFirst(), QString());
         QVERIFY(isSeen([&] { return forPlugin(cluster, 0).code == 0; }));
         const CommandResult doctor = cluster.command(0, {u"doctor"_s});
-        QVERIFY2(doctor.out.contains("has seen heartbeats for"), doctor.out.constData());
+        QVERIFY2(doctor.out.contains("has measured heartbeats for"), doctor.out.constData());
         QCOMPARE(
             cluster.command(0, {u"status"_s, u"--nagios"_s, u"--token-file"_s, u"/nowhere"_s}).code,
             3);

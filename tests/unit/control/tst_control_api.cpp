@@ -296,7 +296,7 @@ private Q_SLOTS:
         const QCborMap params{{u"dryrun"_s, true}};
         MapReader reader(params);
         reader.allowOnly({u"dry_run"_s});
-        QCOMPARE(reader.fault().value_or(QString()), u"dryrun: not a parameter here"_s);
+        QCOMPARE(reader.fault().value_or(QString()), u"dryrun: unknown parameter"_s);
     }
 };
 

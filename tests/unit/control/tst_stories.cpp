@@ -264,35 +264,35 @@ private Q_SLOTS:
             << u"demo.jsonl"_s << u"active"_s << 3
             << QStringList{u"cm-2 active"_s, u"cm-2 master-elected"_s, u"cm-2 master-lost"_s,
                    u"cm-1 fencing"_s, u"cm-1 quorum-lost"_s,
-                   u"this is the first known cause; cm-1 may know more: check its power and network, and 'journalctl -u clustd' there"_s};
+                   u"this is the first known cause; check the power and network of cm-1, and run 'journalctl -u clustd' there"_s};
         QTest::newRow("no word")
             << u"demo.jsonl"_s << u"active"_s << 4
             << QStringList{u"cm-1 active"_s, u"cm-1 master-elected"_s, u"cm-1 master-lost"_s,
                    u"cm-1 link-down"_s,
-                   u"this is the first known cause; cm-2 may know more: check its power and network, and 'journalctl -u clustd' there"_s};
+                   u"this is the first known cause; check the power and network of cm-2, and run 'journalctl -u clustd' there"_s};
         QTest::newRow("switchover")
             << u"demo.jsonl"_s << u"active"_s << 5
             << QStringList{u"cm-2 active"_s, u"cm-2 master-elected"_s, u"cm-2 master-lost"_s,
                    u"cm-1 inactive"_s, u"cm-1 demoting"_s, u"cm-1 switchover-requested"_s,
-                   u"this is the first cause: admin/demo asked for it"_s};
+                   u"the root cause is a request by admin/demo"_s};
         QTest::newRow("service")
             << u"day.jsonl"_s << u"active"_s << 3
             << QStringList{u"cm-2 active"_s, u"cm-2 master-elected"_s, u"cm-2 master-lost"_s,
                    u"cm-1 inactive"_s, u"cm-1 demoting"_s, u"cm-1 service-unhealthy"_s,
                    u"cm-1 driver-failed"_s,
-                   u"this is the first known cause; the log of the service on cm-1 may tell more"_s};
+                   u"this is the first known cause; for details, read the service's log on cm-1"_s};
         QTest::newRow("maintenance")
             << u"day.jsonl"_s << u"driver-stopped"_s << 0
             << QStringList{u"cm-2 driver-stopped"_s, u"cm-2 demoting"_s, u"cm-2 maintenance-on"_s,
-                   u"this is the first cause: admin/cli asked for it"_s};
+                   u"the root cause is a request by admin/cli"_s};
         QTest::newRow("paused") << u"day.jsonl"_s << u"paused"_s << 3
                                 << QStringList{u"cm-1 paused"_s, u"cm-4 paused"_s, u"cm-3 paused"_s,
                                        u"cm-2 paused"_s,
-                                       u"this is the first cause: admin/cli asked for it"_s};
+                                       u"the root cause is a request by admin/cli"_s};
         QTest::newRow("stall")
             << u"stalls.jsonl"_s << u"quorum-lost"_s << 0
             << QStringList{u"cm-2 quorum-lost"_s,
-                   u"this is the first known cause; cm-2 may know more: check its power and network, and 'journalctl -u clustd' there"_s};
+                   u"this is the first known cause; check the power and network of cm-2, and run 'journalctl -u clustd' there"_s};
     }
     void chainOfCausesEndsWithTheFirstKnown()
     {

@@ -36,7 +36,8 @@ private Q_SLOTS:
         ClusterStatus status = control::sampleStatus();
         row("a test", {}, status, "web: test notification from cm-1; nothing to do");
         row("protected again", {.occasion = Occasion::ProtectionRegained, .standing = 10s}, status,
-            "web: can lose 1 more machine again since 2026-01-01 12:04:50Z; nothing to do");
+            "web: redundancy restored at 2026-01-01 12:04:50Z: can lose 1 more machine; nothing to "
+            "do");
         status.why = u"cm-1 was elected: the daemon of cm-3 had died"_s;
         status.nodes[2].link = u"suspect"_s;
         row("a failover, whose former master is only silent yet",
@@ -50,14 +51,14 @@ private Q_SLOTS:
             "check cm-3");
         row("after a time without one", {.occasion = Occasion::NewMaster, .master = u"cm-1"_s},
             status,
-            "web: cm-1 is master since 2026-01-01 12:00:00Z, after a time without one: the daemon "
-            "of "
+            "web: cm-1 is master since 2026-01-01 12:00:00Z, after a period with no master: the "
+            "daemon of "
             "cm-3 had died; check cm-3");
         status.canLose = 0;
         status.quorum.reachable = 2;
         row("no longer protected", {.occasion = Occasion::ProtectionLost, .standing = 10s}, status,
             "web: can lose no more machines since 2026-01-01 12:04:50Z: 2 of 3 voters reachable, 2 "
-            "needed; check cm-3 before the next one fails");
+            "needed; check cm-3 before another machine fails");
         status.nodes[1].link = u"down"_s;
         status.quorum.reachable = 1;
         status.master.reset();
@@ -67,9 +68,10 @@ private Q_SLOTS:
             "reconnect at least 1 of: cm-2, cm-3");
         const control::AlarmRow disk{u"slow-disk"_s, u"cm-3"_s, u"slow; use a faster one"_s, {}};
         row("an alarm", {.occasion = Occasion::Alarm, .alarms = {disk}, .standing = 60s}, status,
-            "web: alarm slow-disk on cm-3 for 1 min: slow; use a faster one");
+            "web: alarm slow-disk on cm-3 has lasted 1 min: slow; use a faster one");
         row("two", {.occasion = Occasion::Alarm, .alarms = {disk, disk}, .standing = 60s}, status,
-            "web: 2 alarms for 1 min: slow-disk on cm-3, slow-disk on cm-3; see below what to do");
+            "web: 2 alarms have lasted 1 min: slow-disk on cm-3, slow-disk on cm-3; see the "
+            "remedies below");
     }
     void theSubjectSaysWhatToDo()
     {
