@@ -120,7 +120,7 @@ private:
             const QString path = u"drivers[%1]"_s.arg(i);
             if (m_config.cluster.election != ElectionMode::Quorum)
                 fault(path + u".type"_s, u"needs cluster.election: quorum"_s,
-                    u"let the machines elect one themselves, with a witness if there are two"_s);
+                    u"use election: quorum; with two machines, add a witness"_s);
             if (copies + witnesses < 3 && m_lines.contains(path + u".synchronous"_s))
                 warn(path + u".synchronous"_s,
                     u"has no effect until the cluster has three voting members; until then "
@@ -128,15 +128,15 @@ private:
                     u"add machines; the third may be a witness"_s);
             if (kept->isSynchronous && !allowsSynchronous(roles))
                 fault(path + u".synchronous"_s,
-                    u"needs three or more voters and no witness, or just two voters and one witness; there are %1 and %2"_s
-                        .arg(copies)
+                    u"needs 3 or more voters and no witness, or 2 voters and 1 witness "
+                    u"(voters: %1, witnesses: %2)"_s.arg(copies)
                         .arg(witnesses),
-                    u"change the roles in cluster.machines, or leave it out"_s);
+                    u"change the roles in cluster.machines, or remove this key"_s);
             if (!first.isEmpty())
                 fault(path + u".type"_s,
                     u"only one replicated driver is allowed per cluster, and %1 is already "
                     u"defined"_s.arg(first),
-                    u"give the other one a cluster of its own"_s);
+                    u"move this driver to a separate cluster"_s);
             first = driver.name;
         }
     }
@@ -217,10 +217,10 @@ private:
             canServe = canServe || machine.role != MachineRole::Witness;
         if (tolerance.voters == 0)
             fault(u"cluster.role"_s, u"the cluster has no voters"_s,
-                u"make machines voters, usually three or five"_s);
+                u"give role: voter to three or five machines"_s);
         if (!canServe)
             fault(u"cluster.role"_s, u"every machine is a witness, so none can become master"_s,
-                u"make machines voters"_s);
+                u"give at least one machine role: voter"_s);
         if (cluster.role == MachineRole::Witness && !m_config.drivers.empty()
             && m_lines.contains(u"cluster.role"_s))
             warn(u"drivers"_s, u"a witness never becomes master, so its drivers never start"_s,
@@ -246,7 +246,7 @@ private:
                 u"keep 3, 5 or 7 voters and make the others role: standby"_s);
         else if (tolerance.voters > 0 && tolerance.voters % 2 == 0)
             warn(key,
-                u"%1 voters tolerate %2, the same as %3 would"_s.arg(tolerance.voters)
+                u"%1 voters tolerate no more failures (%2) than %3 voters"_s.arg(tolerance.voters)
                     .arg(tolerance.mayFail)
                     .arg(tolerance.voters - 1),
                 u"use an odd number of voters"_s);
@@ -263,10 +263,11 @@ private:
             areVoters = areVoters && machine.role == MachineRole::Voter;
         if (cluster.machines.size() > 1)
             fault(key,
-                u"naive is for two machines; this file lists %1"_s.arg(cluster.machines.size() + 1),
+                u"naive election is for two machines; this file lists %1"_s.arg(
+                    cluster.machines.size() + 1),
                 u"use election: quorum"_s);
         else if (!areVoters)
-            fault(key, u"naive supports neither witness nor standby"_s,
+            fault(key, u"naive election allows no witness or standby"_s,
                 u"use election: quorum, or make both machines voters"_s);
         else
             warn(key,
@@ -303,7 +304,7 @@ private:
                 continue;
             const bool isOurs = isOnLoopback(remote);
             warn(isOurs ? u"server.remote_address"_s : machineKey(i, u"uri"_s),
-                u"every other machine would connect to itself at %1"_s.arg(
+                u"other machines cannot reach the loopback address %1"_s.arg(
                     (isOurs ? remote : other).toString()),
                 u"use the machine's address as the others see it"_s);
             return;
@@ -337,7 +338,7 @@ private:
             return;
         for (const election::TimingViolation &violation : election::violations(m_config.timing)) {
             fault(knobOf(violation),
-                u"%1 does not hold: %2"_s.arg(QString::fromStdString(violation.formula),
+                u"rule %1 does not hold: %2"_s.arg(QString::fromStdString(violation.formula),
                     QString::fromStdString(violation.numbers)),
                 QString::fromStdString(violation.remedy));
         }
@@ -361,7 +362,7 @@ private:
         const Duration wanted = watchdogTimeout(timing);
         if (wanted > most) {
             fault(u"watchdog"_s,
-                u"its timeout, %1, does not fit into the lease: %1 > %2 - %3 - %4 (lease - "
+                u"the timeout, %1, does not fit into the lease: %1 > %2 - %3 - %4 (lease - "
                 u"heartbeat - rtt)"_s.arg(durationText(wanted), durationText(timing.lease),
                     durationText(timing.heartbeat), durationText(timing.rtt)),
                 u"raise cluster.failover_within (2.2s is enough for the shortest timeout, 1s), or "
@@ -390,7 +391,7 @@ private:
                     http.bind->address),
                 u"set http.token_file, or bind to 127.0.0.1"_s);
         if (!http.bind && !http.token.isEmpty())
-            warn(u"http.token_file"_s, u"it has no effect without http.bind"_s,
+            warn(u"http.token_file"_s, u"has no effect without http.bind"_s,
                 u"set http.bind, or remove this key"_s);
     }
 

@@ -194,8 +194,8 @@ const QList<KeyRow> &keyTable()
             u"alternative to `priority`"_s,
             {settingWithoutChangeReport<&Config::cluster, &Cluster::preferredUnseen>()}},
         {u"`cluster.avoid`"_s, Live, u"none"_s,
-            u"other instances, such as `[db]`, whose master is the last choice for this "
-            u"instance"_s,
+            u"other clustd instances, such as `[db]`. A machine that is their master is elected "
+            u"last"_s,
             {settingWithChangeReport<&Config::cluster, &Cluster::avoid>()}},
         {u"`cluster.failover_within`"_s, AtStart, u"`2s`; `10s` with etcd"_s,
             u"the longest time from losing the master until the next master starts its "

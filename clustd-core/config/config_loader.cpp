@@ -90,7 +90,7 @@ Loaded asItWasNamed(Loaded loaded, LoadOptions options)
     kept.findings.warn({0, u"cluster.id"_s,
         u"this host is now called %1, but is still %2 in the cluster"_s.arg(
             quoted(loaded.host.shortName()), quoted(name)),
-        u"this does no harm; an id in its entry of cluster.machines would settle its name"_s});
+        u"this is harmless; to make the name permanent, set an id in cluster.machines"_s});
     return kept;
 }
 
@@ -151,7 +151,7 @@ Loaded loadConfig(const QString &path, LoadOptions options)
     loaded.findings.fault({0, {}, why.what,
         loaded.isOfOthers
             ? why.remedy
-            : u"choose a file that the daemon's user can read, with --config or CLUSTD_CONFIG"_s});
+            : u"choose a file that clustd can read, with --config or CLUSTD_CONFIG"_s});
     return loaded;
 }
 

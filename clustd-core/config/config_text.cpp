@@ -88,7 +88,8 @@ Result<QString> findConfigFile(const QString &asked)
     }
     return fail(ErrorCode::Config, {},
         u"no configuration: neither ./config.yml nor /etc/clustd/config.yml exists"_s,
-        u"create one with 'clustd init', or for a machine of a cluster with 'clustd invite' on another; or pass one with --config FILE or CLUSTD_CONFIG"_s);
+        u"create one with 'clustd init', join a cluster by running 'clustd invite' on a member, "
+        u"or pass a file with --config FILE or CLUSTD_CONFIG"_s);
 }
 
 } // namespace clustd::config

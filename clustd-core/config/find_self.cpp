@@ -56,7 +56,7 @@ public:
         const bool isElsewhere = !QHostAddress(itsHost).isNull() && !m_host.hasAddress(itsHost);
         if (m_host.id.isEmpty() && isElsewhere && !here.empty())
             m_cluster.fault(u"id"_s,
-                u"makes this machine the one at %1, but it has the address on line %2"_s.arg(
+                u"is the id of the machine at %1, but this host has the address on line %2"_s.arg(
                     itsHost, lines(here)),
                 u"remove cluster.id: each machine finds its own entry in cluster.machines"_s);
         return own;
@@ -84,7 +84,7 @@ public:
             m_cluster.fault(u"machines"_s,
                 u"this host matches several machines, on lines %1 (%2)"_s.arg(
                     lines(found), m_host.text()),
-                u"give each of them an id, and set CLUSTD_ID to the one you mean"_s);
+                u"give each entry an id, and set CLUSTD_ID to this machine's id"_s);
         else
             refuseUnlisted();
         return std::nullopt;
@@ -140,10 +140,10 @@ private:
             return;
         if (m_listed.empty())
             m_reading.findings.fault({m_reading.lines.value(u"server"_s), key, u"is missing"_s,
-                u"add the address at which the others reach it, e.g. ws://10.0.0.1:3001"_s});
+                u"add this machine's address, such as ws://10.0.0.1:3001"_s});
         else
             m_reading.findings.fault({m_cluster.line(u"machines"_s), u"cluster.machines"_s,
-                u"none of them is this machine (%1)"_s.arg(m_host.text()),
+                u"no entry matches this machine (%1)"_s.arg(m_host.text()),
                 u"add this machine to the list, or set server.remote_address"_s});
         m_config.cluster.isUnlisted = !m_listed.empty();
     }
@@ -165,7 +165,7 @@ std::optional<NodeId> writtenId(const Section &cluster, const Host &host, Readin
     if (isName(host.id))
         return NodeId(host.id.toStdString());
     reading.findings.fault({0, u"CLUSTD_ID"_s, quoted(host.id) + u" is not a valid id"_s,
-        u"use 1 to 64 of A-Z a-z 0-9 . _ -, or unset this environment variable"_s});
+        u"use 1 to 64 characters from A-Z a-z 0-9 . _ -, or unset this variable"_s});
     return std::nullopt;
 }
 
@@ -212,7 +212,7 @@ void nameSelf(const Section &cluster, const Host &host, Config &config, Reading 
         config.cluster.id = NodeId(name.toStdString());
     else if (!isIdFaulty)
         cluster.fault(u"id"_s, u"is missing, and this host has no usable name either"_s,
-            u"give it a unique one with 'hostnamectl set-hostname NAME', or add cluster.id"_s);
+            u"set a unique name with 'hostnamectl set-hostname NAME', or add cluster.id"_s);
     if (!reading.lines.contains(u"server.remote_address"_s)
         && !reading.lines.contains(u"server.bind_port"_s))
         config.server.bindPort = kUsualPort;
@@ -258,8 +258,8 @@ void findSelf(std::vector<Listed> listed, const Section &cluster, const Host &ho
         config.cluster.id = NodeId(name.toStdString());
     else if (isKnown && !isIdFaulty)
         cluster.fault(u"id"_s, u"is missing, and this host has no usable name either"_s,
-            u"give it a unique one with 'hostnamectl set-hostname NAME', or add an id to its entry "
-            u"in cluster.machines"_s);
+            u"set a unique name with 'hostnamectl set-hostname NAME', or add an id to its entry in "
+            u"cluster.machines"_s);
 
     config.cluster.ownEntry = own;
     // A faulty entry keeps its place, so that later checks name the others by their right numbers.

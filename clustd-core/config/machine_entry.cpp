@@ -249,7 +249,7 @@ Result<QByteArray> withEntry(const QByteArray &yaml, const MachineEntry &entry)
     const std::optional<QByteArray> changed
         = isUtf8 ? list.replaceOrRemoveEntry(index, newEntry) : std::nullopt;
     if (!changed || MachineListEditor(*changed).entries != expected)
-        return fail(ErrorCode::Refused, key, u"is written in a way that clustd cannot change"_s,
+        return fail(ErrorCode::Refused, key, u"has a layout that clustd cannot edit"_s,
             u"write each machine on a line of its own that begins with '- ', in UTF-8"_s);
     return newEntry ? *changed : removeFromPreferList(*changed, entry);
 }

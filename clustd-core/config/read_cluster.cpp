@@ -94,26 +94,26 @@ std::optional<QByteArray> readSecretFile(const Section &cluster, Reading &readin
 {
     const QString key = u"secret_file"_s;
     const std::optional<QString> path
-        = cluster.neededPath(key, u"give the file that holds the secret, or write it as secret"_s);
+        = cluster.neededPath(key, u"name the file that holds the secret, or set cluster.secret"_s);
     if (!path)
         return std::nullopt;
     auto read = readTrustedFile(*path, kSecretFileBytesMax + 1);
     if (!read && read.error().isDistrust()) {
         const Error why = toError(read.error(), *path, ErrorCode::Config);
         // A name that leads to no file may be the secret itself, written under the wrong key.
-        const QString name = QFileInfo::exists(*path) ? *path : u"the file it names"_s;
+        const QString name = QFileInfo::exists(*path) ? *path : u"the secret file"_s;
         cluster.fault(key, name + u": "_s + why.what, why.remedy);
         return std::nullopt;
     }
     if (!read) {
         cluster.fault(key,
-            u"the file it names cannot be read: "_s + QString::fromStdString(read.error().what()),
-            u"use a file that holds only the secret and that the daemon's user can read"_s);
+            u"the secret file cannot be read: "_s + QString::fromStdString(read.error().what()),
+            u"use a file that holds only the secret and that clustd can read"_s);
         return std::nullopt;
     }
     QByteArray &bytes = *read;
     if (bytes.size() > kSecretFileBytesMax) {
-        cluster.fault(key, u"the file it names is longer than a secret (4096 bytes)"_s,
+        cluster.fault(key, u"the secret file is larger than 4096 bytes"_s,
             u"use a file that holds only the secret"_s);
         return std::nullopt;
     }
@@ -256,7 +256,7 @@ void readServer(const Section &top, LoadOptions options, Config &config, Reading
         const QHostAddress address(text->toLower() == u"localhost" ? u"127.0.0.1"_s : *text);
         if (address.isNull())
             server.fault(u"bind_address"_s, quoted(*text) + u" is not an IP address"_s,
-                u"use 0.0.0.0 or '::' for every address of this machine, or one of them"_s);
+                u"use one of this machine's addresses, or 0.0.0.0 or '::' for all"_s);
         else
             config.server.bindAddress = address.toString();
     }

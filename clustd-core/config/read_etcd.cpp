@@ -35,7 +35,7 @@ std::optional<QUrl> readEndpoint(const YamlNode &element, const QString &path, R
         }
         // It may hold a password.
         reading.findings.fault({element.line, path, u"is not the address of an etcd server"_s,
-            u"write https://host:2379; user and password have keys of their own"_s});
+            u"write https://host:2379; put credentials in user and password_file"_s});
         return std::nullopt;
     }
     url.setPath({});
@@ -89,17 +89,17 @@ void readEtcd(const Section &cluster, Config &config, Reading &reading)
     if (config.cluster.election != ElectionMode::Etcd) {
         if (cluster.has(name) && !cluster.isInDoubt(u"election"_s))
             cluster.warn(name, u"has no effect without 'election: etcd'"_s,
-                u"add that to cluster, or remove this section"_s);
+                u"set cluster.election: etcd, or remove this section"_s);
         return;
     }
     if (const QString machines = u"machines"_s;
         cluster.has(machines) && !cluster.list(machines).empty())
         cluster.fault(machines,
-            u"is not used with 'election: etcd': machines find each other there"_s,
+            u"is not used with 'election: etcd': machines find each other in etcd"_s,
             u"remove the list"_s);
     if (cluster.has(u"role"_s))
-        cluster.fault(u"role"_s, u"is not used with 'election: etcd': etcd has the only vote"_s,
-            u"remove it; 'priority' says who is preferred"_s);
+        cluster.fault(u"role"_s, u"is not used with 'election: etcd': machines do not vote"_s,
+            u"remove this key; use 'priority' to prefer a machine"_s);
 
     const std::vector<YamlNode> endpoints
         = etcd.has(u"endpoints"_s) ? etcd.list(u"endpoints"_s) : std::vector<YamlNode>();
@@ -121,8 +121,9 @@ void readEtcd(const Section &cluster, Config &config, Reading &reading)
     const auto isOpen = [](const QUrl &url) { return url.scheme() == u"http" && !isLoopback(url); };
     if (std::any_of(servers.endpoints.begin(), servers.endpoints.end(), isOpen))
         etcd.warn(u"endpoints"_s,
-            u"http is neither encrypted nor authentic: whoever is on the way can make any machine master"_s,
-            u"use https, with ca_file if the certificates are your own"_s);
+            u"http is neither encrypted nor authenticated: an attacker on the network can make any "
+            u"machine master"_s,
+            u"use https, with ca_file if you have a private CA"_s);
 
     servers.prefix = u"/clustd"_s;
     if (const auto prefix = etcd.text(u"prefix"_s)) {
@@ -130,8 +131,8 @@ void readEtcd(const Section &cluster, Config &config, Reading &reading)
         while (servers.prefix.endsWith(u'/'))
             servers.prefix.chop(1);
         if (!servers.prefix.startsWith(u'/') || servers.prefix.size() < 2)
-            etcd.fault(u"prefix"_s, quoted(*prefix) + u" is no name below '/'"_s,
-                u"use one of its own, such as /clustd"_s);
+            etcd.fault(u"prefix"_s, quoted(*prefix) + u" is not of the form /NAME"_s,
+                u"use a dedicated prefix, such as /clustd"_s);
     }
     servers.authority = contentsOf(etcd, u"ca_file"_s, Holds::Authorities);
     servers.certificate = contentsOf(etcd, u"cert_file"_s, Holds::Certificate);

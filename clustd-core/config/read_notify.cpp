@@ -19,7 +19,7 @@ void addAddress(const Section &section, const QString &key, const QString &text,
         to += text;
     else
         section.fault(key, quoted(text) + u" is not a mail address"_s,
-            u"write it without a name, such as ops@example.com"_s);
+            u"write only the address, such as ops@example.com"_s);
 }
 
 QStringList readAddresses(const Section &section, const QString &key, Reading &reading)

@@ -31,7 +31,7 @@ void readAccess(const Section &top, Config &config, Reading &reading)
         if (role == u"node") {
             reading.findings.fault({elements[i].line, path,
                 quoted(*text) + u": a machine holds the secret and cannot be revoked by name"_s,
-                u"change the secret on the machines that stay"_s});
+                u"rotate the secret on the remaining machines"_s});
         } else if (!roles.contains(role) || !isHolder) {
             const QString meant = isHolder ? nearestWord(role, roles) : QString();
             reading.findings.fault({elements[i].line, path, quoted(*text) + u" is not role/name"_s,
@@ -66,8 +66,7 @@ void readLegacy(const Section &top)
         top.warn(key, u"is no longer supported"_s, remedy);
     else
         top.fault(key,
-            u"clustd does not speak the original's protocol, because each of its protections can "
-            u"be broken"_s,
+            u"the protocol of the original clustd is not supported, because it is insecure"_s,
             remedy);
 }
 
@@ -83,12 +82,11 @@ void readOperation(const Section &top, Config &config, Reading &reading)
         top.warn(u"watchdog"_s,
             u"this machine has no %1, and without it no service will start here"_s.arg(
                 config.watchdog),
-            u"'modprobe softdog' makes /dev/watchdog where the hardware has none; or use "
-            u"watchdog: none"_s);
+            u"run 'modprobe softdog' to get a software /dev/watchdog, or use watchdog: none"_s);
     readLegacy(top);
 
     const std::optional<QString> stateDir = top.neededPath(
-        u"state_dir"_s, u"the vote must be stored: use a directory that survives a reboot"_s);
+        u"state_dir"_s, u"use a directory that survives a reboot: clustd stores its vote there"_s);
     const QString id = QString::fromStdString(config.cluster.id.value());
     config.stateDir = stateDir.value_or(reading.directory + u"/state-"_s + id);
 

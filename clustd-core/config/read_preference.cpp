@@ -49,7 +49,7 @@ void readPreferredMachines(const Section &cluster, Config &config, Reading &read
         || std::any_of(c.machines.begin(), c.machines.end(),
             [](const Machine &machine) { return machine.priority.has_value(); });
     if (hasPriority)
-        return cluster.fault(key, u"and 'priority' say the same in two ways"_s, u"remove one"_s);
+        return cluster.fault(key, u"cannot be combined with 'priority'"_s, u"remove one"_s);
 
     const QStringList names
         = readNameList(cluster, key, u"the id or address of a machine"_s, reading);
@@ -69,7 +69,7 @@ void readPreferredMachines(const Section &cluster, Config &config, Reading &read
         if (isKnown || !self)
             continue;
         if (areAllNamed)
-            cluster.fault(key, quoted(name) + u" is no machine of this cluster"_s,
+            cluster.fault(key, quoted(name) + u" is not a machine of this cluster"_s,
                 u"use an id or address as in cluster.machines"_s);
         else
             c.preferredUnseen += name;
@@ -94,7 +94,7 @@ void readPreference(const Section &cluster, Config &config, Reading &reading)
             config.cluster.avoid += name;
         else
             cluster.fault(u"avoid"_s, quoted(name) + u" is not the name of an instance"_s,
-                u"write db for the clustd that has db.yml beside this file"_s);
+                u"write db for the instance configured in db.yml"_s);
     }
 }
 

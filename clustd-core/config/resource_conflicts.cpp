@@ -89,7 +89,7 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
         for (const ListeningPort &theirClaim : listeningPortsOf(other)) {
             if (!canBothListen(ourClaim.endpoint, theirClaim.endpoint))
                 claim(ourClaim.configKey,
-                    u"%1 belongs to %2 too"_s.arg(ourClaim.endpoint.port).arg(other.file),
+                    u"%1 is also used by %2"_s.arg(ourClaim.endpoint.port).arg(other.file),
                     ourClaim.configKey == u"server.bind_port"
                         ? u"use another port in cluster.machines, on all machines"_s
                         : u"use another port"_s,
@@ -102,14 +102,14 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
     };
     if (isSamePath(canonicalWatchdogPath(config.watchdog), canonicalWatchdogPath(other.watchdog)))
         claim(u"watchdog"_s,
-            u"%1 belongs to %2, and a device has one owner"_s.arg(config.watchdog, other.file),
-            u"remove it here: guard, fencer and systemd stop the services of this one"_s, false);
+            u"%1 is also used by %2 and cannot be shared"_s.arg(config.watchdog, other.file),
+            u"remove this key; clustd still fences this instance's services without it"_s, false);
     if (isSamePath(config.stateDir, other.stateDir))
-        claim(u"state_dir"_s, u"%1 belongs to %2"_s.arg(config.stateDir, other.file),
-            u"give each clustd its own"_s, false);
+        claim(u"state_dir"_s, u"%1 is also used by %2"_s.arg(config.stateDir, other.file),
+            u"use one path per instance"_s, false);
     if (isSamePath(config.log.journal, other.log.journal))
-        claim(u"log.journal"_s, u"%1 belongs to %2"_s.arg(config.log.journal, other.file),
-            u"give each clustd its own"_s, false);
+        claim(u"log.journal"_s, u"%1 is also used by %2"_s.arg(config.log.journal, other.file),
+            u"use one path per instance"_s, false);
     if (areInSameCluster(config, other))
         return claimed;
 
@@ -124,7 +124,7 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
                });
         if (isMachineAddress)
             claim(ourClaim.configKey,
-                u"%1 is the own address of a machine in %2"_s.arg(
+                u"%1 is the fixed address of a machine in %2"_s.arg(
                     ourClaim.resource.name, other.file),
                 u"list only addresses that move with the service"_s, true);
         const auto theirClaim
@@ -139,9 +139,9 @@ QList<ResourceConflict> findResourceConflicts(const Loaded &loaded, const Config
                     .first->second
                 == ourClaim.resource.kind)
             claim(ourClaim.configKey,
-                u"%1 belongs to %2 (%3) too, and two clustds undo each other's work"_s.arg(
+                u"%1 is also used by %2 (%3), so the two instances would conflict"_s.arg(
                     describeResource(ourClaim.resource), other.file, theirClaim->configKey),
-                u"remove it from one of the two; delete a file that is no longer used"_s,
+                u"remove it from one of the files, or delete the file that is unused"_s,
                 ourClaim.resource.kind != ExclusiveResource::Kind::Port
                     && (ourClaim.driver->runOn != RunOn::All
                         || theirClaim->driver->runOn != RunOn::All));

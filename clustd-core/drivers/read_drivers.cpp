@@ -59,8 +59,8 @@ std::optional<RestartLimit> readRestarts(const Section &section)
         limit.within = *span;
         return limit;
     }
-    section.fault(key, quoted(*text) + u" is not a number of restarts per time"_s,
-        u"write it as '3 in 60s'; 0: the role moves after the first failure"_s);
+    section.fault(key, quoted(*text) + u" is not a valid restart limit"_s,
+        u"write '3 in 60s', or 0 to fail over after the first failure"_s);
     return std::nullopt;
 }
 
@@ -236,9 +236,9 @@ bool checkAddressCount(const std::vector<DriverConfig> &drivers, const yaml::Key
     }
     if (count > kFloatingAddressesMax)
         report.fault(u"drivers"_s,
-            u"have %1 virtual IPs together, and the limit is %2"_s.arg(count).arg(
+            u"have %1 virtual IPs in total, and the limit is %2"_s.arg(count).arg(
                 kFloatingAddressesMax),
-            u"move the others to another instance of clustd"_s);
+            u"move some addresses to another instance of clustd"_s);
     return count <= kFloatingAddressesMax;
 }
 
@@ -253,7 +253,7 @@ void checkAddresses(
         };
         if (std::any_of(hosts.begin(), hosts.end(), isOwnOf))
             report.fault(one.key,
-                u"contains %1, the own address of a machine in cluster.machines"_s.arg(one.name),
+                u"contains %1, the fixed address of a machine in cluster.machines"_s.arg(one.name),
                 u"list only addresses that move with the service"_s);
     }
 }
@@ -276,8 +276,8 @@ void checkFenceTime(
         return;
     const auto failover = std::chrono::ceil<std::chrono::seconds>(needed * kFailoverPerStop);
     report.warn(u"drivers"_s,
-        u"a machine that is cut off has %1 to stop %2, which takes about %3: meanwhile another "
-        u"machine may run them too, or last_resort resets this one"_s.arg(
+        u"a partitioned master has %1 to stop %2, but needs about %3: this risks split brain, or a "
+        u"reset by last_resort"_s.arg(
             durationText(fence / 2), names.join(u", "_s), durationText(needed)),
         u"set cluster.failover_within to %1 or more on every machine"_s.arg(
             durationText(failover)));
@@ -346,8 +346,8 @@ std::vector<DriverConfig> readDrivers(const Section &top, DriverTypes types, Rea
                 u"uses DRBD, and clustd does not know which DRBD copy is up to date: if "
                 u"replication breaks and the master then fails, it promotes a stale copy, and "
                 u"the writes in between are lost"_s,
-                u"enable DRBD's own quorum, so that DRBD refuses that; see 'DRBD and shared "
-                u"disks' in /usr/share/doc/clustd/drivers/ocf.md"_s});
+                u"enable DRBD's own quorum, which prevents this; see 'DRBD and shared disks' in "
+                u"/usr/share/doc/clustd/drivers/ocf.md"_s});
         firstLines.insert(driver->name, elements[i].line);
         drivers.push_back(*driver);
     }

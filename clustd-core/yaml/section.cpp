@@ -31,7 +31,7 @@ Section::Section(const YamlNode *node, QString path, Reading &reading)
     }
     if (node->kind != YamlNode::Kind::Map) {
         m_reading.findings.fault({m_line, m_path, u"is %1"_s.arg(kindText(node->kind)),
-            u"write keys with values below it"_s});
+            u"write indented 'key: value' lines below this key"_s});
         m_node = nullptr;
         return;
     }
@@ -87,10 +87,10 @@ void Section::refuseUnknown(const QStringList &known) const
         QString remedy = u"known keys: "_s + known.join(u", "_s);
         QString meant;
         if (isElsewhere && !home->isEmpty() && !m_path.startsWith(*home)) {
-            remedy = u"it belongs under '%1:'"_s.arg(*home);
+            remedy = u"this key belongs under '%1:'"_s.arg(*home);
             meant = *home + u'.' + child.key;
         } else if (isElsewhere && home->isEmpty() && !m_path.isEmpty()) {
-            remedy = u"it belongs at the top level, without indentation"_s;
+            remedy = u"this key belongs at the top level, without indentation"_s;
             meant = child.key;
         } else if (!nearest.isEmpty()) {
             remedy = u"did you mean '%1'?"_s.arg(nearest);
@@ -173,7 +173,7 @@ const YamlNode *Section::scalar(const QString &key) const
         return nullptr;
     if (node->kind == YamlNode::Kind::Null
         || (node->kind == YamlNode::Kind::Scalar && node->text.isEmpty())) {
-        fault(key, u"has no value"_s, u"give it one or remove the key"_s);
+        fault(key, u"has no value"_s, u"add a value or remove the key"_s);
         return nullptr;
     }
     if (node->kind != YamlNode::Kind::Scalar) {
@@ -197,7 +197,7 @@ std::optional<QString> Section::name(const QString &key) const
     fault(key,
         word->size() > 64 ? quoted(*word) + u" is longer than 64 characters"_s
                           : quoted(*word) + u" has characters other than A-Z a-z 0-9 . _ -"_s,
-        u"use 1 to 64 of A-Z a-z 0-9 . _ -"_s);
+        u"use 1 to 64 characters from A-Z a-z 0-9 . _ -"_s);
     return std::nullopt;
 }
 
@@ -284,7 +284,7 @@ std::vector<YamlNode> Section::list(const QString &key) const
         return {};
     if (node->kind != YamlNode::Kind::List) {
         fault(key, u"is %1"_s.arg(kindText(node->kind)),
-            u"write a list: '- ' before each, or [a, b]"_s);
+            u"write a list: [a, b], or one '- item' per line"_s);
         return {};
     }
     return node->children;

@@ -49,15 +49,15 @@ const std::vector<SyntaxErrorKind> &syntaxErrorKinds()
         {{TAB_IN_INDENTATION}, u"the line is indented with a tab"_s, u"indent it with spaces"_s},
         {{END_OF_SEQ_FLOW, END_OF_MAP_FLOW}, u"a '[' or '{' is not closed"_s,
             u"close it, or put a value that begins with it in single quotes"_s},
-        {{FLOW_END}, u"a ']' or '}' closes nothing"_s,
+        {{FLOW_END}, u"a ']' or '}' has no opening bracket"_s,
             u"remove it, or put a value that begins with it in single quotes"_s},
         {{BLOCK_ENTRY}, u"a list cannot begin here"_s,
             u"begin it on a line of its own, or put a value that begins with '- ' in single quotes"_s},
-        {{CHAR_IN_BLOCK, ZERO_INDENT_IN_BLOCK}, u"there is text behind a '|' or '>'"_s,
+        {{CHAR_IN_BLOCK, ZERO_INDENT_IN_BLOCK}, u"there is text after a '|' or '>'"_s,
             u"write it on the lines below, or put the whole value in single quotes"_s},
-        {{MAP_KEY, MAP_VALUE}, u"a key cannot stand here"_s,
+        {{MAP_KEY, MAP_VALUE}, u"a key is not allowed here"_s,
             kGenericSyntaxRemedy + u"; put a value that contains ': ' in single quotes"_s},
-        {{END_OF_MAP, END_OF_SEQ}, u"it does not fit the lines above"_s, kGenericSyntaxRemedy}};
+        {{END_OF_MAP, END_OF_SEQ}, u"unexpected indentation or text"_s, kGenericSyntaxRemedy}};
     return kinds;
 }
 
@@ -65,7 +65,7 @@ const std::vector<SyntaxErrorKind> &syntaxErrorKinds()
 
 YamlFault syntaxFault(int line, std::string_view parserMessage)
 {
-    const QString what = u"this is not YAML"_s;
+    const QString what = u"invalid YAML"_s;
     const std::vector<SyntaxErrorKind> &kinds = syntaxErrorKinds();
     const auto kind
         = std::find_if(kinds.begin(), kinds.end(), [parserMessage](const SyntaxErrorKind &one) {

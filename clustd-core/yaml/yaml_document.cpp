@@ -212,10 +212,10 @@ YamlDocument parseYaml(const QByteArray &bytes)
         if (starts.size() > 1) {
             const bool isStuck = starts[0].pos == starts[1].pos;
             document.faults.push_back({lineOf(starts[1]),
-                isStuck ? u"this is not YAML: a ',' or a bracket outside of any list"_s
+                isStuck ? u"invalid YAML: a ',' or a bracket outside of any list"_s
                         : u"a second YAML document begins"_s,
                 isStuck ? u"remove it, or quote the text that begins with it"_s
-                        : u"keep one; remove the '---' before it"_s});
+                        : u"remove the '---' that starts the second document"_s});
         } else if (!starts.empty()) {
             document.root = Converter(document).convert(YAML::Load(text), 0);
         }
@@ -228,7 +228,7 @@ YamlDocument parseYaml(const QByteArray &bytes)
                 : syntaxFault(line, exception.msg));
     } catch (const std::exception &) { // Its text may quote the file, too.
         document.faults.push_back(
-            {0, u"the YAML reader gave up"_s, u"check that the file is a clustd configuration"_s});
+            {0, u"the YAML parser failed"_s, u"check that the file is a clustd configuration"_s});
     }
     return document;
 }

@@ -324,7 +324,7 @@ def is_started_where_it_must_not(_):
     good(other, "cd /srv/web && docker-compose up -d")
     until("it is stopped again", lambda: running(other) == [])
     check("the master has noticed", len(running(master)) == 2)
-    until("it says so", lambda: "started here by somebody else" in other.read("exchange/log"))
+    until("it says so", lambda: "started outside clustd" in other.read("exchange/log"))
 
 
 def is_known_by_its_name(_):

@@ -140,11 +140,11 @@ def gives_way(_):
 def what_has_one_owner_stays_with_it(first):
     """The floating address of db: not for a new instance, not by a reload, not by a restart."""
     made = run(first, f"clustd -i new init --machine {NET}.2 --machine {NET}.3 --vip {NET}.100/24")
-    check(f"init: {made.returncode} {made.stderr}", made.returncode == 3 and f"{NET}.100 belongs to /etc/clustd/db.yml" in made.stderr)
+    check(f"init: {made.returncode} {made.stderr}", made.returncode == 3 and f"{NET}.100 is also used by /etc/clustd/db.yml" in made.stderr)
     good(first, f"sed -i 's/{NET}.101/{NET}.100/' /etc/clustd/web.yml")
     for line in ("clustd -i web reload", "systemctl restart clustd@web"):
         check(line, run(first, line).returncode != 0)
-    check("no reason in the log", "web.yml:" in first.read("exchange/log") and "belongs to /etc/clustd/db.yml" in first.read("exchange/log"))
+    check("no reason in the log", "web.yml:" in first.read("exchange/log") and "is also used by /etc/clustd/db.yml" in first.read("exchange/log"))
     check("db has noticed", status("db")["master"] == "cm-1")
     good(first, f"sed -i 's/{NET}.100/{NET}.101/' /etc/clustd/web.yml; systemctl restart clustd@web")
 
@@ -155,7 +155,7 @@ def one_conflict_excuses_no_other(first):
     good(first, f"cd /etc/clustd; cp db.yml web.yml /root; sed -i 's/{NET}.100/{NET}.101/' db.yml; echo '{more}' >>db.yml")
     good(first, f"clustd -i web reload --dry-run && echo '{more}' >>/etc/clustd/web.yml")
     refused = run(first, "clustd -i web reload --dry-run")
-    check(f"the second conflict is accepted: {refused.stderr}", refused.returncode != 0 and f"{NET}.110 belongs to" in refused.stderr)
+    check(f"the second conflict is accepted: {refused.stderr}", refused.returncode != 0 and f"{NET}.110 is also used by" in refused.stderr)
     good(first, "cp db.yml web.yml /etc/clustd")
 
 
@@ -163,7 +163,7 @@ def one_has_the_watchdog(first):
     """`check` names the one that has it."""
     good(first, "echo 'watchdog: /dev/watchdog' >>/etc/clustd/db.yml; echo 'watchdog: /dev/watchdog' >>/etc/clustd/web.yml")
     said = run(first, "clustd -i web check").stderr
-    check(f"not a word of db: {said}", "/dev/watchdog belongs to /etc/clustd/db.yml" in said)
+    check(f"not a word of db: {said}", "/dev/watchdog is also used by /etc/clustd/db.yml" in said)
 
 
 STORY = [set_up, each_is_on_its_machine, one_is_killed_alone, one_that_does_not_stop_is_fenced_alone, avoids_the_other, comes_back, gives_way,

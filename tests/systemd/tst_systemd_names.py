@@ -103,7 +103,7 @@ def becomes_a_cluster(first):
         box.systemctl("start", "--no-block", "clustd.service")
     until("a master that serves", master)
     doctor = run(first, "clustd doctor --config /programs/clustd.yml").stdout
-    check(f"doctor does not ask for a reset: {doctor}", "share.service goes on without a process" in doctor)
+    check(f"doctor does not ask for a reset: {doctor}", "share.service has no process to kill" in doctor)
 
 
 def is_killed(_):

@@ -117,7 +117,7 @@ Result<void> AppDriver::listen()
     // knock, and refusal() goes by who the kernel says it is.
     const mode_t mode = config().own.as<AppSettings>().account ? 0666 : 0600;
     if (::fchmodat(folder->descriptor(), name.constData(), mode, 0) != 0) {
-        const QString why = errnoText(u"cannot give its user access"_s, errno);
+        const QString why = errnoText(u"cannot set the socket's permissions"_s, errno);
         m_server->close();
         return fail(ErrorCode::System, u"cannot listen on "_s + path.filePath(), why);
     }
@@ -131,7 +131,7 @@ QString AppDriver::refusal(uid_t uid) const
 {
     const auto &account = config().own.as<AppSettings>().account;
     if (uid != 0 && uid != ::geteuid() && (!account || uid != account->uid))
-        return u"this driver does not accept user %1: set it as `user`"_s.arg(uid);
+        return u"this driver does not accept user %1: set the key `user`"_s.arg(uid);
     if (m_socket)
         return u"another program is connected: pid %1"_s.arg(m_program->pid);
     return {};
@@ -145,7 +145,7 @@ void AppDriver::onConnection()
         const bool isKnown
             = ::getsockopt(int(socket->socketDescriptor()), SOL_SOCKET, SO_PEERCRED, &peer, &size)
             == 0;
-        const QString why = isKnown ? refusal(peer.uid) : u"its user is unknown"_s;
+        const QString why = isKnown ? refusal(peer.uid) : u"unknown user"_s;
         connect(socket, &QLocalSocket::disconnected, socket, &QObject::deleteLater);
         if (!why.isEmpty()) {
             // Said once: whoever goes on knocking must not fill the log.
@@ -176,7 +176,8 @@ void AppDriver::onLines()
     while (m_socket && m_socket->canReadLine())
         answer(m_socket->readLine(kLineMax));
     if (m_socket && m_socket->bytesAvailable() > kLineMax) {
-        qCWarning(lcDrivers).noquote() << config().name + u": a line without end -> disconnected"_s;
+        qCWarning(lcDrivers).noquote()
+            << config().name + u": overlong line received -> disconnected"_s;
         m_socket->abort();
     }
 }

@@ -14,14 +14,14 @@ public:
     [[nodiscard]] QString name() const override { return u"app"_s; }
     [[nodiscard]] QString summary() const override
     {
-        return u"your own program, notified whether it is master"_s;
+        return u"your own program, which clustd tells when to be active"_s;
     }
     [[nodiscard]] QList<KeyText> keys() const override
     {
         return {{u"socket"_s, u"path"_s, u"app/NAME.sock in clustd's runtime directory"_s,
                     u"the Unix socket that the program connects to"_s},
-            {u"user"_s, u"name or number"_s, u"the daemon's user"_s,
-                u"the user that may connect, in addition to root"_s}};
+            {u"user"_s, u"name or number"_s, u"none"_s,
+                u"the user that may connect, besides root and the user that started clustd"_s}};
     }
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &) const override
     {
@@ -30,7 +30,7 @@ public:
                          .value_or(QString());
         if (own.socket.toLocal8Bit().size() > kSocketPathMax)
             section.fault(u"socket"_s,
-                u"is longer than the %1 bytes that a socket's path may have"_s.arg(kSocketPathMax),
+                u"exceeds the limit of %1 bytes for a socket path"_s.arg(kSocketPathMax),
                 u"use a shorter one, such as /run/clustd/app/NAME.sock"_s);
         own.account = readAccount(section);
         return Settings(own);
@@ -44,7 +44,7 @@ public:
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         const QString socket = driver.own.as<AppSettings>().socket;
-        return u"a program at "_s + (socket.isEmpty() ? u"its socket"_s : socket);
+        return u"a program at "_s + (socket.isEmpty() ? u"the default socket"_s : socket);
     }
     [[nodiscard]] std::unique_ptr<Driver> make(
         const DriverConfig &driver, const ProcessScope &scope) const override

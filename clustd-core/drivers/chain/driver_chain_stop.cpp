@@ -109,7 +109,7 @@ void DriverChain::fence(Term token, const QString &reason, Duration within)
     }
     m_killTimer.start(timerSpan(within / 4));
     qCWarning(lcDrivers).noquote()
-        << u"%1 -> stop all by force within %2"_s.arg(reason, spanText(within / 4));
+        << u"%1 -> force-stop all drivers within %2"_s.arg(reason, spanText(within / 4));
     interrupt();
 }
 
@@ -125,7 +125,7 @@ void DriverChain::cleanUp()
         m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
         return;
     }
-    beginDescent(u"nothing must run here"_s, {}, DescentKind::CleanUp);
+    beginDescent(u"leftover services must stop"_s, {}, DescentKind::CleanUp);
 }
 
 void DriverChain::shutdown()
@@ -138,7 +138,7 @@ void DriverChain::shutdown()
     endRestart();
     if (isAnyActive()) {
         if (!m_descent)
-            beginDescent(u"clustd ends"_s);
+            beginDescent(u"clustd is shutting down"_s);
         return;
     }
     // No driver is active, so the chain can emit shutDown() at once. First cancel any stop in
@@ -273,7 +273,7 @@ bool DriverChain::killStrays()
     if (m_descent->straysKilledAt == Instant{}) {
         m_descent->straysKilledAt = now;
         qCWarning(lcDrivers).noquote()
-            << u"left behind by a driver that has stopped: %1 -> SIGKILL"_s.arg(toText(strays));
+            << u"a stopped driver left processes behind: %1 -> SIGKILL"_s.arg(toText(strays));
     }
     if (now - m_descent->straysKilledAt >= kKillWithin) {
         m_descent->failures += toText(strays) + u" survived SIGKILL"_s;
@@ -351,8 +351,7 @@ void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcom
         else if (driver.errorDuringCurrentStop().isEmpty())
             begin(driver, Action::Stop);
         else
-            settle(
-                driver, u"is running although it must not; "_s + driver.errorDuringCurrentStop());
+            settle(driver, u"is still running; "_s + driver.errorDuringCurrentStop());
         return;
     case Action::KillLeftovers:
         if (outcome.isOk && !driver.errorDuringCurrentStop().isEmpty())
@@ -398,7 +397,7 @@ void DriverChain::finishDescent()
     }
     const QString why = ended.failures.join(u"; "_s);
     if (!isDown)
-        qCCritical(lcDrivers).noquote() << u"not everything has stopped: "_s + why;
+        qCCritical(lcDrivers).noquote() << u"some drivers did not stop: "_s + why;
     for (const Term token : ended.tokens) {
         if (isDown)
             Q_EMIT stopped(token);
@@ -420,7 +419,7 @@ void DriverChain::finishDescent()
             m_isHalted = m_isHalted || driver->isVital();
         }
         for (const ManagedDriver *driver : stuck)
-            Q_EMIT startFailed(token, driver->name(), u"it cannot be stopped: "_s + why);
+            Q_EMIT startFailed(token, driver->name(), u"the driver cannot be stopped: "_s + why);
     }
     if (std::exchange(m_wantsClean, false))
         cleanUp();

@@ -21,14 +21,13 @@ QString toText(DriverChange::Kind kind)
 {
     switch (kind) {
     case DriverChange::Kind::Added:
-        return u"is new: it will be started where it has to run"_s;
+        return u"is new: it will be started"_s;
     case DriverChange::Kind::Removed:
         return u"was removed: it will be stopped"_s;
     case DriverChange::Kind::Restarted:
         return u"has changed: it will be restarted where it is running"_s;
     case DriverChange::Kind::Moved:
-        return u"will run on other machines than before: it is stopped, then started where it is "
-               u"to run"_s;
+        return u"has a new run_on: it will be stopped, then started on the matching machines"_s;
     case DriverChange::Kind::Adjusted:
         return u"is updated without a restart"_s;
     }

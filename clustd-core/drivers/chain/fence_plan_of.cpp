@@ -18,13 +18,11 @@ Result<guard::FencePlan> fencePlanOf(const std::vector<DriverConfig> &drivers,
                                  : driver->type->addFence(plan, *driver, scope, activation)))
             continue;
         return fail(ErrorCode::Config, u"drivers"_s,
-            u"the fence plan is too large: the guard holds at most %1 steps and %2 bytes of "
-            u"commands "
-            u"and environment, and driver %3 does not fit"_s.arg(guard::FencePlan::kMaxSteps)
+            u"the fence plan is too large: driver %3 exceeds the total limit of %1 steps and %2 "
+            u"bytes of stop commands and environment"_s.arg(guard::FencePlan::kMaxSteps)
                 .arg(guard::FencePlan::kMaxTextBytes)
                 .arg(driver->name),
-            u"use fewer drivers or addresses; put long commands into scripts, and their variables "
-            u"too"_s);
+            u"use fewer drivers or addresses, or move long commands and variables into scripts"_s);
     }
     return plan;
 }

@@ -39,8 +39,8 @@ void killLeftoverProcesses(const ProcessScope &scope, const QString &driver)
             return;
         if (round == 0)
             qCWarning(lcDrivers).noquote()
-                << u"%1: left by a previous run, under names that the configuration does not have "
-                   u"any more: %2 -> SIGKILL"_s.arg(driver, toText(leftovers));
+                << u"%1: processes left by a previous run with a different configuration: %2 -> "
+                   u"SIGKILL"_s.arg(driver, toText(leftovers));
         DriverProcesses::signal(leftovers, SIGKILL);
     }
 }

@@ -109,7 +109,8 @@ void HealthCheck::onChecked(const Outcome &outcome)
     ++m_failures;
     const int forgiven = wasDecisive ? 0 : m_driver.config().retries;
     if (m_failures <= forgiven) {
-        Q_EMIT faltered(u"%1 (%2 of %3 tolerated)"_s.arg(outcome.why).arg(m_failures).arg(forgiven),
+        Q_EMIT faltered(
+            u"%1 (failure %2; %3 tolerated)"_s.arg(outcome.why).arg(m_failures).arg(forgiven),
             outcome.output);
     } else if (!std::exchange(m_isUnhealthy, true)) {
         Q_EMIT turnedUnhealthy(m_failures > 1

@@ -157,7 +157,7 @@ void MachineDrivers::onOthersNotStopped(const QString &why)
     const auto stuck = std::find_if(others.begin(), others.end(),
         [](const ManagedDriver *driver) { return driver->phase() == Phase::Failed; });
     m_inTheWay = (stuck == others.end() ? others.front() : *stuck)->name();
-    sayFailure(m_inTheWay, u"it must not run on the master: "_s + why, false);
+    sayFailure(m_inTheWay, u"the driver must not run on the master: "_s + why, false);
 }
 
 /// No role waits for it any more, so it is no failure either.
@@ -281,7 +281,7 @@ void MachineDrivers::startOutsideRole(RunOn place)
     m_outside.node = m_list.scope().node;
     m_outside.cluster = m_list.scope().cluster;
     m_outside.reason
-        = place == RunOn::All ? u"clustd runs here"_s : u"this machine is not master"_s;
+        = place == RunOn::All ? u"clustd is running"_s : u"this machine is not master"_s;
     if (place == RunOn::All && !chain(place).isWorking())
         m_outsideSince = m_clock.now();
     chain(place).activate(m_outside);

@@ -37,7 +37,7 @@ void MachineDrivers::reportSuspendable()
     if (isUnexpected
         && std::exchange(m_loggedObstacle, cgroups.error().what) != cgroups.error().what)
         qCInfo(lcDrivers).noquote()
-            << m_loggedObstacle + u" -> it is killed if the lease runs out"_s;
+            << m_loggedObstacle + u" -> the service is killed if the lease expires"_s;
 }
 
 void MachineDrivers::suspend(Suspension &suspension, Term token, const election::Timing &timing,

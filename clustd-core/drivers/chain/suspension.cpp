@@ -189,7 +189,7 @@ Result<Suspension::End> Suspension::freezeAndWait(const Service &service)
     for (int polls = 1;; ++polls) {
         const std::optional<End> end = waitForEndRequest(kThawDetectionInterval);
         if (!std::ranges::all_of(*cgroups, isFreezerSet))
-            return fail(ErrorCode::System, {}, u"another program has thawed or stopped it"_s);
+            return fail(ErrorCode::System, {}, u"another program thawed or stopped the service"_s);
         if (end)
             return *end;
         if (clusterNow() - begin >= service.limit)

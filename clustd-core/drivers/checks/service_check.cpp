@@ -43,7 +43,7 @@ ServiceCheck readServiceCheck(const yaml::Section &driver, yaml::Reading &readin
     const bool hasPath = !address.path().isEmpty() || address.hasQuery();
     if (!address.isValid() || address.host().isEmpty() || address.port(1) == 0
         || !address.userInfo().isEmpty() || (isTcp && (address.port() < 0 || hasPath))) {
-        driver.fault(key, quoted(node->text) + u" is not an address that can be asked"_s,
+        driver.fault(key, quoted(node->text) + u" is not a valid health check URL"_s,
             isTcp ? u"write it as tcp://127.0.0.1:5432"_s
                   : u"write it as http://127.0.0.1:8080/path, without a password"_s);
         return {};

@@ -122,8 +122,8 @@ void ContainerDriver::onActionTimeout()
 {
     if (m_step != Step::Stopping) {
         const QString what = m_step == Step::AwaitingHealthCheck ? m_startupCheckFailure
-            : m_step == Step::AwaitingGuard ? u"the guard does not take the plan for stopping it"_s
-                                            : u"Docker is still at work"_s;
+            : m_step == Step::AwaitingGuard ? u"the guard has not confirmed the fence plan"_s
+                                            : u"Docker has not finished"_s;
         finishStartOrStop(Outcome::failed(
             u"start took longer than %1: %2"_s.arg(spanText(config().timeouts.start), what),
             m_startupCheckOutput));
@@ -138,7 +138,7 @@ void ContainerDriver::onActionTimeout()
         return;
     }
     finishStartOrStop(Outcome::failed(m_processes.isAnyAlive()
-            ? u"processes of its containers survived SIGKILL"_s
+            ? u"processes of the containers survived SIGKILL"_s
             : u"Docker does not respond, and may still start a container"_s));
 }
 
@@ -235,11 +235,11 @@ void ContainerDriver::prepareStart()
         const Containers services = withoutOneOffContainers(m_containers);
         if (services.isEmpty() || (!isProject && services.first().isAutoRemoved)) {
             finishStartOrStop(Outcome::failed(isProject
-                    ? u"start: the project in %1 has no service; remedy: if they belong to "
-                      u"profiles, name those in its .env: COMPOSE_PROFILES=..."_s.arg(
+                    ? u"start: the project in %1 has no service; remedy: if the services use "
+                      u"profiles, list those in .env: COMPOSE_PROFILES=..."_s.arg(
                           containerSettings().projectDirectory)
-                    : u"start: there is no container %1 that can be started again; remedy: "
-                      u"'docker create --name %1 ...'"_s.arg(containerSettings().containerName)));
+                    : u"start: there is no container %1 that can be restarted; remedy: 'docker "
+                      u"create --name %1 ...'"_s.arg(containerSettings().containerName)));
             return;
         }
         disableRestartPolicies(m_containers, [this] {
@@ -269,7 +269,7 @@ void ContainerDriver::createMissingContainers()
                       m_pendingCallbacks.whileOn([this] { prepareStart(); }));
               else
                   finishStartOrStop(Outcome::failed(
-                      u"start: Compose refuses %1"_s.arg(containerSettings().projectDirectory),
+                      u"start: Compose failed in %1"_s.arg(containerSettings().projectDirectory),
                       created.error().text()));
           });
     if (containerSettings().isComposeProject())
@@ -298,13 +298,13 @@ void ContainerDriver::disableRestartPolicies(
     m_docker.disableRestartPolicy(
         affected, m_pendingCallbacks.whileOn([this, affected, then](const Result<void> &disabled) {
             if (disabled)
-                Q_EMIT output(u"restart policy of %1 taken off -> clustd restarts them"_s.arg(
-                    joinContainerNames(affected)));
+                Q_EMIT output(
+                    u"Docker's restart policy for %1 disabled -> clustd handles restarts"_s.arg(
+                        joinContainerNames(affected)));
             else if (m_step == Step::Preparing)
-                return finishStartOrStop(
-                    Outcome::failed(u"the restart policy of %1 cannot be taken off"_s.arg(
-                                        joinContainerNames(affected)),
-                        disabled.error().text()));
+                return finishStartOrStop(Outcome::failed(
+                    u"cannot disable the restart policy of %1"_s.arg(joinContainerNames(affected)),
+                    disabled.error().text()));
             then();
         }));
 }
@@ -326,7 +326,7 @@ void ContainerDriver::startContainers()
             m_pendingCallbacks.whileOn([this](const Result<bool> &changed) {
                 if (!changed)
                     return finishStartOrStop(Outcome::failed(
-                        u"start: Compose refuses %1"_s.arg(containerSettings().projectDirectory),
+                        u"start: Compose failed in %1"_s.arg(containerSettings().projectDirectory),
                         changed.error().text()));
                 if (!*changed)
                     return startContainers();
@@ -397,8 +397,8 @@ void ContainerDriver::onContainersStarted(const Result<void> &started, const Con
         // missing, and try once more.
         createMissingContainers();
     } else {
-        finishStartOrStop(
-            Outcome::failed(u"start: Docker cannot start it"_s, started.error().text()));
+        finishStartOrStop(Outcome::failed(
+            u"start: Docker cannot start the containers"_s, started.error().text()));
     }
 }
 

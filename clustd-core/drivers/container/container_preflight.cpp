@@ -97,8 +97,8 @@ public:
             checkHostRequirements();
         if (std::none_of(m_findings.cbegin(), m_findings.cend(),
                 [](const Finding &one) { return one.health == Health::Fault; }))
-            m_findings.prepend(
-                {u"driver"_s, Health::Ok, m_driverName + u": Docker can start it"_s, {}});
+            m_findings.prepend({u"driver"_s, Health::Ok,
+                m_driverName + u": Docker can start the containers"_s, {}});
         return m_findings;
     }
 
@@ -129,8 +129,8 @@ private:
     bool recordComposeFailure(
         const QString &what, const QString &command, const Error &error, Instant since)
     {
-        Finding &refused
-            = addFault(what, u"see what '%1' says there"_s.arg(composeCommandLine(command)));
+        Finding &refused = addFault(
+            what, u"run '%1' in that directory for details"_s.arg(composeCommandLine(command)));
         refused.programOutput = error.text();
         refused.isMissingFile = true;
         refused.isSilence = clusterNow() - since >= kComposeCommandTimeout;
@@ -140,8 +140,7 @@ private:
     bool checkDockerEngine()
     {
         if (!isProgramInstalled(u"docker"_s)) {
-            addFault(u"Docker is not installed"_s,
-                u"install it, such as with apt-get install docker.io"_s);
+            addFault(u"Docker is not installed"_s, u"run 'apt-get install docker.io'"_s);
             return false;
         }
         const Result<QStringList> versionOutput = runAndWait(
@@ -160,8 +159,8 @@ private:
             addFault(u"'docker' is Podman here"_s,
                 u"use 'type: systemd' with a Quadlet unit, see /usr/share/doc/clustd/drivers/container.md"_s);
         else if (text.contains(u"name=rootless"_s))
-            addFault(u"Docker runs as an ordinary user here"_s,
-                u"clustd needs the system's (docker.service)"_s);
+            addFault(
+                u"Docker runs in rootless mode here"_s, u"use the system-wide docker.service"_s);
         return m_findings.isEmpty();
     }
 
@@ -170,9 +169,9 @@ private:
         const QFileInfo directoryInfo(m_settings.projectDirectory);
         if (!hasComposePlugin() && !isProgramInstalled(u"docker-compose"_s))
             addFault(u"Compose is not installed for the user of clustd"_s,
-                u"install it, such as with apt-get install docker-compose"_s);
+                u"run 'apt-get install docker-compose'"_s);
         else if (!directoryInfo.isDir() || !directoryInfo.isReadable())
-            addFault(u"clustd cannot read the folder %1"_s.arg(m_settings.projectDirectory),
+            addFault(u"clustd cannot read the directory %1"_s.arg(m_settings.projectDirectory),
                 u"copy it to this machine; if it is there, add container.conf to clustd's unit "
                 u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)
                 .isMissingFile
@@ -198,9 +197,9 @@ private:
     bool checkStandaloneContainer()
     {
         if (m_containers.isEmpty() || m_containers.constFirst().isAutoRemoved)
-            addFault(u"there is no container %1 that can be started again"_s.arg(
-                         m_settings.containerName),
-                u"make it with 'docker create --name %1 ...', without --rm"_s.arg(
+            addFault(
+                u"there is no container %1 that can be restarted"_s.arg(m_settings.containerName),
+                u"create it with 'docker create --name %1 ...', without --rm"_s.arg(
                     m_settings.containerName));
         return m_findings.isEmpty();
     }
@@ -211,7 +210,7 @@ private:
         const Result<QStringList> config
             = runAndWait(m_docker.projectComposeCommand({u"config"_s}), kComposeCommandTimeout);
         if (!config)
-            return recordComposeFailure(u"Compose refuses %1"_s.arg(m_settings.projectDirectory),
+            return recordComposeFailure(u"Compose failed in %1"_s.arg(m_settings.projectDirectory),
                 u"config"_s, config.error(), since);
         m_project = ComposeProject::parse(*config);
         // Compose 1 also prints the services of inactive profiles, and does not mark them. With
@@ -251,14 +250,14 @@ private:
             return false;
         if (!created)
             return recordComposeFailure(
-                u"Compose cannot make the containers of %1"_s.arg(m_settings.projectDirectory),
+                u"Compose cannot create the containers of %1"_s.arg(m_settings.projectDirectory),
                 u"up --no-start"_s, created.error(), since);
         if (mayCreate && !loadContainerList())
             return false;
         if (m_containers.isEmpty() && services.isEmpty()
             && (mayCreate || !m_wereProfileServicesOmitted))
             addFault(u"the project in %1 has no service"_s.arg(m_settings.projectDirectory),
-                u"if they belong to profiles, name those in its .env: COMPOSE_PROFILES=..."_s);
+                u"if the services use profiles, list those in .env: COMPOSE_PROFILES=..."_s);
         return m_findings.isEmpty();
     }
 
@@ -307,7 +306,7 @@ private:
 
     [[nodiscard]] QString missingImageRemedy() const
     {
-        return u"run '%1' in %2, or bring it with 'docker save'"_s.arg(
+        return u"run '%1' in %2, or copy the image with 'docker save'"_s.arg(
             composeCommandLine(u"up --no-start"_s), m_settings.projectDirectory);
     }
 
@@ -358,7 +357,7 @@ private:
         // On a Docker Swarm node, a network that seems to be missing may still exist in the swarm.
         // The node learns of it only when a container needs it, so mark the fault as uncertain.
         addFault(u"%1 %2 is missing"_s.arg(kind, name),
-            u"make it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
+            u"create it as on the other machines: 'docker %1 create %2 ...'"_s.arg(kind, name))
             .isFaultUncertain
             = m_isInSwarm && kind == u"network";
     }
@@ -415,24 +414,24 @@ private:
     {
         for (const ContainerRequirements::PublishedPort &port : requirements.publishedPorts) {
             if (port.protocol == u"tcp" && port.number == m_clustdPort)
-                addFault(u"port %1/tcp is that of clustd itself"_s.arg(port.number),
-                    u"publish another one, or change the port in cluster.machines"_s);
+                addFault(u"port %1/tcp is used by clustd itself"_s.arg(port.number),
+                    u"publish another port, or change the port in cluster.machines"_s);
             else if (port.isInUse())
                 addFault(u"port %1/%2 is already in use"_s.arg(port.number).arg(port.protocol),
-                    u"stop what 'ss -lp --%1 sport = %2' shows"_s.arg(port.protocol)
+                    u"stop the process that 'ss -lp --%1 sport = %2' shows"_s.arg(port.protocol)
                         .arg(port.number))
                     .isRequiredResourceBusy
                     = true;
         }
         for (const QString &file : requirements.requiredHostPaths) {
             if (isPathDefinitelyMissing(file))
-                addFault(u"%1 is missing"_s.arg(file), u"a container has it as a device or mount"_s)
+                addFault(u"%1 is missing"_s.arg(file), u"a container needs this device or mount"_s)
                     .isMissingFile
                     = true;
         }
         for (const QString &directory : requirements.autoCreatedMountSources) {
             if (isPathDefinitelyMissing(directory))
-                addFault(u"%1 is missing, so Docker will mount an empty folder"_s.arg(directory),
+                addFault(u"%1 is missing, so Docker will mount an empty directory"_s.arg(directory),
                     u"copy it to this machine"_s)
                     .health
                     = Health::Warning;

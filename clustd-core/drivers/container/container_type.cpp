@@ -47,15 +47,16 @@ public:
             static const QRegularExpression form(u"^[a-zA-Z0-9][a-zA-Z0-9_.-]*$"_s);
             containerSettings.containerName = *container;
             if (!form.match(*container).hasMatch())
-                section.fault(u"container"_s, u"'%1' is no name of a container"_s.arg(*container),
-                    u"'docker ps -a' shows them in its last column"_s);
+                section.fault(u"container"_s,
+                    u"'%1' is not a valid container name"_s.arg(*container),
+                    u"use a name that 'docker ps -a' shows"_s);
         }
         if (!section.has(u"compose"_s) && !section.has(u"container"_s))
             section.fault(u"compose"_s, u"is missing"_s,
-                u"name the folder of the project: /srv/web; or one container: 'container: bot'"_s);
+                u"set 'compose: /srv/web' for a project, or 'container: bot' for one container"_s);
         else if (section.has(u"compose"_s) && section.has(u"container"_s))
-            section.fault(u"container"_s, u"stands beside compose"_s,
-                u"make two drivers of them, or remove one line"_s);
+            section.fault(u"container"_s, u"cannot be combined with compose"_s,
+                u"use two drivers, or remove one of the keys"_s);
         containerSettings.healthCheck = readServiceCheck(section, reading);
         containerSettings.isStopTimeoutConfigured
             = reading.lines.contains(section.path(u"timeouts.stop"_s));
@@ -130,7 +131,7 @@ private:
     static QStringList readComposeOptions(const yaml::Section &section, yaml::Reading &reading)
     {
         const QString key = u"options"_s;
-        const QString remedy = u"write each word by itself: [--env-file, prod.env]"_s;
+        const QString remedy = u"list each argument separately: [--env-file, prod.env]"_s;
         QStringList words;
         for (const yaml::YamlNode &element : section.list(key)) {
             if (const auto word
@@ -139,9 +140,9 @@ private:
         }
         static const QRegularExpression option(u"^-[^ =]+(=.*)?$"_s);
         if (!words.isEmpty() && !section.has(u"compose"_s))
-            section.fault(key, u"are those of Compose"_s, u"remove them, or name 'compose'"_s);
+            section.fault(key, u"apply only to Compose"_s, u"remove them, or set 'compose'"_s);
         else if (!words.isEmpty() && !option.match(words.constFirst()).hasMatch())
-            section.fault(key, u"'%1' is no option"_s.arg(words.constFirst()), remedy);
+            section.fault(key, u"'%1' is not an option"_s.arg(words.constFirst()), remedy);
         return words;
     }
 
@@ -150,10 +151,10 @@ private:
         const QFileInfo file(text);
         if (text.endsWith(u".yml"_s) || text.endsWith(u".yaml"_s) || file.isFile())
             section.fault(u"compose"_s, u"is a file: '%1'"_s.arg(text),
-                u"name its folder: %1; other file names go into COMPOSE_FILE in its .env"_s.arg(
+                u"name its directory, %1; set other file names with COMPOSE_FILE in .env"_s.arg(
                     file.path()));
         else if (!file.isAbsolute())
-            section.fault(u"compose"_s, u"'%1' does not begin with a slash"_s.arg(text),
+            section.fault(u"compose"_s, u"'%1' is not an absolute path"_s.arg(text),
                 u"write the whole path, such as /srv/web"_s);
         return QDir::cleanPath(text);
     }

@@ -41,7 +41,7 @@ void ContainerDriver::refreshContainers()
         if (found)
             handleContainerList(*found);
         else if (isSupervisingContainers() && !m_processes.isAnyAlive())
-            reportServiceEnded(u"its containers have ended, and Docker does not respond"_s);
+            reportServiceEnded(u"the containers have ended, and Docker does not respond"_s);
         if (std::exchange(m_needsAnotherRefresh, false))
             refreshContainers();
     });
@@ -118,7 +118,7 @@ void ContainerDriver::applyRestartPolicies()
     if (!stale.isEmpty() && !isPaused())
         restartToRejoinNamespaces(stale);
     if (!isAnyRunning && m_restartingIds.isEmpty())
-        reportServiceEnded(ended.isEmpty() ? u"its containers are gone"_s
+        reportServiceEnded(ended.isEmpty() ? u"the containers are gone"_s
                                            : u"%1 ended"_s.arg(joinContainerNames(ended)));
 }
 
@@ -141,7 +141,7 @@ bool ContainerDriver::scheduleContainerRestart(const Container &container, const
             return false;
         }
         m_restartTimes += now;
-        count = u" (%1 of %2 within %3)"_s.arg(m_restartTimes.size())
+        count = u" (restart %1 of %2 within %3)"_s.arg(m_restartTimes.size())
                     .arg(limit.count)
                     .arg(spanText(limit.within));
     }
@@ -210,11 +210,11 @@ void ContainerDriver::reportServiceEnded(const QString &why)
 
 void ContainerDriver::stopStrayContainers(const Containers &running)
 {
-    const QString what = u"%1 was started here by somebody else, although it must not run"_s.arg(
+    const QString what = u"%1 was started outside clustd, but must not run on this machine"_s.arg(
         joinContainerNames(running));
     beginStop(stopTimeout(), kKillWithin, [this, what](const Outcome &outcome) {
         Q_EMIT intruderStopped(outcome.isOk ? what + u" -> stopped"_s
-                                            : what + u"; it does not stop: "_s + outcome.why);
+                                            : what + u"; stopping it failed: "_s + outcome.why);
     });
     m_isStoppingStrayContainers = true;
     stopContainers(running);

@@ -63,7 +63,7 @@ Advice DriverType::advice(const Settings & /*own*/) const
 
 QString DriverType::suspensionObstacle(const Settings & /*own*/) const
 {
-    return u"type: %1 does not support it"_s.arg(name());
+    return u"the driver type %1 does not support suspension"_s.arg(name());
 }
 
 void DriverType::check(const DriverConfig & /*driver*/, const Site & /*site*/,

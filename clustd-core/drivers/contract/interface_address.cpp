@@ -47,7 +47,7 @@ std::optional<AddressFault> faultOfServiceAddress(const QString &text)
         return AddressFault{quoted(text) + u" is not an address with a prefix length"_s,
             u"write it as 10.0.0.100/24 or 2001:db8::100/64"_s};
     if (!isOfAService(QHostAddress(text.section(u'/', 0, 0))))
-        return AddressFault{quoted(text) + u" cannot be a service address"_s,
+        return AddressFault{quoted(text) + u" cannot be used as a virtual IP"_s,
             u"list only addresses that move with the service"_s};
     return std::nullopt;
 }
@@ -164,7 +164,7 @@ QStringList removeAddresses(const std::vector<InterfaceAddress> &addresses)
         if (error != 0)
             faults += u"address %1 on %2: %3%4"_s.arg(one.address, one.interface,
                 QString::fromLocal8Bit(std::strerror(error)),
-                error == EPERM ? u" (clustd needs CAP_NET_ADMIN for it)"_s : QString());
+                error == EPERM ? u" (clustd needs CAP_NET_ADMIN)"_s : QString());
     }
     return faults;
 }

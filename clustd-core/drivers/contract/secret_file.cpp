@@ -52,7 +52,7 @@ Result<QByteArray> SecretFile::contents() const
     if (file.isEmpty())
         return fail(ErrorCode::Config, m_source,
             u"systemd did not pass any credentials to clustd"_s,
-            u"add LoadCredential=%1:/PATH to its unit ('systemctl edit clustd')"_s.arg(
+            u"add LoadCredential=%1:/PATH to clustd's unit ('systemctl edit clustd')"_s.arg(
                 m_source.mid(kCredential.size())));
     const auto bytes = readTrustedFile(file, kSecretBytesMax + 1);
     if (!bytes)
@@ -60,7 +60,7 @@ Result<QByteArray> SecretFile::contents() const
     if (bytes->trimmed().isEmpty() || bytes->size() > kSecretBytesMax)
         return fail(ErrorCode::Config, file,
             bytes->size() > kSecretBytesMax ? u"is too long for a secret"_s : u"is empty"_s,
-            u"write the secret into it"_s);
+            u"put only the secret in this file"_s);
     return *bytes;
 }
 
@@ -115,7 +115,7 @@ Finding SecretFile::examine(const QString &subject) const
         return {u"driver"_s, Health::Warning,
             u"%1: every user of this machine can read %2"_s.arg(subject, path()),
             u"chmod go-rwx %1"_s.arg(path())};
-    return {u"driver"_s, Health::Ok, u"%1: its secret can be read"_s.arg(subject), {}};
+    return {u"driver"_s, Health::Ok, u"%1: the secret is readable"_s.arg(subject), {}};
 }
 
 } // namespace clustd::drivers

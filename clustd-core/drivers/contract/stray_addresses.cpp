@@ -130,8 +130,9 @@ void StrayAddresses::checkAddresses()
             problems += removalError;
     }
     for (const QString &one : found.ipsOnOtherInterfaces)
-        problems += u"this machine is not master and has %1, so some clients reach it: run 'ip "
-                    u"address del %1'"_s.arg(one);
+        problems += u"this machine is not master but has %1, so some clients reach it: run 'ip "
+                    u"address del "
+                    u"%1'"_s.arg(one);
     setAlarm(joinFirstFew(problems, u"; "_s));
     if (!problems.isEmpty())
         m_checkTimer.start(kRetryInterval);

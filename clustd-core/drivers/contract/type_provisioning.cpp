@@ -83,7 +83,7 @@ void TypeProvisioning::cleanUpAfterAdoptingService(const DriverConfig & /*driver
 Result<QString> TypeProvisioning::handServiceBackToOs(
     const DriverConfig & /*driver*/, const HandBackContext & /*context*/) const
 {
-    return u"is stopped, since only clustd started it"_s;
+    return u"is stopped, because nothing but clustd starts it"_s;
 }
 
 Result<void> TypeProvisioning::verifyServiceStillReachable(

@@ -80,7 +80,7 @@ Cloudflare::Answer Cloudflare::judge(const HttpAnswer &answer) const
         isTokenWrong = isTokenWrong || isAmong(code, kTokenWrong);
     }
     if (answer.status == 429)
-        trouble.why += u"; it limits the requests per account: raise look_every"_s;
+        trouble.why += u"; the account's rate limit is exceeded: raise look_every"_s;
     else if (isTokenWrong)
         trouble.why
             += u"; check that the token in %1 is valid and has the permission 'Zone: DNS: Edit' "
@@ -109,10 +109,10 @@ void Cloudflare::findZone(
             else if (!isLast)
                 findZone(task, above, then);
             else
-                then(tl::unexpected(DnsTrouble{
-                    .why = u"the token in %1 does not see a zone for %2; check that it has the "
-                           u"permission 'Zone: DNS: Edit' for it, and that the zone belongs to the "
-                           u"account"_s.arg(m_token.path(), m_settings.name)}));
+                then(tl::unexpected(DnsTrouble{.why
+                    = u"the token in %1 has no access to a zone for %2; check that the token has "
+                      u"the permission 'Zone: DNS: Edit', and that the zone belongs to the "
+                      u"account"_s.arg(m_token.path(), m_settings.name)}));
         });
 }
 

@@ -12,7 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 
 DnsTrouble leaseIsOver()
 {
-    return {.why = u"the lease has expired, so nothing is changed"_s};
+    return {.why = u"the lease has expired, so the DNS record is not changed"_s};
 }
 
 DnsDriver::DnsDriver(DriverConfig config, ProcessScope scope, QObject *parent)
@@ -73,7 +73,8 @@ void DnsDriver::correct(NetworkTask *task, bool isWritten)
                 false);
             return;
         }
-        Q_EMIT output(u"%1 points to %2 -> %3"_s.arg(own().name, toText(*found), toText(wanted)));
+        Q_EMIT output(
+            u"%1 points to %2 -> set to %3"_s.arg(own().name, toText(*found), toText(wanted)));
         m_provider->write(
             *task, *found, wanted, [this, task](const std::optional<DnsTrouble> &trouble) {
                 if (trouble)

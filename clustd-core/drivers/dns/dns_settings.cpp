@@ -85,7 +85,7 @@ void readCloudflare(const Section &driver, DnsSettings &own, bool &isProxied)
         own.baseUrl.chop(1);
     const QUrl url(own.baseUrl, QUrl::StrictMode);
     if (url.host().isEmpty() || !url.scheme().startsWith(u"http"_s))
-        driver.fault(u"base_url"_s, quoted(own.baseUrl) + u" is not a web server address"_s,
+        driver.fault(u"base_url"_s, quoted(own.baseUrl) + u" is not a valid HTTP(S) URL"_s,
             u"remove the key, unless you run your own API"_s);
     isProxied = driver.choice<bool>(u"proxied"_s, {{u"true"_s, true}, {u"false"_s, false}})
                     .value_or(false);
@@ -107,13 +107,13 @@ void readRfc2136(const Section &driver, DnsSettings &own)
     if (!driver.has(u"server"_s))
         driver.fault(u"server"_s, u"is missing"_s, u"give the zone's primary server"_s);
     else if (own.server.isEmpty() || url.port(53) == 0 || !url.path().isEmpty())
-        driver.fault(
-            u"server"_s, quoted(text) + u" is not a server"_s, u"write HOST or HOST:PORT"_s);
+        driver.fault(u"server"_s, quoted(text) + u" is not a server address"_s,
+            u"write HOST or HOST:PORT"_s);
     if (driver.has(u"key_file"_s))
         own.secretFile = SecretFile::readSource(driver, u"key_file"_s);
     else
         driver.fault(u"key_file"_s, u"is missing"_s,
-            u"give the file with the output of 'tsig-keygen NAME', which the server has too"_s);
+            u"name the file with the DNS server's TSIG key (from 'tsig-keygen NAME')"_s);
 }
 
 } // namespace
@@ -128,12 +128,12 @@ DnsSettings readDns(const Section &driver, Reading &reading)
         driver.fault(u"provider"_s, u"is missing"_s, u"use cloudflare or rfc2136"_s);
     own.name = readName(driver, u"record"_s);
     if (!driver.has(u"record"_s))
-        driver.fault(u"record"_s, u"is missing"_s, u"write the name that points to the master"_s);
+        driver.fault(u"record"_s, u"is missing"_s, u"write the DNS name to point to the master"_s);
     own.zone = readName(driver, u"zone"_s);
     if (!own.zone.isEmpty() && !own.name.isEmpty() && own.name != own.zone
         && !own.name.endsWith(u'.' + own.zone))
         driver.fault(
-            u"zone"_s, u"%1 is not in %2"_s.arg(own.name, own.zone), u"correct one of them"_s);
+            u"zone"_s, u"%1 is not in %2"_s.arg(own.name, own.zone), u"correct record or zone"_s);
     readPerMachine(driver, u"target"_s, reading,
         [&own](const Section &section, const QString &key) { readTargets(section, key, own); });
     own.lookEvery = driver.duration(u"look_every"_s).value_or(own.lookEvery);
@@ -150,7 +150,7 @@ DnsSettings readDns(const Section &driver, Reading &reading)
             : QStringList{u"base_url"_s, u"token_file"_s, u"proxied"_s};
         for (const QString &key : others) {
             if (driver.has(key))
-                driver.fault(key, u"belongs to the other provider"_s, u"remove it"_s);
+                driver.fault(key, u"does not apply to this provider"_s, u"remove it"_s);
         }
         if (isCloudflare)
             readCloudflare(driver, own, isProxied);
@@ -160,7 +160,7 @@ DnsSettings readDns(const Section &driver, Reading &reading)
     const bool isTakenByCloudflare = ttl == 1s || (ttl >= 1min && ttl <= 24h);
     if (provider == Provider::Cloudflare && !isProxied && !isTakenByCloudflare)
         driver.warn(u"ttl"_s,
-            u"is not among those that Cloudflare accepts: 60s to 24h, or 1s for its own choice"_s,
+            u"is outside the range that Cloudflare accepts: 60s to 24h, or 1s for automatic"_s,
             u"use 60s"_s);
     for (DnsRecord &record : own.wanted) {
         record.isProxied = isProxied;

@@ -71,7 +71,7 @@ public:
     {
         if (driver.runOn != RunOn::Master)
             report.fault(u"run_on"_s, u"makes several machines point the same name to themselves"_s,
-                u"remove it: the name points to the master"_s);
+                u"remove this key: the DNS name must point only to the master"_s);
     }
 
     [[nodiscard]] bool isSameService(const Settings &running, const Settings &fresh) const override

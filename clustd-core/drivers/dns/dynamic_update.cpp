@@ -62,12 +62,12 @@ DnsTrouble DynamicUpdate::refusal(const QString &status) const
     DnsTrouble trouble;
     trouble.why = u"%1 answered %2"_s.arg(m_settings.server, status);
     if (status == u"REFUSED" || status == u"NOTZONE")
-        trouble.why += u"; it must be the primary server of the zone and allow the key to change "
-                       u"%1 (update-policy or allow-update)"_s.arg(m_settings.name);
+        trouble.why += u"; the server must be the zone's primary and allow the key to change %1 "
+                       u"(update-policy or allow-update)"_s.arg(m_settings.name);
     else if (status.startsWith(u"NOTAUTH") || status.startsWith(u"BAD"))
         trouble.why
-            += u"; the key in %1 is not the server's, the server has no such zone, or their "
-               "clocks differ by minutes"_s.arg(m_secret.path());
+            += u"; the key in %1 is not the server's, the server has no such zone, or the clocks "
+               u"differ by minutes"_s.arg(m_secret.path());
     else
         trouble.isPassing = true;
     return trouble;

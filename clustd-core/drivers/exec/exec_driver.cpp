@@ -42,7 +42,7 @@ ExecDriver::ExecDriver(DriverConfig config, ProcessScope scope, QObject *parent)
         Q_EMIT runningChanged();
     });
     connect(&m_watch, &ProcessWatch::emptied, this, [this] {
-        const QString why = u"all of its processes have ended"_s;
+        const QString why = u"all processes of the service have ended"_s;
         if (own().check.isEmpty() && hasCheck())
             Q_EMIT ended(why, m_lastLine); // Its addresses know nothing of that.
         else
@@ -223,8 +223,7 @@ Outcome ExecDriver::checkAddresses()
         return Outcome::ok();
     const std::vector<InterfaceAddress> there = addressesThere(own().fenceAddresses);
     if (m_isStopping)
-        return there.empty() ? Outcome::failed(u"this machine has none of its addresses"_s)
-                             : Outcome::ok();
+        return there.empty() ? Outcome::failed(u"no fence address is present"_s) : Outcome::ok();
     QStringList gone;
     for (const InterfaceAddress &one : m_added) {
         if (std::find(there.begin(), there.end(), one) == there.end())
@@ -267,9 +266,9 @@ void ExecDriver::killNow()
 Result<QList<QByteArray>> ExecDriver::cgroupsToFreeze() const
 {
     if (m_processes.cgroup().path().isEmpty())
-        return fail(ErrorCode::System, {}, u"clustd may not create a cgroup (v2) for it"_s);
+        return fail(ErrorCode::System, {}, u"clustd cannot create a cgroup (v2) for the service"_s);
     if (!m_processes.cgroup().isPopulated())
-        return fail(ErrorCode::System, {}, u"no process runs in its cgroup"_s);
+        return fail(ErrorCode::System, {}, u"the service's cgroup has no process"_s);
     return QList{m_processes.cgroup().path()};
 }
 
@@ -282,8 +281,9 @@ Outcome ExecDriver::suspend()
         return frozen.contains(process.pid) || isHelper(process) || isKilled(process.pid)
             || DriverProcesses::isGone(process.pid, process.startTicks);
     });
-    return outside.isEmpty() ? Outcome::ok()
-                             : Outcome::failed(toText(outside) + u" runs outside its cgroup"_s);
+    return outside.isEmpty()
+        ? Outcome::ok()
+        : Outcome::failed(toText(outside) + u" runs outside the service's cgroup"_s);
 }
 
 // ---- commands
@@ -403,9 +403,9 @@ void ExecDriver::onServiceEnded(const ChildEnd &end)
     } else if (own().mayBeJob && end.isOk() && !isPaused()
         && m_processes.find(DriverProcesses::Reach::Descendants).isEmpty()) {
         Q_EMIT alarmed(kJobAlarm,
-            u"its program has ended with 0, and is not run again here. For a job, use a timer: "
-            u"'type: systemd' with 'unit: NAME.timer'. For a service that ends with 0 and is to "
-            u"be started again, add 'restarts: 3 in 60s'"_s);
+            u"the program exited with code 0 and will not run again here. For a recurring job, use "
+            u"a timer: 'type: systemd' with 'unit: NAME.timer'. To restart a service that exits "
+            u"with code 0, add 'restarts: 3 in 60s'"_s);
     } else {
         Q_EMIT ended(why, m_lastLine);
     }

@@ -153,7 +153,7 @@ QList<Finding> examineExec(const QString &name, const ExecSettings &own, const P
         if (!QNetworkInterface::interfaceFromName(one.interface).isValid())
             list.push_back({u"driver"_s, Health::Warning,
                 u"%1: no interface %2 for %3"_s.arg(name, one.interface, one.address),
-                u"correct fence_addresses, unless `start` makes the interface"_s});
+                u"correct fence_addresses, unless `start` creates the interface"_s});
     }
     return list;
 }

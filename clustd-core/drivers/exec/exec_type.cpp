@@ -22,8 +22,7 @@ void checkCommands(const yaml::Section &section)
     if (section.has(u"run"_s)) {
         for (const QString &other : {u"start"_s, u"stop"_s}) {
             if (section.has(other))
-                section.fault(other,
-                    u"cannot be combined with run, which starts and stops by itself"_s,
+                section.fault(other, u"cannot be combined with run"_s,
                     u"use either run, or start and stop"_s);
         }
     } else if (section.isInDoubt(u"run"_s) || section.isInDoubt(u"start"_s)
@@ -33,7 +32,7 @@ void checkCommands(const yaml::Section &section)
         section.fault(u"start"_s, u"is missing"_s,
             u"give start and stop, or run with a long-running program"_s);
     } else if (!hasStop) {
-        section.fault(u"stop"_s, u"is missing: what is started must also be stopped"_s,
+        section.fault(u"stop"_s, u"is missing: start requires stop"_s,
             u"add stop, or use run for a long-running program"_s);
     } else if (!hasStart) {
         section.fault(u"start"_s, u"is missing"_s, u"add start"_s);
@@ -48,11 +47,11 @@ void checkReplication(const yaml::Section &section)
     if (section.has(promote) != section.has(demote)) {
         const QString missing = section.has(promote) ? demote : promote;
         if (!section.isInDoubt(missing))
-            section.fault(missing, u"is missing: promote and demote belong together"_s,
-                u"add it, or 'true' if there is nothing to do"_s);
+            section.fault(missing, u"is missing: promote and demote require each other"_s,
+                u"add the command; use 'true' if there is nothing to do"_s);
     } else if (section.has(u"position"_s) && !section.has(promote)) {
         section.fault(u"position"_s, u"is only for a service with promote and demote"_s,
-            u"add them, or remove it"_s);
+            u"add both, or remove position"_s);
     }
 }
 
@@ -91,13 +90,12 @@ public:
             {u"demote"_s, command, u"none"_s,
                 u"makes the service a replica of `CLUSTD_MASTER_HOST`. Requires `promote`"_s},
             {u"position"_s, command, u"none"_s,
-                u"prints the replication position as a number. The machine with the highest "
-                u"becomes master. Requires `promote`"_s},
+                u"prints the replication position as a number. Elections compare the term of the "
+                u"data first, then this number. Requires `promote`"_s},
             {u"check"_s, u"command or URL"_s, u"none"_s,
                 u"a health check: a command, `http://127.0.0.1:8080/` or "
                 u"`tcp://127.0.0.1:5432`"_s},
-            {u"user"_s, u"name or number"_s, u"the daemon's user"_s,
-                u"the user that runs the commands"_s},
+            {u"user"_s, u"name or number"_s, u"root"_s, u"the user that runs the commands"_s},
             {u"group"_s, u"name or number"_s, u"the user's group"_s,
                 u"the group that runs the commands"_s},
             {u"env"_s, u"names with values"_s, u"none"_s,
@@ -143,8 +141,8 @@ public:
         const auto &own = driver.own.as<ExecSettings>();
         if (const QStringView engine = engineBehind(own.run); !engine.isNull())
             report.warn(u"run"_s,
-                u"is only the client of %1: clustd can stop that, but not the container, which "
-                u"then runs on two machines"_s.arg(engine),
+                u"starts only the %1 client: clustd cannot stop the container itself, so it may "
+                u"run on two machines"_s.arg(engine),
                 typeFor(engine));
         const AskedManager asked = managerThatIsOnlyAsked(own.stop);
         if (asked.program.isNull())
@@ -154,7 +152,7 @@ public:
             u"while this machine is cut off, the service runs on two machines for that time"_s.arg(
                 asked.program, durationText(site.fence / 2)),
             !typeFor(asked.program).isEmpty()
-                ? typeFor(asked.program) + u": its processes are killed in time"_s
+                ? typeFor(asked.program) + u", so that clustd can kill the processes in time"_s
                 : u"if CLUSTD_ACTION is 'fence', use '%1' first; or let clustd start the program "
                   u"itself, with run"_s.arg(asked.atOnce));
     }
@@ -188,9 +186,9 @@ public:
     {
         const auto &own = settings.as<ExecSettings>();
         if (own.run.isEmpty())
-            return u"it has a stop command, and only a program of `run` can be frozen"_s;
+            return u"only a `run` program can be frozen, not a service with start and stop"_s;
         if (!own.fenceAddresses.empty())
-            return u"clustd could not add its fence_addresses again; use a vip driver for them"_s;
+            return u"clustd cannot restore fence_addresses on resume; use a vip driver instead"_s;
         return engineBehind(own.run).isNull() ? QString() : u"its container would keep running"_s;
     }
 

@@ -97,7 +97,7 @@ void PromotableDriver::beginRoleTransition(RoleTransitionRequest action)
 void PromotableDriver::runNextStep()
 {
     if (m_isActionAborted)
-        return finishRoleTransition(Outcome::failed(u"was cut short"_s));
+        return finishRoleTransition(Outcome::failed(u"was interrupted"_s));
     const RoleStep step = nextRoleStep(m_action.transition, m_currentStateBounds);
     if (step == RoleStep::GiveUp)
         return finishRoleTransition(m_action.failedDemoteOutcome);

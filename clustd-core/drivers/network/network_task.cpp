@@ -92,7 +92,7 @@ void NetworkTask::retry(
     }
     if (next >= left()) {
         const QString asked
-            = pause > m_pause ? u"; it asks to wait %1"_s.arg(durationText(pause)) : QString();
+            = pause > m_pause ? u"; retry allowed after %1"_s.arg(durationText(pause)) : QString();
         const auto took
             = std::chrono::ceil<std::chrono::milliseconds>(clusterNow() - m_since).count();
         finish(Outcome::failed(m_tries == 1

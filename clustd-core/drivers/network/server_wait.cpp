@@ -6,7 +6,7 @@ namespace clustd::drivers {
 
 QString ServerWait::text() const
 {
-    return QStringLiteral("%1; it asked to wait, another %2")
+    return QStringLiteral("%1; the server allows a retry in %2")
         .arg(serverReply,
             durationText(std::chrono::ceil<std::chrono::seconds>(retryAt - clusterNow())));
 }

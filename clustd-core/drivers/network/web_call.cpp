@@ -66,7 +66,7 @@ void sendOnce(NetworkTask &task, SecretFile &secret, const WebCall &web,
             isWeb = isWebAddress(filled.url)](HttpAnswer answer) {
             // curl takes any other text for the name of a host, and repeats it.
             if (answer.status == 0 && !isWeb)
-                answer.trouble = u"its URL does not begin with http:// or https://"_s;
+                answer.trouble = u"the URL does not begin with http:// or https://"_s;
             const WebReply reply = judge(secret, web, answer, server);
             if (reply.mayRetry)
                 task.noteWait(answer.pause, reply.text);

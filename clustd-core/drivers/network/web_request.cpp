@@ -122,7 +122,7 @@ void verifyWebRequest(const WebRequest &request, const QStringList &placeholders
         fault(
             u"url"_s, u"has an IPv6 address without brackets"_s, u"write %1/..."_s.arg(inBrackets));
     else if (!request.url.startsWith(u"{secret}") && !isWebAddress(filled.url))
-        fault(u"url"_s, u"is not a web server address"_s,
+        fault(u"url"_s, u"is not a valid HTTP(S) URL"_s,
             u"write https://HOST/PATH; percent-encode everything except letters, digits and "
             u"-._~/?=&"_s);
     static const QRegularExpression loopback(uR"(^(localhost|127(\.\d+){3}|::1)$)"_s);
@@ -139,7 +139,7 @@ void verifyWebRequest(const WebRequest &request, const QStringList &placeholders
             : text == request.body              ? u"body"_s
                                                 : u"headers"_s;
         if (!word.isEmpty())
-            fault(key, u"has {%1}, which clustd does not know"_s.arg(word),
+            fault(key, u"has the unknown placeholder {%1}"_s.arg(word),
                 u"did you mean {%1}?"_s.arg(meant));
         if (text.size() > kTextMax)
             fault(key, u"is longer than %1 characters"_s.arg(kTextMax), u"shorten it"_s);
@@ -148,7 +148,7 @@ void verifyWebRequest(const WebRequest &request, const QStringList &placeholders
     if (request.body && bodyKind(request) == TextKind::Json
         && QJsonDocument::fromJson(*filled.body, &error).isNull())
         fault(u"body"_s,
-            u"is not valid JSON with %1 filled in: %2 at character %3"_s
+            u"is not valid JSON with the values for %1: %2 at character %3"_s
                 .arg(purpose, error.errorString())
                 .arg(error.offset),
             u"put placeholders in quotes, or declare the format with a Content-Type header"_s);
@@ -208,8 +208,7 @@ QString readWebSecret(const Section &section, bool isUsed)
         [&section](const QString &place) { return section.isInDoubt(place); });
     if (!isUsed && !maybeUsed && !file.isEmpty())
         section.warn(key, u"is not used"_s,
-            u"use {secret} where it belongs, such as headers: {Authorization: 'Bearer "
-            u"{secret}'}"_s);
+            u"use {secret} in the request, such as headers: {Authorization: 'Bearer {secret}'}"_s);
     return file;
 }
 

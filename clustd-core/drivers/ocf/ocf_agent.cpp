@@ -177,8 +177,8 @@ std::optional<OcfMetadata> findOcfMetadata(const OcfAgent &agent)
 
 QString ocfMeaning(int code)
 {
-    constexpr std::array meanings{"", "it failed", "wrong arguments", "it does not support this",
-        "insufficient permissions", "something it needs is not installed", "wrong parameters",
+    constexpr std::array meanings{"", "generic error", "wrong arguments", "unsupported action",
+        "insufficient permissions", "a dependency is not installed", "wrong parameters",
         "not running", "running, promoted", "failed while promoted"};
     const auto index = static_cast<std::size_t>(code);
     return code > 0 && index < meanings.size() ? QString::fromLatin1(meanings[index]) : QString();

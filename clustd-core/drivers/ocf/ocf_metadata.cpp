@@ -89,7 +89,7 @@ Result<OcfMetadata> parseOcfMetadata(const QByteArray &xml)
     OcfMetadata metadata;
     QXmlStreamReader reader(xml);
     if (!reader.readNextStartElement() || reader.name() != u"resource-agent")
-        return fail(ErrorCode::Malformed, {}, u"it does not provide valid OCF metadata"_s);
+        return fail(ErrorCode::Malformed, {}, u"the agent does not provide valid OCF metadata"_s);
     while (reader.readNextStartElement()) {
         if (reader.name() == u"shortdesc") {
             metadata.summary = reader.readElementText().simplified();
@@ -112,7 +112,7 @@ Result<OcfMetadata> parseOcfMetadata(const QByteArray &xml)
     }
     if (reader.hasError())
         return fail(ErrorCode::Malformed, {},
-            u"its metadata is not valid XML: line %1"_s.arg(reader.lineNumber()));
+            u"the metadata is not valid XML: line %1"_s.arg(reader.lineNumber()));
     return metadata;
 }
 

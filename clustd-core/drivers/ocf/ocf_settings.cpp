@@ -65,16 +65,13 @@ bool readPromotable(const Section &driver, const OcfAgent &agent)
     const Need need = agent.needOfPacemaker();
     if (need == Need::ToRun)
         driver.fault(u"agent"_s,
-            u"%1 works under Pacemaker alone: it asks that for the other machines"_s.arg(
-                agent.name()),
-            u"start the service by another type of driver"_s);
+            u"%1 requires Pacemaker, which it queries for the other machines"_s.arg(agent.name()),
+            u"use another type of driver for this service"_s);
     else if (isWanted && need == Need::ToBePromoted)
-        driver.fault(key,
-            u"%1 can be promoted under Pacemaker alone: it asks that for the other machines"_s.arg(
-                agent.name()),
-            u"remove the key: then it runs on the master alone"_s);
+        driver.fault(key, u"%1 requires Pacemaker to be promoted"_s.arg(agent.name()),
+            u"remove the key to run the agent only on the master"_s);
     if (isWanted && driver.has(u"run_on"_s))
-        driver.fault(u"run_on"_s, u"stands beside promotable, which runs on every machine"_s,
+        driver.fault(u"run_on"_s, u"cannot be combined with promotable, which runs everywhere"_s,
             u"remove one of the two"_s);
     return isWanted;
 }
@@ -83,14 +80,14 @@ void checkPromotable(const Section &driver, const OcfSettings &own, const OcfMet
 {
     const QString key = u"promotable"_s;
     if (own.isPromotable && !metadata.canBePromoted())
-        driver.fault(key, u"%1 has no actions promote and demote"_s.arg(own.agent.name()),
+        driver.fault(key, u"%1 does not support promote and demote"_s.arg(own.agent.name()),
             u"remove the key"_s);
     else if (!driver.has(key) && metadata.canBePromoted()
         && own.agent.needOfPacemaker() == OcfAgent::Need::Nothing)
         driver.warn(u"agent"_s,
-            u"%1 can be promoted, but runs on the master alone"_s.arg(own.agent.name()),
-            u"add 'promotable: true' to start it on every machine and promote it on the master, "
-            u"or 'promotable: false' if it is right so"_s);
+            u"%1 can be promoted, but runs only on the master"_s.arg(own.agent.name()),
+            u"add 'promotable: true' to start it on every machine and promote it on the master, or "
+            u"'promotable: false' to silence this warning"_s);
 }
 
 } // namespace
@@ -111,14 +108,14 @@ std::vector<OcfParameterFault> parameterFaults(
             names += meant; // Which is not missing, too.
         if (known == nullptr)
             faults.push_back({name, u"is not a parameter of this agent"_s,
-                meant.isEmpty() ? u"it takes "_s + metadata.parameterNames().join(u", "_s)
+                meant.isEmpty() ? u"valid parameters: "_s + metadata.parameterNames().join(u", "_s)
                                 : u"did you mean '%1'?"_s.arg(meant)});
         else if (known->kind == u"integer" && !isNumber)
-            faults.push_back({name, quoted(value) + u" is not a whole number"_s, u"write one"_s});
+            faults.push_back({name, quoted(value) + u" is not a whole number"_s, u"use digits"_s});
     }
     for (const OcfMetadata::Parameter &known : metadata.parameters) {
         if (known.isRequired && !names.contains(known.name))
-            faults.push_back({known.name, u"lack '%1', which the agent requires"_s.arg(known.name),
+            faults.push_back({known.name, u"the required '%1' is missing"_s.arg(known.name),
                 u"add it: %1"_s.arg(known.summary)});
     }
     return faults;

@@ -120,7 +120,7 @@ public:
         // Of agents that readOcf() could not read.
         if (own.isPromotable && !metadata->canBePromoted())
             return say(Health::Fault,
-                u"%1 has no actions promote and demote"_s.arg(own.agent.name()),
+                u"%1 does not support promote and demote"_s.arg(own.agent.name()),
                 u"remove 'promotable'"_s);
         const std::vector<OcfParameterFault> faults = parameterFaults(*metadata, own.parameters);
         if (!faults.empty())
@@ -130,7 +130,7 @@ public:
             return say(Health::Ok, u"%1 accepts the parameters"_s.arg(own.agent.name()), {});
         // Some find fault with what works: nginx does with Debian's own configuration.
         return say(Health::Warning,
-            u"%1 says: %2 (%3)"_s.arg(own.agent.name(),
+            u"%1 says: %2 (exit code %3)"_s.arg(own.agent.name(),
                 answer->lastLine.isEmpty() ? ocfMeaning(answer->code) : answer->lastLine,
                 QString::number(answer->code)),
             details + u"; harmless if 'clustd driver test %1 start' succeeds"_s.arg(driver.name));

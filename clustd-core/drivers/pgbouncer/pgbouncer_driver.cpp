@@ -42,7 +42,7 @@ void PgbouncerDriver::onPauseTimeout()
     for (const auto &pooler : m_pauseCommandConnections) {
         if (pooler->psql && pooler->psql->isRunning())
             qCInfo(lcDrivers).noquote()
-                << u"%1: transactions go on in the pooler at %2 -> not waited for"_s.arg(
+                << u"%1: the pooler at %2 still has open transactions -> continue anyway"_s.arg(
                        config().name, poolerHostAndPort(pooler->connectionString));
     }
     m_pendingAction.answer(Outcome::ok());
@@ -85,8 +85,8 @@ void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const QString
     console.config = PoolerConfig(lines, address);
     if (console.config.hasDefaultLoginRetryDelay()) {
         qCInfo(lcDrivers).noquote()
-            << u"%1: the pooler at %2 would refuse clients for 15 s after a crash of the server -> "
-               u"SET server_login_retry = 0.1"_s.arg(config().name, poolerHostAndPort(address));
+            << u"%1: the pooler at %2 would refuse clients for 15 s after a database crash -> SET "
+               u"server_login_retry = 0.1"_s.arg(config().name, poolerHostAndPort(address));
         console.psql->start(adminConsoleCommand(address, u"SET server_login_retry = '0.1'"_s),
             u"psql"_s, kSettingsPollInterval, [](const auto &) {});
     }
@@ -132,10 +132,9 @@ void PgbouncerDriver::sendCommand(PauseCommandConnection &pooler, const QString 
             pooler.isPossiblyPaused = !isResume || !isReached;
             pooler.lastCommandError = isReached ? QString() : answer.error().text();
             if (!isReached)
-                qCWarning(lcDrivers).noquote()
-                    << u"%1: the pooler at %2 cannot be told to %3: %4"_s.arg(config().name,
-                           poolerHostAndPort(pooler.connectionString),
-                           isResume ? u"go on"_s : u"hold"_s, pooler.lastCommandError);
+                qCWarning(lcDrivers).noquote() << u"%1: the pooler at %2 failed to %3: %4"_s.arg(
+                    config().name, poolerHostAndPort(pooler.connectionString),
+                    isResume ? u"resume"_s : u"pause"_s, pooler.lastCommandError);
             finishActionIfAllReplied();
         });
 }
@@ -238,7 +237,7 @@ void PgbouncerDriver::cutShort()
 {
     for (const auto &pooler : m_pauseCommandConnections)
         pooler->psql.reset();
-    m_pendingAction.answerLater(Outcome::failed(u"was cut short"_s));
+    m_pendingAction.answerLater(Outcome::failed(u"was interrupted"_s));
 }
 
 QString poolerHostAndPort(const QString &connection)

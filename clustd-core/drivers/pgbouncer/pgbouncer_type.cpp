@@ -23,7 +23,7 @@ public:
     [[nodiscard]] QString name() const override { return u"pgbouncer"_s; }
     [[nodiscard]] QString summary() const override
     {
-        return u"holds clients in PgBouncer while the master changes"_s;
+        return u"pauses PgBouncer's clients while the master changes"_s;
     }
 
     [[nodiscard]] QList<KeyText> keys() const override
@@ -42,11 +42,11 @@ public:
         const std::vector<yaml::YamlNode> elements = section.list(u"poolers"_s);
         for (std::size_t i = 0; i < elements.size(); ++i) {
             const QString path = u"%1[%2]"_s.arg(section.path(u"poolers"_s)).arg(i);
-            const auto text = yaml::elementText(
-                elements[i], path, u"such as host=10.0.0.5 port=6432 user=clustd"_s, reading);
+            const auto text = yaml::elementText(elements[i], path,
+                u"a string such as host=10.0.0.5 port=6432 user=clustd"_s, reading);
             if (text && !text->contains(u'='))
                 reading.findings.fault(
-                    {elements[i].line, path, u"'%1' does not say how to connect"_s.arg(*text),
+                    {elements[i].line, path, u"'%1' is not a connection string"_s.arg(*text),
                         u"write it as host=10.0.0.5 port=6432 user=clustd"_s});
             else if (text)
                 settings.connectionStrings += text->trimmed();
@@ -54,7 +54,7 @@ public:
             if (text && text->contains(password))
                 reading.findings.warn({elements[i].line, path,
                     u"has a password, which every user of this machine can read in 'ps'"_s,
-                    u"write it into ~/.pgpass of the user that connects, and remove it here"_s});
+                    u"move the password to ~/.pgpass of the user that connects"_s});
         }
         if (elements.empty() && !section.isInDoubt(u"poolers"_s))
             section.fault(u"poolers"_s, u"is missing"_s,
@@ -100,7 +100,7 @@ public:
         if (QFileInfo(driver.own.as<PgbouncerSettings>().psqlPath).isExecutable())
             return {};
         return {{u"driver"_s, Health::Fault, driver.name + u": psql is missing"_s,
-            u"install it, such as with apt-get install postgresql-client"_s}};
+            u"run 'apt-get install postgresql-client'"_s}};
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(
@@ -123,13 +123,13 @@ private:
         const std::vector<yaml::YamlNode> elements = section.list(u"databases"_s);
         for (std::size_t i = 0; i < elements.size(); ++i) {
             const QString path = u"%1[%2]"_s.arg(section.path(u"databases"_s)).arg(i);
-            const auto name = yaml::elementText(elements[i], path, u"such as shop"_s, reading);
+            const auto name = yaml::elementText(elements[i], path, u"a database name"_s, reading);
             if (name
                 && (name->isEmpty() || name->contains(u'"') || *name == u"*"
                     || *name == u"pgbouncer"))
                 reading.findings.fault({elements[i].line, path,
-                    u"'%1' is no database that PgBouncer can hold"_s.arg(*name),
-                    u"name it as clients do; without 'databases', all are held"_s});
+                    u"'%1' is not a database that PgBouncer can pause"_s.arg(*name),
+                    u"use the name that clients use, or omit 'databases' to pause all"_s});
             else if (name)
                 names += *name;
         }

@@ -39,13 +39,13 @@ QStringList PoolerConfig::recommendedChanges() const
 {
     QStringList texts;
     if (sharesPortWithOtherProcesses())
-        texts += u"has several processes on one port (so_reuseport), so clustd cannot hold its "
+        texts += u"has several processes on one port (so_reuseport), so clustd cannot pause its "
                  u"clients. To fix: list each process in poolers, by its Unix socket or a port of "
-                 u"its own"_s;
+                 u"its "
+                 u"own"_s;
     if (m_numericSettings.value(u"server_login_retry"_s) > 1 && !hasDefaultLoginRetryDelay())
-        texts
-            += u"refuses clients for %1 s after a crash of the server. To fix: set "
-               u"server_login_retry = 0.1"_s.arg(m_numericSettings.value(u"server_login_retry"_s));
+        texts += u"refuses clients for %1 s after a database crash. To fix: set server_login_retry "
+                 u"= 0.1"_s.arg(m_numericSettings.value(u"server_login_retry"_s));
     if (m_numericSettings.value(u"tcp_keepidle"_s, 1) <= 0)
         texts += u"may wait for hours for a machine that has lost power. To fix: set tcp_keepidle "
                  u"= 1, tcp_keepintvl = 1 and tcp_keepcnt = 35"_s;

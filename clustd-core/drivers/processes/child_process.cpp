@@ -261,7 +261,7 @@ Result<void> ChildProcess::start(const ChildSpec &spec)
     input = aboveStandard(spec.input >= 0 ? ::fcntl(spec.input, F_DUPFD_CLOEXEC, STDERR_FILENO + 1)
                                           : ::open("/dev/null", O_RDONLY | O_CLOEXEC));
     if (input < 0)
-        return failed(u"cannot open its standard input"_s);
+        return failed(u"cannot open standard input"_s);
     if (!spec.cgroup.isEmpty())
         cgroup = aboveStandard(
             ::open(QByteArray(spec.cgroup + "/cgroup.procs").constData(), O_WRONLY | O_CLOEXEC));
@@ -365,7 +365,7 @@ void ChildProcess::reap()
     ChildEnd end;
     if ((m_execErrno & kAccountFailed) != 0)
         end.execError
-            = errnoText(u"cannot run it as user %1"_s.arg(m_user), m_execErrno & ~kAccountFailed);
+            = errnoText(u"cannot run as user %1"_s.arg(m_user), m_execErrno & ~kAccountFailed);
     else if (m_execErrno != 0)
         end.execError = whyNotExecuted();
     if (reaped > 0 && WIFEXITED(status))

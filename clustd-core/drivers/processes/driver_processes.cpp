@@ -118,7 +118,7 @@ QList<FoundProcess> DriverProcesses::find(Reach reach)
     // This process is always there. Where it is not seen nothing is, as when too many files are
     // open: then what runs is unknown, and not gone.
     if (!snapshot.all.contains(snapshot.self))
-        return {{0, 0, 0, u"what cannot be looked at"_s}};
+        return {{0, 0, 0, u"unknown processes: cannot read /proc"_s}};
     forgetGone(snapshot);
     return pick(snapshot, reach);
 }

@@ -64,7 +64,7 @@ void ProcessSweep::look()
         }
         if (!untold.isEmpty() && !m_limits.isExpected && !std::exchange(m_isTold, true))
             qCInfo(lcDrivers).noquote()
-                << m_name + u": still there after stop: "_s + toText(untold) + u" -> SIGTERM"_s;
+                << m_name + u": still running after stop: "_s + toText(untold) + u" -> SIGTERM"_s;
         if (!m_limits.isAsked)
             DriverProcesses::signal(untold, SIGTERM);
         DriverProcesses::signal(untold, SIGCONT);

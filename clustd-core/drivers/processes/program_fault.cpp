@@ -70,7 +70,7 @@ QString whyNotExecutable(const QString &path, int depth)
             : elfDynamicLoaderPath<Elf64_Ehdr, Elf64_Phdr>(begin);
         return loader.isEmpty() || QFileInfo::exists(loader)
             ? QString()
-            : u"is made for another system: %1, which loads it, is not here"_s.arg(loader);
+            : u"was built for another system: its dynamic loader %1 is missing"_s.arg(loader);
     }
     if (!begin.startsWith("#!"))
         return {};
@@ -78,7 +78,7 @@ QString whyNotExecutable(const QString &path, int depth)
     const QString interpreter
         = QFile::decodeName(line.trimmed().replace('\t', ' ').split(' ').first());
     if (line.endsWith('\r') && !line.trimmed().contains(' '))
-        return u"has the line ends of Windows, so its interpreter %1 is not found (sed -i 's/\\r$//')"_s
+        return u"has Windows line endings, so its interpreter %1 is not found (sed -i 's/\\r$//')"_s
             .arg(interpreter);
     if (!QFileInfo::exists(interpreter))
         return u"needs the interpreter %1, which does not exist"_s.arg(visible(interpreter));
@@ -116,7 +116,7 @@ QList<Finding> changeableByOthers(
         if (file || !file.error().isDistrust())
             continue;
         const PathFault &fault = file.error();
-        const QString what = u"%1: others can change what clustd runs: %2 %3"_s.arg(
+        const QString what = u"%1: other users can change what clustd runs: %2 %3"_s.arg(
             name, QString::fromStdString(fault.path), QString::fromStdString(fault.what()));
         const bool isKnown = std::any_of(
             list.begin(), list.end(), [&what](const Finding &one) { return one.what == what; });

@@ -30,7 +30,7 @@ Command readCommand(const Section &driver, const QString &key, Reading &reading)
     if (isNoCommand(*node)) {
         if (key != u"check")
             driver.fault(key, quoted(node->text) + u" is not a command"_s,
-                u"write one ('true' does nothing), or remove the key"_s);
+                u"write a command ('true' does nothing), or remove the key"_s);
         return {};
     }
     if (node->kind != YamlNode::Kind::List) {

@@ -38,7 +38,7 @@ public:
     void cancel()
     {
         if (m_runningCommand)
-            m_runningCommand->cutShort(QStringLiteral("something else is to be done"));
+            m_runningCommand->cutShort(QStringLiteral("was cancelled for another action"));
     }
     [[nodiscard]] bool isRunning() const { return m_runningCommand != nullptr; }
 

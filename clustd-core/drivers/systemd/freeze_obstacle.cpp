@@ -51,7 +51,7 @@ QString obstacleInSettings(const UnitState &unit)
 {
     for (const QString &key : {u"Watchdog"_s, u"RuntimeMax"_s}) {
         if (unit.limit(key + u"USec"_s).value_or(kEndless) < kEndless)
-            return u"systemd would kill %1 for its %2Sec="_s.arg(unit.unit(), key);
+            return u"systemd would kill %1 because of its %2Sec="_s.arg(unit.unit(), key);
     }
     // If another program killed the frozen unit, it would restart before clustd could stop it.
     const QString restart = unit.text(u"Restart"_s);

@@ -41,12 +41,12 @@ Result<void> FrozenUnit::hold()
 {
     ::rmdir(m_childGroup.constData());
     if (!QDir(QFile::decodeName(m_unitGroup)).isEmpty(QDir::Dirs | QDir::NoDotAndDotDot))
-        return fail(ErrorCode::System, {}, u"it has control groups of its own"_s);
+        return fail(ErrorCode::System, {}, u"the unit has nested control groups"_s);
     // The child's own freezer is set last, because it tells the guard that no process is outside.
     if (::mkdir(m_childGroup.constData(), 0755) != 0 || !moveAllProcesses(m_unitGroup, m_childGroup)
         || !setCgroupFrozen(m_childGroup, true))
         return fail(ErrorCode::System, {},
-            errnoText(u"cannot move its processes to "_s + QFile::decodeName(m_childGroup), errno));
+            errnoText(u"cannot move the processes to "_s + QFile::decodeName(m_childGroup), errno));
     m_processCount = controlGroupMembers(m_childGroup).size();
     return {};
 }
@@ -54,7 +54,7 @@ Result<void> FrozenUnit::hold()
 Result<void> FrozenUnit::verify() const
 {
     if (controlGroupMembers(m_childGroup).size() < m_processCount)
-        return fail(ErrorCode::System, {}, u"another program has killed one of its processes"_s);
+        return fail(ErrorCode::System, {}, u"another program killed a process of the unit"_s);
     if (!controlGroupMembers(m_unitGroup).isEmpty())
         admitCommands();
     return {};

@@ -85,7 +85,7 @@ void SystemdBus::connectNow()
     }
     if (!std::ranges::all_of(
             wantedSignals(), [this](const Signal &one) { return listenTo(one); })) {
-        close(u"cannot subscribe to its signals"_s);
+        close(u"cannot subscribe to systemd's signals"_s);
         return;
     }
 

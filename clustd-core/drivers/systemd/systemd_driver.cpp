@@ -35,7 +35,7 @@ QString refusal(const QDBusMessage &reply)
     const QString name = reply.errorName();
     const bool isDenied
         = name.endsWith(u"AccessDenied") || name.endsWith(u"InteractiveAuthorizationRequired");
-    return u"systemd refuses: %1%2"_s.arg(reply.errorMessage(),
+    return u"systemd refused the request: %1%2"_s.arg(reply.errorMessage(),
         isDenied
             ? u" (run clustd as root, or allow its user org.freedesktop.systemd1.manage-units)"_s
             : QString());
@@ -131,7 +131,7 @@ void SystemdDriver::onTimeout()
                 : u"start: cannot reach systemd: "_s + m_bus.trouble()));
         return;
     case Step::Announcing:
-        finish(Outcome::failed(u"start: the guard does not take the plan for stopping it"_s));
+        finish(Outcome::failed(u"start: the guard has not confirmed the fence plan"_s));
         return;
     case Step::Starting:
     case Step::Probing: {
@@ -166,9 +166,10 @@ void SystemdDriver::onTimeout()
         finish(Outcome::failed(m_areLeft
                 ? u"processes that %1 left behind survived SIGKILL"_s.arg(own().unit)
                 : u"%1 is still %2, %3"_s.arg(own().unit,
-                    m_bus.isReady() ? m_last.phase() : u"may not have stopped"_s,
-                    m_units.endsBy == EndsBy::ItsStop ? u"and only its own stop can end it"_s
-                                                      : u"even after SIGKILL"_s)));
+                    m_bus.isReady() ? m_last.phase() : u"in an unknown state"_s,
+                    m_units.endsBy == EndsBy::ItsStop
+                        ? u"and only its own stop command can end it"_s
+                        : u"even after SIGKILL"_s)));
         return;
     case Step::Unknown:
     case Step::Up:
@@ -206,8 +207,8 @@ void SystemdDriver::start(const Activation &activation, Done done)
     m_isOfPackage = m_isOfPackage && arePackagesChanging();
     if (m_isOfPackage) {
         finishLater(Outcome::failed(
-            u"start: packages are being installed here, which has stopped %1; it can be started "
-            u"once that is done"_s.arg(own().unit)));
+            u"start: a package installation has stopped %1; the unit can start when the "
+            u"installation has finished"_s.arg(own().unit)));
         return;
     }
     limitStep(std::min(config().timeouts.start, kBusWithin + kAnswerWithin));

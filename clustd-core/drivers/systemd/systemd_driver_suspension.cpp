@@ -111,7 +111,7 @@ Outcome SystemdDriver::stopTimerAndJob()
     const Instant begin = clusterNow();
     m_timerWatch.suspend(m_last, areProcessesLeft());
     if (!queueStopJobs())
-        return Outcome::failed(u"systemd does not stop "_s + own().unit);
+        return Outcome::failed(u"systemd did not accept the request to stop "_s + own().unit);
     for (const QString &name : std::as_const(m_units.units)) {
         for (;; std::this_thread::sleep_for(kTimerPollInterval)) {
             const auto unit = readUnit(m_bus, {name, {}}, kBlockingCallTimeout);

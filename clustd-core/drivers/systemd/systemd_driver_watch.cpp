@@ -102,9 +102,8 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
                 [](const UnitState &one) { return one.hasFailedToStop(); });
         if (isDown && hasFailed)
             finish(Outcome::failed(
-                u"%1 has not stopped: its ExecStop= failed, so what it had set up may still be "
-                u"there; remedy: undo that, then run 'systemctl reset-failed %1'"_s.arg(
-                    unit.unit())));
+                u"%1 has not stopped: its ExecStop= failed, so its resources may remain; remedy: "
+                u"clean them up, then run 'systemctl reset-failed %1'"_s.arg(unit.unit())));
         else if (isDown && !m_areLeft)
             onDown();
         else if (!isDown && !m_trouble.isEmpty() && !m_isKilling)
@@ -246,11 +245,11 @@ void SystemdDriver::sayEnded(const QString &why)
 void SystemdDriver::stopIntruder()
 {
     const QString what
-        = own().unit + u" was started here by somebody else, although it must not run"_s;
+        = own().unit + u" was started outside clustd, but must not run on this machine"_s;
     m_isIntruder = true;
     beginStop(config().timeouts.stop, kKillWithin, [this, what](const Outcome &outcome) {
         Q_EMIT intruderStopped(outcome.isOk ? what + u" -> stopped"_s
-                                            : what + u"; it does not stop: "_s + outcome.why);
+                                            : what + u"; stopping it failed: "_s + outcome.why);
     });
 }
 

@@ -106,8 +106,9 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
     if (isMountUnit(unit.unit()) || unit.remainsAfterExit())
         list += {.subject = subject,
             .health = Health::Warning,
-            .what = u"%1: %2 goes on without a process that could be killed, so if its own stop "
-                    u"fails or hangs, nothing can end it in time"_s.arg(name, unit.unit()),
+            .what
+            = u"%1: %2 has no process to kill, so clustd cannot fence the unit if its stop fails "
+              u"or hangs"_s.arg(name, unit.unit()),
             .remedy = u"set last_resort: reset"_s,
             .isForLastResort = true};
     if (isContainerOutside(examined.units.last()))
@@ -117,14 +118,14 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             u"add --cgroups=split to its 'podman run'"_s};
     if (driver.runOn != RunOn::All && hasRelativeTrigger(unit))
         list += {subject, Health::Warning,
-            u"%1: %2 counts from the boot or from its last run on the same machine, so its job "
-            u"may run again after every move"_s.arg(name, unit.unit()),
+            u"%1: %2 is scheduled relative to the boot or its last run on the same machine, so its "
+            u"job may run again after every move"_s.arg(name, unit.unit()),
             u"on every machine, replace OnBootSec=, OnUnitActiveSec= and the like with a calendar "
             u"time, such as 'OnCalendar=daily' or 'OnCalendar=*:0/15' (every 15 minutes)"_s};
     const QString restart = examined.units.last().text(u"Restart"_s);
     if (!restart.isEmpty() && restart != u"no")
         list += {subject, Health::Warning,
-            u"%1: systemd restarts %2 by itself (Restart=%3), but clustd has to decide that"_s.arg(
+            u"%1: systemd restarts %2 by itself (Restart=%3), which conflicts with clustd"_s.arg(
                 name, examined.units.last().unit(), restart),
             u"run 'systemctl edit %1' and add the lines '[Service]' and 'Restart=no', on every "
             u"machine"_s.arg(examined.units.last().unit())};

@@ -93,7 +93,7 @@ public:
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         const auto &own = driver.own.as<SystemdSettings>();
-        return own.isOfUser ? own.unit + u" of its user"_s : own.unit;
+        return own.isOfUser ? own.unit + u" (user unit)"_s : own.unit;
     }
 
     [[nodiscard]] QList<Finding> examine(

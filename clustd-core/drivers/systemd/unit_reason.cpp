@@ -85,9 +85,9 @@ QString endingOf(const UnitState &unit, bool isStart)
 {
     const QString result = unit.text(u"Result"_s);
     if (result == u"success")
-        return isStart ? u"had nothing left to run when it had started (one of Type=oneshot needs "
-                         u"RemainAfterExit=yes)"_s
-                       : u"was stopped by somebody else, or ended by itself"_s;
+        return isStart
+            ? u"exited immediately after its start (Type=oneshot needs RemainAfterExit=yes)"_s
+            : u"was stopped by somebody else, or ended by itself"_s;
     for (const Ending &ending : kEndings) {
         if (result == ending.result)
             return ending.text.toString();
@@ -121,10 +121,10 @@ QString unitReason(const UnitState &unit, const QString &jobResult)
     if (jobResult == u"canceled")
         return name + u": somebody else cancelled its start"_s;
     if (isRefusedBy(unit, u"Assert"_s))
-        return u"%1 was refused by its %2"_s.arg(
+        return u"%1 did not start because of its %2"_s.arg(
             name, unmetIn(unit.properties().value(u"Asserts"_s)));
     if (isRefusedBy(unit, u"Condition"_s))
-        return u"%1 was skipped by its %2"_s.arg(
+        return u"%1 was skipped because of its %2"_s.arg(
             name, unmetIn(unit.properties().value(u"Conditions"_s)));
     const QString phase = unit.text(u"ActiveState"_s);
     if (phase == u"deactivating")

@@ -212,7 +212,7 @@ std::optional<UnitFault> unitFault(
         // Alias= of its file is undone too.
         const bool isAlias = use.unit != name
             && unit.properties().value(u"Names"_s).toStringList().contains(use.unit);
-        return UnitFault{name + u" is enabled: systemd starts it at boot, whoever is master"_s,
+        return UnitFault{name + u" is enabled: systemd starts it at boot, even on a non-master"_s,
             u"run '%1 disable %2' on every machine"_s.arg(systemctl, name)
                 + (isAlias ? u", and write 'unit: %1'"_s.arg(name) : QString()),
             isAlias || use.isOfUser ? QString() : name};
@@ -228,13 +228,13 @@ std::optional<UnitFault> unitFault(
             = unit.properties().value(u"TriggeredBy"_s).toStringList().contains(puller.unit());
         const QString source = unit.text(u"SourcePath"_s); // Of a generator
         if (source.endsWith(u".container") || source.endsWith(u".pod"))
-            return UnitFault{u"%1 starts %2, whoever is master"_s.arg(puller.unit(), name),
+            return UnitFault{u"%1 starts %2 on non-masters too"_s.arg(puller.unit(), name),
                 u"remove [Install] from %1 on every machine, then run 'systemctl daemon-reload'"_s
                     .arg(source)};
-        return UnitFault{u"%1 starts %2, whoever is master"_s.arg(puller.unit(), name),
+        return UnitFault{u"%1 starts %2 on non-masters too"_s.arg(puller.unit(), name),
             isTrigger ? u"run '%1 disable --now %2' on every machine, or write 'unit: %2'"_s.arg(
                 systemctl, puller.unit())
-                      : u"remove %1 from what %2 wants or requires: 'systemctl cat %2', and "
+                      : u"remove %1 from the dependencies of %2: see 'systemctl cat %2' and the "
                         u"directories %2.wants and %2.requires"_s.arg(name, puller.unit())};
     }
     return std::nullopt;

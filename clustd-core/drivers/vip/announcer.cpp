@@ -128,9 +128,9 @@ QString Announcer::open(const NetworkInterface &interface, const std::vector<IpP
     close();
     QString why = QString::fromLocal8Bit(std::strerror(error));
     if (error == EPERM)
-        why += u"; clustd needs CAP_NET_RAW for it (in its unit: CapabilityBoundingSet)"_s;
+        why += u"; clustd needs CAP_NET_RAW (in its unit: CapabilityBoundingSet)"_s;
     else if (error == EAFNOSUPPORT)
-        why += u"; its unit must allow AF_PACKET (RestrictAddressFamilies)"_s;
+        why += u"; clustd's unit must allow AF_PACKET (RestrictAddressFamilies)"_s;
     return u"cannot announce to the neighbours that the address has moved: "_s + why;
 }
 

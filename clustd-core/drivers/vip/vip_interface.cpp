@@ -284,8 +284,8 @@ QString VipInterface::machinesOwn(const std::vector<InterfaceAddress> &among)
                   named->address.section(u'/', 0, 0), m_own.interface);
         return isLeased ? text
                         : text
-                + u"; if the machines do not reach each other there and it is to move, set "
-                  u"`only_address: true`"_s;
+                + u"; if it is a virtual IP that carries no cluster traffic, set `only_address: "
+                  u"true`"_s;
     }
     return {};
 }

@@ -83,8 +83,8 @@ public:
         for (const InterfaceAddress &vip : settings.addresses) {
             if (QHostAddress(address) == QHostAddress(vip.address.section(u'/', 0, 0)))
                 return {{u"driver"_s, Health::Fault,
-                    u"%1: the other machines reach this one at %2 (%3), so it must not move"_s.arg(
-                        driver.name, address, host),
+                    u"%1: the other machines reach this one at %2 (%3), so it cannot be a virtual "
+                    u"IP"_s.arg(driver.name, address, host),
                     u"correct `address`, or remove `only_address`"_s}};
         }
         return {};
@@ -101,7 +101,7 @@ public:
             remedies += u"if %1 keeps its carrier without a cable, as a bridge does, name its "
                         u"uplink in `track_interface`"_s.arg(settings.interface);
         remedies += settings.isProbed
-            ? u"watch the alarm address-unreachable, and run 'clustd switchover' when it comes"_s
+            ? u"run 'clustd switchover' if the alarm address-unreachable is raised"_s
             : u"remove `probe: false` to get the alarm address-unreachable"_s;
         return {{u"driver"_s, Health::Warning,
             u"%1: heartbeats use %2 and the virtual IP uses %3, so a master that clients cannot "

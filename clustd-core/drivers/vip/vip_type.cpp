@@ -48,7 +48,7 @@ std::vector<InterfaceAddress> readAddresses(
     const QString key = u"address"_s;
     const YamlNode *node = section.find(key);
     if (node == nullptr) {
-        section.fault(key, u"is missing"_s, u"write the address that moves, as 10.0.0.100/24"_s);
+        section.fault(key, u"is missing"_s, u"write the virtual IP, such as 10.0.0.100/24"_s);
         return {};
     }
     if (node->kind != YamlNode::Kind::List) {
@@ -60,7 +60,7 @@ std::vector<InterfaceAddress> readAddresses(
     for (std::size_t i = 0; i < node->children.size(); ++i) {
         const QString path = u"%1[%2]"_s.arg(section.path(key)).arg(i);
         const std::optional<QString> text = yaml::elementText(
-            node->children[i], path, u"an address, as 10.0.0.100/24"_s, reading);
+            node->children[i], path, u"an address such as 10.0.0.100/24"_s, reading);
         if (!text)
             continue;
         if (const std::optional<AddressFault> fault = faultOfServiceAddress(*text))
@@ -70,8 +70,7 @@ std::vector<InterfaceAddress> readAddresses(
     }
     if (node->children.empty() || node->children.size() > kFloatingAddressesMax)
         section.fault(key, u"has %1 entries"_s.arg(node->children.size()),
-            u"list 1 to %1, which is also the limit for all drivers together"_s.arg(
-                kFloatingAddressesMax));
+            u"list 1 to %1 addresses; all drivers share this limit"_s.arg(kFloatingAddressesMax));
     return result;
 }
 
@@ -156,7 +155,7 @@ std::vector<VipRoute> readRoutes(const Section &section, const VipSettings &own,
             key, u"has %1 entries"_s.arg(elements.size()), u"name at most %1"_s.arg(kRoutesMax));
     if (!elements.empty() && !own.isSource)
         section.fault(key,
-            u"contradicts `source: false`: traffic on these routes has the address as its source"_s,
+            u"contradicts `source: false`: these routes use the virtual IP as their source"_s,
             u"remove one of the two"_s);
     return result;
 }
@@ -252,7 +251,7 @@ public:
             && !report.isInDoubt(u"interface"_s))
             report.fault(u"run_on"_s,
                 u"assigns the address to several machines of the same network"_s,
-                u"remove it: the master has the address"_s);
+                u"remove this key: only the master may have the virtual IP"_s);
         for (const InterfaceAddress &one : own.addresses) {
             if (isBroadcastOfItsNetwork(one.address))
                 report.warn(u"address"_s,
@@ -316,9 +315,10 @@ public:
             = u"run clustd as root; in a unit add CapabilityBoundingSet=%1 ('systemctl "
               "edit clustd')"_s;
         if (!hasCapability(CAP_NET_ADMIN))
-            miss(u"it cannot add addresses without CAP_NET_ADMIN"_s, unit.arg(u"CAP_NET_ADMIN"_s));
+            miss(u"clustd cannot add addresses without CAP_NET_ADMIN"_s,
+                unit.arg(u"CAP_NET_ADMIN"_s));
         if (!hasCapability(CAP_NET_RAW))
-            miss(u"it cannot announce addresses to the neighbours without CAP_NET_RAW"_s,
+            miss(u"clustd cannot announce addresses to the neighbours without CAP_NET_RAW"_s,
                 unit.arg(u"CAP_NET_RAW"_s));
         if (list.isEmpty())
             list.push_back({u"driver"_s, Health::Ok,

@@ -48,7 +48,7 @@ void WebhookDriver::stop(const Activation &activation, Done done)
     const auto ended = [this, isNeeded, done = std::move(done)](const Outcome &outcome) {
         if (!outcome.isOk && !isNeeded)
             qCWarning(lcDrivers).noquote()
-                << u"%1: %2 -> continuing without it"_s.arg(config().name, outcome.why);
+                << u"%1: %2 -> continuing anyway"_s.arg(config().name, outcome.why);
         done(isNeeded ? outcome : Outcome::ok());
     };
     const bool wasTold = std::exchange(m_isTold, false);

@@ -59,7 +59,7 @@ QString readTarget(const Section &driver, Reading &reading)
             target = section.text(key).value_or(QString());
             if (!section.has(key))
                 section.fault(key, u"is missing"_s,
-                    u"write what the provider calls this machine, such as its server id"_s);
+                    u"write the provider's id for this machine, such as its server id"_s);
         });
     return target;
 }
@@ -126,8 +126,8 @@ WebhookSettings readWebhook(const Section &driver, Reading &reading)
             own.check = reader.readAction(u"check"_s, query);
         for (const QString &key : {u"look_every"_s, u"move_timeout"_s}) {
             if (driver.has(key) && !driver.isInDoubt(u"read_back"_s))
-                driver.fault(
-                    key, u"has no effect without read_back"_s, u"add read_back, or remove it"_s);
+                driver.fault(key, u"has no effect without read_back"_s,
+                    u"add read_back, or remove this key"_s);
         }
     }
     own.secretFile = readWebSecret(driver,
@@ -139,8 +139,8 @@ WebhookSettings readWebhook(const Section &driver, Reading &reading)
     own.isRequired = driver.choice<bool>(u"required"_s, {{u"true"_s, true}, {u"false"_s, false}})
                          .value_or(false);
     if (own.isRequired && !own.stop)
-        driver.fault(u"required"_s, u"waits for the answer to a stop request that is never sent"_s,
-            u"remove it, or 'stop: none'"_s);
+        driver.fault(u"required"_s, u"needs a stop request, but none is configured"_s,
+            u"remove either this key or 'stop: none'"_s);
     return own;
 }
 

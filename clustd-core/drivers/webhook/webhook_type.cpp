@@ -81,11 +81,11 @@ public:
     {
         if (driver.own.as<WebhookSettings>().readBack && driver.runOn != RunOn::Master)
             report.fault(u"run_on"_s, u"makes several machines assign the address to themselves"_s,
-                u"remove it: the address belongs to the master"_s);
+                u"remove this key: only the master may have the address"_s);
         if (driver.own.as<WebhookSettings>().isRequired)
             report.warn(u"required"_s,
-                u"only works while the server can be reached: if this machine is cut off from it "
-                u"too, the next master will be a second one"_s,
+                u"only works while the server can be reached: if a partitioned master cannot reach "
+                u"it, two machines may be active"_s,
                 u"let the server accept, but ignore, requests with a lower {term} than it has "
                 u"seen"_s);
     }
@@ -105,14 +105,14 @@ public:
     [[nodiscard]] QString suspensionObstacle(const Settings &settings) const override
     {
         const auto &own = settings.as<WebhookSettings>();
-        return own.isRequired && own.stop ? u"its stop request is required"_s : QString();
+        return own.isRequired && own.stop ? u"the webhook has 'required: true'"_s : QString();
     }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override
     {
         const auto &own = driver.own.as<WebhookSettings>();
         const WebRequest *any = own.start ? &*own.start : own.stop ? &*own.stop : nullptr;
-        return any == nullptr ? u"check alone"_s : serverOf(fill(any->url, {}, TextKind::Url));
+        return any == nullptr ? u"check only"_s : serverOf(fill(any->url, {}, TextKind::Url));
     }
 
     [[nodiscard]] QList<Finding> examine(

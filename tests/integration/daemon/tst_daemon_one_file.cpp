@@ -50,7 +50,7 @@ private Q_SLOTS:
             QStringLiteral(CLUSTD_PROGRAM), {u"stop"_s, u"--config"_s, cluster.configFile(0)});
         QVERIFY(stop.waitForFinished(kWait));
         QCOMPARE(stop.exitCode(), 3);
-        QVERIFY(stop.readAllStandardError().contains("none of them is this machine"));
+        QVERIFY(stop.readAllStandardError().contains("no entry matches this machine"));
         QVERIFY(cluster.isRunning(0) && cluster.isRunning(1));
     }
 };

@@ -89,7 +89,7 @@ private Q_SLOTS:
         row("one time: restart", kSample + "timing: {write: 10ms, campaign: 400ms}\n",
             u"timing.write"_s, u"66.667ms -> 10ms"_s, true);
         row("a new driver: live", kSample + "drivers: [{name: a, type: exec, run: x}]\n",
-            u"drivers.a"_s, u"is new: it will be started where it has to run"_s, false);
+            u"drivers.a"_s, u"is new: it will be started"_s, false);
         row("secret: live and unseen", changed(kGoodSecret, kGoodSecret + "x"), u"cluster.secret"_s,
             u"changed"_s, false);
         row("previous secrets: live and unseen",

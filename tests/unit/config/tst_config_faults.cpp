@@ -82,13 +82,13 @@ private Q_SLOTS:
         row("an empty file", "", 0, "", "no keys");
         row("only a comment", "# nothing\n", 0, "", "no keys");
         row("a list instead of keys", "- a\n", 1, "", "is a list");
-        row("bad indentation", "server:\n  a: 1\n b: 2\n", 3, "", "not YAML");
-        row("a quote closed by the next one", "server: 'a\ncluster: 'b'\n", 2, "", "not YAML");
+        row("bad indentation", "server:\n  a: 1\n b: 2\n", 3, "", "invalid YAML");
+        row("a quote closed by the next one", "server: 'a\ncluster: 'b'\n", 2, "", "invalid YAML");
         row("a quote that is still open at the end", kSample + "log: {level: 'info}\n", 11, "",
             "still open");
         row("a quote that swallows the rest", changed("id: cm-1", "id: 'cm-1"), 10, "",
             "still open");
-        row("an alias without its anchor", changed(kGoodSecret, "*abc"), 6, "", "not YAML");
+        row("an alias without its anchor", changed(kGoodSecret, "*abc"), 6, "", "invalid YAML");
         row("not UTF-8", "server:\n  bind_address: \xff\n", 2, "", "UTF-8");
         row("two documents", kSample + "---\nserver: {}\n", 10, "", "second YAML document");
         row("an alias of what contains it", "server: &a [*a]\n", 1, "", "aliases");
@@ -207,7 +207,7 @@ private Q_SLOTS:
         row("naive with a witness",
             changed("  machines:\n    - ws://10.0.0.2:3001\n    - ws://10.0.0.3:3001",
                 "  election: naive\n  machines:\n    - {uri: 'ws://10.0.0.2:3001', role: witness}"),
-            7, "cluster.election", "neither witness nor standby");
+            7, "cluster.election", "no witness or standby");
         row("witnesses alone",
             changed("  machines:\n    - ws://10.0.0.2:3001\n    - ws://10.0.0.3:3001",
                 "  role: witness\n  machines: [{uri: 'ws://10.0.0.2:3001', role: witness}]"),
@@ -252,9 +252,9 @@ private Q_SLOTS:
             "use alarm, reset");
         row("a watchdog that the lease is too short for", kSample + "watchdog: /dev/watchdog\n", 10,
             "watchdog", "1s > 1200ms - 200ms");
-        row("the original's protocol", kSample + "legacy_v1: on\n", 10, "legacy_v1",
+        row("protocol of the original", kSample + "legacy_v1: on\n", 10, "legacy_v1",
             "remove the key");
-        row("no state folder", kSample + "state_dir: none\n", 10, "state_dir", "must be stored");
+        row("no state folder", kSample + "state_dir: none\n", 10, "state_dir", "stores its vote");
         row("a state folder that is a no", kSample + "state_dir: no\n", 10, "state_dir",
             "is required");
         row("a secret file that is a no", changed("secret: " + kGoodSecret, "secret_file: false"),
@@ -276,7 +276,7 @@ private Q_SLOTS:
         row("a revoked name of a misspelt role", kSample + "access: {revoked: [obsrver/alice]}\n",
             10, "access.revoked[0]", "'observer/alice'");
         row("a revoked machine", kSample + "access: {revoked: [node/cm-2]}\n", 10,
-            "access.revoked[0]", "change the secret");
+            "access.revoked[0]", "rotate the secret");
         row("http on IPv6 without brackets", kSample + "http: {bind: 'fd00::1:3080'}\n", 10,
             "http.bind", "write '[fd00::1]:3080'");
         row("http without a port", kSample + "http: {bind: 127.0.0.1}\n", 10, "http.bind",
@@ -307,7 +307,7 @@ private Q_SLOTS:
             "drivers[1].name", "line 11");
         row("nothing to start", withDriver("    retries: 1\n"), 11, "drivers[0].start", "missing");
         row("start without stop", withDriver("    start: x\n"), 11, "drivers[0].stop",
-            "must also be stopped");
+            "start requires stop");
         row("stop without start", withDriver("    stop: x\n"), 11, "drivers[0].start", "missing");
         row("run beside stop", withDriver("    run: x\n    stop: y\n"), 14, "drivers[0].stop",
             "cannot be combined with run");
@@ -357,14 +357,14 @@ private Q_SLOTS:
             fences += "    start: x\n    stop: x\n  - name: d" + QByteArray::number(i)
                 + "\n    type: exec\n";
         row("fences that no guard holds", withDriver(fences + "    run: x\n"), 10, "drivers",
-            "holds at most 64 steps");
+            "limit of 64 steps");
         row("a fence with too much text",
             withDriver("    start: x\n    stop: " + QByteArray(16300, 'x') + "\n"), 10, "drivers",
-            "put long commands into scripts");
+            "move long commands and variables into scripts");
         row("an address of the machine alone",
             withDriver(
                 "    run: x\n    fence_addresses: [{address: 127.0.0.1/8, interface: lo}]\n"),
-            14, "drivers[0].fence_addresses[0].address", "cannot be a service address");
+            14, "drivers[0].fence_addresses[0].address", "cannot be used as a virtual IP");
         const QByteArray database = kSample + "drivers:\n  - name: db\n    type: postgresql\n";
         row("a database of no name", database + "    cluster: main\n", 13, "drivers[0].cluster",
             "'15/main'");
@@ -378,7 +378,7 @@ private Q_SLOTS:
         row("two databases",
             database
                 + "    cluster: 15/main\n  - name: b\n    type: postgresql\n    cluster: 15/b\n",
-            15, "drivers[1].type", "a cluster of its own");
+            15, "drivers[1].type", "a separate cluster");
         row("a variable with a dash", withDriver("    run: x\n    env: {a-b: 1}\n"), 14,
             "drivers[0].env.a-b", "not a valid environment variable name");
     }
@@ -502,7 +502,7 @@ private Q_SLOTS:
         QCOMPARE(loaded.findings.warnings.size(), engine.isEmpty() ? 0 : 1);
         if (!engine.isEmpty())
             QVERIFY(has(loaded.findings.warnings, 13, u"drivers[0].run"_s,
-                u"only the client of %1"_s.arg(engine)));
+                u"only the %1 client"_s.arg(engine)));
     }
 
     /// psql gets it as an argument.
@@ -526,7 +526,7 @@ private Q_SLOTS:
         row("two voters", changed("    - ws://10.0.0.3:3001\n", ""), 7, "cluster.machines",
             "tolerates no failure");
         row("four voters", kSample + "    - ws://10.0.0.4:3001\n", 7, "cluster.machines",
-            "tolerate 1, the same as 3");
+            "no more failures (1) than 3");
         QByteArray eight = kSample;
         for (const char *host : {"4", "5", "6", "7", "8"})
             eight += "    - ws://10.0.0." + QByteArray(host) + ":3001\n";
@@ -544,9 +544,9 @@ private Q_SLOTS:
             changed("  bind_port", "  bind_address: 127.0.0.1\n  bind_port"), 2,
             "server.bind_address", "only this machine");
         row("an address that leads the others to themselves", changed("10.0.0.1", "127.0.0.1"), 3,
-            "server.remote_address", "to itself");
+            "server.remote_address", "loopback address");
         row("another's address that leads the others to themselves",
-            changed("10.0.0.3", "127.0.0.1"), 9, "cluster.machines[1]", "to itself");
+            changed("10.0.0.3", "127.0.0.1"), 9, "cluster.machines[1]", "loopback address");
         row("a published secret",
             changed(
                 kGoodSecret, "vxLjIO8pOjvcA48RlXWCy8D/RIr/2S0y/gF1ncypHDjM9oINXfRkUW2wN/tKmjYF"),

@@ -141,9 +141,9 @@ private Q_SLOTS:
         const auto why = [](const QByteArray &yaml) {
             return readOn({{}, {}, {u"10.0.0.2"_s}}, yaml).faultText();
         };
-        QVERIFY(why(kShared + "  prefer: [web-1]\n").contains(u"in two ways"));
+        QVERIFY(why(kShared + "  prefer: [web-1]\n").contains(u"cannot be combined"));
         const QByteArray plain = changed(kShared, ", priority: 200", "");
-        QVERIFY(why(plain + "  prefer: [web-4]\n").contains(u"'web-4' is no machine"));
+        QVERIFY(why(plain + "  prefer: [web-4]\n").contains(u"'web-4' is not a machine"));
         QVERIFY(why(plain + "  avoid: [../db]\n").contains(u"not the name of an instance"));
     }
 
@@ -203,9 +203,9 @@ private Q_SLOTS:
                                 << QString::fromLatin1(key) << QString::fromLatin1(says);
         };
         row("it is not listed", kShared, "", "web-9", "10.0.0.9", 3, "cluster.machines",
-            "none of them is this machine (web-9; 10.0.0.9)");
+            "no entry matches this machine (web-9; 10.0.0.9)");
         row("the environment has an id that is not listed", kShared, "web-9", "web-1", "10.0.0.9",
-            3, "cluster.machines", "none of them is this machine");
+            3, "cluster.machines", "no entry matches this machine");
         row("the environment has no valid id", kShared, "web 1", "web-1", "10.0.0.1", 0,
             "CLUSTD_ID", "'web 1' is not a valid id");
         row("the name of one and the address of another", kShared, "", "web-1", "10.0.0.2", 3,
@@ -214,10 +214,10 @@ private Q_SLOTS:
             "10.0.0.1", 3, "cluster.machines", "matches several machines, on lines 4, 5");
         row("all on the loopback",
             changed(changed(kShared, "10.0.0.2", "127.0.0.1"), "10.0.0.1", "127.0.0.1"), "",
-            "debian", "127.0.0.1", 3, "cluster.machines", "none of them is this machine");
+            "debian", "127.0.0.1", 3, "cluster.machines", "no entry matches this machine");
         row("the file of one machine, copied to another",
             changed(kShared, "  machines", "  id: web-1\n  machines"), "", "web-2", "10.0.0.2", 3,
-            "cluster.id", "the one at 10.0.0.1, but it has the address on line 6");
+            "cluster.id", "the machine at 10.0.0.1, but this host has the address on line 6");
         row("no id, and no name", kAddressesOnly, "", "", "10.0.0.1", 1, "cluster.id",
             "no usable name");
         row("a role for everyone",

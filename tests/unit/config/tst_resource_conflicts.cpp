@@ -52,7 +52,7 @@ private Q_SLOTS:
             driver("type: exec, run: b, fence_addresses: [{address: 10.0.0.100/24, interface: e}]"),
             vip, "drivers[1].fence_addresses", "10.0.0.100");
         row("a machine's own address", driver("type: vip, interface: eth0, address: 10.9.9.9/24"),
-            "notify: {}\n", "drivers[1].address", "own address of a machine");
+            "notify: {}\n", "drivers[1].address", "fixed address of a machine");
         row("a unit", driver("type: systemd, unit: nginx"),
             driver("type: systemd, unit: nginx.service"), "drivers[1].unit", "nginx.service");
         row("a unit that a command starts",
@@ -75,11 +75,11 @@ private Q_SLOTS:
         row("a program's socket", driver("type: app, socket: /run/a.sock"),
             driver("type: app, socket: /run//a.sock"), "drivers[1].socket", "/run/a.sock");
         row("the port of HTTP", "http: {bind: '127.0.0.1:3080'}\n",
-            "http: {agent: '0.0.0.0:3080'}\n", "http.bind", "3080 belongs to", false);
+            "http: {agent: '0.0.0.0:3080'}\n", "http.bind", "3080 is also used by", false);
         row("a journal", "log: {journal: /var/log/clustd}\n", "log: {journal: /var/log/clustd}\n",
-            "log.journal", "/var/log/clustd belongs to", false);
+            "log.journal", "/var/log/clustd is also used by", false);
         row("a watchdog by its other name", "watchdog: /dev/watchdog0\n",
-            "watchdog: /dev/watchdog\n", "watchdog", "a device has one owner", false);
+            "watchdog: /dev/watchdog\n", "watchdog", "cannot be shared", false);
     }
 
     void whatBothClaimIsNamed()

@@ -48,7 +48,7 @@ private Q_SLOTS:
         QCOMPARE(document.faults.size(), 1U);
         const YamlFault &fault = document.faults.front();
         QVERIFY2(fault.line >= 2, qPrintable(QString::number(fault.line)));
-        QVERIFY2(fault.what.startsWith(u"this is not YAML: "), qPrintable(fault.what));
+        QVERIFY2(fault.what.startsWith(u"invalid YAML: "), qPrintable(fault.what));
         QVERIFY2(fault.remedy.contains(remedy), qPrintable(fault.what + u"; "_s + fault.remedy));
         QVERIFY(!(fault.what + fault.remedy).contains(u"hunter"));
     }
@@ -100,9 +100,9 @@ private Q_SLOTS:
     {
         QTest::addColumn<QString>("what");
         QTest::newRow("the referenced anchor is not defined: hunter2")
-            << u"this is not YAML: an alias ('*') without its anchor ('&')"_s;
-        QTest::newRow("bad YAML version: hunter2") << u"this is not YAML"_s;
-        QTest::newRow("hunter2 is unheard of") << u"this is not YAML"_s;
+            << u"invalid YAML: an alias ('*') without its anchor ('&')"_s;
+        QTest::newRow("bad YAML version: hunter2") << u"invalid YAML"_s;
+        QTest::newRow("hunter2 is unheard of") << u"invalid YAML"_s;
     }
 
     void repeatsNothingOfTheReader()

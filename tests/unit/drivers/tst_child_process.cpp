@@ -132,7 +132,7 @@ private Q_SLOTS:
                                         << u"needs the interpreter /usr/bin/no-such-python, which "
                                            u"does not exist"_s;
         QTest::newRow("written on Windows")
-            << QByteArray("#!/bin/sh\r\necho\r\n") << u"has the line ends of Windows"_s;
+            << QByteArray("#!/bin/sh\r\necho\r\n") << u"has Windows line endings"_s;
     }
     void whatAScriptLacksIsNamed()
     {

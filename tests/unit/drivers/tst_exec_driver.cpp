@@ -431,7 +431,7 @@ private Q_SLOTS:
         QTest::addColumn<QString>("check");
         QTest::addColumn<QString>("news");
         QTest::newRow("without a check")
-            << QString() << u"failed: all of its processes have ended"_s;
+            << QString() << u"failed: all processes of the service have ended"_s;
         QTest::newRow("the check says the same")
             << u"[ ! -e $DIR/dead ]"_s << u"failed: check exited with code 1"_s;
         QTest::newRow("the check finds another one") << u"true; touch $DIR/asked"_s << QString();

@@ -91,7 +91,7 @@ private Q_SLOTS:
         QCOMPARE(server.requests.size(), 1);
         QCOMPARE(asked.size(), 1);
         const QString why = delivered.last().first().value<QList<Delivery>>().first().why;
-        QVERIFY2(why.contains(u"it asked to wait, another"_s), qPrintable(why));
+        QVERIFY2(why.contains(u"the server allows a retry in"_s), qPrintable(why));
     }
 
     void eachWayCarriesIt()

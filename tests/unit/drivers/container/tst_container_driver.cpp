@@ -115,11 +115,12 @@ private Q_SLOTS:
         QTest::newRow("a container") << QByteArray("container: web-app-1") << QString();
         QTest::newRow("neither") << QByteArray("check: 'true'") << u"is missing"_s;
         QTest::newRow("both") << QByteArray("compose: /srv/web, container: bot")
-                              << u"stands beside compose"_s;
+                              << u"cannot be combined with compose"_s;
         QTest::newRow("a file") << QByteArray("compose: /srv/web/compose.yaml")
-                                << u"name its folder: /srv/web"_s;
+                                << u"name its directory, /srv/web"_s;
         QTest::newRow("relative") << QByteArray("compose: web") << u"write the whole path"_s;
-        QTest::newRow("no name") << QByteArray("container: my bot") << u"is no name"_s;
+        QTest::newRow("no name") << QByteArray("container: my bot")
+                                 << u"not a valid container name"_s;
     }
 
     void readsTheKeys()
@@ -167,7 +168,7 @@ private Q_SLOTS:
         QVERIFY(found.front().programOutput.contains(u"$2a$x"_s));
         const QString lacks
             = lackingFor(loaded.config->drivers, config::scopeOf(*loaded.config)).what;
-        QVERIFY2(lacks.startsWith(u"web: Compose refuses"_s), qPrintable(lacks));
+        QVERIFY2(lacks.startsWith(u"web: Compose failed in"_s), qPrintable(lacks));
         QVERIFY2(!lacks.contains(u'$'), qPrintable(lacks));
     }
 
@@ -260,7 +261,7 @@ private Q_SLOTS:
         // Not so clustd, which need not even run yet.
         ProcessScope scope = m_hand->driver->scope();
         scope.port = other.serverPort();
-        QVERIFY(lackingFor({m_hand->config}, scope, true).what.contains(u"that of clustd itself"));
+        QVERIFY(lackingFor({m_hand->config}, scope, true).what.contains(u"used by clustd itself"));
         publishAt("127.0.0.2");
         QCOMPARE(lacking(), QString());
         write(
@@ -617,7 +618,7 @@ private Q_SLOTS:
         makeBot("no");
         write(u"dies"_s);
         QCOMPARE(m_hand->start(),
-            u"start: Docker cannot start it | Error response from daemon: driver failed"_s);
+            u"start: Docker cannot start the containers | Error response from daemon: driver failed"_s);
         write(u"refuses"_s);
         QVERIFY(m_hand->start().startsWith(
             u"start: Docker does not respond; remedy: 'systemctl start docker'"));

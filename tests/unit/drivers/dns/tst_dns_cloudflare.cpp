@@ -107,11 +107,11 @@ private Q_SLOTS:
         m_api->limited = 1;
         m_api->wait = "300";
         QString said = m_hand->start();
-        QVERIFY2(said.endsWith(u"it asks to wait 5m"_s), qPrintable(said));
+        QVERIFY2(said.endsWith(u"retry allowed after 5m"_s), qPrintable(said));
         QCOMPARE(m_hand->stop(), u"ok"_s);
         said = m_hand->start();
         QVERIFY2(said.contains(u"429 Too Many Requests"_s)
-                && said.contains(u"it asked to wait, another "_s),
+                && said.contains(u"the server allows a retry in "_s),
             qPrintable(said));
         // After a failure of the network, too.
         m_hand->driver->reassert();
@@ -161,7 +161,7 @@ private Q_SLOTS:
     {
         QCOMPARE(make("target: 203.0.113.10", "www.example.org"), QString());
         QString said = m_hand->start();
-        QVERIFY2(said.contains(u"does not see a zone for www.example.org"), qPrintable(said));
+        QVERIFY2(said.contains(u"has no access to a zone for www.example.org"), qPrintable(said));
 
         QCOMPARE(make("target: 203.0.113.10, ttl: 5s"), QString());
         said = m_hand->start();
@@ -196,7 +196,8 @@ private Q_SLOTS:
                     lease->moveTo(clusterNow());
                 return answer(request);
             });
-        QCOMPARE(m_hand->start(), u"start: the lease has expired, so nothing is changed"_s);
+        QCOMPARE(
+            m_hand->start(), u"start: the lease has expired, so the DNS record is not changed"_s);
         QCOMPARE(m_api->writes(), 0);
     }
 
@@ -248,7 +249,7 @@ private Q_SLOTS:
         QTest::newRow("another zone") << cloud + "record: a.b.org, target: 10.0.0.1, zone: c.org"
                                       << u"zone: a.b.org is not in c.org"_s;
         QTest::newRow("the other's key") << cloud + "record: a.b.org, target: 10.0.0.1, server: x"
-                                         << u"server: belongs to the other provider"_s;
+                                         << u"server: does not apply to this provider"_s;
         QTest::newRow("everywhere") << cloud + "record: a.b.org, target: 10.0.0.1, run_on: all"
                                     << u"run_on: makes several machines"_s;
         QTest::newRow("half a second") << cloud + "record: a.b.org, target: 10.0.0.1, ttl: 500ms"

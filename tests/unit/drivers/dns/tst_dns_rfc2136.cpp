@@ -77,7 +77,7 @@ private Q_SLOTS:
         QCOMPARE(m_hand->check(), u"ok"_s);
         QCOMPARE(m_bind->rows(), QStringList{u"A 203.0.113.10 60"_s});
         QVERIFY(m_hand->output.contains(
-            u"www.example.com points to 203.0.113.10, 203.0.113.66 -> 203.0.113.10"_s));
+            u"www.example.com points to 203.0.113.10, 203.0.113.66 -> set to 203.0.113.10"_s));
     }
 
     void saysWhatIsWrong_data()
@@ -92,8 +92,9 @@ private Q_SLOTS:
             << u"forged.key"_s << www << u"answered NOTAUTH; the key in"_s;
         QTest::newRow("no key") << u"zone"_s << www
                                 << u"does not contain a key in the format of tsig-keygen"_s;
-        QTest::newRow("not its zone") << u"clustd.key"_s << QByteArray("www.example.org")
-                                      << u"answered REFUSED; it must be the primary server"_s;
+        QTest::newRow("not its zone")
+            << u"clustd.key"_s << QByteArray("www.example.org")
+            << u"answered REFUSED; the server must be the zone's primary"_s;
     }
     void saysWhatIsWrong()
     {

@@ -124,7 +124,7 @@ private Q_SLOTS:
         QTest::addColumn<QString>("why");
         QTest::newRow("not there") << 7 << u"check exited with code 7 (not running) | oh"_s;
         QTest::newRow("not installed")
-            << 5 << u"check exited with code 5 (something it needs is not installed) | oh"_s;
+            << 5 << u"check exited with code 5 (a dependency is not installed) | oh"_s;
         QTest::newRow("unknown") << 77 << u"check exited with code 77 | oh"_s;
     }
     void saysWhatACodeMeans()
@@ -147,7 +147,7 @@ private Q_SLOTS:
         QTest::newRow("no name") << QByteArray("agent: IPaddr2") << u"write ocf:PROVIDER:TYPE"_s;
         QTest::newRow("needed")
             << QByteArray("agent: 'ocf:test:thing'")
-            << u"parameters: lack 'file', which the agent requires; add it: its file"_s;
+            << u"parameters: the required 'file' is missing; add it: its file"_s;
         QTest::newRow("misspelt")
             << QByteArray("agent: 'ocf:test:thing', parameters: {file: x, conut: 1}")
             << u"parameters.conut: is not a parameter of this agent; did you mean 'count'?"_s;
@@ -236,7 +236,7 @@ private Q_SLOTS:
         addAgent(u"thing"_s,
             "echo $1 $OCF_RESKEY_CRM_meta_timeout >> $state; [ \"$OCF_RESKEY_file\" = good ] || "
             "{ echo 'no file' >&2; exit 6; }");
-        QCOMPARE(said("file: bad"), u"t: ocf:test:thing says: no file (6)"_s);
+        QCOMPARE(said("file: bad"), u"t: ocf:test:thing says: no file (exit code 6)"_s);
         QCOMPARE(said("file: good"), u"t: ocf:test:thing accepts the parameters"_s);
         QCOMPARE(read(u"state"_s), u"validate-all 20000\nvalidate-all 20000\n"_s);
 
@@ -327,7 +327,7 @@ private Q_SLOTS:
             return loaded.faultText();
         };
         QVERIFY2(warning({}).contains(
-                     u"has 250ms to stop a, b, which takes about 600ms: meanwhile another machine"),
+                     u"has 250ms to stop a, b, but needs about 600ms: this risks split brain"),
             qPrintable(warning({})));
         QVERIFY2(warning({}).contains(u"set cluster.failover_within to 5s or more"),
             qPrintable(warning({})));

@@ -403,18 +403,18 @@ private Q_SLOTS:
         QTest::addColumn<QString>("said");
         QTest::newRow("no such actions")
             << QByteArray("agent: 'ocf:heartbeat:Dummy', promotable: true")
-            << u"promotable: ocf:heartbeat:Dummy has no actions promote and demote"_s;
+            << u"promotable: ocf:heartbeat:Dummy does not support promote and demote"_s;
         QTest::newRow("under Pacemaker alone")
             << QByteArray("agent: 'ocf:heartbeat:pgsql', promotable: true")
-            << u"promotable: ocf:heartbeat:pgsql can be promoted under Pacemaker alone"_s;
+            << u"promotable: ocf:heartbeat:pgsql requires Pacemaker to be promoted"_s;
         QTest::newRow("not even unpromoted")
             << QByteArray("agent: 'ocf:heartbeat:galera'")
-            << u"agent: ocf:heartbeat:galera works under Pacemaker alone"_s;
+            << u"agent: ocf:heartbeat:galera requires Pacemaker, which"_s;
         QTest::newRow("somewhere else")
             << QByteArray("agent: 'ocf:heartbeat:Stateful', promotable: true, run_on: others")
-            << u"run_on: stands beside promotable"_s;
+            << u"run_on: cannot be combined with promotable"_s;
         QTest::newRow("a choice") << QByteArray("agent: 'ocf:heartbeat:Stateful'")
-                                  << u"can be promoted, but runs on the master alone"_s;
+                                  << u"can be promoted, but runs only on the master"_s;
         QTest::newRow("chosen") << QByteArray("agent: 'ocf:heartbeat:Stateful', promotable: false")
                                 << QString();
         QTest::newRow("pgsql on the master")

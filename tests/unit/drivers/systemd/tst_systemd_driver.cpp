@@ -158,7 +158,8 @@ private Q_SLOTS:
         QTRY_COMPARE(m_ended.size(), 1);
         QVERIFY(stop().isOk);
         const Outcome refused = start();
-        QVERIFY2(refused.why.contains(u"packages are being installed"_s), qPrintable(refused.why));
+        QVERIFY2(
+            refused.why.contains(u"a package installation has stopped"_s), qPrintable(refused.why));
         QVERIFY(stop().isOk);
         file.close();
         QVERIFY(start().isOk);
@@ -266,10 +267,10 @@ private Q_SLOTS:
         QTest::newRow("oneshot") << QVariantMap() << u"done"_s << u"RemainAfterExit=yes"_s;
         QTest::newRow("condition")
             << QVariantMap{{u"ConditionResult"_s, false}, {u"ConditionTimestamp"_s, 1ULL}}
-            << u"done"_s << u"was skipped by its"_s;
+            << u"done"_s << u"was skipped because of its"_s;
         QTest::newRow("assertion")
             << QVariantMap{{u"AssertResult"_s, false}, {u"AssertTimestamp"_s, 1ULL}} << u"assert"_s
-            << u"was refused by its"_s;
+            << u"did not start because of its"_s;
     }
 
     void aStartFailsWithTheReasonOfTheUnit()
@@ -419,7 +420,7 @@ private Q_SLOTS:
             return await([this](auto done) { m_driver->fence(Activation(), 100ms, 100ms, done); });
         };
         QString why = fence().why;
-        QVERIFY2(why.contains(u"only its own stop can end it"), qPrintable(why));
+        QVERIFY2(why.contains(u"only its own stop command can end it"), qPrintable(why));
         QVERIFY(m_systemd->calls.filter(u"KillUnit"_s).isEmpty());
 
         // Somebody else has killed it: for systemd the unit is down then.
@@ -603,7 +604,7 @@ private Q_SLOTS:
         QVERIFY2(swept.isOk, qPrintable(swept.why));
         m_systemd->become(m_unit, u"active"_s, u"running"_s);
         QTRY_COMPARE(m_intruders.size(), 1);
-        QVERIFY2(m_intruders[0].contains(u"started here by somebody")
+        QVERIFY2(m_intruders[0].contains(u"started outside clustd")
                 && m_intruders[0].endsWith(u"-> stopped"),
             qPrintable(m_intruders[0]));
         QCOMPARE(m_systemd->unit(m_unit).value(u"ActiveState"_s), u"inactive"_s);

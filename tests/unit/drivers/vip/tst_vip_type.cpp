@@ -96,7 +96,7 @@ private Q_SLOTS:
         QCOMPARE(faultWith(256, 256), QString());
         QCOMPARE(faultWith(256, 16), QString());
         QVERIFY(faultWith(257, 257).contains(u"has 257 entries"));
-        QVERIFY(faultWith(257, 16).contains(u"257 virtual IPs together, and the limit is 256"));
+        QVERIFY(faultWith(257, 16).contains(u"257 virtual IPs in total, and the limit is 256"));
     }
 
     void aBroadcastAddressIsAWarning()
@@ -124,8 +124,9 @@ private Q_SLOTS:
             << u"address[1]: '10.0.0.300/24' is not an address"_s;
         QTest::newRow("an empty list")
             << QByteArray("address: [], interface: eth0") << u"address: has 0 entries"_s;
-        QTest::newRow("the machine's own") << QByteArray("address: 10.0.0.1/24, interface: eth0")
-                                           << u"the own address of a machine in cluster.machines"_s;
+        QTest::newRow("the machine's own")
+            << QByteArray("address: 10.0.0.1/24, interface: eth0")
+            << u"the fixed address of a machine in cluster.machines"_s;
         QTest::newRow("on all machines")
             << good + "run_on: all" << u"run_on: assigns the address to several"_s;
         QTest::newRow("a label of another interface")

@@ -156,7 +156,7 @@ private Q_SLOTS:
         m_api.readStatus = 429;
         m_api.headers = "Retry-After: 600\r\n";
         QCOMPARE(m_hand->start(), u"ok"_s);
-        QVERIFY2(m_alarm.contains(u"asked to wait"), qPrintable(m_alarm));
+        QVERIFY2(m_alarm.contains(u"allows a retry in"), qPrintable(m_alarm));
         QCOMPARE(m_server->requests.size(), 1);
         QCOMPARE(m_hand->stop(), u"ok"_s);
         QCOMPARE(m_alarm, QString());

@@ -144,11 +144,12 @@ private Q_SLOTS:
     {
         QTest::addColumn<QByteArray>("wait");
         QTest::addColumn<QString>("text");
-        QTest::newRow("seconds") << QByteArray("Retry-After: 300\r\n") << u"it asks to wait 5m"_s;
+        QTest::newRow("seconds") << QByteArray("Retry-After: 300\r\n")
+                                 << u"retry allowed after 5m"_s;
         // By the clock of the server.
         QTest::newRow("a date") << QByteArray("Date: Fri, 31 Dec 1999 23:58:59 GMT\r\n"
                                               "Retry-After: Sat, 01 Jan 2000 00:00:59 GMT\r\n")
-                                << u"it asks to wait 2m"_s;
+                                << u"retry allowed after 2m"_s;
     }
     void asksNobodyWhoWantsToBeLeftAlone()
     {
@@ -164,7 +165,7 @@ private Q_SLOTS:
         QCOMPARE(m_hand->check(), u"ok"_s);
         QCOMPARE(m_server->requests.size(), 2);
         QCOMPARE(m_hand->stop(), u"ok"_s);
-        QVERIFY(m_hand->start().contains(u"403 Forbidden; it asked to wait, another "_s));
+        QVERIFY(m_hand->start().contains(u"403 Forbidden; the server allows a retry in "_s));
         QCOMPARE(m_server->requests.size(), 2);
 
         QCOMPARE(m_hand->make(yaml("")), QString());
@@ -183,7 +184,7 @@ private Q_SLOTS:
             << 301 << QByteArray("Location: /other\r\n") << u"does not follow redirects"_s;
         QTest::newRow("for good") << 503 << QByteArray() << u"Service Unavailable ("_s;
         QTest::newRow("too long a pause")
-            << 429 << QByteArray("Retry-After: 3600\r\n") << u"it asks to wait 1h"_s;
+            << 429 << QByteArray("Retry-After: 3600\r\n") << u"retry allowed after 1h"_s;
     }
     void saysWhyItFailed()
     {
@@ -320,20 +321,20 @@ private Q_SLOTS:
         QTest::addColumn<QString>("fault");
         QTest::newRow("no address") << QByteArray("method: PUT") << u"drivers[0].url: is missing"_s;
         QTest::newRow("no web server")
-            << QByteArray("url: 'ftp://x/'") << u"url: is not a web server address"_s;
+            << QByteArray("url: 'ftp://x/'") << u"url: is not a valid HTTP(S) URL"_s;
         QTest::newRow("a space") << QByteArray("url: 'http://x/a b'")
-                                 << u"url: is not a web server address"_s;
+                                 << u"url: is not a valid HTTP(S) URL"_s;
         QTest::newRow("misspelt") << QByteArray("url: 'http://x/{trem}'")
                                   << u"did you mean {term}?"_s;
         QTest::newRow("no JSON") << QByteArray("url: 'http://x/', start: {body: '{\"a\": {node}}'}")
-                                 << u"start.body: is not valid JSON with start filled in"_s;
+                                 << u"start.body: is not valid JSON with the values for start"_s;
         QTest::newRow("no status")
             << QByteArray("url: 'http://x/', expect: ok") << u"expect: is not an HTTP status"_s;
         QTest::newRow("no secret")
             << QByteArray("url: 'http://x/{secret}'") << u"secret_file: is missing"_s;
         QTest::newRow("nothing to require")
             << QByteArray("url: 'http://x/', stop: none, required: true")
-            << u"required: waits for the answer"_s;
+            << u"required: needs a stop request"_s;
     }
     void refusesWhatCannotWork()
     {
