@@ -46,7 +46,7 @@ void DriverChain::activate(const Activation &activation)
     m_isWorkTold = false;
     m_isHalted = false;
     if (!m_descent && isAnyActive())
-        beginDescent(u"a new start was requested"_s);
+        beginDescent(u"a newer activation"_s);
     else
         advance();
 }
@@ -216,7 +216,7 @@ bool DriverChain::exchange()
     const std::vector<ManagedDriver *> all = drivers();
     if (std::any_of(all.begin(), all.end(),
             [&](const ManagedDriver *driver) { return isMeant(*driver); })) {
-        beginRestart(u"the driver's configuration has changed"_s, isMeant);
+        beginRestart(u"its configuration has changed"_s, isMeant);
         return true;
     }
     // From the event loop: this may be an answer of a driver that goes, and its successor must not
@@ -245,7 +245,7 @@ void DriverChain::takeFile()
     m_isHalted = isAnyStartFailed();
     // Nobody knows whether it runs already.
     if (isAnyNew && m_up)
-        beginRestart(u"new driver"_s, [](const ManagedDriver &driver) { return driver.isNew(); });
+        beginRestart(u"it is new"_s, [](const ManagedDriver &driver) { return driver.isNew(); });
     else if (isAnyNew)
         cleanUp();
     // Its answer may come at once, and what is new must not start before it was stopped.

@@ -125,7 +125,7 @@ void DriverChain::cleanUp()
         m_wantsClean = m_wantsClean || m_descent->kind != DescentKind::CleanUp;
         return;
     }
-    beginDescent(u"leftover services must stop"_s, {}, DescentKind::CleanUp);
+    beginDescent(u"nothing must run here"_s, {}, DescentKind::CleanUp);
 }
 
 void DriverChain::shutdown()
@@ -138,7 +138,7 @@ void DriverChain::shutdown()
     endRestart();
     if (isAnyActive()) {
         if (!m_descent)
-            beginDescent(u"clustd is shutting down"_s);
+            beginDescent(u"clustd ends"_s);
         return;
     }
     // No driver is active, so the chain can emit shutDown() at once. First cancel any stop in

@@ -281,7 +281,7 @@ void MachineDrivers::startOutsideRole(RunOn place)
     m_outside.node = m_list.scope().node;
     m_outside.cluster = m_list.scope().cluster;
     m_outside.reason
-        = place == RunOn::All ? u"clustd is running"_s : u"this machine is not master"_s;
+        = place == RunOn::All ? u"clustd runs here"_s : u"this machine is not master"_s;
     if (place == RunOn::All && !chain(place).isWorking())
         m_outsideSince = m_clock.now();
     chain(place).activate(m_outside);
