@@ -40,7 +40,6 @@ public:
     /// Tells the guard that all drivers that ran under this fencing token have stopped, so that
     /// there is nothing left to fence (rule G2).
     void sayStopped(Term token);
-    [[nodiscard]] bool isUnresponsive() const { return m_isSilent; }
     [[nodiscard]] bool isLost() const { return m_isLossTold; }
     /// Tells the guard that the runner is about to exit normally.
     void sayLeaving();

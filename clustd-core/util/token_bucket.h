@@ -29,27 +29,6 @@ public:
         return true;
     }
 
-    /// For what costs more or less than could be known before: takes @p cost out even if less is
-    /// there. The debt must flow in before anything else.
-    void charge(double cost, Instant now)
-    {
-        fill(now);
-        m_tokens -= cost;
-    }
-
-    /// When @p cost will be there, if nothing is taken before; @p now if it is. At most what the
-    /// bucket holds.
-    [[nodiscard]] Instant readyAt(double cost, Instant now)
-    {
-        fill(now);
-        if (m_tokens >= cost)
-            return now;
-        // A little more, so that rounding does not leave it short by a breath at that time.
-        const std::chrono::duration<double> left((cost - m_tokens) / m_perSecond);
-        return now + std::chrono::ceil<std::chrono::microseconds>(left)
-            + std::chrono::microseconds(1);
-    }
-
     [[nodiscard]] bool isFull(Instant now)
     {
         fill(now);

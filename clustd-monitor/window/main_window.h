@@ -54,7 +54,6 @@ public:
     [[nodiscard]] TopologyView *topology() const { return m_topology; }
     [[nodiscard]] MachinesView *machines() const { return m_machines; }
     [[nodiscard]] LinksView *links() const { return m_links; }
-    [[nodiscard]] ChartsView *charts() const { return m_charts; }
     [[nodiscard]] TimelineView *timeline() const { return m_timeline; }
     [[nodiscard]] OverviewView *overview() const { return m_overview; }
     [[nodiscard]] OverviewHeader *overviewHeader() const { return m_overviewHeader; }

@@ -50,7 +50,6 @@ void LanesWidget::mousePressEvent(QMouseEvent *event)
     }
     m_pressed = event->position().toPoint();
     m_pressedWindow = m_window;
-    m_wasPressedFollowing = m_isFollowing;
     const QRect axis = axisRect();
     const bool isOnAxis = m_pressed.y() >= axis.top() && m_pressed.y() <= axis.bottom()
         && m_pressed.x() >= axis.left();

@@ -204,7 +204,6 @@ private:
     Drag m_drag = Drag::None;
     QPoint m_pressed;
     Window m_pressedWindow;
-    bool m_wasPressedFollowing = false;
     std::optional<int> m_hoverX;
     struct Marked
     {

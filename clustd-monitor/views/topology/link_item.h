@@ -32,7 +32,6 @@ public:
     [[nodiscard]] std::vector<QRectF> labelChoices() const;
     /// @param rect empty: there is no room for it
     void setLabelPlace(const QRectF &rect);
-    [[nodiscard]] const QRectF &labelPlace() const { return m_labelPlace; }
 
     [[nodiscard]] QRectF boundingRect() const override;
     [[nodiscard]] QPainterPath shape() const override;

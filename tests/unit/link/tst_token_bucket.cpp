@@ -33,15 +33,11 @@ private Q_SLOTS:
         QVERIFY(!bucket.take(0.5, at(10s)));
     }
 
-    void aDebtMustFlowInFirst()
+    void refillsUntilItIsFull()
     {
         TokenBucket bucket(10, 3);
-        bucket.charge(5, at(0s));
-        QVERIFY(!bucket.take(0, at(199ms)));
-        const Instant ready = bucket.readyAt(1, at(100ms));
-        QVERIFY(ready > at(299ms) && ready < at(301ms));
-        QVERIFY(bucket.take(1, ready));
-        QCOMPARE(bucket.readyAt(1, at(5s)), at(5s));
+        QVERIFY(bucket.take(3, at(0s)));
+        QVERIFY(!bucket.isFull(at(299ms)));
         QVERIFY(bucket.isFull(at(5s)));
     }
 
