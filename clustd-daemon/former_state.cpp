@@ -7,10 +7,10 @@
 #include "plan_directory.h"
 #include "util/descriptor.h"
 #include "util/log_categories.h"
+#include "util/replace_file.h"
 #include "util/trusted_file.h"
 
 #include <QDir>
-#include <QSaveFile>
 
 #include <algorithm>
 
@@ -53,11 +53,8 @@ void updateStateDirPointer(const config::Config &config)
     }
     // A failed write is tolerated. It only matters if state_dir is changed later: clustd then
     // cannot find its vote file, and recovers like any voter that has lost its state (rule V4).
-    QSaveFile file(stateDirPointerPath(config));
-    if (!QFileInfo(file.fileName()).isSymLink() && file.open(QIODevice::WriteOnly)
-        && file.setPermissions(QFile::ReadOwner | QFile::WriteOwner)
-        && file.write(QFile::encodeName(config.stateDir)) > 0)
-        file.commit();
+    if (const QString path = stateDirPointerPath(config); !QFileInfo(path).isSymLink())
+        (void)replaceFile(path, QFile::encodeName(config.stateDir));
 }
 
 bool hasRunningGuard(const QString &planDir)

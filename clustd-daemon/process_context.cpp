@@ -1,5 +1,7 @@
 #include "process_context.h"
 
+#include "util/read_file.h"
+
 #include <QFile>
 #include <QHash>
 
@@ -63,12 +65,6 @@ constexpr std::array kNamespaces{Namespace{"ipc", "its shared memory"},
     Namespace{"uts", "its host name"}, Namespace{"net", "its network"},
     Namespace{"mnt", "its mount namespace"}};
 
-QByteArray readAll(const QString &path)
-{
-    QFile file(path);
-    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
-}
-
 void takeEnvironment(const QByteArray &environment)
 {
     ::clearenv();
@@ -86,8 +82,8 @@ public:
     explicit Place(pid_t other)
         : m_pid(other)
         , m_proc(u"/proc/%1/"_s.arg(other))
-        , m_environment(readAll(m_proc + u"environ"_s))
-        , m_status(readAll(m_proc + u"status"_s))
+        , m_environment(readFileOrEmpty(m_proc + u"environ"_s))
+        , m_status(readFileOrEmpty(m_proc + u"status"_s))
         , m_folder(openIn("cwd", O_PATH | O_DIRECTORY))
     {
         for (std::size_t i = 0; i < kNamespaces.size(); ++i)

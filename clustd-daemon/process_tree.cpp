@@ -1,49 +1,28 @@
 #include "process_tree.h"
 
-#include <cstdlib>
-#include <filesystem>
-#include <fstream>
-#include <sstream>
+#include "util/process_stat.h"
+#include "util/read_file.h"
+
 #include <string>
-#include <system_error>
+#include <vector>
 
 #include <signal.h>
 
 namespace clustd::daemon {
-namespace {
-
-std::string read(pid_t pid, const char *what)
-{
-    const std::ifstream file("/proc/" + std::to_string(pid) + '/' + what);
-    // Reading fails where the process has ended meanwhile, and only a stream keeps that to itself.
-    std::ostringstream text;
-    text << file.rdbuf();
-    return text.str();
-}
-
-} // namespace
 
 std::string nameOf(pid_t pid)
 {
-    std::string name = read(pid, "comm");
-    if (!name.empty())
-        name.pop_back(); // A line feed
-    return name;
+    const QByteArray line = readProcFile(pid, "comm");
+    return line.left(line.size() - 1).toStdString();
 }
 
-std::vector<pid_t> childrenOf(pid_t pid)
+pid_t childOf(pid_t parent, std::string_view name)
 {
-    std::vector<pid_t> children;
-    std::error_code gone; // A process that ends meanwhile has no children.
-    // Each thread has a list of its own.
-    const std::filesystem::path tasks = "/proc/" + std::to_string(pid) + "/task";
-    for (std::filesystem::directory_iterator it(tasks, gone), end; !gone && it != end;
-         it.increment(gone)) {
-        std::ifstream file(it->path() / "children");
-        for (pid_t child = 0; file >> child;)
-            children.push_back(child);
+    for (const pid_t child : childrenOf(parent)) {
+        if (nameOf(child) == name)
+            return child;
     }
-    return children;
+    return 0;
 }
 
 void killTree(pid_t pid)
@@ -56,13 +35,10 @@ void killTree(pid_t pid)
 
 void cutPowerOf(pid_t guard)
 {
-    const std::string command = read(guard, "cmdline");
+    const QByteArray command = readProcFile(guard, "cmdline");
     std::vector<pid_t> fencers;
-    std::error_code gone;
-    for (std::filesystem::directory_iterator it("/proc", gone), end; !gone && it != end;
-         it.increment(gone)) {
-        const pid_t pid = std::atoi(it->path().filename().c_str());
-        if (pid > 0 && nameOf(pid) == "clustd-fencer" && read(pid, "cmdline") == command)
+    for (const pid_t pid : allProcessIds()) {
+        if (nameOf(pid) == "clustd-fencer" && readProcFile(pid, "cmdline") == command)
             fencers.push_back(pid);
     }
     for (const pid_t fencer : fencers)
@@ -74,12 +50,7 @@ void cutPowerOf(pid_t guard)
 
 bool isStopped(pid_t pid)
 {
-    std::ifstream file("/proc/" + std::to_string(pid) + "/stat");
-    std::string line;
-    std::getline(file, line);
-    // The name stands in parentheses and may hold anything, parentheses too.
-    const std::size_t end = line.rfind(')');
-    return end != std::string::npos && end + 2 < line.size() && line[end + 2] == 'T';
+    return readProcess(pid).value_or(Process()).state == 'T';
 }
 
 } // namespace clustd::daemon

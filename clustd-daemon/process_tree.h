@@ -1,14 +1,15 @@
 #pragma once
 
 #include <string>
-#include <vector>
+#include <string_view>
 
 #include <sys/types.h>
 
 /// Processes and their children, from /proc. Thread: any.
 namespace clustd::daemon {
 
-[[nodiscard]] std::vector<pid_t> childrenOf(pid_t pid);
+/// Returns the child of @p parent that is named @p name, or 0 if there is none.
+[[nodiscard]] pid_t childOf(pid_t parent, std::string_view name);
 /// What it is called among the processes (comm); empty: there is none.
 [[nodiscard]] std::string nameOf(pid_t pid);
 

@@ -1,9 +1,9 @@
 #include "config/addresses.h"
 
 #include "util/ipv6_brackets.h"
+#include "util/read_file.h"
 #include "util/words.h"
 
-#include <QFile>
 #include <QHostAddress>
 
 #include <algorithm>
@@ -65,6 +65,11 @@ std::optional<QUrl> parseMachineUri(
     return url;
 }
 
+bool isOnLoopback(const QUrl &url)
+{
+    return url.host() == u"localhost" || QHostAddress(url.host()).isLoopback();
+}
+
 QStringList hostsOf(const Config &config)
 {
     QStringList hosts{config.server.remoteAddress.host()};
@@ -72,8 +77,7 @@ QStringList hostsOf(const Config &config)
         hosts += machine.uri.host();
     hosts.removeAll(QString());
     const QStringList written = hosts;
-    QFile file(u"/etc/hosts"_s);
-    const QByteArray known = file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
+    const QByteArray known = readFileOrEmpty(u"/etc/hosts"_s);
     for (const QString &line : QString::fromUtf8(known).split(u'\n')) {
         const QStringList words = line.section(u'#', 0, 0).simplified().split(u' ');
         if (std::any_of(words.begin() + 1, words.end(), [&written](const QString &name) {

@@ -15,6 +15,8 @@ namespace clustd::config {
 [[nodiscard]] std::optional<QUrl> parseMachineUri(
     const QString &text, int line, const QString &path, yaml::Reading &reading);
 
+[[nodiscard]] bool isOnLoopback(const QUrl &url);
+
 /// At which the machines of the file reach each other: what is written there, and what /etc/hosts
 /// knows of names. No name server is asked.
 [[nodiscard]] QStringList hostsOf(const Config &config);

@@ -27,11 +27,6 @@ using election::MachineRole;
 
 constexpr std::size_t kVotersMax = 7;
 
-bool isOnLoopback(const QUrl &url)
-{
-    return url.host() == u"localhost" || QHostAddress(url.host()).isLoopback();
-}
-
 class Checks
 {
 public:

@@ -1,10 +1,9 @@
 // cluster.etcd: the servers that decide, and what opens them.
 
+#include "config/addresses.h"
 #include "config/sections.h"
 #include "util/ipv6_brackets.h"
 #include "util/trusted_file.h"
-
-#include <QHostAddress>
 
 #include <algorithm>
 
@@ -71,11 +70,6 @@ QByteArray contentsOf(const Section &etcd, const QString &key, Holds holds, bool
     return *read;
 }
 
-bool isLoopback(const QUrl &url)
-{
-    return url.host() == u"localhost" || QHostAddress(url.host()).isLoopback();
-}
-
 } // namespace
 
 void readEtcd(const Section &cluster, Config &config, Reading &reading)
@@ -118,7 +112,8 @@ void readEtcd(const Section &cluster, Config &config, Reading &reading)
     if (endpoints.empty() && !etcd.isInDoubt(u"endpoints"_s))
         etcd.fault(u"endpoints"_s, u"is missing"_s,
             u"list every etcd server: endpoints: ['https://10.0.0.1:2379', ...]"_s);
-    const auto isOpen = [](const QUrl &url) { return url.scheme() == u"http" && !isLoopback(url); };
+    const auto isOpen
+        = [](const QUrl &url) { return url.scheme() == u"http" && !isOnLoopback(url); };
     if (std::any_of(servers.endpoints.begin(), servers.endpoints.end(), isOpen))
         etcd.warn(u"endpoints"_s,
             u"http is neither encrypted nor authenticated: an attacker on the network can make any "

@@ -1,13 +1,13 @@
 #include "util/trusted_file.h"
 
+#include "util/replace_file.h"
+
 #include <QFile>
 #include <QFileInfo>
 
 #include <algorithm>
 #include <cerrno>
 
-#include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 namespace clustd {
@@ -29,7 +29,7 @@ tl::expected<QByteArray, PathFault> readTrustedFile(const QString &path, qsizety
 tl::expected<QByteArray, PathFault> readAll(
     const Descriptor &file, const QString &path, qsizetype bytesMax)
 {
-    constexpr qsizetype kPiece = 65536;
+    constexpr qsizetype kPiece = 16384;
     QByteArray bytes;
     while (bytes.size() < bytesMax) {
         const qsizetype size = bytes.size();
@@ -60,22 +60,10 @@ Result<void> replaceTrustedFile(const QString &path, const QByteArray &bytes)
     const auto folder = TrustedFolder::open(QFile::encodeName(info.absolutePath()).toStdString());
     if (!folder)
         return fail(toError(folder.error(), path, ErrorCode::System));
-    const QByteArray name = QFile::encodeName(info.fileName());
-    // A command and the runner may replace the same file at the same time.
-    const QByteArray fresh = '.' + name + '.' + QByteArray::number(::getpid()) + ".new";
-    const Descriptor file = folder->createFile(fresh.constData());
-    struct stat old = {};
-    const bool wasThere = ::fstatat(folder->descriptor(), name.constData(), &old, 0) == 0;
-    // A group that cannot be kept gets no rights.
-    const bool isKept = wasThere && ::fchown(file.get(), old.st_uid, old.st_gid) == 0;
-    QFile writer;
-    if (file.isOpen() && (!isKept || ::fchmod(file.get(), old.st_mode & 0777U) == 0)
-        && writer.open(file.get(), QIODevice::WriteOnly | QIODevice::Unbuffered)
-        && writer.write(bytes) == bytes.size() && ::fsync(file.get()) == 0
-        && folder->rename(fresh.constData(), name.constData()) && folder->sync())
+    const int number = replaceFileAt(
+        folder->descriptor(), info.fileName(), bytes, {.inherit = Inherit::ModeAndOwnerOrNothing});
+    if (number == 0)
         return {};
-    const int number = errno;
-    folder->remove(fresh.constData());
     return fail(ErrorCode::System, path, errnoText(QStringLiteral("cannot be written"), number));
 }
 

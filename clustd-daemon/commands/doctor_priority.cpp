@@ -1,6 +1,7 @@
 #include "commands/doctor_checks.h"
+#include "process_tree.h"
+#include "util/read_file.h"
 
-#include <QFile>
 #include <QRegularExpression>
 
 #include <sched.h>
@@ -10,35 +11,12 @@ namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
 
-namespace {
-
-QString readProcFsFile(pid_t pid, const QString &name)
-{
-    QFile file(u"/proc/%1/%2"_s.arg(pid).arg(name));
-    return file.open(QIODevice::ReadOnly) ? QString::fromLocal8Bit(file.readAll()) : QString();
-}
-
-/// Returns the pid of the child process named @p name, or 0 if there is none. Only the children
-/// that the main thread of @p parent has started are searched.
-pid_t findChildProcessByName(pid_t parent, const QString &name)
-{
-    const QStringList children
-        = readProcFsFile(parent, u"task/%1/children"_s.arg(parent)).split(u' ', Qt::SkipEmptyParts);
-    for (const QString &child : children) {
-        if (readProcFsFile(child.toInt(), u"comm"_s).trimmed() == name)
-            return child.toInt();
-    }
-    return 0;
-}
-
-} // namespace
-
 Finding examinePriorities(pid_t guard)
 {
     static const QRegularExpression hasLockedPages(u"VmLck:\\s*[1-9]"_s);
-    const pid_t runner = findChildProcessByName(guard, u"clustd-runner"_s);
-    const std::pair<QString, pid_t> processes[] = {{u"guard"_s, guard}, {u"runner"_s, runner},
-        {u"daemon"_s, findChildProcessByName(runner, u"clustd"_s)}};
+    const pid_t runner = childOf(guard, "clustd-runner");
+    const std::pair<QString, pid_t> processes[]
+        = {{u"guard"_s, guard}, {u"runner"_s, runner}, {u"daemon"_s, childOf(runner, "clustd")}};
     QStringList parts;
     bool isProtected = true;
     for (const auto &[name, pid] : processes) {
@@ -47,7 +25,8 @@ Finding examinePriorities(pid_t guard)
             continue;
         const bool isRealtime = (policy & ~SCHED_RESET_ON_FORK) == SCHED_RR;
         const int nice = ::getpriority(PRIO_PROCESS, id_t(pid));
-        const bool isLocked = readProcFsFile(pid, u"status"_s).contains(hasLockedPages);
+        const bool isLocked
+            = QString::fromUtf8(readProcFile(pid, "status")).contains(hasLockedPages);
         parts += u"%1: %2, memory %3"_s.arg(name,
             isRealtime ? u"real-time"_s : u"nice %1"_s.arg(nice),
             isLocked ? u"locked"_s : u"not locked"_s);

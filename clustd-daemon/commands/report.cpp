@@ -4,11 +4,11 @@
 #include "control/control_api.h"
 #include "output.h"
 #include "report/report_contents.h"
+#include "util/run_to_end.h"
 
 #include <QDateTime>
 #include <QDir>
 #include <QJsonArray>
-#include <QProcess>
 #include <QSysInfo>
 #include <QTemporaryDir>
 
@@ -17,7 +17,7 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-constexpr int kPackWithinMs = 60'000;
+constexpr std::chrono::seconds kPackTimeout{60};
 
 QByteArray introduction(const std::vector<ReportFile> &files, bool withOutput)
 {
@@ -57,19 +57,14 @@ Result<QByteArray> pack(const std::vector<ReportFile> &files, const QString &nam
         if (const Result<void> written = write(inner.filePath(file.name), file.contents); !written)
             return fail(written.error());
     }
-    QProcess tar;
-    tar.start(u"tar"_s,
-        {u"--create"_s, u"--gzip"_s, u"--owner=0"_s, u"--group=0"_s, u"--directory"_s,
-            folder.path(), name});
-    if (tar.waitForFinished(kPackWithinMs) && tar.exitCode() == 0
-        && tar.exitStatus() == QProcess::NormalExit)
-        return tar.readAllStandardOutput();
-    tar.kill();
-    tar.waitForFinished(1000);
+    const ProgramResult tar = runToEnd({u"tar"_s, u"--create"_s, u"--gzip"_s, u"--owner=0"_s,
+                                           u"--group=0"_s, u"--directory"_s, folder.path(), name},
+        {.timeout = kPackTimeout});
+    if (tar.hasSucceeded())
+        return tar.output;
     return fail(ErrorCode::System, u"tar"_s,
-        tar.error() == QProcess::FailedToStart
-            ? u"is not installed"_s
-            : QString::fromUtf8(tar.readAllStandardError()).trimmed());
+        tar.end == ProgramResult::End::NotStarted ? u"is not installed"_s
+                                                  : QString::fromUtf8(tar.errorOutput).trimmed());
 }
 
 ExitCode executeReport(const Arguments &arguments)

@@ -4,8 +4,7 @@
 #include "drivers/chain/suspension.h"
 #include "drivers/contract/driver_type.h"
 #include "output.h"
-
-#include <QFile>
+#include "util/mount_table.h"
 
 #include <algorithm>
 
@@ -18,8 +17,7 @@ namespace {
 
 bool hasCgroupV2()
 {
-    QFile mounts(u"/proc/self/mountinfo"_s);
-    return mounts.open(QIODevice::ReadOnly) && mounts.readAll().contains(" - cgroup2 ");
+    return std::ranges::count(readMountTable(), "cgroup2"_ba, &MountEntry::fileSystemType) > 0;
 }
 
 } // namespace

@@ -34,15 +34,6 @@ QString placeOf(pid_t pid, const char *what)
     return u"/proc/%1/%2"_s.arg(pid).arg(QLatin1StringView(what));
 }
 
-/// 0: there is none.
-pid_t childOf(pid_t parent, std::string_view name)
-{
-    const std::vector<pid_t> children = childrenOf(parent);
-    const auto child = std::find_if(
-        children.begin(), children.end(), [name](pid_t one) { return nameOf(one) == name; });
-    return child == children.end() ? 0 : *child;
-}
-
 /// What listens on the network below that guard; 0: it is being replaced.
 pid_t daemonOf(pid_t guard)
 {

@@ -2,6 +2,7 @@
 
 #include "crypto/cluster_secret.h"
 #include "process_tree.h"
+#include "util/process_stat.h"
 
 #include <QCoreApplication>
 #include <QFile>
@@ -152,12 +153,7 @@ pid_t DemoCluster::runnerPid(int i) const
 
 pid_t DemoCluster::daemonPid(int i) const
 {
-    const pid_t runner = runnerPid(i);
-    for (const pid_t child : runner == 0 ? std::vector<pid_t>() : childrenOf(runner)) {
-        if (nameOf(child) == "clustd")
-            return child;
-    }
-    return 0;
+    return childOf(runnerPid(i), "clustd");
 }
 
 bool DemoCluster::isHung(int i) const

@@ -1,6 +1,7 @@
 #include "demo/keeper.h"
 
 #include "process_tree.h"
+#include "util/process_stat.h"
 
 #include <cerrno>
 #include <cstdio>

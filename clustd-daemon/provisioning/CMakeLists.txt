@@ -31,5 +31,5 @@ add_library(clustd_provisioning STATIC
     web_page.cpp)
 target_include_directories(clustd_provisioning PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_link_libraries(clustd_provisioning PUBLIC clustd_config clustd_control clustd_runner
-    PRIVATE clustd_crypto clustd_driver_checks clustd_driver_systemd clustd_driver_vip clustd_drivers Qt6::Network)
+    PRIVATE clustd_crypto clustd_driver_checks clustd_driver_systemd clustd_driver_vip clustd_drivers clustd_socket_table Qt6::Network)
 clustd_qt_target(clustd_provisioning WITHOUT_MOC)

@@ -1,12 +1,12 @@
 #include "provisioning/new_cluster.h"
 
+#include "config/addresses.h"
 #include "drivers/systemd/systemd_provisioning.h"
 #include "drivers/vip/vip_provisioning.h"
 #include "provisioning/driver_hooks.h"
 #include "util/ipv6_brackets.h"
 #include "util/words.h"
 
-#include <QHostAddress>
 #include <QRegularExpression>
 
 namespace clustd::provisioning {
@@ -87,11 +87,6 @@ QString driverYamlForUnits(const NewCluster &cluster)
     return text;
 }
 
-bool isLoopback(const QUrl &uri)
-{
-    return uri.host() == u"localhost" || QHostAddress(uri.host()).isLoopback();
-}
-
 } // namespace
 
 bool isServiceUnit(const QString &unit)
@@ -135,10 +130,10 @@ std::optional<Error> conflictIn(const NewCluster &cluster)
         };
         if (other.uri == cluster.self.uri)
             return refuse(uri + u" is this machine"_s, u"list only the other machines"_s);
-        if (isLoopback(other.uri) && !isLoopback(cluster.self.uri))
+        if (config::isOnLoopback(other.uri) && !config::isOnLoopback(cluster.self.uri))
             return refuse(uri + u" is a loopback address, which other machines cannot reach"_s,
                 u"use the address at which the other machines reach it"_s);
-        if (isLoopback(cluster.self.uri) && !isLoopback(other.uri))
+        if (config::isOnLoopback(cluster.self.uri) && !config::isOnLoopback(other.uri))
             return Error{ErrorCode::Usage, u"--address"_s,
                 cluster.self.uri.toString()
                     + u" is a loopback address, which other machines cannot reach"_s,

@@ -1,6 +1,7 @@
 #include "provisioning/new_config_file.h"
 
 #include "config/config_text.h"
+#include "util/replace_file.h"
 #include "util/trusted_file.h"
 
 #include <QFile>
@@ -26,19 +27,6 @@ Error existsError(const QString &path)
         u"'clustd invite' here prints the join command that adds another machine, and 'clustd "
         u"leave' takes this one out. --force stops what clustd runs here and replaces the "
         u"file, which is kept as %1.old"_s.arg(path)};
-}
-
-bool writeAll(const Descriptor &file, const QByteArray &bytes)
-{
-    qsizetype written = 0;
-    while (written < bytes.size()) {
-        const ssize_t now = ::write(file.get(), bytes.constData() + written,
-            static_cast<std::size_t>(bytes.size() - written));
-        if (now < 0 && errno != EINTR)
-            return false;
-        written += std::max<ssize_t>(now, 0);
-    }
-    return ::fsync(file.get()) == 0;
 }
 
 } // namespace
@@ -90,36 +78,13 @@ std::optional<Error> NewConfigFile::conflict() const
 
 Result<void> NewConfigFile::write(const QByteArray &yaml) const
 {
-    const QByteArray name = QFile::encodeName(QFileInfo(m_path).fileName());
-    const QByteArray fresh = '.' + name + ".new";
-    const QByteArray old = name + ".old";
-    const int folder = m_folder.descriptor();
-    const auto failed = [&](int number) {
-        m_folder.remove(fresh.constData());
+    const int number = replaceFileAt(m_folder.descriptor(), QFileInfo(m_path).fileName(), yaml,
+        {.ifExists = m_mayReplace ? IfFileExists::KeepWithSuffixOld : IfFileExists::Fail});
+    if (number == EEXIST && !m_mayReplace)
+        return fail(existsError(m_path));
+    if (number != 0)
         return fail(ErrorCode::System, m_path, errnoText(u"cannot be written"_s, number),
             u"free up the disk, or choose another file with --config"_s);
-    };
-    const Descriptor file = m_folder.createFile(fresh.constData(), 0600);
-    if (!file.isOpen() || !writeAll(file, yaml))
-        return failed(errno);
-    if (m_mayReplace) {
-        m_folder.remove(old.constData());
-        const bool isKept = ::linkat(folder, name.constData(), folder, old.constData(), 0) == 0;
-        if (!isKept && errno != ENOENT) // There may be nothing to keep.
-            return failed(errno);
-        if (!m_folder.rename(fresh.constData(), name.constData()))
-            return failed(errno);
-    } else {
-        // Unlike a rename, this never replaces another file.
-        if (::linkat(folder, fresh.constData(), folder, name.constData(), 0) != 0) {
-            const int number = errno;
-            m_folder.remove(fresh.constData());
-            return number == EEXIST ? fail(existsError(m_path)) : failed(number);
-        }
-        m_folder.remove(fresh.constData());
-    }
-    if (!m_folder.sync())
-        return failed(errno);
     return {};
 }
 

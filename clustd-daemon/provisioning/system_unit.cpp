@@ -1,10 +1,10 @@
 #include "provisioning/system_unit.h"
 
 #include "provisioning/programs.h"
+#include "util/replace_file.h"
 
 #include <QDir>
 #include <QFileInfo>
-#include <QSaveFile>
 
 #include <algorithm>
 
@@ -49,13 +49,11 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Syst
         = dropInDirectory + u'/' + QFileInfo(dropIn.pathInClustdRepository).fileName();
     // If the drop-in is a symbolic link, replace the link instead of writing to its target.
     // Administrators disable a drop-in by linking it to /dev/null.
-    if (QFileInfo(path).isSymLink())
-        QFile::remove(path);
-    QSaveFile file(path);
-    if (!QDir().mkpath(dropInDirectory) || !file.open(QIODevice::WriteOnly)
-        || file.write(dropIn.content) < 0 || !file.commit())
-        return fail(ErrorCode::System, file.fileName(),
-            u"cannot be written: "_s + file.errorString(),
+    (void)QDir().mkpath(dropInDirectory);
+    const Result<void> written
+        = replaceFile(path, dropIn.content, {.mode = 0666, .inherit = Inherit::Mode});
+    if (!written)
+        return fail(ErrorCode::System, path, written.error().what,
             u"the drivers need this drop-in: copy %1 there"_s.arg(dropIn.pathInClustdRepository));
     return runSystemctlForUnit(unit, {u"daemon-reload"_s});
 }

@@ -8,6 +8,8 @@
 #include "plan_directory.h"
 #include "report/redaction.h"
 #include "storage/journal_file.h"
+#include "util/read_file.h"
+#include "util/run_to_end.h"
 #include "util/trusted_file.h"
 #include "version.h"
 
@@ -17,7 +19,6 @@
 #include <QDir>
 #include <QFileInfo>
 #include <QJsonDocument>
-#include <QProcess>
 #include <QRegularExpression>
 
 #include <sys/utsname.h>
@@ -82,22 +83,15 @@ private:
     /// What a program prints, errors too, and how it ends where that is not well.
     static QString run(const QString &program, const QStringList &arguments)
     {
-        QProcess process;
-        process.setProcessChannelMode(QProcess::MergedChannels);
-        process.setStandardInputFile(QProcess::nullDevice());
-        process.start(program, arguments);
-        const bool isOver
-            = process.waitForFinished(int(std::chrono::milliseconds(kProgramWithin).count()));
-        QString text = QString::fromUtf8(process.readAll());
-        if (process.error() == QProcess::FailedToStart)
+        const ProgramResult result = runToEnd(QStringList{program} + arguments,
+            {.timeout = kProgramWithin, .mergesErrorOutput = true});
+        QString text = QString::fromUtf8(result.output);
+        if (result.end == ProgramResult::End::NotStarted)
             return u"(%1 is not installed)\n"_s.arg(program);
-        if (!isOver) {
-            process.kill();
-            process.waitForFinished(1000);
+        if (result.end == ProgramResult::End::TimedOut)
             text += u"(killed after %1 s)\n"_s.arg(kProgramWithin.count());
-        } else if (process.exitCode() != 0) {
-            text += u"(exit code %1)\n"_s.arg(process.exitCode());
-        }
+        else if (result.exitCode != 0)
+            text += u"(exit code %1)\n"_s.arg(result.exitCode);
         return text;
     }
 
@@ -116,11 +110,9 @@ private:
         const Result<std::optional<OwnGuard>> guard = OwnGuard::find(m_config);
         if (!guard || !*guard)
             return usual;
-        QFile file(u"/proc/%1/cgroup"_s.arg((*guard)->pid()));
-        if (!file.open(QIODevice::ReadOnly))
-            return usual;
+        const QString groups = QString::fromUtf8(readProcFile((*guard)->pid(), "cgroup"));
         static const QRegularExpression form(u"/([^/\n]+\\.service)"_s);
-        const QRegularExpressionMatch match = form.match(QString::fromUtf8(file.readAll()));
+        const QRegularExpressionMatch match = form.match(groups);
         return match.hasMatch() ? match.captured(1) : usual;
     }
 
@@ -132,9 +124,7 @@ private:
             QLatin1StringView(qVersion()), QString::fromUtf8(kernel.sysname),
             QString::fromUtf8(kernel.release), QString::fromUtf8(kernel.machine),
             QDateTime::currentDateTime().toOffsetFromUtc(0).toString(Qt::ISODate));
-        QFile release(u"/etc/os-release"_s);
-        if (release.open(QIODevice::ReadOnly))
-            text += QString::fromUtf8(release.readAll()) + u'\n';
+        text += QString::fromUtf8(readFileOrEmpty(u"/etc/os-release"_s)) + u'\n';
         return text
             + run(u"systemctl"_s,
                 {u"show"_s, unit(),

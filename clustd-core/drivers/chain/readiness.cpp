@@ -1,6 +1,7 @@
 #include "drivers/chain/readiness.h"
 
 #include "drivers/contract/timer_limits.h"
+#include "util/mount_table.h"
 #include "util/words.h"
 
 #include <QDir>
@@ -24,16 +25,8 @@ constexpr std::chrono::milliseconds kLookInterval = 100ms;
 /// From the kernel's list, which no file system can hold up.
 bool isMounted(const QString &path)
 {
-    QFile mounts(u"/proc/self/mountinfo"_s);
-    if (!mounts.open(QIODevice::ReadOnly))
-        return false;
-    // proc(5): blanks in a path are written as \040.
-    const QByteArray wanted = QFile::encodeName(path).replace(' ', "\\040");
-    for (const QByteArray &line : mounts.readAll().split('\n')) {
-        if (line.split(' ').value(4) == wanted)
-            return true;
-    }
-    return false;
+    return std::ranges::count(readMountTable(), QFile::encodeName(path), &MountEntry::mountPoint)
+        > 0;
 }
 
 } // namespace

@@ -1,7 +1,7 @@
 #include "drivers/container/container_processes.h"
 
+#include "drivers/processes/control_group.h"
 #include "drivers/processes/process_table.h"
-#include "drivers/systemd/control_group.h"
 
 #include <algorithm>
 #include <utility>

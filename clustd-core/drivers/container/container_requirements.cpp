@@ -1,31 +1,20 @@
 #include "drivers/container/container_requirements.h"
 
-#include <QFile>
+#include "util/socket_table.h"
+
 #include <QHash>
 #include <QHostAddress>
 #include <QJsonArray>
 #include <QJsonDocument>
 #include <QJsonObject>
-#include <QtEndian>
 
 #include <algorithm>
-#include <array>
 
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
-
-/// Parses an address from /proc/net/tcp: 32-bit words in hexadecimal, each in host byte order.
-QHostAddress parseProcNetAddress(const QByteArray &hex)
-{
-    std::array<quint32, 4> words{};
-    for (std::size_t i = 0; i < words.size(); ++i)
-        words[i] = hex.mid(8 * qsizetype(i), 8).toUInt(nullptr, 16);
-    return hex.size() == 8 ? QHostAddress(qFromBigEndian(words[0]))
-                           : QHostAddress(reinterpret_cast<const quint8 *>(words.data()));
-}
 
 bool isWildcardAddress(const QHostAddress &address)
 {
@@ -119,24 +108,14 @@ void addDeviceAndMountRequirements(const QJsonValue &host, ContainerRequirements
 /// privileges, and could make a container fail that starts at the same moment.
 bool ContainerRequirements::PublishedPort::isInUse() const
 {
-    const QByteArray listening = protocol == u"tcp" ? "0A" : "07";
+    const auto listening
+        = protocol == u"tcp" ? SocketEntry::State::Listening : SocketEntry::State::Unconnected;
     const QHostAddress wanted(bindAddress);
-    for (const QString &table : {protocol, protocol + u'6'}) {
-        QFile file(u"/proc/net/"_s + table);
-        const QByteArrayList lines
-            = file.open(QIODevice::ReadOnly) ? file.readAll().split('\n') : QByteArrayList();
-        for (const QByteArray &line : lines) {
-            // A line looks like "0: 0100007F:1F90 00000000:0000 0A ...".
-            const QByteArrayList fields = line.simplified().split(' ');
-            const QByteArrayList local = fields.value(1).split(':');
-            if (fields.value(3) != listening || local.value(1).toUShort(nullptr, 16) != number)
-                continue;
-            const QHostAddress held = parseProcNetAddress(local.first());
-            if (isWildcardAddress(wanted) || isWildcardAddress(held) || wanted.isEqual(held))
-                return true;
-        }
-    }
-    return false;
+    return std::ranges::any_of(readSocketTable(protocol), [&](const SocketEntry &socket) {
+        const QHostAddress &held = socket.localAddress;
+        return socket.state == listening && socket.localPort == number
+            && (isWildcardAddress(wanted) || isWildcardAddress(held) || wanted.isEqual(held));
+    });
 }
 
 QList<ContainerRequirements> ContainerRequirements::parseInspectOutput(const QStringList &lines)

@@ -1,5 +1,6 @@
 #include "drivers/container/compose_project.h"
 #include "drivers/container/docker.h"
+#include "util/read_file.h"
 
 #include <QDir>
 #include <QRegularExpression>
@@ -127,9 +128,7 @@ bool mayNeedNetworkModeRepair(const QString &directory)
         return false;
     const QFileInfoList files = QDir(directory).entryInfoList({u"*.y*ml"_s}, QDir::Files);
     return std::any_of(files.begin(), files.end(), [](const QFileInfo &info) {
-        QFile file(info.filePath());
-        return file.open(QIODevice::ReadOnly)
-            && mode.match(QString::fromUtf8(file.readAll())).hasMatch();
+        return mode.match(QString::fromUtf8(readFileOrEmpty(info.filePath()))).hasMatch();
     });
 }
 

@@ -1,16 +1,11 @@
 #include "drivers/contract/driver_state_file.h"
 
-#include "util/descriptor.h"
 #include "util/log_categories.h"
+#include "util/read_file.h"
+#include "util/replace_file.h"
 
 #include <QDir>
-#include <QFileInfo>
-#include <QSaveFile>
-
-#include <cerrno>
-
-#include <fcntl.h>
-#include <unistd.h>
+#include <QFile>
 
 namespace clustd::drivers {
 
@@ -31,33 +26,18 @@ bool DriverStateFile::exists() const
 
 QByteArray DriverStateFile::readAll() const
 {
-    QFile file(m_path);
-    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
+    return readFileOrEmpty(m_path);
 }
 
 Result<void> DriverStateFile::write(const QByteArray &text) const
 {
     if (m_path.isEmpty())
         return {};
-    const auto failure = [this](const QString &reason) {
-        return fail(ErrorCode::Storage, m_path, u"cannot be written: "_s + reason,
+    const Result<void> written
+        = replaceFile(followSymlink(m_path), text, {.mode = 0666, .inherit = Inherit::Mode});
+    if (!written)
+        return fail(ErrorCode::Storage, m_path, written.error().what,
             u"free space on the disk of the state directory, or repair that disk"_s);
-    };
-    QSaveFile file(m_path);
-    if (!file.open(QIODevice::WriteOnly) || file.write(text) != text.size() || !file.flush())
-        return failure(file.errorString());
-    // QSaveFile::commit() also syncs the file, but ignores a failure.
-    if (::fsync(file.handle()) != 0)
-        return failure(qt_error_string(errno));
-    if (!file.commit())
-        return failure(file.errorString());
-    // Sync the directory too, so that the file's name survives a crash. EINVAL means that the file
-    // system cannot sync directories.
-    const QByteArray directoryPath = QFile::encodeName(QFileInfo(m_path).path());
-    const Descriptor directory(
-        ::open(directoryPath.constData(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!directory.isOpen() || (::fsync(directory.get()) != 0 && errno != EINVAL))
-        return failure(qt_error_string(errno));
     return {};
 }
 

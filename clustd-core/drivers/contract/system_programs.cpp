@@ -1,11 +1,10 @@
 #include "drivers/contract/system_programs.h"
 
+#include "util/run_to_end.h"
+
 #include <QDeadlineTimer>
-#include <QProcess>
 
 #include <thread>
-
-#include <unistd.h>
 
 namespace clustd::drivers {
 
@@ -14,19 +13,12 @@ using namespace Qt::Literals::StringLiterals;
 Result<QString> runProgram(const QStringList &argv)
 {
     // The timeout must be longer than a restart of clustd's systemd unit may take.
-    constexpr int kTimeoutMs = 200'000;
-    QProcess process;
-    process.setProcessChannelMode(QProcess::MergedChannels);
-    process.setWorkingDirectory(u"/"_s);
-    process.setChildProcessModifier([] { ::setsid(); });
-    process.start(argv.first(), argv.mid(1), QIODevice::ReadOnly);
-    const bool hasEnded = process.waitForFinished(kTimeoutMs);
-    const QString output
-        = hasEnded ? QString::fromLocal8Bit(process.readAll()).trimmed() : process.errorString();
-    if (hasEnded && process.exitStatus() == QProcess::NormalExit && process.exitCode() == 0)
+    const ProgramResult result = runToEnd(argv,
+        {.timeout = std::chrono::seconds(200), .mergesErrorOutput = true, .isDetached = true});
+    QString output
+        = result.hasFinished() ? QString::fromLocal8Bit(result.output).trimmed() : result.failure;
+    if (result.hasSucceeded())
         return output;
-    process.kill();
-    process.waitForFinished(1000);
     return fail(ErrorCode::System, {},
         u"'%1' failed: %2"_s.arg(argv.join(u' '), output.section(u'\n', 0, 0)));
 }

@@ -1,12 +1,13 @@
 #include "drivers/ocf/ocf_agent.h"
 
 #include "drivers/contract/timer_limits.h"
+#include "util/run_to_end.h"
 #include "util/trusted_file.h"
 #include "util/words.h"
 
 #include <QDir>
 #include <QFile>
-#include <QProcess>
+#include <QProcessEnvironment>
 #include <QRegularExpression>
 
 #include <array>
@@ -124,29 +125,19 @@ QStringList ocfAgentNames()
 Result<OcfAnswer> askOcfAgent(
     const OcfAgent &agent, const QString &action, const Environment &environment, Duration within)
 {
-    const auto milliseconds = static_cast<int>(timerSpan(within).count());
     if (const Result<void> there = agent.look(); !there)
         return fail(there.error());
     QProcessEnvironment all = QProcessEnvironment::systemEnvironment();
     for (const auto &[name, value] : environment)
         all.insert(name, value);
-    QProcess process;
-    process.setProcessEnvironment(all);
-    process.setStandardInputFile(QProcess::nullDevice());
-    process.start(agent.path(), {action});
-    if (!process.waitForFinished(milliseconds)) {
-        const QString why = process.state() == QProcess::NotRunning
-            ? process.errorString()
-            : u"took longer than "_s + spanText(within);
-        process.kill();
-        process.waitForFinished(milliseconds);
-        return fail(ErrorCode::System, agent.path(), u"%1: %2"_s.arg(action, why));
-    }
-    QString lastLine
-        = QString::fromUtf8(process.readAllStandardError().trimmed()).section(u'\n', -1).trimmed();
+    const ProgramResult result
+        = runToEnd({agent.path(), action}, {.timeout = timerSpan(within), .environment = all});
+    if (!result.hasFinished())
+        return fail(ErrorCode::System, agent.path(), u"%1: %2"_s.arg(action, result.failure));
+    QString lastLine = QString::fromUtf8(result.errorOutput.trimmed()).section(u'\n', -1).trimmed();
     lastLine.remove(u"ocf-exit-reason:"_s);
-    return OcfAnswer{process.exitStatus() == QProcess::NormalExit ? process.exitCode() : -1,
-        lastLine, process.readAllStandardOutput()};
+    return OcfAnswer{
+        result.end == ProgramResult::End::Exited ? result.exitCode : -1, lastLine, result.output};
 }
 
 Result<OcfMetadata> readOcfMetadata(const OcfAgent &agent)

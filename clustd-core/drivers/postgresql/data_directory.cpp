@@ -2,11 +2,12 @@
 
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/processes/scoped_file_system_user.h"
+#include "util/read_file.h"
+#include "util/replace_file.h"
 
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
-#include <QSaveFile>
 
 #include <csignal>
 
@@ -35,10 +36,7 @@ bool DataDirectory::hasData() const
 std::optional<DataDirectory::PostmasterInfo> DataDirectory::readPostmasterInfo() const
 {
     const ScopedFileSystemUser fsUser(m_ownerAccount);
-    QFile file(m_path + u"/postmaster.pid"_s);
-    if (!file.open(QIODevice::ReadOnly))
-        return std::nullopt;
-    const QList<QByteArray> lines = file.readAll().split('\n');
+    const QList<QByteArray> lines = readFileOrEmpty(m_path + u"/postmaster.pid"_s).split('\n');
     PostmasterInfo server;
     server.pid = pid_t(lines.value(0).toLongLong());
     server.port = lines.value(3).toUShort();
@@ -125,8 +123,7 @@ quint64 DataDirectory::walSegmentSize() const
 int DataDirectory::majorVersion() const
 {
     const ScopedFileSystemUser fsUser(m_ownerAccount);
-    QFile file(m_path + u"/PG_VERSION"_s);
-    return file.open(QIODevice::ReadOnly) ? file.readAll().trimmed().toInt() : 0;
+    return readFileOrEmpty(m_path + u"/PG_VERSION"_s).trimmed().toInt();
 }
 
 /// Reads the fields `state` and `checkPoint` of pg_control (see PostgreSQL's catalog/pg_control.h).
@@ -167,18 +164,7 @@ QStringList DataDirectory::slotNames() const
 QByteArray DataDirectory::autoConfText() const
 {
     const ScopedFileSystemUser fsUser(m_ownerAccount);
-    QFile file(m_path + u"/postgresql.auto.conf"_s);
-    return file.open(QIODevice::ReadOnly) ? file.readAll() : QByteArray();
-}
-
-Result<void> DataDirectory::writeFileAtomically(const QString &path, const QByteArray &text) const
-{
-    QSaveFile file(path);
-    if (!file.open(QIODevice::WriteOnly))
-        return fileError(path, file.errorString());
-    (void)file.setPermissions(QFile::ReadOwner | QFile::WriteOwner);
-    file.write(text);
-    return file.commit() ? Result<void>() : fileError(path, file.errorString());
+    return readFileOrEmpty(m_path + u"/postgresql.auto.conf"_s);
 }
 
 Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
@@ -207,17 +193,16 @@ Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
                       .toUtf8()
                 + "'\n";
     }
-    return lines == before ? Result<void>() : writeFileAtomically(path, lines);
+    return lines == before ? Result<void>() : replaceFile(followSymlink(path), lines);
 }
 
 Result<void> DataDirectory::writePasswordFile(const QByteArray &password) const
 {
     const ScopedFileSystemUser fsUser(m_ownerAccount);
     const QByteArray text = "*:*:*:clustd:" + password + '\n';
-    QFile present(passwordFilePath());
-    const bool isUpToDate = present.open(QIODevice::ReadOnly) && present.readAll() == text;
+    const bool isUpToDate = readFileOrEmpty(passwordFilePath()) == text;
     return password.isEmpty() || isUpToDate ? Result<void>()
-                                            : writeFileAtomically(passwordFilePath(), text);
+                                            : replaceFile(followSymlink(passwordFilePath()), text);
 }
 
 void DataDirectory::removeUnusedTimelineHistories(quint32 currentTimeline) const
@@ -270,6 +255,15 @@ QString requiredHbaRules(const QString &owner)
     return u"local all %1 peer\nhost replication,postgres clustd all scram-sha-256\n"_s.arg(owner);
 }
 
+Result<void> replaceHbaFile(
+    const QString &hbaFile, const QByteArray &text, const std::optional<Account> &actingAccount)
+{
+    const ScopedFileSystemUser fsUser(actingAccount);
+    const Inherit inherit
+        = actingAccount ? Inherit::ModeAndOwnerIfPermitted : Inherit::ModeAndOwnerOrFail;
+    return replaceFile(followSymlink(hbaFile), text, {.inherit = inherit});
+}
+
 Result<bool> addRequiredHbaRules(
     const QString &hbaFile, const QString &owner, const std::optional<Account> &actingAccount)
 {
@@ -288,20 +282,8 @@ Result<bool> addRequiredHbaRules(
     if (rules.startsWith(lines))
         return false;
     const QByteArray added = QByteArray(kHbaComment) + '\n' + lines + '\n';
-    // Replace the file atomically, so that a full disk cannot truncate the rules. Its owner, its
-    // mode and symbolic links to it are preserved.
-    const QFileInfo present(QFileInfo(hbaFile).canonicalFilePath());
-    QSaveFile newFile(present.filePath());
-    const auto giveTo = [&newFile](uint user, uint group) {
-        return ::fchown(newFile.handle(), user, group) == 0;
-    };
-    // Give the new file the owner of the old one. A failure to do so is an error only for root. An
-    // unprivileged account may lack the permission, and then remains the new file's owner.
-    if (!newFile.open(QIODevice::WriteOnly)
-        || (!giveTo(present.ownerId(), present.groupId()) && !actingAccount)
-        || newFile.write(added + before) != added.size() + before.size() || !newFile.commit())
-        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, newFile.errorString()));
-    return true;
+    const Result<void> written = replaceHbaFile(hbaFile, added + before, actingAccount);
+    return written ? Result<bool>(true) : fail(written.error());
 }
 
 } // namespace clustd::drivers

@@ -96,9 +96,6 @@ public:
     void removeUnusedTimelineHistories(quint32 currentTimeline) const;
 
 private:
-    /// Writes the file atomically, readable only by the owner of the data.
-    [[nodiscard]] Result<void> writeFileAtomically(
-        const QString &path, const QByteArray &text) const;
     [[nodiscard]] QString recoverySignalPath() const
     {
         return m_path + QStringLiteral("/recovery.signal");
@@ -129,6 +126,11 @@ private:
 
 /// The pg_hba.conf rules that admit clustd's local connections and the other machines' replicas.
 [[nodiscard]] QString requiredHbaRules(const QString &owner);
+
+/// Replaces pg_hba.conf atomically, and preserves its mode, its owner and symbolic links to it. If
+/// @p actingAccount may not give the file to that owner, it becomes the owner itself.
+[[nodiscard]] Result<void> replaceHbaFile(
+    const QString &hbaFile, const QByteArray &text, const std::optional<Account> &actingAccount);
 
 /// Adds clustd's rules at the top of pg_hba.conf, unless they are already there.
 /// @return whether the file was changed

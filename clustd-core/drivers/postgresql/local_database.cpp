@@ -9,8 +9,8 @@
 #include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDirIterator>
+#include <QFile>
 #include <QFileInfo>
-#include <QSaveFile>
 
 #include <unistd.h>
 
@@ -182,18 +182,7 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
     if (!before || missingAccessRules(rules).isEmpty())
         return {};
     const QByteArray text = mergeHbaRules(*before, rules).fileContent.toLatin1();
-    const std::optional<Account> account = accountForHbaFileAccess();
-    const ScopedFileSystemUser fsUser(account);
-    const QFileInfo present(QFileInfo(m_settings.hbaFile).canonicalFilePath());
-    QSaveFile file(present.filePath());
-    // Give the new file the owner of the old one. A failure to do so is an error only for root. An
-    // unprivileged account may lack the permission, and then remains the new file's owner.
-    if (!file.open(QIODevice::WriteOnly)
-        || (::fchown(file.handle(), present.ownerId(), present.groupId()) != 0 && !account)
-        || file.write(text) != text.size() || !file.commit())
-        return fail(
-            ErrorCode::System, m_settings.hbaFile, u"cannot be written: "_s + file.errorString());
-    return {};
+    return replaceHbaFile(m_settings.hbaFile, text, accountForHbaFileAccess());
 }
 
 } // namespace clustd::drivers

@@ -3,8 +3,8 @@
 #include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/disk_probe.h"
 #include "drivers/processes/scoped_file_system_user.h"
+#include "util/read_file.h"
 
-#include <QFile>
 #include <QFileInfo>
 #include <QRegularExpression>
 #include <QStorageInfo>
@@ -50,9 +50,7 @@ QString describeVersionChange(const QString &running, const QString &installed)
 bool usesReplacedLibrary(pid_t server)
 {
     static const QRegularExpression form(u"\\.so[.\\d]* \\(deleted\\)\n"_s);
-    QFile maps(u"/proc/%1/maps"_s.arg(server));
-    return maps.open(QIODevice::ReadOnly)
-        && form.match(QString::fromUtf8(maps.readAll())).hasMatch();
+    return form.match(QString::fromUtf8(readProcFile(server, "maps"))).hasMatch();
 }
 
 } // namespace

@@ -2,8 +2,8 @@
 
 #include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
+#include "util/read_file.h"
 
-#include <QFile>
 #include <QRegularExpression>
 
 #include <csignal>
@@ -20,19 +20,13 @@ constexpr std::chrono::milliseconds kShutdownPollInterval = 200ms;
 constexpr Duration kThirdPartyWalReceiverTimeout = 2s;
 constexpr Duration kArchiveStallTimeout = 3s;
 
-QString readProcFile(pid_t pid, const char *name)
-{
-    QFile file(u"/proc/%1/%2"_s.arg(pid).arg(QLatin1StringView(name)));
-    return file.open(QIODevice::ReadOnly) ? QString::fromUtf8(file.readAll()) : QString();
-}
-
 /// Returns the database user that is connected to the walsender process @p pid; empty for any other
 /// process. The name is read from the process title, which is never translated, for example
 /// "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming 0/3000148".
 QString readWalSenderUser(pid_t pid)
 {
     static const QRegularExpression form(u": walsender (\\S+) "_s);
-    return form.match(readProcFile(pid, "cmdline")).captured(1);
+    return form.match(QString::fromUtf8(readProcFile(pid, "cmdline"))).captured(1);
 }
 
 } // namespace

@@ -1,15 +1,16 @@
 #include "drivers/processes/driver_cgroup.h"
 
+#include "drivers/processes/control_group.h"
+#include "drivers/processes/process_table.h"
 #include "util/descriptor.h"
 #include "util/error.h"
 #include "util/log_categories.h"
+#include "util/mount_table.h"
+#include "util/read_file.h"
 
-#include <QDir>
-#include <QDirIterator>
 #include <QFile>
 
 #include <cerrno>
-#include <csignal>
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -20,54 +21,21 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-/// Files of /proc and cgroups have no size: read until the end.
-QByteArray readAll(const QByteArray &path)
-{
-    QFile file(QFile::decodeName(path));
-    return file.open(QIODevice::ReadOnly | QIODevice::Unbuffered) ? file.readAll() : QByteArray();
-}
-
 /// Directory of the cgroup that this process is in, or nothing.
 std::optional<QByteArray> ownDirectory()
 {
-    QByteArray inside;
-    for (const QByteArray &line : readAll("/proc/self/cgroup").split('\n')) {
-        if (line.startsWith("0::"))
-            inside = line.mid(3);
-    }
+    const QByteArray inside = controlGroupOf(::getpid());
     // Outside of our cgroup namespace the path starts with "/..".
     if (inside.isEmpty() || inside.startsWith("/.."))
         return std::nullopt;
-    for (const QByteArray &line : readAll("/proc/self/mountinfo").split('\n')) {
-        // proc(5): id parent major:minor root mount-point options [tags] - type source options
-        const qsizetype dash = line.indexOf(" - cgroup2 ");
-        const QList<QByteArray> fields = line.left(std::max<qsizetype>(dash, 0)).split(' ');
-        if (dash < 0 || fields.size() < 5)
+    for (const MountEntry &mount : readMountTable()) {
+        if (mount.fileSystemType != "cgroup2")
             continue;
-        const QByteArray root = fields[3] == "/" ? QByteArray() : fields[3];
+        const QByteArray root = mount.root == "/" ? QByteArray() : mount.root;
         if (inside == root || inside.startsWith(root + '/'))
-            return fields[4] + (inside == "/" ? QByteArray() : inside.mid(root.size()));
+            return mount.mountPoint + (inside == "/" ? QByteArray() : inside.mid(root.size()));
     }
     return std::nullopt;
-}
-
-void appendMembers(const QByteArray &directory, QList<pid_t> &members)
-{
-    for (const QByteArray &line : readAll(directory + "/cgroup.procs").split('\n')) {
-        const int pid = line.toInt();
-        if (pid > 0)
-            members += pid;
-    }
-}
-
-QList<QByteArray> directoriesBelow(const QByteArray &path)
-{
-    QList<QByteArray> result;
-    QDirIterator below(
-        QFile::decodeName(path), QDir::Dirs | QDir::NoDotAndDotDot, QDirIterator::Subdirectories);
-    while (below.hasNext())
-        result += QFile::encodeName(below.next());
-    return result;
 }
 
 } // namespace
@@ -94,7 +62,7 @@ bool DriverCgroup::create()
         return true;
     if (errno == EEXIST) {
         // A previous run has died during a suspension. Its processes must never run again.
-        if (readAll(m_path + "/cgroup.freeze").startsWith('1')) {
+        if (readFileOrEmpty(QFile::decodeName(m_path + "/cgroup.freeze")).startsWith('1')) {
             kill();
             setCgroupFrozen(m_path, false);
         }
@@ -113,41 +81,31 @@ QList<pid_t> DriverCgroup::members() const
     QList<pid_t> result;
     if (m_path.isEmpty() || ::access(m_path.constData(), F_OK) != 0)
         return result;
-    appendMembers(m_path, result);
-    for (const QByteArray &directory : directoriesBelow(m_path))
-        appendMembers(directory, result);
+    for (const QByteArray &directory : controlGroupSubtree(m_path))
+        result += controlGroupMembers(directory);
     return result;
 }
 
 bool DriverCgroup::isPopulated() const
 {
-    return !m_path.isEmpty() && readAll(m_path + "/cgroup.events").contains("populated 1");
+    return isControlGroupUsed(m_path);
 }
 
 void DriverCgroup::kill() const
 {
-    if (m_path.isEmpty())
-        return;
-    const int fd = ::open(QByteArray(m_path + "/cgroup.kill").constData(), O_WRONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        [[maybe_unused]] const ssize_t written = ::write(fd, "1", 1);
-        ::close(fd);
-        return;
-    }
-    for (const pid_t pid : members())
-        ::kill(pid, SIGKILL);
+    if (!m_path.isEmpty())
+        killControlGroup(m_path);
 }
 
 void DriverCgroup::remove() const
 {
     if (m_path.isEmpty() || ::rmdir(m_path.constData()) == 0 || errno == ENOENT)
         return;
-    QList<QByteArray> below = directoriesBelow(m_path);
+    QList<QByteArray> groups = controlGroupSubtree(m_path);
     // A directory sorts after the one that it is in.
-    std::sort(below.begin(), below.end(), std::greater<>());
-    for (const QByteArray &directory : below)
+    std::sort(groups.begin(), groups.end(), std::greater<>());
+    for (const QByteArray &directory : groups)
         ::rmdir(directory.constData());
-    ::rmdir(m_path.constData());
 }
 
 } // namespace clustd::drivers

@@ -2,6 +2,7 @@
 
 #include "drivers/contract/process_scope.h"
 #include "drivers/processes/driver_cgroup.h"
+#include "util/process_stat.h"
 
 #include <QByteArray>
 #include <QHash>
@@ -11,8 +12,6 @@
 #include <sys/types.h>
 
 namespace clustd::drivers {
-
-struct Process;
 
 struct FoundProcess
 {

@@ -1,6 +1,7 @@
 #include "drivers/processes/orphans.h"
 
 #include "util/assert.h"
+#include "util/process_stat.h"
 
 #include <QSocketNotifier>
 
@@ -10,7 +11,6 @@
 #include <mutex>
 #include <vector>
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/eventfd.h>
 #include <sys/prctl.h>
@@ -67,32 +67,6 @@ int childrenEnded()
         return s_ended;
     }();
     return fd;
-}
-
-/// The children of this process, dead ones too, as each of its threads has them (proc(5)).
-std::vector<pid_t> ownChildren()
-{
-    std::vector<pid_t> result;
-    DIR *threads = ::opendir("/proc/self/task");
-    while (const dirent *thread = threads != nullptr ? ::readdir(threads) : nullptr) {
-        const QByteArray path = QByteArray("/proc/self/task/") + thread->d_name + "/children";
-        const int file = ::open(path.constData(), O_RDONLY | O_CLOEXEC);
-        if (file < 0)
-            continue;
-        QByteArray list;
-        QByteArray chunk(16 * 1024, Qt::Uninitialized);
-        ssize_t size = 0;
-        while ((size = ::read(file, chunk.data(), static_cast<std::size_t>(chunk.size()))) > 0)
-            list.append(chunk.constData(), size);
-        ::close(file);
-        for (const QByteArray &child : list.split(' ')) {
-            if (const int pid = child.toInt(); pid > 0)
-                result.push_back(pid);
-        }
-    }
-    if (threads != nullptr)
-        ::closedir(threads);
-    return result;
 }
 
 } // namespace
@@ -179,7 +153,7 @@ void OrphanReaper::reap()
         ::waitpid(ended.si_pid, nullptr, WNOHANG);
     }
     // Behind one that is awaited the kernel shows no other.
-    for (const pid_t pid : ownChildren()) {
+    for (const pid_t pid : childrenOf(::getpid())) {
         if (!awaited.has(pid))
             ::waitpid(pid, nullptr, WNOHANG);
     }

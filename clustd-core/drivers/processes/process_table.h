@@ -1,34 +1,16 @@
 #pragma once
 
+#include "util/process_stat.h"
+
 #include <QByteArray>
 #include <QHash>
-#include <QString>
-
-#include <optional>
 
 #include <sys/types.h>
 
 /// What /proc says of processes (proc(5)). Thread: any.
 namespace clustd::drivers {
 
-struct Process
-{
-    pid_t pid = 0;
-    pid_t parent = 0;
-    pid_t group = 0;
-    pid_t session = 0;
-    char state = 0; ///< Of the main thread
-    int threads = 0;
-    quint64 startTicks = 0; ///< In clock ticks since boot; with pid it names one process for ever
-    QString name;
-
-    /// A process whose main thread has ended alone (pthread_exit) shows 'Z' and goes on.
-    [[nodiscard]] bool isDead() const { return (state == 'Z' || state == 'X') && threads <= 1; }
-};
 using Processes = QHash<pid_t, Process>;
-
-/// Nothing when the process is gone.
-[[nodiscard]] std::optional<Process> readProcess(pid_t pid);
 
 [[nodiscard]] Processes readAllProcesses();
 

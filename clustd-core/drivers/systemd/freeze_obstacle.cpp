@@ -1,8 +1,8 @@
 #include "drivers/systemd/freeze_obstacle.h"
 
-#include "drivers/systemd/control_group.h"
+#include "drivers/processes/control_group.h"
+#include "util/read_file.h"
 
-#include <QFile>
 #include <QRegularExpression>
 
 #include <algorithm>
@@ -38,12 +38,8 @@ QString findContainerTool(const QStringList &texts)
 QStringList processNamesOf(const UnitState &unit)
 {
     QStringList names;
-    for (const pid_t pid :
-        controlGroupMembers(controlGroupDirectory(unit.text(u"ControlGroup"_s)))) {
-        QFile file(u"/proc/%1/comm"_s.arg(pid));
-        if (file.open(QIODevice::ReadOnly))
-            names += QString::fromUtf8(file.readAll());
-    }
+    for (const pid_t pid : controlGroupMembers(controlGroupDirectory(unit.text(u"ControlGroup"_s))))
+        names += QString::fromUtf8(readProcFile(pid, "comm"));
     return names;
 }
 

@@ -1,7 +1,7 @@
 #include "drivers/systemd/frozen_unit.h"
 
+#include "drivers/processes/control_group.h"
 #include "drivers/processes/driver_cgroup.h"
-#include "drivers/systemd/control_group.h"
 #include "guard/process_scan.h"
 
 #include <QDir>

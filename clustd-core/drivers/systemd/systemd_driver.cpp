@@ -1,7 +1,7 @@
 #include "drivers/systemd/systemd_driver.h"
 
 #include "drivers/contract/timer_limits.h"
-#include "drivers/systemd/control_group.h"
+#include "drivers/processes/control_group.h"
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/shutdown_order.h"
 #include "util/clock.h"

@@ -1,7 +1,7 @@
 // Suspends a service unit by freezing it, and a timer by stopping it (rules G9 and G10). The event
 // loop does not run during a suspension, so the calls to systemd in this file block.
 
-#include "drivers/systemd/control_group.h"
+#include "drivers/processes/control_group.h"
 #include "drivers/systemd/freeze_obstacle.h"
 #include "drivers/systemd/systemd_driver.h"
 #include "util/clock.h"

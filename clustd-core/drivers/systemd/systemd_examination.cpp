@@ -5,6 +5,7 @@
 #include "drivers/systemd/systemd_settings.h"
 #include "drivers/systemd/unit_names.h"
 #include "drivers/systemd/unit_state.h"
+#include "util/read_file.h"
 
 #include <QEventLoop>
 #include <QFile>
@@ -28,9 +29,7 @@ bool hasRelativeTrigger(const UnitState &unit)
     QStringList paths = unit.properties().value(QStringLiteral("DropInPaths")).toStringList();
     paths += unit.text(QStringLiteral("FragmentPath"));
     return std::any_of(paths.cbegin(), paths.cend(), [](const QString &path) {
-        QFile file(path);
-        return file.open(QIODevice::ReadOnly)
-            && trigger.match(QString::fromUtf8(file.readAll())).hasMatch();
+        return trigger.match(QString::fromUtf8(readFileOrEmpty(path))).hasMatch();
     });
 }
 
@@ -39,10 +38,7 @@ constexpr std::chrono::milliseconds kWithin = 2s;
 /// Podman gives a container a control group of its own unless it is told to split the unit's.
 bool isContainerOutside(const UnitState &unit)
 {
-    QFile file(unit.text(u"FragmentPath"_s));
-    if (!file.open(QIODevice::ReadOnly))
-        return false;
-    const QByteArray text = file.readAll();
+    const QByteArray text = readFileOrEmpty(unit.text(u"FragmentPath"_s));
     return text.contains("podman ") && !text.contains("--cgroups=split");
 }
 

@@ -1,6 +1,6 @@
 #include "drivers/systemd/unit_state.h"
 
-#include "drivers/systemd/control_group.h"
+#include "drivers/processes/control_group.h"
 #include "drivers/systemd/unit_names.h"
 
 #include <QDBusArgument>

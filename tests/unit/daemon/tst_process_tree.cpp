@@ -1,6 +1,7 @@
 // What is read of processes that end at that very moment?
 
 #include "process_tree.h"
+#include "util/process_stat.h"
 
 #include <QTest>
 
@@ -24,14 +25,14 @@ private Q_SLOTS:
             ::pause();
             ::_exit(0);
         }
-        const std::vector<pid_t> children = childrenOf(::getpid());
+        const std::vector<pid_t> children = clustd::childrenOf(::getpid());
         const std::string name = nameOf(child);
         killTree(child);
         ::waitpid(child, nullptr, 0);
         QVERIFY(std::find(children.begin(), children.end(), child) != children.end());
         QCOMPARE(name, std::string("tst_process_tre"));
         QCOMPARE(nameOf(child), std::string());
-        QVERIFY(childrenOf(child).empty());
+        QVERIFY(clustd::childrenOf(child).empty());
     }
 
     /// Between opening and reading: 'clustd upgrade' aborted now and then.
@@ -43,7 +44,7 @@ private Q_SLOTS:
         std::thread reader([&] {
             while (!isOver) {
                 (void)nameOf(watched);
-                (void)childrenOf(watched);
+                (void)clustd::childrenOf(watched);
                 (void)isStopped(watched);
             }
         });

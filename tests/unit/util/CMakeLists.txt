@@ -4,3 +4,6 @@ clustd_test(NAME tst_trusted_path LABEL unit SOURCES tst_trusted_path.cpp LIBS c
 clustd_test(NAME tst_escaped_text LABEL unit SOURCES tst_escaped_text.cpp LIBS clustd_util)
 clustd_test(NAME tst_words LABEL unit SOURCES tst_words.cpp LIBS clustd_util)
 clustd_test(NAME tst_expiry LABEL unit SOURCES tst_expiry.cpp LIBS clustd_util)
+clustd_test(NAME tst_replace_file LABEL unit SOURCES tst_replace_file.cpp LIBS clustd_util)
+clustd_test(NAME tst_proc_tables LABEL unit SOURCES tst_proc_tables.cpp LIBS clustd_socket_table)
+clustd_test(NAME tst_run_to_end LABEL unit SOURCES tst_run_to_end.cpp LIBS clustd_util)

@@ -3,7 +3,7 @@
 // real systemd does: tests/systemd/tst_systemd_driver.py.)
 
 #include "drivers/contract/builtin_types.h"
-#include "drivers/systemd/control_group.h"
+#include "drivers/processes/control_group.h"
 #include "drivers/systemd/systemd_driver.h"
 #include "drivers/systemd/unit_names.h"
 #include "guard/fence_run.h"

@@ -6,7 +6,7 @@
 
 #include <sys/types.h>
 
-/// The control group (version 2) of a unit, without asking systemd. Thread: any.
+/// The control group (version 2) of a unit or a driver, without asking systemd. Thread: any.
 namespace clustd::drivers {
 
 /// The directory of "/system.slice/nginx.service"; empty where the machine has no such tree.
@@ -20,6 +20,9 @@ void signalControlGroup(const QByteArray &directory, int signal);
 
 /// The processes in the group itself, without those of the groups below it.
 [[nodiscard]] QList<pid_t> controlGroupMembers(const QByteArray &directory);
+
+/// Returns @p directory, followed by the directories of all groups below it.
+[[nodiscard]] QList<QByteArray> controlGroupSubtree(const QByteArray &directory);
 
 /// Whether a process lives in it or below.
 [[nodiscard]] bool isControlGroupUsed(const QByteArray &directory);

@@ -1,4 +1,7 @@
-#include "drivers/systemd/control_group.h"
+#include "drivers/processes/control_group.h"
+
+#include "util/mount_table.h"
+#include "util/read_file.h"
 
 #include <QDirIterator>
 #include <QFile>
@@ -11,23 +14,12 @@
 namespace clustd::drivers {
 namespace {
 
-using namespace Qt::Literals::StringLiterals;
-
-/// Files of /proc and cgroups have no size: read until the end.
-QByteArray readKernelFile(const QByteArray &path)
-{
-    QFile file(QFile::decodeName(path));
-    return file.open(QIODevice::ReadOnly | QIODevice::Unbuffered) ? file.readAll() : QByteArray();
-}
-
 /// Where the tree is mounted in which systemd keeps its units.
 QByteArray findTree()
 {
-    for (const QByteArray &line : readKernelFile("/proc/self/mountinfo").split('\n')) {
-        // proc(5): id parent major:minor root mount-point options [tags] - type source options
-        const QList<QByteArray> fields = line.split(' ');
-        if (fields.size() > 4 && fields[3] == "/" && line.contains(" - cgroup2 "))
-            return fields[4];
+    for (const MountEntry &mount : readMountTable()) {
+        if (mount.root == "/" && mount.fileSystemType == "cgroup2")
+            return mount.mountPoint;
     }
     return {};
 }
@@ -53,21 +45,27 @@ void killControlGroup(const QByteArray &directory)
 
 void signalControlGroup(const QByteArray &directory, int signal)
 {
-    const auto tell = [signal](const QByteArray &group) {
+    for (const QByteArray &group : controlGroupSubtree(directory)) {
         for (const pid_t pid : controlGroupMembers(group))
             ::kill(pid, signal);
-    };
-    tell(directory);
+    }
+}
+
+QList<QByteArray> controlGroupSubtree(const QByteArray &directory)
+{
+    QList<QByteArray> groups{directory};
     QDirIterator below(QFile::decodeName(directory), QDir::Dirs | QDir::NoDotAndDotDot,
         QDirIterator::Subdirectories);
     while (below.hasNext())
-        tell(QFile::encodeName(below.next()));
+        groups += QFile::encodeName(below.next());
+    return groups;
 }
 
 QList<pid_t> controlGroupMembers(const QByteArray &directory)
 {
     QList<pid_t> members;
-    for (const QByteArray &line : readKernelFile(directory + "/cgroup.procs").split('\n')) {
+    for (const QByteArray &line :
+        readFileOrEmpty(QFile::decodeName(directory + "/cgroup.procs")).split('\n')) {
         if (const int pid = line.toInt(); pid > 0)
             members += pid;
     }
@@ -77,7 +75,7 @@ QList<pid_t> controlGroupMembers(const QByteArray &directory)
 bool isControlGroupUsed(const QByteArray &directory)
 {
     return !directory.isEmpty()
-        && readKernelFile(directory + "/cgroup.events").contains("populated 1");
+        && readFileOrEmpty(QFile::decodeName(directory + "/cgroup.events")).contains("populated 1");
 }
 
 } // namespace clustd::drivers

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <QByteArray>
+
+#include <vector>
+
+namespace clustd {
+
+struct MountEntry
+{
+    QByteArray root; ///< The directory of the file system that is mounted; "/" for all of it
+    QByteArray mountPoint;
+    QByteArray fileSystemType; ///< For example "ext4", "nfs4" or "cgroup2"
+};
+
+[[nodiscard]] std::vector<MountEntry> parseMountTable(const QByteArray &mountInfo);
+/// Reads /proc/self/mountinfo. It accesses no mounted file system, so a hung one cannot block it.
+[[nodiscard]] std::vector<MountEntry> readMountTable();
+
+} // namespace clustd
