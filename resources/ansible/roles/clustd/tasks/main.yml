@@ -3,11 +3,12 @@
 - name: Manage the cluster
   any_errors_fatal: true
   block:
+    # With import_tasks here, ansible-core 2.19 loses the play's "become".
     - name: Inspect the machines
-      ansible.builtin.import_tasks: inspect.yml
+      ansible.builtin.include_tasks: inspect.yml
 
     - name: Install the package
-      ansible.builtin.import_tasks: package.yml
+      ansible.builtin.include_tasks: package.yml
 
     # clustd ignores the return of a machine whose departure is not yet in the files.
     - name: Record earlier changes of the membership
