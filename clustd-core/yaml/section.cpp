@@ -141,7 +141,11 @@ void Section::fault(const QString &key, const QString &what, const QString &reme
 
 void Section::warn(const QString &key, const QString &what, const QString &remedy) const
 {
-    m_reading.findings.warn({line(key), path(key), what, remedy});
+    // Several requests of a webhook can share one key.
+    const auto isSame
+        = [&](const Finding &one) { return one.key == path(key) && one.what == what; };
+    if (std::ranges::none_of(m_reading.findings.warnings, isSame))
+        m_reading.findings.warn({line(key), path(key), what, remedy});
 }
 
 bool Section::isInDoubt(const QString &key) const

@@ -85,7 +85,8 @@ private Q_SLOTS:
         const QString text = toError(bytes.error(), path(u"a/b/file"_s), ErrorCode::Config).text();
         QVERIFY2(text.contains(QString::number(owner)), qPrintable(text));
         QVERIFY2(text.contains(QString::number(mode, 8)), qPrintable(text));
-        QVERIFY2(text.contains(owner != ::geteuid() ? u"chown"_s : u"chmod go-w "_s + path(spoilt)),
+        QVERIFY2(text.contains(
+                     owner != ::geteuid() ? u"run this as"_s : u"chmod go-w "_s + path(spoilt)),
             qPrintable(text));
     }
 

@@ -174,7 +174,7 @@ private Q_SLOTS:
 
     void aRefusedLoginRaisesTheAlarmWithoutMoreAttempts()
     {
-        QCOMPARE(make("move_timeout: 2s, look_every: 15m"), QString());
+        QCOMPARE(make(), QString());
         QCOMPARE(m_hand->start(), u"ok"_s);
         m_api.readStatus = 401;
         const qsizetype before = m_server->requests.size();
