@@ -35,7 +35,7 @@ bool reportsFullLocalDisk(const QString &line)
 } // namespace
 
 BaseBackupJob::BaseBackupJob(PostgresqlSettings settings,
-    PersistentReplicationState &persistentState, PsqlSession &master, ChildSpecFactory spec,
+    PersistentReplicationState &persistentState, SqlSession &master, ChildSpecFactory spec,
     const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_settings(std::move(settings))

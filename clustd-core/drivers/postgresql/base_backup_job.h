@@ -3,8 +3,8 @@
 #include "drivers/contract/replication.h"
 #include "drivers/postgresql/base_backup_directories.h"
 #include "drivers/postgresql/postgresql_settings.h"
-#include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/repair_problem.h"
+#include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
 
@@ -46,7 +46,7 @@ public:
     /// @p master and @p persistentState must outlive this object.
     /// @param master a session with the master's PostgreSQL server
     BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &persistentState,
-        PsqlSession &master, ChildSpecFactory spec, const ProcessScope &scope, QString driver,
+        SqlSession &master, ChildSpecFactory spec, const ProcessScope &scope, QString driver,
         QObject *parent);
 
     struct MasterEndpoint
@@ -109,7 +109,7 @@ private:
 
     const PostgresqlSettings m_settings;
     PersistentReplicationState &m_persistentState;
-    PsqlSession &m_sessionToMaster;
+    SqlSession &m_sessionToMaster;
     const ChildSpecFactory m_childSpecFactory;
     /// The application_name by which this base backup is found in the master's statistics views.
     const QString m_applicationName;

@@ -23,7 +23,7 @@ constexpr Duration kFinalMarkWriteTimeout = 250ms;
 } // namespace
 
 CommitProtection::CommitProtection(
-    PsqlSession &localSession, const ProcessScope &scope, QString driver, QObject *parent)
+    SqlSession &localSession, const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(localSession)
     , m_driverName(std::move(driver))

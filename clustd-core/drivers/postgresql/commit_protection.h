@@ -4,7 +4,7 @@
 #include "drivers/contract/replication.h"
 #include "drivers/postgresql/commit_acknowledgements.h"
 #include "drivers/postgresql/commit_mark.h"
-#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/tool_run.h"
 
 #include <QObject>
@@ -26,7 +26,7 @@ class CommitProtection : public QObject
 public:
     /// @param localSession a session with the local server
     CommitProtection(
-        PsqlSession &localSession, const ProcessScope &scope, QString driver, QObject *parent);
+        SqlSession &localSession, const ProcessScope &scope, QString driver, QObject *parent);
     /// Stores a changed mark, and waits a limited time for the disk.
     ~CommitProtection() override;
 
@@ -69,7 +69,7 @@ private:
     void collectWriteResult(Duration timeout);
     void reportHold(const QString &reason);
 
-    PsqlSession &m_localSession;
+    SqlSession &m_localSession;
     const QString m_driverName;
     const QString m_localMachine;
     const DriverStateFile m_file;

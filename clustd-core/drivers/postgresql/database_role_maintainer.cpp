@@ -23,7 +23,7 @@ constexpr QStringView kFunctionsGrantedToRole
 
 } // namespace
 
-DatabaseRoleMaintainer::DatabaseRoleMaintainer(PsqlSession &server, QString driver, QObject *parent)
+DatabaseRoleMaintainer::DatabaseRoleMaintainer(SqlSession &server, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
     , m_driverName(std::move(driver))

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/sql_session.h"
 #include "drivers/postgresql/write_history.h"
 
 #include <QObject>
@@ -16,7 +16,7 @@ class DatabaseRoleMaintainer : public QObject
     Q_OBJECT
 public:
     /// @param server a session with the local server
-    DatabaseRoleMaintainer(PsqlSession &server, QString driver, QObject *parent);
+    DatabaseRoleMaintainer(SqlSession &server, QString driver, QObject *parent);
 
     /// Returns SQL that creates the database role `clustd` if it is missing. The SQL also stores
     /// @p history (which master wrote which range of WAL) in the role's settings.
@@ -30,7 +30,7 @@ private:
     void createOrRestoreRole();
     void restoreRoleIfChanged();
 
-    PsqlSession &m_localSession;
+    SqlSession &m_localSession;
     const QString m_driverName;
     QByteArray m_password;
     WriteHistory m_writeHistory;

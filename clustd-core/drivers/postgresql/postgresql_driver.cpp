@@ -52,15 +52,16 @@ quint64 readProcessTreeCpuTicks(pid_t server)
 
 } // namespace
 
-PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObject *parent)
-    : ExecDriver(std::move(config), std::move(scope), parent)
+PostgresqlDriver::PostgresqlDriver(
+    DriverConfig config, ProcessScope scope, const SqlSession::Factory &newSession)
+    : ExecDriver(std::move(config), std::move(scope))
     , m_dataDirectory(settings().dataDirectory, settings().ownerAccount)
     , m_persistentState(this->scope(), this->config().name)
     , m_currentStepAction(this)
     , m_runningAction(this)
     , m_standbySignalWatcher(this)
-    , m_localSession(this)
-    , m_longRunningQuerySession(this)
+    , m_localSession(*newSession(this))
+    , m_longRunningQuerySession(*newSession(this))
     , m_offlineToolRunner(this)
     , m_onlineToolRunner(this)
     , m_serverHealthMonitor(
@@ -71,8 +72,8 @@ PostgresqlDriver::PostgresqlDriver(DriverConfig config, ProcessScope scope, QObj
           settings(), this)
     , m_diskProbe(settings().dataDirectory, this)
     , m_shutdownStallMonitor(m_dataDirectory, m_diskProbe, this->config().name, this)
-    , m_sessionToMaster(this)
-    , m_pollSessionToMaster(this)
+    , m_sessionToMaster(*newSession(this))
+    , m_pollSessionToMaster(*newSession(this))
     , m_masterPortFile(this->scope(), this->config().name, u"port"_s)
     , m_masterPort(settings().port)
     , m_pendingMasterStateQuery(this)

@@ -49,7 +49,8 @@ class PostgresqlDriver final : public ExecDriver
 public:
     /// Creates the driver. `config.own`, the settings specific to the driver type, must be of type
     /// PostgresqlSettings.
-    PostgresqlDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
+    PostgresqlDriver(
+        DriverConfig config, ProcessScope scope, const SqlSession::Factory &newSession);
 
     void start(const Activation &activation, Done done) override;
     void stop(const Activation &activation, Done done) override;
@@ -334,8 +335,8 @@ private:
     bool m_wasServerLaunched = false;
     /// True if the primary was restarted while this machine remained master.
     bool m_isRestartWithinTenure = false;
-    PsqlSession m_localSession;
-    PsqlSession m_longRunningQuerySession; ///< A second local session, for slow statements.
+    SqlSession &m_localSession;
+    SqlSession &m_longRunningQuerySession; ///< A second local session, for slow statements.
     /// Runs programs, such as pg_controldata, that need the server to be stopped.
     ToolRun m_offlineToolRunner;
     /// Runs programs, such as pg_waldump, that may run while the server is running.
@@ -347,9 +348,9 @@ private:
     ShutdownStallMonitor m_shutdownStallMonitor;
 
     // Replication
-    PsqlSession m_sessionToMaster; ///< A session with the master's server.
+    SqlSession &m_sessionToMaster; ///< A session with the master's server.
     /// A second session with the master's server, for periodic checks.
-    PsqlSession m_pollSessionToMaster;
+    SqlSession &m_pollSessionToMaster;
     /// Stores on disk the TCP port on which a primary was last reached.
     const DriverStateFile m_masterPortFile;
     /// The TCP port for connections to the master's server. It is normally the local server's port,

@@ -3,6 +3,7 @@
 #include "drivers/postgresql/installation_locator.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/postgresql_provisioning.h"
+#include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/postgresql/wal_archive_directories.h"
@@ -260,7 +261,8 @@ public:
     [[nodiscard]] std::unique_ptr<Driver> make(
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
-        return std::make_unique<PostgresqlDriver>(driver, scope);
+        return std::make_unique<PostgresqlDriver>(
+            driver, scope, [](QObject *parent) { return new PsqlSession(parent); });
     }
 
     [[nodiscard]] bool addFence(guard::FencePlan &plan, const DriverConfig &driver,

@@ -66,7 +66,7 @@ DataDirectory::AutoConfSettings autoConfChangesToApply(
     return changes;
 }
 
-PrimarySettingsSync::PrimarySettingsSync(PsqlSession &server, const DataDirectory &dataDirectory,
+PrimarySettingsSync::PrimarySettingsSync(SqlSession &server, const DataDirectory &dataDirectory,
     const ProcessScope &scope, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
@@ -86,7 +86,7 @@ void PrimarySettingsSync::clearAlarm()
     updateSettingsMismatchAlarm({});
 }
 
-void PrimarySettingsSync::syncFromPrimary(const QString &master, PsqlSession &primary)
+void PrimarySettingsSync::syncFromPrimary(const QString &master, SqlSession &primary)
 {
     primary.runQuery(queries::autoConfText(), 5s, [this, master](const Result<QByteArray> &file) {
         if (file)

@@ -3,8 +3,8 @@
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/monitoring_queries.h"
-#include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/sql_session.h"
 
 #include <QObject>
 
@@ -30,14 +30,14 @@ class PrimarySettingsSync : public QObject
 public:
     /// Both @p server and @p dataDirectory must outlive this object.
     /// @param server a session with the local PostgreSQL server
-    PrimarySettingsSync(PsqlSession &server, const DataDirectory &dataDirectory,
+    PrimarySettingsSync(SqlSession &server, const DataDirectory &dataDirectory,
         const ProcessScope &scope, QString driver, QObject *parent);
 
     /// Copies the primary's ALTER SYSTEM changes, and compares its other settings with the local
     /// ones.
     /// @param master the name of the primary's machine
     /// @param primary a session with the primary
-    void syncFromPrimary(const QString &master, PsqlSession &primary);
+    void syncFromPrimary(const QString &master, SqlSession &primary);
     /// Saves the local postgresql.auto.conf as the baseline for detecting later ALTER SYSTEM
     /// changes on @p master. Call it right after the local data has been resynced from @p master.
     void recordAutoConfBaseline(const QString &master);
@@ -53,7 +53,7 @@ private:
         const queries::FailoverRelevantSettings &local);
     void updateSettingsMismatchAlarm(const QString &what);
 
-    PsqlSession &m_localSession;
+    SqlSession &m_localSession;
     const DataDirectory &m_dataDirectory;
     const QString m_driverName;
     /// A state file with the master's name on the first line, followed by the master's

@@ -45,7 +45,7 @@ QStringList psqlCommand(const QString &programs, const QString &connection)
 }
 
 PsqlSession::PsqlSession(QObject *parent)
-    : QObject(parent)
+    : SqlSession(parent)
     , m_queryTimer(this)
 {
     m_queryTimer.setSingleShot(true);

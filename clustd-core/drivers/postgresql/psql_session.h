@@ -1,28 +1,20 @@
 #pragma once
 
-#include "drivers/postgresql/query.h"
+#include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/child_process.h"
 #include "util/descriptor.h"
 #include "util/instant.h"
 #include "util/result.h"
 
 #include <QByteArray>
-#include <QObject>
 #include <QSocketNotifier>
 #include <QStringList>
 #include <QTimer>
 
 #include <deque>
-#include <functional>
 #include <memory>
 
 namespace clustd::drivers {
-
-/// Quotes @p text as an SQL string literal.
-[[nodiscard]] inline QString sqlLiteral(const QString &text)
-{
-    return u'\'' + QString(text).replace(u'\'', QStringLiteral("''")) + u'\'';
-}
 
 /// The command that runs psql from the directory @p programs and connects to @p connection. It
 /// overrides session defaults that the user may have set, such as timeouts and read-only mode.
@@ -38,40 +30,18 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's thread. Owner: QObject parent. Errors: ErrorCode::System, with psql's
 /// message.
-class PsqlSession : public QObject
+class PsqlSession final : public SqlSession
 {
     Q_OBJECT
 public:
-    /// Receives the result as one line per row, with '|' between the columns.
-    using RowsCallback = std::function<void(const Result<QStringList> &)>;
-
     explicit PsqlSession(QObject *parent = nullptr);
     ~PsqlSession() override;
 
-    /// Sets the command line and environment of psql, which select the server. If either changes,
-    /// the current connection is closed.
-    void setPsqlCommand(const ChildSpec &spec);
-    /// Runs @p sql asynchronously. The callback @p then is called once from the event loop, unless
-    /// this object is destroyed first.
-    void runQuery(const QString &sql, Duration timeout, RowsCallback then);
-    /// Runs @p query and passes its parsed result to @p then as a Result<Value>. If the rows cannot
-    /// be parsed, the result is a Malformed error.
-    template <typename Value, typename Callback>
-    void runQuery(const Query<Value> &query, Duration timeout, const Callback &then)
-    {
-        runQuery(query.sql, timeout, [parse = query.parse, then](const Result<QStringList> &rows) {
-            if (!rows)
-                then(Result<Value>(fail(rows.error())));
-            else if (const std::optional<Value> value = parse(*rows))
-                then(Result<Value>(*value));
-            else
-                then(Result<Value>(fail(ErrorCode::Malformed, {},
-                    QStringLiteral("the result of a query does not have the expected form"))));
-        });
-    }
-    [[nodiscard]] bool isIdle() const { return m_pendingQueries.empty(); }
-    /// Closes the connection. Pending queries fail with the message @p why.
-    void close(const QString &why);
+    void setPsqlCommand(const ChildSpec &spec) override;
+    using SqlSession::runQuery;
+    void runQuery(const QString &sql, Duration timeout, RowsCallback then) override;
+    [[nodiscard]] bool isIdle() const override { return m_pendingQueries.empty(); }
+    void close(const QString &why) override;
 
 private:
     [[nodiscard]] Result<void> open();

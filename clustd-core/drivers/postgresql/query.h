@@ -8,7 +8,7 @@
 
 namespace clustd::drivers {
 
-/// SQL statements together with the parser of their result. PsqlSession::runQuery() runs both.
+/// SQL statements together with the parser of their result. SqlSession::runQuery() runs both.
 template <typename Value> struct Query
 {
     QString sql;

@@ -39,7 +39,7 @@ std::optional<quint64> parseDivergenceLsn(const QStringList &output)
 } // namespace
 
 ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &dataDirectory,
-    PersistentReplicationState &persistentState, PsqlSession &master,
+    PersistentReplicationState &persistentState, SqlSession &master,
     const BaseBackupJob::ChildSpecFactory &spec, const ProcessScope &scope, const QString &driver,
     QObject *parent)
     : QObject(parent)

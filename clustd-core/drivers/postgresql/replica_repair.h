@@ -18,7 +18,7 @@ public:
     /// @p master, @p dataDirectory and @p persistentState must outlive this object.
     /// @param master a session with the master's PostgreSQL server
     ReplicaRepair(const PostgresqlSettings &settings, const DataDirectory &dataDirectory,
-        PersistentReplicationState &persistentState, PsqlSession &master,
+        PersistentReplicationState &persistentState, SqlSession &master,
         const BaseBackupJob::ChildSpecFactory &spec, const ProcessScope &scope,
         const QString &driver, QObject *parent);
 
@@ -67,7 +67,7 @@ private:
     const PostgresqlSettings m_settings;
     const DataDirectory &m_dataDirectory;
     PersistentReplicationState &m_persistentState;
-    PsqlSession &m_sessionToMaster;
+    SqlSession &m_sessionToMaster;
     const BaseBackupJob::ChildSpecFactory m_childSpecFactory;
     const QString m_driverName;
     MasterEndpoint m_masterEndpoint;

@@ -1,7 +1,7 @@
 #include "drivers/postgresql/replication_queries.h"
 
-#include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/shared_sql.h"
+#include "drivers/postgresql/sql_session.h"
 
 #include <QRegularExpression>
 

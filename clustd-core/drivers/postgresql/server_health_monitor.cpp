@@ -61,7 +61,7 @@ DiskSpace readDiskSpace(const QString &directory)
     return {disk.rootPath(), disk.bytesAvailable(), disk.bytesTotal()};
 }
 
-ServerHealthMonitor::ServerHealthMonitor(PsqlSession &server,
+ServerHealthMonitor::ServerHealthMonitor(SqlSession &server,
     std::function<ChildSpec()> versionCommand, const PostgresqlSettings &settings, QObject *parent,
     std::function<DiskSpace(const QString &)> spaceOf)
     : QObject(parent)

@@ -2,7 +2,7 @@
 
 #include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/postgresql_settings.h"
-#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
 
@@ -34,7 +34,7 @@ class ServerHealthMonitor : public QObject
 public:
     /// @param server a session with the local server
     /// @param versionCommand returns the command that prints the installed server's version
-    ServerHealthMonitor(PsqlSession &server, std::function<ChildSpec()> versionCommand,
+    ServerHealthMonitor(SqlSession &server, std::function<ChildSpec()> versionCommand,
         const PostgresqlSettings &settings, QObject *parent,
         std::function<DiskSpace(const QString &directory)> spaceOf = readDiskSpace);
 
@@ -72,7 +72,7 @@ private:
     void checkSynchronousCommit(const queries::PrimaryHealth &health);
     void reportAlarm(const QString &code, const QString &what);
 
-    PsqlSession &m_localSession;
+    SqlSession &m_localSession;
     const std::function<ChildSpec()> m_versionCommand;
     const std::function<DiskSpace(const QString &)> m_readDiskSpace;
     const QString m_dataDirectoryPath;

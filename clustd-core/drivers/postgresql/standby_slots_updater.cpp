@@ -13,7 +13,7 @@ constexpr std::chrono::milliseconds kStandbySlotsPollInterval = 500ms;
 
 } // namespace
 
-StandbySlotsUpdater::StandbySlotsUpdater(PsqlSession &server, QObject *parent)
+StandbySlotsUpdater::StandbySlotsUpdater(SqlSession &server, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
     , m_pollTimer(this)

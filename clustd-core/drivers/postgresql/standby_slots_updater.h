@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/sql_session.h"
 
 #include <QObject>
 #include <QTimer>
@@ -21,7 +21,7 @@ class StandbySlotsUpdater : public QObject
     Q_OBJECT
 public:
     /// @param server a session with the local server
-    StandbySlotsUpdater(PsqlSession &server, QObject *parent);
+    StandbySlotsUpdater(SqlSession &server, QObject *parent);
 
     void startPolling();
     void stopPolling() { m_pollTimer.stop(); }
@@ -29,7 +29,7 @@ public:
 private:
     void updateSynchronizedStandbySlots();
 
-    PsqlSession &m_localSession;
+    SqlSession &m_localSession;
     QTimer m_pollTimer;
 };
 

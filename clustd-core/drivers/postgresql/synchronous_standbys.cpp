@@ -27,7 +27,7 @@ constexpr Duration kCommitsBlockedAlarmDelay = 5s;
 } // namespace
 
 SynchronousStandbys::SynchronousStandbys(
-    PsqlSession &localSession, PsqlSession &slowSession, QString driver, QObject *parent)
+    SqlSession &localSession, SqlSession &slowSession, QString driver, QObject *parent)
     : QObject(parent)
     , m_localSession(localSession)
     , m_longRunningQuerySession(slowSession)

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "drivers/contract/replication.h"
-#include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/replication_queries.h"
+#include "drivers/postgresql/sql_session.h"
 #include "util/clock.h"
 
 #include <QObject>
@@ -23,7 +23,7 @@ public:
     /// @param slowSession a second session with the local server, for slow statements such as
     /// CHECKPOINT
     SynchronousStandbys(
-        PsqlSession &localSession, PsqlSession &slowSession, QString driver, QObject *parent);
+        SqlSession &localSession, SqlSession &slowSession, QString driver, QObject *parent);
 
     /// Returns `synchronous_standby_names` for @p rule; empty if the rule is asynchronous.
     [[nodiscard]] static QString formatStandbyNames(const CommitRule &rule);
@@ -76,8 +76,8 @@ private:
         return m_doCommitsWaitForReplicas ? formatStandbyNames(m_synchronousCommitRule) : QString();
     }
 
-    PsqlSession &m_localSession;
-    PsqlSession &m_longRunningQuerySession;
+    SqlSession &m_localSession;
+    SqlSession &m_longRunningQuerySession;
     const QString m_driverName;
     CommitRule m_synchronousCommitRule;
     /// The primary may commit alone only after a majority has approved its latest report of

@@ -42,7 +42,7 @@ QString syncMirrorSlotSql(const QString &name, const QString &position)
 } // namespace
 
 ThirdPartySlotMonitor::ThirdPartySlotMonitor(
-    PsqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent)
+    SqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
     , m_primarySlotNamesFile(scope, driver, u"slots"_s)
@@ -83,7 +83,7 @@ void ThirdPartySlotMonitor::clearAlarms()
     reportAlarm(u"slot-unused"_s, {});
 }
 
-void ThirdPartySlotMonitor::syncFromPrimary(const QString &master, PsqlSession &primary)
+void ThirdPartySlotMonitor::syncFromPrimary(const QString &master, SqlSession &primary)
 {
     primary.runQuery(queries::thirdPartySlots(), 5s,
         [this, master, isLocalPrimary = &primary == &m_localSession](

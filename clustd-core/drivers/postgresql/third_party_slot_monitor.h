@@ -2,7 +2,7 @@
 
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/postgresql/monitoring_queries.h"
-#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/sql_session.h"
 #include "util/clock.h"
 
 #include <QMap>
@@ -24,12 +24,12 @@ class ThirdPartySlotMonitor : public QObject
 public:
     /// @param server a session with the local server
     ThirdPartySlotMonitor(
-        PsqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent);
+        SqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent);
 
     /// Reads the primary's slots, and updates the local mirrors and the alarms.
     /// @param master the name of the primary's machine
     /// @param primary a session with the primary; the local session if this machine is the primary
-    void syncFromPrimary(const QString &master, PsqlSession &primary);
+    void syncFromPrimary(const QString &master, SqlSession &primary);
     /// Records the names of the local primary's replication slots when the server stops. This
     /// catches slots that were created after the last poll.
     void recordLocalPrimarySlots(const QStringList &names);
@@ -46,7 +46,7 @@ private:
     void storePrimarySlotNames(const QString &master, const QSet<QString> &names);
     void reportAlarm(const QString &code, const QString &what);
 
-    PsqlSession &m_localSession;
+    SqlSession &m_localSession;
     /// The state file that keeps the master's name and its replication slot names across restarts.
     const DriverStateFile m_primarySlotNamesFile;
     const QString m_localMachine;

@@ -16,7 +16,7 @@ constexpr Duration kReplayPollingDurationMin = 2s;
 
 } // namespace
 
-WalReplayUnblocker::WalReplayUnblocker(PsqlSession &server, QObject *parent)
+WalReplayUnblocker::WalReplayUnblocker(SqlSession &server, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
     , m_pollTimer(this)

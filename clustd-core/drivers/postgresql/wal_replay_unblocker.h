@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/sql_session.h"
 #include "util/clock.h"
 
 #include <QObject>
@@ -18,7 +18,7 @@ class WalReplayUnblocker : public QObject
     Q_OBJECT
 public:
     /// @param server a session with the local server
-    WalReplayUnblocker(PsqlSession &server, QObject *parent);
+    WalReplayUnblocker(SqlSession &server, QObject *parent);
 
     /// Starts polling the replica. Each poll terminates the queries that block WAL replay. After
     /// the first 2 s, polling stops as soon as replay is not blocked.
@@ -30,7 +30,7 @@ public:
 private:
     void terminateBlockingQueries();
 
-    PsqlSession &m_localSession;
+    SqlSession &m_localSession;
     QString m_masterHost;
     Instant m_pollAtLeastUntil{};
     bool m_isQueryPending = false;
