@@ -24,7 +24,7 @@ constexpr Duration kFinalMarkWriteTimeout = 250ms;
 
 CommitProtection::CommitProtection(
     SqlSession &localSession, const ProcessScope &scope, QString driver, QObject *parent)
-    : QObject(parent)
+    : AlarmSource(parent)
     , m_localSession(localSession)
     , m_driverName(std::move(driver))
     , m_localMachine(scope.node)
@@ -193,8 +193,7 @@ void CommitProtection::collectWriteResult(Duration timeout)
         m_storedMark.reset();
         text = u"the record of acknowledged commits is out of date: "_s + written.error().text();
     }
-    if (std::exchange(m_writeAlarmText, text) != text)
-        Q_EMIT alarmed(u"commit-mark-unsaved"_s, text);
+    reportAlarm(u"commit-mark-unsaved"_s, text);
 }
 
 bool CommitProtection::checkDiscard(const DiscardInputs &data)
@@ -251,8 +250,7 @@ void CommitProtection::reportHold(const QString &reason)
           u"those that only %2 has, run 'clustd rebuild %2'. See 'The primary lacks commits' in "
           u"/usr/share/doc/clustd/TROUBLESHOOTING.md"_s.arg(
               reason, m_localMachine, m_topology.master);
-    if (std::exchange(m_holdAlarmText, text) != text)
-        Q_EMIT alarmed(u"commits-missing"_s, text);
+    reportAlarm(u"commits-missing"_s, text);
 }
 
 } // namespace clustd::drivers

@@ -2,12 +2,12 @@
 
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/replication.h"
+#include "drivers/postgresql/alarm_source.h"
 #include "drivers/postgresql/commit_acknowledgements.h"
 #include "drivers/postgresql/commit_mark.h"
 #include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/tool_run.h"
 
-#include <QObject>
 #include <QTimer>
 
 #include <future>
@@ -20,7 +20,7 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's. A separate thread writes the file. Owner: the driver.
 /// Errors: failed queries and writes are retried. A failed write raises `commit-mark-unsaved`.
-class CommitProtection : public QObject
+class CommitProtection : public AlarmSource
 {
     Q_OBJECT
 public:
@@ -51,12 +51,8 @@ public:
     /// Drops the mark, because an operator has asked to replace the local data.
     void recordConsent();
     /// Whether the local data are being kept until an operator decides.
-    [[nodiscard]] bool isHoldingData() const { return !m_holdAlarmText.isEmpty(); }
+    [[nodiscard]] bool isHoldingData() const { return isRaised(QStringLiteral("commits-missing")); }
     [[nodiscard]] const CommitMark &mark() const { return m_mark; }
-
-Q_SIGNALS:
-    /// Raises the alarm @p code with the message @p what. An empty message clears the alarm.
-    void alarmed(const QString &code, const QString &what);
 
 private:
     void startTracking(const QString &systemId, const WriteHistory::Entry &tenure);
@@ -90,8 +86,6 @@ private:
     /// The mark that the file has or is being given; empty after a failed write.
     std::optional<CommitMark> m_storedMark;
     std::future<Result<void>> m_pendingWrite;
-    QString m_writeAlarmText;
-    QString m_holdAlarmText;
 };
 
 } // namespace clustd::drivers

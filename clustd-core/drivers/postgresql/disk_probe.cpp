@@ -79,7 +79,7 @@ struct DiskProbe::TestWriteState
 };
 
 DiskProbe::DiskProbe(QString dataDirectory, QObject *parent)
-    : QObject(parent)
+    : AlarmSource(parent)
     , m_dataDirectoryPath(std::move(dataDirectory))
     , m_pollTimer(this)
 {

@@ -1,8 +1,8 @@
 #pragma once
 
+#include "drivers/postgresql/alarm_source.h"
 #include "util/clock.h"
 
-#include <QObject>
 #include <QStringList>
 #include <QTimer>
 
@@ -19,7 +19,7 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: failed writes are ignored, because
 /// the server detects those itself.
-class DiskProbe : public QObject
+class DiskProbe : public AlarmSource
 {
     Q_OBJECT
 public:
@@ -37,10 +37,6 @@ public:
     [[nodiscard]] Duration pendingWriteAge() const;
     /// Describes the hang, for example "the disk of /srv/db takes no writes".
     [[nodiscard]] QString hangDescription() const;
-
-Q_SIGNALS:
-    /// Raises the alarm @p code with the message @p what. An empty message clears the alarm.
-    void alarmed(const QString &code, const QString &what);
 
 private:
     struct TestWriteState;

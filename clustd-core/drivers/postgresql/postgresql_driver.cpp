@@ -102,12 +102,9 @@ PostgresqlDriver::PostgresqlDriver(
             onUnexpectedPromotion();
     });
     connect(&m_replicaLagMonitor, &ReplicaLagMonitor::lagChanged, this, &Driver::rowChanged);
-    connect(&m_replicaLagMonitor, &ReplicaLagMonitor::alarmed, this, &Driver::alarmed);
-    connect(&m_serverHealthMonitor, &ServerHealthMonitor::alarmed, this, &Driver::alarmed);
-    connect(&m_commitProtection, &CommitProtection::alarmed, this, &Driver::alarmed);
-    connect(&m_diskProbe, &DiskProbe::alarmed, this, &Driver::alarmed);
-    connect(&m_thirdPartySlotMonitor, &ThirdPartySlotMonitor::alarmed, this, &Driver::alarmed);
-    connect(&m_primarySettingsSync, &PrimarySettingsSync::alarmed, this, &Driver::alarmed);
+    const QList<AlarmSource *> alarmSources = findChildren<AlarmSource *>();
+    for (const AlarmSource *source : alarmSources)
+        connect(source, &AlarmSource::alarmed, this, &Driver::alarmed);
     connect(&m_shutdownStallMonitor, &ShutdownStallMonitor::diskHangDetected, this, [this] {
         killNow();
         ExecDriver::cutShort();

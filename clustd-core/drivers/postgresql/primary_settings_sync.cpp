@@ -68,7 +68,7 @@ DataDirectory::AutoConfSettings autoConfChangesToApply(
 
 PrimarySettingsSync::PrimarySettingsSync(SqlSession &server, const DataDirectory &dataDirectory,
     const ProcessScope &scope, QString driver, QObject *parent)
-    : QObject(parent)
+    : AlarmSource(parent)
     , m_localSession(server)
     , m_dataDirectory(dataDirectory)
     , m_driverName(std::move(driver))
@@ -83,7 +83,7 @@ void PrimarySettingsSync::recordAutoConfBaseline(const QString &master)
 
 void PrimarySettingsSync::clearAlarm()
 {
-    updateSettingsMismatchAlarm({});
+    reportAlarm(u"differs-from-primary"_s, {});
 }
 
 void PrimarySettingsSync::syncFromPrimary(const QString &master, SqlSession &primary)
@@ -160,13 +160,7 @@ void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSett
         texts += settings.join(u", "_s)
             + u". To fix: make postgresql.conf identical on all machines, then run 'clustd "
               u"reload' and 'SELECT pg_reload_conf()'"_s;
-    updateSettingsMismatchAlarm(texts.join(u"; "_s));
-}
-
-void PrimarySettingsSync::updateSettingsMismatchAlarm(const QString &what)
-{
-    if (std::exchange(m_settingsMismatchAlarmText, what) != what)
-        Q_EMIT alarmed(u"differs-from-primary"_s, what);
+    reportAlarm(u"differs-from-primary"_s, texts.join(u"; "_s));
 }
 
 } // namespace clustd::drivers

@@ -1,12 +1,11 @@
 #pragma once
 
 #include "drivers/contract/driver_state_file.h"
+#include "drivers/postgresql/alarm_source.h"
 #include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/sql_session.h"
-
-#include <QObject>
 
 namespace clustd::drivers {
 
@@ -24,7 +23,7 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.
-class PrimarySettingsSync : public QObject
+class PrimarySettingsSync : public AlarmSource
 {
     Q_OBJECT
 public:
@@ -43,15 +42,10 @@ public:
     void recordAutoConfBaseline(const QString &master);
     void clearAlarm();
 
-Q_SIGNALS:
-    /// Raises the alarm @p code with the message @p what. An empty @p what clears the alarm.
-    void alarmed(const QString &code, const QString &what);
-
 private:
     void applyAutoConfChanges(const QString &master, const QByteArray &file);
     void compareWithPrimary(const queries::FailoverRelevantSettings &onPrimary,
         const queries::FailoverRelevantSettings &local);
-    void updateSettingsMismatchAlarm(const QString &what);
 
     SqlSession &m_localSession;
     const DataDirectory &m_dataDirectory;
@@ -60,7 +54,6 @@ private:
     /// postgresql.auto.conf as it was last read.
     const DriverStateFile m_lastReadPrimarySettings;
     QStringList m_loadedHbaRules; ///< The rules in the local pg_hba.conf at the last reload.
-    QString m_settingsMismatchAlarmText;
 };
 
 } // namespace clustd::drivers

@@ -20,7 +20,7 @@ constexpr qint64 kMiB = 1 << 20;
 
 ReplicaLagMonitor::ReplicaLagMonitor(
     const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent)
-    : QObject(parent)
+    : AlarmSource(parent)
     , m_maxLagExceededMarker(scope, driver, u"late"_s)
     , m_localMachine(scope.node)
     , m_maxLagBytes(qint64(maxLag))
@@ -99,8 +99,7 @@ void ReplicaLagMonitor::updateStreamingAlarm(bool isReceiving)
           u"server's log"_s.arg(m_topology.master)
         : u"the replica here receives nothing from %1: %2"_s.arg(
             m_topology.master, m_notStreamingReason);
-    if (std::exchange(m_notStreamingAlarmText, text) != text)
-        Q_EMIT alarmed(u"replica-not-streaming"_s, text);
+    reportAlarm(u"replica-not-streaming"_s, text);
 }
 
 /// Raises an alarm for blocked replay. Received WAL is safe, but the replica cannot be promoted
@@ -117,8 +116,7 @@ void ReplicaLagMonitor::updateReplayAlarm(const WalProgress &progress)
     const QString text = now - m_lastReplayProgressAt < kReplayBlockedAlarmDelay
         ? QString()
         : progress.replayBlockedReason;
-    if (std::exchange(m_replayBlockedAlarmText, text) != text)
-        Q_EMIT alarmed(u"replay-held-up"_s, text);
+    reportAlarm(u"replay-held-up"_s, text);
 }
 
 } // namespace clustd::drivers

@@ -2,9 +2,8 @@
 
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/replication.h"
+#include "drivers/postgresql/alarm_source.h"
 #include "util/clock.h"
-
-#include <QObject>
 
 #include <optional>
 
@@ -13,7 +12,7 @@ namespace clustd::drivers {
 /// Tracks a replica's lag, and raises alarms if it stops streaming or its replay is blocked.
 ///
 /// Thread: the driver chain's thread. Owner: the driver.
-class ReplicaLagMonitor : public QObject
+class ReplicaLagMonitor : public AlarmSource
 {
     Q_OBJECT
 public:
@@ -63,8 +62,6 @@ public:
 
 Q_SIGNALS:
     void lagChanged();
-    /// Raises the alarm @p code with the message @p what. An empty message clears the alarm.
-    void alarmed(const QString &code, const QString &what);
 
 private:
     void updateLag(const WalProgress &progress);
@@ -84,8 +81,6 @@ private:
     Instant m_lastReceiveProgressAt = clusterNow();
     Instant m_lastReplayProgressAt = clusterNow();
     QString m_notStreamingReason;
-    QString m_notStreamingAlarmText;
-    QString m_replayBlockedAlarmText;
 };
 
 } // namespace clustd::drivers

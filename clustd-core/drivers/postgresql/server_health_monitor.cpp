@@ -64,7 +64,7 @@ DiskSpace readDiskSpace(const QString &directory)
 ServerHealthMonitor::ServerHealthMonitor(SqlSession &server,
     std::function<ChildSpec()> versionCommand, const PostgresqlSettings &settings, QObject *parent,
     std::function<DiskSpace(const QString &)> spaceOf)
-    : QObject(parent)
+    : AlarmSource(parent)
     , m_localSession(server)
     , m_versionCommand(std::move(versionCommand))
     , m_readDiskSpace(std::move(spaceOf))
@@ -92,7 +92,7 @@ void ServerHealthMonitor::stopPolling()
 {
     m_pollTimer.stop();
     m_standbyNamesEditRevertedAt.reset();
-    QStringList codes = m_reportedAlarms.keys();
+    QStringList codes = reportedCodes();
     codes.removeAll(u"disk-nearly-full"_s);
     for (const QString &code : std::as_const(codes))
         reportAlarm(code, {});
@@ -102,17 +102,6 @@ void ServerHealthMonitor::recordStandbyNamesEditReverted()
 {
     m_standbyNamesEditRevertedAt = clusterNow();
     checkSynchronousCommit({});
-}
-
-void ServerHealthMonitor::reportAlarm(const QString &code, const QString &what)
-{
-    if (m_reportedAlarms.value(code) == what)
-        return;
-    if (what.isEmpty())
-        m_reportedAlarms.remove(code);
-    else
-        m_reportedAlarms[code] = what;
-    Q_EMIT alarmed(code, what);
 }
 
 void ServerHealthMonitor::poll()

@@ -1,13 +1,12 @@
 #pragma once
 
+#include "drivers/postgresql/alarm_source.h"
 #include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
 
-#include <QMap>
-#include <QObject>
 #include <QTimer>
 
 #include <functional>
@@ -28,7 +27,7 @@ struct DiskSpace
 /// collation mismatches, and pending restarts.
 ///
 /// Thread: the driver chain's thread. Owner: the driver.
-class ServerHealthMonitor : public QObject
+class ServerHealthMonitor : public AlarmSource
 {
     Q_OBJECT
 public:
@@ -48,14 +47,10 @@ public:
     /// Whether this machine's collation version differs from the one that built the indexes.
     [[nodiscard]] bool hasCollationMismatch() const
     {
-        return m_reportedAlarms.contains(QStringLiteral("collation-differs"));
+        return isRaised(QStringLiteral("collation-differs"));
     }
 
 Q_SIGNALS:
-    /// Raises or clears an alarm.
-    /// @param code the alarm's code in docs/ALARMS.md
-    /// @param what the alarm's message; an empty message clears the alarm
-    void alarmed(const QString &code, const QString &what);
     /// Emitted at each poll, so that the driver can run its other periodic checks.
     void pollStarted();
     /// Asks the driver to restart the local replica, which does not interrupt the primary.
@@ -70,7 +65,6 @@ private:
     [[nodiscard]] QString adviceForPendingRestart() const;
     void checkArchiving(const QString &failing);
     void checkSynchronousCommit(const queries::PrimaryHealth &health);
-    void reportAlarm(const QString &code, const QString &what);
 
     SqlSession &m_localSession;
     const std::function<ChildSpec()> m_versionCommand;
@@ -88,7 +82,6 @@ private:
     bool m_mustPrimaryRestartFirst = false;
     /// The age of the oldest connection from a replica; empty if no replica is connected.
     std::optional<Duration> m_oldestReplicaConnectionAge;
-    QMap<QString, QString> m_reportedAlarms; ///< The text of each raised alarm, by alarm code.
     ToolRun m_versionProcess;
     QTimer m_pollTimer;
     /// Triggers the disk space check. This timer also runs while the server is down, because a full

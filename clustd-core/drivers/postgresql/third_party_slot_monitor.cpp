@@ -43,7 +43,7 @@ QString syncMirrorSlotSql(const QString &name, const QString &position)
 
 ThirdPartySlotMonitor::ThirdPartySlotMonitor(
     SqlSession &server, const ProcessScope &scope, const QString &driver, QObject *parent)
-    : QObject(parent)
+    : AlarmSource(parent)
     , m_localSession(server)
     , m_primarySlotNamesFile(scope, driver, u"slots"_s)
     , m_localMachine(scope.node)
@@ -152,12 +152,6 @@ void ThirdPartySlotMonitor::reportUnusedSlots(
                        .arg(name);
     }
     reportAlarm(u"slot-unused"_s, texts.join(u"; "_s));
-}
-
-void ThirdPartySlotMonitor::reportAlarm(const QString &code, const QString &what)
-{
-    if (std::exchange(m_reportedAlarms[code], what) != what)
-        Q_EMIT alarmed(code, what);
 }
 
 } // namespace clustd::drivers

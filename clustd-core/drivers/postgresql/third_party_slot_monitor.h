@@ -1,12 +1,12 @@
 #pragma once
 
 #include "drivers/contract/driver_state_file.h"
+#include "drivers/postgresql/alarm_source.h"
 #include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/sql_session.h"
 #include "util/clock.h"
 
 #include <QMap>
-#include <QObject>
 #include <QSet>
 
 namespace clustd::drivers {
@@ -18,7 +18,7 @@ namespace clustd::drivers {
 ///
 /// Thread: the driver chain's thread. Owner: the driver. Errors: a failed query is repeated at the
 /// next poll.
-class ThirdPartySlotMonitor : public QObject
+class ThirdPartySlotMonitor : public AlarmSource
 {
     Q_OBJECT
 public:
@@ -35,16 +35,11 @@ public:
     void recordLocalPrimarySlots(const QStringList &names);
     void clearAlarms();
 
-Q_SIGNALS:
-    /// Raises or clears an alarm, like Driver::alarmed().
-    void alarmed(const QString &code, const QString &what);
-
 private:
     void mirrorSlotsAndUpdateAlarms(
         const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
     void reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
     void storePrimarySlotNames(const QString &master, const QSet<QString> &names);
-    void reportAlarm(const QString &code, const QString &what);
 
     SqlSession &m_localSession;
     /// The state file that keeps the master's name and its replication slot names across restarts.
@@ -54,8 +49,6 @@ private:
     /// The names of other programs' replication slots on the master, as of the last poll.
     QSet<QString> m_primarySlotNames;
     QMap<QString, Instant> m_slotLossTimes; ///< When each lost slot was found missing.
-    /// The last reported text of each alarm, by alarm code.
-    QMap<QString, QString> m_reportedAlarms;
 };
 
 } // namespace clustd::drivers

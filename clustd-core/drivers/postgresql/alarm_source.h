@@ -1,0 +1,35 @@
+#pragma once
+
+#include <QMap>
+#include <QObject>
+
+#include <utility>
+
+namespace clustd::drivers {
+
+/// A component whose alarms the driver passes on.
+class AlarmSource : public QObject
+{
+    Q_OBJECT
+public:
+    using QObject::QObject;
+
+Q_SIGNALS:
+    /// Raises the alarm @p code with the message @p what. An empty message clears the alarm.
+    void alarmed(const QString &code, const QString &what);
+
+protected:
+    /// Emits alarmed() unless the message is unchanged.
+    void reportAlarm(const QString &code, const QString &what)
+    {
+        if (std::exchange(m_messages[code], what) != what)
+            Q_EMIT alarmed(code, what);
+    }
+    [[nodiscard]] bool isRaised(const QString &code) const { return !m_messages[code].isEmpty(); }
+    [[nodiscard]] QStringList reportedCodes() const { return m_messages.keys(); }
+
+private:
+    QMap<QString, QString> m_messages;
+};
+
+} // namespace clustd::drivers
