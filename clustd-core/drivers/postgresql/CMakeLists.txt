@@ -1,11 +1,11 @@
 add_library(clustd_driver_postgresql STATIC wal_archive_directories.cpp control_data.cpp base_backup_job.cpp persistent_replication_state.cpp base_backup_directories.cpp replica_repair.cpp data_directory.cpp
     data_generation.cpp data_stamp.cpp
-    disk_probe.cpp standby_slots_updater.cpp postgresql_driver.cpp postgresql_health.cpp postgresql_position.cpp postgresql_primary.cpp postgresql_replica.cpp
+    disk_probe.cpp standby_slots_updater.cpp postgresql_driver.cpp postgresql_health.cpp database_state.cpp postgresql_primary.cpp follower.cpp
     postgresql_start.cpp postgresql_type.cpp primary_settings_sync.cpp psql_session.cpp wal_replay_unblocker.cpp replica_lag_monitor.cpp database_role_maintainer.cpp rewind_wal_backup.cpp
     server_config.cpp untrusted_files.cpp server_options.cpp server_parameters.cpp installation_locator.cpp server_health_monitor.cpp shutdown_stall_monitor.cpp third_party_slot_monitor.cpp
     monitoring_queries.cpp query.cpp replication_queries.cpp synchronous_standbys.cpp wal_end.cpp write_history.cpp
     commit_acknowledgements.cpp commit_mark.cpp commit_protection.cpp
-    alarm_source.h sql_session.h access_rules.cpp local_database.cpp postgresql_provisioning.cpp)
+    alarm_source.h sql_session.h action_queue.cpp local_server.cpp access_rules.cpp local_database.cpp postgresql_provisioning.cpp)
 target_link_libraries(clustd_driver_postgresql PUBLIC clustd_driver_exec)
 clustd_qt_target(clustd_driver_postgresql)
 clustd_driver_drop_in(clustd_driver_postgresql resources/systemd/postgresql.conf)

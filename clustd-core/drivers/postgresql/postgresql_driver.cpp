@@ -55,53 +55,37 @@ quint64 readProcessTreeCpuTicks(pid_t server)
 PostgresqlDriver::PostgresqlDriver(
     DriverConfig config, ProcessScope scope, const SqlSession::Factory &newSession)
     : ExecDriver(std::move(config), std::move(scope))
-    , m_dataDirectory(settings().dataDirectory, settings().ownerAccount)
     , m_persistentState(this->scope(), this->config().name)
-    , m_currentStepAction(this)
-    , m_runningAction(this)
+    , m_actions(*this, *this)
+    , m_server(*this, m_activation, m_topology, newSession)
+    , m_database(m_server, m_persistentState, m_actions, *this, m_activation, m_topology,
+          [this] { return m_follower.followedTerm(); })
     , m_standbySignalWatcher(this)
-    , m_localSession(*newSession(this))
-    , m_longRunningQuerySession(*newSession(this))
     , m_offlineToolRunner(this)
-    , m_onlineToolRunner(this)
     , m_serverHealthMonitor(
-          m_longRunningQuerySession,
+          m_server.slowSession(),
           [this] {
-              return makeToolChildSpec({settings().binDirectory + u"/postgres"_s, u"--version"_s});
+              return m_server.toolSpec({settings().binDirectory + u"/postgres"_s, u"--version"_s});
           },
           settings(), this)
-    , m_diskProbe(settings().dataDirectory, this)
-    , m_shutdownStallMonitor(m_dataDirectory, m_diskProbe, this->config().name, this)
-    , m_sessionToMaster(*newSession(this))
-    , m_pollSessionToMaster(*newSession(this))
-    , m_masterPortFile(this->scope(), this->config().name, u"port"_s)
-    , m_masterPort(settings().port)
-    , m_pendingMasterStateQuery(this)
-    , m_masterPollTimer(this)
-    , m_replicaLagMonitor(this->scope(), this->config().name, settings().maxLagBytes, this)
-    , m_blockingQueryTerminator(m_localSession, this)
-    , m_databaseRoleMaintainer(m_longRunningQuerySession, this->config().name, this)
-    , m_thirdPartySlotMonitor(m_longRunningQuerySession, this->scope(), this->config().name, this)
-    , m_standbySlotsUpdater(m_localSession, this)
-    , m_primarySettingsSync(
-          m_longRunningQuerySession, m_dataDirectory, this->scope(), this->config().name, this)
-    , m_synchronousStandbys(m_localSession, m_longRunningQuerySession, this->config().name, this)
-    , m_commitProtection(m_localSession, this->scope(), this->config().name, this)
-    , m_repair(
-          settings(), m_dataDirectory, m_persistentState, m_sessionToMaster,
-          [this](const QStringList &argv) { return makeToolChildSpec(argv); }, this->scope(),
-          this->config().name, this)
+    , m_shutdownStallMonitor(m_server.directory(), m_server.disk(), this->config().name, this)
+    , m_databaseRoleMaintainer(m_server.slowSession(), this->config().name, this)
+    , m_standbySlotsUpdater(m_server.session(), this)
+    , m_standbys(m_server.session(), m_server.slowSession(), this->config().name, this)
+    , m_commitProtection(m_server.session(), this->scope(), this->config().name, this)
+    , m_follower(*this, *this, m_actions, m_server, m_database, m_persistentState,
+          m_commitProtection, m_standbys, m_topology, newSession)
 {
-    setStep(Step::StoppedOrFailed);
-    m_masterPollTimer.setSingleShot(true);
-    connect(&m_masterPollTimer, &QTimer::timeout, this, &PostgresqlDriver::pollMaster);
+    m_actions.setStep(Step::StoppedOrFailed);
     connect(this, &Driver::ended, this, &PostgresqlDriver::onServerExited);
-    connect(this, &Driver::output, this, &PostgresqlDriver::recordStartupOutput);
+    connect(this, &Driver::output, this, [this](const QString &line) {
+        if (m_actions.step() == Step::Launching)
+            m_server.recordStartupOutput(line);
+    });
     connect(&m_standbySignalWatcher, &QFileSystemWatcher::fileChanged, this, [this] {
-        if (m_step == Step::RunningAsReplica && !m_dataDirectory.hasStandbySignal())
+        if (m_actions.step() == Step::RunningAsReplica && !m_server.directory().hasStandbySignal())
             onUnexpectedPromotion();
     });
-    connect(&m_replicaLagMonitor, &ReplicaLagMonitor::lagChanged, this, &Driver::rowChanged);
     const QList<AlarmSource *> alarmSources = findChildren<AlarmSource *>();
     for (const AlarmSource *source : alarmSources)
         connect(source, &AlarmSource::alarmed, this, &Driver::alarmed);
@@ -109,11 +93,11 @@ PostgresqlDriver::PostgresqlDriver(
         killNow();
         ExecDriver::cutShort();
     });
-    connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, this,
-        &PostgresqlDriver::syncSlotsAndSettingsFromPrimary);
-    connect(&m_serverHealthMonitor, &ServerHealthMonitor::replicaRestartRequested, this,
-        &PostgresqlDriver::scheduleStaggeredRestart);
-    connect(&m_synchronousStandbys, &SynchronousStandbys::caughtUpReplicasReported, this,
+    connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, &m_follower,
+        &Follower::syncSlotsAndSettingsFromPrimary);
+    connect(&m_serverHealthMonitor, &ServerHealthMonitor::replicaRestartRequested, &m_follower,
+        &Follower::scheduleStaggeredRestart);
+    connect(&m_standbys, &SynchronousStandbys::caughtUpReplicasReported, this,
         [this](const CaughtUpReplicasReport &replicas) {
             CopiesReported report{replicas.sequenceNumber, {}};
             for (const QString &machine : replicas.caughtUpMachines)
@@ -123,20 +107,15 @@ PostgresqlDriver::PostgresqlDriver(
             report.ruleAcks = replicas.enforcedCommitRule.requiredAckCount;
             Q_EMIT said(ServiceReport(report));
         });
-    connect(&m_synchronousStandbys, &SynchronousStandbys::standbyNamesSettingRestored,
-        &m_serverHealthMonitor, &ServerHealthMonitor::recordStandbyNamesEditReverted);
-    connect(&m_synchronousStandbys, &SynchronousStandbys::commitsBlockedChanged, this,
-        [this](bool isDelayed) {
-            Q_EMIT alarmed(u"no-synchronous-standby"_s,
-                isDelayed ? u"no replica runs that has the data -> commits wait. To repair "
-                            u"something by SQL, "
-                            u"begin with SET synchronous_commit = local"_s
-                          : QString());
-        });
-    connect(&m_repair, &ReplicaRepair::ended, this, &PostgresqlDriver::onRepairFinished);
-    connect(&m_repair, &ReplicaRepair::progressChanged, this, &Driver::rowChanged);
-    connect(
-        &m_repair, &ReplicaRepair::problemOccurred, this, &PostgresqlDriver::reportRepairProblem);
+    connect(&m_standbys, &SynchronousStandbys::standbyNamesSettingRestored, &m_serverHealthMonitor,
+        &ServerHealthMonitor::recordStandbyNamesEditReverted);
+    connect(&m_standbys, &SynchronousStandbys::commitsBlockedChanged, this, [this](bool isDelayed) {
+        Q_EMIT alarmed(u"no-synchronous-standby"_s,
+            isDelayed ? u"no replica runs that has the data -> commits wait. To repair "
+                        u"something by SQL, "
+                        u"begin with SET synchronous_commit = local"_s
+                      : QString());
+    });
 }
 
 void PostgresqlDriver::take(const DriverOrder &command)
@@ -146,22 +125,74 @@ void PostgresqlDriver::take(const DriverOrder &command)
     else if (const auto *rule = std::get_if<CommitRule>(&command))
         setCommitRule(*rule);
     else if (std::holds_alternative<RebuildCopy>(command))
-        requestReplicaRebuild();
+        m_follower.requestReplicaRebuild();
+}
+
+void PostgresqlDriver::setTopology(const Topology &topology)
+{
+    const bool hasMasterChanged = m_topology.master != topology.master
+        || m_topology.host != topology.host || m_topology.fencingToken != topology.fencingToken
+        || m_topology.password != topology.password;
+    m_topology = topology;
+    m_follower.lag().setTopology(topology);
+    m_standbys.setTopology(topology);
+    m_commitProtection.setTopology(topology);
+    m_databaseRoleMaintainer.setPassword(topology.password);
+    if (!hasMasterChanged || topology.master.isEmpty())
+        return;
+    // If the server was launched before the master was known and needs the master's WAL to start,
+    // give it the master's address now.
+    const bool isWaitingForWal = m_actions.step() == Step::Launching && m_needsMasterWalToStart
+        && servicePid() > 0 && topology.master != scope().node;
+    if (isWaitingForWal && m_server.directory().writePasswordFile(topology.password)
+        && m_server.directory().updateAutoConf(
+            {{u"primary_conninfo"_s, m_follower.replicationConninfo(u"clustd-mending"_s)}}))
+        ::kill(servicePid(), SIGHUP);
+    m_follower.onMasterChanged();
+}
+
+/// Sets which replicas a commit waits for. A running replica updates its
+/// `synchronous_standby_names` at once. If that fails, the update is repeated at promotion.
+void PostgresqlDriver::setCommitRule(const CommitRule &rule)
+{
+    if (m_standbys.rule() == rule)
+        return;
+    m_standbys.setCommitRule(rule);
+    m_commitProtection.setSynchronous(rule.isSynchronous());
+    m_serverHealthMonitor.setSynchronous(rule.isSynchronous());
+    if (m_actions.step() != Step::RunningAsReplica)
+        return;
+    if (hasWeakSyncCommitSettings())
+        restartServer(u"replication is synchronous, and its settings would weaken that"_s);
+    else if (const QString statements = m_standbys.standbyNamesUpdateSql(); !statements.isEmpty())
+        m_server.query(statements, [this](const Result<QStringList> &result) {
+            if (!result)
+                m_standbys.recordAppliedNames(std::nullopt);
+        });
+}
+
+void PostgresqlDriver::readData(const DataRead &then)
+{
+    m_database.readPosition(m_standbys.rule().isSynchronous(), [this, then](DataCopy position) {
+        position.generation = m_persistentState.generation().number();
+        then(position);
+    });
 }
 
 void PostgresqlDriver::describe(control::DriverRow &row) const
 {
-    row.lagBytes = m_replicaLagMonitor.replayLagBytes();
-    row.writtenBytes = m_replicaLagMonitor.primaryWalPosition();
-    row.isLate = m_replicaLagMonitor.isMaxLagExceeded();
-    row.isDelayed = m_replicaLagMonitor.hasApplyDelay()
-        || (m_step == Step::RunningAsReplica && m_serverHealthMonitor.hasCollationMismatch());
-    row.copy = m_repair.baseBackupProgress();
+    row.lagBytes = m_follower.lag().replayLagBytes();
+    row.writtenBytes = m_follower.lag().primaryWalPosition();
+    row.isLate = m_follower.lag().isMaxLagExceeded();
+    row.isDelayed = m_follower.lag().hasApplyDelay()
+        || (m_actions.step() == Step::RunningAsReplica
+            && m_serverHealthMonitor.hasCollationMismatch());
+    row.copy = m_follower.repair().baseBackupProgress();
     if (m_commitProtection.isHoldingData() && row.healthy) {
         row.healthy = false;
         row.detail = u"its data have diverged from the primary's"_s;
     }
-    if (m_step == Step::StoppedUntilMasterKnown && row.isUp() && row.detail.isEmpty()) {
+    if (m_actions.step() == Step::StoppedUntilMasterKnown && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
         row.detail = m_topology.master.isEmpty()
             ? u"shut down until a master is elected"_s
@@ -174,19 +205,6 @@ std::chrono::milliseconds PostgresqlDriver::probeInterval() const
     return kServerProcessPollInterval;
 }
 
-QString PostgresqlDriver::serverUserName() const
-{
-    return settings().ownerAccount ? settings().ownerAccount->user : u"postgres"_s;
-}
-
-Result<bool> PostgresqlDriver::ensureRequiredHbaRules() const
-{
-    const PostgresqlSettings &pgSettings = settings();
-    return addRequiredHbaRules(pgSettings.hbaFile, serverUserName(),
-        chooseFileEditingAccount(pgSettings.hbaFile, pgSettings.configFileOutsideDataDirectory,
-            pgSettings.ownerAccount));
-}
-
 /// Returns whether the starting server is making progress, judged by its CPU usage. Called when the
 /// start timeout expires. Returning true extends the timeout, because crash recovery may take
 /// hours.
@@ -196,7 +214,7 @@ bool PostgresqlDriver::isGettingOn()
     // happens, for example, if an old backup was restored and there is no WAL archive.
     if (isWaitingForRemovedWal()) {
         if (const Result<void> marked = m_persistentState.markDataUnusable(); !marked)
-            reportRepairProblem(RepairProblem::fromError(marked.error()));
+            m_follower.reportRepairProblem(RepairProblem::fromError(marked.error()));
         return false;
     }
     const quint64 cpuTicks = readProcessTreeCpuTicks(servicePid());
@@ -206,171 +224,110 @@ bool PostgresqlDriver::isGettingOn()
         > perSecond * seconds / kIdleCpuThresholdDivisor;
 }
 
-// ---- Running one action at a time
-
-void PostgresqlDriver::setStep(Step step)
+void PostgresqlDriver::onStepChanged(Step previous)
 {
-    if (step == Step::RunningAsPrimary && m_step != Step::RunningAsPrimary)
+    const Step step = m_actions.step();
+    if (step == Step::RunningAsPrimary && previous != Step::RunningAsPrimary)
         m_primarySince = clusterNow();
     if (step != Step::StoppedOrFailed && step != Step::InspectingDataDirectory
         && step != Step::Launching)
-        m_positionAtShutdown.reset();
-    if ((std::exchange(m_step, step) == Step::StoppedUntilMasterKnown)
-        != (step == Step::StoppedUntilMasterKnown))
+        m_database.forgetPositionAtShutdown();
+    if ((previous == Step::StoppedUntilMasterKnown) != (step == Step::StoppedUntilMasterKnown))
         Q_EMIT rowChanged();
     m_shutdownStallMonitor.stopPolling();
-    m_currentStepAction.forget();
-}
-
-void PostgresqlDriver::continueStepAfterDelay(
-    std::chrono::milliseconds after, const Continuation &next)
-{
-    m_currentStepAction.limit(after, next);
-}
-
-void PostgresqlDriver::queueStartOrStop(Done done, bool isStop, const Continuation &next)
-{
-    m_masterPollTimer.stop();
-    const auto answer = [this, done = std::move(done)](
-                            const Outcome &outcome) { reportOutcomeAsync(done, outcome); };
-    // A stop aborts any work in progress. A start aborts only a repair (pg_rewind or a base
-    // backup), because a repair may take hours. It waits for any other work to end.
-    m_queuedAction = QueuedAction{answer, next, isStop || m_repair.isRunning()};
-    if (!isBlockingWorkRunning())
-        runQueuedAction();
-    else if (m_queuedAction->preemptsRunningOperation)
-        abortBlockingWork();
-}
-
-void PostgresqlDriver::runQueuedAction()
-{
-    if (!m_queuedAction || isBlockingWorkRunning())
-        return;
-    const QueuedAction command = *std::exchange(m_queuedAction, std::nullopt);
-    m_runningAction.begin(command.completionCallback);
-    command.run();
 }
 
 void PostgresqlDriver::abortBlockingWork()
 {
-    if (m_repair.isRunning())
-        m_repair.cancel();
+    if (m_follower.repair().isRunning())
+        m_follower.cancelRepair();
     else if (m_offlineToolRunner.isRunning())
         m_offlineToolRunner.cancel();
     else
         ExecDriver::cutShort();
 }
 
-/// Passes @p outcome to the callback of the action in progress, such as start() or stop(). If no
-/// action is in progress, a successful outcome is ignored, and a failed one emits ended() to report
-/// that the service has stopped unexpectedly.
-void PostgresqlDriver::finishRunningAction(const Outcome &outcome)
-{
-    if (m_runningAction.isOn())
-        m_runningAction.answer(outcome);
-    else if (!outcome.isOk)
-        Q_EMIT ended(outcome.why, outcome.output);
-}
-
-void PostgresqlDriver::failRunningAction(const QString &why, const QString &output)
-{
-    setStep(Step::StoppedOrFailed);
-    finishRunningAction(Outcome::failed(why, output));
-}
-
-bool PostgresqlDriver::failUnlessStored(const Result<void> &stored)
-{
-    if (!stored)
-        failRunningAction(stored.error().text());
-    return stored.has_value();
-}
-
-void PostgresqlDriver::cutShort()
-{
-    if (m_queuedAction) {
-        m_runningAction.begin(std::exchange(m_queuedAction, std::nullopt)->completionCallback);
-        finishRunningAction(Outcome::failed(u"was cut short"_s));
-    } else if (m_runningAction.isOn()) {
-        if (isBlockingWorkRunning())
-            abortBlockingWork();
-        failRunningAction(u"was cut short"_s);
-    }
-}
-
-// ---- Actions
-
 void PostgresqlDriver::start(const Activation &activation, Done done)
 {
-    queueStartOrStop(std::move(done), false, [this, activation] {
+    m_follower.cancelMasterPoll();
+    m_actions.enqueue(std::move(done), false, [this, activation] {
         m_activation = activation;
-        m_wasStartEverRequested = true;
         const bool isOfMaster = activation.isOfMaster();
-        if (m_diskProbe.isDiskHung() && (isOfMaster || m_step != Step::RunningAsReplica)) {
-            failRunningAction(m_diskProbe.hangDescription());
+        m_follower.setEnabled(!isOfMaster);
+        if (m_server.disk().isDiskHung()
+            && (isOfMaster || m_actions.step() != Step::RunningAsReplica)) {
+            m_actions.fail(m_server.disk().hangDescription());
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
             // Fail now, before a base backup fills the data directory. To create a missing
             // postgresql.conf, the operator must run pg_createcluster while that directory is
             // empty.
-            failRunningAction(missing);
-        } else if (!hasUsableData() && isOfMaster) {
-            failRunningAction(
+            m_actions.fail(missing);
+        } else if (!m_database.hasUsableData() && isOfMaster) {
+            m_actions.fail(
                 u"%1 holds no complete database: create one with initdb or pg_createcluster"_s.arg(
-                    m_dataDirectory.path()));
-        } else if (m_step == Step::RunningAsReplica && isOfMaster) {
+                    m_server.directory().path()));
+        } else if (m_actions.step() == Step::RunningAsReplica && isOfMaster) {
             promote();
-        } else if (!hasUsableData() || m_step == Step::RunningAsReplica
-            || (m_isRebuildRequested && !isOfMaster && !m_topology.master.isEmpty())) {
+        } else if (!m_database.hasUsableData() || m_actions.step() == Step::RunningAsReplica
+            || (m_follower.isRebuildRequested() && !isOfMaster && !m_topology.master.isEmpty())) {
             // Report that the start succeeded, without launching the server. Either the server
             // already runs as a replica, or it needs a base backup first. Polling the master starts
             // that backup in the background.
-            finishRunningAction(Outcome::ok());
-            scheduleMasterPoll(0ms);
+            m_actions.finish(Outcome::ok());
+            m_follower.scheduleMasterPoll(0ms);
         } else {
             prepareStart();
         }
     });
 }
 
+void PostgresqlDriver::stopServer(const Continuation &then)
+{
+    stopMonitorsAndCloseSessions();
+    m_actions.setStep(Step::Repairing);
+    ExecDriver::stop(
+        m_activation, m_actions.beginBlockingOperation([then](const Outcome &) { then(); }));
+}
+
+/// Stops the server, then decides again how to start it.
+void PostgresqlDriver::restartServer(const QString &why)
+{
+    qCWarning(lcDrivers).noquote()
+        << u"%1: %2 -> restart it as a replica"_s.arg(config().name, why);
+    stopServer([this] { prepareStart(); });
+}
+
 void PostgresqlDriver::onServerExited()
 {
-    if (m_step == Step::StoppedOrFailed)
+    if (m_actions.step() == Step::StoppedOrFailed)
         return;
     stopMonitorsAndCloseSessions();
-    setStep(Step::StoppedOrFailed);
-    if (m_runningAction.isOn())
-        finishRunningAction(Outcome::failed(u"the server has ended"_s, lastFatalLogLine()));
+    m_actions.setStep(Step::StoppedOrFailed);
+    if (m_actions.hasRunningAction())
+        m_actions.finish(Outcome::failed(u"the server has ended"_s, m_server.lastFatalLogLine()));
 }
 
 void PostgresqlDriver::stopMonitorsAndCloseSessions()
 {
     if (const QStringList watched = m_standbySignalWatcher.files(); !watched.isEmpty())
         m_standbySignalWatcher.removePaths(watched);
-    m_followedMasterConninfo.clear();
-    m_masterPollTimer.stop();
-    m_replicaLagMonitor.clearLagAndAlarms();
-    m_synchronousStandbys.stop();
+    m_follower.stopFollowing();
+    m_standbys.stop();
     m_commitProtection.stopTracking();
     m_serverHealthMonitor.stopPolling();
-    m_diskProbe.stopProbing();
-    m_blockingQueryTerminator.stopPolling();
+    m_server.disk().stopProbing();
     m_databaseRoleMaintainer.stopMaintainingLoginRole();
-    m_thirdPartySlotMonitor.clearAlarms();
     m_standbySlotsUpdater.stopPolling();
-    m_primarySettingsSync.clearAlarm();
-    if (m_step == Step::RunningAsPrimary && !m_diskProbe.isDiskHung())
-        m_thirdPartySlotMonitor.recordLocalPrimarySlots(m_dataDirectory.slotNames());
-    m_localSession.close(u"the server has stopped"_s);
-    m_longRunningQuerySession.close(u"the server has stopped"_s);
-    // Each session with the remote master runs a psql process on this machine. End those processes,
-    // so that they are not mistaken for leftover processes of the local server.
-    m_sessionToMaster.close(u"the server here has stopped"_s);
-    m_pollSessionToMaster.close(u"the server here has stopped"_s);
-    m_repair.cancelOldDataCleanup();
-    if (m_step == Step::RunningAsPrimary || m_step == Step::RunningAsReplica)
-        m_persistentState.generation().advanceStamp(m_dataDirectory);
-    if (!m_diskProbe.isDiskHung() && m_dataDirectory.hasData())
+    if (m_actions.step() == Step::RunningAsPrimary && !m_server.disk().isDiskHung())
+        m_follower.thirdPartySlots().recordLocalPrimarySlots(m_server.directory().slotNames());
+    m_server.session().close(u"the server has stopped"_s);
+    m_server.slowSession().close(u"the server has stopped"_s);
+    m_follower.stopHelperProcesses();
+    if (m_actions.isServerUp())
+        m_persistentState.generation().advanceStamp(m_server.directory());
+    if (!m_server.disk().isDiskHung() && m_server.directory().hasData())
         m_persistentState.setTablespacePaths(
-            BaseBackupDirectories::readTablespacePaths(m_dataDirectory.path()));
+            BaseBackupDirectories::readTablespacePaths(m_server.directory().path()));
 }
 
 /// Marks a stop as in progress, and returns the callback that receives its outcome. On a hung disk,
@@ -379,27 +336,28 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
 /// safely take over.
 Driver::Done PostgresqlDriver::beginStopOperation()
 {
-    return beginBlockingOperation([this](const Outcome &outcome) {
-        setStep(Step::StoppedOrFailed);
+    return m_actions.beginBlockingOperation([this](const Outcome &outcome) {
+        m_actions.setStep(Step::StoppedOrFailed);
         const QList<FoundProcess> left = outcome.isOk ? QList<FoundProcess>() : processesLeft();
-        const bool isHarmless = !outcome.isOk && m_diskProbe.isDiskHung()
+        const bool isHarmless = !outcome.isOk && m_server.disk().isDiskHung()
             && std::all_of(left.begin(), left.end(),
                 [](const FoundProcess &process) { return isKilled(process.pid); });
-        finishRunningAction(isHarmless ? Outcome::ok() : outcome);
+        m_actions.finish(isHarmless ? Outcome::ok() : outcome);
     });
 }
 
 void PostgresqlDriver::stop(const Activation &activation, Done done)
 {
-    queueStartOrStop(std::move(done), true, [this, activation] {
-        const bool wasPrimary = m_step == Step::RunningAsPrimary;
+    m_follower.cancelMasterPoll();
+    m_actions.enqueue(std::move(done), true, [this, activation] {
+        const bool wasPrimary = m_actions.step() == Step::RunningAsPrimary;
         stopMonitorsAndCloseSessions();
-        setStep(Step::Stopping);
+        m_actions.setStep(Step::Stopping);
         stopUnmanagedServer(clusterNow() + config().timeouts.stop, [this, activation, wasPrimary] {
             // After a crash or on a hung disk, a clean shutdown is impossible.
-            if (servicePid() == 0 || m_diskProbe.isDiskHung()) {
+            if (servicePid() == 0 || m_server.disk().isDiskHung()) {
                 ExecDriver::fence(activation, Duration::zero(),
-                    m_diskProbe.isDiskHung() ? kHungDiskKillTimeout : kKillWithin,
+                    m_server.disk().isDiskHung() ? kHungDiskKillTimeout : kKillWithin,
                     beginStopOperation());
                 return;
             }
@@ -407,7 +365,7 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
             ExecDriver::stop(activation,
                 [this, wasPrimary, finish = beginStopOperation()](const Outcome &outcome) {
                     if (wasPrimary && outcome.isOk)
-                        recordPositionAtShutdown();
+                        m_database.recordPositionAtShutdown();
                     finish(outcome);
                 });
         });
@@ -418,8 +376,8 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
 /// the downtime.
 void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 {
-    if (m_step == Step::RunningAsPrimary && !m_diskProbe.isDiskHung())
-        m_longRunningQuerySession.runQuery(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
+    if (m_actions.step() == Step::RunningAsPrimary && !m_server.disk().isDiskHung())
+        m_server.slowSession().runQuery(u"CHECKPOINT;"_s, kPreStopCheckpointTimeout,
             [this, then](const auto &) { awaitReplicasAfterPromotion(then); });
     else
         then();
@@ -431,12 +389,10 @@ void PostgresqlDriver::prepareStop(const std::function<void()> &then)
 /// that is down never connects.
 void PostgresqlDriver::awaitReplicasAfterPromotion(const Continuation &then)
 {
-    if (m_step != Step::RunningAsPrimary
-        || clusterNow() - m_primarySince >= kReplicasConnectTimeout) {
-        then();
-        return;
-    }
-    m_longRunningQuerySession.runQuery(queries::streamingStatus(), kReplicasConnectTimeout,
+    if (m_actions.step() != Step::RunningAsPrimary
+        || clusterNow() - m_primarySince >= kReplicasConnectTimeout)
+        return then();
+    m_server.slowSession().runQuery(queries::streamingStatus(), kReplicasConnectTimeout,
         [this, then](const Result<queries::StreamingStatus> &standbys) {
             QStringList missing = m_topology.machines;
             missing.removeAll(scope().node);
@@ -454,28 +410,26 @@ void PostgresqlDriver::awaitReplicasAfterPromotion(const Continuation &then)
 
 bool PostgresqlDriver::isUnmanagedServerRunning() const
 {
-    const auto server = m_dataDirectory.readPostmasterInfo();
-    return server && server->pid != servicePid() && m_dataDirectory.isServerRunning();
+    const auto server = m_server.directory().readPostmasterInfo();
+    return server && server->pid != servicePid() && m_server.directory().isServerRunning();
 }
 
 /// Cleanly shuts down a server that runs in the data directory but was not started by clustd.
 void PostgresqlDriver::stopUnmanagedServer(Instant until, const Continuation &then)
 {
-    const auto server = m_dataDirectory.readPostmasterInfo();
-    if (!server || !isUnmanagedServerRunning() || clusterNow() >= until) {
-        then();
-        return;
-    }
+    const auto server = m_server.directory().readPostmasterInfo();
+    if (!server || !isUnmanagedServerRunning() || clusterNow() >= until)
+        return then();
     qCInfo(lcDrivers).noquote()
         << u"%1: a server that clustd has not started runs in %2 -> shut it down"_s.arg(
-               config().name, m_dataDirectory.path());
+               config().name, m_server.directory().path());
     ::kill(server->pid, SIGINT);
     awaitUnmanagedServerExit(until, then);
 }
 
 void PostgresqlDriver::awaitUnmanagedServerExit(Instant until, const Continuation &then)
 {
-    continueStepAfterDelay(kServerProcessPollInterval, [this, until, then] {
+    m_actions.continueAfter(kServerProcessPollInterval, [this, until, then] {
         if (isUnmanagedServerRunning() && clusterNow() < until)
             awaitUnmanagedServerExit(until, then);
         else
@@ -486,20 +440,22 @@ void PostgresqlDriver::awaitUnmanagedServerExit(Instant until, const Continuatio
 void PostgresqlDriver::fence(
     const Activation &activation, Duration /*within*/, Duration killWithin, Done done)
 {
-    queueStartOrStop(std::move(done), true, [this, activation, killWithin] {
+    m_follower.cancelMasterPoll();
+    m_actions.enqueue(std::move(done), true, [this, activation, killWithin] {
         stopMonitorsAndCloseSessions();
-        setStep(Step::Stopping);
+        m_actions.setStep(Step::Stopping);
         ExecDriver::fence(activation, Duration::zero(),
-            m_diskProbe.isDiskHung() ? std::min(killWithin, kHungDiskKillTimeout) : killWithin,
+            m_server.disk().isDiskHung() ? std::min(killWithin, kHungDiskKillTimeout) : killWithin,
             beginStopOperation());
     });
 }
 
 void PostgresqlDriver::sweep(Duration killWithin, Done done)
 {
-    queueStartOrStop(std::move(done), true, [this, killWithin] {
+    m_follower.cancelMasterPoll();
+    m_actions.enqueue(std::move(done), true, [this, killWithin] {
         stopMonitorsAndCloseSessions();
-        setStep(Step::Stopping);
+        m_actions.setStep(Step::Stopping);
         ExecDriver::sweep(killWithin, beginStopOperation());
     });
 }

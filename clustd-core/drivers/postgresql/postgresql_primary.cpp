@@ -52,19 +52,19 @@ WriteHistory::Entry makeTenureEntry(
 void PostgresqlDriver::promote()
 {
     // Drop any pending rebuild request, because the local data are about to become the primary's.
-    m_isRebuildRequested = false;
-    setStep(Step::Promoting);
+    m_follower.dropRebuildRequest();
+    m_actions.setStep(Step::Promoting);
     readPositionAndPromote();
 }
 
 void PostgresqlDriver::readPositionAndPromote()
 {
-    queryRunningServerPosition(
-        bindToCurrentStep([this](const std::optional<LocalDataPosition> &position) {
+    m_database.queryPosition(
+        m_actions.bindToStep([this](const std::optional<LocalDataPosition> &position) {
             // Retry if there is no position yet. Right after a start, the driver is still searching
             // for the end of the WAL on disk.
             if (!position)
-                continueStepAfterDelay(
+                m_actions.continueAfter(
                     kPromotionPollInterval, [this] { readPositionAndPromote(); });
             else if (position->isReplayPaused)
                 compareSettingsWithPrimary([this, position](bool isTooSmall) {
@@ -88,30 +88,20 @@ void PostgresqlDriver::recordPositionAndPromote(const LocalDataPosition &positio
     WriteHistory history = position.writeHistory;
     if (history.lastEntryTerm() != m_activation.token)
         history.add(makeTenureEntry(m_activation, position.walEndLsn, history));
-    if (!failUnlessStored(m_persistentState.recordRoleAndHistory(
-            PersistentReplicationState::Role::Primary, m_controlData->systemIdentifier, history)))
+    if (!m_actions.failUnlessStored(m_persistentState.recordRoleAndHistory(
+            PersistentReplicationState::Role::Primary, m_database.systemId(), history)))
         return;
     // Remove recovery.signal, which an earlier clustd release may have left behind. With that file,
     // the promoted server would enter recovery again.
-    (void)m_dataDirectory.removeRecoverySignal();
-    m_localSession.runQuery(standbyNamesUpdateSql() + u"SELECT pg_promote(false);"_s,
-        config().timeouts.check, bindToCurrentStep([this](const Result<QStringList> &result) {
+    (void)m_server.directory().removeRecoverySignal();
+    m_server.query(m_standbys.standbyNamesUpdateSql() + u"SELECT pg_promote(false);"_s,
+        m_actions.bindToStep([this](const Result<QStringList> &result) {
             if (result)
                 awaitPromotion(clusterNow() + config().timeouts.start);
             else
-                failRunningAction(
-                    u"cannot be promoted: "_s + result.error().text(), lastFatalLogLine());
+                m_actions.fail(
+                    u"cannot be promoted: "_s + result.error().text(), m_server.lastFatalLogLine());
         }));
-}
-
-/// Returns the SQL that sets `synchronous_standby_names` and reloads the configuration. Returns an
-/// empty string if the value is unchanged, because a reload would delay a running promotion by
-/// wal_retrieve_retry_interval.
-QString PostgresqlDriver::standbyNamesUpdateSql()
-{
-    const QString rule = SynchronousStandbys::formatStandbyNames(m_synchronousCommitRule);
-    const bool isPresent = std::exchange(m_appliedStandbyNames, rule) == rule;
-    return isPresent ? QString() : SynchronousStandbys::buildStandbyNamesSql(rule);
 }
 
 /// Polls until the server has left recovery, and terminates queries that block the replay.
@@ -121,17 +111,17 @@ void PostgresqlDriver::awaitPromotion(Instant until)
     const Instant now = clusterNow();
     const bool isGraceOver = now >= until - config().timeouts.start + kBlockingQueryGracePeriod;
     const QString end = isGraceOver ? terminateBlockingQueriesSql() + u';' : QString();
-    m_localSession.runQuery(prependStatements(end, queries::isInRecovery()),
-        config().timeouts.check, bindToCurrentStep([this, until](const Result<bool> &isInRecovery) {
+    m_server.query(prependStatements(end, queries::isInRecovery()),
+        m_actions.bindToStep([this, until](const Result<bool> &isInRecovery) {
             const bool isPastDeadline = clusterNow() >= until;
             if (!isInRecovery)
-                failRunningAction(isInRecovery.error().text(), lastFatalLogLine());
+                m_actions.fail(isInRecovery.error().text(), m_server.lastFatalLogLine());
             else if (!*isInRecovery)
                 recordTenureInWriteHistory();
             else if (isPastDeadline && !isGettingOn())
-                failRunningAction(u"is still a replica"_s);
+                m_actions.fail(u"is still a replica"_s);
             else
-                continueStepAfterDelay(kPromotionPollInterval, [=, this] {
+                m_actions.continueAfter(kPromotionPollInterval, [=, this] {
                     awaitPromotion(isPastDeadline ? clusterNow() + config().timeouts.start : until);
                 });
         }));
@@ -142,20 +132,16 @@ void PostgresqlDriver::awaitPromotion(Instant until)
 /// wait as usual.
 void PostgresqlDriver::recordTenureInWriteHistory()
 {
-    m_localSession.runQuery(
-        prependStatements(standbyNamesUpdateSql(), queries::tenureStartPosition()),
-        config().timeouts.check,
-        bindToCurrentStep([this](const Result<queries::TenureStartPosition> &tenure) {
-            if (!tenure) {
-                failRunningAction(tenure.error().text(), lastFatalLogLine());
-                return;
-            }
+    m_server.query(
+        prependStatements(m_standbys.standbyNamesUpdateSql(), queries::tenureStartPosition()),
+        m_actions.bindToStep([this](const Result<queries::TenureStartPosition> &tenure) {
+            if (!tenure)
+                return m_actions.fail(tenure.error().text(), m_server.lastFatalLogLine());
             // The promotion has replayed all WAL, so the write history in the database is up to
             // date.
             const Term token = m_activation.token;
             WriteHistory history = tenure->writeHistory;
-            const WriteHistory recorded
-                = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
+            const WriteHistory recorded = m_database.recordedHistory();
             // If the database has no write history, use the copy in clustd's state files. The
             // database stores the history as a setting of the role `clustd` (ALTER ROLE ... SET),
             // so dropping that role deletes the history.
@@ -163,16 +149,13 @@ void PostgresqlDriver::recordTenureInWriteHistory()
                 history = recorded;
             if (history.lastEntryTerm() != token)
                 history.add(makeTenureEntry(m_activation, tenure->walPosition, recorded));
-            m_localSession.runQuery(DatabaseRoleMaintainer::storeWriteHistorySql(history),
-                config().timeouts.check,
-                bindToCurrentStep([this, history](const Result<QStringList> &written) {
-                    if (!written) {
-                        failRunningAction(written.error().text(), lastFatalLogLine());
-                        return;
-                    }
-                    if (!failUnlessStored(m_persistentState.recordRoleAndHistory(
-                            PersistentReplicationState::Role::Primary,
-                            m_controlData->systemIdentifier, history)))
+            m_server.query(DatabaseRoleMaintainer::storeWriteHistorySql(history),
+                m_actions.bindToStep([this, history](const Result<QStringList> &written) {
+                    if (!written)
+                        return m_actions.fail(written.error().text(), m_server.lastFatalLogLine());
+                    if (!m_actions.failUnlessStored(m_persistentState.recordRoleAndHistory(
+                            PersistentReplicationState::Role::Primary, m_database.systemId(),
+                            history)))
                         return;
                     m_persistentState.clearDivergenceLsn();
                     m_persistentState.clearPositionBeforeRepair();
@@ -199,10 +182,7 @@ bool PostgresqlDriver::restartWithConfiguredSettings()
     qCInfo(lcDrivers).noquote() << config().name
             + u": it runs with the larger settings of the former primary -> restart it with its own"_s;
     m_isRestartingToResetSettings = true;
-    stopMonitorsAndCloseSessions();
-    setStep(Step::Repairing);
-    ExecDriver::stop(
-        m_activation, beginBlockingOperation([this](const Outcome &) { prepareStart(); }));
+    stopServer([this] { prepareStart(); });
     return true;
 }
 
@@ -212,35 +192,33 @@ void PostgresqlDriver::enterPrimaryRole()
     m_isRestartWithinTenure = m_isRestartingToResetSettings = false;
     if (!std::exchange(m_settingsMismatchMessage, {}).isEmpty())
         Q_EMIT alarmed(u"settings-differ"_s, {});
-    setStep(Step::RunningAsPrimary);
-    m_inspectedDataPosition.reset(); // Its write history lacks this tenure.
-    m_followedMasterConninfo.clear();
-    reportRepairProblem({});
-    finishRunningAction(Outcome::ok());
-    const WriteHistory history
-        = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
+    m_actions.setStep(Step::RunningAsPrimary);
+    m_database.forgetInspection(); // Its write history lacks this tenure.
+    m_follower.onPromoted();
+    m_actions.finish(Outcome::ok());
+    const WriteHistory history = m_database.recordedHistory();
     m_databaseRoleMaintainer.startMaintainingLoginRole(history);
-    m_commitProtection.trackAsPrimary(m_controlData->systemIdentifier, history.lastEntry(),
-        [this] { return m_synchronousStandbys.isCommittingAlone(); });
+    m_commitProtection.trackAsPrimary(m_database.systemId(), history.lastEntry(),
+        [this] { return m_standbys.isCommittingAlone(); });
     // A rewound replica cannot start until the new primary has run a checkpoint.
-    m_longRunningQuerySession.runQuery(u"CHECKPOINT;"_s, 1h,
-        bindToCurrentStep([this](const auto &) { m_repair.startOldDataCleanup(); }));
-    m_onlineToolRunner.cancel();
-    m_onlineToolRunner.start(
-        makeToolChildSpec({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kRestorePartialWalScript),
-            u"sh"_s, m_dataDirectory.path() + u"/pg_wal"_s}),
+    m_server.slowSession().runQuery(u"CHECKPOINT;"_s, 1h,
+        m_actions.bindToStep([this](const auto &) { m_follower.startOldDataCleanup(); }));
+    m_server.onlineTool().cancel();
+    m_server.onlineTool().start(
+        m_server.toolSpec({u"/bin/sh"_s, u"-c"_s, QString::fromLatin1(kRestorePartialWalScript),
+            u"sh"_s, m_server.directory().path() + u"/pg_wal"_s}),
         u"cp"_s, 10min, [](const auto &) {});
-    recordMasterPort(settings().port);
-    if (!m_replicationSlotName.isEmpty())
+    m_follower.recordMasterPort(settings().port);
+    if (m_follower.usesSlot())
         m_standbySlotsUpdater.startPolling();
     m_serverHealthMonitor.startPolling(true);
     // Update `synchronous_standby_names` if commits must now wait for different replicas.
-    if (const QString statements = standbyNamesUpdateSql(); !statements.isEmpty())
-        m_localSession.runQuery(statements, config().timeouts.check, [](const auto &) {});
+    if (const QString statements = m_standbys.standbyNamesUpdateSql(); !statements.isEmpty())
+        m_server.execute(statements);
     if (isNew)
-        m_synchronousStandbys.startForNewTenure();
+        m_standbys.startForNewTenure();
     else
-        m_synchronousStandbys.resumeAfterServerRestart();
+        m_standbys.resumeAfterServerRestart();
 }
 
 } // namespace clustd::drivers

@@ -3,13 +3,10 @@
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/server_parameters.h"
 #include "drivers/processes/command_environment.h"
-#include "drivers/processes/scoped_file_system_user.h"
 #include "util/log_categories.h"
 
-#include <QFile>
 #include <QFileInfo>
 
-#include <algorithm>
 #include <utility>
 
 namespace clustd::drivers {
@@ -19,7 +16,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kControlDataTimeout = 10s;
 /// The time limit for inspecting a database in single-user mode. It is long because the inspection
 /// may begin with a crash recovery.
 constexpr Duration kSingleUserInspectionTimeout = 24h;
@@ -29,82 +25,37 @@ constexpr std::chrono::milliseconds kFormerPrimaryElectionTimeout = 10s;
 constexpr Duration kSettingsCompareInterval = 10s;
 /// The first PostgreSQL version with the setting allow_alter_system.
 constexpr int kAllowAlterSystemVersionMin = 17;
-constexpr qsizetype kStartupOutputLinesMax = 50;
-
-/// Whether @p line reports a fatal error of the server. A client that is rejected during startup
-/// also causes a FATAL line, which is ignored.
-bool isFatalLogLine(const QString &line)
-{
-    return (line.contains("FATAL"_L1) || line.contains("PANIC"_L1))
-        && !line.contains("the database system is"_L1);
-}
 
 } // namespace
 
-ChildSpec PostgresqlDriver::makeToolChildSpec(const QStringList &argv) const
-{
-    ChildSpec spec;
-    spec.argv = argv;
-    spec.environment = withEnvironment(forPostgresql(inheritedEnvironment()),
-        commandEnvironment(scope(), config().name, {}, "check", m_activation, Duration::zero()));
-    // Make the tools print English, because clustd parses their output. LANGUAGE must be cleared
-    // too, because it overrides every locale except "C".
-    spec.environment = withEnvironment(
-        spec.environment, {"LC_ALL=C.UTF-8", "LANGUAGE=", "PGPASSWORD=" + m_topology.password});
-    // Set HOME to that of the database's user, because libpq looks for certificates there.
-    if (settings().ownerAccount)
-        spec.environment
-            = withEnvironment(spec.environment, settings().ownerAccount->environment());
-    spec.account = settings().ownerAccount;
-    spec.folder = "/";
-    spec.isPowerless = true;
-    return spec;
-}
-
-ServerConfig PostgresqlDriver::loadServerConfig() const
-{
-    ServerConfig config(settings().postgresqlConfPath());
-    config.readAutoConf(settings().dataDirectory);
-    for (const auto &[name, value] : settings().serverParameters)
-        config.set(name, value);
-    return config;
-}
-
 void PostgresqlDriver::prepareStart()
 {
-    if (!failUnlessStored(m_persistentState.storeFinishedRepair()))
+    if (!m_actions.failUnlessStored(m_persistentState.storeFinishedRepair()))
         return;
-    setStep(Step::InspectingDataDirectory);
-    m_offlineToolRunner.start(makeToolChildSpec({settings().binDirectory + u"/pg_controldata"_s,
-                                  u"-D"_s, m_dataDirectory.path()}),
-        u"pg_controldata"_s, kControlDataTimeout,
-        beginBlockingOperation([this](const Result<QStringList> &lines) {
+    m_actions.setStep(Step::InspectingDataDirectory);
+    m_server.runPgControldata(m_offlineToolRunner,
+        m_actions.beginBlockingOperation([this](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
             if (control)
                 onControlDataRead(*control);
             else
-                failRunningAction(u"%1 cannot be read: %2"_s.arg(m_dataDirectory.path(),
+                m_actions.fail(u"%1 cannot be read: %2"_s.arg(m_server.directory().path(),
                     lines ? u"pg_controldata says nothing of use"_s : lines.error().text()));
         }));
 }
 
 void PostgresqlDriver::onControlDataRead(const ControlData &control)
 {
-    if (!failUnlessStored(checkForReplacedData()))
+    if (!m_actions.failUnlessStored(m_database.checkForReplacedData()))
         return;
     // A tenure covers only the data with which it was won (D9).
-    if (m_activation.isOfMaster() && m_activation.token == m_tenureWithReplacedData) {
-        failRunningAction(
+    if (m_activation.isOfMaster() && m_database.wasReplacedDuring(m_activation.token))
+        return m_actions.fail(
             u"%1 was replaced or restored while this machine was master, so a new election must decide which data count"_s
-                .arg(m_dataDirectory.path()));
+                .arg(m_server.directory().path()));
+    if (!m_actions.failUnlessStored(m_database.recordControlData(control)))
         return;
-    }
-    m_controlData = control;
-    m_walEndBeforeServerStart.reset();
-    if (!m_dataDirectory.isPointInTimeRecoveryPending() && !needsSingleUserInspection()
-        && !failUnlessStored(detectManualPromotion()))
-        return;
-    switch (decideStartStep(collectStartDecisionInputs())) {
+    switch (decideStartStep(m_database.collectStartDecisionInputs(isPaused()))) {
     case StartStep::InspectDatabase:
         return inspectInSingleUserMode(u"postgres"_s);
     case StartStep::StayShutDown:
@@ -118,53 +69,16 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
     }
 }
 
-/// Whether the database must be inspected in single-user mode before it starts. That is the case if
-/// clustd has never run it and it is not a standby, for example after pg_upgrade.
-bool PostgresqlDriver::needsSingleUserInspection() const
-{
-    return !m_persistentState.isManagedSystemId(m_controlData->systemIdentifier)
-        && !m_inspectedDataPosition && !m_dataDirectory.hasStandbySignal();
-}
-
-StartDecisionInputs PostgresqlDriver::collectStartDecisionInputs() const
-{
-    using DataState = StartDecisionInputs::DataState;
-    using MasterLocation = StartDecisionInputs::MasterLocation;
-    const Term written = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
-                             .lastEntryTerm();
-    const bool isUntouched
-        = !m_dataDirectory.hasStandbySignal() && !m_persistentState.positionBeforeRepair();
-    DataState dataState = DataState::Replica;
-    if (m_dataDirectory.isPointInTimeRecoveryPending())
-        dataState = DataState::RestoredBackup;
-    else if (needsSingleUserInspection())
-        dataState = DataState::NotInspected;
-    else if (isUntouched
-        && m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary
-        && written != Term{})
-        dataState = written == m_activation.token ? DataState::PrimaryInCurrentTenure
-                                                  : DataState::PrimaryInEarlierTenure;
-    else if (isUntouched && m_inspectedDataPosition)
-        dataState = m_systemIdIfNotEmpty == 0 ? DataState::NeverManagedEmpty
-                                              : DataState::NeverManagedWithUserData;
-    const bool isElsewhere = !m_topology.master.isEmpty() && m_topology.master != scope().node;
-    const MasterLocation master = m_activation.isOfMaster() ? MasterLocation::ThisMachine
-        : isElsewhere                                       ? MasterLocation::OtherMachine
-                                                            : MasterLocation::Unknown;
-    return {
-        dataState, master, m_controlData->isShutDownAsPrimary(), m_wasServerLaunched, isPaused()};
-}
-
 /// Inspects a database that clustd has never run. It uses single-user mode, because a start as a
 /// replica would empty the unlogged tables.
 void PostgresqlDriver::inspectInSingleUserMode(const QString &database)
 {
-    QStringList argv{
-        settings().binDirectory + u"/postgres"_s, u"--single"_s, u"-D"_s, m_dataDirectory.path()};
+    QStringList argv{settings().binDirectory + u"/postgres"_s, u"--single"_s, u"-D"_s,
+        m_server.directory().path()};
     if (!settings().configFileOutsideDataDirectory.isEmpty())
         argv += {u"-c"_s, u"config_file="_s + settings().configFileOutsideDataDirectory};
     argv += serverCommandLineOptions(
-        ServerStartMode::Primary, settings(), loadServerConfig(), *m_controlData);
+        ServerStartMode::Primary, settings(), m_server.loadConfig(), *m_database.controlData());
     for (const char *setting : {"lc_messages=C", "log_destination=stderr", "logging_collector=off",
              "default_transaction_read_only=off", "default_transaction_isolation=read committed",
              "statement_timeout=0"})
@@ -172,12 +86,12 @@ void PostgresqlDriver::inspectInSingleUserMode(const QString &database)
     // Create a database role for the owner of the data directory if there is none, because clustd
     // connects as that user.
     const QByteArray account = "DO $$BEGIN IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = "
-        + sqlLiteral(serverUserName()).toUtf8() + ") THEN CREATE ROLE \""
-        + serverUserName().toUtf8() + "\" SUPERUSER LOGIN; END IF; END$$\n";
+        + sqlLiteral(m_server.userName()).toUtf8() + ") THEN CREATE ROLE \""
+        + m_server.userName().toUtf8() + "\" SUPERUSER LOGIN; END IF; END$$\n";
     const QByteArray create = database == u"postgres" ? "" : "CREATE DATABASE postgres\n";
-    m_offlineToolRunner.start(makeToolChildSpec(argv + QStringList{database}),
+    m_offlineToolRunner.start(m_server.toolSpec(argv + QStringList{database}),
         u"postgres --single"_s, kSingleUserInspectionTimeout,
-        beginBlockingOperation([this, database](const Result<QStringList> &lines) {
+        m_actions.beginBlockingOperation([this, database](const Result<QStringList> &lines) {
             // The failure may mean that the database "postgres" is missing, so retry with
             // template1. If the cause was something else, the retry fails too and reports the
             // error.
@@ -186,7 +100,7 @@ void PostgresqlDriver::inspectInSingleUserMode(const QString &database)
             else if (lines)
                 onDatabaseInspected(*lines);
             else
-                failRunningAction(lines.error().text());
+                m_actions.fail(lines.error().text());
         }),
         create + account + queries::inspectStoppedDatabase().sql.toUtf8());
 }
@@ -195,101 +109,65 @@ void PostgresqlDriver::onDatabaseInspected(const QStringList &lines)
 {
     const std::optional<queries::DatabaseInspection> found
         = queries::inspectStoppedDatabase().parse(lines);
-    if (!found) {
-        failRunningAction(
+    if (!found)
+        return m_actions.fail(
             u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
-        return;
-    }
-    m_inspectedDataPosition = LocalDataPosition{found->writeHistory, 0};
-    m_systemIdIfNotEmpty = found->hasUserData || found->writeHistory.lastEntryTerm() != Term{}
-        ? m_controlData->systemIdentifier.toULongLong()
-        : 0;
+    m_database.recordInspection(*found);
     prepareStart(); // The inspection has changed pg_control, so read it again.
-}
-
-/// Detects that someone has promoted this replica without clustd, in which case standby.signal is
-/// missing. Records the divergence point, so that the writes made since then will be discarded.
-Result<void> PostgresqlDriver::detectManualPromotion()
-{
-    const bool hasLeftRecovery
-        = m_persistentState.recordedRole() == PersistentReplicationState::Role::Replica
-        && !m_dataDirectory.hasStandbySignal() && m_controlData->lastRanAsPrimary()
-        && !m_persistentState.positionBeforeRepair();
-    const WriteHistory history
-        = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier);
-    if (!hasLeftRecovery || history.lastEntryTerm() == Term{})
-        return {};
-    // Find the WAL position at which the local data diverge from the master's. If the manual
-    // promotion created a timeline, they diverge where that timeline starts. Otherwise the position
-    // is unknown, which is recorded as 0.
-    const quint64 newest = readNewestTimelineStartLsn(m_dataDirectory.path() + u"/pg_wal"_s);
-    const quint64 divergence = newest > history.lastEntryStartLsn() ? newest : 0;
-    qCWarning(lcDrivers).noquote()
-        << u"%1: this copy was a primary without clustd's order -> take back what only it has"_s
-               .arg(config().name);
-    // The position is stored last, because this function does nothing once a position is stored.
-    if (Result<void> stored = m_persistentState.recordDivergenceLsn(divergence); !stored)
-        return stored;
-    return m_persistentState.recordPositionBeforeRepair(
-        {history.truncatedAt(divergence > 0 ? divergence : m_controlData->checkpointLsn)
-                .lastEntryTerm(),
-            divergence > 0 ? divergence : m_controlData->checkpointLsn, false});
 }
 
 void PostgresqlDriver::deferStartUntilMasterKnown()
 {
-    setStep(Step::StoppedUntilMasterKnown);
-    finishRunningAction(Outcome::ok());
-    scheduleMasterPoll(0ms);
+    m_actions.setStep(Step::StoppedUntilMasterKnown);
+    m_actions.finish(Outcome::ok());
+    m_follower.scheduleMasterPoll(0ms);
     const bool wasManagedPrimary
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary;
-    if (wasManagedPrimary && !m_dataDirectory.isPointInTimeRecoveryPending())
-        continueStepAfterDelay(
+    if (wasManagedPrimary && !m_server.directory().isPointInTimeRecoveryPending())
+        m_actions.continueAfter(
             kFormerPrimaryElectionTimeout, [this] { launchServer(ServerStartMode::Replica); });
 }
-
-// ---- Launching the server
 
 void PostgresqlDriver::launchServer(ServerStartMode as)
 {
     // The data may have been replaced while the server stayed shut down.
     DataGeneration &generation = m_persistentState.generation();
     const quint64 inspectedGeneration = generation.number();
-    if (!failUnlessStored(checkForReplacedData()))
+    if (!m_actions.failUnlessStored(m_database.checkForReplacedData()))
         return;
     if (generation.number() != inspectedGeneration)
         return prepareStart();
-    if (!failUnlessStored(generation.startTracking(m_dataDirectory)))
+    if (!m_actions.failUnlessStored(generation.startTracking(m_server.directory())))
         return;
-    generation.advanceStamp(m_dataDirectory);
-    setStep(Step::Launching);
-    m_wasServerLaunched = true;
+    generation.advanceStamp(m_server.directory());
+    m_actions.setStep(Step::Launching);
+    m_database.recordLaunch();
     m_lastCpuTicks = 0;
-    m_startupOutput.clear();
-    if (const Result<void> written = writeConfigFilesForLaunch(as); !written) {
-        failRunningAction(written.error().text());
-        return;
-    }
+    m_server.clearStartupOutput();
+    if (const Result<void> written = writeConfigFilesForLaunch(as); !written)
+        return m_actions.fail(written.error().text());
     // Use synchronous replication if the cluster has agreed on it, even if this machine's
     // configuration file does not enable it. Safety must not depend on a local file (J1).
     PostgresqlSettings effective = settings();
-    effective.isSynchronous = effective.isSynchronous || m_synchronousCommitRule.isSynchronous();
+    effective.isSynchronous = effective.isSynchronous || m_standbys.rule().isSynchronous();
     m_hasSyncCommitOverrides = effective.isSynchronous;
     m_serverCommandLineOptions
-        = serverCommandLineOptions(as, effective, loadServerConfig(), *m_controlData);
+        = serverCommandLineOptions(as, effective, m_server.loadConfig(), *m_database.controlData());
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
-    if (m_dataDirectory.majorVersion() >= kAllowAlterSystemVersionMin)
+    if (m_server.directory().majorVersion() >= kAllowAlterSystemVersionMin)
         m_serverCommandLineOptions += {u"-c"_s, u"allow_alter_system=on"_s};
     m_areLimitsRaisedToMatchPrimary = as == ServerStartMode::Replica
-        && !describeSettingsLowerThanPrimary(loadServerConfig(), *m_controlData).isEmpty();
-    m_replicationSlotName = computeReplicationSlotName();
-    ExecDriver::start(m_activation, beginBlockingOperation([this, as](const Outcome &outcome) {
-        const QString fatalLine = outcome.isOk ? QString() : lastFatalLogLine();
-        if (outcome.isOk)
-            onServerLaunched(as);
-        else
-            failRunningAction(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
-    }));
+        && !describeSettingsLowerThanPrimary(m_server.loadConfig(), *m_database.controlData())
+                .isEmpty();
+    m_follower.chooseSlotName();
+    ExecDriver::start(
+        m_activation, m_actions.beginBlockingOperation([this, as](const Outcome &outcome) {
+            const QString fatalLine = outcome.isOk ? QString() : m_server.lastFatalLogLine();
+            if (outcome.isOk)
+                onServerLaunched(as);
+            else
+                m_actions.fail(outcome.why, fatalLine.isEmpty() ? outcome.output : fatalLine);
+        }));
 }
 
 Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
@@ -299,32 +177,32 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
     // its own WAL.
     m_needsMasterWalToStart = isReplica
         && (m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica
-            || !WalFile::findNewestInUse(
-                m_dataDirectory.path() + u"/pg_wal"_s, m_controlData->walSegmentSize));
+            || !WalFile::findNewestInUse(m_server.directory().path() + u"/pg_wal"_s,
+                m_database.controlData()->walSegmentSize));
     const QString from = m_needsMasterWalToStart && !m_topology.master.isEmpty()
             && m_topology.master != scope().node
-        ? replicationConninfo(u"clustd-mending"_s)
+        ? m_follower.replicationConninfo(u"clustd-mending"_s)
         : QString();
     DataDirectory::AutoConfSettings changes = autoConfChangesForParameters(settings());
     changes[u"primary_conninfo"_s] = from;
-    changes.insert(slotSettingsToReset(isReplica, loadServerConfig()));
-    const QString standbys = loadServerConfig().value(u"synchronous_standby_names"_s);
-    if (m_synchronousCommitRule.isSynchronous())
+    changes.insert(slotSettingsToReset(isReplica, m_server.loadConfig()));
+    const QString standbys = m_server.loadConfig().value(u"synchronous_standby_names"_s);
+    if (m_standbys.rule().isSynchronous())
         changes[u"synchronous_standby_names"_s]
-            = SynchronousStandbys::formatStandbyNames(m_synchronousCommitRule);
+            = SynchronousStandbys::formatStandbyNames(m_standbys.rule());
     else if (standbys.isEmpty() || SynchronousStandbys::isFormattedByClustd(standbys))
         changes[u"synchronous_standby_names"_s] = QString();
-    m_appliedStandbyNames = changes.value(u"synchronous_standby_names"_s);
+    m_standbys.recordAppliedNames(changes.value(u"synchronous_standby_names"_s));
     Result<void> done = as == ServerStartMode::PointInTimeRecovery
         ? Result<void>()
-        : m_dataDirectory.setStandbySignal(isReplica);
+        : m_server.directory().setStandbySignal(isReplica);
     if (done)
-        done = m_dataDirectory.updateAutoConf(changes);
+        done = m_server.directory().updateAutoConf(changes);
     if (done)
-        done = m_dataDirectory.writePasswordFile(m_topology.password);
+        done = m_server.directory().writePasswordFile(m_topology.password);
     if (done && isReplica)
-        m_dataDirectory.removeUnusedTimelineHistories(m_controlData->timeline);
-    const Result<bool> admitted = done ? ensureRequiredHbaRules() : Result<bool>(false);
+        m_server.directory().removeUnusedTimelineHistories(m_database.controlData()->timeline);
+    const Result<bool> admitted = done ? m_server.ensureRequiredHbaRules() : Result<bool>(false);
     const QString startFile
         = QFileInfo(settings().configFileOutsideDataDirectory).path() + u"/start.conf"_s;
     const Result<bool> isAutostartDisabled
@@ -354,16 +232,15 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
 /// the server's next start.
 void PostgresqlDriver::onAdjusted()
 {
-    if (m_step != Step::RunningAsReplica && m_step != Step::RunningAsPrimary)
+    if (!m_actions.isServerUp())
         return;
     if (const Result<void> written
-        = m_dataDirectory.updateAutoConf(autoConfChangesForParameters(settings()));
+        = m_server.directory().updateAutoConf(autoConfChangesForParameters(settings()));
         !written) {
         qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(config().name, written.error().text());
         return;
     }
-    m_localSession.runQuery(
-        u"SELECT pg_reload_conf();"_s, config().timeouts.check, [](const auto &) {});
+    m_server.execute(u"SELECT pg_reload_conf();"_s);
 }
 
 void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*within*/) const
@@ -375,47 +252,42 @@ void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*
 
 void PostgresqlDriver::onServerLaunched(ServerStartMode as)
 {
-    m_startupOutput.clear();
-    const auto server = m_dataDirectory.readPostmasterInfo();
-    if (!server) {
-        failRunningAction(u"the server has ended"_s, lastFatalLogLine());
-        return;
-    }
-    ChildSpec spec = makeToolChildSpec(psqlCommand(settings().binDirectory,
-        u"host='%1' port=%2 user='%3' dbname=postgres"_s.arg(
-            server->socketDirectory, QString::number(server->port), serverUserName())));
-    m_localSession.setPsqlCommand(spec);
-    m_longRunningQuerySession.setPsqlCommand(spec);
-    m_diskProbe.startProbing(config().timeouts.check);
+    m_server.clearStartupOutput();
+    const auto server = m_server.directory().readPostmasterInfo();
+    if (!server)
+        return m_actions.fail(u"the server has ended"_s, m_server.lastFatalLogLine());
+    const ChildSpec spec = m_server.psqlSpec(u"host='%1' port=%2 user='%3'"_s.arg(
+        server->socketDirectory, QString::number(server->port), m_server.userName()));
+    m_server.session().setPsqlCommand(spec);
+    m_server.slowSession().setPsqlCommand(spec);
+    m_server.disk().startProbing(config().timeouts.check);
     if (hasWeakSyncCommitSettings()) {
         restartServer(u"replication became synchronous while it started"_s);
     } else if (as == ServerStartMode::Primary) {
-        setStep(Step::Promoting);
+        m_actions.setStep(Step::Promoting);
         m_isRestartWithinTenure
-            = m_persistentState.writeHistoryForSystemId(m_controlData->systemIdentifier)
-                  .lastEntryTerm()
-            == m_activation.token;
+            = m_database.recordedHistory().lastEntryTerm() == m_activation.token;
         if (m_isRestartWithinTenure)
             enterPrimaryRole();
         else
             recordTenureInWriteHistory();
     } else if (as == ServerStartMode::PointInTimeRecovery) {
-        setStep(Step::Promoting);
+        m_actions.setStep(Step::Promoting);
         awaitPromotion(clusterNow() + config().timeouts.start);
     } else {
-        setStep(Step::RunningAsReplica);
-        m_standbySignalWatcher.addPath(m_dataDirectory.standbySignalPath());
+        m_actions.setStep(Step::RunningAsReplica);
+        m_standbySignalWatcher.addPath(m_server.directory().standbySignalPath());
         m_serverHealthMonitor.startPolling(false);
         // Treat the new replica as streaming for now. This gives it time to connect to the master
         // before the alarm `replica-not-streaming` is raised.
-        m_replicaLagMonitor.updateStreamingAlarm(true);
+        m_follower.lag().updateStreamingAlarm(true);
         restartIfLimitsBelowPrimary();
         if (m_activation.isOfMaster()) {
             promote();
         } else {
-            finishRunningAction(Outcome::ok());
-            m_repair.startOldDataCleanup();
-            scheduleMasterPoll(0ms);
+            m_actions.finish(Outcome::ok());
+            m_follower.startOldDataCleanup();
+            m_follower.scheduleMasterPoll(0ms);
         }
     }
 }
@@ -425,8 +297,8 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
 /// launch. If replication becomes synchronous later, the server must be restarted.
 bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 {
-    return m_synchronousCommitRule.isSynchronous() && !m_hasSyncCommitOverrides
-        && isUnsafeForSynchronousReplication(loadServerConfig());
+    return m_standbys.rule().isSynchronous() && !m_hasSyncCommitOverrides
+        && isUnsafeForSynchronousReplication(m_server.loadConfig());
 }
 
 /// Restarts the replica if settings such as max_connections are below the primary's. PostgreSQL
@@ -434,7 +306,7 @@ bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 void PostgresqlDriver::restartIfLimitsBelowPrimary()
 {
     const Instant now = clusterNow();
-    if (m_onlineToolRunner.isRunning() || now - m_settingsComparedAt < kSettingsCompareInterval)
+    if (m_server.onlineTool().isRunning() || now - m_settingsComparedAt < kSettingsCompareInterval)
         return;
     m_settingsComparedAt = now;
     compareSettingsWithPrimary([this](bool isTooSmall) {
@@ -445,18 +317,14 @@ void PostgresqlDriver::restartIfLimitsBelowPrimary()
 
 void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool isTooSmall)> &then)
 {
-    m_onlineToolRunner.cancel();
-    m_onlineToolRunner.start(makeToolChildSpec({settings().binDirectory + u"/pg_controldata"_s,
-                                 u"-D"_s, m_dataDirectory.path()}),
-        u"pg_controldata"_s, kControlDataTimeout,
-        bindToCurrentStep([this, then](const Result<QStringList> &lines) {
+    m_server.onlineTool().cancel();
+    m_server.runPgControldata(
+        m_server.onlineTool(), m_actions.bindToStep([this, then](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
-            if (!control) {
-                then(false);
-                return;
-            }
+            if (!control)
+                return then(false);
             const QStringList smaller
-                = describeSettingsLowerThanPrimary(loadServerConfig(), *control);
+                = describeSettingsLowerThanPrimary(m_server.loadConfig(), *control);
             const QString text = smaller.isEmpty() ? QString()
                                                    : smaller.join(u", "_s)
                     + u" -> the replica runs with the larger value. To fix: set it here too, or "
@@ -465,52 +333,15 @@ void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool 
                 Q_EMIT alarmed(u"settings-differ"_s, text);
             if (smaller.isEmpty()) {
                 if (m_areLimitsRaisedToMatchPrimary)
-                    scheduleStaggeredRestart(
+                    m_follower.scheduleStaggeredRestart(
                         u"it needs no larger settings than its own any more"_s);
                 then(false);
                 return;
             }
-            m_localSession.runQuery(
-                queries::isAnySettingBelowMinimum(control->minHotStandbySettings),
-                config().timeouts.check, bindToCurrentStep([then](const Result<bool> &isBelow) {
-                    then(isBelow && *isBelow);
-                }));
+            m_server.query(queries::isAnySettingBelowMinimum(control->minHotStandbySettings),
+                m_actions.bindToStep(
+                    [then](const Result<bool> &isBelow) { then(isBelow && *isBelow); }));
         }));
-}
-
-void PostgresqlDriver::recordStartupOutput(const QString &line)
-{
-    if (m_step != Step::Launching)
-        return;
-    m_startupOutput += line;
-    if (m_startupOutput.size() > kStartupOutputLinesMax)
-        m_startupOutput.removeFirst();
-}
-
-/// Returns the end of the server's log file if it has one, and otherwise its captured output.
-QStringList PostgresqlDriver::recentLogLines() const
-{
-    constexpr qint64 kLogTailBytes = 8192;
-    const ScopedFileSystemUser asOwner(settings().ownerAccount);
-    QFile current(m_dataDirectory.path() + u"/current_logfiles"_s);
-    if (!current.open(QIODevice::ReadOnly))
-        return m_startupOutput;
-    QString path = QString::fromUtf8(current.readLine()).section(u' ', 1).trimmed();
-    if (!path.startsWith(u'/'))
-        path.prepend(m_dataDirectory.path() + u'/');
-    QFile log(path);
-    if (!log.open(QIODevice::ReadOnly))
-        return {};
-    log.seek(std::max<qint64>(0, log.size() - kLogTailBytes));
-    return QString::fromUtf8(log.readAll()).split(u'\n', Qt::SkipEmptyParts);
-}
-
-/// Returns the last FATAL or PANIC line, which gives the reason why the server exited.
-QString PostgresqlDriver::lastFatalLogLine() const
-{
-    const QStringList lines = recentLogLines();
-    const auto reason = std::find_if(lines.rbegin(), lines.rend(), isFatalLogLine);
-    return reason == lines.rend() ? QString() : *reason;
 }
 
 /// Whether a replica is stuck in its start after a pg_rewind or a base backup, because the master
@@ -519,10 +350,10 @@ QString PostgresqlDriver::lastFatalLogLine() const
 bool PostgresqlDriver::isWaitingForRemovedWal() const
 {
     constexpr int kFailedWalRequestsMin = 3;
-    if (m_step != Step::Launching
+    if (m_actions.step() != Step::Launching
         || m_persistentState.recordedRole() != PersistentReplicationState::Role::RepairedReplica)
         return false;
-    const QStringList lines = recentLogLines();
+    const QStringList lines = m_server.recentLogLines();
     return lines.filter(u"has already been removed"_s).size() >= kFailedWalRequestsMin
         && lines.filter(u"restored log file"_s).isEmpty();
 }

@@ -59,6 +59,14 @@ QString SynchronousStandbys::buildStandbyNamesSql(const QString &names)
         sqlLiteral(names));
 }
 
+/// A needless reload would delay a running promotion by wal_retrieve_retry_interval.
+QString SynchronousStandbys::standbyNamesUpdateSql()
+{
+    const QString rule = formatStandbyNames(m_synchronousCommitRule);
+    const bool isPresent = std::exchange(m_appliedStandbyNames, rule) == rule;
+    return isPresent ? QString() : buildStandbyNamesSql(rule);
+}
+
 void SynchronousStandbys::setCommitRule(const CommitRule &rule)
 {
     const CommitRule before = std::exchange(m_synchronousCommitRule, rule);

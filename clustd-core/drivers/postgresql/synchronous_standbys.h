@@ -40,6 +40,13 @@ public:
     /// Sets which replicas a commit waits for, and how many. A running primary applies the change
     /// without a restart.
     void setCommitRule(const CommitRule &rule);
+    [[nodiscard]] const CommitRule &rule() const { return m_synchronousCommitRule; }
+    /// Returns the SQL that updates `synchronous_standby_names` to match rule(),
+    /// or an empty string if the setting is up to date. The caller must run the SQL, because this
+    /// function already records the new value as applied.
+    [[nodiscard]] QString standbyNamesUpdateSql();
+    /// Records the value that the caller has written; std::nullopt if the write may have failed.
+    void recordAppliedNames(const std::optional<QString> &names) { m_appliedStandbyNames = names; }
     /// Starts managing the primary after this machine has become master. At first, no replica is
     /// known to have all acknowledged commits.
     void startForNewTenure();
@@ -80,6 +87,7 @@ private:
     SqlSession &m_longRunningQuerySession;
     const QString m_driverName;
     CommitRule m_synchronousCommitRule;
+    std::optional<QString> m_appliedStandbyNames = QString();
     /// The primary may commit alone only after a majority has approved its latest report of
     /// caught-up replicas (rule D4). This is the sequence number of the approved report, or 0.
     quint64 m_reportApprovedForCommitAlone = 0;

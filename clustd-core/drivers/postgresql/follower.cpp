@@ -1,0 +1,618 @@
+#include "drivers/postgresql/follower.h"
+
+#include "drivers/postgresql/follow_step.h"
+#include "drivers/postgresql/monitoring_queries.h"
+#include "drivers/postgresql/shared_sql.h"
+#include "util/log_categories.h"
+
+#include <QRegularExpression>
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr std::chrono::milliseconds kMasterPollRetryDelay = 10ms;
+constexpr std::chrono::milliseconds kMasterPollInterval = 1s;
+/// If no WAL stream is seen for this long, the driver looks for the cause on the master.
+constexpr Duration kStreamSilenceMax = 2s;
+/// The first PostgreSQL version in which replicas can synchronize logical slots.
+constexpr int kSlotSyncVersionMin = 17;
+/// How long a replica may wait for restore_command to deliver WAL that the master has removed.
+/// After that, it takes a base backup.
+constexpr Duration kRestoreCommandWaitMax = 1min;
+
+} // namespace
+
+Follower::Follower(Driver &driver, ServerControl &control, ActionQueue &actions,
+    LocalServer &server, DatabaseState &database, PersistentReplicationState &persistentState,
+    CommitProtection &commitProtection, SynchronousStandbys &standbys, const Topology &topology,
+    const SqlSession::Factory &newSession)
+    : AlarmSource(&driver)
+    , m_driver(driver)
+    , m_control(control)
+    , m_actions(actions)
+    , m_server(server)
+    , m_database(database)
+    , m_persistentState(persistentState)
+    , m_commitProtection(commitProtection)
+    , m_standbys(standbys)
+    , m_topology(topology)
+    , m_sessionToMaster(*newSession(this))
+    , m_pollSessionToMaster(*newSession(this))
+    , m_masterPortFile(driver.scope(), server.driverName(), u"port"_s)
+    , m_masterPort(server.settings().port)
+    , m_pendingMasterStateQuery(this)
+    , m_masterPollTimer(this)
+    , m_replicaLagMonitor(driver.scope(), server.driverName(), server.settings().maxLagBytes, this)
+    , m_blockingQueryTerminator(server.session(), this)
+    , m_thirdPartySlotMonitor(server.slowSession(), driver.scope(), server.driverName(), this)
+    , m_primarySettingsSync(
+          server.slowSession(), server.directory(), driver.scope(), server.driverName(), this)
+    , m_repair(
+          server.settings(), server.directory(), persistentState, m_sessionToMaster,
+          [this](const QStringList &argv) { return m_server.toolSpec(argv); }, driver.scope(),
+          server.driverName(), this)
+{
+    m_masterPollTimer.setSingleShot(true);
+    connect(&m_masterPollTimer, &QTimer::timeout, this, &Follower::pollMaster);
+    connect(&m_replicaLagMonitor, &ReplicaLagMonitor::lagChanged, &driver, &Driver::rowChanged);
+    connect(&m_repair, &ReplicaRepair::ended, this, &Follower::onRepairFinished);
+    connect(&m_repair, &ReplicaRepair::progressChanged, &driver, &Driver::rowChanged);
+    connect(&m_repair, &ReplicaRepair::problemOccurred, this, &Follower::reportRepairProblem);
+}
+
+void Follower::onMasterChanged()
+{
+    pointSessionsAtMaster();
+    if (m_actions.step() == Step::RunningAsReplica && m_standbys.rule().isSynchronous()
+        && m_topology.master != m_server.machine())
+        m_blockingQueryTerminator.startPolling(m_topology.host);
+    m_wasRewindAttempted = false;
+    if (m_repair.isRunning() && m_topology.master != m_server.machine())
+        m_repair.setMasterEndpoint({m_topology.host, masterConninfo()});
+    scheduleMasterPoll(0ms);
+}
+
+void Follower::recordProgress(const queries::ReplicationProgress &row)
+{
+    const bool isPaused = row.isReplayPaused;
+    const bool isInConflict = row.isReplayBlocked;
+    ReplicaLagMonitor::WalProgress progress{row.isReplica, row.isStreaming, row.receivedPosition,
+        row.replayedPosition, row.primaryWalEnd, {}, row.hasApplyDelay};
+    if (isPaused)
+        progress.replayBlockedReason
+            = u"WAL replay is paused here, so a failover to this machine would be slow. To fix: "
+              u"run SELECT pg_wal_replay_resume()"_s;
+    else if (isInConflict)
+        progress.replayBlockedReason
+            = u"a query holds up the replay here; a switchover to this machine would "
+              u"end it"_s;
+    m_replicaLagMonitor.recordProgress(progress);
+    if (progress.isStreaming && progress.primaryWalEnd > 0)
+        m_repair.recordReplicaStreaming();
+    if (m_actions.step() == Step::RunningAsReplica && m_standbys.rule().isSynchronous()
+        && (isInConflict || isPaused))
+        m_blockingQueryTerminator.startPolling(m_topology.host);
+}
+
+void Follower::stopFollowing()
+{
+    m_followedMasterConninfo.clear();
+    m_masterPollTimer.stop();
+    m_replicaLagMonitor.clearLagAndAlarms();
+    m_blockingQueryTerminator.stopPolling();
+    m_thirdPartySlotMonitor.clearAlarms();
+    m_primarySettingsSync.clearAlarm();
+}
+
+void Follower::stopHelperProcesses()
+{
+    // Each session with the remote master runs a psql process on this machine. End those processes,
+    // so that they are not mistaken for leftover processes of the local server.
+    m_sessionToMaster.close(u"the server here has stopped"_s);
+    m_pollSessionToMaster.close(u"the server here has stopped"_s);
+    m_repair.cancelOldDataCleanup();
+}
+
+void Follower::onPromoted()
+{
+    m_followedMasterConninfo.clear();
+    reportRepairProblem({});
+}
+
+std::optional<Term> Follower::followedTerm() const
+{
+    return m_followedMasterConninfo == masterConninfo() ? std::optional(m_followedMasterTerm)
+                                                        : std::nullopt;
+}
+
+/// Polls the replication slots that other programs have created on the primary, and raises an alarm
+/// if one is lost or unused. The primary polls itself. A replica also creates local copies of the
+/// physical slots, and copies the primary's ALTER SYSTEM changes.
+void Follower::syncSlotsAndSettingsFromPrimary()
+{
+    // Skip this poll if the disk is slow, because reading files would block this thread.
+    if (m_server.disk().pendingWriteAge() > 1s)
+        return;
+    if (m_actions.step() == Step::RunningAsPrimary)
+        m_thirdPartySlotMonitor.syncFromPrimary(m_server.machine(), m_server.slowSession());
+    const bool isFollowing = followedTerm() == m_topology.fencingToken;
+    if (m_actions.step() != Step::RunningAsReplica || !isFollowing
+        || !m_pollSessionToMaster.isIdle())
+        return;
+    m_thirdPartySlotMonitor.syncFromPrimary(m_topology.master, m_pollSessionToMaster);
+    m_primarySettingsSync.syncFromPrimary(m_topology.master, m_pollSessionToMaster);
+    // Queue an empty query, whose callback runs after the queries above have finished. The callback
+    // closes the session, to free a connection on the master.
+    m_pollSessionToMaster.runQuery(QString(), 5s, [this](const auto &) {
+        if (m_pollSessionToMaster.isIdle())
+            m_pollSessionToMaster.close({});
+    });
+}
+
+void Follower::pointSessionsAtMaster()
+{
+    const ChildSpec psql = m_server.psqlSpec(masterConninfo());
+    m_sessionToMaster.setPsqlCommand(psql);
+    m_pollSessionToMaster.setPsqlCommand(psql);
+}
+
+/// Switches to the other port on which the master's PostgreSQL may listen. The two candidates are:
+/// - the port of the local server;
+/// - the port on which a primary was last reached.
+/// They can differ after a major upgrade on Debian. The replica's new server gets the next free
+/// port, while the upgraded primary keeps its old port.
+void Follower::tryOtherPortOfMaster()
+{
+    const quint16 recorded = m_masterPortFile.readAll().toUShort();
+    m_masterPort = m_masterPort == m_server.settings().port && recorded != 0
+        ? recorded
+        : m_server.settings().port;
+    pointSessionsAtMaster();
+}
+
+void Follower::recordMasterPort(quint16 port)
+{
+    if (m_masterPortFile.readAll().toUShort() != port)
+        m_masterPortFile.writeOrWarn(QByteArray::number(port));
+}
+
+QString Follower::masterConninfo() const
+{
+    return u"host=%1 port=%2 user=clustd %3"_s.arg(m_topology.host)
+        .arg(m_masterPort)
+        .arg(m_server.settings().extraConninfo)
+        .trimmed();
+}
+
+/// Builds the connection string for streaming replication. Its timeouts are short, because a
+/// primary that shuts down waits for its replicas and must not wait long for an unresponsive one.
+QString Follower::replicationConninfo(const QString &name) const
+{
+    return u"%1 passfile='%2' application_name=%3 connect_timeout=2 tcp_user_timeout=3000 "
+           u"dbname=postgres options='-c wal_sender_timeout=5000'"_s.arg(
+               masterConninfo(), m_server.directory().passwordFilePath(), name);
+}
+
+void Follower::retryBecause(const QString &reason)
+{
+    m_replicaLagMonitor.setNotStreamingReason(reason);
+    scheduleMasterPoll(kMasterPollInterval);
+}
+
+bool Follower::retryUnlessStored(const Result<void> &stored)
+{
+    if (!stored) {
+        retryBecause(stored.error().text());
+        reportRepairProblem(RepairProblem::fromError(stored.error()));
+    }
+    return stored.has_value();
+}
+
+/// Queries the master to decide how to follow it. No query is sent if this machine is the master,
+/// is busy with a start or a repair, or is already streaming.
+void Follower::pollMaster()
+{
+    const bool shouldFollow = !m_topology.master.isEmpty()
+        && m_topology.master != m_server.machine() && m_isEnabled && !m_repair.isRunning();
+    const bool canFollow = m_actions.step() == Step::RunningAsReplica
+        || (m_actions.step() == Step::StoppedUntilMasterKnown && !m_actions.isBlocked())
+        || (m_actions.step() == Step::StoppedOrFailed
+            && (!m_database.hasUsableData() || m_isRebuildRequested));
+    if (!shouldFollow || !canFollow || !m_server.settings().pathValidationError().isEmpty())
+        return;
+    if (m_server.disk().isDiskHung()) { // Any statement on the local server would hang too.
+        retryBecause(m_server.disk().hangDescription());
+        return;
+    }
+    const bool isFollowing = m_actions.step() == Step::RunningAsReplica
+        && followedTerm() == m_topology.fencingToken && !m_isRebuildRequested;
+    if (isFollowing && m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax)
+        return scheduleMasterPoll(kMasterPollInterval);
+    m_pendingMasterStateQuery.forget();
+    m_sessionToMaster.runQuery(queries::masterServerState(), 5s,
+        m_actions.bindToStep(m_pendingMasterStateQuery.whileOn(
+            [this, isFollowing](const Result<queries::MasterServerState> &state) {
+                if (!state)
+                    m_replicaLagMonitor.setNotStreamingReason(state.error().text());
+                if (!state && !isFollowing)
+                    tryOtherPortOfMaster();
+                if (!state || !state->isPromoted)
+                    scheduleMasterPoll(state ? kMasterPollRetryDelay : kMasterPollInterval);
+                // The diagnosis may replace the data, so it needs the history that was compared.
+                else if (isFollowing && state->writeHistory == m_masterWriteHistory)
+                    diagnoseStalledStream();
+                else
+                    decideHowToFollowMaster(*state);
+            })));
+}
+
+void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
+{
+    const WriteHistory masterHistory = master.writeHistory;
+    // Retry shortly if the master is promoted but has not yet added its own term to the write
+    // history.
+    if (masterHistory.lastEntryTerm() != m_topology.fencingToken)
+        return scheduleMasterPoll(kMasterPollRetryDelay);
+    m_masterWriteHistory = masterHistory;
+    m_masterSystemId = master.systemIdentifier;
+    if (!retryUnlessStored(m_persistentState.limitPositionBeforeRepairTo(
+            {masterHistory.lastEntryTerm(), master.flushedPosition})))
+        return;
+    using DatabaseKind = FollowDecisionInputs::ManagementState;
+    const DatabaseKind surveyed = !m_database.wasFoundInUse()
+        ? DatabaseKind::NeverManagedEmpty
+        : DatabaseKind::NeverManagedWithUserData;
+    const FollowDecisionInputs facts{.isRebuildRequested
+        = m_isRebuildRequested || m_persistentState.isDataReplacementRequested(),
+        .hasUsableData = m_database.hasUsableData(),
+        .isUnrelatedDatabase
+        = m_database.controlData() && m_database.systemId() != m_masterSystemId,
+        .managementState = m_database.isNewToClustd() ? surveyed : DatabaseKind::Managed,
+        .isMasterChosenByOperator = m_topology.didOperatorChooseMasterDatabase,
+        .isServerStartDeferred = m_actions.step() == Step::StoppedUntilMasterKnown};
+    using ExistingData = BaseBackupJob::LocalDataState;
+    const QString otherDatabase = u"it holds another database than the master"_s;
+    const FollowStep step = decideFollowStep(facts);
+    const bool replacesDataUnasked = step == FollowStep::CloneBecauseNoUsableData
+        || step == FollowStep::CloneBecauseDatabaseEmpty
+        || step == FollowStep::MoveDataAsideAndClone;
+    if (replacesDataUnasked && holdDataIfProtected(std::nullopt))
+        return;
+    switch (step) {
+    case FollowStep::CloneOnRequest:
+        m_commitProtection.recordConsent();
+        return takeBaseBackup(u"a new copy was asked for"_s, ExistingData::Diverged);
+    case FollowStep::CloneBecauseNoUsableData:
+        return takeBaseBackup(u"there are no data yet"_s, ExistingData::MissingOrBehind);
+    case FollowStep::CloneBecauseDatabaseEmpty:
+        return takeBaseBackup(otherDatabase, ExistingData::Diverged);
+    case FollowStep::MoveDataAsideAndClone:
+        return takeBaseBackup(otherDatabase, ExistingData::UnrelatedDatabase);
+    case FollowStep::AwaitOperator:
+        return reportRepairProblem({u"%1 holds a database in use, and not that of %2"_s.arg(
+                                        m_server.directory().path(), m_topology.master),
+            u"it is left alone. Save what you need of it; 'clustd rebuild' here sets it aside "
+            u"and fetches the master's"_s});
+    case FollowStep::StartReplica:
+        return m_control.launchServer(ServerStartMode::Replica);
+    case FollowStep::CompareWriteHistories:
+        return m_database.queryPosition(m_actions.bindToStep(
+            [this, masterHistory](const std::optional<LocalDataPosition> &local) {
+                if (local)
+                    followMasterOrRepairReplica(*local, masterHistory);
+                else
+                    scheduleMasterPoll(kMasterPollRetryDelay);
+            }));
+    }
+}
+
+void Follower::followMasterOrRepairReplica(
+    const LocalDataPosition &local, const WriteHistory &master)
+{
+    const HistoryComparisonResult step = compareWriteHistories({.localHistory = local.writeHistory,
+        .localEndLsn = local.walEndLsn,
+        .masterHistory = master,
+        .recordedDivergenceLsn = m_persistentState.divergenceLsn(),
+        .isJustRepaired
+        = m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
+        .isStreaming = m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax,
+        .wasRewindAttempted = m_wasRewindAttempted});
+    const bool discardsData = step.action == HistoryComparisonResult::ReplicaAction::Rewind
+        || step.action == HistoryComparisonResult::ReplicaAction::Clone;
+    if (discardsData && holdDataIfProtected(local))
+        return;
+    switch (step.action) {
+    case HistoryComparisonResult::ReplicaAction::Follow:
+        return startFollowingMaster(master);
+    case HistoryComparisonResult::ReplicaAction::Wait:
+        return scheduleMasterPoll(kMasterPollInterval);
+    case HistoryComparisonResult::ReplicaAction::Clone:
+        return takeBaseBackup(u"pg_rewind did not bring it back to the master's history"_s,
+            BaseBackupJob::LocalDataState::Diverged);
+    case HistoryComparisonResult::ReplicaAction::Rewind:
+        return stopAndRepair(u"it has writes that the master does not have"_s, [this, step] {
+            m_wasRewindAttempted = true;
+            m_repair.startRewind({m_topology.host, masterConninfo()}, step.divergenceLsn);
+        });
+    }
+}
+
+/// Returns true if only an operator may discard the local data (D11). A running server then stays
+/// up for read-only queries, without a connection to the primary.
+/// @param local the position of the running server; without it, the state files are used
+bool Follower::holdDataIfProtected(const std::optional<LocalDataPosition> &local)
+{
+    QString localId;
+    if (m_server.directory().hasData())
+        localId
+            = m_database.controlData() ? m_database.systemId() : m_commitProtection.mark().systemId;
+    if (m_commitProtection.checkDiscard({.localSystemId = localId,
+            .localHistory
+            = local ? local->writeHistory : m_persistentState.writeHistoryForSystemId(localId),
+            .localEndLsn = local ? std::optional(local->walEndLsn) : std::nullopt,
+            .masterHistory = m_masterWriteHistory}))
+        return false;
+    if (!std::exchange(m_followedMasterConninfo, {}).isEmpty())
+        m_server.execute(u"ALTER SYSTEM SET primary_conninfo = ''; SELECT pg_reload_conf();"_s);
+    retryBecause(u"its data have diverged; see the alarm commits-missing"_s);
+    return true;
+}
+
+/// Makes the local replica stream from the master. It first stores the master's write history on
+/// disk. The replica acknowledges commits as soon as it streams, and in a later election it must
+/// know which master wrote them.
+void Follower::startFollowingMaster(const WriteHistory &master)
+{
+    if (!retryUnlessStored(m_persistentState.recordRoleAndHistory(
+            PersistentReplicationState::Role::Replica, m_database.systemId(), master)))
+        return;
+    m_database.forgetInspection();
+    m_commitProtection.trackAsReplica(
+        m_database.systemId(), master.lastEntry(), m_server.psqlSpec(masterConninfo()));
+    recordMasterPort(m_masterPort);
+    if (const Result<void> written = m_server.directory().writePasswordFile(m_topology.password);
+        !written)
+        return retryBecause(written.error().text());
+    if (m_replicationSlotName.isEmpty())
+        configureReplication({});
+    else
+        prepareReplicationSlots();
+}
+
+/// Chooses the name of this replica's physical slot, which is empty if it needs none. From
+/// PostgreSQL 17, a replica needs such a slot to synchronize logical failover slots.
+void Follower::chooseSlotName()
+{
+    static const QRegularExpression invalidCharacters(u"[^a-z0-9]"_s);
+    const bool hasSlots = m_server.directory().majorVersion() >= kSlotSyncVersionMin
+        && m_server.loadConfig().value(u"wal_level"_s).toLower() == u"logical";
+    m_replicationSlotName = hasSlots ? truncateToIdentifierLength(u"clustd_"_s
+                                + m_server.machine().toLower().replace(invalidCharacters, u"_"_s))
+                                     : QString();
+}
+
+/// Creates this replica's slot on the master. Also drops the local slots that remain from this
+/// server's time as primary. PostgreSQL cannot synchronize a failover slot from the master while an
+/// unsynchronized local slot has the same name.
+void Follower::prepareReplicationSlots()
+{
+    const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_replicationSlotName);
+    m_sessionToMaster.runQuery(
+        query, 5s, m_actions.bindToStep([this](const Result<QStringList> &failoverSlots) {
+            if (!failoverSlots)
+                return retryBecause(failoverSlots.error().text());
+            QStringList names{sqlLiteral({})};
+            for (const QString &name : *failoverSlots)
+                names += sqlLiteral(name);
+            configureReplication(
+                u"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT "
+                u"active AND NOT synced AND (slot_name LIKE 'clustd\\_%' OR slot_name IN (%1)); "
+                u"ALTER SYSTEM SET hot_standby_feedback = on; "
+                u"ALTER SYSTEM SET sync_replication_slots = on; "_s.arg(names.join(u", "_s)));
+        }));
+}
+
+/// @param extraSql statements to run before the replication settings are changed
+void Follower::configureReplication(const QString &extraSql)
+{
+    // Set `synchronous_standby_names` while the server is still a replica. Even its first commit
+    // after a promotion then waits for the other replicas.
+    const QString names = SynchronousStandbys::formatStandbyNames(m_standbys.rule());
+    const QString rule
+        = names.isEmpty() ? QString() : SynchronousStandbys::buildStandbyNamesSql(names);
+    // Reload the settings in the same query, so that streaming starts without delay.
+    // Synchronous commits on the master may be blocked until this replica streams.
+    m_server.query(extraSql
+            + u"ALTER SYSTEM SET primary_slot_name = '%1'; ALTER SYSTEM SET primary_conninfo = %2; "
+              u"SELECT pg_reload_conf(); "_s.arg(
+                  m_replicationSlotName, sqlLiteral(replicationConninfo(m_server.machine())))
+            + rule,
+        m_actions.bindToStep(
+            [this, names, address = masterConninfo(), token = m_topology.fencingToken](
+                const Result<QStringList> &result) {
+                if (!result)
+                    return scheduleMasterPoll(kMasterPollRetryDelay);
+                m_followedMasterConninfo = address;
+                m_followedMasterTerm = token;
+                if (!names.isEmpty())
+                    m_standbys.recordAppliedNames(names);
+                m_wasRewindAttempted = false;
+                m_sessionToMaster.close({}); // Free the connection slot on the master.
+                qCInfo(lcDrivers).noquote()
+                    << u"%1: replicates from %2"_s.arg(m_server.driverName(), m_topology.master);
+                reportRepairProblem({});
+                syncSlotsAndSettingsFromPrimary();
+                scheduleMasterPoll(kMasterPollInterval);
+            }));
+}
+
+/// Finds out why a configured replica receives no WAL. If the master refuses a replication
+/// connection, its error is reported. If it has removed the needed WAL, a base backup is taken.
+void Follower::diagnoseStalledStream()
+{
+    const ChildSpec spec = m_server.toolSpec({m_server.settings().binDirectory + u"/psql"_s,
+        u"-XAtqw"_s, u"-d"_s, masterConninfo() + u" replication=true connect_timeout=2"_s, u"-c"_s,
+        u"IDENTIFY_SYSTEM"_s});
+    if (m_server.onlineTool().isRunning())
+        return scheduleMasterPoll(kMasterPollInterval);
+    m_server.onlineTool().start(
+        spec, u"psql"_s, 10s, m_actions.bindToStep([this](const Result<QStringList> &lines) {
+            if (!lines)
+                return retryBecause(lines.error().text());
+            m_database.queryPosition(
+                m_actions.bindToStep([this](const std::optional<LocalDataPosition> &local) {
+                    if (!local)
+                        return scheduleMasterPoll(kMasterPollRetryDelay);
+                    checkMasterHasWal(local->walEndLsn);
+                }));
+        }));
+}
+
+void Follower::checkMasterHasWal(quint64 position)
+{
+    const quint64 size = m_database.controlData()->walSegmentSize;
+    const WalFile next{0, position / size * size, size};
+    const Query<bool> query = queries::hasWalFile(next.name().right(16));
+    m_sessionToMaster.runQuery(query, 5s, m_actions.bindToStep([this](const Result<bool> &hasWal) {
+        const bool isWaitingForArchive
+            = !m_server.loadConfig().value(u"restore_command"_s).isEmpty()
+            && m_replicaLagMonitor.receiveStallDuration() < kRestoreCommandWaitMax;
+        if (hasWal && !*hasWal && !isWaitingForArchive)
+            takeBaseBackup(u"the master does not have the WAL that it needs next"_s,
+                BaseBackupJob::LocalDataState::MissingOrBehind);
+        else
+            verifyReplicationSettings();
+    }));
+}
+
+/// Checks the replication settings of the local server, which an operator may have reset.
+void Follower::verifyReplicationSettings()
+{
+    m_server.query(queries::doSettingsMatch({{u"primary_slot_name"_s, m_replicationSlotName},
+                       {u"primary_conninfo"_s, replicationConninfo(m_server.machine())}}),
+        m_actions.bindToStep([this](const Result<bool> &isConfigured) {
+            // Configure replication again if the settings were changed. Also do so if the
+            // replica uses a slot, which may have to be created again. The master drops the slot of
+            // a replica that stays disconnected for a long time.
+            if ((isConfigured && !*isConfigured) || !m_replicationSlotName.isEmpty())
+                m_followedMasterConninfo.clear();
+            scheduleMasterPoll(kMasterPollInterval);
+        }));
+}
+
+/// Schedules a restart of the replica. The delay grows with this machine's index in the list of
+/// machines, so that the replicas do not all restart at the same moment.
+void Follower::scheduleStaggeredRestart(const QString &why)
+{
+    const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(m_server.machine()), 0);
+    QTimer::singleShot(turn * kMasterPollInterval, this,
+        m_actions.bindToStep([this, why] { restartIfAllReplicasAreStreaming(why); }));
+}
+
+/// Restarts this replica only if all replicas are streaming. If a bad setting makes restarts fail,
+/// this check keeps the remaining replicas running.
+void Follower::restartIfAllReplicasAreStreaming(const QString &why)
+{
+    if (m_actions.step() != Step::RunningAsReplica || m_driver.isPaused()
+        || m_topology.master.isEmpty())
+        return;
+    m_sessionToMaster.runQuery(queries::areAllReplicasStreaming(m_topology.machines), 5s,
+        m_actions.bindToStep([this, why](const Result<bool> &areAllStreaming) {
+            if (areAllStreaming && *areAllStreaming)
+                m_control.restartServer(why);
+            else
+                m_sessionToMaster.close({});
+        }));
+}
+
+/// Stops the server and then repairs its data directory.
+/// @param what the reason for the repair, which is logged and shown in an alarm
+/// @param repair starts the repair once the server is down; onRepairFinished() is called at its end
+void Follower::stopAndRepair(const QString &what, const Continuation &repair)
+{
+    const auto stop = [this, what, repair] {
+        qCWarning(lcDrivers).noquote()
+            << u"%1: %2 -> repair the replica"_s.arg(m_server.driverName(), what);
+        reportRepairProblem({what});
+        m_control.stopServer(repair);
+    };
+    if (m_actions.step() != Step::RunningAsReplica) {
+        if (!retryUnlessStored(m_database.checkForReplacedData()))
+            return;
+        // A machine that never had data has acknowledged no commits, so it votes with an empty
+        // position during the repair.
+        if (m_persistentState.hasEverHadData()
+            || retryUnlessStored(m_persistentState.recordPositionBeforeRepair({})))
+            stop();
+        return;
+    }
+    // Save the current WAL position. The machine votes with the saved position until the repaired
+    // replica has caught up (D5).
+    m_database.queryPosition(
+        m_actions.bindToStep([this, stop](const std::optional<LocalDataPosition> &position) {
+            if (!position)
+                return scheduleMasterPoll(kMasterPollRetryDelay);
+            if (retryUnlessStored(m_persistentState.recordPositionBeforeRepair(
+                    m_database.toReportedPosition(*position))))
+                stop();
+        }));
+}
+
+void Follower::takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState existingData)
+{
+    stopAndRepair(why, [this, existingData] {
+        m_isRebuildRequested = false;
+        m_repair.startBaseBackup({m_topology.host, masterConninfo()}, existingData);
+    });
+}
+
+/// Requests a new base backup. A base backup that is in progress starts over.
+void Follower::requestReplicaRebuild()
+{
+    if (m_actions.step() == Step::RunningAsPrimary || m_actions.step() == Step::Promoting)
+        return;
+    m_isRebuildRequested = true;
+    if (m_repair.isRunning()) {
+        m_repair.cancel();
+    } else if (m_actions.step() == Step::Launching) {
+        // The server is still starting, and may wait forever for WAL that no longer exists. Abort
+        // that start. Mark the data as unusable, so that a base backup replaces them.
+        if (retryUnlessStored(m_persistentState.markDataUnusable()))
+            m_control.abortBlockingWork();
+    } else {
+        scheduleMasterPoll(0ms);
+    }
+}
+
+/// Continues after a repair. If the driver received a command such as stop during the repair, that
+/// command runs now. Otherwise the server starts, provided that its data are usable.
+void Follower::onRepairFinished(bool isRepaired)
+{
+    if (isRepaired) {
+        m_persistentState.recordFinishedRepair(m_masterSystemId, m_masterWriteHistory);
+        m_primarySettingsSync.recordAutoConfBaseline(m_topology.master);
+        m_database.forgetInspection();
+    }
+    if (m_actions.hasQueuedAction())
+        m_actions.runQueuedAction();
+    else if (m_database.hasUsableData())
+        m_control.prepareStart();
+    else {
+        m_actions.setStep(Step::StoppedOrFailed);
+        scheduleMasterPoll(0ms);
+    }
+}
+
+void Follower::reportRepairProblem(const RepairProblem &problem)
+{
+    Q_EMIT alarmed(u"replica-not-whole"_s, problem.alarmText());
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,170 @@
+#include "drivers/postgresql/local_server.h"
+
+#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/server_parameters.h"
+#include "drivers/processes/command_environment.h"
+#include "drivers/processes/scoped_file_system_user.h"
+#include "util/log_categories.h"
+
+#include <QFile>
+#include <QFileInfo>
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr Duration kControlDataTimeout = 10s;
+constexpr qsizetype kStartupOutputLinesMax = 50;
+
+/// Whether @p line reports a fatal error of the server. A client that is rejected during startup
+/// also causes a FATAL line, which is ignored.
+bool isFatalLogLine(const QString &line)
+{
+    return (line.contains("FATAL"_L1) || line.contains("PANIC"_L1))
+        && !line.contains("the database system is"_L1);
+}
+
+} // namespace
+
+LocalServer::LocalServer(Driver &driver, const Activation &activation, const Topology &topology,
+    const SqlSession::Factory &newSession)
+    : AlarmSource(&driver)
+    , m_driver(driver)
+    , m_activation(activation)
+    , m_topology(topology)
+    , m_dataDirectory(settings().dataDirectory, settings().ownerAccount)
+    , m_localSession(*newSession(this))
+    , m_longRunningQuerySession(*newSession(this))
+    , m_onlineToolRunner(this)
+    , m_diskProbe(settings().dataDirectory, this)
+{
+}
+
+ChildSpec LocalServer::psqlSpec(const QString &conninfo) const
+{
+    return toolSpec(psqlCommand(settings().binDirectory, conninfo + u" dbname=postgres"_s));
+}
+
+void LocalServer::runPgControldata(ToolRun &runner, const ToolRun::ResultCallback &then) const
+{
+    runner.start(
+        toolSpec({settings().binDirectory + u"/pg_controldata"_s, u"-D"_s, m_dataDirectory.path()}),
+        u"pg_controldata"_s, kControlDataTimeout, then);
+}
+
+QString LocalServer::userName() const
+{
+    return settings().ownerAccount ? settings().ownerAccount->user : u"postgres"_s;
+}
+
+ChildSpec LocalServer::toolSpec(const QStringList &argv) const
+{
+    ChildSpec spec;
+    spec.argv = argv;
+    spec.environment = withEnvironment(forPostgresql(inheritedEnvironment()),
+        commandEnvironment(
+            m_driver.scope(), driverName(), {}, "check", m_activation, Duration::zero()));
+    // Make the tools print English, because clustd parses their output. LANGUAGE must be cleared
+    // too, because it overrides every locale except "C".
+    spec.environment = withEnvironment(
+        spec.environment, {"LC_ALL=C.UTF-8", "LANGUAGE=", "PGPASSWORD=" + m_topology.password});
+    // Set HOME to that of the database's user, because libpq looks for certificates there.
+    if (settings().ownerAccount)
+        spec.environment
+            = withEnvironment(spec.environment, settings().ownerAccount->environment());
+    spec.account = settings().ownerAccount;
+    spec.folder = "/";
+    spec.isPowerless = true;
+    return spec;
+}
+
+ServerConfig LocalServer::loadConfig() const
+{
+    ServerConfig config(settings().postgresqlConfPath());
+    config.readAutoConf(settings().dataDirectory);
+    for (const auto &[name, value] : settings().serverParameters)
+        config.set(name, value);
+    return config;
+}
+
+Result<bool> LocalServer::ensureRequiredHbaRules() const
+{
+    const PostgresqlSettings &pgSettings = settings();
+    return addRequiredHbaRules(pgSettings.hbaFile, userName(),
+        chooseFileEditingAccount(pgSettings.hbaFile, pgSettings.configFileOutsideDataDirectory,
+            pgSettings.ownerAccount));
+}
+
+/// Restores clustd's lines in pg_hba.conf, which a configuration management tool may have replaced.
+void LocalServer::restoreHbaRulesIfFileChanged()
+{
+    const QDateTime changedAt = QFileInfo(settings().hbaFile).lastModified();
+    if (std::exchange(m_hbaModifiedAt, changedAt) == changedAt)
+        return;
+    const Result<bool> admitted = ensureRequiredHbaRules();
+    Q_EMIT alarmed(u"replicas-refused"_s,
+        admitted
+            ? QString()
+            : u"the lines for clustd cannot be written into %1, without which no replica is let "
+              u"in. To fix: add them at its top: %2"_s.arg(admitted.error().what,
+                  requiredHbaRules(userName()).trimmed().replace(u'\n', u" / "_s)));
+    if (!admitted || !*admitted)
+        return;
+    qCWarning(lcDrivers).noquote()
+        << u"%1: %2 lacked the lines for replicas -> added them again"_s.arg(
+               driverName(), settings().hbaFile);
+    m_hbaModifiedAt = QFileInfo(settings().hbaFile).lastModified();
+    execute(u"SELECT pg_reload_conf();"_s);
+}
+
+/// Returns true if the disk probe's test write hangs and the WAL position @p written has stopped
+/// advancing. Both are required, because the WAL still advances on a disk that is merely busy.
+bool LocalServer::areWritesStalled(qint64 written)
+{
+    const Instant now = clusterNow();
+    if (std::exchange(m_lastFlushedWalPosition, written) != written)
+        m_walFlushAdvancedAt = now;
+    return std::min(m_diskProbe.pendingWriteAge(), now - m_walFlushAdvancedAt)
+        >= 2 * m_driver.config().timeouts.check;
+}
+
+void LocalServer::recordStartupOutput(const QString &line)
+{
+    m_startupOutput += line;
+    if (m_startupOutput.size() > kStartupOutputLinesMax)
+        m_startupOutput.removeFirst();
+}
+
+/// Returns the end of the server's log file if it has one, and otherwise its captured output.
+QStringList LocalServer::recentLogLines() const
+{
+    constexpr qint64 kLogTailBytes = 8192;
+    const ScopedFileSystemUser asOwner(settings().ownerAccount);
+    QFile current(m_dataDirectory.path() + u"/current_logfiles"_s);
+    if (!current.open(QIODevice::ReadOnly))
+        return m_startupOutput;
+    QString path = QString::fromUtf8(current.readLine()).section(u' ', 1).trimmed();
+    if (!path.startsWith(u'/'))
+        path.prepend(m_dataDirectory.path() + u'/');
+    QFile log(path);
+    if (!log.open(QIODevice::ReadOnly))
+        return {};
+    log.seek(std::max<qint64>(0, log.size() - kLogTailBytes));
+    return QString::fromUtf8(log.readAll()).split(u'\n', Qt::SkipEmptyParts);
+}
+
+/// Returns the last FATAL or PANIC line, which gives the reason why the server exited.
+QString LocalServer::lastFatalLogLine() const
+{
+    const QStringList lines = recentLogLines();
+    const auto reason = std::find_if(lines.rbegin(), lines.rend(), isFatalLogLine);
+    return reason == lines.rend() ? QString() : *reason;
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,79 @@
+#pragma once
+
+#include "drivers/contract/driver.h"
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/disk_probe.h"
+#include "drivers/postgresql/postgresql_settings.h"
+#include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/sql_session.h"
+#include "drivers/processes/tool_run.h"
+
+#include <QDateTime>
+
+namespace clustd::drivers {
+
+/// Gives access to the PostgreSQL server on this machine: its sessions, tools, files and log. It
+/// does not know the server's role. Thread: the driver chain's. Owner: the driver.
+class LocalServer : public AlarmSource
+{
+    Q_OBJECT
+public:
+    /// @p activation and @p topology are the driver's current values, and must outlive this object.
+    LocalServer(Driver &driver, const Activation &activation, const Topology &topology,
+        const SqlSession::Factory &newSession);
+
+    [[nodiscard]] const PostgresqlSettings &settings() const
+    {
+        return m_driver.config().own.as<PostgresqlSettings>();
+    }
+    [[nodiscard]] const QString &driverName() const { return m_driver.config().name; }
+    [[nodiscard]] const QString &machine() const { return m_driver.scope().node; }
+    [[nodiscard]] QString userName() const;
+
+    [[nodiscard]] SqlSession &session() { return m_localSession; }
+    [[nodiscard]] SqlSession &slowSession() { return m_longRunningQuerySession; }
+    /// Runs SQL text or a Query within `timeouts.check`.
+    template <typename Sql, typename Then> void query(const Sql &sql, const Then &then)
+    {
+        m_localSession.runQuery(sql, m_driver.config().timeouts.check, then);
+    }
+    /// Runs @p sql and ignores its result.
+    void execute(const QString &sql)
+    {
+        query(sql, [](const auto &) {});
+    }
+
+    [[nodiscard]] ChildSpec toolSpec(const QStringList &argv) const;
+    [[nodiscard]] ChildSpec psqlSpec(const QString &conninfo) const;
+    [[nodiscard]] ToolRun &onlineTool() { return m_onlineToolRunner; }
+    void runPgControldata(ToolRun &runner, const ToolRun::ResultCallback &then) const;
+
+    [[nodiscard]] const DataDirectory &directory() const { return m_dataDirectory; }
+    [[nodiscard]] DiskProbe &disk() { return m_diskProbe; }
+    [[nodiscard]] ServerConfig loadConfig() const;
+    [[nodiscard]] bool areWritesStalled(qint64 written);
+    [[nodiscard]] Result<bool> ensureRequiredHbaRules() const;
+    void restoreHbaRulesIfFileChanged();
+
+    void clearStartupOutput() { m_startupOutput.clear(); }
+    void recordStartupOutput(const QString &line);
+    [[nodiscard]] QStringList recentLogLines() const;
+    [[nodiscard]] QString lastFatalLogLine() const;
+
+private:
+    const Driver &m_driver;
+    const Activation &m_activation;
+    const Topology &m_topology;
+    const DataDirectory m_dataDirectory;
+    SqlSession &m_localSession;
+    SqlSession &m_longRunningQuerySession; ///< A second local session, for slow statements.
+    /// Runs programs, such as pg_waldump, that may run while the server is running.
+    ToolRun m_onlineToolRunner;
+    DiskProbe m_diskProbe;
+    qint64 m_lastFlushedWalPosition = 0; ///< The primary's WAL position at the last check.
+    Instant m_walFlushAdvancedAt{}; ///< When m_lastFlushedWalPosition last changed.
+    QDateTime m_hbaModifiedAt; ///< The modification time of pg_hba.conf at the last check.
+    QStringList m_startupOutput; ///< The last lines that the starting server has printed.
+};
+
+} // namespace clustd::drivers
