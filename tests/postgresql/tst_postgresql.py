@@ -312,7 +312,7 @@ class TestSynchronous(TestPostgresql):
         (replica.folder / "state/db.rewinding").touch()
         replica.start()
         self.await_replicas(2)
-        self.assertIn("there are no data yet -> repair", (replica.folder / "log").read_text(errors="replace"))
+        self.assertIn("this machine has no usable data, and needs a base backup -> repair", (replica.folder / "log").read_text(errors="replace"))
         self.assertEqual([self.generation(machine) for machine in self.machines], [0, 0, 0])
         self.assert_nothing_is_lost()
 
@@ -357,7 +357,7 @@ class TestSynchronous(TestPostgresql):
         self.await_replicas(2)
         until("a switchover", lambda: promoted.command("switchover", "--to", old.id, "--wait", "30s").returncode == 0)
         self.await_replicas(2)
-        self.assertNotIn("a new copy was asked for", (promoted.folder / "log").read_text(errors="replace"))
+        self.assertNotIn("an operator has asked to replace the local data with a base backup", (promoted.folder / "log").read_text(errors="replace"))
         self.assert_nothing_is_lost()
 
     def test_status_counts_copies(self):

@@ -136,7 +136,7 @@ class TestFirstStart(TestDebian):
         self.start()
         until("the question", lambda: "hold different databases" in first.command("status").stdout)
         first.command("switchover", "--to", first.id, "--accept-loss", "--wait", "30s")
-        until("the next question", lambda: "save what you need of it" in first.command("status").stdout)
+        until("the next question", lambda: "back up what you need from it" in first.command("status").stdout)
         self.assertEqual(first.command("rebuild", second.id).returncode, 0)
         self.await_replicas()
 
@@ -166,7 +166,7 @@ class TestCopies(TestDebian):
             self.drop_wal(first)
             machine.start()
             self.await_replicas()
-            self.assertIn("does not have the WAL that it needs next -> repair", (machine.folder / "log").read_text())
+            self.assertIn("will replace the replica's data -> repair", (machine.folder / "log").read_text())
         for machine in (second, third):
             self.assertEqual(machine.ask("SELECT count(*) FROM large"), "100000")
         self.assertEqual(subprocess.run(third.enter("readlink", f"{data}/pg_wal"), capture_output=True, text=True, check=True).stdout.strip(), wal)
@@ -200,7 +200,7 @@ class TestCopies(TestDebian):
         self.drop_wal(new)
         old.start()
         self.await_replicas()
-        self.assertIn("nobody has the WAL any more that it would need", (old.folder / "log").read_text())
+        self.assertIn("the master no longer has the required WAL", (old.folder / "log").read_text())
         self.assertEqual([machine.ask("SELECT count(*) FROM written WHERE number = -1") for machine in self.machines], ["0"] * 3)
 
     def test_a_backup_that_is_too_old_is_followed_by_a_copy_of_the_primary(self):

@@ -149,15 +149,15 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
         const QStringList existingEntries = directories.listDataFilesAndDirectories(one.path);
         if (!directories.m_oldTablespacePaths.contains(one.path) && !existingEntries.isEmpty())
             return pathError(one.path,
-                u"a tablespace of the master belongs here, but there is %1, which clustd does not "
-                u"know"_s.arg(existingEntries.first()),
+                u"this directory is needed for a tablespace of the master, but there is %1, "
+                u"which clustd does not know"_s.arg(existingEntries.first()),
                 u"move it away"_s);
         if (QFileInfo::exists(one.path))
             continue;
         // Create the tablespace directory as the database's user. The path comes from the primary,
         // so using root would let another machine create directories anywhere on this one.
         if (const Result<void> made = directories.createDirectory(one.path, owner); !made)
-            return pathError(one.path, u"a tablespace of the master belongs here"_s,
+            return pathError(one.path, u"this directory is needed for a tablespace of the master"_s,
                 u"create the directory: install -d -m 700 -o %1 %2"_s.arg(
                     owner ? owner->user : u"postgres"_s, one.path));
     }

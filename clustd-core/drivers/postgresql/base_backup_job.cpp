@@ -121,7 +121,8 @@ void BaseBackupJob::prepareDirectories()
 {
     m_isOldDataMovedAway = false;
     if (DataDirectory(m_settings.dataDirectory, m_settings.ownerAccount).isServerRunning()) {
-        reportProblemAndRetry({u"a server runs in "_s + m_settings.dataDirectory});
+        reportProblemAndRetry(
+            {u"a PostgreSQL server is still running in "_s + m_settings.dataDirectory});
         return;
     }
     m_sessionToMaster.runQuery(queries::tablespaceLayout(), 30s,
@@ -159,9 +160,9 @@ void BaseBackupJob::freeDiskSpaceAndRunBackup()
     if (m_localDataState == LocalDataState::UnrelatedDatabase
         && !m_directories->canPreserveOldData()) {
         reportProblemAndRetry(
-            {u"%1 holds another database than the master, and cannot be moved aside"_s.arg(
-                 m_settings.dataDirectory),
-                u"save what you need of it, then run 'clustd rebuild' here"_s});
+            {u"%1 holds a database that is unrelated to the master's, and cannot be moved "
+             u"aside"_s.arg(m_settings.dataDirectory),
+                u"back up what you need from it, then run 'clustd rebuild' here"_s});
     } else if (!m_directories->areDisksLargeEnough()) {
         // The master's data would not fit even on empty disks. Do not delete the local data, which
         // may be the only copy besides the master's.
@@ -170,9 +171,10 @@ void BaseBackupJob::freeDiskSpaceAndRunBackup()
         runBackup();
     } else if (m_localDataState == LocalDataState::UnrelatedDatabase && !hasRoom) {
         reportProblemAndRetry(
-            {u"%1 holds another database than the master, and there is no room for both"_s.arg(
-                 m_settings.dataDirectory),
-                u"make room, or save what you need of it and run 'clustd rebuild' here"_s});
+            {u"%1 holds a database that is unrelated to the master's, and there is no room "
+             u"for both"_s.arg(m_settings.dataDirectory),
+                u"free disk space, or back up what you need from it and run 'clustd rebuild' "
+                u"here"_s});
     } else {
         if (!tryMoveOldDataAside(hasRoom))
             return;
@@ -189,7 +191,7 @@ void BaseBackupJob::reportDiskTooSmall()
 {
     reportProblemAndRetry(
         {u"the master's data do not fit on the disk of %1"_s.arg(m_settings.dataDirectory),
-            u"make room"_s});
+            u"free disk space"_s});
 }
 
 /// Whether the next attempt runs the user's `copy` command instead of pg_basebackup. A configured
@@ -234,8 +236,8 @@ void BaseBackupJob::detectChecksumFailure()
         || std::exchange(m_shouldSkipChecksums, true))
         return;
     qCWarning(lcDrivers).noquote()
-        << u"%1: the master's data have damaged pages, named above -> copy them as they are"_s.arg(
-               m_driverName);
+        << u"%1: the master's data have damaged pages, listed above -> repeat the base "
+           u"backup without verifying checksums"_s.arg(m_driverName);
 }
 
 void BaseBackupJob::installBackup()

@@ -209,13 +209,13 @@ bool CommitProtection::checkDiscard(const DiscardInputs &data)
         break;
     case DiscardVerdict::LossAccepted:
         qCWarning(lcDrivers).noquote()
-            << u"%1: %2; an operator has accepted the loss -> discard them"_s.arg(
+            << u"%1: %2; an operator has accepted the loss -> discard those commits"_s.arg(
                    m_driverName, missing);
         break;
     case DiscardVerdict::ConsentUnknown:
         qCWarning(lcDrivers).noquote()
-            << u"%1: %2; an earlier release of clustd, which does not record --accept-loss, has "
-               u"been master since -> discard them"_s.arg(m_driverName, missing);
+            << u"%1: %2; an earlier release of clustd, which does not record --accept-loss, has"
+               u" been master since -> discard those commits"_s.arg(m_driverName, missing);
         break;
     case DiscardVerdict::CommitsMissing:
         reason = missing;

@@ -68,14 +68,14 @@ void DatabaseRoleMaintainer::createOrRestoreRole()
           u"pg_settings TO clustd; "_s.arg(storeWriteHistorySql(m_writeHistory),
               sqlLiteral(QString::fromLatin1(m_password)), kFunctionsGrantedToRole);
     const Query<QString> query = prependStatements(sql, queries::clustdDatabaseUserDigest());
-    m_localSession.runQuery(
-        query, 1min, [this, password = m_password](const Result<QString> &digest) {
-            if (digest && password == m_password)
-                m_expectedRoleDefinitionHash = *digest;
-            else if (!digest && m_pollTimer.isActive())
-                qCWarning(lcDrivers).noquote() << u"%1: replicas cannot be let in: %2"_s.arg(
-                    m_driverName, digest.error().text());
-        });
+    m_localSession.runQuery(query, 1min, [this, password = m_password](const Result<QString> &digest) {
+        if (digest && password == m_password)
+            m_expectedRoleDefinitionHash = *digest;
+        else if (!digest && m_pollTimer.isActive())
+            qCWarning(lcDrivers).noquote()
+                << u"%1: cannot set up the database role clustd, which replicas need to connect: %2"_s
+                       .arg(m_driverName, digest.error().text());
+    });
 }
 
 void DatabaseRoleMaintainer::restoreRoleIfChanged()
@@ -87,9 +87,9 @@ void DatabaseRoleMaintainer::restoreRoleIfChanged()
             if (!digest || !m_pollTimer.isActive() || *digest == m_expectedRoleDefinitionHash)
                 return;
             if (!m_expectedRoleDefinitionHash.isEmpty())
-                qCWarning(lcDrivers).noquote() << u"%1: somebody has changed the role clustd, by "
-                                                  u"which replicas get in -> make it "
-                                                  u"again"_s.arg(m_driverName);
+                qCWarning(lcDrivers).noquote() << u"%1: somebody has changed the role clustd, "
+                                                  u"which replicas need to connect -> "
+                                                  u"restore the role"_s.arg(m_driverName);
             createOrRestoreRole();
         });
 }

@@ -100,8 +100,8 @@ Result<void> DatabaseState::detectManualPromotion()
     const quint64 newest = readNewestTimelineStartLsn(m_server.directory().path() + u"/pg_wal"_s);
     const quint64 divergence = newest > history.lastEntryStartLsn() ? newest : 0;
     qCWarning(lcDrivers).noquote()
-        << u"%1: this copy was a primary without clustd's order -> take back what only it has"_s
-               .arg(m_server.driverName());
+        << u"%1: this replica was promoted outside clustd -> discard the writes that it has"
+           u" accepted since then"_s.arg(m_server.driverName());
     // The position is stored last, because this function does nothing once a position is stored.
     if (Result<void> stored = m_persistentState.recordDivergenceLsn(divergence); !stored)
         return stored;

@@ -104,7 +104,7 @@ QString DiskProbe::hangDescription() const
     if (!m_testWrite)
         return {};
     const std::lock_guard lock(m_testWrite->mutex);
-    return u"the disk of %1 takes no writes"_s.arg(m_testWrite->currentDirectory);
+    return u"the disk of %1 does not respond to writes"_s.arg(m_testWrite->currentDirectory);
 }
 
 void DiskProbe::poll()

@@ -35,7 +35,7 @@ public:
     [[nodiscard]] bool isDiskHung() const { return pendingWriteAge() >= m_hangTimeout; }
     /// How long the current test write to the disk has been running; zero if none is running.
     [[nodiscard]] Duration pendingWriteAge() const;
-    /// Describes the hang, for example "the disk of /srv/db takes no writes".
+    /// Describes the hang, for example "the disk of /srv/db does not respond to writes".
     [[nodiscard]] QString hangDescription() const;
 
 private:

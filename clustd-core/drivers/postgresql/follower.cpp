@@ -91,8 +91,8 @@ void Follower::recordProgress(const queries::ReplicationProgress &row)
               u"run SELECT pg_wal_replay_resume()"_s;
     else if (isInConflict)
         progress.replayBlockedReason
-            = u"a query holds up the replay here; a switchover to this machine would "
-              u"end it"_s;
+            = u"a query is blocking WAL replay here; a switchover to this machine would "
+              u"terminate the query"_s;
     m_replicaLagMonitor.recordProgress(progress);
     if (progress.isStreaming && progress.primaryWalEnd > 0)
         m_repair.recordReplicaStreaming();
@@ -278,7 +278,9 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
         .isMasterChosenByOperator = m_topology.didOperatorChooseMasterDatabase,
         .isServerStartDeferred = m_actions.step() == Step::StoppedUntilMasterKnown};
     using ExistingData = BaseBackupJob::LocalDataState;
-    const QString otherDatabase = u"it holds another database than the master"_s;
+    const QString otherDatabase
+        = u"the local database is unrelated to the master's, and will be replaced with a "
+          u"base backup"_s;
     const FollowStep step = decideFollowStep(facts);
     const bool replacesDataUnasked = step == FollowStep::CloneBecauseNoUsableData
         || step == FollowStep::CloneBecauseDatabaseEmpty
@@ -288,18 +290,22 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
     switch (step) {
     case FollowStep::CloneOnRequest:
         m_commitProtection.recordConsent();
-        return takeBaseBackup(u"a new copy was asked for"_s, ExistingData::Diverged);
+        return takeBaseBackup(
+            u"an operator has asked to replace the local data with a base backup"_s,
+            ExistingData::Diverged);
     case FollowStep::CloneBecauseNoUsableData:
-        return takeBaseBackup(u"there are no data yet"_s, ExistingData::MissingOrBehind);
+        return takeBaseBackup(u"this machine has no usable data, and needs a base backup"_s,
+            ExistingData::MissingOrBehind);
     case FollowStep::CloneBecauseDatabaseEmpty:
         return takeBaseBackup(otherDatabase, ExistingData::Diverged);
     case FollowStep::MoveDataAsideAndClone:
         return takeBaseBackup(otherDatabase, ExistingData::UnrelatedDatabase);
     case FollowStep::AwaitOperator:
-        return reportRepairProblem({u"%1 holds a database in use, and not that of %2"_s.arg(
-                                        m_server.directory().path(), m_topology.master),
-            u"it is left alone. Save what you need of it; 'clustd rebuild' here sets it aside "
-            u"and fetches the master's"_s});
+        return reportRepairProblem(
+            {u"%1 holds a database in use that is unrelated to the database on %2"_s.arg(
+                 m_server.directory().path(), m_topology.master),
+                u"back up what you need from it, then run 'clustd rebuild' here to replace it "
+                u"with the master's database"_s});
     case FollowStep::StartReplica:
         return m_control.launchServer(ServerStartMode::Replica);
     case FollowStep::CompareWriteHistories:
@@ -334,13 +340,17 @@ void Follower::followMasterOrRepairReplica(
     case HistoryComparisonResult::ReplicaAction::Wait:
         return scheduleMasterPoll(kMasterPollInterval);
     case HistoryComparisonResult::ReplicaAction::Clone:
-        return takeBaseBackup(u"pg_rewind did not bring it back to the master's history"_s,
+        return takeBaseBackup(
+            u"the replica still diverges after pg_rewind, so a base backup will replace its "
+            u"data"_s,
             BaseBackupJob::LocalDataState::Diverged);
     case HistoryComparisonResult::ReplicaAction::Rewind:
-        return stopAndRepair(u"it has writes that the master does not have"_s, [this, step] {
-            m_wasRewindAttempted = true;
-            m_repair.startRewind({m_topology.host, masterConninfo()}, step.divergenceLsn);
-        });
+        return stopAndRepair(
+            u"this replica has writes that the master does not have, which will be discarded"_s,
+            [this, step] {
+                m_wasRewindAttempted = true;
+                m_repair.startRewind({m_topology.host, masterConninfo()}, step.divergenceLsn);
+            });
     }
 }
 
@@ -485,7 +495,9 @@ void Follower::checkMasterHasWal(quint64 position)
             = !m_server.loadConfig().value(u"restore_command"_s).isEmpty()
             && m_replicaLagMonitor.receiveStallDuration() < kRestoreCommandWaitMax;
         if (hasWal && !*hasWal && !isWaitingForArchive)
-            takeBaseBackup(u"the master does not have the WAL that it needs next"_s,
+            takeBaseBackup(
+                u"the master no longer has the WAL that this replica needs, so a base backup "
+                u"will replace the replica's data"_s,
                 BaseBackupJob::LocalDataState::MissingOrBehind);
         else
             verifyReplicationSettings();

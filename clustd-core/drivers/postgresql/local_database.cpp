@@ -101,8 +101,8 @@ Result<void> LocalDatabase::returnControlToSystemd() const
             return fail(done.error());
     }
     if (m_systemdUnit.isEmpty() && !dataDirectory.isServerRunning())
-        return fail(ErrorCode::System, name(), u"no unit of the system starts it"_s,
-            u"start it yourself; it is a primary"_s);
+        return fail(ErrorCode::System, name(), u"this PostgreSQL server has no systemd unit"_s,
+            u"start the server yourself; it will run as a primary"_s);
     return {};
 }
 

@@ -109,15 +109,14 @@ void LocalServer::restoreHbaRulesIfFileChanged()
         return;
     const Result<bool> admitted = ensureRequiredHbaRules();
     Q_EMIT alarmed(u"replicas-refused"_s,
-        admitted
-            ? QString()
-            : u"the lines for clustd cannot be written into %1, without which no replica is let "
-              u"in. To fix: add them at its top: %2"_s.arg(admitted.error().what,
-                  requiredHbaRules(userName()).trimmed().replace(u'\n', u" / "_s)));
+        admitted ? QString()
+                 : u"replicas cannot connect, because clustd cannot add its access rules to %1. To "
+                   u"fix: add these lines at the top of that file: %2"_s.arg(admitted.error().what,
+                       requiredHbaRules(userName()).trimmed().replace(u'\n', u" / "_s)));
     if (!admitted || !*admitted)
         return;
     qCWarning(lcDrivers).noquote()
-        << u"%1: %2 lacked the lines for replicas -> added them again"_s.arg(
+        << u"%1: %2 lacked the access rules for replicas -> added them again"_s.arg(
                driverName(), settings().hbaFile);
     m_hbaModifiedAt = QFileInfo(settings().hbaFile).lastModified();
     execute(u"SELECT pg_reload_conf();"_s);

@@ -111,9 +111,8 @@ PostgresqlDriver::PostgresqlDriver(
         &ServerHealthMonitor::recordStandbyNamesEditReverted);
     connect(&m_standbys, &SynchronousStandbys::commitsBlockedChanged, this, [this](bool isDelayed) {
         Q_EMIT alarmed(u"no-synchronous-standby"_s,
-            isDelayed ? u"no replica runs that has the data -> commits wait. To repair "
-                        u"something by SQL, "
-                        u"begin with SET synchronous_commit = local"_s
+            isDelayed ? u"no up-to-date replica is connected -> commits wait. To commit without a "
+                        u"replica in one session, run SET synchronous_commit = local"_s
                       : QString());
     });
 }
@@ -163,7 +162,7 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
     if (m_actions.step() != Step::RunningAsReplica)
         return;
     if (hasWeakSyncCommitSettings())
-        restartServer(u"replication is synchronous, and its settings would weaken that"_s);
+        restartServer(u"the server's settings would weaken synchronous replication"_s);
     else if (const QString statements = m_standbys.standbyNamesUpdateSql(); !statements.isEmpty())
         m_server.query(statements, [this](const Result<QStringList> &result) {
             if (!result)
@@ -293,7 +292,7 @@ void PostgresqlDriver::stopServer(const Continuation &then)
 void PostgresqlDriver::restartServer(const QString &why)
 {
     qCWarning(lcDrivers).noquote()
-        << u"%1: %2 -> restart it as a replica"_s.arg(config().name, why);
+        << u"%1: %2 -> restart the server as a replica"_s.arg(config().name, why);
     stopServer([this] { prepareStart(); });
 }
 
@@ -304,7 +303,7 @@ void PostgresqlDriver::onServerExited()
     stopMonitorsAndCloseSessions();
     m_actions.setStep(Step::StoppedOrFailed);
     if (m_actions.hasRunningAction())
-        m_actions.finish(Outcome::failed(u"the server has ended"_s, m_server.lastFatalLogLine()));
+        m_actions.finish(Outcome::failed(u"the server has exited"_s, m_server.lastFatalLogLine()));
 }
 
 void PostgresqlDriver::stopMonitorsAndCloseSessions()

@@ -14,7 +14,7 @@ void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
     m_actions.reportOutcomeAsync(done,
         server && server->isAcceptingConnections && server->pid == servicePid()
             ? Outcome::ok()
-            : Outcome::failed(u"it does not take connections yet"_s));
+            : Outcome::failed(u"the server does not accept connections yet"_s));
 }
 
 /// Checks the health of a running replica or primary by querying it. In every other state the check

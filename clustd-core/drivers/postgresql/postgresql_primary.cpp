@@ -71,7 +71,8 @@ void PostgresqlDriver::readPositionAndPromote()
                     // If a setting such as max_connections is lower than on the former primary, a
                     // promotion would make the server exit. Restart it with the higher value first.
                     if (isTooSmall)
-                        restartServer(u"the former primary had larger settings"_s);
+                        restartServer(
+                            u"the former primary had higher limits, such as max_connections"_s);
                     else
                         recordPositionAndPromote(*position);
                 });
@@ -119,7 +120,8 @@ void PostgresqlDriver::awaitPromotion(Instant until)
             else if (!*isInRecovery)
                 recordTenureInWriteHistory();
             else if (isPastDeadline && !isGettingOn())
-                m_actions.fail(u"is still a replica"_s);
+                m_actions.fail(
+                    u"the server is still a replica, because its promotion has timed out"_s);
             else
                 m_actions.continueAfter(kPromotionPollInterval, [=, this] {
                     awaitPromotion(isPastDeadline ? clusterNow() + config().timeouts.start : until);
@@ -180,7 +182,8 @@ bool PostgresqlDriver::restartWithConfiguredSettings()
         || std::exchange(m_termOfLastRestartForSettings, m_activation.token) == m_activation.token)
         return false;
     qCInfo(lcDrivers).noquote() << config().name
-            + u": it runs with the larger settings of the former primary -> restart it with its own"_s;
+            + u": the server still uses the former primary's higher limits, such as "
+              u"max_connections -> restart it with its configured limits"_s;
     m_isRestartingToResetSettings = true;
     stopServer([this] { prepareStart(); });
     return true;

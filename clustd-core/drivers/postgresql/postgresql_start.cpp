@@ -40,7 +40,8 @@ void PostgresqlDriver::prepareStart()
                 onControlDataRead(*control);
             else
                 m_actions.fail(u"%1 cannot be read: %2"_s.arg(m_server.directory().path(),
-                    lines ? u"pg_controldata says nothing of use"_s : lines.error().text()));
+                    lines ? u"the output of pg_controldata is incomplete"_s
+                          : lines.error().text()));
         }));
 }
 
@@ -110,8 +111,8 @@ void PostgresqlDriver::onDatabaseInspected(const QStringList &lines)
     const std::optional<queries::DatabaseInspection> found
         = queries::inspectStoppedDatabase().parse(lines);
     if (!found)
-        return m_actions.fail(
-            u"cannot be asked what its data are"_s, lines.isEmpty() ? QString() : lines.last());
+        return m_actions.fail(u"the database could not be inspected in single-user mode"_s,
+            lines.isEmpty() ? QString() : lines.last());
     m_database.recordInspection(*found);
     prepareStart(); // The inspection has changed pg_control, so read it again.
 }
@@ -219,11 +220,11 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
         return done;
     if (*isAutostartDisabled)
         qCInfo(lcDrivers).noquote()
-            << u"%1: the system does not start the server any more (start.conf: manual)"_s.arg(
+            << u"%1: disabled the automatic start of PostgreSQL at boot (start.conf: manual)"_s.arg(
                    config().name);
     if (*admitted)
-        qCInfo(lcDrivers).noquote()
-            << u"%1: added the lines for replicas to %2"_s.arg(config().name, settings().hbaFile);
+        qCInfo(lcDrivers).noquote() << u"%1: added the access rules for replicas to %2"_s.arg(
+            config().name, settings().hbaFile);
     return {};
 }
 
@@ -255,14 +256,14 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
     m_server.clearStartupOutput();
     const auto server = m_server.directory().readPostmasterInfo();
     if (!server)
-        return m_actions.fail(u"the server has ended"_s, m_server.lastFatalLogLine());
+        return m_actions.fail(u"the server has exited"_s, m_server.lastFatalLogLine());
     const ChildSpec spec = m_server.psqlSpec(u"host='%1' port=%2 user='%3'"_s.arg(
         server->socketDirectory, QString::number(server->port), m_server.userName()));
     m_server.session().setPsqlCommand(spec);
     m_server.slowSession().setPsqlCommand(spec);
     m_server.disk().startProbing(config().timeouts.check);
     if (hasWeakSyncCommitSettings()) {
-        restartServer(u"replication became synchronous while it started"_s);
+        restartServer(u"replication became synchronous while the server was starting"_s);
     } else if (as == ServerStartMode::Primary) {
         m_actions.setStep(Step::Promoting);
         m_isRestartWithinTenure
@@ -311,7 +312,7 @@ void PostgresqlDriver::restartIfLimitsBelowPrimary()
     m_settingsComparedAt = now;
     compareSettingsWithPrimary([this](bool isTooSmall) {
         if (isTooSmall)
-            restartServer(u"the primary has larger settings"_s);
+            restartServer(u"the primary has higher limits, such as max_connections"_s);
     });
 }
 
@@ -334,7 +335,8 @@ void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool 
             if (smaller.isEmpty()) {
                 if (m_areLimitsRaisedToMatchPrimary)
                     m_follower.scheduleStaggeredRestart(
-                        u"it needs no larger settings than its own any more"_s);
+                        u"limits such as max_connections no longer need to be raised to match the "
+                        u"primary"_s);
                 then(false);
                 return;
             }

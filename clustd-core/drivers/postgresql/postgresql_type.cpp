@@ -235,7 +235,8 @@ public:
                 && !path.startsWith(u"/etc/postgresql/"_s))
                 return {finding(Health::Fault, what, writeAccessRemedy(path))};
             return {finding(Health::Fault, what,
-                u"under systemd, add postgresql.conf to the unit (/usr/share/doc/clustd/SYSTEMD.md)"_s)};
+                u"under systemd, add the drop-in postgresql.conf to clustd's unit "
+                u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)};
         }
         QList<Finding> found{
             finding(Health::Ok, u"PostgreSQL is installed in "_s + pgSettings.binDirectory)};

@@ -122,8 +122,10 @@ void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByt
             qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(m_driverName, written.error().text());
             return;
         }
-        qCInfo(lcDrivers).noquote() << u"%1: ALTER SYSTEM on %2 has changed %3 -> here too"_s.arg(
-            m_driverName, master, QStringList(changes.keyBegin(), changes.keyEnd()).join(u", "_s));
+        qCInfo(lcDrivers).noquote()
+            << u"%1: ALTER SYSTEM on %2 has changed %3 -> apply the same change here"_s.arg(
+                   m_driverName, master,
+                   QStringList(changes.keyBegin(), changes.keyEnd()).join(u", "_s));
         m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
     }
     m_lastReadPrimarySettings.writeOrWarn(head + file);

@@ -63,7 +63,7 @@ void PsqlSession::setPsqlCommand(const ChildSpec &spec)
 {
     if (m_psqlCommand.argv == spec.argv && m_psqlCommand.environment == spec.environment)
         return;
-    close(u"another server is asked from now on"_s);
+    close(u"the query was cancelled because the connection settings have changed"_s);
     m_psqlCommand = spec;
 }
 
@@ -137,13 +137,13 @@ void PsqlSession::onReadable()
     if (count <= 0) {
         m_usesReplicationConnection = !m_usesReplicationConnection;
         const QString error = consumeErrorOutput({});
-        close(error.isEmpty() ? u"psql has ended"_s : error);
+        close(error.isEmpty() ? u"psql has exited"_s : error);
         return;
     }
     m_partialLine.append(bytes.data(), count);
     m_currentResultBytes += count;
     if (m_currentResultBytes > kQueryResultBytesMax) {
-        close(u"the server's answer has no end"_s);
+        close(u"the result of the query exceeds the size limit"_s);
         return;
     }
     for (qsizetype end = m_partialLine.indexOf('\n'); end >= 0 && m_stdioSocket >= 0;

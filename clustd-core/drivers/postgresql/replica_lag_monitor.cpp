@@ -92,7 +92,8 @@ void ReplicaLagMonitor::updateStreamingAlarm(bool isReceiving)
         m_notStreamingReason.clear();
     const QString text = now - m_lastReceiveProgressAt < kNotStreamingAlarmDelay ? QString()
         : m_hasApplyDelay
-        ? u"the replica here first replays what it has, with the delay that its settings ask for; until then it receives nothing from "_s
+        ? u"the replica here must first replay its local WAL, which "
+          u"recovery_min_apply_delay slows down; until then it receives nothing from "_s
             + m_topology.master
         : m_notStreamingReason.isEmpty()
         ? u"the replica here receives nothing from %1, whose server gives no reason. See that "

@@ -232,7 +232,7 @@ void ReplicaRepair::takeBaseBackupIfMasterLacksWal(
             else if (*hasWal)
                 then();
             else
-                fallBackToBaseBackup(u"nobody has the WAL any more that it would need"_s);
+                fallBackToBaseBackup(u"the master no longer has the required WAL"_s);
         });
 }
 

@@ -128,9 +128,11 @@ void ServerHealthMonitor::poll()
                 health->checksumFailures == 0
                     ? QString()
                     : u"a page of the database has failed its checksum; the server's log names it. "
-                      u"To fix: switch over to a machine whose copy is older than the damage, and "
-                      u"check it. Then discard the other machines' copies: "
-                      u"run 'clustd rebuild' on the others"_s);
+                      u"To "
+                      u"fix: switch over to a machine whose base backup was taken before the "
+                      u"damage, "
+                      u"and check its data. Then discard the other machines' data: run 'clustd "
+                      u"rebuild' on the others"_s);
             checkSynchronousCommit(*health);
         });
 }
@@ -150,8 +152,8 @@ void ServerHealthMonitor::checkCollations()
                 return;
             const QString remedy = m_isPrimary
                 ? u"To fix: REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
-                : u"This machine is the last to take over. To fix: upgrade the others too; after "
-                  u"the switchover to one of them, REINDEX at once"_s;
+                : u"A failover prefers the other machines. To fix: upgrade them too, and run "
+                  u"REINDEX as soon as an upgraded machine is the primary"_s;
             reportAlarm(u"collation-differs"_s,
                 isRefused ? u"a collation that a database needs is not available on this machine "
                             u"(%1). To "
@@ -182,7 +184,7 @@ void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInf
                          .symLinkTarget()
                          .endsWith(" (deleted)"_L1);
         if (!isReplaced && usesReplacedLibrary(server->pid))
-            waiting += u"the server runs with libraries that were upgraded since"_s;
+            waiting += u"the server runs with libraries that were upgraded since it started"_s;
     }
     if (!isReplaced) {
         handleRestartReasons(waiting);
@@ -232,15 +234,15 @@ QString ServerHealthMonitor::adviceForPendingRestart() const
     const Duration waited = clusterNow() - m_restartPendingSince;
     const auto server = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo();
     if (m_mustPrimaryRestartFirst && server)
-        return u"no replica can lower that before its primary: at a good moment, run 'kill -INT "
-               u"%1' "
-               u"here, and clustd starts the server again"_s.arg(server->pid);
+        return u"the primary must restart first to lower this limit. When a short outage is "
+               u"acceptable, run 'kill -INT %1' here, and clustd starts the server again"_s.arg(
+                   server->pid);
     if (m_oldestReplicaConnectionAge && *m_oldestReplicaConnectionAge < waited)
         return u"run 'clustd switchover' at a good moment"_s;
     if (waited < kReplicaRestartWaitMax)
         return {};
-    return u"see that the other machines have the same (settings: by 'parameters' in clustd's "
-           u"configuration), then run 'clustd switchover'"_s;
+    return u"make the same change on the other machines (for settings, use 'parameters' in "
+           u"clustd's configuration), then run 'clustd switchover'"_s;
 }
 
 void ServerHealthMonitor::checkDiskSpace()
@@ -289,8 +291,9 @@ void ServerHealthMonitor::checkSynchronousCommit(const queries::PrimaryHealth &h
             += u"sessions of %1 do not wait for replicas, so that what they commit may be lost. "
                u"To fix: reset synchronous_commit there"_s.arg(scope);
     if (!health.configFileWeakeningSyncCommit.isEmpty())
-        problems += u"synchronous_commit in %1 is not in force, as 'synchronous: true' needs more. "
-                    u"To fix: remove it there"_s.arg(health.configFileWeakeningSyncCommit);
+        problems += u"synchronous_commit in %1 is overridden, because it is too weak for "
+                    u"'synchronous: true'. To fix: remove it there"_s.arg(
+                        health.configFileWeakeningSyncCommit);
     reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? problems.join(u"; "_s) : QString());
 }
 

@@ -79,8 +79,9 @@ void ShutdownStallMonitor::pollShutdown()
     if (now - m_archivingStalledSince < kArchiveStallTimeout)
         return;
     qCWarning(lcDrivers).noquote()
-        << u"%1: all is written and sent, but the archive does not answer -> not waited for. It "
-           u"lacks %2 files of WAL from %3/pg_wal: take a new backup once it works again"_s.arg(
+        << u"%1: the shutdown waits only for WAL archiving, but the archive does not answer"
+           u" -> stop the server now. The archive lacks %2 WAL files from %3/pg_wal, so "
+           u"take a new base backup once archiving works again"_s.arg(
                m_driverName, QString::number(unarchived), m_dataDirectory.path());
     ::kill(m_serverPid, SIGQUIT);
     stopPolling();

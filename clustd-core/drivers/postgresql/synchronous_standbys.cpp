@@ -193,7 +193,7 @@ void SynchronousStandbys::restoreStandbyNames()
         return;
     }
     qCWarning(lcDrivers).noquote()
-        << u"%1: synchronous_standby_names is not as clustd has set it -> set it again"_s.arg(
+        << u"%1: synchronous_standby_names was changed outside clustd -> restore it"_s.arg(
                m_driverName);
     setCommitsWaitForReplicas(m_doCommitsWaitForReplicas);
     Q_EMIT standbyNamesSettingRestored();

@@ -103,9 +103,10 @@ void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
     for (const queries::ReplicationSlot &slot : rows) {
         names += slot.name;
         if (isLocalPrimary && slot.hasLostWal)
-            texts += u"the replication slot %1 has fallen behind by more than "
-                     u"max_slot_wal_keep_size. To fix: drop it and create it again; its program "
-                     u"has lost its place"_s.arg(slot.name);
+            texts
+                += u"the replication slot %1 has fallen behind by more than max_slot_wal_keep_size."
+                   u" To fix: drop it and create it again; the slot's client has lost its position "
+                   u"in the WAL"_s.arg(slot.name);
         if (!isLocalPrimary && slot.isPhysical)
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
@@ -125,7 +126,7 @@ void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
     });
     if (const QStringList missing = m_slotLossTimes.keys(); !missing.isEmpty())
         texts += u"the former primary had the replication slot %1, and %2 does not. To fix: "
-                 u"create it there; its program has lost its place"_s.arg(
+                 u"create it there; the slot's client has lost its position in the WAL"_s.arg(
                      missing.join(u", "_s), master);
     reportAlarm(u"slot-lost"_s, texts.join(u"; "_s));
     if (!sql.isEmpty())
@@ -147,9 +148,9 @@ void ThirdPartySlotMonitor::reportUnusedSlots(
         // have no reader until a failover.
         if (isLocalPrimary || !m_primarySlotNames.contains(name) || !slot.isPhysical)
             texts
-                += u"nobody reads the replication slot %1, for which WAL is kept here. To fix: "
-                   u"start its program, or SELECT pg_drop_replication_slot('%1') on this machine"_s
-                       .arg(name);
+                += u"no client reads the replication slot %1, which retains WAL here. To fix: start"
+                   u" its client, or SELECT pg_drop_replication_slot('%1') on this machine"_s.arg(
+                       name);
     }
     reportAlarm(u"slot-unused"_s, texts.join(u"; "_s));
 }
