@@ -56,7 +56,7 @@ PsqlSession::PsqlSession(QObject *parent)
 PsqlSession::~PsqlSession()
 {
     m_pendingQueries.clear();
-    close({});
+    close(u"the session has ended"_s);
 }
 
 void PsqlSession::setPsqlCommand(const ChildSpec &spec)
@@ -200,7 +200,9 @@ void PsqlSession::close(const QString &why)
     m_errorPipe.reset();
     if (m_stdioSocket >= 0)
         ::close(std::exchange(m_stdioSocket, -1));
-    if (m_psqlProcess) {
+    // At the end of its input, an idle psql disconnects cleanly. Killing it would make a server
+    // with TLS log "Connection reset by peer". If it hangs, the next connection or abort kills it.
+    if (m_psqlProcess && !(why.isEmpty() && isIdle())) {
         m_psqlProcess->signalGroup(SIGKILL);
         m_psqlProcess.release()->deleteLater();
     }

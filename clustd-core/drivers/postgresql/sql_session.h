@@ -49,7 +49,8 @@ public:
         });
     }
     [[nodiscard]] virtual bool isIdle() const = 0;
-    /// Closes the connection. Pending queries fail with the message @p why.
+    /// Closes the connection. Pending queries fail with the message @p why. An idle session
+    /// disconnects cleanly if @p why is empty, and is aborted otherwise.
     virtual void close(const QString &why) = 0;
 };
 

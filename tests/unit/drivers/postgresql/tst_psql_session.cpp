@@ -2,6 +2,8 @@
 
 #include "drivers/postgresql/psql_session.h"
 
+#include <QFile>
+#include <QTemporaryDir>
 #include <QTest>
 
 namespace clustd::drivers {
@@ -13,6 +15,22 @@ class TestPsqlSession : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void idleSessionDisconnectsCleanly()
+    {
+        const QTemporaryDir directory;
+        const QString exited = directory.filePath(u"exited"_s);
+        ChildSpec spec;
+        spec.argv = {u"/bin/sh"_s, u"-c"_s, uR"(sed -un 's/^.echo //p'; touch "$0")"_s, exited};
+        PsqlSession session;
+        session.setPsqlCommand(spec);
+        for (int connection = 0; connection < 2; ++connection) {
+            session.runQuery(QString(), std::chrono::minutes(1),
+                [&session](const auto &) { session.close({}); });
+            QTRY_VERIFY(QFile::exists(exited));
+            QVERIFY(QFile::remove(exited));
+        }
+    }
+
     void warningsAreNoRows()
     {
         // As psql behaves with a database whose collation version differs.
