@@ -3,9 +3,6 @@
 #include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
 
-#include <QFile>
-#include <QFileInfo>
-
 #include <algorithm>
 #include <csignal>
 #include <utility>
@@ -32,20 +29,11 @@ constexpr quint64 kIdleCpuThresholdDivisor = 100;
 /// Returns the CPU time of @p server and its children, in clock ticks.
 quint64 readProcessTreeCpuTicks(pid_t server)
 {
-    /// The index of utime in /proc/PID/stat, counted from the field after the process name.
-    constexpr int kUserTimeField = 11;
     quint64 sum = 0;
     const Processes all = readDescendants();
     for (const Process &process : all) {
-        if (process.session != server && process.parent != server)
-            continue;
-        QFile file(u"/proc/%1/stat"_s.arg(process.pid));
-        if (!file.open(QIODevice::ReadOnly))
-            continue;
-        const QByteArray line = file.readAll();
-        const QList<QByteArray> fields = line.mid(line.lastIndexOf(')') + 2).split(' ');
-        sum += fields.value(kUserTimeField).toULongLong()
-            + fields.value(kUserTimeField + 1).toULongLong();
+        if (process.session == server || process.parent == server)
+            sum += process.cpuTicks;
     }
     return sum;
 }
