@@ -24,15 +24,12 @@ import sys
 import tempfile
 import time
 
+from rig import processes
+from rig.checks import Failure, check
+from rig.processes import MARK, children
+
 SECRET = "XOnsCeWRwrZ1kZl5eROA5KAtjkKTJcFvU1p6USJfiyp4hIu7ZyjasFM9HNRhmULh"
-MARK = "CLUSTD_BENCH_RUN"  # In the environment of all that is started, and so of what those start
-
-
 WINDOWS = 5  # Of an idle measurement; the quietest shows what the daemon costs by itself
-
-
-class Failed(Exception):
-    """The cluster did not do what it must; says where its logs are."""
 
 
 def free_ports(count):
@@ -46,39 +43,13 @@ def free_ports(count):
     return ports
 
 
-def children(pid):
-    try:
-        return [int(p) for p in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split()]
-    except OSError:
-        return []
-
-
 def marked(mark):
     """The processes that carry our mark, wherever they have gone in the tree."""
-    wanted = f"{MARK}={mark}".encode()
-    found = []
-    for entry in pathlib.Path("/proc").iterdir():
-        if entry.name.isdigit() and int(entry.name) != os.getpid():
-            try:
-                if wanted in (entry / "environ").read_bytes().split(b"\0"):
-                    found.append(int(entry.name))
-            except OSError:
-                pass
-    return found
+    return [process.pid for process in processes.marked(mark)]
 
 
 def end_marked(mark):
-    for _ in range(100):
-        left = marked(mark)
-        if not left:
-            return
-        for pid in left:
-            try:
-                os.kill(pid, signal.SIGKILL)
-            except ProcessLookupError:
-                pass
-        time.sleep(0.02)
-    raise Failed(f"processes {left} do not end")
+    check(f"the processes of {mark} do not end", not processes.end_marked(mark))
 
 
 @functools.cache
@@ -92,7 +63,7 @@ def installed(build):
     return str(program)
 
 
-class Cluster:
+class LoopbackCluster:
     def __init__(self, build, machines, failover_within="2s", service=True, restarts="3 in 60s", drivers=None):
         self.program = installed(build)
         self.stamp = str(build / "tests" / "stamp_service")
@@ -141,7 +112,7 @@ class Cluster:
         kept = pathlib.Path(tempfile.mkdtemp(prefix="clustd-bench-failed-"))
         for log in self.folder.glob("log-*"):
             shutil.copy(log, kept)
-        return Failed(f"{what}; logs in {kept}")
+        return Failure(f"{what}; logs in {kept}")
 
     def status(self, i):
         done = subprocess.run([self.program, "status", "--json", "--config", self.config(i)], capture_output=True,
@@ -248,7 +219,7 @@ def idle(build, machines, seconds, with_http=False, instances=1, failover_within
     cpu_target, memory_target = (0.25, 10) if machines == 3 else (None, None)
     name = f"{machines} machines" + (" with HTTP" if with_http else "") + (f", {instances} instances" if instances > 1 else "") + f", {failover_within}"
     ports = free_ports(machines)
-    clusters = [Cluster(build, machines, failover_within, service=False,
+    clusters = [LoopbackCluster(build, machines, failover_within, service=False,
                         drivers=(lambda i: f"http: {{bind: '127.0.0.1:{ports[i]}'}}\n") if with_http else None)
                 for _ in range(instances)]
     try:
@@ -276,7 +247,7 @@ def idle(build, machines, seconds, with_http=False, instances=1, failover_within
 
 def power_cut_of_many(build, instances):
     """All lose their master in one moment."""
-    clusters = [Cluster(build, 3) for _ in range(instances)]
+    clusters = [LoopbackCluster(build, 3) for _ in range(instances)]
     try:
         for cluster in clusters:
             for i in range(3):
@@ -347,7 +318,7 @@ SERVICE_DIES = {
 
 def service_gaps(build, rounds, name, restarts):
     values = []
-    cluster = Cluster(build, 3, restarts=restarts)
+    cluster = LoopbackCluster(build, 3, restarts=restarts)
     try:
         for i in range(3):
             cluster.start(i)
@@ -382,7 +353,7 @@ def gaps(build, rounds, faults):
             continue
         name, fault = FAULTS[word]
         values = []
-        cluster = Cluster(build, 3)
+        cluster = LoopbackCluster(build, 3)
         try:
             for i in range(3):
                 cluster.start(i)
@@ -434,7 +405,7 @@ if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     try:
         main()
-    except Failed as failure:
+    except Failure as failure:
         sys.exit(f"bench: {failure}")
     except KeyboardInterrupt:
         sys.exit(130)

@@ -20,6 +20,8 @@ import time
 
 import lan as lans
 from polling_client import PollingClient
+from rig.checks import until
+from rig.processes import send_signal
 
 DEFAULTS = ["outage:400", "outage:1000", "outage:5000", "outage:20000", "cut:800", "pause:900", "loss:20", "cpu:50"]
 
@@ -66,7 +68,7 @@ def load_processors(lan: lans.Lan, each: int, seconds: float) -> None:
     for _ in range(each * (os.cpu_count() or 1)):
         lan.start(lans.CLIENT, "load", ["sh", "-c", "sleep 1; while :; do :; done"])
     time.sleep(seconds)
-    lans.send_signal(lan.processes("load"), signal.SIGKILL)
+    send_signal(lan.processes("load"), signal.SIGKILL)
 
 
 def disturb(lan: lans.Lan, log: AddressLog, kind: str, value: int, seconds: float) -> list[float]:
@@ -84,9 +86,9 @@ def disturb(lan: lans.Lan, log: AddressLog, kind: str, value: int, seconds: floa
     while time.monotonic() < end - 5:
         pids = [pid for number, hosts in log.holders.items() for pid in lan.processes(str(number), hosts)]
         if kind == "pause":
-            lans.send_signal(pids, signal.SIGSTOP)
+            send_signal(pids, signal.SIGSTOP)
             time.sleep(value / 1000)
-            lans.send_signal(pids, signal.SIGCONT)
+            send_signal(pids, signal.SIGCONT)
         else:
             lan.cut_off(lans.SERVERS if kind == "outage" else set().union(*log.holders.values()))
             time.sleep(value / 1000)
@@ -123,10 +125,10 @@ def main() -> None:
         print("moves / s on no server / s on several; for the first two, the longest time until a client is answered again")
         print(" " * 14 + "".join(f"{contender.name:>20}" for contender in contenders))
         for kind, value in options.disturbances:
-            lans.wait_until("each address to settle", log.is_settled)
+            until("each address to settle", log.is_settled, 60, 0.05)
             since, owners = time.monotonic(), {number: min(hosts) for number, hosts in log.holders.items()}
             ends = disturb(lan, log, kind, value, options.seconds)
-            lans.wait_until("each address to settle", log.is_settled)
+            until("each address to settle", log.is_settled, 60, 0.05)
             cells = [f"{log.summary(number, owner, since):>20}" for number, owner in owners.items()]
             delays = [f"{max(min(client.answers(end), default=float('inf')) - end for end in ends):7.2f} s" for client in clients if ends]
             print(f"{kind + ':' + str(value):<14}" + "".join(cells + delays), flush=True)

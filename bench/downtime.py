@@ -9,6 +9,8 @@ import time
 
 import lan as lans
 from polling_client import PollingClient
+from rig.checks import run, until
+from rig.processes import send_signal
 
 FAULTS = ("power cut", "switchover", "nginx killed", "daemon killed")
 Contender = lans.Clustd | lans.Keepalived
@@ -25,24 +27,24 @@ def boot(lan: lans.Lan, contender: Contender, host: int) -> None:
 
 
 def measure_once(lan: lans.Lan, contender: Contender, client: PollingClient, fault: str) -> float:
-    lans.wait_until("steady service", lambda: client.is_steady(4))
+    until("steady service", lambda: client.is_steady(4), 60, 0.05)
     master = lan.holders(contender.number)[0]
     pids = lan.processes("", [master])
     if fault == "power cut":
         lan.cut_off([master])
     since = time.monotonic() - 0.05
     if fault == "power cut":
-        lans.send_signal(pids, signal.SIGSTOP)
-        lans.send_signal(pids, signal.SIGKILL)
+        send_signal(pids, signal.SIGSTOP)
+        send_signal(pids, signal.SIGKILL)
     elif fault == "switchover":
         contender.hand_over(master)
     else:
-        lans.send_signal(named(pids, "nginx" if fault == "nginx killed" else "clustd"), signal.SIGKILL)
+        send_signal(named(pids, "nginx" if fault == "nginx killed" else "clustd"), signal.SIGKILL)
     time.sleep(1)
-    lans.wait_until("the service to return", lambda: client.is_steady(1))
+    until("the service to return", lambda: client.is_steady(1), 60, 0.05)
     gap = client.longest_gap(since)
     if fault == "power cut":
-        lans.run("ip", "-n", lan.namespace(master), "address", "flush", "to", f"{lans.PREFIX}{contender.number}")
+        run("ip", "-n", lan.namespace(master), "address", "flush", "to", f"{lans.PREFIX}{contender.number}")
         lan.drop()
         boot(lan, contender, master)
         time.sleep(4)

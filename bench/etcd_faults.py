@@ -10,51 +10,33 @@ import statistics
 import subprocess
 import time
 
-from cluster_bench import MARK, Failed
-from etcd_rig import Etcd, Fleet, Folder, Stamps, die_with_parent, now_ns, wait_for
+from etcd_rig import Etcd, Fleet, Folder, Stamps
+from rig.checks import run, until
+from rig.network import Network
+from rig.processes import MARK, boot_ns, die_with_parent
 
 FAULT_SECONDS = 3
 SETTLE_SECONDS = 6
 SLOW_MICROSECONDS = 700_000  # For each write of the leader's disk
 
 
-class Network:
-    """Namespaces joined by a bridge: three each for machines, both kinds of locks, and etcd: m0, l0, c0, e0, ..."""
+class NamedHosts:
+    """Names for the hosts of a network: three each for machines, both kinds of locks, and etcd: m0, l0, c0, e0, ... "b" is the bridge."""
 
-    def __init__(self):
-        self.names = [f"{kind}{i}" for kind in "mlce" for i in range(3)]
-        self.bridge = self.space("b")
-        try:
-            self.make()
-        except Failed:
-            self.close()
-            raise
+    names = [f"{kind}{i}" for kind in "mlce" for i in range(3)]
 
-    def make(self):
-        run("ip", "netns", "add", self.bridge)
-        run("ip", "-n", self.bridge, "link", "add", "br0", "type", "bridge")
-        run("ip", "-n", self.bridge, "addr", "add", "10.99.7.99/24", "dev", "br0")
-        run("ip", "-n", self.bridge, "link", "set", "br0", "up")
+    def __init__(self, network):
+        self._network = network
+        run("ip", "-n", network.bridge, "addr", "add", f"{network.address(len(self.names))}/24", "dev", "br0")
         for name in self.names:
-            space = self.space(name)
-            run("ip", "netns", "add", space)
-            run("ip", "-n", space, "link", "set", "lo", "up")
-            run("ip", "-n", space, "link", "add", "eth0", "type", "veth", "peer", "name", f"p{name}", "netns", self.bridge)
-            run("ip", "-n", self.bridge, "link", "set", f"p{name}", "master", "br0", "up")
-            run("ip", "-n", space, "addr", "add", f"{self.address(name)}/24", "dev", "eth0")
-            run("ip", "-n", space, "link", "set", "eth0", "up")
             run(*self.enter(name), "nft", "add table inet cut; add chain inet cut input { type filter hook input priority 0; }; "
                 "add chain inet cut output { type filter hook output priority 0; }")
 
-    @staticmethod
-    def space(name):
-        return f"clustd-{os.getpid()}-{name}"
-
     def address(self, name):
-        return f"10.99.7.{1 + self.names.index(name)}"
+        return Network.address(self.names.index(name))
 
     def enter(self, name):
-        return ["ip", "netns", "exec", self.space(name)]
+        return ["ip", "netns", "exec", self._network.bridge if name == "b" else self._network.name(self.names.index(name))]
 
     def cut(self, name, kind, ways=("input", "output")):
         """@p name no longer hears, or is heard by, all of a kind."""
@@ -65,16 +47,6 @@ class Network:
     def heal(self):
         for name in self.names:
             run(*self.enter(name), "nft", "flush table inet cut")
-
-    def close(self):
-        for name in [*self.names, "b"]:
-            subprocess.run(["ip", "netns", "del", self.space(name)], capture_output=True, timeout=20, check=False)
-
-
-def run(*words):
-    done = subprocess.run(words, capture_output=True, text=True, timeout=20, check=False)
-    if done.returncode != 0:
-        raise Failed(f"{' '.join(words)}: {done.stderr.strip()} (network namespaces need root, ip and nft)")
 
 
 # In a loop, since it ends when the lock is lost. The first is a supervisor as one would write it: it stops the service as soon as etcdctl,
@@ -108,8 +80,8 @@ class Locks:
 
 
 class Rig:
-    def __init__(self, build, folder, within):
-        self.folder, self.network = folder, Network()
+    def __init__(self, build, folder, network, within):
+        self.folder, self.network = folder, NamedHosts(network)
         self.etcd = self.fleet = None
         self.locks = []
         try:
@@ -132,7 +104,6 @@ class Rig:
             lock.close()
         if self.etcd:
             self.etcd.close()
-        self.network.close()
 
     def holders(self):
         """The namespaces in which the services run."""
@@ -140,7 +111,7 @@ class Rig:
         return [f"m{newest(self.folder)}", *(kind + newest(self.folder / kind) for kind in LOCKS)]
 
     def leader(self):
-        return wait_for("etcd has a leader", 30, self.etcd.leader)[0]
+        return until("etcd has a leader", self.etcd.leader, 30, 0.05)[0]
 
 
 def kill_members(rig, members):
@@ -204,12 +175,12 @@ FAULTS = {
 def run_fault(build, fault, rounds, within):
     """For clustd and each kind of lock: all gaps, and all times of two at once, in seconds."""
     results = [([], []) for _ in range(1 + len(LOCKS))]
-    with Folder() as folder:
-        rig = Rig(build, folder, within)
+    with Folder() as folder, Network(len(NamedHosts.names)) as network:
+        rig = Rig(build, folder, network, within)
         try:
             for _ in range(rounds):
                 time.sleep(SETTLE_SECONDS + within)
-                began = now_ns()
+                began = boot_ns()
                 fault(rig)
                 time.sleep(SETTLE_SECONDS + within)
                 for (gaps, overlaps), place in zip(results, (folder, *(folder / kind for kind in LOCKS))):

@@ -20,8 +20,10 @@ import sys
 import time
 
 import etcd_faults
-from cluster_bench import Failed, cpu_seconds, memory_mib
-from etcd_rig import Etcd, Fleet, Folder, Stamps, loopback, marked_under, now_ns, wait_for
+from cluster_bench import cpu_seconds, memory_mib
+from etcd_rig import Etcd, Fleet, Folder, Stamps, loopback, marked_under
+from rig.checks import Failure, until
+from rig.processes import boot_ns
 
 INSIDE = "CLUSTD_FLEET_INSIDE"  # In the environment of who has a network of its own already
 STARTING_MAX = 4  # At a time; each is four processes that load their libraries
@@ -65,18 +67,18 @@ class Measurement:
 
     def start(self):
         """Seconds until the first service ran, and until all machines were there."""
-        began = now_ns()
+        began = boot_ns()
         limit = 60 + 2 * self.count
         for i in range(self.count):
-            wait_for("a machine that was started tells of itself", limit, lambda: i - self.etcd.machines() < STARTING_MAX)
+            until("a machine that was started tells of itself", lambda: i - self.etcd.machines() < STARTING_MAX, limit, 0.05)
             self.fleet.start(i)
         self.wait_complete()
-        there = (now_ns() - began) / 1e9
+        there = (boot_ns() - began) / 1e9
         self.fleet.wait_served(60)
         return (self.stamps(began).all[0] - began) / 1e9, there
 
     def wait_complete(self):
-        wait_for("all machines are there", 60 + self.count, lambda: self.etcd.machines() == self.count, 0.2)
+        until("all machines are there", lambda: self.etcd.machines() == self.count, 60 + self.count, 0.2)
 
     def stamps(self, since):
         return Stamps(self.folder.glob("stamps-*"), since)
@@ -106,12 +108,12 @@ class Measurement:
 
     def move(self, action):
         """Seconds without the service while @p action takes it from its machine."""
-        master, began = self.fleet.wait_served(60), now_ns()
+        master, began = self.fleet.wait_served(60), boot_ns()
         action(master)
         self.fleet.wait_served(60 + 2 * self.within, but=master)
         stamps = self.stamps(began - 500_000_000)
         if stamps.together() > 0:
-            raise Failed(f"two services at once for {stamps.together():.3f} s")
+            raise Failure(f"two services at once for {stamps.together():.3f} s")
         return stamps.longest_gap(), master
 
     def cut(self, master):
@@ -124,8 +126,8 @@ class Measurement:
 
     def lose_leader(self):
         """Seconds without the service around the death of etcd's leader."""
-        began = now_ns()
-        leader = wait_for("etcd has a leader", 30, self.etcd.leader)[0]
+        began = boot_ns()
+        leader = until("etcd has a leader", self.etcd.leader, 30, 0.05)[0]
         self.etcd.kill(leader)
         time.sleep(2 * self.within)
         self.fleet.wait_served(60 + 2 * self.within)
@@ -200,5 +202,5 @@ def main():
 if __name__ == "__main__":
     try:
         main()
-    except Failed as failure:
+    except Failure as failure:
         sys.exit(f"{sys.argv[0]}: {failure}")

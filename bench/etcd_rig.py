@@ -2,7 +2,6 @@
 services, and ended with the script."""
 
 import base64
-import ctypes
 import json
 import os
 import pathlib
@@ -14,27 +13,11 @@ import time
 import urllib.error
 import urllib.request
 
-from cluster_bench import MARK, SECRET, Cluster, Failed
+from cluster_bench import SECRET, LoopbackCluster
+from rig.checks import Failure, until
+from rig.processes import MARK, boot_ns, die_with_parent
 
 NAME = "fleet"
-LIBC = ctypes.CDLL(None)
-
-
-def die_with_parent():
-    LIBC.prctl(1, signal.SIGKILL)  # PR_SET_PDEATHSIG
-
-
-def now_ns():
-    return time.clock_gettime_ns(time.CLOCK_BOOTTIME)
-
-
-def wait_for(what, limit, condition, pause=0.05):
-    end = time.monotonic() + limit
-    while not (result := condition()):
-        if time.monotonic() > end:
-            raise Failed(f"not within {limit} s: {what}")
-        time.sleep(pause)
-    return result
 
 
 def marked_under(folder):
@@ -74,7 +57,7 @@ class Etcd:
         self.members = [None] * 3
         for member in range(3):
             self.start(member)
-        wait_for("etcd answers", 60, self.leader, 0.2)
+        until("etcd answers", self.leader, 60, 0.2)
 
     def start(self, member):
         peers = ",".join(f"m{i}={peer}" for i, peer in enumerate(self.peers))
@@ -134,7 +117,7 @@ class Etcd:
             return 0
 
 
-class Fleet(Cluster):
+class Fleet(LoopbackCluster):
     """Machines that know of each other only through etcd.
 
     @param host where machine i listens. @param enter the words before a command that starts it there.
@@ -170,7 +153,7 @@ class Fleet(Cluster):
         return int(file.name.split("-")[1]) if time.time() - changed < fresh else None
 
     def wait_served(self, limit, but=None):
-        wait_for("a machine serves", limit, lambda: self.serving_machine() not in (None, but))
+        until("a machine serves", lambda: self.serving_machine() not in (None, but), limit, 0.05)
         return self.serving_machine()
 
     def close(self):
@@ -206,7 +189,7 @@ class Stamps:
 
     def longest_gap(self):
         """Seconds without a service, until now."""
-        times = [*self.all, now_ns()]
+        times = [*self.all, boot_ns()]
         return max((b - a for a, b in zip(times, times[1:])), default=0) / 1e9
 
     def together(self):
@@ -230,7 +213,7 @@ class Folder:
         return self.path
 
     def __exit__(self, kind, *_):
-        if kind and issubclass(kind, Failed):
+        if kind and issubclass(kind, Failure):
             kept = pathlib.Path(tempfile.mkdtemp(prefix="clustd-fleet-failed-"))
             for log in self.path.glob("log-*"):
                 shutil.copy(log, kept)

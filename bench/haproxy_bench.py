@@ -19,7 +19,9 @@ import subprocess
 import sys
 import time
 
-from cluster_bench import FAULTS, MARK, Cluster, Failed, children, end_marked, free_ports, head, show
+from cluster_bench import FAULTS, LoopbackCluster, end_marked, free_ports, head, show
+from rig.checks import Failure
+from rig.processes import MARK, children
 
 TIMEOUT = 5.0
 KINDS = ["upgrade", "daemon", "power", "child", "stop", "term", "switchover"]
@@ -158,7 +160,7 @@ class Load:
         await self.keep_sending(asyncio.ensure_future(asyncio.sleep(0)))
         await asyncio.sleep(0.5)
         if len(self.answers) < self.sent:
-            raise Failed(f"{self.sent - len(self.answers)} of {self.sent} requests were lost before anything happened")
+            raise Failure(f"{self.sent - len(self.answers)} of {self.sent} requests were lost before anything happened")
         started = asyncio.ensure_future(asyncio.to_thread(happening))
         self.answers, self.sent, self.longest = [], 0, 0
         await self.keep_sending(started)
@@ -173,7 +175,7 @@ class Load:
 def measure(build, rate, rounds, kinds, with_agent):
     ports = free_ports(10)
     listen, services, https, agents = ports[0], ports[1:4], ports[4:7], ports[7:10]
-    cluster = Cluster(build, 3, drivers=lambda i: (
+    cluster = LoopbackCluster(build, 3, drivers=lambda i: (
         f"drivers:\n  - name: web\n    type: exec\n    run: [{sys.executable}, {os.path.abspath(__file__)}, --serve, '{services[i]}']\n"
         f"http: {{bind: '127.0.0.1:{https[i]}', agent: '127.0.0.1:{agents[i]}'}}\n"))
     mark = f"{cluster.folder.name}/haproxy"
@@ -237,7 +239,7 @@ if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     try:
         main()
-    except Failed as failure:
+    except Failure as failure:
         sys.exit(f"bench: {failure}")
     except KeyboardInterrupt:
         sys.exit(130)

@@ -7,11 +7,15 @@ import signal
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 
-SERVERS = (1, 2, 3)
-CLIENT = 9
-PREFIX = "10.79.0."
+from rig.checks import run, until
+from rig.network import Network
+from rig.processes import remove_cgroups, send_signal
+
+SERVERS = (0, 1, 2)
+CLIENT = 3
+PREFIX = Network.address(0).rpartition(".")[0] + "."
 MARK = "CLUSTD_BENCH"
 
 NGINX = """daemon off; master_process off; pid {folder}/nginx.pid; error_log {folder}/nginx.log;
@@ -36,50 +40,14 @@ vrrp_instance bench {{
 """
 
 
-def run(*words: str) -> str:
-    return subprocess.run(words, check=True, capture_output=True, text=True).stdout
-
-
-def wait_until(what: str, condition: Callable[[], bool], seconds: float = 60) -> None:
-    end = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > end:
-            raise TimeoutError(f"waited {seconds:g} s for {what}")
-        time.sleep(0.05)
-
-
-def send_signal(pids: Iterable[int], number: signal.Signals) -> None:
-    for pid in pids:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, number)
-
-
 class Lan:
     """Use open_lan(), which removes everything afterwards."""
 
-    def __init__(self, folder: pathlib.Path) -> None:
-        self.folder = folder
-        self.switch = f"{folder.name}-switch"
+    def __init__(self, folder: pathlib.Path, network: Network) -> None:
+        self.folder, self._network = folder, network
+        self.namespace, self.enter = network.name, network.enter
         self._children: list[subprocess.Popen[bytes]] = []
-
-    def namespace(self, host: int) -> str:
-        return f"{self.folder.name}-{host}"
-
-    def enter(self, host: int) -> list[str]:
-        return ["nsenter", f"--net=/run/netns/{self.namespace(host)}"]
-
-    def create(self) -> None:
-        run("ip", "netns", "add", self.switch)
-        run("ip", "-n", self.switch, "link", "add", "br0", "up", "type", "bridge")
         self._nft("add table bridge lan; add chain bridge lan faults { type filter hook forward priority 0; }")
-        for host in (*SERVERS, CLIENT):
-            name = self.namespace(host)
-            run("ip", "netns", "add", name)
-            run("ip", "-n", self.switch, "link", "add", f"p{host}", "type", "veth", "peer", "name", "eth0", "netns", name)
-            run("ip", "-n", self.switch, "link", "set", f"p{host}", "master", "br0", "up")
-            run("ip", "-n", name, "address", "add", f"{PREFIX}{host}/24", "dev", "eth0")
-            for interface in ("lo", "eth0"):
-                run("ip", "-n", name, "link", "set", interface, "up")
 
     def remove(self) -> None:
         while pids := self.processes(""):
@@ -87,14 +55,7 @@ class Lan:
             time.sleep(0.05)
         for child in self._children:
             child.wait()
-        # clustd had no chance to remove the cgroups of its drivers.
-        own = pathlib.Path("/proc/self/cgroup").read_text().rpartition("0::")[2].strip()
-        for root in ("/sys/fs/cgroup", "/sys/fs/cgroup/unified"):
-            for cgroup in pathlib.Path(root + own).glob(f"clustd:{self.folder.name.replace('_', '-')}-*"):
-                with contextlib.suppress(OSError):
-                    cgroup.rmdir()
-        for name in (self.switch, *map(self.namespace, (*SERVERS, CLIENT))):
-            subprocess.run(["ip", "netns", "delete", name], check=False, capture_output=True)
+        remove_cgroups(f"{self.folder.name.replace('_', '-')}-*")
 
     def drop(self, *matches: str) -> None:
         """The switch drops the packets that match any of these nftables expressions, and no others."""
@@ -114,12 +75,11 @@ class Lan:
         """With an empty `group`, all processes of these hosts."""
         found = []
         for host in hosts:
-            listed = subprocess.run(["ip", "netns", "pids", self.namespace(host)], check=False, capture_output=True, text=True)
             mark = f"{MARK}={self.folder.name}/{host}/{group}\0".encode()
-            for pid in listed.stdout.split():
+            for pid in self._network.pids(host):
                 with contextlib.suppress(OSError):
                     if not group or mark in pathlib.Path(f"/proc/{pid}/environ").read_bytes():
-                        found.append(int(pid))
+                        found.append(pid)
         return found
 
     def holders(self, number: int) -> list[int]:
@@ -136,15 +96,14 @@ class Lan:
         return ["nginx", "-e", "stderr", "-c", str(folder / "nginx.conf")]
 
     def _nft(self, script: str) -> None:
-        run("nsenter", f"--net=/run/netns/{self.switch}", "nft", script)
+        run("nsenter", f"--net=/run/netns/{self._network.bridge}", "nft", script)
 
 
 @contextlib.contextmanager
 def open_lan() -> Iterator[Lan]:
-    with tempfile.TemporaryDirectory(prefix="clustd-lan-") as folder:
-        lan = Lan(pathlib.Path(folder))
+    with tempfile.TemporaryDirectory(prefix="clustd-lan-") as folder, Network(CLIENT + 1) as network:
+        lan = Lan(pathlib.Path(folder), network)
         try:
-            lan.create()
             yield lan
         finally:
             lan.remove()
@@ -157,7 +116,7 @@ class Clustd:
         self.name, self.number = f"clustd {failover_within}", number
         self._lan, self._program = lan, program
         secret = run(program, "keygen").split()[-1]
-        machines = "".join(f"    - {{id: s{host}, uri: 'ws://{PREFIX}{host}:{3000 + number}'}}\n" for host in SERVERS)
+        machines = "".join(f"    - {{id: s{host}, uri: 'ws://{Network.address(host)}:{3000 + number}'}}\n" for host in SERVERS)
         for host in SERVERS:
             web = f"  - {{name: web, type: exec, run: {lan.nginx(host)}, suspend: true}}\n" if runs_nginx else ""
             self._config(host).touch(0o600)
@@ -199,5 +158,5 @@ class Keepalived:
         """keepalived has no such command, so it is restarted."""
         pid = int((self._lan.place(host, str(self.number)) / "main.pid").read_text())
         os.kill(pid, signal.SIGTERM)
-        wait_until("keepalived to end", lambda: not self._lan.processes(str(self.number), [host]))
+        until("keepalived to end", lambda: not self._lan.processes(str(self.number), [host]), 60, 0.05)
         self.start(host)

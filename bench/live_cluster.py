@@ -11,7 +11,8 @@ import tempfile
 import time
 
 import cables
-from cluster_bench import Cluster, Failed, marked
+from cluster_bench import LoopbackCluster, marked
+from rig.checks import Failure
 
 VOTERS = 7  # More than that is not advised; the others are standbys
 
@@ -28,7 +29,7 @@ def quiet_ports(count):
     return ports
 
 
-class LiveCluster(Cluster):
+class LiveCluster(LoopbackCluster):
     """NAMES are the machines' ids. SERVICE is the line of a driver, as YAML. With cables, machines can be cut off."""
 
     def __init__(self, build, title, names, service="{name: web, type: exec, run: [/bin/sleep, '86400']}", cut=False):
@@ -101,7 +102,7 @@ class LiveCluster(Cluster):
                 # A daemon that does not answer yet is told of by other keys.
                 if "nodes" in status and wanted(status):
                     return status
-            except (ValueError, Failed):
+            except (ValueError, Failure):
                 pass
             time.sleep(0.2)
         raise self.fail(f"{self.title}: what was waited for did not happen within {seconds} s")

@@ -13,8 +13,9 @@ import subprocess
 import sys
 import time
 
-from cluster_bench import WINDOWS, Failed, cpu_seconds, head, memory_mib, show
+from cluster_bench import WINDOWS, cpu_seconds, head, memory_mib, show
 from live_cluster import LiveCluster
+from rig.checks import Failure
 
 
 def measure(build, machines, seconds):
@@ -27,7 +28,7 @@ def measure(build, machines, seconds):
             stdin=subprocess.DEVNULL, stderr=subprocess.DEVNULL, env={**os.environ, "QT_QPA_PLATFORM": "offscreen"})
         time.sleep(10)
         if monitor.poll() is not None:
-            raise Failed(f"the monitor ended with {monitor.returncode}")
+            raise Failure(f"the monitor ended with {monitor.returncode}")
         shares = []
         for _ in range(WINDOWS):
             before, began = cpu_seconds(monitor.pid), time.monotonic()
@@ -57,7 +58,7 @@ if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     try:
         main()
-    except Failed as failure:
+    except Failure as failure:
         sys.exit(f"monitor_idle: {failure}")
     except KeyboardInterrupt:
         sys.exit(130)

@@ -7,19 +7,16 @@ transactions a second, each of which changes a row and adds one, while the maste
 and the longest wait at each switchover: median, and all. Needs root, PostgreSQL and PgBouncer."""
 
 import argparse
-import os
 import pathlib
 import shutil
 import statistics
 import subprocess
 import sys
-import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "tests/postgresql"))
-from machines import bin_dir, run_apart, start_pooler, until  # noqa: E402
-from network import Network  # noqa: E402  # of tests/chaos, which machines has found
-from postgresql_bench import ADDRESS, CLIENT, POOLER_DRIVER, Cluster  # noqa: E402
+from database_cluster import CLIENT, DatabaseCluster, open_cluster
+from rig.network import Network
+from rig.postgresql import bin_dir
 
 BETWEEN = 3.0  # seconds from one switchover to the next
 
@@ -30,8 +27,8 @@ def transactions(folder: pathlib.Path) -> "list[tuple[float, float]]":
     return [(int(words[4]) + int(words[5]) / 1e6, int(words[2]) / 1e6) for words in lines if words[2].isdigit()]
 
 
-def measure(cluster: Cluster, folder: pathlib.Path, rounds: int, rate: int) -> int:
-    pgbench = [*cluster.network.enter(CLIENT), str(bin_dir() / "pgbench"), "-h", Network.address(CLIENT), "-p", "6432", "-U", "app"]
+def measure(cluster: DatabaseCluster, folder: pathlib.Path, rounds: int, rate: int) -> int:
+    pgbench = [*cluster.network.enter(CLIENT), f"{bin_dir()}/pgbench", "-h", Network.address(CLIENT), "-p", "6432", "-U", "app"]
     cluster.primary().ask("GRANT ALL ON SCHEMA public TO app")
     subprocess.run([*pgbench, "-i", "-q", "postgres"], check=True, capture_output=True)
     length = str(int((BETWEEN + 1) * (rounds + 1)))
@@ -57,27 +54,10 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=10)
     parser.add_argument("--rate", type=int, default=1000)
     options = parser.parse_args()
-    if os.geteuid() != 0 or not bin_dir() or not shutil.which("pgbouncer"):
-        raise SystemExit("needs root, PostgreSQL and PgBouncer")
-    run_apart()
-    network = Network(CLIENT + 1)
-    with tempfile.TemporaryDirectory(prefix="clustd-pg-") as name:
-        folder = pathlib.Path(name)
-        folder.chmod(0o755)
-        cluster = pooler = None
-        try:
-            network.create()
-            pooler = start_pooler(folder, network.enter(CLIENT), ADDRESS)
-            cluster = Cluster((options.build / "bin/clustd").resolve(), folder, network, True, POOLER_DRIVER)
-            until("a primary that the pooler reaches", cluster.primary)
-            return measure(cluster, folder, options.rounds, options.rate)
-        finally:
-            for machine in cluster.machines if cluster else []:
-                machine.cut_power()
-            if pooler:
-                pooler.kill()
-                pooler.wait()
-            network.remove()
+    if not shutil.which("pgbouncer"):
+        raise SystemExit("needs PgBouncer")
+    with open_cluster(options.build, is_synchronous=True, has_pooler=True) as cluster:
+        return measure(cluster, cluster.folder, options.rounds, options.rate)
 
 
 if __name__ == "__main__":

@@ -23,6 +23,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from provider_mocks import DIALECTS, TOKEN, Dialect, Faults, Provider, aws_stand_in
+from rig.checks import Failure
 
 EXAMPLES = pathlib.Path(__file__).resolve().parent.parent / "resources" / "examples"
 SECRET = "XOnsCeWRwrZ1kZl5eROA5KAtjkKTJcFvU1p6USJfiyp4hIu7ZyjasFM9HNRhmULh"
@@ -30,10 +31,6 @@ MACHINES = ("web-1", "web-2", "web-3")
 FAULTS = ("late", "failed", "limited", "locked")
 SHORT_MOVE_TIMEOUT = 3  # Seconds
 WAIT_SECONDS = 90
-
-
-class Failed(Exception):
-    """The cluster did not keep a promise."""
 
 
 def seconds_of(key: str, text: str) -> int:
@@ -51,7 +48,7 @@ def shortened(text: str) -> str:
     return re.sub(r"check_interval: \w+", "check_interval: 500ms", text)
 
 
-class Cluster:
+class ProviderCluster:
     """Three daemons that run one example against its mock."""
 
     def __init__(self, program: str, provider: Provider, text: str) -> None:
@@ -85,7 +82,7 @@ class Cluster:
         for i, port in enumerate(self.ports):
             text = text.replace(f"10.0.0.{i + 1}:3001", f"{self.host}:{port}")
         if re.search(r"https://|type: vip|ws://10\.|(?<!/)aws ec2", text):
-            raise Failed("the example would reach beyond the mock")
+            raise Failure("the example would reach beyond the mock")
         for name, port in zip(MACHINES, self.ports):
             own = text.replace("cluster:\n", f"cluster:\n  id: {name}\n  failover_within: 10s\n")
             own = own.replace("/etc/clustd/", f"{self.folder}/{name}-").replace("/var/lib/clustd", f"{self.folder}/{name}")
@@ -113,7 +110,7 @@ class Cluster:
     def must(self, *words: str, machine: int = 0) -> None:
         done = self.command(*words, machine=machine)
         if done.returncode:
-            raise Failed(f"clustd {' '.join(words)}: {done.stdout}{done.stderr}")
+            raise Failure(f"clustd {' '.join(words)}: {done.stdout}{done.stderr}")
 
     def status(self) -> dict[str, Any]:
         status: dict[str, Any] = json.loads(self.command("status", "--json").stdout or "{}")
@@ -133,9 +130,9 @@ class Cluster:
         end = time.monotonic() + WAIT_SECONDS
         while not condition():
             if self.provider.invalid:
-                raise Failed(f"invalid request: {self.provider.invalid[0]}")
+                raise Failure(f"invalid request: {self.provider.invalid[0]}")
             if time.monotonic() > end or any(daemon.poll() is not None for daemon in self.daemons):
-                raise Failed(f"waited in vain until {what}")
+                raise Failure(f"waited in vain until {what}")
             time.sleep(interval)
 
     def wait_for_address(self, machine: int) -> None:
@@ -145,21 +142,21 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running(program: str, dialect: Dialect, text: str) -> Iterator[Cluster]:
+def running(program: str, dialect: Dialect, text: str) -> Iterator[ProviderCluster]:
     """Keeps the logs if the block fails."""
     with contextlib.closing(Provider(dialect, operation_seconds=0.4)) as provider:
-        cluster = Cluster(program, provider, text)
+        cluster = ProviderCluster(program, provider, text)
         try:
             cluster.start()
             yield cluster
-        except Failed as failure:
-            raise Failed(f"{failure}; logs in {cluster.folder}") from failure
+        except Failure as failure:
+            raise Failure(f"{failure}; logs in {cluster.folder}") from failure
         finally:
             cluster.stop()
         shutil.rmtree(cluster.folder)
 
 
-def move(cluster: Cluster, fault: str) -> float:
+def move(cluster: ProviderCluster, fault: str) -> float:
     """One move with a fault. Returns the seconds from the switchover, or the late request, to the right assignment."""
     provider = cluster.provider
     targets = provider.dialect.targets
@@ -186,11 +183,11 @@ def move(cluster: Cluster, fault: str) -> float:
     cluster.wait_for_address(to)
     took = time.monotonic() - since
     if cluster.master() != to:
-        raise Failed(f"the service has left {MACHINES[to]} after a {fault} request")
+        raise Failure(f"the service has left {MACHINES[to]} after a {fault} request")
     return took
 
 
-def outage(cluster: Cluster, text: str) -> None:
+def outage(cluster: ProviderCluster, text: str) -> None:
     """While the API is down, a new master must stay master and raise an alarm, also with `on_failure: handover`."""
     is_webhook = "type: webhook" in text
     alarm = "assignment-unconfirmed" if is_webhook else "driver-down"
@@ -210,7 +207,7 @@ def outage(cluster: Cluster, text: str) -> None:
     cluster.wait_for_address(to)
     cluster.wait("the alarm is cleared", lambda: alarm not in json.dumps(cluster.status()))
     if (cluster.master(), cluster.status()["term"]) != (to, term):
-        raise Failed("the service moved while the API was down")
+        raise Failure("the service moved while the API was down")
 
 
 def measure_moves(program: str, dialect: Dialect, moves: int) -> str:
@@ -236,7 +233,7 @@ def measure_idle(program: str, dialect: Dialect, seconds: int) -> str:
         cluster.wait_for_address(cluster.master())
     per_hour = requests * 3600 / seconds
     if dialect.requests_per_hour and per_hour >= dialect.requests_per_hour / 10:
-        raise Failed(f"{per_hour:.0f} requests an hour are a tenth or more of {dialect.requests_per_hour}")
+        raise Failure(f"{per_hour:.0f} requests an hour are a tenth or more of {dialect.requests_per_hour}")
     return (f"{after_move} requests for the first move; {requests} in {seconds} idle seconds, or {per_hour:.0f} an hour "
             f"(allowance: {dialect.requests_per_hour or 'unknown'})")
 
@@ -257,7 +254,7 @@ def main() -> int:
         for run in concurrent.futures.as_completed(runs):
             try:
                 print(f"{runs[run]}: {run.result()}", flush=True)
-            except Failed as failure:
+            except Failure as failure:
                 print(f"{runs[run]}: FAILED: {failure}", flush=True)
                 has_failed = True
     return int(has_failed)

@@ -17,8 +17,8 @@ import time
 
 here = pathlib.Path(__file__).resolve().parent
 sys.path.insert(0, str(here.parent.parent / "bench"))
-from cluster_bench import Failed  # noqa: E402
 from live_cluster import LiveCluster  # noqa: E402
+from rig.checks import Failure  # noqa: E402
 
 PAGE, LAPTOP, DESK = "1360x900", "1366x768", "2560x1440"
 
@@ -43,7 +43,7 @@ class Camera:
     def finish(self, started):
         for file, process in started:
             if process.wait(60) != 0:
-                raise Failed(f"{file.name}: the monitor ended with {process.returncode}")
+                raise Failure(f"{file.name}: the monitor ended with {process.returncode}")
             if quant := shutil.which("pngquant"):
                 subprocess.run([quant, "--force", "--skip-if-larger", "--output", file, file], check=False)
             print(file, flush=True)
@@ -191,7 +191,7 @@ if __name__ == "__main__":
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     try:
         main()
-    except Failed as failure:
+    except Failure as failure:
         sys.exit(f"make.py: {failure}")
     except KeyboardInterrupt:
         sys.exit(130)

@@ -11,8 +11,8 @@ import re
 import signal
 import subprocess
 
-import processes
-from processes import boot_ns
+from rig import processes
+from rig.processes import boot_ns
 
 SECRET = "5zV9qkoBQ8X54W5dx2WpCWWh0ClNeWFq7RCvg1JhvI05Vl9cUIiqMt3lbPLxGrNr"
 PORT = 3001

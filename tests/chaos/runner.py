@@ -14,13 +14,12 @@ import tempfile
 import time
 
 import judge
-import network
-import processes
 from actions import Deed, Order, Skipped
 from faults import PROVOKED_MOST
 from links import LinkWatch
 from machine import DISK_BYTES, Machine
-from processes import boot_ns
+from rig import checks, network, processes
+from rig.processes import boot_ns, remove_cgroups
 
 TICK = 0.025
 LINKS_EVERY = 100_000_000
@@ -30,10 +29,6 @@ AGREE_WITHIN = 5.0
 END_MOST = 12.0  # Seconds from SIGTERM to a machine's end
 STAMP_BYTES = 512 * 1024 * 1024
 FOLDER = "clustd-chaos-"
-
-
-class Failed(Exception):
-    """The run could not be made or be carried on; no verdict."""
 
 
 def mount_tmpfs(path, size):
@@ -52,24 +47,10 @@ def remove_folder(folder):
     shutil.rmtree(folder, ignore_errors=True)
 
 
-def remove_cgroups(cluster):
-    """The daemons make one for each driver and leave it when they are killed."""
-    for root in ("/sys/fs/cgroup", "/sys/fs/cgroup/unified"):
-        with open("/proc/self/cgroup", encoding="utf-8") as file:
-            own = [line[3:].strip() for line in file if line.startswith("0::")]
-        for directory in own:
-            for left in pathlib.Path(root + directory).glob(f"clustd:{cluster}:*"):
-                for path in [*sorted((p for p in left.rglob("*") if p.is_dir()), reverse=True), left]:
-                    try:
-                        path.rmdir()
-                    except OSError:
-                        pass
-
-
 def remove_leftovers():
     """What a run left that was itself killed: known by its name, its owner gone."""
     for _, name in network.leftovers():
-        for pid in network.run("ip", "netns", "pids", name).split():
+        for pid in checks.run("ip", "netns", "pids", name).split():
             process = processes.open_process(int(pid))
             if process:
                 process.signal(9)
@@ -183,7 +164,7 @@ class Run:
         while self.master() is None:
             self._look()
             if self.seconds() > FIRST_MASTER_WITHIN:
-                raise Failed(f"no first master within {FIRST_MASTER_WITHIN:g} s")
+                raise checks.Timeout(f"no first master within {FIRST_MASTER_WITHIN:g} s")
         self._origin = boot_ns()
         for fault in self.faults:
             self._at(fault.at, lambda fault=fault: self._begin(fault))
@@ -193,7 +174,7 @@ class Run:
                 heapq.heappop(self._queue)[2]()
             self._look()
             if now > end + 60:
-                raise Failed("faults do not end")
+                raise checks.Timeout("faults do not end")
         self._expect_agreement()
         finished = boot_ns()
         self._links.finish()

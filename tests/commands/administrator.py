@@ -7,9 +7,9 @@ import plan
 from cluster import wait_until
 from faults import Faults, Loss
 from history import Outcome
-from hosts import CLUSTER, CONFIG
 from observer import now
 from planned_moves import MoveWatch
+from rig.hosts import CLUSTER, CONFIG
 from spares import Spares
 from terminal import Job
 

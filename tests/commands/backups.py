@@ -3,8 +3,9 @@
 import shutil
 
 from cluster import wait_until
-from hosts import CONFIG, run
 from observer import now
+from rig.checks import run
+from rig.hosts import CONFIG
 
 AGE_MIN = 8  # Seconds. clustd recognises a restored data directory only if the backup is a few seconds old.
 EXCLUDED = ("var/lib/clustd/vote", "*.replaced-*")  # docs/FILES.md forbids restoring `vote`.
@@ -38,7 +39,7 @@ class Backups:
         self._restore(host, "etc", "var/lib")
 
     def restore_data(self, host):
-        self._restore(host, self._cluster.lab.data_directory[1:])
+        self._restore(host, host.data_directory[1:])
 
     @staticmethod
     def _restore(host, *directories):

@@ -7,8 +7,9 @@ import time
 import config_text
 import judge
 from history import Command, History, Outcome, Snapshot
-from hosts import CONFIG, ENABLED, SETTINGS, Failure
 from observer import Observer, now
+from rig.checks import Failure
+from rig.hosts import CONFIG, ENABLED, SETTINGS
 from terminal import Attempt, Transcript
 
 WATCHED_FILES = (CONFIG, ENABLED, f"{SETTINGS}/start.conf", f"{SETTINGS}/pg_hba.conf")

@@ -7,8 +7,8 @@ import config_text
 from backups import Backups
 from cluster import wait_until
 from history import Removal
-from hosts import CONFIG, DATABASE_UNIT, SETUP_TIMEOUT
 from observer import now
+from rig.hosts import CONFIG, DATABASE_UNIT, SETUP_TIMEOUT
 from spares import PSQL
 
 DAMAGES = {

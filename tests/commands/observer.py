@@ -12,7 +12,7 @@ import time
 import config_text
 from clients import Control, Database, Store
 from history import Alarm, Audit, Span, Tenure, Write
-from hosts import CONFIG, enter_network
+from rig.hosts import CONFIG, enter_network
 
 POLL_INTERVAL = 0.1
 STATUS_INTERVAL = 0.25

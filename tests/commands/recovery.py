@@ -11,8 +11,8 @@ import config_text
 import judge
 from cluster import Round, wait_until
 from history import Blackout, Outcome, Recovery
-from hosts import CONFIG
 from observer import now
+from rig.hosts import CONFIG
 from terminal import Job
 
 STABLE_TIME = 1.0  # The cluster counts as complete when it has looked so for this many seconds.

@@ -2,7 +2,7 @@
 
 import config_text
 import plan
-from hosts import AS_POSTGRES, CLUSTER, CONFIG, DATABASE_UNIT, SETTINGS, VERSION
+from rig.hosts import AS_POSTGRES, CLUSTER, CONFIG, DATABASE_UNIT, SETTINGS, VERSION
 
 PSQL = f"{AS_POSTGRES} /usr/lib/postgresql/{VERSION}/bin/psql -Xq -c"
 START_DATABASE = f"systemctl start {DATABASE_UNIT}"

@@ -10,8 +10,8 @@ import time
 
 import config_text
 from history import Command, Outcome
-from hosts import CONFIG
 from observer import now
+from rig.hosts import CONFIG
 
 # The codes of `--json` that mean that nothing was changed.
 REFUSALS = ("refused", "no-master", "no-quorum", "busy", "forbidden", "usage", "config", "not-found")

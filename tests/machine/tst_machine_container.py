@@ -9,10 +9,11 @@ Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
 import sys
 
-import tst_machine
-from tst_machine import KEYS, emulated, is_rebooted, lead, loses_its_power
-from virtual import Machine, lab, needs_of
+from emulated_steps import KEYS, emulated, is_rebooted, lead, loses_its_power, main
+from virtual import Machine, needs_of
 from cluster import CONFIG, all_at_once, config_of
+from rig import steps
+from rig.checks import check
 
 MORE = ["docker.io", "docker-compose", "podman"]
 # The judge tells runs apart by their process numbers. Outside /dev, a device would keep the number of the last boot.
@@ -49,7 +50,7 @@ class Host(Machine):
 
 def good(machine, line):
     done = machine.enter("sh", "-c", line)
-    lab.check(f"{machine.name}: {line}: {done.stdout}{done.stderr}", done.returncode == 0)
+    check(f"{machine.name}: {line}: {done.stdout}{done.stderr}", done.returncode == 0)
     return done.stdout
 
 
@@ -65,7 +66,7 @@ def drive(cluster, driver):
 def nothing_ran_at_its_boot(cluster):
     """Docker is up before clustd, and the file says `restart: always`."""
     machine = emulated(cluster)
-    lab.check("the container was started", not machine.boots[-1][1] and not good(machine, "docker ps -q"))
+    check("the container was started", not machine.boots[-1][1] and not good(machine, "docker ps -q"))
 
 
 def starts_with_docker(cluster):
@@ -86,6 +87,7 @@ def starts_with_docker(cluster):
     drive(cluster, "{name: web, type: container, compose: /srv/web, timeouts: {check: 30s}}")
 
 
+@steps.required
 def starts_with_podman(cluster):
     for machine in cluster.machines:
         good(machine, "systemctl stop clustd; rm -rf /var/lib/clustd/*")
@@ -102,4 +104,4 @@ FAULTS = [is_rebooted, nothing_ran_at_its_boot, loses_its_power, nothing_ran_at_
 STORY = [starts_with_docker, *FAULTS, starts_with_podman, *FAULTS]
 
 if __name__ == "__main__":
-    sys.exit(tst_machine.main(__doc__, STORY, MORE, Host))
+    sys.exit(main(__doc__, STORY, MORE, Host))

@@ -14,9 +14,11 @@ import tempfile
 import threading
 import time
 
+from rig.checks import check, run, until
+
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "package"))
-from machines import Machine, lab, needs_of, run  # noqa: E402
+from machines import Machine, needs_of  # noqa: E402
 
 ALWAYS = ["systemd-sysv", "udev", "dbus", "linux-image-amd64", "initramfs-tools", "zstd", "openssh-server", "iproute2", "kmod", "needrestart"]
 BOOT_S = 300  # Beside other work, and without KVM: hosts that are guests themselves offer one in which nothing boots
@@ -98,9 +100,9 @@ class VirtualMachine(Machine):
             "-chardev", f"socket,id=stamps,path={stamps},server=on,wait=off",
             "-device", "virtserialport,chardev=stamps,name=stamps"], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL, start_new_session=True)
-        lab.until("its port for stamps", lambda: os.path.exists(stamps))
+        until("its port for stamps", lambda: os.path.exists(stamps))
         threading.Thread(target=self.listen, daemon=True).start()
-        lab.until(f"{self.name} has booted", self.is_up, BOOT_S)
+        until(f"{self.name} has booted", self.is_up, BOOT_S)
 
     def is_up(self):
         try:
@@ -157,7 +159,7 @@ class VirtualMachine(Machine):
     def put(self, path, text, mode="600"):
         done = subprocess.run(self.words(["install", "-D", "-m", mode, "/dev/stdin", path]), input=text, capture_output=True,
             text=isinstance(text, str), timeout=120, check=False)
-        lab.check(f"{self.name}: {path}: {done.stderr}", done.returncode == 0)
+        check(f"{self.name}: {path}: {done.stderr}", done.returncode == 0)
 
     def add(self, file, name):
         with open(file, "rb") as opened:
@@ -166,5 +168,5 @@ class VirtualMachine(Machine):
     def install(self, file, expected=0):
         self.add(file, "clustd.deb")
         done = self.enter("dpkg", "-i", "/programs/clustd.deb", timeout=300)
-        lab.check(f"{self.name}: dpkg ended with {done.returncode}: {done.stdout}{done.stderr}", done.returncode == expected)
+        check(f"{self.name}: dpkg ended with {done.returncode}: {done.stdout}{done.stderr}", done.returncode == expected)
         return done.stdout + done.stderr

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Does every command in README and docs work as it stands there? Three hosts with systemd (see tests/systemd/sandbox)
+"""Does every command in README and docs work as it stands there? Three hosts with systemd (see tests/rig/sandbox)
 live through the pages: set up, look, move, break, repair. A command that is added to a page and to no step here is an error.
 
     tst_documented_commands.py --program build/dev/bin/clustd --service build/dev/tests/stamp_service
@@ -7,7 +7,6 @@ live through the pages: set up, look, move, break, repair. A command that is add
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces).
 """
 
-import json
 import os
 import re
 import shlex
@@ -19,14 +18,11 @@ import tempfile
 
 import documented
 import tutorial
+from rig import steps, three_hosts
+from rig.checks import Failure, check, until
+from rig.three_hosts import FILE, hosts, run, status
+from rig.units import UNITS
 
-sys.path.insert(0, os.path.join(documented.TOP, "tests", "systemd"))
-import three_hosts  # noqa: E402
-import tst_systemd_driver  # noqa: E402
-from three_hosts import hosts, run  # noqa: E402
-from tst_systemd import Failure, check, until  # noqa: E402
-
-FILE = "/etc/clustd/config.yml"
 PAGES = documented.documented()
 RAN = set()
 # Run by others: the name of the test.
@@ -148,10 +144,6 @@ def does(box, command, expected=0, says="", given=(), editor=None, answers=None,
     return done.stdout
 
 
-def status(box):
-    return json.loads(run(box, "clustd status --json").stdout or "{}")
-
-
 def settles(first_word="OK"):
     """@return the master's host"""
     def says():
@@ -177,7 +169,7 @@ def example(page, begin):
 
 
 def prepare(box):
-    for name, text in tst_systemd_driver.UNITS.items():
+    for name, text in UNITS.items():
         box.write(f"units/{name}", text)
     for name in ("web", "nginx"):
         box.write(f"units/{name}.service", UNIT)
@@ -214,6 +206,7 @@ def edits(box, command, text):
     does(box, command, editor="an-editor")
 
 
+@steps.required
 def readme(first):
     """Install, three machines, the service."""
     said = does(first, "clustd init")

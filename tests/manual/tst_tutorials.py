@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """Do the tutorials work as written, and do they show what the programs print? The test follows each page (see tutorial.py)
-on three machines with systemd and a client, all in namespaces of their own (see tests/systemd/sandbox).
+on three machines with systemd and a client, all in namespaces of their own (see tests/rig/sandbox).
 
-    tst_tutorials.py --program build/dev/bin/clustd --service build/dev/tests/stamp_service [--update]
+    tst_tutorials.py --program build/dev/bin/clustd [--update]
 
 With --update, the test writes the real output into each page that is out of date, instead of failing.
 
@@ -14,22 +14,15 @@ import itertools
 import os
 import re
 import shlex
-import shutil
 import sys
-import tempfile
 import time
 
 import documented
 import tutorial
-
-sys.path.insert(0, os.path.join(documented.TOP, "tests", "systemd"))
-import three_hosts  # noqa: E402
-import tst_systemd_driver  # noqa: E402
-import tst_systemd_init  # noqa: E402
-from three_hosts import hosts, ip, run  # noqa: E402
-from tst_documented_commands import quiet_disk  # noqa: E402
-from tst_systemd import SKIP, Failure, Sandbox, check, until  # noqa: E402
-from tst_systemd_postgresql import VERSION  # noqa: E402
+from rig import hosts, steps
+from rig.checks import Failure, check, until
+from rig.hosts import VERSION
+from rig.three_hosts import run
 
 UPDATE = "--update" in sys.argv
 TOKEN = re.compile(r"clustd2:clustd:joiner:\S+")
@@ -38,27 +31,9 @@ PASSWORD = "change-me"
 NO_ANSWER = "no answer"
 # The machines share /usr with this host, so the test only does the rest of what each package does.
 INSTALLATIONS = {
-    "apt install nginx dbus": "cp -a /exchange/nginx /etc && mkdir -p /var/www/html /var/log/nginx /var/lib/nginx && systemctl enable --now nginx",
-    "apt install postgresql": "install -d -o postgres -g postgres /etc/postgresql /var/lib/postgresql /var/log/postgresql && "
-        f"pg_createcluster --start-conf=auto {VERSION} main -- --no-sync && systemctl daemon-reload && systemctl start postgresql@{VERSION}-main",
+    "apt install nginx dbus": "mkdir -p /var/www/html /var/log/nginx /var/lib/nginx && systemctl enable --now nginx",
+    "apt install postgresql": f"pg_createcluster --start-conf=auto {VERSION} main -- --no-sync && systemctl daemon-reload && systemctl start postgresql@{VERSION}-main",
 }
-# The root of a sandbox is lost with its power. /etc and /var are therefore kept in /exchange/disk.
-BOOT = """set -e
-if [ ! -d /exchange/disk ]; then
-    mkdir /exchange/disk
-    ln -s /run /var/run
-    echo 127.0.0.1 localhost >/etc/hosts
-    cp -a /etc /var /exchange/disk
-fi
-mount --bind /exchange/disk/etc /etc
-mount --bind /exchange/disk/var /var
-install -d -o postgres -g postgres /run/postgresql
-systemctl daemon-reload
-systemctl start dbus
-for unit in /etc/systemd/system/multi-user.target.wants/*; do
-    [ ! -L "$unit" ] || systemctl start --no-block "${unit##*/}"
-done
-"""
 # What differs from run to run. Either cm-2 or cm-3 may succeed cm-1.
 VARYING = (
     (r"(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d(\.\d+)?Z?", "TIME"),
@@ -96,47 +71,18 @@ def comparable(step, output):
     return normalized(output)
 
 
-def prepare(box):
-    tst_systemd_init.prepare(box)
-    for name, text in tst_systemd_driver.UNITS.items():
-        box.write(f"units/{name}", text)
-    for unit in ("nginx", "postgresql@"):
-        os.mkdir(box.path(f"units/{unit}.service.d"))
-        box.write(f"units/{unit}.service.d/test.conf", "[Unit]\nDefaultDependencies=no\n")
-    shutil.copytree("/etc/nginx", box.path("exchange/nginx"), symlinks=True)
-
-
 class Reader:
-    """Follows one tutorial on new machines. The client holds the bridge, so that the network outlives cm-1."""
+    """Follows one tutorial on new machines."""
 
-    ports = itertools.count()
-
-    def __init__(self, client):
-        self.boxes = {"client": client, **dict(zip(tutorial.MACHINES, hosts[1:]))}
+    def __init__(self, lab):
+        self.hosts = {name: lab.add_host(name, f"10.0.0.{name[-1]}") for name in tutorial.MACHINES}
+        self.boxes = {host.name: host.box for host in lab.hosts}
         self.exports = dict.fromkeys(self.boxes, "")
         self.tokens = []
         self.loop = None
-        self.port = {}
-        for name in tutorial.MACHINES:
-            shutil.rmtree(self.boxes[name].path("exchange/disk"), ignore_errors=True)
-            self.power_on(name)
-
-    def power_on(self, name):
-        box, client = self.boxes[name], self.boxes["client"]
-        number = name[-1]
-        box.start()
-        port = self.port[name] = f"port{next(self.ports)}"
-        ip(client, f"link add {port} type veth peer name eth0 address 02:00:00:00:00:0{number} netns {box.init}")
-        ip(client, f"link set {port} master eth0 up")
-        ip(box, "link set eth0 up")
-        ip(box, f"addr add 10.0.0.{number}/24 dev eth0")
-        booted = run(box, f"hostname {name}; {BOOT}")
-        check(f"{name} does not boot: {booted.stderr}", booted.returncode == 0)
-
-    def power_off(self, name):
-        # The machine leaves the bridge first, so that its kernel cannot tell the other machines that it closes the connections.
-        ip(self.boxes["client"], f"link set {self.port[name]} nomaster")
-        self.boxes[name].power_off()
+        for host in self.hosts.values():
+            host.boot()
+            host.install("nginx.service", "/etc/nginx")
 
     def type(self, name, command):
         """Returns the exit code and the output, with join tokens shortened."""
@@ -189,9 +135,9 @@ class Reader:
         """Returns the output of the step."""
         client = self.boxes["client"]
         if step.command == tutorial.POWER_OFF:
-            self.power_off("cm-1")
+            self.hosts["cm-1"].power_off()
         elif step.command == tutorial.POWER_ON:
-            self.power_on("cm-1")
+            self.hosts["cm-1"].boot()
         elif step.command == tutorial.INTERRUPT:
             self.await_answers()
             run(client, f"kill -TERM -{self.loop}")
@@ -218,12 +164,12 @@ def difference(shown, output):
     return "".join(difflib.unified_diff(shown.splitlines(True), output.splitlines(True), "the page", "the real output"))
 
 
-def follows(page, client):
-    text, steps = tutorial.read(page)
-    reader = Reader(client)
+def follows(page, lab):
+    text, page_steps = tutorial.read(page)
+    reader = Reader(lab)
     outputs = []
     is_outdated = False
-    for step in steps:
+    for step in page_steps:
         shown = text[step.output] if step.output else ""
         try:
             output = reader.follow(step, shown)
@@ -234,8 +180,8 @@ def follows(page, client):
             raise Failure(f"{step.where}: {step.command}: {why}") from None
         if step.output:
             outputs.append((step.output, output))
-    for name in tutorial.MACHINES:
-        reader.power_off(name)
+    for host in reader.hosts.values():
+        lab.remove_host(host)
     if is_outdated:  # All outputs are replaced, so that the page shows one run.
         for place, output in reversed(outputs):
             text = text[:place.start] + output + text[place.stop:]
@@ -244,28 +190,24 @@ def follows(page, client):
         print(f"updated {page}")
 
 
-def connects_the_client(client):
-    hosts.append(client)
-    for words in ("link add eth0 address 02:00:00:00:00:50 type bridge", "link set eth0 up", "addr add 10.0.0.50/24 dev eth0"):
-        ip(client, words)
-    for _ in tutorial.MACHINES:
-        hosts.append(Sandbox(client.path("programs/clustd"), client.path("programs/stamp_service")))
-        prepare(hosts[-1])
+def connects_the_client(lab):
+    lab.add_host("client", "10.0.0.50").boot()
 
 
-def web_tutorial(client):
-    follows(tutorial.PAGES[0], client)
+def web_tutorial(lab):
+    follows(tutorial.PAGES[0], lab)
 
 
-def postgresql_tutorial(client):
-    follows(tutorial.PAGES[1], client)
+def postgresql_tutorial(lab):
+    follows(tutorial.PAGES[1], lab)
 
 
 if __name__ == "__main__":
-    if not VERSION or not os.path.exists("/usr/sbin/nginx"):
-        print("skipped: needs nginx and PostgreSQL")
-        sys.exit(SKIP)
-    if UPDATE:
-        sys.argv.remove("--update")
-    tempfile.tempdir = quiet_disk()
-    sys.exit(three_hosts.play(__doc__, [connects_the_client, web_tutorial, postgresql_tutorial], tst_systemd_init.prepare))
+    story = [connects_the_client, web_tutorial, postgresql_tutorial]
+    parser = steps.parser(__doc__, story)
+    parser.add_argument("--program", required=True, help="clustd")
+    parser.add_argument("--service", help="ignored; the other tests of the manual take it")
+    parser.add_argument("--update", action="store_true")
+    options = parser.parse_args()
+    steps.skip_unless(VERSION and os.path.exists("/usr/sbin/nginx"), "nginx and PostgreSQL")
+    sys.exit(hosts.play(story, options))

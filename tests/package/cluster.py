@@ -1,21 +1,19 @@
 """Three clean machines as one cluster, and the judge of the service that it runs. The service stamps the time while it lives."""
 
+import concurrent.futures
 import glob
 import os
+import pathlib
 import re
 import shutil
-import signal
-import subprocess
 import tempfile
-import threading
 import time
 
-from machines import Machine, lab, run, unpack_base
-
-import network  # of tests/chaos
+from machines import Machine, unpack_base
+from rig import network, steps
+from rig.checks import Failure, check, run, until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-SKIP = 77
 COUNT = 3
 CONFIG = "/etc/clustd/config.yml"
 # What docs/SYSTEMD.md says of drivers that write elsewhere.
@@ -60,24 +58,11 @@ cluster:
 
 def all_at_once(machines, work):
     """Runs work(machine) for each beside the others; the first failure counts."""
-    failures = []
-
-    def guarded(machine):
-        try:
-            work(machine)
-        except Exception as why:  # Told by the caller, in its own thread.
-            failures.append(why)
-
-    threads = [threading.Thread(target=guarded, args=(machine,)) for machine in machines]
-    for thread in threads:
-        thread.start()
-    for thread in threads:
-        thread.join()
-    if failures:
-        raise failures[0]
+    with concurrent.futures.ThreadPoolExecutor(len(machines)) as pool:
+        list(pool.map(work, machines))
 
 
-class Cluster:
+class PackagedCluster:
     def __init__(self, machines, package, folder):
         self.machines = machines
         self.package = package
@@ -97,16 +82,16 @@ class Cluster:
 
     def settled(self):
         """Waits until one more machine may fail, as anyone does before the next piece of work. @return the master"""
-        lab.until("the cluster is healthy", lambda: any(m.clustd("status").stdout.startswith("OK") for m in self.machines),
+        until("the cluster is healthy", lambda: any(m.clustd("status").stdout.startswith("OK") for m in self.machines),
             max(machine.settles_within for machine in self.machines))
-        return lab.until("the service runs", self.master)
+        return until("the service runs", self.master)
 
     def moves(self, what, work):
         """Does work(master) and waits until another machine serves; notes how long none did. @return the previous master"""
         old = self.settled()
         before = len(self.lives())
         work(old)
-        new = lab.until(f"{what}: another machine takes over", lambda: self.master() not in (None, old) and self.master())
+        new = until(f"{what}: another machine takes over", lambda: self.master() not in (None, old) and self.master())
         lives = self.lives()
         gap = (lives[before][0] - lives[before - 1][1]) / 1e6
         self.rows.append((what, f"{gap:.0f} ms", f"{old.name} -> {new.name}"))
@@ -117,7 +102,7 @@ class Cluster:
         master = self.settled()
         before = len(self.lives())
         work(master)
-        lab.check(f"{what}: the service was interrupted", self.settled() is master and len(self.lives()) == before)
+        check(f"{what}: the service was interrupted", self.settled() is master and len(self.lives()) == before)
         self.rows.append((what, "none", f"{master.name} goes on"))
 
     def upgrade(self, package):
@@ -128,36 +113,25 @@ class Cluster:
     def judge(self):
         lives = self.lives()
         for (_, last, one), (first, _, other) in zip(lives, lives[1:]):
-            lab.check(f"the service ran on {one.name} and {other.name} at once, for {(last - first) / 1e6:.1f} ms", last < first)
+            check(f"the service ran on {one.name} and {other.name} at once, for {(last - first) / 1e6:.1f} ms", last < first)
         return len(lives)
 
 
-def obstacle():
-    """Why this cannot run here, or nothing."""
-    if os.geteuid() != 0:
-        return "needs root"
-    for tool in ("mmdebstrap", "unshare", "nsenter", "ip", "g++"):
-        if not shutil.which(tool):
-            return f"needs {tool}"
-    with open("/proc/filesystems", encoding="ascii") as file:
-        return None if "\toverlay\n" in file.read() else "needs overlayfs"
+def package_parser(doc, story):
+    made = steps.parser(doc, story)
+    made.add_argument("--packages", required=True, help="directory with the packages")
+    made.add_argument("--release", default="bookworm", help="the release of Debian that the machines run (default: %(default)s)")
+    return made
 
 
-def tell(story, cluster):
+def tell(story, options, cluster):
     """@return the exit code"""
-    try:
-        for step in story:
-            begun = time.monotonic()
-            step(cluster)
-            cluster.judge()
-            print(f"passed: {step.__name__} ({time.monotonic() - begun:.1f} s)", flush=True)
-    except (lab.Failure, subprocess.TimeoutExpired) as why:
-        print(f"FAILED: {why}")
+    if steps.run(story, options, cluster, cluster.judge):
         for machine in cluster.machines:
             if machine.init:
                 print(f"---- {machine.name}\n" + machine.enter("journalctl", "-u", "clustd", "-n", "40", "--no-pager").stdout)
         return 1
-    widths = [max(len(row[i]) for row in cluster.rows) for i in range(3)]
+    widths = [max(map(len, column)) for column in zip(*cluster.rows)]
     print()
     for row in cluster.rows:
         print("  ".join(cell.ljust(width) for cell, width in zip(row, widths)).rstrip())
@@ -165,28 +139,24 @@ def tell(story, cluster):
     return 0
 
 
-def play(story, packages, release, prepare=None, keeps_disks=False, last=None, kind=Machine, count=COUNT):
-    """The steps of a story, one after the other, on three new machines. @param packages folder with clustd_*.deb @param release of Debian, by its name
+def play(story, options, prepare=None, keeps_disks=False, last=None, kind=Machine, count=COUNT):
+    """The steps of a story, one after the other, on three new machines. @param options from package_parser()
     @param prepare changes the root below all machines, once @param keeps_disks over a reboot
     @param last makes the third machine, of the package and the network @param kind how they are installed
     @param count of machines, if not three
     @return the exit code"""
-    if why := obstacle():
-        print(f"skipped: {why}")
-        return SKIP
-    package, = glob.glob(os.path.join(packages, kind.packages))
-
-    def end(number, _):
-        raise lab.Failure(f"ended by signal {number}")
-
-    for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
-        signal.signal(number, end)
+    steps.skip_unless(os.geteuid() == 0, "root")
+    for tool in ("mmdebstrap", "unshare", "nsenter", "ip", "g++"):
+        steps.skip_unless(shutil.which(tool), tool)
+    steps.skip_unless("\toverlay\n" in pathlib.Path("/proc/filesystems").read_text(), "overlayfs")
+    package, = glob.glob(os.path.join(options.packages, kind.packages))
+    steps.exit_on_signals()
     folder = tempfile.mkdtemp(prefix="clustd-package-")
     count -= 1 if last else 0
     cables = network.Network(count)
     machines = []
     try:
-        unpack_base(release, kind.needs(package), os.path.join(folder, "base"))
+        unpack_base(options.release, kind.needs(package), os.path.join(folder, "base"))
         if prepare:
             prepare(os.path.join(folder, "base"))
         # Static, since the C library there may be an older one.
@@ -201,8 +171,8 @@ def play(story, packages, release, prepare=None, keeps_disks=False, last=None, k
         all_at_once(machines, lambda machine: machine.start())
         for machine in machines:
             machine.add(os.path.join(folder, "stamp_service"), "stamp_service")
-        return tell(story, Cluster(machines, package, folder))
-    except (lab.Failure, network.Failed) as why:
+        return tell(story, options, PackagedCluster(machines, package, folder))
+    except Failure as why:
         print(f"FAILED: {why}")
         return 1
     finally:

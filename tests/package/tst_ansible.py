@@ -9,7 +9,6 @@ Ansible logs in as a user with sudo. The web cluster uses pipelining, and the da
 
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
-import argparse
 import contextlib
 import functools
 import json
@@ -21,8 +20,10 @@ import subprocess
 import sys
 import time
 
-from cluster import CONFIG, DROP_IN, HERE, SKIP, lab, network, play, repacked
-from machines import Machine, needs_of, run
+from cluster import CONFIG, DROP_IN, HERE, package_parser, play, repacked
+from machines import Machine, needs_of
+from rig import network, steps
+from rig.checks import check, run, until
 
 VIP = "10.99.77.100"
 CLIENT = "10.99.77.200"
@@ -82,7 +83,7 @@ class Site:
 
         def await_answer():
             now = time.monotonic()
-            return lab.until("the client gets an answer", lambda: next((at for at, is_good in read() if is_good and at > now), None))
+            return until("the client gets an answer", lambda: next((at for at, is_good in read() if is_good and at > now), None))
 
         with open(log, "wb") as file, subprocess.Popen(["nsenter", f"--net=/run/netns/{self.bridge}", sys.executable,
                 os.path.join(HERE, "downtime_client.py"), self.protocol, VIP], stdout=file) as process:
@@ -116,10 +117,10 @@ class Site:
             done = self.run_playbook(options)
             output = done.stdout
             failures = "\n".join(re.findall(r"^(?:fatal|ERROR!).*?(?=^\S*$)", output, re.M | re.S))[-6000:]
-            lab.check(f"{what}: exit code {done.returncode}: {failures}", (done.returncode != 0) == bool(fails_with))
-        lab.check(f"{what}: the failure does not say '{fails_with}': {failures}", not fails_with or fails_with in failures)
+            check(f"{what}: exit code {done.returncode}: {failures}", (done.returncode != 0) == bool(fails_with))
+        check(f"{what}: the failure does not say '{fails_with}': {failures}", not fails_with or fails_with in failures)
         changed = sum(map(int, re.findall(r" changed=(\d+) +unreachable", output)))
-        lab.check(f"{what}: {changed} tasks changed something", (changed > 0) == changes)
+        check(f"{what}: {changed} tasks changed something", (changed > 0) == changes)
         self.check_secrets(what, output)
         answers = [at for at, is_good in requests if is_good]
         longest = max(later - earlier for earlier, later in zip(answers, answers[1:]))
@@ -127,17 +128,17 @@ class Site:
         row = (what, f"{failed} of {len(requests)} requests failed", f"longest pause {longest * 1000:.0f} ms in {time.monotonic() - begun:.0f} s")
         self.cluster.rows.append(row)
         print("  " + ", ".join(row), flush=True)
-        lab.check(", ".join(row), longest < downtime_max if downtime_max else failed == 0)
+        check(", ".join(row), longest < downtime_max if downtime_max else failed == 0)
         return output
 
     def check_secrets(self, what, output):
         """Ansible logs the arguments of its modules to the journal of each machine."""
         running = [machine for machine in self.machines.values() if machine.init]
         logs = output + "".join(machine.enter("journalctl", "--no-pager", "--all").stdout for machine in running)
-        lab.check(f"{what}: a join token was logged", ":joiner:" not in logs)
+        check(f"{what}: a join token was logged", ":joiner:" not in logs)
         for machine in running:
             for secret in re.findall(r"^ +secret: '?([^'\n]+)", machine.enter("cat", CONFIG).stdout, re.M):
-                lab.check(f"{what}: the secret was logged", secret not in logs)
+                check(f"{what}: the secret was logged", secret not in logs)
 
     def status(self, name="cm-1"):
         return json.loads(self.machines[name].clustd("status", "--json").stdout)
@@ -149,9 +150,9 @@ class Site:
     def expect_members(self, *names):
         for name in names:
             found = sorted(node["id"] for node in self.status(name)["nodes"])
-            lab.check(f"{name} knows {found}, not {names}", found == sorted(names))
+            check(f"{name} knows {found}, not {names}", found == sorted(names))
         files = self.files(*names)
-        lab.check(f"the files differ or are writable: {files}", len({file.split(None, 4)[4] for file in files}) == 1 and " 400\n" in files[0])
+        check(f"the files differ or are writable: {files}", len({file.split(None, 4)[4] for file in files}) == 1 and " 400\n" in files[0])
 
 
 def takes_over_a_web_server(cluster):
@@ -166,14 +167,14 @@ def takes_over_a_web_server(cluster):
     site.machines["cm-3"].systemctl("unmask", "nginx")
     site.apply("the same run again")
     site.expect_members("cm-1", "cm-2", "cm-3")
-    lab.check("nginx was restarted", nginx().stdout == before)
+    check("nginx was restarted", nginx().stdout == before)
 
 
 def changes_nothing(cluster):
     site = cluster.site
     before = site.files(*site.hosts), site.status()["term"]
     site.apply("second run", changes=False)
-    lab.check("a file or the term has changed", (site.files(*site.hosts), site.status()["term"]) == before)
+    check("a file or the term has changed", (site.files(*site.hosts), site.status()["term"]) == before)
 
 
 def takes_drivers_and_settings(cluster):
@@ -184,11 +185,11 @@ def takes_drivers_and_settings(cluster):
     site.variables["clustd_drivers"] = [{"name": "nginx", "type": "systemd", "unit": "nginx", "run_on": "all"},
         {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}, STAMP]
     before = site.files(*site.hosts)
-    lab.check("--check does not name the new driver", "drivers.stamp: is new" in site.apply("--check", "--check"))
-    lab.check("--check has changed a file", site.files(*site.hosts) == before)
+    check("--check does not name the new driver", "drivers.stamp: is new" in site.apply("--check", "--check"))
+    check("--check has changed a file", site.files(*site.hosts) == before)
     site.apply("own driver and setting")
-    lab.check("the new driver does not run on the master", cluster.settled().name == "cm-2")
-    lab.check("the setting has no effect", ":3080" in site.machines["cm-1"].enter("ss", "-ltn").stdout)
+    check("the new driver does not run on the master", cluster.settled().name == "cm-2")
+    check("the setting has no effect", ":3080" in site.machines["cm-1"].enter("ss", "-ltn").stdout)
 
 
 def rotates_the_secret(cluster):
@@ -197,10 +198,10 @@ def rotates_the_secret(cluster):
     old = re.search(r"^ +secret: '?([^'\n]+)", first.enter("cat", CONFIG).stdout, re.M)[1]
     new = first.done("keygen").strip()
     site.variables["clustd_settings"]["cluster"] = {"secret": new, "previous_secrets": [old]}
-    lab.check("the old secret was logged", old not in site.apply("new secret"))
+    check("the old secret was logged", old not in site.apply("new secret"))
     # The next run drops previous_secrets.
     site.variables["clustd_settings"]["cluster"] = {"secret": new}
-    lab.check("the file lacks the new secret", new in first.enter("cat", CONFIG).stdout)
+    check("the file lacks the new secret", new in first.enter("cat", CONFIG).stdout)
 
 
 def adds_a_machine(cluster):
@@ -215,15 +216,15 @@ def upgrades_the_master_last(cluster):
     site.machines["cm-4"].done("pause")
     site.variables["clustd_wait"] = 2
     site.apply("upgrade of a paused cluster", fails_with="PAUSED")
-    lab.check("a machine was upgraded", not any("99.1" in machine.enter("dpkg-query", "-W", "clustd").stdout for machine in cluster.machines))
+    check("a machine was upgraded", not any("99.1" in machine.enter("dpkg-query", "-W", "clustd").stdout for machine in cluster.machines))
     site.machines["cm-4"].done("resume")
     site.variables["clustd_wait"] = 90
     lives = len(cluster.lives())
     output = site.apply("upgrade")
     order = re.findall(r"^TASK \[clustd : Upgrade the package on (\S+)\]", output, re.M)
-    lab.check(f"the order was {order}", order == ["cm-1", "cm-3", "cm-4", "cm-2"])
-    lab.check("a machine was not upgraded", all("99.1" in machine.enter("dpkg-query", "-W", "clustd").stdout for machine in cluster.machines))
-    lab.check("the service was restarted", len(cluster.lives()) == lives)
+    check(f"the order was {order}", order == ["cm-1", "cm-3", "cm-4", "cm-2"])
+    check("a machine was not upgraded", all("99.1" in machine.enter("dpkg-query", "-W", "clustd").stdout for machine in cluster.machines))
+    check("the service was restarted", len(cluster.lives()) == lives)
 
 
 def clustd_leaves_the_files_alone(cluster):
@@ -231,8 +232,8 @@ def clustd_leaves_the_files_alone(cluster):
     site = cluster.site
     before = site.files("cm-1", "cm-2", "cm-3")
     site.machines["cm-4"].done("leave", "--yes")
-    lab.until("all have heard of it", lambda: sum(alarm["code"] == "admission-waits" for alarm in site.status()["alarms"]) >= 3)
-    lab.check("clustd has changed a file", site.files("cm-1", "cm-2", "cm-3") == before)
+    until("all have heard of it", lambda: sum(alarm["code"] == "admission-waits" for alarm in site.status()["alarms"]) >= 3)
+    check("clustd has changed a file", site.files("cm-1", "cm-2", "cm-3") == before)
 
 
 def replaces_the_master(cluster):
@@ -249,7 +250,7 @@ def replaces_the_master(cluster):
     site.apply("join that stays unfinished", fails_with="clustd join ended with 7")
     site.machines["cm-4"].enter("sh", "-c", f"rm {obstacle}; systemctl daemon-reload")
     site.apply("replace the master", downtime_max=3)
-    lab.check("the join is still unfinished", "unfinished" not in site.status("cm-4"))
+    check("the join is still unfinished", "unfinished" not in site.status("cm-4"))
     site.expect_members("cm-1", "cm-3", "cm-4")
 
 
@@ -259,8 +260,8 @@ def restarts_for_a_setting(cluster):
     site.variables["clustd_settings"]["cluster"] = {"failover_within": "3s"}
     output = site.apply("setting that needs a restart", downtime_max=3)
     order = re.findall(r"^TASK \[clustd : Restart clustd on (\S+)\]", output, re.M)
-    lab.check(f"the order was {order}", len(order) == 3 and order[-1] == master)
-    lab.check("the setting has no effect", site.status()["failover_within_ms"] == 3000)
+    check(f"the order was {order}", len(order) == 3 and order[-1] == master)
+    check("the setting has no effect", site.status()["failover_within_ms"] == 3000)
 
 
 def removes_a_dead_machine(cluster):
@@ -286,17 +287,17 @@ def takes_over_a_database(cluster):
     copy_up = (f"systemctl stop postgresql@{version}-main && cd /var/lib/postgresql/{version} && "
                f"cp -a main copy && rm -r main && mv copy main && systemctl start postgresql@{version}-main")
     done = site.machines["cm-1"].enter("sh", "-c", copy_up)
-    lab.check(f"cm-1 has no data directory of its own: {done.stderr}", done.returncode == 0)
-    lab.until("the database runs", lambda: sql(first, "select 1").returncode == 0)
+    check(f"cm-1 has no data directory of its own: {done.stderr}", done.returncode == 0)
+    until("the database runs", lambda: sql(first, "select 1").returncode == 0)
     for statement in ("create table kept as select 42", "alter system set listen_addresses = '*'"):
-        lab.check(f"failed: {statement}", sql(first, statement).returncode == 0)
+        check(f"failed: {statement}", sql(first, statement).returncode == 0)
     first.enter("sh", "-c", f"echo host all all {CLIENT}/32 scram-sha-256 | tee -a /etc/postgresql/*/main/pg_hba.conf; systemctl restart 'postgresql@*'")
     site.apply("set-up around a database", downtime_max=20)
     site.expect_members("cm-1", "cm-2", "cm-3")
     roles = {node["id"]: node["role"] for node in site.status()["nodes"]}
-    lab.check(f"the roles are {roles}", roles == {"cm-1": "voter", "cm-2": "voter", "cm-3": "witness"})
-    lab.check("the replica lacks the table", sql(site.machines["cm-1"], "table kept").stdout == "42\n")
-    lab.check("the priority has no effect", 200 in [node["priority"] for node in site.status()["nodes"]])
+    check(f"the roles are {roles}", roles == {"cm-1": "voter", "cm-2": "voter", "cm-3": "witness"})
+    check("the replica lacks the table", sql(site.machines["cm-1"], "table kept").stdout == "42\n")
+    check("the priority has no effect", 200 in [node["priority"] for node in site.status()["nodes"]])
     # From here on, the role must keep what the inventory no longer states.
     site.hosts = {name: {} for name in site.hosts}
 
@@ -307,10 +308,10 @@ def waits_for_the_restart_of_the_primary(cluster):
     site.variables["clustd_drivers"] = [
         {"name": "db", "type": "postgresql", "cluster": f"{version}/main", "parameters": {"shared_buffers": "64MB"}, "synchronous": True},
         {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}]
-    lab.check("--check does not name the restart", re.search(r"drivers.db: .*restarted", site.apply("--check", "--check")))
+    check("--check does not name the restart", re.search(r"drivers.db: .*restarted", site.apply("--check", "--check")))
     site.apply("restart of the database", downtime_max=20)
     for name in ("cm-2", "cm-1"):
-        lab.check(f"{name} has not restarted yet", sql(site.machines[name], "show shared_buffers").stdout == "64MB\n")
+        check(f"{name} has not restarted yet", sql(site.machines[name], "show shared_buffers").stdout == "64MB\n")
 
 
 def keeps_manual_settings(cluster):
@@ -339,20 +340,16 @@ STORIES = {
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--packages", required=True, help="directory with clustd_*.deb")
-    parser.add_argument("--release", default="bookworm", help="the release of Debian that they are for")
+    parser = package_parser(__doc__, [step for story, _, _ in STORIES.values() for step in story])
     parser.add_argument("--only", choices=STORIES, help="run one of the two clusters")
     parser.add_argument("--login", choices=("deploy", "root"), default=Site.login, help="the user that Ansible logs in as")
     parser.add_argument("--ansible-playbook", default=Site.ansible_playbook, help="the program of another version of ansible-core")
     options = parser.parse_args()
     Site.login, Site.ansible_playbook = options.login, options.ansible_playbook
-    if not shutil.which(Site.ansible_playbook):
-        print("skipped: needs ansible-core")
-        return SKIP
+    steps.skip_unless(shutil.which(Site.ansible_playbook), "ansible-core")
     for name in [options.only] if options.only else STORIES:
         story, unused, count = STORIES[name]
-        if code := play(story, options.packages, options.release, prepare=without(unused), kind=Server, count=count):
+        if steps.select(story, options) and (code := play(story, options, prepare=without(unused), kind=Server, count=count)):
             return code
     return 0
 

@@ -7,16 +7,17 @@ Three clean machines of Debian 11, each with a systemd of its own; the third has
 
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
-import argparse
 import os
 import re
 import shutil
 import signal
 import sys
 
-from cluster import CONFIG, COUNT, network, play
-from machines import Machine, lab, run
-from tst_package import all_killed, has_more_instances, installs, members_of_the_group_are_let_in, services, starts
+from cluster import CONFIG, COUNT, package_parser, play
+from common_steps import all_killed, has_more_instances, installs, members_of_the_group_are_let_in, services, starts
+from machines import Machine
+from rig import network
+from rig.checks import check, run, until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 OWN = "/usr/libexec/clustd"
@@ -49,16 +50,16 @@ class PortableMachine(Machine):
             unpack = "(umask 077 && tar --no-same-permissions -xzf /programs/clustd.tar.gz)"
             line = f"cd /root && rm -rf clustd-* && {unpack} && clustd-*/install"
         done = self.enter("sh", "-c", line, timeout=300)
-        lab.check(f"{self.name}: {line}: {done.returncode}: {done.stdout}{done.stderr}", done.returncode == expected)
+        check(f"{self.name}: {line}: {done.returncode}: {done.stdout}{done.stderr}", done.returncode == expected)
         return done.stdout + done.stderr
 
     def remove(self):
         line = "rpm --force-debian -e clustd" if self.has_rpm() else f"{OWN}/uninstall"
         done = self.enter("sh", "-c", line, timeout=300)
-        lab.check(f"{self.name}: {line}: {done.stdout}{done.stderr}", done.returncode == 0)
+        check(f"{self.name}: {line}: {done.stdout}{done.stderr}", done.returncode == 0)
         left = self.enter("sh", "-c", "cat /proc/[0-9]*/comm | grep -E '^(clustd|stamp|postgres)'; find /usr /etc/systemd/system/*.wants -name '*clustd*'").stdout
-        lab.check(f"{self.name}: something is left: {left}", not left)
-        lab.check("configuration or state are gone", self.enter("ls", CONFIG, "/var/lib/clustd/vote").returncode == 0)
+        check(f"{self.name}: something is left: {left}", not left)
+        check("configuration or state are gone", self.enter("ls", CONFIG, "/var/lib/clustd/vote").returncode == 0)
 
 
 def is_like_red_hat(base):
@@ -79,9 +80,9 @@ def runs_the_systems_own_programs(cluster):
         machine.done("reload")
         machine.done("status", "--connect", f"ws://{machine.name}:3001")  # A name that only a library of the system knows
     master = cluster.settled()
-    maps = lab.until("the program has run", lambda: master.read("exchange/maps"))
+    maps = until("the program has run", lambda: master.read("exchange/maps"))
     owner = os.stat(master.path("exchange/maps")).st_uid
-    lab.check(f"it ran as {owner} with {maps}", owner == USER_ID and "/libc" in maps and OWN not in maps)
+    check(f"it ran as {owner} with {maps}", owner == USER_ID and "/libc" in maps and OWN not in maps)
     for machine in cluster.machines:
         machine.put(CONFIG, cluster.config)
         machine.done("reload")
@@ -93,19 +94,19 @@ def has_a_database(cluster):
     for machine in cluster.machines:
         machine.enter("install", "-d", "-o", "postgres", "-g", "postgres", os.path.dirname(DATA))
     made = first.enter("su", "-", "postgres", "-c", f"{PROGRAMS}/initdb -D {DATA}")
-    lab.check(f"initdb: {made.stderr}", made.returncode == 0)
+    check(f"initdb: {made.stderr}", made.returncode == 0)
     words = [word for i in range(1, COUNT) for word in ("--machine", network.Network.address(i))]
     said = first.done("-i", "sql", "init", "--postgresql", DATA, *words)
     for machine, line in zip(others, re.findall(r"^ +clustd (.* join .*)$", said, re.M), strict=True):
         machine.done(*line.split())
     ask = f"{PROGRAMS}/psql -XAtc \"SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'\""
-    lab.until("both replicas follow", lambda: first.enter("su", "-", "postgres", "-c", ask).stdout == "2\n", 60)
+    until("both replicas follow", lambda: first.enter("su", "-", "postgres", "-c", ask).stdout == "2\n", 60)
 
 
 def power_cut(cluster):
     old = cluster.moves("power cut", lambda master: master.power_off())
     old.start()
-    lab.until("it is back after the boot", lambda: old.show("ActiveState") == "active")
+    until("it is back after the boot", lambda: old.show("ActiveState") == "active")
 
 
 def newer_rpm(archive, folder):
@@ -129,8 +130,8 @@ def upgraded(cluster):
     old.enter("sh", "-c", f"touch /usr/share/clustd-earlier && echo usr/share/clustd-earlier >>{OWN}/files")
     before = services(cluster)
     cluster.upgrade(archive)
-    lab.check(f"services were restarted: {before} {services(cluster)}", services(cluster) == before)
-    lab.check("a file of the earlier version is left", old.enter("ls", "/usr/share/clustd-earlier").returncode != 0)
+    check(f"services were restarted: {before} {services(cluster)}", services(cluster) == before)
+    check("a file of the earlier version is left", old.enter("ls", "/usr/share/clustd-earlier").returncode != 0)
 
 
 def begins_anew_after_the_upgrade(cluster):
@@ -139,11 +140,11 @@ def begins_anew_after_the_upgrade(cluster):
     guard = machine.show("MainPID")
     runners = machine.enter("sh", "-c", "grep -lx clustd-runner /proc/[0-9]*/comm | cut -d/ -f3").stdout.split()
     machine.kill(signal.SIGKILL, runners)
-    lab.until("the guard has noticed", lambda: "restart the runner" in machine.enter("journalctl", "-u", "clustd", "--since=-20s").stdout)
-    lab.until("it answers again", lambda: machine.clustd("status").returncode == 0)
+    until("the guard has noticed", lambda: "restart the runner" in machine.enter("journalctl", "-u", "clustd", "--since=-20s").stdout)
+    until("it answers again", lambda: machine.clustd("status").returncode == 0)
     said = machine.enter("journalctl", "-u", "clustd", "--no-pager").stdout
-    lab.check(f"not by the same guard: {said[-2000:]}", runners and machine.show("MainPID") == guard)
-    lab.check(f"Qt or the loader complain: {said[-2000:]}", not re.search("shared libraries|locale|TLS backend", said))
+    check(f"not by the same guard: {said[-2000:]}", runners and machine.show("MainPID") == guard)
+    check(f"Qt or the loader complain: {said[-2000:]}", not re.search("shared libraries|locale|TLS backend", said))
 
 
 def removed(cluster):
@@ -158,7 +159,7 @@ STORY = [installs, starts, members_of_the_group_are_let_in, runs_the_systems_own
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--packages", required=True, help="folder with clustd-*.tar.gz and .rpm")
+    parser = package_parser(__doc__, STORY)
+    parser.set_defaults(release="bullseye")
     options = parser.parse_args()
-    sys.exit(play(STORY, options.packages, "bullseye", prepare=is_like_red_hat, keeps_disks=True, kind=PortableMachine))
+    sys.exit(play(STORY, options, prepare=is_like_red_hat, keeps_disks=True, kind=PortableMachine))

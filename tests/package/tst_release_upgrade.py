@@ -7,16 +7,16 @@ Three clean machines, each with a systemd of its own; the service stamps the tim
 
 Both folders come from './dev package --release NAME'. Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
-import argparse
 import functools
 import glob
 import os
 import shutil
 import sys
 
-import tst_package
-from cluster import CONFIG, all_at_once, play
-from machines import lab, run
+from cluster import CONFIG, all_at_once, package_parser, play
+from common_steps import installs, starts
+from rig import steps
+from rig.checks import check, run, until
 
 SOURCES = "/etc/apt/sources.list"
 
@@ -41,10 +41,11 @@ def download(packages, base):
     os.rename(here + ".12", here)
 
 
+@steps.required
 def bears_the_load(cluster):
     """The three machines share the processors here, which an upgrade of Debian needs for minutes."""
     config = cluster.config.replace("cluster:\n", "cluster:\n  failover_within: 30s\n", 1)
-    lab.check(f"no cluster in {config}", config != cluster.config)
+    check(f"no cluster in {config}", config != cluster.config)
     for machine in cluster.machines:
         machine.put(CONFIG, config)
     all_at_once(cluster.machines, lambda machine: machine.systemctl("restart", "clustd"))
@@ -60,19 +61,19 @@ def goes_on(cluster, machine):
     machine.enter("cp", SOURCES + ".13", SOURCES)
     done = machine.enter("env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-y", "-o", "Dpkg::Options::=--force-confold", "--no-install-recommends",
         "full-upgrade", timeout=1800)
-    lab.check(f"{machine.name}: full-upgrade: {done.stdout[-3000:]}{done.stderr[-3000:]}", done.returncode == 0)
-    lab.check(f"{machine.name}: clustd does not run any more", machine.show("ActiveState") == "active")
+    check(f"{machine.name}: full-upgrade: {done.stdout[-3000:]}{done.stderr[-3000:]}", done.returncode == 0)
+    check(f"{machine.name}: clustd does not run any more", machine.show("ActiveState") == "active")
 
 
 def reboots(machine):
-    lab.check(f"{machine.name}: clustd does not stop", machine.systemctl("stop", "clustd").returncode == 0)
+    check(f"{machine.name}: clustd does not stop", machine.systemctl("stop", "clustd").returncode == 0)
     machine.power_off()
     machine.start()
-    lab.until(f"{machine.name}: clustd is there after the reboot", lambda: machine.show("ActiveState") == "active")
-    lab.check(f"{machine.name}: no Debian 13", release(machine) == "13")
-    lab.check(f"{machine.name}: clustd is not that of Debian 13",
+    until(f"{machine.name}: clustd is there after the reboot", lambda: machine.show("ActiveState") == "active")
+    check(f"{machine.name}: no Debian 13", release(machine) == "13")
+    check(f"{machine.name}: clustd is not that of Debian 13",
         machine.enter("dpkg-query", "-W", "-f=${Version}", "clustd").stdout.endswith("+debian13"))
-    lab.check(f"{machine.name}: the configuration is gone", machine.enter("ls", CONFIG).returncode == 0)
+    check(f"{machine.name}: the configuration is gone", machine.enter("ls", CONFIG).returncode == 0)
 
 
 def a_follower_goes(cluster):
@@ -90,9 +91,8 @@ def the_master_goes(cluster):
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--packages", required=True, help="folder with clustd_*.deb for Debian 12")
+    story = [installs, starts, bears_the_load, a_follower_goes, the_master_goes]
+    parser = package_parser(__doc__, story)
     parser.add_argument("--next", required=True, help="the same for Debian 13")
     options = parser.parse_args()
-    sys.exit(play([tst_package.installs, tst_package.starts, bears_the_load, a_follower_goes, the_master_goes], options.packages, "bookworm",
-        prepare=functools.partial(download, options.next), keeps_disks=True))
+    sys.exit(play(story, options, prepare=functools.partial(download, options.next), keeps_disks=True))

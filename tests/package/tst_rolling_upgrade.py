@@ -8,13 +8,14 @@ Three clean machines, each with a systemd of its own; the service stamps the tim
 FOLDER: the sources of that release, with its program in build/demo/bin; './dev package --test --earlier REVISION' makes it.
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
-import argparse
 import functools
 import os
 import signal
 import sys
 
-from cluster import CONFIG, DROP_IN, all_at_once, config_of, lab, play, repacked
+from cluster import CONFIG, DROP_IN, all_at_once, config_of, package_parser, play, repacked
+from rig import steps
+from rig.checks import check, until
 
 VERSION = "0.0.1"  # Lower than any
 UNIT = "clustd.service"
@@ -31,7 +32,7 @@ def starts_with_the_earlier_release(earlier, cluster):
         machine.put(f"/etc/systemd/system/{UNIT}.d/paths.conf", DROP_IN)
         machine.systemctl("daemon-reload")
         done = machine.systemctl("enable", "--now", "clustd")
-        lab.check(f"{machine.name}: {done.stderr}", done.returncode == 0)
+        check(f"{machine.name}: {done.stderr}", done.returncode == 0)
     cluster.settled()
 
 
@@ -39,10 +40,11 @@ def agree(cluster):
     """Old and new machines see the same master, and nothing to complain of."""
     master = cluster.settled()
     for machine in cluster.machines:
-        lab.until(f"{machine.name} sees a healthy cluster with master {master.name}",
+        until(f"{machine.name} sees a healthy cluster with master {master.name}",
             lambda machine=machine: machine.clustd("status").stdout.startswith(f"OK: {master.name} is master"))
 
 
+@steps.required
 def followers_are_upgraded(cluster):
     """First one new machine among two old ones, then one old machine, the master, among two new ones."""
     for machine in [machine for machine in cluster.machines if machine is not cluster.master()]:
@@ -68,11 +70,10 @@ def the_master_is_upgraded(cluster):
 
 
 if __name__ == "__main__":
-    parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--packages", required=True, help="folder with clustd_*.deb")
-    parser.add_argument("--release", default="bookworm", help="the release of Debian that they are for")
+    story = [starts_with_the_earlier_release, followers_are_upgraded, the_role_moves_between_releases, the_master_is_upgraded]
+    parser = package_parser(__doc__, story)
     parser.add_argument("--earlier", required=True, help="folder with the sources and the program of an earlier release")
     options = parser.parse_args()
     start = functools.partial(starts_with_the_earlier_release, options.earlier)
     functools.update_wrapper(start, starts_with_the_earlier_release)
-    sys.exit(play([start, followers_are_upgraded, the_role_moves_between_releases, the_master_is_upgraded], options.packages, options.release))
+    sys.exit(play([start, *story[1:]], options))

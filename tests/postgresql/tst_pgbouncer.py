@@ -3,39 +3,25 @@
 
 tst_pgbouncer.py CLUSTD    exit code 77: not without root, PostgreSQL and PgBouncer"""
 
-import os
-import pathlib
-import shutil
 import subprocess
-import sys
-import tempfile
-import unittest
 
-from machines import Machine, bin_dir, run_apart, start_pooler, until
-from network import Network
+from fixtures import ThreeMachines, main
+from rig.network import Network
+from rig.postgresql import bin_dir, start_pooler, until
 
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
 ADDRESS = Network.address(0).rsplit(".", 1)[0] + ".100"
 POOLER = f"host={Network.address(0)} port=6432 user=app"
 
 
-class TestPgbouncer(unittest.TestCase):
+class TestPgbouncer(ThreeMachines):
     def setUp(self):
-        self.network = Network(3)
-        self.addCleanup(self.network.remove)
-        self.network.create()
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="clustd-pg-")))
-        self.folder.chmod(0o755)
-        self.machines = [Machine(self.network, i, self.folder, PROGRAM, bin_dir()) for i in range(3)]
-        for machine in self.machines:
-            self.addCleanup(machine.cut_power)
+        super().setUp()
         pooler = start_pooler(self.folder, self.network.enter(0), ADDRESS, "")
         self.addCleanup(pooler.wait)
         self.addCleanup(pooler.kill)
-        secret = subprocess.run([PROGRAM, "keygen"], check=True, capture_output=True, text=True).stdout.split()[-1]
         self.machines[0].create()
         for machine in self.machines:
-            machine.configure(self.machines, secret, f"  - {{name: address, type: vip, address: {ADDRESS}/24, interface: eth0}}\n"
+            machine.configure(self.machines, self.secret, f"  - {{name: address, type: vip, address: {ADDRESS}/24, interface: eth0}}\n"
                               f"  - {{name: pooler, type: pgbouncer, poolers: ['{POOLER}'], databases: [postgres, template1]}}\n")
             machine.start()
         self.await_replicas()
@@ -76,8 +62,4 @@ class TestPgbouncer(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not bin_dir() or not shutil.which("pgbouncer"):
-        print("needs root, PostgreSQL and PgBouncer")
-        sys.exit(77)
-    run_apart()
-    unittest.main(verbosity=2)
+    main("pgbouncer")

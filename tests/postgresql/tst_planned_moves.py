@@ -7,15 +7,11 @@ CLUSTD_TEST_SWITCHOVERS sets the number of switchovers under load."""
 import os
 import pathlib
 import re
-import shutil
 import subprocess
-import sys
 import tempfile
-import unittest
 
-from machines import PATIENCE, Machine, bin_dir, run_apart, until
-from network import Network
-from tst_postgresql import PROGRAM, TestPostgresql
+from fixtures import TestPostgresql, ThreeMachines, main
+from rig.postgresql import PATIENCE, until
 
 SWITCHOVERS = int(os.environ.get("CLUSTD_TEST_SWITCHOVERS", "3"))
 EXEC_PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/drivers/exec.md"
@@ -70,24 +66,18 @@ class TestPostgresqlMoves(TestPostgresql):
         self.assert_nothing_is_lost()
 
 
-class TestRedisMoves(unittest.TestCase):
+class TestRedisMoves(ThreeMachines):
     """Runs the example of docs/drivers/exec.md."""
 
     def setUp(self):
-        network = Network(3)
-        self.addCleanup(network.remove)
-        network.create()
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="clustd-redis-")))
-        self.machines = [Machine(network, index, self.folder, PROGRAM, None) for index in range(3)]
-        self.addCleanup(TestPostgresql.end, self)
-        secret = subprocess.run([PROGRAM, "keygen"], check=True, capture_output=True, text=True).stdout.split()[-1]
+        super().setUp()
         example = re.search(r"drivers:\n  - name: cache\n[^`]*", EXEC_PAGE.read_text())[0].replace("valkey", "redis")
         # The hook runs when the master has decided to stop, and before Redis is demoted.
         self.hook = self.folder / "hook"
         self.hook.write_text("")
         example += f"  - {{name: hook, type: exec, start: 'true', stop: 'sh {self.hook}'}}\n"
         for machine in self.machines:
-            machine.configure(self.machines, secret)
+            machine.configure(self.machines, self.secret)
             file = machine.folder / "config.yml"
             options = f"--dir {machine.folder} --protected-mode no --repl-diskless-sync-delay 0"
             file.write_text(file.read_text().split("drivers:")[0] + example.replace("/etc/redis/redis.conf", options))
@@ -144,8 +134,4 @@ class TestRedisMoves(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not bin_dir() or not shutil.which("redis-server"):
-        print("needs root, PostgreSQL and Redis")
-        sys.exit(77)
-    run_apart()
-    unittest.main(verbosity=2)
+    main("redis-server")

@@ -10,78 +10,10 @@ import re
 import shutil
 import signal
 import subprocess
-import sys
-import tempfile
 import unittest
 
-from machines import Machine, Writer, bin_dir, run_apart, until, version
-from network import Network
-
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
-
-
-class TestPostgresql(unittest.TestCase):
-    keys = ""
-    has_witness = False
-
-    def setUp(self):
-        self.network = Network(3)
-        self.addCleanup(self.network.remove)
-        self.network.create()
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="clustd-pg-")))
-        self.folder.chmod(0o755)
-        self.machines = [Machine(self.network, i, self.folder, PROGRAM, bin_dir()) for i in range(3)]
-        self.addCleanup(self.end)
-        secret = subprocess.run([PROGRAM, "keygen"], check=True, capture_output=True, text=True).stdout.split()[-1]
-        self.machines[0].create()
-        self.prepare()
-        if self.has_witness:
-            self.machines[2].role = "witness"
-        for machine in self.machines:
-            machine.configure(self.machines, secret, self.keys)
-            machine.start()
-        self.await_replicas(1 if self.has_witness else 2)
-        self.writer = Writer(self.machines)
-        self.writer.start()
-        self.writer.goes_on()
-
-    def prepare(self):
-        """Before clustd starts."""
-
-    def end(self):
-        if hasattr(self, "writer"):
-            self.writer.end()
-        for machine in self.machines:
-            machine.cut_power()
-        if self._outcome.result.failures or self._outcome.result.errors:
-            for machine in self.machines:
-                print(f"---- {machine.id}\n" + "".join(line[:240] + "\n" for line in (machine.folder / "log").read_text(errors="replace").splitlines()[-60:]))
-
-    def primary(self):
-        found = [machine for machine in self.machines if machine.ask("SELECT pg_is_in_recovery()") == "f"]
-        self.assertLess(len(found), 2)
-        return found[0] if found else None
-
-    @staticmethod
-    def generation(machine):
-        """How often clustd has found the machine's database replaced."""
-        return int((machine.folder / "state/db.generation").read_text().split()[0])
-
-    def await_replicas(self, count):
-        until(f"{count} replicas", lambda: (machine := self.primary()) and machine.follower_count() == count)
-
-    def assert_nothing_is_lost(self):
-        """On every machine, and the same on all."""
-        self.writer.end()
-        confirmed = set(self.writer.confirmed)
-        end = self.primary().ask("SELECT pg_current_wal_lsn()")
-        copies = [machine for machine in self.machines if machine.role == "voter"]
-        for machine in copies:
-            until(f"{machine.id} has it all", lambda: machine.ask(
-                f"SELECT NOT pg_is_in_recovery() OR pg_last_wal_replay_lsn() >= '{end}'") == "t")  # pylint: disable=cell-var-from-loop
-        held = [machine.ask("SELECT string_agg(number::text, ',' ORDER BY number) FROM written") for machine in copies]
-        self.assertEqual(len(set(held)), 1)
-        self.assertEqual(confirmed - set(map(int, held[0].split(","))), set())
+from fixtures import TestPostgresql, main
+from rig.postgresql import bin_dir, until, version
 
 
 class TestAsynchronous(TestPostgresql):
@@ -477,9 +409,4 @@ class TestSynchronousWithWitness(TestPostgresql):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not bin_dir():
-        print("needs root and PostgreSQL")
-        sys.exit(77)
-    run_apart()
-    del TestPostgresql  # Only what is made of it has tests.
-    unittest.main(verbosity=2)
+    main()

@@ -6,11 +6,9 @@ tst_postgresql_commits.py CLUSTD    exit code 77: not without root, or without P
 import os
 import shutil
 import subprocess
-import sys
-import unittest
 
-import tst_postgresql
-from machines import bin_dir, run_apart, until
+from fixtures import TestPostgresql, main
+from rig.postgresql import bin_dir, until
 
 NOTES = "SELECT string_agg(note, ',' ORDER BY note) FROM notes"
 
@@ -26,7 +24,7 @@ def stop(machine):
     machine.daemon.wait(60)
 
 
-class TestMissingCommits(tst_postgresql.TestPostgresql):
+class TestMissingCommits(TestPostgresql):
     keys = "    synchronous: true\n"
 
     def setUp(self):
@@ -111,8 +109,4 @@ class TestMissingCommits(tst_postgresql.TestPostgresql):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not bin_dir():
-        print("needs root and PostgreSQL")
-        sys.exit(77)
-    run_apart()
-    unittest.main(verbosity=2)
+    main()

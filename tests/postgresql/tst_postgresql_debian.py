@@ -3,66 +3,13 @@
 
 tst_postgresql_debian.py CLUSTD    exit code 77: not without root, or without Debian's PostgreSQL"""
 
-import os
-import pathlib
 import shutil
 import subprocess
-import sys
-import tempfile
 import unittest
 
-from machines import DebianMachine, bin_dir, run_apart, until
-from network import Network
-
-PROGRAM = pathlib.Path(sys.argv.pop(1)).resolve()
-
-
-class TestDebian(unittest.TestCase):
-    def setUp(self):
-        self.network = Network(3)
-        self.addCleanup(self.network.remove)
-        self.network.create()
-        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="clustd-pg-")))
-        folder.chmod(0o755)
-        self.machines = [DebianMachine(self.network, i, folder, PROGRAM, bin_dir()) for i in range(3)]
-        for machine in self.machines:
-            self.addCleanup(machine.end)
-        self.addCleanup(self.tell)
-        self.secret = subprocess.run([PROGRAM, "keygen"], check=True, capture_output=True, text=True).stdout.split()[-1]
-
-    def tell(self):
-        if self._outcome.result.failures or self._outcome.result.errors:
-            for machine in self.machines:
-                print(f"---- {machine.id}\n" + "".join(line[:240] + "\n" for line in (machine.folder / "log").read_text(errors="replace").splitlines()[-60:]))
-
-    def start(self, keys=""):
-        for machine in self.machines:
-            machine.configure(self.machines, self.secret, keys)
-            machine.start()
-
-    def primary(self):
-        found = [machine for machine in self.machines if machine.ask("SELECT pg_is_in_recovery()") == "f"]
-        return found[0] if len(found) == 1 else None
-
-    def await_replicas(self):
-        """Until then a switchover to them is refused."""
-        def are_whole(primary):
-            return primary.follower_count() == 2 and "replica-not-whole" not in [alarm["code"] for alarm in primary.status()["alarms"]]
-        until("two replicas", lambda: (machine := self.primary()) and are_whole(machine))
-
-    @staticmethod
-    def drop_wal(primary, files=4):
-        """All until now; a replica that follows has it already."""
-        for _ in range(files):
-            primary.ask("SELECT pg_switch_wal()")  # Says where its record ends, but the rest of the file is sent too
-            end = primary.ask("SELECT pg_current_wal_flush_lsn()")
-            until("that on the replicas", lambda: primary.ask(f"SELECT bool_and(flush_lsn >= '{end}') FROM pg_stat_replication") == "t")  # pylint: disable=cell-var-from-loop
-            primary.ask("CHECKPOINT")
-
-    @staticmethod
-    def replica_code(machine):
-        words = machine.enter("curl", "-so", "/dev/null", "-w", "%{http_code}", f"http://{machine.host}:3080/replica")
-        return subprocess.run(words, capture_output=True, text=True, timeout=20, check=False).stdout
+from fixtures import TestDebian, main
+from rig.network import Network
+from rig.postgresql import until
 
 
 class TestFirstStart(TestDebian):
@@ -347,8 +294,4 @@ class TestUpkeep(TestDebian):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not bin_dir() or not shutil.which("pg_createcluster"):
-        print("needs root and Debian's PostgreSQL")
-        sys.exit(77)
-    run_apart()
-    unittest.main(verbosity=2)
+    main("pg_createcluster")

@@ -3,13 +3,9 @@
 
 tst_postgresql_later.py CLUSTD    exit code 77: not without root, or without Debian's PostgreSQL"""
 
-import os
-import shutil
-import sys
-import unittest
 
-from machines import bin_dir, run_apart, until
-from tst_postgresql_debian import TestDebian
+from fixtures import TestDebian, main
+from rig.postgresql import until
 
 
 class TestLater(TestDebian):
@@ -75,8 +71,4 @@ class TestLater(TestDebian):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not bin_dir() or not shutil.which("pg_createcluster"):
-        print("needs root and Debian's PostgreSQL")
-        sys.exit(77)
-    run_apart()
-    unittest.main(verbosity=2)
+    main("pg_createcluster")

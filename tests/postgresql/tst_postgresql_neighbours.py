@@ -5,14 +5,13 @@ tst_postgresql_neighbours.py CLUSTD    exit code 77: not without root, or withou
 
 import os
 import subprocess
-import sys
 import unittest
 
-import tst_postgresql
-from machines import bin_dir, frozen, give_disk_in_file, run_apart, until, version
+from fixtures import TestPostgresql, main
+from rig.postgresql import frozen, give_disk_in_file, until, version
 
 
-class TestNeighbours(tst_postgresql.TestPostgresql):
+class TestNeighbours(TestPostgresql):
     keys = "    synchronous: true\n    timeouts: {stop: 10m}\n"  # Whatever waits for that fails the test.
 
     def prepare(self):
@@ -118,8 +117,4 @@ class TestNeighbours(tst_postgresql.TestPostgresql):
 
 
 if __name__ == "__main__":
-    if os.geteuid() != 0 or not bin_dir():
-        print("needs root and PostgreSQL")
-        sys.exit(77)
-    run_apart()
-    unittest.main(verbosity=2)
+    main()

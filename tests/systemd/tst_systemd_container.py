@@ -6,15 +6,14 @@
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no Docker).
 """
 
-import json
 import os
 import shutil
 import sys
 
-import three_hosts
-from three_hosts import hosts, ip, run
-from tst_systemd import SKIP, check, until
-from tst_systemd_suspension import KILLS
+from rig import steps, three_hosts
+from rig.checks import check, until
+from rig.three_hosts import good, hosts, ip, run, status
+from rig.units import KILLS
 
 DROP_IN = """\
 [Unit]
@@ -57,17 +56,6 @@ def prepare(box):
         os.makedirs(box.path(f"units/{unit}.d"))
         box.write(f"units/{unit}.d/test.conf", "[Unit]\nDefaultDependencies=no\n")
     box.write("programs/daemon.json", '{"bridge": "none", "iptables": false, "ip-forward": false, "ip-masq": false, "storage-driver": "vfs"}')
-
-
-def good(box, line, timeout=60):
-    answer = run(box, line, timeout)
-    check(f"{line}: {answer.returncode} {answer.stdout}{answer.stderr}", answer.returncode == 0)
-    return answer.stdout
-
-
-def status(box):
-    answer = run(box, "clustd status --json")
-    return json.loads(answer.stdout) if answer.stdout else {}
 
 
 def lives():
@@ -359,7 +347,5 @@ STORY = [set_up, moves_by_order, one_that_crashes_is_started_again, is_replaced_
 
 
 if __name__ == "__main__":
-    if shutil.which("dockerd") is None or shutil.which("docker-compose") is None:
-        print("no Docker here")
-        sys.exit(SKIP)
+    steps.skip_unless(shutil.which("dockerd") and shutil.which("docker-compose"), "Docker")
     sys.exit(three_hosts.play(__doc__, STORY, prepare))

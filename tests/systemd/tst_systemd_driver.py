@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Does a driver of type systemd start and stop a unit of a real systemd, and is there never a second
 one, whatever dies? The unit bears SIGTERM, so that it takes five seconds to stop, and has
-Restart=always without a pause: the worst there is. In namespaces of its own (see sandbox).
+Restart=always without a pause: the worst there is. In namespaces of its own (see rig/sandbox).
 
     tst_systemd_driver.py --program build/dev/bin/clustd --service build/dev/tests/stamp_service
 
@@ -13,8 +13,11 @@ import signal
 import sys
 import time
 
-import tst_systemd as lab
-from tst_systemd import check, until
+from judge import judge
+from rig import three_hosts
+from rig.checks import check, until
+from rig.three_hosts import kill
+from rig.units import UNITS
 
 CONFIG = """\
 server: {bind_address: 127.0.0.1, bind_port: 3001, remote_address: "ws://127.0.0.1:3001"}
@@ -26,34 +29,6 @@ state_dir: /var/lib/clustd
 drivers:
   - {name: web, type: systemd, unit: web, timeouts: {start: 10s, stop: 1s}}
 """
-UNITS = {
-    "web.service": """\
-[Unit]
-DefaultDependencies=no
-StartLimitIntervalSec=0
-[Service]
-ExecStart=/programs/stamp_service /exchange/stamps --ignore-term
-Restart=always
-RestartSec=0
-TimeoutStopSec=5
-[Install]
-WantedBy=clustd-test.target
-""",
-    "dbus.socket": """\
-[Unit]
-DefaultDependencies=no
-[Socket]
-ListenStream=/run/dbus/system_bus_socket
-""",
-    "dbus.service": """\
-[Unit]
-DefaultDependencies=no
-Requires=dbus.socket
-[Service]
-Type=notify
-ExecStart=/usr/bin/dbus-daemon --system --address=systemd: --nofork --nopidfile --systemd-activation --syslog-only
-""",
-}
 
 
 def clustd(box, *arguments):
@@ -62,13 +37,6 @@ def clustd(box, *arguments):
 
 def state(box, unit="web.service"):
     return box.systemctl("show", "-P", "ActiveState", unit).stdout.strip()
-
-
-def kill(box, number, name):
-    """To the processes of that name in the unit of clustd: guard, daemon (a child) and fencer."""
-    pids = [pid for pid, of in box.members().items() if of in name]
-    check(f"none of {name} is there: {box.members()}", pids)
-    box.kill(number, pids)
 
 
 def another_run(box, before):
@@ -80,7 +48,7 @@ def another_run(box, before):
         time.sleep(0.5)
         return box.serving() == run and state(box) == "active"
     until("another run of the unit", settled)
-    lab.judge(box)
+    judge(box)
 
 
 def starts_the_unit(box):
@@ -221,7 +189,7 @@ def runs_only_on_the_master(box):
 
     until("an event", is_told)
     until("it was stopped again", lambda: state(box) in ("inactive", "failed"))
-    lab.judge(box)
+    judge(box)
 
 
 STORY = [starts_the_unit, knows_of_its_end, counts_what_keeps_ending, bears_a_restart_by_hand, daemon_dies,
@@ -236,4 +204,4 @@ def prepare(box):
 
 
 if __name__ == "__main__":
-    sys.exit(lab.main(__doc__, STORY, prepare))
+    sys.exit(three_hosts.play(__doc__, STORY, prepare))

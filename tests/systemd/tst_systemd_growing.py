@@ -9,16 +9,12 @@ Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no n
 
 import concurrent.futures
 import itertools
-import json
 import shlex
 import sys
 
-import three_hosts
-import tst_systemd_driver
-import tst_systemd_init
-from three_hosts import hosts, run
-from tst_systemd import check, until
-from tst_systemd_init import FILE, NET, refused
+from rig import steps, three_hosts, units
+from rig.checks import check, until
+from rig.three_hosts import FILE, NET, good, hosts, refused, run, status
 
 INIT = f"clustd init --vip {NET}.100/24 --service web --service job.timer"
 UNITS = {
@@ -35,16 +31,6 @@ echo "$@" >>/exchange/calls
 exec /usr/bin/systemctl "$@"
 """
 lines = []
-
-
-def good(box, line):
-    answer = run(box, line)
-    check(f"{line}: {answer.returncode} {answer.stdout}{answer.stderr}", answer.returncode == 0)
-    return answer.stdout
-
-
-def status(box):
-    return json.loads(run(box, "clustd status --json").stdout or "{}")
 
 
 def worker(box):
@@ -78,8 +64,8 @@ def serve_page(box, title):
 
 
 def prepare(box):
-    tst_systemd_init.prepare(box)
-    for name, text in (tst_systemd_driver.UNITS | UNITS).items():
+    box.remove_config()
+    for name, text in (units.UNITS | UNITS).items():
         box.write(f"units/{name}", text.replace(" --ignore-term", ""))
 
 
@@ -156,6 +142,7 @@ def removing_the_package_keeps_a_shared_unit(_):
     good(box, f"clustd leave --config {FILE} --yes --force && systemctl disable --now web && rm /etc/clustd/*")
 
 
+@steps.required
 def begins_with_what_runs(first):
     good(first, "systemctl enable --now web && systemctl start job.timer")
     before = worker(first)
@@ -196,6 +183,7 @@ def read_only_commands_change_nothing(first):
     good(first, f"cp -p /run/config.yml {FILE} && systemctl disable keepalived")
 
 
+@steps.required
 def grows(first):
     before = worker(first)
     good(hosts[1], "systemctl enable --now web")

@@ -1,55 +1,30 @@
 #!/usr/bin/env python3
 """Three hosts with systemd and nothing else: do `clustd init` on one and the line that it prints on
 each of the others make a cluster within a minute, and does each host find itself in the one file?
-In namespaces of their own (see sandbox), joined by a bridge.
+In namespaces of their own (see rig/sandbox), joined by a bridge.
 
     tst_systemd_init.py --program build/dev/bin/clustd --service build/dev/tests/stamp_service
 
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces).
 """
 
-import os
 import subprocess
 import sys
 import time
 
-import three_hosts
-from three_hosts import hosts, ip, run
-from tst_systemd import check, until
+from rig import steps, three_hosts
+from rig.checks import check, until
+from rig.sandbox import Sandbox
+from rig.three_hosts import FILE, NET, address, hosts, ip, refused, run
 
-FILE = "/etc/clustd/config.yml"
-DROP_IN = """\
-[Unit]
-DefaultDependencies=no
-[Service]
-StandardOutput=append:/exchange/log
-StandardError=append:/exchange/log
-"""
-NET = "10.77.0"
-
-
-def refused(box, line, code, says):
-    """Nothing may be written then."""
-    answer = run(box, line)
-    check(f"{line}: ended with {answer.returncode}, not {code}: {answer.stdout}{answer.stderr}",
-        answer.returncode == code)
-    check(f"{line}: does not say '{says}': {answer.stderr}", says in answer.stderr)
-    check(f"{line}: wrote {FILE}", run(box, "ls /etc/clustd/* /etc/clustd/.*.new").stdout == "")
-
-
-def prepare(box):
-    box.write("units/clustd.service.d/test.conf", DROP_IN)
-    os.remove(box.path("programs/clustd.yml"))
-
-
-def address(index):
-    return f"{NET}.{index + 1}"
+prepare = Sandbox.remove_config
 
 
 def connects_three_hosts(first):
     three_hosts.connect(first, NET, prepare)
 
 
+@steps.required
 def says_what_is_wrong(first):
     others = f"--machine {address(1)} --machine {address(2)}"
     run(first, "hostname localhost")
@@ -72,6 +47,7 @@ def says_what_is_wrong(first):
         taken.wait(10)
 
 
+@steps.required
 def becomes_a_cluster(first):
     begun = time.monotonic()
     made = run(first, f"clustd init --machine {address(1)} --machine {address(2)} --vip {NET}.100/24")

@@ -11,9 +11,9 @@ import os
 import shutil
 import sys
 
-import three_hosts
-from three_hosts import hosts, ip, run
-from tst_systemd import HERE, check, until
+from rig import ROOT, steps, three_hosts
+from rig.checks import check, until
+from rig.three_hosts import good, hosts, ip, run
 
 DROP_IN = """\
 [Unit]
@@ -32,14 +32,8 @@ def prepare(box):
     os.remove(box.path("programs/clustd.yml"))
     shutil.copy(box.path("units/clustd.service"), box.path("units/clustd@.service"))
     os.makedirs(box.path("units/clustd@.service.d"))
-    shutil.copy(os.path.join(HERE, "../../resources/systemd/instance.conf"), box.path("units/clustd@.service.d"))
+    shutil.copy(os.path.join(ROOT, "resources/systemd/instance.conf"), box.path("units/clustd@.service.d"))
     box.write("units/clustd@.service.d/test.conf", DROP_IN)
-
-
-def good(box, line):
-    answer = run(box, line)
-    check(f"{line}: {answer.returncode} {answer.stdout}{answer.stderr}", answer.returncode == 0)
-    return answer.stdout
 
 
 def status(name, box=None):
@@ -74,6 +68,7 @@ def set_up(first):
             good(box, line)
 
 
+@steps.required
 def each_is_on_its_machine(_):
     for index, name in enumerate(NAMES):
         reconfigure(name, "failback: 5m", "failback: 100ms")

@@ -7,56 +7,20 @@ After each refusal the test follows the remedy, and checks that one primary serv
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no PostgreSQL).
 """
 
-import argparse
-import json
-import os
-import pathlib
-import subprocess
 import sys
-import tempfile
-import time
 
-sys.dont_write_bytecode = True
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "commands"))
+from rig import hosts, steps
+from rig.checks import check
+from rig.hosts import CONFIG, PSQL
+from rig.shell import expect, invite, run, status, until
 
-import hosts  # noqa: E402
-import tst_systemd  # noqa: E402
-from hosts import CONFIG  # noqa: E402
-from tst_systemd import check  # noqa: E402
-
-TIMEOUT = 120
-PSQL = f"{hosts.AS_POSTGRES} timeout 60 /usr/lib/postgresql/{hosts.VERSION}/bin/psql -XAtqc"
 # With this directory in its PATH, a command fails at the step that starts or stops clustd.
 BROKEN = "PATH=/exchange/broken:$PATH"
 BROKEN_SYSTEMCTL = '#!/bin/sh\ncase "$*" in *able*clustd*|*start*clustd*) exit 1;; esac\nexec /usr/bin/systemctl "$@"\n'
 
 
-def until(what, condition):
-    tst_systemd.until(what, condition, TIMEOUT)
-
-
-def run(host, line):
-    process = host.start(line, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
-    out, err = process.communicate(timeout=TIMEOUT)
-    return subprocess.CompletedProcess(line, process.returncode, out.strip(), err)
-
-
-def expect(host, line, code=0, text=""):
-    done = run(host, line)
-    check(f"{host}: {done}", done.returncode == code and text in done.stdout + done.stderr)
-    return done.stdout
-
-
-def status(host):
-    return json.loads(run(host, "clustd status --json").stdout or "{}")
-
-
 def voters(host):
     return status(host).get("set", {}).get("voters", {})
-
-
-def invite(host, words="--new"):
-    return json.loads(expect(host, f"clustd invite --json {words}"))["invitations"][0]["command"]
 
 
 def rows_as_primary(host):
@@ -95,6 +59,7 @@ class Story:
         expect(self.first, f"clustd init --postgresql {hosts.CLUSTER}")
         self.check_serves_every_row(self.first)
 
+    @steps.required
     def leave_undoes_an_unfinished_join(self):
         expect(self.second, f"{BROKEN} {invite(self.first)}", 7)
         expect(self.second, "clustd leave")
@@ -121,6 +86,7 @@ class Story:
         expect(self.first, "clustd invite --new", 1, "run 'clustd apply'")
         expect(self.first, "clustd apply")
 
+    @steps.required
     def a_join_that_the_master_ignores_is_unfinished(self):
         line = invite(self.first) + " --witness"
         expect(self.third, f"{BROKEN} {line}", 7)
@@ -161,34 +127,7 @@ class Story:
              a_departure_is_cancelled_completely_or_not_at_all, a_witness_stays_a_witness_at_another_address)
 
 
-def is_possible():
-    probe = "test -x /lib/systemd/systemd && unshare --mount --pid --fork --net --cgroup true && findmnt -t cgroup2 -O rw"
-    return os.geteuid() == 0 and hosts.VERSION and subprocess.run(probe, shell=True, capture_output=True, check=False).returncode == 0
-
-
-def main():
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", required=True)
-    program = parser.parse_args().program
-    if not is_possible():
-        print("skipped: needs root, systemd, namespaces and PostgreSQL")
-        return 77
-    with tempfile.TemporaryDirectory(prefix="clustd-membership-") as directory:
-        lab = hosts.Lab(pathlib.Path(directory), program)
-        try:
-            story = Story(lab)
-            for step in Story.STEPS:
-                begin = time.monotonic()
-                step(story)
-                print(f"passed: {step.__name__} ({time.monotonic() - begin:.0f} s)", flush=True)
-        except tst_systemd.Failure:
-            for host in lab.hosts:
-                print(f"---- {host} ----\n{host.box.read('exchange/log')[-3000:]}")
-            raise
-        finally:
-            lab.close()
-    return 0
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    parser = steps.parser(__doc__, Story.STEPS)
+    parser.add_argument("--program", required=True)
+    sys.exit(hosts.play(Story.STEPS, parser.parse_args(), Story, has_postgresql=True))

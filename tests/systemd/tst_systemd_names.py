@@ -2,7 +2,7 @@
 """Three hosts whose service is two units that are not what their names say: `mysql`, an alias of
 db.service, and one without a process, which shares something until its ExecStop= has run, as
 nfs-server does. Is neither ever active twice, whether clustd is killed on the master, its cable is
-cut, or it is rebooted? In namespaces of their own (see sandbox), joined by a bridge.
+cut, or it is rebooted? In namespaces of their own (see rig/sandbox), joined by a bridge.
 
     tst_systemd_names.py --program build/dev/bin/clustd --service build/dev/tests/stamp_service
 
@@ -14,10 +14,9 @@ import signal
 import sys
 import time
 
-import three_hosts
-import tst_systemd_driver
-from three_hosts import hosts, ip, run
-from tst_systemd import check, until
+from rig import three_hosts, units
+from rig.checks import check, until
+from rig.three_hosts import hosts, ip, kill, run
 
 NET = "10.78.0"
 CONFIG = f"""\
@@ -39,8 +38,8 @@ UNITS = {
     "db.service": STOPS + "[Service]\nExecStart=/programs/stamp_service /exchange/stamps --ignore-term\nTimeoutStopSec=1\n",
     "share.service": STOPS + "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/programs/note on\n"
         "ExecStop=/bin/sleep 0.1\nExecStop=/programs/note off\n",
-    "dbus.service": tst_systemd_driver.UNITS["dbus.service"].replace("[Unit]\nDefaultDependencies=no\n", STOPS),
-    "dbus.socket": tst_systemd_driver.UNITS["dbus.socket"],
+    "dbus.service": units.UNITS["dbus.service"].replace("[Unit]\nDefaultDependencies=no\n", STOPS),
+    "dbus.socket": units.UNITS["dbus.socket"],
     "clustd.service.d/stops.conf": STOPS,
     "down.target": "[Unit]\nDefaultDependencies=no\nRequires=shutdown.target\nAfter=shutdown.target\n",
 }
@@ -108,7 +107,7 @@ def becomes_a_cluster(first):
 
 def is_killed(_):
     box, before = master(), lives()
-    tst_systemd_driver.kill(box, signal.SIGKILL, ["clustd-runner"])
+    kill(box, signal.SIGKILL, ["clustd-runner"])
     another_life(before)
 
 

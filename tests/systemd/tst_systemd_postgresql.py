@@ -11,20 +11,14 @@ import os
 import shutil
 import sys
 
-import three_hosts
-import tst_systemd_init
-from three_hosts import hosts, run
-from tst_systemd import SKIP, check, until
-from tst_systemd_init import NET, address
-
-VERSION = max((int(name) for name in os.listdir("/usr/lib/postgresql") if name.isdigit()), default=0) if os.path.isdir("/usr/lib/postgresql") else 0
-CLUSTER = f"{VERSION}/main"
-UNIT = f"postgresql@{VERSION}-main"
+from rig import steps, three_hosts
+from rig.checks import check, until
+from rig.hosts import CLUSTER, DATABASE_UNIT as UNIT, VERSION
+from rig.three_hosts import NET, address, hosts, run
 
 
 def prepare(box):
-    tst_systemd_init.prepare(box)
-    os.mkdir(box.path("units/postgresql@.service.d"))
+    box.remove_config()
     box.write("units/postgresql@.service.d/test.conf", "[Unit]\nDefaultDependencies=no\n")
     shutil.copy(os.path.join(os.path.dirname(__file__), "../../resources/systemd/postgresql.conf"), box.path("exchange"))
 
@@ -43,6 +37,7 @@ def connects_three_hosts(first):
     run(first, f"echo 'host all postgres {NET}.0/24 trust' >>/etc/postgresql/{CLUSTER}/pg_hba.conf")
 
 
+@steps.required
 def becomes_a_database(first):
     made = run(first, f"clustd init --machine {address(1)} --machine {address(2)} --postgresql {CLUSTER}")
     check(f"init: {made.stdout}{made.stderr}", made.returncode == 0)
@@ -97,8 +92,6 @@ def a_machine_that_joined_keeps_the_database(first):
 
 
 if __name__ == "__main__":
-    if not VERSION:
-        print("skipped: needs PostgreSQL")
-        sys.exit(SKIP)
+    steps.skip_unless(VERSION, "PostgreSQL")
     sys.exit(three_hosts.play(__doc__, [connects_three_hosts, becomes_a_database, moves, a_drill_returns_to_the_first_primary,
         names_a_folder_that_the_unit_forbids, a_machine_that_joined_keeps_the_database], prepare))

@@ -6,17 +6,17 @@
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no PostgreSQL, no nginx).
 """
 
-import argparse
 import itertools
-import pathlib
 import shutil
 import subprocess
 import sys
-import tempfile
 import time
 
-import tst_systemd_driver
-from tst_systemd_membership import CONFIG, PSQL, check, expect, hosts, invite, is_possible, run, status, tst_systemd, until
+from rig import hosts, steps, units
+from rig.checks import check
+from rig.hosts import CONFIG, PSQL
+from rig.shell import expect, invite, run, status, until
+from rig.units import KILLS, RUNNER
 
 UNITS = {
     "web.service": "[Service]\nExecStart=/programs/stamp_service /exchange/stamps --ignore-term\nExecReload=/bin/true\nTimeoutStopSec=1\n",
@@ -29,10 +29,6 @@ UNITS = {
 PREPARE_NGINX = "mkdir -p /etc/nginx /var/log/nginx /var/lib/nginx; echo 'pid /run/nginx.pid; events {} http { server { return 200; } }' >/etc/nginx/nginx.conf"
 SIGNAL_ONLY = "ExecStop=/bin/kill -TERM $MAINPID\n"
 VARIANTS = ["", SIGNAL_ONLY + "Restart=always\n", SIGNAL_ONLY, "Restart=always\n"]
-GUARD = "$(systemctl show -P MainPID clustd)"
-RUNNER = f"$(pgrep -P {GUARD} -x clustd-runner)"
-KILLS = {"daemon": f"kill -9 $(pgrep -P {RUNNER} -x clustd)", "runner": f"kill -9 {RUNNER}", "guard": f"kill -9 {GUARD}",
-         "all of clustd": "echo 1 >/sys/fs/cgroup/system.slice/clustd.service/cgroup.kill"}
 # Preloaded into clustd, this library imitates Linux before 5.14.
 HIDE_CGROUP_KILL = """
 #include <string.h>
@@ -76,7 +72,7 @@ class Story:
             now = status(host)
             return now.get("master") == host.name and now["active"] and (among or now.get("can_lose"))
 
-        return tst_systemd.until("a master that serves", lambda: next(filter(serves, among or self.hosts), None), 120)
+        return until("a master that serves", lambda: next(filter(serves, among or self.hosts), None))
 
     def create_cluster(self, options):
         expect(self.hosts[0], f"clustd init --yes {options}")
@@ -102,7 +98,7 @@ class Story:
             expect(old, command)
         else:
             old.set_cut_off(False)
-        tst_systemd.until("the unit stops before the suspension's limit", lambda: unit_state(old, "web") in ("failed", "inactive"), 20)
+        until("the unit stops before the suspension's limit", lambda: unit_state(old, "web") in ("failed", "inactive"), patience=20)
         old.set_cut_off(False)
         self.await_master()
         check(f"{writes(old) - before} writes after {command!r} with {variant!r}", writes(old) == before)
@@ -110,13 +106,11 @@ class Story:
     def set_up(self):
         for host in self.hosts:
             shutil.copy(self.options.service, host.box.path("programs/stamp_service"))
-            for name in ("dbus.socket", "dbus.service"):
-                host.box.write(f"units/{name}", tst_systemd_driver.UNITS[name])
             host.boot()
             host.set_up(f"cd /etc/systemd/system; mkdir web.service.d nginx.service.d; {PREPARE_NGINX}")
             for name, text in UNITS.items():
-                host.write(f"/etc/systemd/system/{name}", f"{hosts.NO_EARLY_UNITS}StartLimitIntervalSec=0\n{text}")
-            host.set_up("systemctl daemon-reload; systemctl start dbus")
+                host.write(f"/etc/systemd/system/{name}", f"{units.NO_EARLY_UNITS}StartLimitIntervalSec=0\n{text}")
+            host.set_up("systemctl daemon-reload")
         # The last machine runs on an old kernel.
         subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", host.box.path("programs/old.so")], input=HIDE_CGROUP_KILL, text=True, check=True)
         host.set_up("printf '[Service]\\nEnvironment=LD_PRELOAD=/programs/old.so\\n' >/etc/systemd/system/clustd.service.d/old.conf; systemctl daemon-reload")
@@ -164,13 +158,11 @@ class Story:
         self.lab.unplug_all()
         until("the suspension", lambda: is_held(master))
         expect(master, "systemctl reload web; clustd upgrade", text="when the suspension ends")
-        self.plug_in()
+        self.lab.plug_in_all()
         until("another daemon", lambda: run(master, daemon).stdout not in ("", before[daemon]))
         check("the service was restarted", self.await_master() is master and expect(master, service) == before[service])
 
-    def plug_in(self):
-        hosts.run("ip", "-batch", "-", text="".join(f"link set port{host.serial} master side0\n" for host in self.hosts))
-
+    @steps.required
     def an_application_survives_outages(self):
         for host in self.hosts:
             expect(host, "systemctl stop clustd; rm -rf /etc/clustd/* /var/lib/clustd/*")
@@ -198,7 +190,7 @@ class Story:
                 check("the timer runs without a lease", unit_state(master, "job.timer") == "inactive")
                 expect(master, "rm /run/clustd/chatty")
                 until("the program that runs everywhere", lambda: run(master, "test -e /run/clustd/chatty").returncode == 0)
-                self.plug_in()
+                self.lab.plug_in_all()
                 check("the master has changed", self.await_master() is master)
                 check("a process or the session was lost", expect(master, identity) == before and backend() == first_backend)
                 until("the report", lambda: "job.service was interrupted" in run(master, "clustd status").stdout)
@@ -218,30 +210,15 @@ class Story:
 
 
 def main():
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = steps.parser(__doc__, Story.STEPS)
     parser.add_argument("--program", required=True)
     parser.add_argument("--service", required=True)
     parser.add_argument("--failover-within", default="3s", help="leaves a busy host more time to suspend; empty for the default")
     parser.add_argument("--kills", type=int, default=len(KILLS))
     parser.add_argument("--outages", type=lambda text: [float(word) for word in text.split(",")], default=[1, 5])
     options = parser.parse_args()
-    if not is_possible() or not shutil.which("nginx"):
-        print("skipped: needs root, systemd, namespaces, PostgreSQL and nginx")
-        return 77
-    with tempfile.TemporaryDirectory(prefix="clustd-suspension-") as directory:
-        lab = hosts.Lab(pathlib.Path(directory), options.program)
-        try:
-            story = Story(lab, options)
-            for step in Story.STEPS:
-                step(story)
-                print(f"passed: {step.__name__}", flush=True)
-        except tst_systemd.Failure:
-            for host in lab.hosts:
-                print(f"---- {host} ----\n{host.box.read('exchange/log')[-4000:]}")
-            raise
-        finally:
-            lab.close()
-    return 0
+    steps.skip_unless(shutil.which("nginx"), "nginx")
+    return hosts.play(Story.STEPS, options, lambda lab: Story(lab, options), has_postgresql=True)
 
 
 if __name__ == "__main__":

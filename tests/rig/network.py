@@ -8,26 +8,20 @@ its links at one moment. Where the kernel has no nft on bridges, a cut is a blac
 left to the relay. Names carry the pid of the harness: nothing else is ever touched, and what a dead run left is known.
 """
 
+import contextlib
 import os
 import pathlib
 import re
 import select
 import subprocess
 import sys
+from collections.abc import Iterator
+
+from .checks import Failure, run
+from .switch import Switch
 
 HERE = pathlib.Path(__file__).resolve().parent
 PREFIX = "clustd-chaos-"
-
-
-class Failed(Exception):
-    """A command for the network did not do its work."""
-
-
-def run(*words, text=None):
-    done = subprocess.run(words, input=text, capture_output=True, text=True, timeout=20, check=False)
-    if done.returncode != 0:
-        raise Failed(f"{' '.join(words)}: {done.stderr.strip() or done.returncode}")
-    return done.stdout
 
 
 def namespaces():
@@ -47,7 +41,7 @@ def leftovers():
 class Network:
     """Owns its namespaces from create() to remove(), which may be called at any time and twice."""
 
-    def __init__(self, machines, owner=None, cuts="auto"):
+    def __init__(self, machines: int, owner: int | None = None, cuts: str = "auto") -> None:
         self.machines = machines
         self.owner = owner or os.getpid()
         self.bridge = f"{PREFIX}{self.owner}-b"
@@ -57,35 +51,49 @@ class Network:
         self._blackholes = set()
         self._relay = None
 
-    def name(self, i):
+    def name(self, i: int) -> str:
         return f"{PREFIX}{self.owner}-{i + 1}"
 
     @staticmethod
-    def address(i):
+    def address(i: int) -> str:
         return f"10.99.77.{i + 1}"
 
-    def enter(self, i):
+    def enter(self, i: int) -> list[str]:
         """Words before a command that is to run on machine i; the process stays the same."""
         return ["nsenter", f"--net=/run/netns/{self.name(i)}", "--"]
+
+    def pids(self, i: int) -> Iterator[int]:
+        inode = os.stat(f"/run/netns/{self.name(i)}").st_ino
+        for pid in filter(str.isdigit, os.listdir("/proc")):
+            with contextlib.suppress(OSError):
+                if os.stat(f"/proc/{pid}/ns/net").st_ino == inode:
+                    yield int(pid)
+
+    def __enter__(self) -> "Network":
+        try:
+            self.create()
+        except BaseException:
+            self.remove()
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.remove()
 
     def create(self):
         everyone = range(self.machines)
         run("ip", "-batch", "-", text="".join(f"netns add {n}\n" for n in [self.bridge, *map(self.name, everyone)]))
         run("nsenter", f"--net=/run/netns/{self.bridge}", "--", "sh", "-c",
             "for f in /proc/sys/net/ipv6/conf/*/disable_ipv6; do echo 1 > $f; done 2>/dev/null || true")
-        lines = ["link add br0 type bridge mcast_snooping 0", "link set br0 up"]
+        switch = Switch("br0", ["nsenter", f"--net=/run/netns/{self.bridge}"])
         for i in everyone:
-            lines += [f"link add p{i} type veth peer name eth0 netns {self.name(i)}", f"link set p{i} master br0 up",
-                      f"link add d{i} type veth peer name e{i}", f"link set d{i} up", f"link set e{i} up"]
-        run("ip", "-n", self.bridge, "-batch", "-", text="\n".join(lines) + "\n")
-        for i in everyone:
-            run("ip", "-n", self.name(i), "-batch", "-",
-                text=f"link set lo up\naddr add {self.address(i)}/24 dev eth0\nlink set eth0 up\n")
+            switch.connect(f"p{i}", f"/run/netns/{self.name(i)}", self.address(i))
+            switch.ip(f"link add d{i} up type veth peer name e{i}", f"link set e{i} up")
         if self.cuts == "auto":
             try:
                 self._load_nft()
                 self.cuts = "nft"
-            except (Failed, FileNotFoundError):
+            except (Failure, FileNotFoundError):
                 self.cuts = "routes"
         self._relay = Relay(self.bridge)
 
@@ -95,7 +103,7 @@ class Network:
             self._relay = None
         try:
             present = set(namespaces())
-        except (Failed, OSError, subprocess.SubprocessError):
+        except (Failure, OSError, subprocess.SubprocessError):
             return
         for name in [*map(self.name, range(self.machines)), self.bridge]:
             if name in present:
@@ -125,7 +133,7 @@ class Network:
         self._through_relay(machine, False)
         self._relay.off(machine)
 
-    def unplug(self, machine, is_plugged):
+    def unplug(self, machine: int, is_plugged: bool) -> None:
         run("ip", "-n", self.bridge, "link", "set", f"p{machine}", "up" if is_plugged else "down")
 
     def heal(self, fault):
@@ -188,7 +196,7 @@ class Relay:
                 return
         except OSError:
             pass
-        raise Failed(f"relay: no answer to '{line}'")
+        raise Failure(f"relay: no answer to '{line}'")
 
     def close(self):
         self._process.kill()

@@ -1,10 +1,12 @@
 """Processes by their own id: found by a mark in their environment, signalled through a pidfd, so never a stranger."""
 
+import contextlib
 import ctypes
 import os
 import pathlib
 import signal
 import time
+from collections.abc import Iterable
 
 MARK = "CLUSTD_CHAOS_RUN"
 _PR_SET_PDEATHSIG = 1
@@ -104,3 +106,23 @@ def end_marked(mark, limit=5.0):
         if not left or time.monotonic() > end:
             return len(left)
         time.sleep(0.01)
+
+
+def send_signal(pids: Iterable[int], number: signal.Signals) -> None:
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, number)
+
+
+def remove_cgroup_tree(path):
+    for directory, _, _ in os.walk(path, topdown=False):
+        with contextlib.suppress(OSError):
+            os.rmdir(directory)
+
+
+def remove_cgroups(cluster: str) -> None:
+    """Removes the drivers' cgroups that killed daemons have left. `cluster` is a name or a glob pattern."""
+    own = pathlib.Path("/proc/self/cgroup").read_text().rpartition("0::")[2].strip()
+    for root in ("/sys/fs/cgroup", "/sys/fs/cgroup/unified"):
+        for left in pathlib.Path(root + own).glob(f"clustd:{cluster}:*"):
+            remove_cgroup_tree(left)
