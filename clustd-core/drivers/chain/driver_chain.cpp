@@ -243,7 +243,12 @@ void DriverChain::takeFile()
     const bool isAnyNew = m_list.change(m_place);
     tellAwaited();
     m_isHalted = isAnyStartFailed();
-    // Nobody knows whether it runs already.
+    for (ManagedDriver *driver : drivers()) {
+        const bool willStart = m_place == RunOn::All || (m_up && !m_isHalted);
+        if (willStart && driver->isNew() && driver->config().type->isAlsoStartedByOthers())
+            driver->takeOver();
+    }
+    // Any other new driver is stopped first, because its service may already be running.
     if (isAnyNew && m_up)
         beginRestart(u"it is new"_s, [](const ManagedDriver &driver) { return driver.isNew(); });
     else if (isAnyNew)

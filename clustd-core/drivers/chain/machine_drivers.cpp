@@ -31,8 +31,12 @@ MachineDrivers::MachineDrivers(
         m_chains[static_cast<std::size_t>(place)] = new DriverChain(place, m_list, clock, this);
         connectChain(place);
     }
-    for (const std::unique_ptr<ManagedDriver> &driver : m_list.all())
+    for (const std::unique_ptr<ManagedDriver> &driver : m_list.all()) {
         connectDriver(*driver);
+        // It needs no lease, so nothing is gained by stopping it before its start.
+        if (driver->config().runOn == RunOn::All && driver->config().type->isAlsoStartedByOthers())
+            driver->takeOver();
+    }
     connect(&m_list, &DriverList::added, this, [this](ManagedDriver *driver) {
         connectDriver(*driver);
         driver->driver().setPaused(m_pause.isOn);

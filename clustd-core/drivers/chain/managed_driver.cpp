@@ -308,6 +308,7 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
 void ManagedDriver::takeOver()
 {
     m_shouldAdoptRunningService = config().type->standsAlone();
+    m_isAddedByReload = m_isAddedByReload && !m_shouldAdoptRunningService;
 }
 
 void ManagedDriver::letGo()
