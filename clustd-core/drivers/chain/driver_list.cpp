@@ -61,6 +61,13 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
             m_configuredDrivers.end(), [&driver](const DriverConfig &configured) {
                 return goesOn(driver->config(), configured);
             }));
+    // A start may be waiting for the very check that this reload corrects.
+    for (const DriverConfig &configured : m_configuredDrivers) {
+        ManagedDriver *driver = find(configured.name);
+        if (driver != nullptr && !driver->isLeaving() && driver->phase() == Phase::Starting
+            && driver->driver().canAdjustWhileStarting())
+            driver->applyConfigWithoutRestart(configured);
+    }
     return std::any_of(m_configuredDrivers.begin(), m_configuredDrivers.end(),
         [this](const DriverConfig &configured) {
             const ManagedDriver *existing = find(configured.name);

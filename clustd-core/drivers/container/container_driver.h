@@ -49,6 +49,7 @@ public:
     void sweep(Duration killWithin, Done done) override;
     [[nodiscard]] bool hasCheck() const override { return true; }
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
+    [[nodiscard]] bool canAdjustWhileStarting() const override { return true; }
     void check(const Activation &activation, Done done) override;
     void cutShort() override;
     void killNow() override { m_processes.kill(); }

@@ -55,8 +55,9 @@ public:
 
     [[nodiscard]] const DriverConfig &config() const { return m_config; }
     /// Other times, check or limits by a reload: what runs is the same
-    /// (DriverType::isSameService()). Between two actions.
+    /// (DriverType::isSameService()). Between two actions, unless canAdjustWhileStarting().
     void adjust(const DriverConfig &config);
+    [[nodiscard]] virtual bool canAdjustWhileStarting() const { return false; }
     [[nodiscard]] const ProcessScope &scope() const { return m_scope; }
     [[nodiscard]] QString typeName() const;
 

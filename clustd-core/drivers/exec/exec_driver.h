@@ -63,6 +63,10 @@ public:
     {
         return isSupervisor() || own().check.isEmpty();
     }
+    [[nodiscard]] bool canAdjustWhileStarting() const override
+    {
+        return config().runOn != RunOn::Promotable && isSupervisor() && !own().check.isEmpty();
+    }
     void check(const Activation &activation, Done then) override;
     void cutShort() override;
     void killNow() override;

@@ -347,6 +347,8 @@ void SystemdDriver::onUp()
 
 void SystemdDriver::probe()
 {
+    if (!hasCheck()) // A reload has removed it.
+        return finish(Outcome::ok());
     check(m_activation, m_inStep.whileOn([this](const Outcome &outcome) {
         if (outcome.isOk) {
             finish(Outcome::ok());
