@@ -61,6 +61,11 @@ QList<AlarmText> serviceAlarms()
             u"Read the job's log on the previous master. If the run did not complete, start "
             u"the job's unit on the current master. The alarm clears with the next run, or "
             u"after 5 minutes."_s},
+        {u"check-rejected"_s,
+            u"A driver's check gets the same HTTP 4xx status on every machine that could run the "
+            u"service. clustd assumes that the check is wrong, and keeps the service running."_s,
+            u"Test the service as a client. If it works, correct the URL in `check` and run "
+            u"`clustd apply`. Otherwise repair the service."_s},
         {u"job-ended"_s,
             u"The `run` program of an `exec` driver has exited with code 0, and clustd does "
             u"not start it again."_s,

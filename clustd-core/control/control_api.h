@@ -38,6 +38,24 @@ struct CopyRow
     friend bool operator==(const CopyRow &, const CopyRow &) = default;
 };
 
+/// The encoding of drivers::CheckResult.
+struct CheckRow
+{
+    std::int64_t rejection = 0;
+    std::uint64_t rejectedIn = 0;
+    std::uint64_t passedIn = 0;
+    bool isPassing = false;
+    bool isTolerated = false;
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        return std::tuple(Field("rejection", &CheckRow::rejection),
+            Field("rejected_in", &CheckRow::rejectedIn), Field("passed_in", &CheckRow::passedIn),
+            Field("passing", &CheckRow::isPassing), Field("tolerated", &CheckRow::isTolerated));
+    }
+    friend bool operator==(const CheckRow &, const CheckRow &) = default;
+};
+
 /// One driver of one machine.
 struct DriverRow
 {
@@ -60,6 +78,7 @@ struct DriverRow
     bool isDelayed = false; ///< Behind on purpose, and so the last to take over
     std::map<QString, QString> alarms = {}; ///< What people are to put right, by code
     std::map<QString, QString> keys = {}; ///< See drivers::DriverConfig::written
+    std::optional<CheckRow> check = {}; ///< Absent until an HTTP check has a result.
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -74,7 +93,8 @@ struct DriverRow
             Field("late", &DriverRow::isLate, Shown::Here),
             Field("delayed", &DriverRow::isDelayed, Shown::Here),
             Field("alarms", &DriverRow::alarms, Shown::Here),
-            Field("keys", &DriverRow::keys, Shown::ToMachines));
+            Field("keys", &DriverRow::keys, Shown::ToMachines),
+            Field("check", &DriverRow::check, Shown::ToMachines));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };

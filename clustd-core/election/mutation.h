@@ -107,6 +107,8 @@ enum class Mutation {
     PausesForWhatWorked, ///< R4
     AnyStartIsProof, ///< R5
     IgnoredMovesRole, ///< on_failure: ignore
+    RejectionNeverTolerated, ///< R7
+    OldRejectionsCount, ///< R7
     IgnoredLeftLying, ///< on_failure: ignore
     PauseUnheeded, ///< C4: what has stopped during a pause is started again
     FailbackAtOnce,

@@ -27,6 +27,7 @@ add_library(clustd_node STATIC
     node_wiring.cpp
     components.cpp
     pause_orders.cpp
+    check_tolerance.cpp
     cluster_view.cpp
     explanations.cpp
     replication_topology_sender.cpp

@@ -1,6 +1,7 @@
 #include "node/node.h"
 
 #include "config/config_keys.h"
+#include "node/check_tolerance.h"
 #include "node/cluster_plan.h"
 #include "node/components.h"
 #include "node/node_text.h"
@@ -108,6 +109,7 @@ void Node::tick()
     rollOut(p.rollout.look());
     p.policy.tell(p.suitability.now());
     p.topology.tell();
+    updateCheckTolerance(p.self, p.peers, p.election, *p.services);
     p.disk.look();
     p.probe.updateTargets();
     const QString nearMiss = p.nearMiss.alarmText(m_clock.now());

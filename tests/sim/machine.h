@@ -4,6 +4,7 @@
 #include "election/planned_move.h"
 #include "guard/guard_rules.h"
 #include "mastership/mastership_policy.h"
+#include "mastership/rejected_check.h"
 #include "sim/judge.h"
 #include "sim/network.h"
 #include "sim/plan.h"
@@ -24,6 +25,7 @@ enum class Fitness {
     Works,
     Dies, ///< It starts, passes its check, and has ended a moment later
     DoesNotStart,
+    Rejects, ///< It runs, but answers its check with 404.
     Hangs ///< A start neither succeeds nor fails before its longest time is over
 };
 
@@ -198,6 +200,7 @@ private:
     void updateDatabase();
     election::ReplicationSeen m_replication; ///< D4: as the service said it last
     void endStart(Term token, bool isRestart);
+    [[nodiscard]] bool isRejectionTolerated(Term token);
     void dieSoonIfUnfit();
     void endHelperStart(bool isRestart);
     void failService(const char *why, bool hadStarted);
@@ -247,6 +250,7 @@ private:
     election::Timing m_timing; ///< In force
     mastership::RoleSettings m_settings;
     Fitness m_fitness = Fitness::Works;
+    drivers::CheckResult m_checkResult;
     bool m_hasDataInFile = false;
     bool m_fileNamesRegister = false;
     bool m_usesRegister = false; ///< In force

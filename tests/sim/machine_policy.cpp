@@ -199,6 +199,12 @@ void Machine::endStart(Term token, bool isRestart)
         failService("it does not start", false);
         return;
     }
+    if (m_fitness != Fitness::Rejects) {
+        m_checkResult = {.passedIn = token.value()};
+    } else if (!isRejectionTolerated(token)) {
+        failService("its check gets 404", false);
+        return;
+    }
     m_isUp = true;
     m_cluster.say(m_index, "the service is up");
     reportSuspendable();
@@ -208,6 +214,21 @@ void Machine::endStart(Term token, bool isRestart)
     // Said once; a mandate that is past Starting does not mind.
     step(election::ServiceStarted{token});
     tellPolicy(mastership::ServiceChecked{});
+}
+
+/// Records a 404 from the check, and applies R7.
+bool Machine::isRejectionTolerated(Term token)
+{
+    m_checkResult.rejection = 404;
+    m_checkResult.rejectedIn = token.value();
+    std::vector<drivers::CheckResult> successors;
+    for (const election::Successor &successor : m_daemon->succession(localNow())) {
+        for (std::size_t other = 0; other < m_cluster.size(); ++other) {
+            if (m_cluster.machine(other).id() == successor.id)
+                successors.push_back(m_cluster.machine(other).m_checkResult);
+        }
+    }
+    return mastership::shouldMasterTolerate(m_checkResult, successors, false);
 }
 
 void Machine::dieSoonIfUnfit()

@@ -27,12 +27,13 @@ public:
     void tell()
     {
         using Sequence = void (ServiceStory::*)();
-        constexpr std::array<Sequence, 11> kStories{&ServiceStory::restartsAreCounted,
+        constexpr std::array<Sequence, 12> kStories{&ServiceStory::restartsAreCounted,
             &ServiceStory::aRestartThatHangsIsGivenUp, &ServiceStory::whatWorkedIsBackAtOnce,
             &ServiceStory::anIgnoredDriverMovesNothing, &ServiceStory::whoLacksSomethingIsLast,
             &ServiceStory::whereAllLackSomethingOneTries, &ServiceStory::aPauseLeavesItLying,
             &ServiceStory::failbackWaits, &ServiceStory::failbackSparesTheUnhealthy,
-            &ServiceStory::failbackLearns, &ServiceStory::aSilentGuardCostsTheRole};
+            &ServiceStory::failbackLearns, &ServiceStory::aSilentGuardCostsTheRole,
+            &ServiceStory::aWrongCheckIsTolerated};
         m_cluster.runFor(kProven + m_random.upTo(5s));
         if (!m_cluster.isBroken())
             (this->*kStories[m_random.below(kStories.size())])();
@@ -67,6 +68,32 @@ private:
         expectSoon([this] { return isServedElsewhere(); },
             patience * 102 / 100 + plan.serviceStopMax + restartTime() + plan.timing.failoverWithin,
             "the role stays where a restart hangs");
+    }
+
+    /// R7: a 404 on all machines is tolerated. After a repair, a 404 on the master alone is not.
+    void aWrongCheckIsTolerated()
+    {
+        const auto setAll = [this](Fitness fitness) {
+            for (std::size_t machine = 0; machine < m_cluster.size(); ++machine)
+                m_cluster.machine(machine).setFitness(fitness);
+        };
+        setAll(Fitness::Rejects);
+        m_cluster.runFor(longestSearch(m_cluster));
+        if (!expectSoon([this] { return master().isServing() || isServedElsewhere(); }, 1s,
+                "a check that all machines reject keeps the service down"))
+            return;
+        m_master = m_cluster.master().value_or(m_master);
+        m_cluster.judge().expectStable(m_master, 5);
+        m_cluster.runFor(kProven + m_random.upTo(6min));
+        setAll(Fitness::Works);
+        breakAndAwait();
+        m_cluster.runFor(kProven);
+        m_cluster.judge().expectNothing();
+        if (!hasOther())
+            return;
+        master().setFitness(Fitness::Rejects);
+        expectSoon([this] { return isServedElsewhere(); }, longestSearch(m_cluster),
+            "a check that only the master rejects is tolerated");
     }
 
     /// R3: what a machine lacks is known before it is master.

@@ -394,6 +394,14 @@ void MachineDrivers::handle(const PrepareStop &)
     answer();
 }
 
+void MachineDrivers::handle(const TolerateRejection &tolerate)
+{
+    for (const std::unique_ptr<ManagedDriver> &managed : m_list.all()) {
+        if (managed->name() == tolerate.driver)
+            managed->tolerateRejection(tolerate.status);
+    }
+}
+
 void MachineDrivers::cleanUp()
 {
     m_cleanups = {};

@@ -102,6 +102,7 @@ private:
     void handle(const LetGo &);
     void handle(const ReadData &read);
     void handle(const PrepareStop &);
+    void handle(const TolerateRejection &tolerate);
     // Commands for each driver that are stored for drivers that a reload adds.
     void handle(const Topology &topology);
     void handle(const CommitRule &rule);

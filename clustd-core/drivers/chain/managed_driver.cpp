@@ -41,6 +41,7 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
     connect(m_driver.get(), &Driver::intruderStopped, this,
         [this](const QString &what) { reportEvent(u"driver-stopped"_s, Action::Check, what); });
     connect(m_driver.get(), &Driver::rowChanged, this, &ManagedDriver::changed);
+    connect(m_driver.get(), &Driver::checkAnswered, this, &ManagedDriver::recordCheckAnswer);
     connect(m_driver.get(), &Driver::alarmed, this, &ManagedDriver::setAlarm);
     connect(m_driver.get(), &Driver::said, this, &ManagedDriver::said);
     connect(m_driver.get(), &Driver::output, this, [this](const QString &line) {
@@ -106,6 +107,15 @@ control::DriverRow ManagedDriver::row() const
         m_failureOutput};
     row.alarms = m_alarms;
     row.keys = config().written;
+    const CheckResult &check = m_checkHistory.result();
+    if (check != CheckResult())
+        row.check = {
+            check.rejection, check.rejectedIn, check.passedIn, check.isPassing, check.isTolerated};
+    if (check.isTolerated && m_isActive)
+        row.alarms[u"check-rejected"_s]
+            = u"the check gets HTTP status %1 on every machine that could run the service, so "
+              u"clustd keeps the service running. Correct 'check' or the service, and run 'clustd apply'"_s
+                  .arg(check.rejection);
     m_driver->describe(row);
     return row;
 }
@@ -127,6 +137,8 @@ void ManagedDriver::setPhase(Phase phase, const QString &detail, const QString &
 void ManagedDriver::setHealth(bool isHealthy, const QString &why, const QString &output)
 {
     m_isHealthy = isHealthy;
+    if (!isHealthy)
+        m_checkHistory.recordFailure();
     if (m_phase == Phase::Started) {
         m_statusDetail = why;
         m_failureOutput = output;
@@ -213,6 +225,7 @@ void ManagedDriver::carryOut(
         m_wasStartAttempted = true;
         m_isActive = true;
         m_hasPassedCheckSinceStart = false;
+        m_checkHistory.recordNoAnswer();
         setPhase(Phase::Starting);
         if (config().waitFor.empty()) {
             m_driver->start(activation, std::move(done));
@@ -265,6 +278,25 @@ void ManagedDriver::checkNow()
         m_healthCheck->checkNow();
 }
 
+void ManagedDriver::recordCheckAnswer(int httpStatus)
+{
+    const CheckResult before = m_checkHistory.result();
+    if (m_phase == Phase::Starting || m_phase == Phase::Started)
+        m_checkHistory.recordAnswer(httpStatus, m_activation.token, m_clock.now());
+    // The driver judges this answer as soon as the signal returns.
+    const CheckResult &result = m_checkHistory.result();
+    m_driver->setToleratedStatus(result.isTolerated ? result.rejection : 0);
+    if (result != before)
+        Q_EMIT changed();
+}
+
+void ManagedDriver::tolerateRejection(std::int64_t status)
+{
+    m_checkHistory.tolerate(status);
+    Q_EMIT changed();
+    checkNow();
+}
+
 void ManagedDriver::suspendHealthChecks()
 {
     if (m_healthCheck)
@@ -279,7 +311,12 @@ void ManagedDriver::resumeHealthChecks()
 
 void ManagedDriver::applyConfigWithoutRestart(const DriverConfig &config)
 {
+    const bool isOtherCheck = !(config.own == this->config().own);
     m_driver->adjust(config);
+    if (isOtherCheck && (!m_isHealthy || m_checkHistory.result().rejection != 0)) {
+        m_checkHistory = {};
+        checkNow();
+    }
     Q_EMIT changed();
     createOrRemoveHealthCheck();
     if (m_healthCheck && m_phase == Phase::Started && m_wasStartAttempted && !m_healthCheck->isOn())
@@ -382,6 +419,8 @@ void ManagedDriver::recordStopped(bool isRestart)
     // runs the command again.
     m_isServiceStateUnknown = !m_lastStopAttemptError.isEmpty();
     m_wasStartAttempted = false;
+    if (!isRestart)
+        m_checkHistory.recordStop();
     setPhase(Phase::Stopped, isRestart ? m_statusDetail : QString(),
         isRestart ? m_failureOutput : QString());
     if (wasActive)
@@ -403,6 +442,7 @@ void ManagedDriver::noteEnded(const QString &why, const QString &output)
 {
     if (m_healthCheck)
         m_healthCheck->end();
+    m_checkHistory.recordNoAnswer();
     setPhase(Phase::Failed, why, output);
     m_actionStartedAt = m_clock.now();
     reportEvent(u"driver-failed"_s, Action::Check, why, output);
@@ -428,6 +468,8 @@ void ManagedDriver::recordStartBlockedByFailedStop()
 
 void ManagedDriver::clearStartFailure()
 {
+    if (!m_isActive)
+        m_checkHistory.recordStop();
     if (!m_isActive && m_isFailureReported)
         setHealth(true);
 }

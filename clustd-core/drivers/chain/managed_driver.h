@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/chain/check_history.h"
 #include "drivers/chain/health_check.h"
 #include "drivers/chain/readiness.h"
 #include "drivers/contract/driver.h"
@@ -105,6 +106,8 @@ public:
     /// waiting for that, it continues.
     void notePlanHeld();
     void checkNow();
+    /// See TolerateRejection.
+    void tolerateRejection(std::int64_t status);
     /// Stops the health checks before the service is frozen, because the time of the suspension
     /// would count towards their timeouts.
     void suspendHealthChecks();
@@ -162,6 +165,7 @@ Q_SIGNALS:
 
 private:
     void createOrRemoveHealthCheck();
+    void recordCheckAnswer(int httpStatus);
     void setPhase(Phase phase, const QString &detail = {}, const QString &output = {});
     void setHealth(bool isHealthy, const QString &why = {}, const QString &output = {});
     void setAlarm(const QString &code, const QString &what);
@@ -175,6 +179,7 @@ private:
     std::unique_ptr<Driver> m_driver;
     Readiness m_readinessWaiter;
     std::unique_ptr<HealthCheck> m_healthCheck; ///< Null if the driver has no health check.
+    CheckHistory m_checkHistory;
     /// The context, such as the fencing token, that was passed with the most recent action.
     Activation m_activation;
     Action m_lastAction = Action::Start; ///< The most recent action.

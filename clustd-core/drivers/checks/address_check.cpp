@@ -45,6 +45,7 @@ void AddressCheck::start(const QUrl &address, Duration within, Driver::Done done
 {
     dropSocket();
     m_address = address;
+    m_httpStatus = 0;
     m_action.begin(std::move(done));
     m_action.limit(within, [this, within] {
         finish(Outcome::failed(u"check took longer than %1"_s.arg(spanText(within))));
@@ -85,6 +86,7 @@ void AddressCheck::onAnswer()
     const QByteArray line = m_socket->readLine(kStatusLineMost).trimmed();
     // RFC 9112, 4: HTTP-version SP status-code SP [ reason-phrase ]
     const int status = line.startsWith("HTTP/") ? line.split(' ').value(1).toInt() : 0;
+    m_httpStatus = status;
     if (status >= 200 && status < 400)
         finish(Outcome::ok());
     else if (status == 0)
@@ -104,7 +106,7 @@ void AddressCheck::finish(const Outcome &outcome)
 {
     m_begin.stop();
     dropSocket();
-    m_action.answer(outcome);
+    m_action.answer({outcome.isOk, outcome.why, outcome.output, m_httpStatus});
 }
 
 /// May be called from the socket's own signals.

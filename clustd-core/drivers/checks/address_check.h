@@ -39,6 +39,7 @@ private:
     void dropSocket();
 
     QUrl m_address;
+    int m_httpStatus = 0;
     PendingAction m_action;
     QTcpSocket *m_socket = nullptr;
     QTimer m_begin;

@@ -410,7 +410,7 @@ void ContainerDriver::probeUntilHealthy()
     }
     const Duration within = config().timeouts.check;
     m_healthProbe.start(containerSettings().healthCheck, healthCheckChildSpec(), within,
-        m_pendingCallbacks.whileOn([this](const Outcome &outcome) {
+        withToleratedStatus(m_pendingCallbacks.whileOn([this](const Outcome &outcome) {
             if (outcome.isOk) {
                 finishStartOrStop(Outcome::ok());
                 return;
@@ -419,7 +419,7 @@ void ContainerDriver::probeUntilHealthy()
             m_startupCheckOutput = outcome.output;
             QTimer::singleShot(kStartPollInterval, this,
                 m_pendingCallbacks.whileOn([this] { probeUntilHealthy(); }));
-        }));
+        })));
 }
 
 // ---- polling, aborting and fencing

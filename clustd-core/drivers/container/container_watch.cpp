@@ -248,7 +248,7 @@ void ContainerDriver::check(const Activation &activation, Done done)
             m_pendingHealthCheck.answer(Outcome::ok());
         else
             m_healthProbe.start(containerSettings().healthCheck, healthCheckChildSpec(),
-                config().timeouts.check, m_pendingHealthCheck.answerer());
+                config().timeouts.check, withToleratedStatus(m_pendingHealthCheck.answerer()));
     });
 }
 

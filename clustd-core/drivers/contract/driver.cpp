@@ -42,6 +42,16 @@ void Driver::adjust(const DriverConfig &config)
     onAdjusted();
 }
 
+Driver::Done Driver::withToleratedStatus(Done done)
+{
+    return [this, done = std::move(done)](const Outcome &outcome) {
+        if (outcome.httpStatus)
+            Q_EMIT checkAnswered(*outcome.httpStatus);
+        done(m_toleratedStatus != 0 && outcome.httpStatus == m_toleratedStatus ? Outcome::ok()
+                                                                               : outcome);
+    };
+}
+
 QString Driver::typeName() const
 {
     return m_config.type->name();

@@ -32,6 +32,8 @@ struct Outcome
     /// The last line that a failed action printed. Never a part of `why`, since it may hold a
     /// password, and not everybody may read it.
     QString output;
+    /// Set by a finished check of an address: the HTTP status, or 0 if there was none.
+    std::optional<int> httpStatus = {};
 
     [[nodiscard]] static Outcome ok() { return {true, {}, {}}; }
     [[nodiscard]] static Outcome failed(QString why, QString output = {})
@@ -92,6 +94,8 @@ public:
     [[nodiscard]] virtual bool hasCheck() const = 0;
     /// A start succeeds only once the check has.
     [[nodiscard]] virtual bool isCheckedByStart() const { return false; }
+    /// R7: a check that gets this HTTP status succeeds; 0 for none.
+    void setToleratedStatus(std::int64_t status) { m_toleratedStatus = status; }
     /// Asks whether it works, within timeouts.check.
     virtual void check(const Activation &activation, Done done) = 0;
 
@@ -179,6 +183,7 @@ Q_SIGNALS:
     /// @param code one of docs/ALARMS.md: "address-conflict"
     /// @param what with the remedy; empty: it is over
     void alarmed(const QString &code, const QString &what);
+    void checkAnswered(int httpStatus); ///< See Outcome::httpStatus.
     void rowChanged(); ///< See describe()
     /// What only the daemon can make something of.
     void said(const clustd::drivers::News &news);
@@ -188,12 +193,16 @@ Q_SIGNALS:
 protected:
     /// adjust() has taken over other settings.
     virtual void onAdjusted() { }
+    /// Wraps the callback of a check, so that it emits checkAnswered() and tolerates what it
+    /// should.
+    [[nodiscard]] Done withToleratedStatus(Done done);
 
     Driver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
 private:
     DriverConfig m_config;
     const ProcessScope m_scope;
+    std::int64_t m_toleratedStatus = 0;
     bool m_isPaused = false;
     bool m_isAwaited = false;
 };

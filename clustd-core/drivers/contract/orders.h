@@ -8,9 +8,9 @@
 
 /// The commands that the daemon sends to the drivers, except for start and stop.
 ///
-/// MachineDrivers itself executes Pause, ReadData, PrepareStop, AwaitElection and LetGo. It
-/// forwards the other commands to every driver's take() function. A driver ignores the commands
-/// that do not apply to it.
+/// MachineDrivers itself executes Pause, ReadData, PrepareStop, AwaitElection, LetGo and
+/// TolerateRejection. It forwards the other commands to every driver's take() function. A driver
+/// ignores the commands that do not apply to it.
 namespace clustd::drivers {
 
 /// Tells the drivers whether an operator has paused the cluster (rule C4). While it is paused,
@@ -58,7 +58,15 @@ struct LetGo
     [[nodiscard]] static auto fields() { return std::tuple(); }
 };
 
+/// Makes an HTTP status of a driver's check count as a pass (rule R7). The status 0 ends that.
+struct TolerateRejection
+{
+    QString driver;
+    std::int64_t status = 0;
+    [[nodiscard]] auto fields() { return std::tie(driver, status); }
+};
+
 using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
-    LetGo, CommitRule>;
+    LetGo, CommitRule, TolerateRejection>;
 
 } // namespace clustd::drivers

@@ -190,7 +190,7 @@ void ExecDriver::check(const Activation &activation, Done then)
     }
     const Duration within = config().timeouts.check;
     if (!own().check.address.isEmpty()) {
-        m_addressCheck.start(own().check.address, within, done);
+        m_addressCheck.start(own().check.address, within, withToleratedStatus(done));
         return;
     }
     // One that was cut short may not have vanished yet; nobody waits for its answer any more.

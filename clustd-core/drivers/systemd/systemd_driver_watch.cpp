@@ -260,10 +260,10 @@ void SystemdDriver::check(const Activation &activation, Done done)
     const Duration within = config().timeouts.check;
     m_activation = activation;
     m_probe.start(own().check, spec({}, "check", within), within,
-        [this, done = std::move(done)](const Outcome &outcome) {
+        withToleratedStatus([this, done = std::move(done)](const Outcome &outcome) {
             m_isWorking = outcome.isOk;
             done(outcome);
-        });
+        }));
 }
 
 ChildSpec SystemdDriver::spec(const QStringList &argv, const char *action, Duration within) const
