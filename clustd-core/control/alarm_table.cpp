@@ -65,7 +65,8 @@ QList<AlarmText> serviceAlarms()
             u"A driver's check gets the same HTTP 4xx status on every machine that could run the "
             u"service. clustd assumes that the check is wrong, and keeps the service running."_s,
             u"Test the service as a client. If it works, correct the URL in `check` and run "
-            u"`clustd apply`. Otherwise repair the service."_s},
+            u"`clustd apply`. Otherwise repair the service, and switch over if you "
+            u"repaired it on another machine. Meanwhile, `/master` reports success."_s},
         {u"job-ended"_s,
             u"The `run` program of an `exec` driver has exited with code 0, and clustd does "
             u"not start it again."_s,

@@ -41,6 +41,11 @@ void updateCheckTolerance(const OwnMachine &self, const Peers &peers,
             if (successor.lastRun != election::LastRun::CannotStart)
                 successors.push_back(resultOn(successor.id));
         }
+        // A pass proves the check right, even on a machine that cannot take over at present.
+        for (const auto &peer : peers.all()) {
+            if (peers.isUp(peer.first) && resultOn(peer.first).isPassing)
+                successors.push_back(resultOn(peer.first));
+        }
         const bool isTolerated = *master == self.nodeId()
             ? mastership::shouldMasterTolerate(
                 own, successors, driver.runOn != drivers::RunOn::Master)

@@ -301,7 +301,7 @@ private:
 
     SimCluster &m_cluster;
     Random &m_random;
-    const std::size_t m_master;
+    std::size_t m_master;
 };
 
 } // namespace

@@ -9,6 +9,7 @@ Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no n
 """
 
 import os
+import re
 import signal
 import sys
 import time
@@ -168,6 +169,40 @@ systemctl kill --signal=KILL web.service"""
     until("the unit runs again", box.serving)
 
 
+def takes_over_running_units(box):
+    """A reload adopts a unit of the master. A start of clustd adopts one that runs everywhere, even while it is starting."""
+    def invocation(unit):
+        return box.systemctl("show", "-P", "InvocationID", unit).stdout
+
+    def await_driver(name, phase):
+        until(f"{name} is {phase}", lambda: re.search(rf"^{name} .* {phase}\b", clustd(box, "status").stdout, re.M))
+
+    box.write("programs/clustd.yml", CONFIG)
+    box.begin()
+    box.enter("touch", "/run/ready")
+    box.systemctl("start", "slow")
+    before = invocation("slow")
+    box.write("programs/clustd.yml", CONFIG + "  - {name: slow, type: systemd, unit: slow}\n")
+    check("the reload fails", clustd(box, "reload").returncode == 0)
+    await_driver("slow", "started")
+    check("the reload has restarted the unit", invocation("slow") == before)
+    box.systemctl("stop", "clustd")
+    check("the adopted unit outlives the tenure", state(box, "slow") != "active")
+
+    box.enter("rm", "/run/ready")
+    box.systemctl("start", "--no-block", "slow")
+    until("the unit is starting", lambda: state(box, "slow") == "activating")
+    before = invocation("slow")
+    box.write("programs/clustd.yml", CONFIG + "  - {name: slow, type: systemd, unit: slow, run_on: all}\n")
+    box.systemctl("start", "clustd")
+    await_driver("slow", "starting")
+    box.enter("touch", "/run/ready")
+    await_driver("slow", "started")
+    check("the start of clustd has restarted the unit", invocation("slow") == before)
+    box.write("programs/clustd.yml", CONFIG)
+    box.begin()
+
+
 def stops_with_clustd(box):
     check("clustd does not stop", box.systemctl("stop", "clustd.service").returncode == 0)
     check(f"the unit is {state(box)}", state(box) in ("inactive", "failed"))
@@ -194,10 +229,12 @@ def runs_only_on_the_master(box):
 
 STORY = [starts_the_unit, knows_of_its_end, counts_what_keeps_ending, bears_a_restart_by_hand, daemon_dies,
     daemon_hangs, all_die_together, without_a_bus, systemd_executes_itself_anew, refuses_an_enabled_unit,
-    names_what_a_script_lacks, stops_with_clustd, runs_only_on_the_master]
+    names_what_a_script_lacks, takes_over_running_units, stops_with_clustd, runs_only_on_the_master]
 
 
 def prepare(box):
+    box.write("units/slow.service", "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep infinity\n"
+        "ExecStartPre=/bin/sh -c 'until [ -e /run/ready ]; do sleep 0.1; done'\n")
     for name, text in UNITS.items():
         box.write(os.path.join("units", name), text)
     box.write("programs/clustd.yml", CONFIG)

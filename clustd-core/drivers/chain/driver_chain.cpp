@@ -244,9 +244,9 @@ void DriverChain::takeFile()
     tellAwaited();
     m_isHalted = isAnyStartFailed();
     for (ManagedDriver *driver : drivers()) {
-        const bool willStart = m_place == RunOn::All || (m_up && !m_isHalted);
-        if (willStart && driver->isNew() && driver->config().type->isAlsoStartedByOthers())
-            driver->takeOver();
+        if (m_up && !m_isHalted && driver->isNew()
+            && driver->config().type->isAlsoStartedByOthers())
+            driver->adoptAfterReload();
     }
     // Any other new driver is stopped first, because its service may already be running.
     if (isAnyNew && m_up)

@@ -4,6 +4,8 @@
 #include "drivers/contract/timer_limits.h"
 #include "util/log_categories.h"
 
+#include <QMap>
+
 #include <utility>
 
 namespace clustd::drivers {
@@ -311,7 +313,8 @@ void ManagedDriver::resumeHealthChecks()
 
 void ManagedDriver::applyConfigWithoutRestart(const DriverConfig &config)
 {
-    const bool isOtherCheck = !(config.own == this->config().own);
+    const bool isOtherCheck
+        = QMap(config.written).value(u"check"_s) != QMap(this->config().written).value(u"check"_s);
     m_driver->adjust(config);
     if (isOtherCheck && (!m_isHealthy || m_checkHistory.result().rejection != 0)) {
         m_checkHistory = {};
@@ -345,7 +348,12 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
 void ManagedDriver::takeOver()
 {
     m_shouldAdoptRunningService = config().type->standsAlone();
-    m_isAddedByReload = m_isAddedByReload && !m_shouldAdoptRunningService;
+}
+
+void ManagedDriver::adoptAfterReload()
+{
+    m_isAddedByReload = false;
+    m_isActive = true;
 }
 
 void ManagedDriver::letGo()

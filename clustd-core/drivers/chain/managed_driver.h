@@ -89,6 +89,9 @@ public:
     /// first. This works only for services that can outlive clustd, such as systemd units
     /// (DriverType::standsAlone()). For other services, the call does nothing.
     void takeOver();
+    /// Skips the stop before the first start of a driver that a reload has added. Its service may
+    /// be running, so the driver is active from now on.
+    void adoptAfterReload();
     /// Stops managing the service and leaves it running. All later actions, including stops, do
     /// nothing and report success. This works only for services that can outlive clustd, such as
     /// systemd units (DriverType::standsAlone()). For other services, the call does nothing.
