@@ -322,6 +322,9 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
 void Follower::followMasterOrRepairReplica(
     const LocalDataPosition &local, const WriteHistory &master)
 {
+    // The master may have changed while the local position was being read.
+    if (master.lastEntryTerm() != m_topology.fencingToken)
+        return scheduleMasterPoll(kMasterPollRetryDelay);
     const HistoryComparisonResult step = compareWriteHistories({.localHistory = local.writeHistory,
         .localEndLsn = local.walEndLsn,
         .masterHistory = master,
@@ -549,11 +552,17 @@ void Follower::restartIfAllReplicasAreStreaming(const QString &why)
 /// @param repair starts the repair once the server is down; onRepairFinished() is called at its end
 void Follower::stopAndRepair(const QString &what, const Continuation &repair)
 {
-    const auto stop = [this, what, repair] {
+    const auto stop = [this, what, repair, term = m_masterWriteHistory.lastEntryTerm()] {
         qCWarning(lcDrivers).noquote()
             << u"%1: %2 -> repair the replica"_s.arg(m_server.driverName(), what);
         reportRepairProblem({what});
-        m_control.stopServer(repair);
+        m_control.stopServer([this, repair, term] {
+            // The check for lost commits (D11) holds only for the master that was compared.
+            if (term == m_topology.fencingToken)
+                repair();
+            else
+                onRepairFinished(false);
+        });
     };
     if (m_actions.step() != Step::RunningAsReplica) {
         if (!retryUnlessStored(m_database.checkForReplacedData()))

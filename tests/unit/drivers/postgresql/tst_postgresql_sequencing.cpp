@@ -208,6 +208,29 @@ private Q_SLOTS:
         QCOMPARE(machine.unexpectedEnds, QStringList());
     }
 
+    void comparisonWithThePreviousMasterIsDropped()
+    {
+        DatabaseMachine machine;
+        QVERIFY(machine.runUntil(u"replica"_s, u"read position"_s));
+        machine.elect(u"n3"_s, 900);
+        machine.release(u"read position"_s);
+        QVERIFY(machine.follows(u"n3"_s));
+        // The history must be on disk before the replica acknowledges this master's commits.
+        QCOMPARE(
+            machine.storedState().writeHistoryForSystemId(u"7"_s).toText(), machine.masterHistory);
+    }
+
+    void repairForThePreviousMasterIsDropped()
+    {
+        DatabaseMachine machine;
+        QVERIFY(machine.runUntil(u"repair"_s, u"shutdown"_s));
+        machine.masterHistory = u"1@100"_s; // The next master has all local writes.
+        machine.elect(u"n3"_s, 500);
+        machine.release(u"shutdown"_s);
+        QVERIFY(machine.follows(u"n3"_s));
+        QVERIFY(!machine.operations().contains(u"dry run"));
+    }
+
     void tenureIsStoredBeforeThePromotion()
     {
         DatabaseMachine machine;
