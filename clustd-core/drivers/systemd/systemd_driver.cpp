@@ -55,6 +55,9 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
 {
     connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
     connect(&m_timerWatch, &TimerWatch::alarmed, this, &Driver::alarmed);
+    // The chain tells a new driver about a running tenure before it returns to the event loop.
+    QMetaObject::invokeMethod(
+        this, [this] { m_timerWatch.setAddedDuringTenure(isAwaited()); }, Qt::QueuedConnection);
     m_bus.follow(m_units.units);
     connect(&m_pulse, &QTimer::timeout, this, &SystemdDriver::onPulse);
     connect(&m_bus, &SystemdBus::ready, this, &SystemdDriver::onReady);
@@ -235,8 +238,8 @@ void SystemdDriver::onExamined(const UnitsExamined &examined)
         return;
     }
     m_last = examined.units.first();
-    if (config().runOn == RunOn::Master && !m_last.isUp())
-        m_timerWatch.expectStart(m_activation);
+    if (config().runOn == RunOn::Master)
+        m_timerWatch.expectStart(m_activation, m_last);
     m_startWithin = startWithin();
     m_units = unitsToStop(own().unit, own().isOfUser);
     learn(examined.units);
@@ -398,6 +401,8 @@ void SystemdDriver::beginStop(Duration killAfter, Duration killWithin, Done done
 {
     m_action.begin(std::move(done));
     m_timerWatch.stop();
+    if (!isAwaited())
+        m_timerWatch.setAddedDuringTenure(false);
     // Without the privilege to kill the processes itself, the driver depends on KillUnit.
     if (m_step == Step::Up && !m_last.list(u"ExecStopPost"_s).isEmpty()
         && (::geteuid() == 0 || own().isOfUser))

@@ -84,8 +84,10 @@ TimerWatch::TimerWatch(QObject *parent)
         [this] { Q_EMIT alarmed(u"job-skipped"_s, {}); });
 }
 
-void TimerWatch::expectStart(const Activation &activation)
+void TimerWatch::expectStart(const Activation &activation, const UnitState &timer)
 {
+    if (std::exchange(m_isAddedDuringTenure, false) || timer.isUp())
+        m_termCheckedForSkippedRun = activation.token;
     if (!activation.previousMaster.isEmpty() && activation.token != m_termCheckedForSkippedRun)
         m_activationToCheckForSkippedRun = activation;
 }

@@ -26,7 +26,10 @@ public:
 
     /// Call this before starting the systemd timer. If this machine has just taken over from
     /// another master, updateAlarms() will then check once whether a run of the job was skipped.
-    void expectStart(const Activation &activation);
+    void expectStart(const Activation &activation, const UnitState &timer);
+    /// A timer that a reload adds on the master did not run on the previous master, so its first
+    /// start has skipped nothing.
+    void setAddedDuringTenure(bool isAdded) { m_isAddedDuringTenure = isAdded; }
     /// Raises or clears the alarms according to the current state of the timer and its job.
     /// @param units the timer, followed by the unit that it triggers. The call does nothing unless
     /// the first unit is an active timer.
@@ -64,6 +67,7 @@ private:
     bool m_wasJobInterrupted = false; ///< By the last suspension.
     /// The next calendar run at the last suspension, in ms since 1970; 0 if it cannot be skipped.
     qint64 m_runDueAtMs = 0;
+    bool m_isAddedDuringTenure = false;
     Term m_termCheckedForSkippedRun;
     /// The running systemd-analyze command, or null. A QObject child.
     ToolRun *m_systemdAnalyzeRun = nullptr;

@@ -23,10 +23,10 @@ class TestSystemdTimer : public QObject
     Q_OBJECT
 
     [[nodiscard]] bool perform(void (Driver::*action)(const Activation &, Driver::Done),
-        const QString &previousMaster = {})
+        const QString &previousMaster = {}, Term token = Term(7))
     {
         Activation activation;
-        activation.token = Term(7);
+        activation.token = token;
         activation.previousMaster = previousMaster;
         const auto outcome = std::make_shared<std::optional<Outcome>>();
         (m_driver.get()->*action)(
@@ -189,6 +189,21 @@ private Q_SLOTS:
         QCOMPARE(what.startsWith(m_job + u" was due at 2026-03-10T03:00:00Z"_s), isSkipped);
         endRun(200, 0);
         QTRY_COMPARE(m_alarms.value(u"job-skipped"_s), QString());
+    }
+
+    void aTimerThatAReloadAddsSkipsNothingUntilTheNextTenure()
+    {
+        if (!canEvaluateCalendars())
+            QSKIP("systemd-analyze is not installed (Debian: systemd)");
+        m_driver->setAwaited(true);
+        setCalendar(u"03:00:02"_s);
+        QVERIFY(perform(&Driver::stop));
+        QVERIFY(perform(&Driver::start, u"n2"_s));
+        QTRY_VERIFY_WITH_TIMEOUT(!isCheckingCalendar(), 30000);
+        QCOMPARE(m_alarms.value(u"job-skipped"_s), QString());
+        QVERIFY(perform(&Driver::stop));
+        QVERIFY(perform(&Driver::start, u"n2"_s, Term(9)));
+        QTRY_VERIFY_WITH_TIMEOUT(!m_alarms.value(u"job-skipped"_s).isEmpty(), 30000);
     }
 
     void aRestartWithinATenureIsNoMove()
