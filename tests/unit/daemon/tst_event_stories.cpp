@@ -14,6 +14,20 @@ class TestEventStories : public QObject
 {
     Q_OBJECT
 private Q_SLOTS:
+    void theAlarmsOfAJoinAreOmittedOnceCleared()
+    {
+        const QString code = u"voter-set-mismatch"_s;
+        const auto entry = [&code](quint64 seq, const QString &event, const QString &about) {
+            return control::EventEntry{seq, u"2026-12-20T05:30:00.000Z"_s, 1, u"cm-1"_s, 6, event,
+                {{u"code"_s, code}, {u"node"_s, about}}};
+        };
+        const std::vector entries{entry(1, u"alarm"_s, u"cm-2"_s), entry(2, u"alarm"_s, u"cm-3"_s),
+            entry(3, u"alarm-cleared"_s, u"cm-2"_s)};
+        QCOMPARE(storyLines(entries, {}), storyLines({entries[1]}, {}));
+        QCOMPARE(storyLines(entries, {}).count(u'\n'), 1);
+        QCOMPARE(storyLines(entries, {.names = {code}}).count(u'\n'), 3);
+    }
+
     void oneLineForWhatHappened_data()
     {
         QTest::addColumn<QStringList>("names");
