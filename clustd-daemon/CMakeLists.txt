@@ -16,6 +16,7 @@ add_library(clustd_root_process STATIC
     runner/instance_conflicts.cpp
     runner/kept_config.cpp
     runner/machine_list.cpp
+    runner/master_flag.cpp
     runner/other_instances.cpp
     runner/renewal.cpp
     runner/renewed_files.cpp

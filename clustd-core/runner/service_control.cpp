@@ -148,9 +148,19 @@ void ServiceControl::onNews(const drivers::News &news)
         m_rows = known->rows;
     if (const auto *change = drivers::newsOf<drivers::SuspendableChanged>(news))
         m_guard.setSuspendable(change->isSuspendable);
-    if (drivers::newsOf<drivers::SuspensionFailed>(news))
+    if (drivers::newsOf<drivers::SuspensionFailed>(news)) {
+        m_isTenureEnding = true;
         endSuspension(drivers::Suspension::End::Kill);
+    }
+    if (const auto *started = drivers::newsOf<ServiceStarted>(news))
+        m_hasStarted = m_token == started->token;
     Q_EMIT said(news);
+}
+
+Instant ServiceControl::servingUntil() const
+{
+    const bool isServing = m_token && m_hasStarted && !m_isTenureEnding && !m_suspended;
+    return isServing ? m_deadline - m_config.timing.fence : Instant{};
 }
 
 void ServiceControl::onStopped(Term token)
@@ -209,6 +219,10 @@ void ServiceControl::carryOut(const ServiceCommand &command, const Masters &mast
     using Kind = ServiceCommand::Kind;
     using drivers::MachineDrivers;
     const Term token = command.token;
+    if (command.kind == Kind::Start)
+        m_hasStarted = m_isTenureEnding = false;
+    else if ((command.kind == Kind::Stop || command.kind == Kind::Fence) && m_token == token)
+        m_isTenureEnding = true;
     if (m_advise) {
         qCInfo(lcDrivers).noquote()
             << u"advise: %1 -> would %2 in term %3"_s
@@ -216,6 +230,8 @@ void ServiceControl::carryOut(const ServiceCommand &command, const Masters &mast
                    .arg(token.value());
         if (command.kind == Kind::Start) {
             m_token = token;
+            m_deadline = command.deadline;
+            m_hasStarted = true;
             QMetaObject::invokeMethod(
                 this, [this, token] { say(ServiceStarted{token}); }, Qt::QueuedConnection);
         } else if (command.kind == Kind::Stop || command.kind == Kind::Fence) {

@@ -52,6 +52,9 @@ public:
 
     [[nodiscard]] std::vector<control::DriverRow> drivers() const override { return m_rows; }
     [[nodiscard]] bool isActive() const override { return m_token.has_value(); }
+    /// Returns when the service must begin to stop unless the lease is renewed. The time is in the
+    /// past while the service is stopped, starting, suspended or stopping.
+    [[nodiscard]] Instant servingUntil() const;
 
     [[nodiscard]] const drivers::ProcessScope &scope() const { return m_scope; }
     /// The drivers that were last handed to the chain; none on a witness.
@@ -96,6 +99,8 @@ private:
     QTimer m_startTimer; ///< M2: until it is given up
     std::vector<control::DriverRow> m_rows;
     std::optional<Term> m_token; ///< Of the plan that the guard holds
+    bool m_hasStarted = false; ///< The drivers have started under m_token.
+    bool m_isTenureEnding = false; ///< A stop was ordered, or a suspension has failed.
     bool m_isPlanGiven = false; ///< Of m_token
     Instant m_deadline{};
     std::shared_ptr<drivers::LeaseEnd> m_lease; ///< The same, for drivers

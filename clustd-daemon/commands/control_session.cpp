@@ -68,7 +68,8 @@ std::optional<Error> whyUserMayNotAsk(const Arguments &arguments)
     return Error{ErrorCode::Forbidden, file,
         isDenied ? u"this user cannot read the file"_s
                  : u"this user cannot read the file in cluster.secret_file"_s,
-        u"run this as root or as a member of the group clustd, or give --connect and --token-file"_s};
+        u"run this as root or as a member of the group clustd (whose members can control the "
+        u"cluster), or give --connect and --token-file"_s};
 }
 
 QUrl ownUri(const config::Server &server)

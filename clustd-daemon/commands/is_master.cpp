@@ -2,13 +2,16 @@
 #include "commands/control_session.h"
 #include "config/config_loader.h"
 #include "config/config_text.h"
+#include "config/instance.h"
 #include "control/verdict.h"
 #include "output.h"
 #include "runner/control_socket.h"
+#include "runner/master_flag.h"
 
 #include <QFile>
 
 #include <cerrno>
+#include <optional>
 
 #include <unistd.h>
 
@@ -41,6 +44,29 @@ Session ownSession(const Arguments &arguments)
     return tl::unexpected(ExitCode::Failed);
 }
 
+/// Answers for a user who may not use the control socket. Returns nothing if the daemon must be
+/// asked instead.
+std::optional<bool> answerWithoutPrivileges(const Arguments &arguments)
+{
+    const Result<QString> found = config::findConfigFile(arguments.config());
+    const config::Loaded loaded = found ? config::loadConfig(*found) : config::Loaded();
+    if (ControlSocket::find(loaded.asFarAsRead))
+        return std::nullopt;
+    QString file = config::namedConfigFile(arguments.config());
+    if (file.isEmpty()) {
+        // The user may be unable to look into /etc/clustd, and ./config.yml may belong to the job.
+        const bool isOfClustd = found && (loaded.config || config::Instance::ofFile(*found));
+        file = isOfClustd ? *found : config::Instance().file();
+    }
+    if (const std::optional<bool> isMaster = MasterFlag::query(file))
+        return isMaster;
+    // The runner of an earlier release has a socket but no flag. A "no" would silently skip the
+    // job.
+    if (!loaded.config && config::Instance::ofFile(file) && !ControlSocket::existsInUnit(file))
+        return false;
+    return std::nullopt;
+}
+
 ExitCode executeIsMaster(const Arguments &arguments)
 {
     const auto answer = [&arguments](bool isMaster) {
@@ -49,6 +75,10 @@ ExitCode executeIsMaster(const Arguments &arguments)
         return isMaster ? ExitCode::Done : ExitCode::Failed;
     };
     const bool isElsewhere = !arguments.connectUri().isEmpty() || !arguments.tokenFile().isEmpty();
+    if (!isElsewhere && ::geteuid() != 0) {
+        if (const std::optional<bool> isMaster = answerWithoutPrivileges(arguments))
+            return answer(*isMaster);
+    }
     const Session session = isElsewhere ? ControlSession::make(arguments) : ownSession(arguments);
     if (!session)
         return !isElsewhere && session.error() == ExitCode::Failed ? answer(false)
@@ -72,7 +102,7 @@ Command isMasterCommand()
         = u"This command is meant for scripts and cron jobs. It prints nothing and does "
           u"not wait for an election. The exit code is 0 only while this machine holds a "
           u"valid lease and its drivers have started. It is 1 otherwise, even if clustd is "
-          u"not running on this machine."_s,
+          u"not running on this machine. Any local user can run the command."_s,
         .run = executeIsMaster};
 }
 

@@ -30,14 +30,10 @@ namespace {
 constexpr int kListenBacklog = 64;
 const QString kControlSocketGroupName = u"clustd"_s;
 
-/// Returns the prefix of the socket name for a configuration file, such as "control-1f2e3d4c-". All
-/// paths that lead to the same file give the same prefix. The file need not exist.
+/// Returns the prefix of the socket name for a configuration file, such as "control-1f2e3d4c-".
 QString socketNamePrefix(const QString &file)
 {
-    const QFileInfo info(file);
-    const QString path = info.dir().canonicalPath() + u'/' + info.fileName();
-    const QByteArray sum = QCryptographicHash::hash(path.toUtf8(), QCryptographicHash::Sha256);
-    return u"control-%1-"_s.arg(QLatin1StringView(sum.toHex().first(8)));
+    return u"control-%1-"_s.arg(ControlSocket::digestOfPath(file));
 }
 
 /// While this object exists, new files are created with the given group. This avoids a later
@@ -123,6 +119,19 @@ void ControlSocket::open(const config::Config &config)
     else
         qCWarning(lcDaemon).noquote()
             << "cannot listen on" << errnoText(m_socketPath, errno) << "-> commands use TCP";
+}
+
+QString ControlSocket::digestOfPath(const QString &file)
+{
+    const QFileInfo info(file);
+    const QString path = info.dir().canonicalPath() + u'/' + info.fileName();
+    const QByteArray sum = QCryptographicHash::hash(path.toUtf8(), QCryptographicHash::Sha256);
+    return QString::fromLatin1(sum.toHex().first(8));
+}
+
+bool ControlSocket::existsInUnit(const QString &file)
+{
+    return !listSocketsWithPrefix(unitsRuntimeDirectory(file), socketNamePrefix(file)).isEmpty();
 }
 
 Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)

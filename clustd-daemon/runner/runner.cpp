@@ -208,6 +208,7 @@ Runner::Runner(Setup setup)
         if (drivers::newsOf<mastership::ServiceReport>(news))
             m_others.weigh();
     });
+    connect(&m_services, &mastership::Services::said, this, &Runner::updateMasterFlag);
     // The guard stops what runs here and starts anew, with what the disk really holds.
     const auto startAnew = [](const QString &why) {
         qCCritical(lcDaemon).noquote() << why << "-> exiting";
@@ -227,13 +228,24 @@ Runner::Runner(Setup setup)
 
 void Runner::onSaid(const runner::FromDaemon &message)
 {
+    updateMasterFlag();
     if (m_watch.isActive()) { // Else these are a dead one's last words.
+        if (m_host.wasUp())
+            m_masterFlag.recordSignOfLife();
         m_silentTurns = 0;
         m_watch.start(watchInterval());
         considerRenewal();
     }
     if (const auto *question = std::get_if<runner::ToRunner>(&message))
         std::visit([this](const auto &one) { answer(one); }, *question);
+}
+
+/// The flag expires with the lease, or earlier if the daemon falls silent. watch() makes a healthy
+/// daemon speak well within that time, also in naive mode, which has no lease.
+void Runner::updateMasterFlag()
+{
+    const Duration silenceMax = std::max<Duration>(2s, 3 * m_setup.config.timing.uncappedHeartbeat);
+    m_masterFlag.setActiveUntil(std::min(m_services.servingUntil(), m_clock.now() + silenceMax));
 }
 
 void Runner::answer(const runner::TellManager &order)
@@ -345,6 +357,7 @@ Result<void> Runner::openSocket()
     if (m_isFirst && harmfulConflict(loaded, Against::Earlier))
         std::this_thread::sleep_for(kOthersStartWithin);
     const Descriptor turn = takeTurnIn(QFileInfo(m_setup.config.file).path());
+    m_masterFlag.open(m_setup.config.file);
     m_socket.open(m_setup.config);
     const auto conflict = m_setup.advise ? std::optional<yaml::Finding>()
                                          : harmfulConflict(loaded, Against::Running);

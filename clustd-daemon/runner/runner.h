@@ -8,6 +8,7 @@
 #include "runner/http_ports.h"
 #include "runner/kept_config.h"
 #include "runner/machine_list.h"
+#include "runner/master_flag.h"
 #include "runner/notify_host.h"
 #include "runner/other_instances.h"
 #include "runner/renewal.h"
@@ -64,6 +65,7 @@ private:
     void answer(const runner::AcceptConfig &order);
     void answer(const runner::ReadConfigFor &question);
     void answer(const runner::Admit &heard) { m_machines.admit(heard.line); }
+    void updateMasterFlag();
     void onEnded(int status);
     [[nodiscard]] QString whyNotGoOn();
     void onUpgradeAsked();
@@ -100,6 +102,7 @@ private:
     std::optional<runner::ConfigRevision> m_revision;
     HttpPorts m_ports;
     ControlSocket m_socket;
+    MasterFlag m_masterFlag;
     std::unique_ptr<DaemonProcess> m_daemon;
 
     std::deque<Instant> m_deaths; ///< Of the last minute

@@ -83,6 +83,21 @@ def each_is_on_its_machine(_):
     until("each knows the others of its machine", lambda: sorted(status("db")["instances"]) == ["bot", "web"])
 
 
+def any_user_can_ask_for_the_master(_):
+    nobody = "setpriv --reuid=65534 --regid=65534 --clear-groups"
+    for box, own in zip(hosts, NAMES):
+        for name in [*NAMES, "config"]:
+            answer = run(box, f"{nobody} clustd -i {name} is-master")
+            check(f"{name} on the master of {own}: {answer}", (answer.returncode, answer.stderr) == (int(name != own), ""))
+    good(hosts[0], f"{nobody} test -r /run/clustd/db/is-master.* -a ! -w /run/clustd/db/is-master.* -a ! -w /run/clustd/db")
+    # The lease is still valid when the question is asked.
+    hung = run(hosts[1], f"systemctl kill --signal=STOP clustd@web; {nobody} clustd -i web is-master")
+    hosts[1].systemctl("kill", "--signal=CONT", "clustd@web.service")
+    check(f"a hung clustd: {hung}", hung.returncode == 1)
+    until("cm-2 says yes again", lambda: run(hosts[1], f"{nobody} clustd -i web is-master").returncode == 0)
+    await_master("web", 1)
+
+
 def one_is_killed_alone(_):
     before, killed = [mandate(name) for name in ("db", "bot")], mandate("web")
     hosts[1].systemctl("kill", "--signal=KILL", "clustd@web.service")
@@ -161,7 +176,8 @@ def one_has_the_watchdog(first):
     check(f"not a word of db: {said}", "/dev/watchdog is also used by /etc/clustd/db.yml" in said)
 
 
-STORY = [set_up, each_is_on_its_machine, one_is_killed_alone, one_that_does_not_stop_is_fenced_alone, avoids_the_other, comes_back, gives_way,
+STORY = [set_up, each_is_on_its_machine, any_user_can_ask_for_the_master,
+    one_is_killed_alone, one_that_does_not_stop_is_fenced_alone, avoids_the_other, comes_back, gives_way,
     what_has_one_owner_stays_with_it, one_conflict_excuses_no_other, one_has_the_watchdog]
 
 

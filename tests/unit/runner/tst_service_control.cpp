@@ -114,6 +114,29 @@ private Q_SLOTS:
         QVERIFY(f.isUp());
     }
 
+    void servesFromTheStartUntilTheNextCommand_data()
+    {
+        using Kind = election::ServiceCommand::Kind;
+        QTest::addColumn<Kind>("kind");
+        QTest::newRow("stop") << Kind::Stop;
+        QTest::newRow("fence") << Kind::Fence;
+        QTest::newRow("suspend") << Kind::Suspend;
+    }
+    void servesFromTheStartUntilTheNextCommand()
+    {
+        QFETCH(election::ServiceCommand::Kind, kind);
+        Guarded f;
+        f.start(60s);
+        QVERIFY(f.isAsked());
+        QVERIFY(f.services.servingUntil() < clusterNow());
+        f.confirm();
+        QVERIFY(f.hears<mastership::ServiceStarted>());
+        QVERIFY(f.services.servingUntil() > clusterNow());
+        QVERIFY(f.services.servingUntil() < clusterNow() + 60s);
+        f.services.carryOut({kind, Term{3}, {}, "test"}, {});
+        QVERIFY(f.services.servingUntil() < clusterNow());
+    }
+
     void aGuardThatNeverAnswersIsNotAwaitedForEver()
     {
         Guarded f;
