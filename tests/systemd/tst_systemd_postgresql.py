@@ -20,6 +20,7 @@ from rig.three_hosts import NET, address, hosts, run
 def prepare(box):
     box.remove_config()
     box.write("units/postgresql@.service.d/test.conf", "[Unit]\nDefaultDependencies=no\n")
+    box.write("units/postgresql.service.d/test.conf", "[Unit]\nDefaultDependencies=no\n")
     shutil.copy(os.path.join(os.path.dirname(__file__), "../../resources/systemd/postgresql.conf"), box.path("exchange"))
 
 
@@ -29,7 +30,7 @@ def connects_three_hosts(first):
         # As Debian's package leaves a host: a cluster that the system starts.
         made = run(box, f"hostname db-{index + 1}; ln -s /run /var/run; echo 127.0.0.1 localhost >/etc/hosts; mkdir -p /etc/postgresql /var/lib/postgresql /var/log/postgresql /run/postgresql; "
                         "mount -t tmpfs -o size=400m tmpfs /var/lib/postgresql; chown postgres: /var/lib/postgresql /etc/postgresql /var/log/postgresql /run/postgresql; "
-                        f"pg_createcluster --start-conf=auto {VERSION} main && systemctl daemon-reload && systemctl start {UNIT}")
+                        f"pg_createcluster --start-conf=auto {VERSION} main && systemctl daemon-reload && systemctl start {UNIT} postgresql")
         check(f"pg_createcluster: {made.stdout}{made.stderr}", made.returncode == 0)
     for box, table in ((hosts[0], "mine"), (hosts[2], "other")):
         ready = run(box, f"runuser -u postgres -- psql -c 'CREATE TABLE {table} AS SELECT 42 AS answer' || cat /var/log/postgresql/*")
@@ -58,10 +59,46 @@ def becomes_a_database(first):
         check("a unit has failed", run(box, f"systemctl is-failed {UNIT}").returncode != 0)
 
 
+def reloads(box, action, value):
+    done = run(box, f"echo work_mem = {value} >>/etc/postgresql/{CLUSTER}/postgresql.conf && systemctl {action} postgresql")
+    check(f"{action}: {done.stderr}", done.returncode == 0)
+    until(f"the {action} takes effect", lambda: run(box, "runuser -u postgres -- psql -XAtc 'SHOW work_mem'").stdout.strip() == value)
+
+
+def systemctl_reloads_or_fails(first):
+    until("a healthy cluster", lambda: run(first, "clustd status").returncode == 0)
+    read_pid = f"head -n 1 /var/lib/postgresql/{CLUSTER}/postmaster.pid"
+    for box in hosts[:2]:
+        pid = run(box, read_pid).stdout
+        reloads(box, "reload", "32MB")
+        reloads(box, "restart", "33MB")
+        for action in ("reload", "restart"):
+            check(f"{action} of {UNIT} succeeds", run(box, f"systemctl {action} {UNIT}").returncode != 0)
+        upgrade = run(box, f"systemctl reset-failed {UNIT}; systemctl stop 'postgresql@{VERSION}-*' postgresql && systemctl start postgresql")
+        check(f"the steps of a package upgrade: {upgrade.stderr}", upgrade.returncode == 0)
+        check("the server was restarted", run(box, read_pid).stdout == pid)
+
+
+def the_database_user_can_ask_for_the_master(_):
+    """The user cannot enter /etc/clustd, and its working directory has an unrelated config.yml."""
+    answers = [run(box, "chmod 700 /etc/clustd; echo 'job: backup' >config.yml; runuser -u postgres -- clustd is-master 2>&1; "
+                        "echo $?; rm config.yml").stdout.strip() for box in hosts]
+    check(f"is-master: {answers}", answers == ["0", "1", "1"])
+
+
+def a_copy_replaces_a_lost_configuration(first):
+    run(first, "cp /etc/clustd/config.yml /exchange/copy")
+    hosts[1].write("exchange/copy", first.read("exchange/copy"))
+    done = run(hosts[1], "install -m 600 /exchange/copy /etc/clustd/config.yml && clustd reload")
+    check(f"reload: {done.stdout}{done.stderr}", done.returncode == 0)
+
+
 def moves(first):
     until("the replicas have caught up", lambda: '"can_lose":1' in run(first, "clustd status --json").stdout)
     moved = run(first, "clustd switchover --wait 30s")
     check(f"switchover: {moved.stdout}{moved.stderr}", moved.returncode == 0)
+    back = run(first, "clustd switchover --to " + moved.stdout.split("from ")[1].split(";")[0])
+    check(f"an immediate switchover back: {back.stdout}{back.stderr}", back.returncode == 0)
     until("a healthy cluster", lambda: run(first, "clustd status").returncode == 0)
 
 
@@ -89,9 +126,11 @@ def a_machine_that_joined_keeps_the_database(first):
         check(f"leave: {left.stdout}{left.stderr}", left.returncode == 0)
     asked = run(first, f"psql -XAtw -h {address(1)} -U postgres -c 'SELECT pg_is_in_recovery(), answer FROM mine'")
     check(f"a client gets: {asked.stdout}{asked.stderr}", asked.stdout.strip() == "f|42")
+    reloads(hosts[1], "reload", "34MB")
 
 
 if __name__ == "__main__":
     steps.skip_unless(VERSION, "PostgreSQL")
-    sys.exit(three_hosts.play(__doc__, [connects_three_hosts, becomes_a_database, moves, a_drill_returns_to_the_first_primary,
+    sys.exit(three_hosts.play(__doc__, [connects_three_hosts, becomes_a_database, systemctl_reloads_or_fails,
+        the_database_user_can_ask_for_the_master, a_copy_replaces_a_lost_configuration, moves, a_drill_returns_to_the_first_primary,
         names_a_folder_that_the_unit_forbids, a_machine_that_joined_keeps_the_database], prepare))

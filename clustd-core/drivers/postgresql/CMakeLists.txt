@@ -9,3 +9,8 @@ add_library(clustd_driver_postgresql STATIC wal_archive_directories.cpp control_
 target_link_libraries(clustd_driver_postgresql PUBLIC clustd_driver_exec)
 clustd_qt_target(clustd_driver_postgresql)
 clustd_driver_drop_in(clustd_driver_postgresql resources/systemd/postgresql.conf)
+
+set(reload_source ${PROJECT_SOURCE_DIR}/resources/systemd/postgresql.service.d/clustd.conf)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${reload_source})
+file(READ ${reload_source} reload_text)
+configure_file(reload_drop_in.h.in reload_drop_in.h @ONLY)

@@ -1,7 +1,11 @@
 #include "drivers/postgresql/postgresql_provisioning.h"
 
+#include "drivers/contract/system_programs.h"
 #include "drivers/postgresql/local_database.h"
 #include "drop_in.h"
+#include "reload_drop_in.h"
+#include "util/log_categories.h"
+#include "util/replace_file.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -11,6 +15,24 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
+
+/// Makes `systemctl reload postgresql` reach clustd's servers on Debian. All instances share the
+/// drop-in, and it does nothing without such a server, so `clustd leave` does not remove it.
+void installReloadDropIn()
+{
+    if (!QFileInfo::exists(u"/usr/bin/pg_ctlcluster"_s))
+        return;
+    const QString name = u"/systemd/system/postgresql.service.d/clustd.conf"_s;
+    const QString path = u"/etc"_s + name;
+    if (!QFileInfo::exists(u"/usr/lib"_s + name) && !QFileInfo::exists(path)
+        && !(QDir().mkpath(QFileInfo(path).path())
+            && replaceFile(path, kReloadDropInText, {.mode = 0644})))
+        qCWarning(lcDrivers).noquote()
+            << u"cannot write %1, so 'systemctl reload postgresql' has no "
+               u"effect; reload the server with pg_ctlcluster"_s.arg(path);
+    // This also makes systemd read start.conf again.
+    static_cast<void>(systemctl({u"daemon-reload"_s}));
+}
 
 class PostgresqlProvisioning final : public TypeProvisioning
 {
@@ -60,6 +82,7 @@ public:
     void cleanUpAfterAdoptingService(const DriverConfig &driver) const override
     {
         LocalDatabase(driver).resetFailedSystemdUnit();
+        installReloadDropIn();
     }
 
     [[nodiscard]] Result<QString> handServiceBackToOs(
