@@ -179,14 +179,22 @@ QString Explanations::noHandOver(const std::string &why, const std::optional<Nod
         const PeerDetail &detail = peer->detail;
         if (status.service.lastRun == election::LastRun::CannotStart)
             return unable(*to, *peer);
-        if (!status.eligible)
+        if (!status.eligible && status.state == "follower") {
+            for (const control::DriverRow &driver : detail.drivers) {
+                if (!driver.isUp() && driver.state != u"stopped")
+                    known << u"its driver %1 is in the state '%2'"_s.arg(driver.name, driver.state);
+            }
+        } else if (!status.eligible) {
             known << u"its state is '%1'"_s.arg(QString::fromStdString(status.state));
+        }
         if (detail.role == u"witness" || detail.role == u"standby")
             known << u"its role is %1"_s.arg(detail.role);
         for (const control::AlarmRow &alarm : detail.alarms) {
             if (alarm.node == text(*to))
                 known << u"alarm %1"_s.arg(alarm.code);
         }
+        if (!status.eligible && known.isEmpty())
+            known << u"run 'clustd explain' there for the reason"_s;
     } else if (const Follower after = followerWithout({m_facts.self.id()});
                after.isForWantOfMeans) {
         known << after.why;

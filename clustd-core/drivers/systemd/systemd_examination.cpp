@@ -127,7 +127,9 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             u"machine"_s.arg(examined.units.last().unit())};
     else
         list += {subject, Health::Ok,
-            u"%1: %2 is installed, and clustd can start it"_s.arg(name, own.unit), {}};
+            u"%1: %2 is installed, and clustd may start it (its own configuration is not checked)"_s
+                .arg(name, own.unit),
+            {}};
     return list;
 }
 
