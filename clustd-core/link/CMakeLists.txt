@@ -4,7 +4,7 @@ target_link_libraries(clustd_admission PUBLIC clustd_util Qt6::Core Qt6::Network
 clustd_qt_target(clustd_admission WITHOUT_MOC)
 
 add_library(clustd_link STATIC connection_race.cpp dialer.cpp disconnection.cpp failed_addresses.cpp link.cpp link_handshake.cpp link_progress.cpp listener.cpp local_channel.cpp ping_meter.cpp
-    refusal_reports.cpp tcp_socket.cpp)
+    refusal_reports.cpp source_address.cpp tcp_socket.cpp)
 target_link_libraries(clustd_link PUBLIC clustd_admission clustd_util clustd_election clustd_crypto clustd_wire Qt6::Core Qt6::Network
     PRIVATE Qt6::WebSockets)
 clustd_qt_target(clustd_link)

@@ -123,7 +123,8 @@ void ConnectionRace::open(Attempt &attempt)
     attempt.since = m_clock.now();
     auto *socket = new QWebSocket(QString(), QWebSocketProtocol::VersionLatest, this);
     attempt.socket = socket;
-    connect(socket, &QWebSocket::stateChanged, this, [&attempt] { limitSegmentsOf(attempt); });
+    connect(
+        socket, &QWebSocket::stateChanged, this, [this, &attempt] { prepareSocketOf(attempt); });
     // Otherwise the application's or the system's proxy is asked.
     socket->setProxy(QNetworkProxy::NoProxy);
     connect(socket, &QWebSocket::connected, this, [this, &attempt] { onUpgraded(attempt); });
@@ -151,7 +152,7 @@ void ConnectionRace::open(Attempt &attempt)
     socket->open(QNetworkRequest(uri), options);
 }
 
-void ConnectionRace::limitSegmentsOf(const Attempt &attempt)
+void ConnectionRace::prepareSocketOf(const Attempt &attempt) const
 {
     // The first change of state says that the TCP socket was made. It has no descriptor until it is
     // bound, and the segments are agreed when it connects.
@@ -159,7 +160,9 @@ void ConnectionRace::limitSegmentsOf(const Attempt &attempt)
     if (tcp == nullptr || tcp->state() != QAbstractSocket::UnconnectedState)
         return;
     const bool isIpv6 = attempt.address.protocol() == QAbstractSocket::IPv6Protocol;
-    if (tcp->bind(QHostAddress(isIpv6 ? QHostAddress::AnyIPv6 : QHostAddress::AnyIPv4)))
+    const QHostAddress source = m_source.sourceFor(attempt.address);
+    if ((!source.isNull() && tcp->bind(source))
+        || tcp->bind(QHostAddress(isIpv6 ? QHostAddress::AnyIPv6 : QHostAddress::AnyIPv4)))
         limitSegments(tcp->socketDescriptor());
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "link/disconnection.h"
+#include "link/source_address.h"
 #include "util/clock.h"
 
 #include <QHostAddress>
@@ -30,6 +31,7 @@ public:
     ConnectionRace(QUrl uri, const Clock &clock, QObject *parent);
     ~ConnectionRace() override;
 
+    void setSourcePolicy(const SourcePolicy &policy) { m_source = policy; }
     /// Looks the host up, unless it is an address, and begins. @p failed: where earlier attempts
     /// ended, see orderToTry().
     void start(const std::vector<QHostAddress> &failed);
@@ -56,7 +58,7 @@ private:
     void goOn();
     [[nodiscard]] Instant nextIsDue() const;
     void open(Attempt &attempt);
-    static void limitSegmentsOf(const Attempt &attempt);
+    void prepareSocketOf(const Attempt &attempt) const;
     void onUpgraded(Attempt &attempt);
     void onFailed(Attempt &attempt, const QString &why);
     static void drop(Attempt &attempt);
@@ -64,6 +66,7 @@ private:
 
     const QUrl m_uri;
     const Clock &m_clock;
+    SourcePolicy m_source;
     std::vector<std::unique_ptr<Attempt>> m_attempts; ///< In order
     std::size_t m_begun = 0; ///< So many of them
     QTimer m_timer;

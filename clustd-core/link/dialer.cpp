@@ -58,7 +58,7 @@ void Dialer::dial()
         return;
     Link::ClientSide self{m_settings.uri, m_settings.self,
         m_settings.credentials[m_credential].clone(), m_settings.ready, m_settings.liveness,
-        m_failed.list()};
+        m_failed.list(), m_settings.source};
     m_link = new Link(std::move(self), m_gatekeeper, m_clock, this);
     Link *link = m_link;
     // First of all receivers, so that whoever asks in its own slot finds no link here any more.

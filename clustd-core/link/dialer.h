@@ -28,6 +28,7 @@ public:
         std::vector<crypto::Credentials> credentials;
         wire::Ready ready;
         Liveness liveness; ///< When there is no gatekeeper
+        SourcePolicy source = {};
     };
 
     /// @param gatekeeper may be null, see Link.

@@ -6,6 +6,7 @@
 #include "link/loss_meter.h"
 #include "link/ping_meter.h"
 #include "link/rate_limit.h"
+#include "link/source_address.h"
 #include "link/tcp_socket.h"
 #include "util/clock.h"
 #include "wire/messages.h"
@@ -80,6 +81,7 @@ public:
         wire::Ready ready;
         Liveness liveness; ///< When there is no gatekeeper
         std::vector<QHostAddress> failed; ///< Of the URI's host: tried last, see FailedAddresses
+        SourcePolicy source = {};
     };
 
     /// Takes over @p socket, upgraded from @p tcp, both reparented. @p timeLeft of the handshake's

@@ -38,6 +38,7 @@ void Link::connectToHost()
         m_ending = ending;
         end();
     });
+    m_race->setSourcePolicy(m_client->source);
     m_race->start(m_client->failed);
 }
 

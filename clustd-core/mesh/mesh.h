@@ -2,6 +2,7 @@
 
 #include "crypto/key_schedule.h"
 #include "election/messages.h"
+#include "link/source_address.h"
 #include "util/clock.h"
 #include "util/result.h"
 #include "wire/messages.h"
@@ -41,6 +42,7 @@ struct MeshConfig
     Duration failoverWithin{}; ///< F
     Duration rtt{};
     Duration fastRedialTime{}; ///< For how long a stalled link is redialled without a back-off.
+    link::SourcePolicy source = {};
 };
 
 enum class LinkState { Up, Suspect, Down, Refused };

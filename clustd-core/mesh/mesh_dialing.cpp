@@ -25,6 +25,7 @@ link::Dialer::Settings Mesh::Private::dialerSettings(const QUrl &uri) const
         = {crypto::PeerRole::Node, config.self.machine.value(), config.self.incarnation, {}, {}};
     settings.ready = ownReady();
     settings.liveness = machineLiveness();
+    settings.source = config.source;
     for (std::size_t i = 0; i < keysToDial; ++i) {
         auto credentials
             = (*keys)[i].credentialsFor(crypto::PeerRole::Node, config.self.machine.value());
@@ -185,11 +186,11 @@ void Mesh::Private::renewLinks()
                 [this](const link::Link *link) { return isOfOldSecret(*link); }))
             continue;
         link::Dialer::Settings settings = dialerSettings(targets[i]->uri);
-        auto *link
-            = new link::Link(link::Link::ClientSide{settings.uri, settings.self,
-                                 std::move(settings.credentials.front()), settings.ready,
-                                 settings.liveness, targets[i]->dialer->failedAddresses().list()},
-                this, clock, this);
+        auto *link = new link::Link(
+            link::Link::ClientSide{settings.uri, settings.self,
+                std::move(settings.credentials.front()), settings.ready, settings.liveness,
+                targets[i]->dialer->failedAddresses().list(), settings.source},
+            this, clock, this);
         watch(link, nullptr);
         link->start();
         renewAgain.start(kRenewEvery);

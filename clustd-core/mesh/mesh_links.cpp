@@ -247,7 +247,10 @@ void Mesh::Private::onMachineUp(Link *link)
     connect(link, &Link::stalled, this, [this, link] { onStalled(*link); });
     if (link->side() == wire::Side::Server) {
         const QHostAddress now = link->peerAddress();
-        const QHostAddress before = std::exchange(peer.cameFrom[now.protocol()], now);
+        // A master dials from a virtual IP if it has no other route, or runs an earlier release.
+        const QHostAddress before = config.source.isVirtualIp(now)
+            ? QHostAddress()
+            : std::exchange(peer.cameFrom[now.protocol()], now);
         if (!before.isNull() && before != now)
             alarms.occurred(u"cloned-machine"_s, nameOf(*link),
                 u"the same daemon of %1 connects from %2 and from %3: one may be a copy of a "

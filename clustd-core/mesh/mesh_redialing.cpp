@@ -73,9 +73,9 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
         (*oldest)->close(crypto::CloseReason::GoingAway);
         target.attempts.erase(oldest);
     }
-    auto *attempt = new Link(
-        Link::ClientSide{settings.uri, settings.self,
-            std::move(settings.credentials[peer.keyIndex]), settings.ready, settings.liveness, {}},
+    auto *attempt = new Link(Link::ClientSide{settings.uri, settings.self,
+                                 std::move(settings.credentials[peer.keyIndex]), settings.ready,
+                                 settings.liveness, {}, settings.source},
         this, clock, this);
     watch(attempt, nullptr);
     // Stop the rapid reconnection attempts if the peer refuses one, because a refusal shows that

@@ -1,5 +1,6 @@
 #include "node/cluster_plan.h"
 
+#include "drivers/contract/driver_type.h"
 #include "link/address.h"
 
 namespace clustd::node {
@@ -29,6 +30,13 @@ mesh::MeshConfig meshConfig(const OwnMachine &self)
     mesh.failoverWithin = settings.timing.failoverWithin;
     mesh.rtt = settings.timing.rtt;
     mesh.fastRedialTime = settings.timing.lease + settings.timing.suspension;
+    mesh.source.ownAddress = QHostAddress(settings.server.remoteAddress.host());
+    for (const drivers::DriverConfig &driver : settings.drivers) {
+        for (const drivers::ExclusiveResource &resource : driver.type->owned(driver.own)) {
+            if (resource.kind == drivers::ExclusiveResource::Kind::Address)
+                mesh.source.virtualIps.emplace_back(resource.name);
+        }
+    }
     return mesh;
 }
 
