@@ -1,6 +1,7 @@
 #include "node/address_probe.h"
 
 #include "drivers/contract/driver_type.h"
+#include "link/source_address.h"
 #include "node/node_text.h"
 
 #include <QNetworkInterface>
@@ -22,6 +23,13 @@ constexpr int kProbingMachinesMax = 3;
 /// may take longer than the interval between two attempts.
 constexpr std::size_t kConcurrentProbesMax = 4;
 constexpr auto kInterfacesPollInterval = 60s;
+constexpr auto kMissingRoutePollInterval = 5s;
+
+/// A default route does not count if this machine has only a link-local address to send from.
+bool hasRouteTo(const QHostAddress &address)
+{
+    return link::kernelSourceAddress(address).isGlobal();
+}
 
 bool isPrivateAddress(const QHostAddress &address)
 {
@@ -87,14 +95,20 @@ void AddressProbe::updateTargets()
         }
     }
     const Instant now = m_self.clock.now();
-    const bool isDue = !configured.empty() && now - m_targetsUpdatedAt >= kInterfacesPollInterval;
+    // A route can vanish at any time. A previous master may have had it only with the virtual IP.
+    const bool hasLostRoute
+        = m_isProbing && !hasRouteTo(m_targetsToProbe[m_schedule.currentAddressIndex()].address);
+    const bool isDue = hasLostRoute || (!configured.empty() && now >= m_nextTargetsUpdateAt);
     if (configured != m_configuredTargets || isDue) {
         m_configuredTargets = configured;
-        m_targetsUpdatedAt = now;
         const QList<QNetworkInterface> interfaces = QNetworkInterface::allInterfaces();
         std::erase_if(configured, [&](const Target &target) {
             return !shouldBeReachableFromHere(target.address, interfaces);
         });
+        const auto unroutedCount = std::erase_if(
+            configured, [](const Target &target) { return !hasRouteTo(target.address); });
+        m_nextTargetsUpdateAt
+            = now + (unroutedCount > 0 ? kMissingRoutePollInterval : kInterfacesPollInterval);
         if (configured != m_targetsToProbe) {
             m_targetsToProbe = std::move(configured);
             closeOldestAttempts(0);
@@ -226,12 +240,13 @@ void AddressProbe::updateAlarm()
         return;
     m_alarms.set(true, code, master,
         u"%1 has the virtual IP %2, but %3 gets no answer from that address, so clients probably "
-        u"get none either. The network probably filters ARP or ties the address to one server, as "
-        u"most hosting providers do: move the address with the provider's API "
-        u"(/usr/share/doc/clustd/PROVIDERS.md). Other causes are that %1 or %3 has lost its "
-        u"link to the clients' network, and a firewall that drops port %4 at this address"_s.arg(
-            master, m_targetsToProbe[m_schedule.currentAddressIndex()].address.toString(),
-            m_self.id(), QString::number(m_masterPort)));
+        u"get none either. Check that the firewall of %1 allows the service's ports and port %4 at "
+        u"this address, and that %1 and %3 have a link to the clients' network. Otherwise the "
+        u"network probably filters ARP or ties the address to one server, as most hosting "
+        u"providers do: move the address with the provider's API "
+        u"(/usr/share/doc/clustd/PROVIDERS.md)"_s.arg(master,
+            m_targetsToProbe[m_schedule.currentAddressIndex()].address.toString(), m_self.id(),
+            QString::number(m_masterPort)));
 }
 
 } // namespace clustd::node

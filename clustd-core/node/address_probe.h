@@ -73,7 +73,7 @@ private:
     std::vector<Target> m_configuredTargets;
     /// The configured virtual IPs that this machine should be able to reach.
     std::vector<Target> m_targetsToProbe;
-    Instant m_targetsUpdatedAt{};
+    Instant m_nextTargetsUpdateAt{};
     ProbeSchedule m_schedule;
     NodeId m_master;
     /// The TCP port on which the daemon of the most recent master listens.
