@@ -6,6 +6,7 @@
 #include <QStringList>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
@@ -34,6 +35,14 @@ constexpr int kReadAtOnce = 64;
 constexpr int kSendBufferBytes = 1024 * 1024;
 constexpr std::size_t kPacketMost = 1500;
 constexpr int kHopsOnLink = 255; ///< What comes from elsewhere has lost some (RFC 4861, 7.1.2)
+/// With two ARP packets per address, this is 50 packets a second.
+constexpr std::chrono::milliseconds kPacedAddressInterval = 40ms;
+constexpr std::chrono::milliseconds kPacedPassDelay = 2s; ///< The first three bursts are over.
+constexpr std::size_t kPacedPasses = 2;
+constexpr std::size_t kUnpacedAddressesMax = 4;
+
+/// The addresses of all announcers in this process, which share the pace.
+std::atomic<std::size_t> announcedAddressCount = 0;
 
 QString textOf(const IpPrefix &address)
 {
@@ -107,11 +116,19 @@ Announcer::Announcer(QObject *parent)
     : QObject(parent)
     , m_repeat(this)
     , m_watch(this)
+    , m_paceTimer(this)
 {
+    m_paceTimer.setSingleShot(true);
     m_repeat.setSingleShot(true);
     m_watch.setSingleShot(true);
     connect(&m_repeat, &QTimer::timeout, this, &Announcer::say);
     connect(&m_watch, &QTimer::timeout, this, &Announcer::watch);
+    connect(&m_paceTimer, &QTimer::timeout, this, &Announcer::announceNextPaced);
+}
+
+Announcer::~Announcer()
+{
+    announcedAddressCount -= m_held.size();
 }
 
 QString Announcer::open(const NetworkInterface &interface, const std::vector<IpPrefix> &addresses)
@@ -122,6 +139,7 @@ QString Announcer::open(const NetworkInterface &interface, const std::vector<IpP
         return {};
     for (const IpPrefix &address : addresses)
         m_held.push_back({address, {}, 0});
+    announcedAddressCount += m_held.size();
     if (openArp() && openDiscovery())
         return {};
     const int error = errno;
@@ -202,10 +220,12 @@ void Announcer::close()
 {
     m_repeat.stop();
     m_watch.stop();
+    m_paceTimer.stop();
     for (Ear *ear : {&m_arp, &m_discovery}) {
         ear->notifier.reset();
         ear->socket.reset();
     }
+    announcedAddressCount -= m_held.size();
     m_held.clear();
     tellConflict();
 }
@@ -226,6 +246,32 @@ void Announcer::announce()
         return;
     m_repeats = 0;
     say();
+    m_pacedRemaining = kPacedPasses * m_held.size();
+    if (!m_paceTimer.isActive())
+        m_paceTimer.start(kPacedPassDelay);
+}
+
+void Announcer::announceNextPaced()
+{
+    const std::size_t total = announcedAddressCount;
+    if (total <= kUnpacedAddressesMax)
+        return;
+    // The pass runs backwards, because a router accepts the beginning of a burst.
+    const IpPrefix &address = m_held[m_held.size() - 1 - m_pacedCount++ % m_held.size()].address;
+    announceAddress(address, address.isV6 && isRouter(m_interface));
+    if (--m_pacedRemaining > 0)
+        m_paceTimer.start(kPacedAddressInterval * int(total) / int(m_held.size()));
+}
+
+void Announcer::announceAddress(const IpPrefix &address, bool isForwarding) const
+{
+    if (address.isV6) {
+        sendDiscovery(
+            neighbourAdvertisement(address, *m_interface.mac, isForwarding), allNodes(), address);
+        return;
+    }
+    for (const Packet &packet : arpAnnouncements(address, *m_interface.mac))
+        sendArp(packet);
 }
 
 void Announcer::say()
@@ -236,17 +282,9 @@ void Announcer::say()
     if (findInterface(routes, m_interface.name.data(), now) == 0 && now.index == m_interface.index
         && now.mac)
         m_interface = now;
-    const MacAddress &mac = *m_interface.mac;
     const bool isAWayOut = m_discovery.socket.isOpen() && isRouter(m_interface);
-    for (const Held &held : m_held) {
-        if (held.address.isV6) {
-            sendDiscovery(
-                neighbourAdvertisement(held.address, mac, isAWayOut), allNodes(), held.address);
-            continue;
-        }
-        for (const Packet &packet : arpAnnouncements(held.address, mac))
-            sendArp(packet);
-    }
+    for (const Held &held : m_held)
+        announceAddress(held.address, isAWayOut);
     ask();
     if (m_repeats < kRepeatAfter.size())
         m_repeat.start(kRepeatAfter[m_repeats++]);

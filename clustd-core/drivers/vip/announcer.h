@@ -24,6 +24,7 @@ class Announcer : public QObject
     Q_OBJECT
 public:
     explicit Announcer(QObject *parent = nullptr);
+    ~Announcer() override;
 
     /// Makes ready to speak. @return why that is impossible; empty: it is not
     [[nodiscard]] QString open(
@@ -32,6 +33,7 @@ public:
 
     /// Now, when the addresses are there, and again after 100 ms, 1 s and 10 s: a switch may not
     /// forward yet, and nobody confirms.
+    /// Routers drop most of a large burst, so many addresses are also announced one by one.
     void announce();
     /// Announces again if the interface has got another MAC address, as a bridge or a bond may.
     void follow(const NetworkInterface &interface);
@@ -58,6 +60,8 @@ private:
     [[nodiscard]] bool openDiscovery();
     void listen(Ear &ear);
     void say();
+    void announceAddress(const IpPrefix &address, bool isForwarding) const;
+    void announceNextPaced();
     void ask();
     void sendArp(const Packet &packet) const;
     void sendDiscovery(const Packet &packet, const IpPrefix &target, const IpPrefix &source) const;
@@ -77,6 +81,9 @@ private:
     std::size_t m_repeats = 0; ///< Of the announcement under way
     QTimer m_repeat;
     QTimer m_watch;
+    QTimer m_paceTimer;
+    std::size_t m_pacedRemaining = 0;
+    std::size_t m_pacedCount = 0; ///< Selects the next address. announce() does not reset it.
 };
 
 } // namespace clustd::drivers

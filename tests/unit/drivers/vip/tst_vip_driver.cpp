@@ -8,6 +8,7 @@
 #include "util/clock.h"
 
 #include <QFile>
+#include <QScopeGuard>
 #include <QTest>
 #include <QThread>
 
@@ -576,6 +577,27 @@ private Q_SLOTS:
         QCOMPARE(machine.start(), QString());
         machine.fenceByPlan();
         QCOMPARE(count(), 0);
+    }
+
+    void aRouterWithARateLimitLearnsAllAddresses()
+    {
+        const QString onRouter = u"ip netns exec %1 "_s.arg(m_network->name(2));
+        QStringList all;
+        for (int i = 150; i < 180; ++i) {
+            all += u"10.99.1.%1/24"_s.arg(i);
+            QVERIFY(m_network->ip(2,
+                u"neigh replace 10.99.1.%1 lladdr 02:00:00:00:00:77 dev eth0 nud stale"_s.arg(i)));
+        }
+        const auto unlimit
+            = qScopeGuard([&] { QVERIFY(outputOf(onRouter + u"nft delete table arp t"_s)); });
+        QVERIFY(outputOf(onRouter
+            + u"nft \"table arp t { chain c { type filter hook input priority 0; "
+              u"limit rate over 100/second burst 10 packets drop; }; }\""_s));
+        Machine first(m_network->name(0), settings(all.first(15)));
+        Machine second(m_network->name(0), settings(all.last(15)));
+        QCOMPARE(first.start() + second.start(), QString());
+        QTRY_COMPARE_WITH_TIMEOUT(
+            outputOf(onRouter + u"ip neigh"_s).value().count("02:00:00:00:00:77"), 0, kWait);
     }
 
     void anOnlyAddressIsTakenOverWithoutARemoval()
