@@ -1,5 +1,6 @@
 #include "provisioning/driver_checks.h"
 
+#include "drivers/contract/earlier_drivers.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/neighbours.h"
 
@@ -34,7 +35,7 @@ QList<Finding> examineDrivers(const config::Config &config)
     const QUrl &self = config.server.remoteAddress;
     const auto resolve = [&self] { return addressTowards(self).value_or(QString()); };
     for (const drivers::DriverConfig &driver : config.drivers)
-        findings += driver.type->examine(driver, scope)
+        findings += drivers::examineInList(config.drivers, driver, scope)
             + driver.type->provisioning().checkOwnAddressNotManaged(driver, self.host(), resolve);
     if (config.lastResort == config::LastResort::Reset)
         findings.removeIf([](const Finding &finding) { return finding.isForLastResort; });

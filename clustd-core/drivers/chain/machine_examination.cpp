@@ -2,6 +2,7 @@
 
 #include "drivers/chain/driver_changes.h"
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/earlier_drivers.h"
 #include "drivers/contract/timer_limits.h"
 #include "util/clock.h"
 
@@ -25,8 +26,8 @@ constexpr int kInconclusiveChecksMax = 5;
 
 } // namespace
 
-MissingPrerequisites lackingFor(
-    const std::vector<DriverConfig> &drivers, const ProcessScope &scope, bool mayOthersStop)
+MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers, const ProcessScope &scope,
+    bool mayOthersStop, const std::vector<DriverConfig> &fullList)
 {
     QStringList faults;
     bool mayFilesAppear = false;
@@ -35,8 +36,9 @@ MissingPrerequisites lackingFor(
         if (driver.runOn == RunOn::Others)
             continue;
         const bool isNeeded = driver.onFailure == OnFailure::Handover;
-        for (const Finding &one :
-            isNeeded ? driver.type->examine(driver, scope) : QList<Finding>()) {
+        for (const Finding &one : isNeeded
+                ? examineInList(fullList.empty() ? drivers : fullList, driver, scope)
+                : QList<Finding>()) {
             const bool mayResolveAtStart
                 = (one.isMissingFile && (mayFilesAppear || !driver.waitFor.empty()))
                 || (one.isRequiredResourceBusy && mayOthersStop);
@@ -109,13 +111,15 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
                 });
         });
     const bool isAnyLeaving = newOrChanged.size() + m_drivers.size() > drivers.size();
-    checkPrerequisitesOnWorker(newOrChanged, isAnyLeaving, false,
-        [this, newOrChanged, isAnyLeaving](const MissingPrerequisites &first) {
+    // On the master, the unchanged drivers have already created whatever they provide.
+    const std::vector<DriverConfig> fullList = m_isServiceRunning ? newOrChanged : drivers;
+    checkPrerequisitesOnWorker(newOrChanged, fullList, isAnyLeaving, false,
+        [this, newOrChanged, fullList, isAnyLeaving](const MissingPrerequisites &first) {
             if (!first.isCheckInconclusive) {
                 Q_EMIT freshExamined(first.what);
                 return;
             }
-            checkPrerequisitesOnWorker(newOrChanged, isAnyLeaving, false,
+            checkPrerequisitesOnWorker(newOrChanged, fullList, isAnyLeaving, false,
                 [this](const MissingPrerequisites &second) { Q_EMIT freshExamined(second.what); });
         });
 }
@@ -125,7 +129,7 @@ void MachineExamination::startCheck()
     m_pendingCheck.forget();
     const bool mayOthersStop = std::any_of(m_drivers.begin(), m_drivers.end(),
         [](const DriverConfig &driver) { return driver.runOn == RunOn::Others; });
-    checkPrerequisitesOnWorker(m_drivers, mayOthersStop, true,
+    checkPrerequisitesOnWorker(m_drivers, {}, mayOthersStop, true,
         m_pendingCheck.whileOn([this, since = clusterNow()](const MissingPrerequisites &found) {
             if (m_isServiceRunning)
                 return;
@@ -157,13 +161,13 @@ void MachineExamination::handleResult(const MissingPrerequisites &missing, Durat
 }
 
 void MachineExamination::checkPrerequisitesOnWorker(const std::vector<DriverConfig> &drivers,
-    bool mayOthersStop, bool areDriversInUse,
+    const std::vector<DriverConfig> &fullList, bool mayOthersStop, bool areDriversInUse,
     std::function<void(const MissingPrerequisites &)> then)
 {
     ProcessScope scope = m_processScope;
     scope.isReadOnly = !areDriversInUse;
-    m_workerPool.start([this, drivers, scope, mayOthersStop, then = std::move(then)] {
-        const MissingPrerequisites missing = lackingFor(drivers, scope, mayOthersStop);
+    m_workerPool.start([this, drivers, fullList, scope, mayOthersStop, then = std::move(then)] {
+        const MissingPrerequisites missing = lackingFor(drivers, scope, mayOthersStop, fullList);
         QMetaObject::invokeMethod(
             this, [then, missing] { then(missing); }, Qt::QueuedConnection);
     });

@@ -28,8 +28,10 @@ struct MissingPrerequisites
 /// - faults of drivers with `on_failure: ignore`.
 /// @param mayOthersStop true if other drivers will be stopped before @p drivers start. Stopping
 /// them may free a busy resource, such as a port, so busy resources do not count as faults.
+/// @param fullList all drivers of the configuration, if @p drivers are only some of them
 [[nodiscard]] MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers,
-    const ProcessScope &scope, bool mayOthersStop = false);
+    const ProcessScope &scope, bool mayOthersStop = false,
+    const std::vector<DriverConfig> &fullList = {});
 
 /// Returns the delay until the next preflight check. The delay grows with the duration of the last
 /// check (@p took), so that costly checks run less often. After a fault, it is the minimum delay,
@@ -71,8 +73,9 @@ Q_SIGNALS:
 private:
     void startCheck();
     void handleResult(const MissingPrerequisites &missing, Duration took);
-    void checkPrerequisitesOnWorker(const std::vector<DriverConfig> &drivers, bool mayOthersStop,
-        bool areDriversInUse, std::function<void(const MissingPrerequisites &)> then);
+    void checkPrerequisitesOnWorker(const std::vector<DriverConfig> &drivers,
+        const std::vector<DriverConfig> &fullList, bool mayOthersStop, bool areDriversInUse,
+        std::function<void(const MissingPrerequisites &)> then);
 
     std::vector<DriverConfig> m_drivers;
     const ProcessScope m_processScope;

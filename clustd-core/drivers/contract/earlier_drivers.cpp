@@ -1,0 +1,19 @@
+#include "drivers/contract/earlier_drivers.h"
+
+#include "drivers/contract/driver_type.h"
+
+#include <algorithm>
+
+namespace clustd::drivers {
+
+QList<Finding> examineInList(
+    std::span<const DriverConfig> list, const DriverConfig &driver, const ProcessScope &scope)
+{
+    const auto *type = dynamic_cast<const UsesEarlierDrivers *>(driver.type);
+    if (type == nullptr)
+        return driver.type->examine(driver, scope);
+    const auto position = std::ranges::find(list, driver.name, &DriverConfig::name);
+    return type->examineAfter({list.begin(), position}, driver);
+}
+
+} // namespace clustd::drivers
