@@ -89,9 +89,18 @@ QList<AlarmText> virtualIpAlarms()
         {u"address-unreachable"_s,
             u"The master has the virtual IP, but another machine gets no answer from that "
             u"address. Clients probably cannot reach the service either."_s,
+            u"Check that the master's firewall allows the service's ports and clustd's port at "
+            u"the virtual IP, and that both machines have a link to the clients' network. "
             u"If the network filters ARP, as most hosting providers do, move the address with "
             u"the provider's API: see [PROVIDERS.md](PROVIDERS.md). If only clustd's port is "
             u"blocked at the virtual IP, open the port or set `probe: false`."_s},
+        {u"port-not-listening"_s,
+            u"The service has started, but the master neither listens on nor forwards one of the "
+            u"[`ports`](drivers/vip.md#watching-the-services-ports) at the virtual IP. clustd "
+            u"does not restart or move the service."_s,
+            u"Make the service listen on the virtual IP or on all addresses. If it binds to each "
+            u"address when it starts, put the `vip` driver before it. If the port is no longer "
+            u"used, remove it from `ports`."_s},
         {u"assignment-unconfirmed"_s,
             u"The hosting provider's API does not confirm that the virtual IP is assigned to "
             u"the master, so clients may not reach the service. clustd keeps trying and does "

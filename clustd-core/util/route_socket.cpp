@@ -57,8 +57,8 @@ std::span<const std::byte> RouteReply::find(std::size_t from, std::uint16_t type
     return {};
 }
 
-RouteSocket::RouteSocket(std::uint32_t groups)
-    : m_socket(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_ROUTE))
+RouteSocket::RouteSocket(std::uint32_t groups, int protocol)
+    : m_socket(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol))
     , m_error(m_socket.isOpen() ? 0 : errno)
 {
     if (!m_socket.isOpen())

@@ -93,7 +93,8 @@ class RouteSocket
 {
 public:
     /// @param groups RTMGRP_...: what next() is to tell of; 0: for ask() alone
-    explicit RouteSocket(std::uint32_t groups = 0);
+    /// @param protocol another netlink family with the same framing, such as NETLINK_SOCK_DIAG
+    explicit RouteSocket(std::uint32_t groups = 0, int protocol = NETLINK_ROUTE);
 
     /// Hands each message of the answer to @p each.
     /// @return 0 or an errno; EINTR: what was listed changed meanwhile, so some of it may be

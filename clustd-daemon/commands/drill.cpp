@@ -2,6 +2,7 @@
 #include "commands/control_session.h"
 #include "commands/measured_switchover.h"
 #include "commands/text_table.h"
+#include "control/port_status.h"
 #include "control/request_limits.h"
 #include "control/verdict.h"
 #include "output.h"
@@ -21,6 +22,7 @@ using wire::ResponseError;
 
 constexpr auto kLookEvery = 200ms;
 constexpr auto kAddressProbeTimeout = 15s; ///< The alarm `address-unreachable` takes about 5 s.
+constexpr auto kPortAlarmTimeout = 15s; ///< The alarm `port-not-listening` takes about 10 s.
 
 /// Why this is no time to rehearse, or nothing.
 std::optional<ResponseError> objection(const ClusterStatus &status)
@@ -117,6 +119,51 @@ Probed awaitProbes(ControlSession &session)
     return probed;
 }
 
+/// Returns true if @p master has not yet reported the start of a driver that ran on the master in
+/// @p before. Such reports can arrive after the news that the master is active.
+bool isDriverStartPending(const control::NodeRow &master, const ClusterStatus &before)
+{
+    const control::NodeRow *previous = before.find(before.master.value_or(QString()));
+    return previous != nullptr
+        && std::ranges::any_of(master.drivers, [previous](const control::DriverRow &driver) {
+               const auto same
+                   = std::ranges::find(previous->drivers, driver.name, &control::DriverRow::name);
+               return driver.healthy && !driver.isUp() && same != previous->drivers.end()
+                   && same->isUp();
+           });
+}
+
+/// Waits until the new master @p id listens on the service's ports. Returns why it does not, or an
+/// empty string.
+QString awaitPorts(ControlSession &session, const QString &id, const ClusterStatus &before,
+    std::chrono::milliseconds wait)
+{
+    const QDeadlineTimer deadline(wait + kPortAlarmTimeout);
+    bool isWaiting = false;
+    do {
+        const ControlSession::Answer answer = session.request(u"get_cluster"_s);
+        const Result<ClusterStatus> status = control::statusFromCbor(answer.value_or(QCborMap()));
+        const control::NodeRow *master = answer && status ? status->find(id) : nullptr;
+        if (master == nullptr || (isWaiting && status->master != id))
+            break;
+        isWaiting = std::ranges::any_of(master->drivers, [](const control::DriverRow &driver) {
+            return driver.detail == control::kAwaitingPortsDetail;
+        });
+        for (const control::AlarmRow &alarm : status->alarms) {
+            if (alarm.code == control::kPortAlarmCode && alarm.node == id)
+                return u"%1: %2"_s.arg(id, alarm.text);
+        }
+        if (!isWaiting && !isDriverStartPending(*master, before))
+            break;
+        QEventLoop loop;
+        QTimer::singleShot(kLookEvery, &loop, &QEventLoop::quit);
+        loop.exec();
+    } while (!deadline.hasExpired());
+    return isWaiting ? u"the service did not open its ports on %1 in time; see 'clustd events', or "
+                       u"raise --wait if it starts slowly"_s.arg(id)
+                     : QString();
+}
+
 /// The report, on the way and at the end.
 class Report
 {
@@ -202,6 +249,7 @@ ExitCode executeDrill(const Arguments &arguments)
         return report.failed(gone.error(), where);
     const Probed away = awaitProbes(**session);
     report.moved(*gone, away);
+    const QString closedAway = awaitPorts(**session, gone->to, *status, wait);
     if (!waitEligible(**session, gone->from, std::ranges::any_of(status->nodes, reportsLag), wait))
         return report.failed(
             {u"failed"_s,
@@ -214,9 +262,11 @@ ExitCode executeDrill(const Arguments &arguments)
         return report.failed(back.error(), where);
     const Probed home = awaitProbes(**session);
     report.moved(*back, home);
-    if (const QString &trouble = away.trouble.isEmpty() ? home.trouble : away.trouble;
-        !trouble.isEmpty())
-        return report.failed({u"failed"_s, trouble, {}}, where);
+    const QString closedAtHome = awaitPorts(**session, back->to, *status, wait);
+    for (const QString &trouble : {away.trouble, closedAway, home.trouble, closedAtHome}) {
+        if (!trouble.isEmpty())
+            return report.failed({u"failed"_s, trouble, {}}, where);
+    }
     return report.passed();
 }
 
@@ -229,8 +279,8 @@ Command drillCommand()
         .details = u"A drill consists of two switchovers. Each one stops and starts the service, "
                    u"which causes a short downtime. The command refuses to run if an alarm other "
                    u"than naive-election is raised, or if the cluster cannot lose another machine. "
-                   u"The exit code is 1 if a switchover failed or the virtual IP did not answer, "
-                   u"and 7 if a switchover timed out."_s,
+                   u"The exit code is 1 if a switchover failed, the virtual IP did not answer or "
+                   u"the service did not listen on its ports. It is 7 if a switchover timed out."_s,
         .options
         = {{u"to"_s, u"Switch over to this machine (default: the next candidate)."_s, u"ID"_s},
             {u"wait"_s, u"Timeout for each switchover (default: 30s, at most 10m)."_s, u"TIME"_s}},

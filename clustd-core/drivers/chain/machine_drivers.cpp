@@ -1,5 +1,7 @@
 #include "drivers/chain/machine_drivers.h"
 
+#include "drivers/contract/service_observer.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -10,6 +12,18 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr Term kOutside{0}; ///< The token of what runs without a mandate
+
+void updateServiceObservers(const DriverList &list)
+{
+    const bool isRunning = std::ranges::all_of(list.all(), [](const auto &driver) {
+        return driver->config().runOn == RunOn::Others
+            || (driver->isVital() ? driver->isWorking() : driver->phase() != Phase::Starting);
+    });
+    for (const auto &driver : list.all()) {
+        if (auto *observer = dynamic_cast<ServiceObserver *>(&driver->driver()))
+            observer->setServiceRunning(isRunning);
+    }
+}
 
 } // namespace
 
@@ -24,6 +38,7 @@ MachineDrivers::MachineDrivers(
     m_outside.token = kOutside;
     m_rowsTimer.setSingleShot(true);
     connect(&m_rowsTimer, &QTimer::timeout, this, [this] {
+        updateServiceObservers(m_list);
         Q_EMIT said(Rows{rows()});
         reportSuspendable();
     });
@@ -59,6 +74,7 @@ void MachineDrivers::connectDriver(ManagedDriver &driver)
     connect(&driver, &ManagedDriver::recovered, this,
         [this](const QString &name) { say(DriverRecovered{name.toStdString()}); });
     connect(&driver, &ManagedDriver::said, this, &MachineDrivers::said);
+    connect(&driver, &ManagedDriver::passed, this, [this] { updateServiceObservers(m_list); });
     connect(&driver, &ManagedDriver::output, this, &MachineDrivers::output);
     connect(&driver, &ManagedDriver::changed, this, [this] { m_rowsTimer.start(0); });
     connect(&driver.driver(), &Driver::runningChanged, this, [this, &driver] {
@@ -188,6 +204,7 @@ void MachineDrivers::onChecked(RunOn place)
 
 void MachineDrivers::onProgress()
 {
+    updateServiceObservers(m_list);
     if (m_role)
         takeRole();
     else

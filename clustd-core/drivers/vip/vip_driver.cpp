@@ -1,5 +1,6 @@
 #include "drivers/vip/vip_driver.h"
 
+#include "control/port_status.h"
 #include "drivers/contract/timer_limits.h"
 #include "util/clock.h"
 #include "util/log_categories.h"
@@ -28,6 +29,7 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
     , m_interface(configured())
     , m_announcer(this)
+    , m_ports([this] { return m_isServiceRunning && !isPaused(); }, PortWatch::kDefaultGrace, this)
     , m_strays(*this)
     , m_later(this)
 {
@@ -35,6 +37,9 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     connect(&m_later, &QTimer::timeout, this, &VipDriver::look);
     connect(&m_announcer, &Announcer::conflictChanged, this,
         [this](const QString &what) { Q_EMIT alarmed(u"address-conflict"_s, what); });
+    connect(&m_ports, &PortWatch::alarmChanged, this,
+        [this](const QString &what) { Q_EMIT alarmed(control::kPortAlarmCode, what); });
+    connect(&m_ports, &PortWatch::waitingChanged, this, &Driver::rowChanged);
 }
 
 VipDriver::~VipDriver()
@@ -54,8 +59,10 @@ void VipDriver::start(const Activation &activation, Done done)
     m_strays.end();
     const QString why = bringUp();
     m_isUp = why.isEmpty();
-    if (m_isUp)
+    if (m_isUp) {
         m_announcer.announce();
+        m_ports.start(own());
+    }
     answer(std::move(done), why);
 }
 
@@ -128,6 +135,7 @@ QString VipDriver::takeDown()
     m_reloadFailure.clear();
     m_newsComes.reset();
     m_news.reset();
+    m_ports.stop();
     m_announcer.close();
     if (std::exchange(m_isRefused, false))
         return {}; // Nothing was added.
@@ -186,10 +194,24 @@ Outcome VipDriver::suspend()
 /// If the addresses cannot be added, look() finds them missing.
 void VipDriver::resume()
 {
+    m_ports.restartGracePeriod();
     m_carrierLostAt = kNever;
     if (m_isUp && m_interface.add().isEmpty())
         m_announcer.announce();
     m_later.start(0);
+}
+
+void VipDriver::describe(control::DriverRow &row) const
+{
+    if (m_ports.isWaiting() && row.detail.isEmpty())
+        row.detail = control::kAwaitingPortsDetail;
+}
+
+void VipDriver::setServiceRunning(bool isRunning)
+{
+    m_isServiceRunning = isRunning;
+    if (!isRunning)
+        m_ports.restartGracePeriod();
 }
 
 void VipDriver::answer(Done done, const QString &why)
@@ -226,6 +248,7 @@ void VipDriver::onAdjusted()
     if (!m_isUp)
         return;
     m_reloadFailure = applyReload();
+    m_ports.start(own());
     m_later.start(0);
 }
 

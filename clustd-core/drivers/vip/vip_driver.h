@@ -1,8 +1,10 @@
 #pragma once
 
 #include "drivers/contract/driver.h"
+#include "drivers/contract/service_observer.h"
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/vip/announcer.h"
+#include "drivers/vip/port_watch.h"
 #include "drivers/vip/vip_interface.h"
 #include "drivers/vip/vip_settings.h"
 #include "util/route_socket.h"
@@ -28,7 +30,7 @@ namespace clustd::drivers {
 /// Another machine that answers for an address is the alarm `address-conflict`; nothing waits for
 /// finding that out. Once it has stopped, it removes these addresses if another program adds them
 /// (StrayAddresses). A reload adds and removes only the addresses and routes that have changed.
-class VipDriver final : public Driver
+class VipDriver final : public Driver, public ServiceObserver
 {
     Q_OBJECT
 public:
@@ -55,6 +57,8 @@ public:
     void leaveRunning() override { m_isLeft = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
+    void describe(control::DriverRow &row) const override;
+    void setServiceRunning(bool isRunning) override;
 
 protected:
     void onAdjusted() override;
@@ -80,6 +84,7 @@ private:
 
     VipInterface m_interface;
     Announcer m_announcer;
+    PortWatch m_ports;
     StrayAddresses m_strays; ///< While it is down
     std::unique_ptr<RouteSocket> m_news; ///< While it is up
     std::unique_ptr<QSocketNotifier> m_newsComes;
@@ -91,6 +96,7 @@ private:
     QString m_reloadFailure; ///< The check fails with it until the next start.
     QTimer m_later;
     bool m_isUp = false;
+    bool m_isServiceRunning = false;
     bool m_isOurs = false; ///< Whatever of the addresses is there, we have put it there
     bool m_isRefused = false; ///< The last start left an address alone that is the machine's own
     bool m_isLeft = false; ///< By hand: the addresses outlive us

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/contract/interface_address.h"
+#include "drivers/vip/service_port.h"
 
 #include <QString>
 #include <QStringList>
@@ -30,6 +31,7 @@ struct VipSettings
     QStringList trackedInterfaces; ///< They must be up too.
     /// An address that is the only one of the interface is not taken for the machine's own.
     bool mayBeOnlyAddress = false;
+    std::vector<ServicePort> ports = {};
 
     friend bool operator==(const VipSettings &, const VipSettings &) = default;
 };

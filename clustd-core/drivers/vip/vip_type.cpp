@@ -1,4 +1,5 @@
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/earlier_drivers.h"
 #include "drivers/vip/vip_driver.h"
 #include "drivers/vip/vip_interface.h"
 #include "drivers/vip/vip_provisioning.h"
@@ -10,6 +11,8 @@
 #include <QHostAddress>
 
 #include <algorithm>
+#include <cerrno>
+#include <span>
 
 #include <linux/capability.h>
 
@@ -23,6 +26,7 @@ using yaml::YamlNode;
 
 constexpr qsizetype kLabelLettersMax = 15; ///< IFNAMSIZ of Linux without its NUL
 constexpr std::size_t kRoutesMax = 16;
+constexpr std::size_t kPortsMax = 64;
 constexpr auto kOutOfReachRemedy
     = "correct `address` or `interface`, unless the clients or a router are in that network"_L1;
 
@@ -179,7 +183,60 @@ QString readLabel(const Section &section, const VipSettings &own)
     return *label;
 }
 
-class VipType final : public DriverType
+/// Reads one port, or a list of them.
+std::vector<ServicePort> readPorts(const Section &section, const VipSettings &own, Reading &reading)
+{
+    const QString key = u"ports"_s;
+    std::vector<ServicePort> ports;
+    const auto add = [&](const QString &text, const YamlNode &at, const QString &path) {
+        const std::optional<ServicePort> port = parseServicePort(text);
+        const auto isItsAddress = [&port](const InterfaceAddress &one) {
+            return QHostAddress(one.address.section(u'/', 0, 0)) == QHostAddress(port->address);
+        };
+        if (!port)
+            reading.findings.fault({at.line, path, quoted(text) + u" is not a port"_s,
+                u"write a number from 1 to 65535, as in 80/tcp, 53/udp or '10.0.0.100:80/tcp'"_s});
+        else if (!port->address.isEmpty() && !own.addresses.empty()
+            && std::ranges::none_of(own.addresses, isItsAddress))
+            reading.findings.fault({at.line, path, port->address + u" is not in `address`"_s,
+                u"name a virtual IP of this driver, or only the port"_s});
+        else if (std::ranges::find(ports, *port) == ports.end())
+            ports.push_back(*port);
+    };
+    const YamlNode *node = section.find(key);
+    if (node == nullptr)
+        return ports;
+    if (node->kind != YamlNode::Kind::List) {
+        if (const std::optional<QString> text = section.text(key))
+            add(*text, *node, section.path(key));
+    } else if (node->children.size() > kPortsMax) {
+        section.fault(key, u"has %1 entries"_s.arg(node->children.size()),
+            u"list at most %1 ports"_s.arg(kPortsMax));
+    } else {
+        for (std::size_t i = 0; i < node->children.size(); ++i) {
+            const QString path = u"%1[%2]"_s.arg(section.path(key)).arg(i);
+            if (const std::optional<QString> text
+                = yaml::elementText(node->children[i], path, u"a port such as 80/tcp"_s, reading))
+                add(*text, node->children[i], path);
+        }
+    }
+    return ports;
+}
+
+bool isInterfaceMissing(const QString &name)
+{
+    RouteSocket routes;
+    NetworkInterface found;
+    return findInterface(routes, name.toLocal8Bit().toStdString(), found) == ENODEV;
+}
+
+bool waitsForInterface(const DriverConfig &driver, const QString &name)
+{
+    return std::ranges::any_of(driver.waitFor,
+        [&name](const Needed &needed) { return needed.what == u"/sys/class/net/"_s + name; });
+}
+
+class VipType final : public DriverType, public UsesEarlierDrivers
 {
 public:
     [[nodiscard]] QString name() const override { return u"vip"_s; }
@@ -194,6 +251,9 @@ public:
                     u"the virtual IP with its prefix length, IPv4 or IPv6"_s},
             {u"interface"_s, u"name"_s, u"required"_s,
                 u"the network interface that gets the address, named as in `ip link`"_s},
+            {u"ports"_s, u"`80/tcp`, `53/udp`, or a list"_s, u"none"_s,
+                u"ports on which the service must listen at the virtual IP; a closed port raises "
+                u"an alarm"_s},
             {u"track_interface"_s, u"name, or a list"_s, u"none"_s,
                 u"other interfaces that must be up and have a carrier, such as the uplink of a "
                 u"bridge"_s},
@@ -226,6 +286,7 @@ public:
         own.mayBeOnlyAddress
             = section.choice<bool>(u"only_address"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(false);
+        own.ports = readPorts(section, own, reading);
         own.routes = readRoutes(section, own, reading);
         if (!own.interface.isEmpty())
             own.label = readLabel(section, own);
@@ -299,14 +360,48 @@ public:
     [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
-        const auto &own = driver.own.as<VipSettings>();
+        return examineAfter({}, driver);
+    }
+
+    [[nodiscard]] QList<Finding> examineAfter(
+        std::span<const DriverConfig> earlier, const DriverConfig &driver) const override
+    {
+        VipSettings own = driver.own.as<VipSettings>();
         QList<Finding> list;
+        const bool mayBeCreated = std::ranges::any_of(earlier,
+            [](const DriverConfig &one) { return one.needsLease() && one.type->hasProcesses(); });
+        // A missing `interface` usually has another name on this machine, so only `wait_for`
+        // excuses it.
+        const auto comesLater = [&](const QString &name) {
+            const bool isAwaited = waitsForInterface(driver, name);
+            if (!isAwaited && (!mayBeCreated || name == own.interface || !isInterfaceMissing(name)))
+                return false;
+            if (isAwaited)
+                list.push_back({u"driver"_s, Health::Ok,
+                    u"%1: waits for the interface %2 when it starts"_s.arg(driver.name, name), {}});
+            else
+                list.push_back({u"driver"_s, Health::Warning,
+                    u"%1: the tracked interface %2 does not exist yet"_s.arg(driver.name, name),
+                    u"correct `track_interface`, unless an earlier driver creates the interface"_s});
+            return true;
+        };
+        own.trackedInterfaces.clear();
+        for (const QString &name : driver.own.as<VipSettings>().trackedInterfaces) {
+            if (!comesLater(name))
+                own.trackedInterfaces += name;
+        }
         const auto miss = [&](const QString &what, const QString &remedy) {
             list.push_back({u"driver"_s, Health::Fault, driver.name + u": "_s + what, remedy});
         };
         VipInterface interface(own);
-        if (const QString trouble = interface.trouble(); !trouble.isEmpty())
-            miss(trouble, u"correct `interface`, or the machine's network"_s);
+        if (const QString trouble = interface.trouble();
+            !trouble.isEmpty() && !comesLater(own.interface)) {
+            QString remedy = u"correct `interface`, or the machine's network"_s;
+            if (mayBeCreated && isInterfaceMissing(own.interface))
+                remedy += u"; if an earlier driver creates the interface, add "
+                          u"`wait_for: {file: /sys/class/net/%1}`"_s.arg(own.interface);
+            miss(trouble, remedy);
+        }
         if (const QString trouble = interface.trackedTrouble(); !trouble.isEmpty())
             miss(trouble, u"correct `track_interface`, or the machine's network"_s);
         if (const QString address = interface.machinesOwn(); !address.isEmpty())

@@ -162,6 +162,55 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(2).contains(code), kWait);
     }
 
+    void aClosedPortFailsTheDrill()
+    {
+        DaemonCluster::Options withPort = options();
+        withPort.drivers = [](int i) { return vipDriver(i) + u"    ports: 80\n"_s; };
+        // Only the first machine serves the port, and it does so without a socket.
+        const QString nft = u"ip netns exec %1 nft "_s.arg(m_network->name(0));
+        const auto undo = qScopeGuard([&] { QVERIFY(outputOf(nft + u"delete table ip web"_s)); });
+        QVERIFY(outputOf(nft
+            + u"\"table ip web { chain c { type nat hook prerouting priority 0; "
+              u"tcp dport 80 dnat to 10.99.1.99; }; }\""_s));
+        DaemonCluster cluster(withPort);
+        QCOMPARE(cluster.startOnFirst(), QString());
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"can_lose"].toInt(), 1, kWait);
+        const auto drill = cluster.command(0, {u"drill"_s, u"--to"_s, u"cm-2"_s}, 4 * kWait);
+        QVERIFY2(drill.out.contains("FAILED: cm-2") && drill.out.contains("listens on port 80/tcp"),
+            drill.out + drill.err);
+        QCOMPARE(drill.code, 1);
+        QCOMPARE(cluster.activeMaster(0), u"cm-1"_s);
+        QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(0).contains(u"port-not-listening"_s), kWait);
+    }
+
+    void aMachineWithoutARouteDoesNotProbe()
+    {
+        DaemonCluster::Options unrouted = options();
+        unrouted.drivers = [](int i) { return vipDriver(i).replace(kFloating4, u"192.0.2.100"_s); };
+        DaemonCluster cluster(unrouted);
+        QCOMPARE(cluster.startOnFirst(), QString());
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"can_lose"].toInt(), 1, kWait);
+        const auto drill = cluster.command(0, {u"drill"_s}, 4 * kWait);
+        QVERIFY2(drill.code == 0, drill.out + drill.err);
+    }
+
+    void linksDoNotLeaveFromTheVirtualIp()
+    {
+        // The longer prefix makes the virtual IP the kernel's choice of source.
+        DaemonCluster::Options narrow = options();
+        narrow.drivers = [](int i) { return vipDriver(i).replace(u"/24"_s, u"/25"_s); };
+        DaemonCluster cluster(narrow);
+        QCOMPARE(cluster.startOnFirst(), QString());
+        const QString onThird = u"ip netns exec %1 "_s.arg(m_network->name(2));
+        const auto heal = qScopeGuard([this] { QVERIFY(m_network->heal()); });
+        // The third machine loses its link to the master, and only the master can dial.
+        QVERIFY(outputOf(onThird + u"nft add rule inet cut output tcp flags == syn drop"_s));
+        QVERIFY(outputOf(onThird + u"ss -Kt dst 10.99.1.1"_s));
+        QTRY_VERIFY_WITH_TIMEOUT(
+            !outputOf(onThird + u"ss -Htn state established dst 10.99.1.1"_s).value().isEmpty(),
+            kWait);
+    }
+
 private:
     [[nodiscard]] DaemonCluster::Options options() const
     {

@@ -2,6 +2,7 @@
 // removal of each address?
 
 #include "config/config_loader.h"
+#include "drivers/chain/machine_examination.h"
 #include "drivers/driver_types.h"
 #include "drivers/vip/vip_settings.h"
 #include "guard/fence_plan.h"
@@ -80,6 +81,39 @@ private Q_SLOTS:
         QVERIFY(tracked("[eth1, a/b]").value(0).contains(u"[1]: 'a/b' is not an interface name"));
     }
 
+    void portsAreOneOrAList()
+    {
+        const auto ports = [](const QByteArray &value) {
+            return read("address: 'fd00::a/64', interface: eth0, ports: " + value)
+                .config.value()
+                .drivers.front()
+                .own.as<VipSettings>()
+                .ports;
+        };
+        QCOMPARE(ports("80"), std::vector{ServicePort{80}});
+        QCOMPARE(ports("[80, 80/tcp, 53/UDP, '[FD00:0::A]:25']"),
+            (std::vector<ServicePort>{{80}, {53, true}, {25, false, u"fd00::a"_s}}));
+        QVERIFY(ports("[]").empty());
+    }
+
+    void anEarlierDriverMayCreateAnInterface()
+    {
+        const auto isMissed = [](const QByteArray &list) {
+            const auto all = config::parseConfig(
+                config::kSample + "drivers: [" + list + "]\n", u"/etc/c.yml"_s)
+                                 .config.value()
+                                 .drivers;
+            const auto vip = std::ranges::find(all, u"a"_s, &DriverConfig::name);
+            return lackingFor({*vip}, {}, false, all).what.contains(u"no interface none0");
+        };
+        const QByteArray dial = "{name: dial, type: exec, run: pppd}";
+        const QByteArray start = "{name: a, type: vip, address: 10.0.0.100/24, interface: ";
+        QVERIFY(!isMissed(dial + ", " + start + "lo, track_interface: none0}"));
+        QVERIFY(isMissed(start + "lo, track_interface: none0}, " + dial));
+        QVERIFY(isMissed(dial + ", " + start + "none0}"));
+        QVERIFY(!isMissed(dial + ", " + start + "none0, wait_for: {file: /sys/class/net/none0}}"));
+    }
+
     void allDriversTogetherHaveAtMost256Addresses()
     {
         const auto faultWith = [](int count, int perDriver) {
@@ -127,6 +161,10 @@ private Q_SLOTS:
         QTest::newRow("the machine's own")
             << QByteArray("address: 10.0.0.1/24, interface: eth0")
             << u"the fixed address of a machine in cluster.machines"_s;
+        for (const char *port : {"0", "65536", "http", "80/sctp", "80-90", "'8080:80'"})
+            QTest::addRow("port %s", port) << good + "ports: [" + port + "]" << u"is not a port"_s;
+        QTest::newRow("a port at another address")
+            << good + "ports: '10.0.0.9:80'" << u"10.0.0.9 is not in `address`"_s;
         QTest::newRow("on all machines")
             << good + "run_on: all" << u"run_on: assigns the address to several"_s;
         QTest::newRow("a label of another interface")

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <QHostAddress>
+
+#include <vector>
+
+namespace clustd::drivers {
+
+/// A listening TCP socket, or a UDP socket that is not connected.
+struct ListeningSocket
+{
+    QHostAddress address;
+    quint16 port = 0;
+    bool isV6Only = false;
+
+    [[nodiscard]] bool receivesAt(const QHostAddress &destination) const;
+};
+
+/// Lists the sockets of both address families. The cost does not grow with the number of TCP
+/// connections, unless the kernel lacks sock_diag(7). Thread: any that may block.
+[[nodiscard]] std::vector<ListeningSocket> readListeningSockets(bool isUdp);
+
+} // namespace clustd::drivers
