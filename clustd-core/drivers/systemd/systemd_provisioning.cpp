@@ -2,6 +2,7 @@
 
 #include "drivers/contract/system_programs.h"
 #include "drivers/systemd/systemd_settings.h"
+#include "drivers/systemd/wrapper_unit.h"
 
 namespace clustd::drivers {
 
@@ -9,13 +10,20 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
+QString unitToEnable(const QString &unit)
+{
+    const QString wrapper = soleWrapperOf(unit);
+    return wrapper.isEmpty() ? unit : wrapper;
+}
+
 class SystemdProvisioning final : public TypeProvisioning
 {
 public:
     [[nodiscard]] bool runsUnit(const DriverConfig &driver, const QString &unit) const override
     {
         const QString &configured = driver.own.as<SystemdSettings>().unit;
-        return configured == unit || configured == unit + u".service"_s;
+        return configured == unit || configured == unit + u".service"_s
+            || unitsBehind(unit).contains(configured);
     }
 
     [[nodiscard]] bool mayServeHttp() const override { return true; }
@@ -26,7 +34,7 @@ public:
         const auto &settings = driver.own.as<SystemdSettings>();
         if (settings.isOfUser)
             return TypeProvisioning::handServiceBackToOs(driver, context);
-        Result<QString> done = systemctl({u"enable"_s, u"--now"_s, settings.unit});
+        Result<QString> done = systemctl({u"enable"_s, u"--now"_s, unitToEnable(settings.unit)});
         if (done)
             done = systemctl({u"is-active"_s, settings.unit});
         return done ? u"keeps running, and is enabled"_s : done;
@@ -35,7 +43,7 @@ public:
     [[nodiscard]] bool tryRestartAfterLeavingCluster(const DriverConfig &driver) const override
     {
         const auto &settings = driver.own.as<SystemdSettings>();
-        return !settings.isOfUser && systemctl({u"is-enabled"_s, settings.unit})
+        return !settings.isOfUser && systemctl({u"is-enabled"_s, unitToEnable(settings.unit)})
             && systemctl({u"start"_s, settings.unit});
     }
 };

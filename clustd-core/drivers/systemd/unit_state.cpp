@@ -32,6 +32,29 @@ QString jobOf(const QVariant &property)
     return number == 0 ? QString() : path.path();
 }
 
+/// Returns the services that start @p unit and that it is a part of.
+QStringList wrappersOf(const UnitState &unit)
+{
+    QStringList wrappers = unit.list(u"PartOf"_s) + unit.list(u"BindsTo"_s);
+    wrappers.removeIf([starters = pullersOf(unit)](const QString &name) {
+        return !name.endsWith(u".service") || !starters.contains(name);
+    });
+    return wrappers;
+}
+
+UnitFault enabledWrapperFault(const UnitState &wrapper, const QString &unit, bool isOfUser)
+{
+    QStringList started = wrapper.list(u"Wants"_s) + wrapper.list(u"Requires"_s);
+    started.removeIf([](const QString &name) { return !name.endsWith(u".service"); });
+    // Disabling NAME.service affects nothing else if it only starts this instance of NAME@.service.
+    const bool isOnlyInstance = started == QStringList{unit}
+        && unit.section(u'@', 0, 0) + u".service"_s == wrapper.unit();
+    return {u"%1 is enabled, and starts %2 on non-masters too"_s.arg(wrapper.unit(), unit),
+        u"run 'systemctl%1 disable %2' on every machine"_s.arg(
+            isOfUser ? u" --user"_s : QString(), wrapper.unit()),
+        isOnlyInstance && !isOfUser ? wrapper.unit() : QString()};
+}
+
 /// The answers that are still awaited; the last one hands all on.
 struct Gathered
 {
@@ -208,7 +231,11 @@ std::optional<UnitFault> unitFault(
             u"see what 'systemd-analyze verify %1' says"_s.arg(name)};
     if (use.runOn != RunOn::Master)
         return std::nullopt;
-    if (unit.text(u"UnitFileState"_s).startsWith(u"enabled")) {
+    // A generator's link from a wrapper makes a unit "enabled-runtime", and cannot be disabled.
+    // What matters then is whether the wrapper is enabled.
+    const QStringList wrappers = wrappersOf(unit);
+    const QString fileState = unit.text(u"UnitFileState"_s);
+    if (fileState == u"enabled" || (fileState == u"enabled-runtime" && wrappers.isEmpty())) {
         // Alias= of its file is undone too.
         const bool isAlias = use.unit != name
             && unit.properties().value(u"Names"_s).toStringList().contains(use.unit);
@@ -224,6 +251,8 @@ std::optional<UnitFault> unitFault(
             = !puller.unit().endsWith(u".service") && !(puller.isDown() && puller.job().isEmpty());
         if (!isEnabled && !isAtWork)
             continue;
+        if (wrappers.contains(puller.unit()))
+            return enabledWrapperFault(puller, name, use.isOfUser);
         const bool isTrigger
             = unit.properties().value(u"TriggeredBy"_s).toStringList().contains(puller.unit());
         const QString source = unit.text(u"SourcePath"_s); // Of a generator
