@@ -248,6 +248,20 @@ QList<QCommandLineOption> shownOptions(const Command &command)
     return options;
 }
 
+QStringList repeatedOptionWarnings(const Arguments &arguments)
+{
+    QStringList warnings;
+    for (const QCommandLineOption &option : optionsOf(arguments.command())) {
+        const QString name = option.names().constLast();
+        if (!option.valueName().isEmpty() && arguments.values(name).size() > 1
+            && !arguments.command().repeatableOptions.contains(name))
+            warnings
+                += u"warning: --%1 is given more than once; only the last value, %2, is used"_s.arg(
+                    name, quoted(arguments.value(name)));
+    }
+    return warnings;
+}
+
 CommandLine::CommandLine(const std::vector<Command> &commands)
     : m_commands(commands)
 {

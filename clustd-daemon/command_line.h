@@ -24,6 +24,9 @@ struct ExitMeaning
 /// What `clustd NAME --help` lists: the command's own options, then those of every command.
 [[nodiscard]] QList<QCommandLineOption> shownOptions(const Command &command);
 
+/// Returns a warning for each option that takes one value but was given several times.
+[[nodiscard]] QStringList repeatedOptionWarnings(const Arguments &arguments);
+
 /// From the words that the program was started with to a command and its arguments. Needs no
 /// QCoreApplication and starts no thread, so that `run` may fork afterwards.
 class CommandLine

@@ -56,6 +56,8 @@ int main(int argc, char **argv) // NOLINT(bugprone-exception-escape)
 
     const Arguments &arguments = std::get<Arguments>(parsed);
     setUpLogging();
+    for (const QString &warning : repeatedOptionWarnings(arguments))
+        printNote(warning);
     useBundledPlugins();
     if (!arguments.command().holdsSignals)
         clustd::releaseSignals();

@@ -216,6 +216,7 @@ Command applyCommand()
                     u"also replaces it."_s},
                 {u"dry-run"_s, u"Validate the file and show the changes without applying them."_s},
                 Questions::yesOption()},
+        .repeatableOptions = {u"without"_s},
         .isLocal = true,
         .run = executeApply};
 }

@@ -5,6 +5,7 @@
 #include <QCommandLineOption>
 #include <QList>
 #include <QString>
+#include <QStringList>
 
 #include <vector>
 
@@ -35,6 +36,8 @@ struct Command
     int argumentsMin = 0;
     int argumentsMax = 0;
     QList<QCommandLineOption> options = {}; ///< The command's own, beside the global ones
+    /// The options that use all of their values. Any other keeps its last value, with a warning.
+    QStringList repeatableOptions = {};
     /// The command acts on this machine alone: --connect and --token-file are refused, lest it do
     /// here what is meant for another machine.
     bool isLocal = false;

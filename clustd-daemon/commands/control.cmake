@@ -23,6 +23,7 @@ target_sources(clustd_daemon PRIVATE
     commands/if_needed.cpp
     commands/init.cpp
     commands/init_answers.cpp
+    commands/init_drivers.cpp
     commands/invite.cpp
     commands/is_master.cpp
     commands/join.cpp

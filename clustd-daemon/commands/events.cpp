@@ -240,6 +240,7 @@ Command eventsCommand()
                   u"Print one line per incident (failover, switchover or outage) instead of its "
                   u"events."_s}}
             + eventChoiceOptions(),
+        .repeatableOptions = {u"machine"_s, u"event"_s, u"driver"_s},
         .run = executeEvents};
 }
 

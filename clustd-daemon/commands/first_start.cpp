@@ -6,7 +6,9 @@
 #include "commands/provisioning_support.h"
 #include "commands/questions.h"
 #include "output.h"
+#include "provisioning/driver_hooks.h"
 #include "provisioning/keepalived.h"
+#include "provisioning/keepalived_migration.h"
 #include "provisioning/system_unit.h"
 #include "runner/control_socket.h"
 #include "runner/instance_conflicts.h"
@@ -114,24 +116,31 @@ ExitCode FirstStart::reportNotReady() const
 
 bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)
 {
-    m_addressOfKeepalived = addressOfKeepalived(config);
-    if (m_addressOfKeepalived.isEmpty() || !isKeepalivedOn()) {
-        m_addressOfKeepalived.clear();
+    m_addressOfKeepalived.clear();
+    const QList<drivers::VirtualIp> vips = virtualIpsOf(config);
+    const bool isRequested = m_arguments.isSet(u"replace-keepalived"_s);
+    const bool isOn = !vips.isEmpty() && isKeepalivedOn();
+    if (!isOn && !isRequested)
+        return true;
+    const KeepalivedFile file = readKeepalivedConfig();
+    for (const QString &problem : file.problems)
+        printNote(problem + u"; check keepalived's settings there yourself"_s);
+    const QString address = addressOfKeepalived(config);
+    if (address.isEmpty()) {
+        if (isRequested)
+            printNote(
+                u"keepalived's configuration has none of the virtual IPs, so keepalived is left as it is"_s);
         return true;
     }
-    if (const QStringList extras = keepalivedExtras(); !extras.isEmpty())
-        printNote(u"clustd does not take over keepalived's %1; see what to write instead, such as "
-                  u"'check', in /usr/share/doc/clustd/KEEPALIVED.md"_s.arg(extras.join(u", "_s)));
-    if (const QStringList others = otherAddressesOfKeepalived(config); !others.isEmpty())
-        printNote(u"keepalived also moves %1. Without a vip driver, such an address stays here "
-                  u"until the next boot, and never moves"_s.arg(others.join(u", "_s)));
-    if (keepalivedUsesOwnInterface()) {
-        printNote(u"keepalived has use_vmac or use_ipvlan, so %1 would stay on its interface when "
-                  u"clustd moves it. Run 'systemctl disable --now keepalived' on all machines "
-                  u"first"_s.arg(m_addressOfKeepalived));
-        return false;
-    }
-    if (m_startsClustd && (mayAsk || m_arguments.isSet(u"replace-keepalived"_s)))
+    const KeepalivedReview review
+        = reviewKeepalived(file, vips, config.cluster.failback.has_value());
+    const bool isRefused = isOn && !review.obstacles.isEmpty();
+    for (const QString &message : isRefused ? review.obstacles : review.losses)
+        printNote(message);
+    if (isRefused || !isOn)
+        return !isRefused;
+    m_addressOfKeepalived = address;
+    if (m_startsClustd && (mayAsk || isRequested))
         return true;
     printNote(u"keepalived manages %1 here, and would conflict with clustd. Run 'systemctl disable "
               u"--now keepalived' on the BACKUP nodes first, then add --replace-keepalived on the "

@@ -2,13 +2,13 @@
 #include "commands/first_start.h"
 #include "commands/if_needed.h"
 #include "commands/init_answers.h"
+#include "commands/init_drivers.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
 #include "commands/stall_tolerance.h"
 #include "control/control_api.h"
 #include "crypto/cluster_secret.h"
 #include "output.h"
-#include "provisioning/check_choice.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/departure.h"
 #include "provisioning/differences.h"
@@ -24,6 +24,7 @@
 #include <QSet>
 #include <QTcpServer>
 
+#include <algorithm>
 #include <thread>
 
 namespace clustd::daemon {
@@ -94,9 +95,12 @@ Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config
             u"a cluster already exists. Run 'clustd invite' there, then run the printed join "
             u"command on this machine"_s);
     }
-    if (start.startsClustd() && isTakenElsewhere(cluster.address, config.server.bindPort))
+    const auto taken = std::ranges::find_if(cluster.vips, [&](const drivers::VirtualIp &vip) {
+        return start.startsClustd() && isTakenElsewhere(vip.address, config.server.bindPort);
+    });
+    if (taken != cluster.vips.end())
         return fail(ErrorCode::Refused, u"--vip"_s,
-            u"another machine has %1"_s.arg(cluster.address.section(u'/', 0, 0)),
+            u"another machine has %1"_s.arg(taken->host().toString()),
             start.replacesKeepalived()
                 ? u"init is for ONE machine. If clustd runs there, run 'clustd invite' there, "
                   u"then run the printed join command on this machine. If keepalived runs "
@@ -116,7 +120,10 @@ QString serviceText(const NewCluster &cluster)
             += cluster.optionValues.value(option.name);
     QStringList names = first + cluster.services + last;
     names.removeAll(QString());
-    const QString address = cluster.address.section(u'/', 0, 0);
+    QStringList hosts;
+    for (const drivers::VirtualIp &vip : cluster.vips)
+        hosts += vip.host().toString();
+    const QString address = hosts.join(u", "_s);
     return names.join(u", "_s) + (names.isEmpty() || address.isEmpty() ? QString() : u" at "_s)
         + address;
 }
@@ -135,10 +142,13 @@ QStringList changesFor(
     const NewCluster &cluster, const config::Config &config, bool isAlone, bool isOfKeepalived)
 {
     QStringList changes;
-    const QString address = cluster.address.section(u'/', 0, 0);
-    if (!interfaceOf(address).isEmpty() && !isOfKeepalived)
-        changes += u"%1 is here already, and clustd takes it over; remove it from this machine's "
+    for (const drivers::VirtualIp &vip : cluster.vips) {
+        const QString address = vip.host().toString();
+        if (!interfaceOf(address).isEmpty() && !isOfKeepalived)
+            changes
+                += u"%1 is here already, and clustd takes it over; remove it from this machine's "
                    u"network configuration, so that it is not added at boot"_s.arg(address);
+    }
     if (!isAlone && !serviceText(cluster).isEmpty())
         changes += u"%1 is DOWN until all machines have joined; without --machine it would start "
                    u"at once"_s.arg(serviceText(cluster));
@@ -309,19 +319,6 @@ ExitCode resumeInit(const QString &file, FirstStart &start, const Arguments &arg
     return startFirst(loaded, start, arguments);
 }
 
-/// Adds a health check for each service to @p loaded, and prints the choices. False: the result has
-/// errors.
-bool addChecks(NewCluster &cluster, config::Loaded &loaded, const Arguments &arguments)
-{
-    const QStringList notes = addHealthChecks(cluster);
-    for (const QString &note : notes)
-        printNote(note);
-    loaded = config::parseConfig(configTextOf(cluster), loaded.file);
-    if (!loaded.config)
-        refuse(loaded, arguments);
-    return loaded.config.has_value();
-}
-
 /// Handles --if-needed where @p file exists. Nothing if it differs and --force replaces it.
 std::optional<ExitCode> compareWithExisting(
     const QString &file, FirstStart &start, const Arguments &arguments)
@@ -359,7 +356,9 @@ ExitCode executeInit(const Arguments &arguments)
             return *code;
     }
     if (const std::optional<Error> conflict = start.conflict())
-        return report(*conflict, arguments);
+        return isMembershipUnfinished(file->path())
+            ? report(*conflict, arguments)
+            : suggestDrivers(file->path(), *conflict, arguments);
     const auto giveUp = [](ExitCode code) {
         printNote(u"nothing was written"_s);
         return code;
@@ -396,8 +395,13 @@ ExitCode executeInit(const Arguments &arguments)
         return giveUp(report({ErrorCode::Refused, file->path(), u"is in use by a running clustd"_s,
                                  u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
             arguments));
-    if (!arguments.isSet(u"no-check"_s) && !addChecks(*cluster, loaded, arguments))
+    if (const Result<void> inspected = inspectServices(*cluster, arguments); !inspected)
+        return giveUp(report(inspected.error(), arguments));
+    loaded = config::parseConfig(configTextOf(*cluster), file->path());
+    if (!loaded.config) {
+        refuse(loaded, arguments);
         return giveUp(ExitCode::Config);
+    }
     if (start.startsClustd()
         && !questions.confirm(start.changes()
             + changesFor(*cluster, *loaded.config, *isAlone, start.replacesKeepalived())))
@@ -435,14 +439,16 @@ Command initCommand()
           u"NAME, it sets up an additional clustd instance on the next free port. Exit "
           u"code 7 means that the command did not finish; run it again to complete it."_s;
     command.options = QList<QCommandLineOption>{
-        {u"vip"_s, u"The virtual IP that follows the master, e.g. 10.0.0.100/24."_s, u"ADDRESS"_s},
+        {u"vip"_s, u"A virtual IP that follows the master, e.g. 10.0.0.100/24. May be repeated."_s,
+            u"ADDRESS"_s},
         {u"service"_s, u"A systemd unit to manage, e.g. nginx or backup.timer. May be repeated."_s,
             u"UNIT"_s},
         {u"once"_s, u"Run the units on the master only (default)."_s},
         {u"everywhere"_s,
             u"Run the units on all machines and move only the virtual IP. This suits a web "
             u"server or proxy."_s},
-        {u"no-check"_s, u"Do not probe the ports of the units, and write no health check."_s}};
+        {u"no-check"_s,
+            u"Do not inspect the ports of the units. Write no health check and no ports."_s}};
     for (const TypeOption &option : typeOptions())
         command.options += QCommandLineOption(option.name, option.description, option.valueName);
     const QList<QCommandLineOption> machineOptions{
@@ -451,7 +457,8 @@ Command initCommand()
             u"in the subnet of the virtual IP, or its only address)."_s,
             u"ADDRESS"_s},
         {u"interface"_s,
-            u"The network interface for the virtual IP (default: the one in its subnet)."_s,
+            u"The network interface for the virtual IP (default: the one that has it now, or "
+            u"the one in its subnet)."_s,
             u"NAME"_s},
         {u"machine"_s,
             u"The address of another machine. May be repeated. Only these machines can then "
@@ -463,6 +470,7 @@ Command initCommand()
             u"downtime."_s,
             u"NAME"_s}};
     command.options += machineOptions + FirstStart::options();
+    command.repeatableOptions = {u"vip"_s, u"service"_s, u"machine"_s, u"prefer"_s};
     command.isLocal = true;
     command.run = executeInit;
     return command;

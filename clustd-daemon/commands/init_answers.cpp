@@ -1,12 +1,17 @@
 #include "commands/init_answers.h"
 
+#include "commands/init_drivers.h"
 #include "config/host.h"
 #include "drivers/contract/interface_address.h"
 #include "provisioning/driver_hooks.h"
+#include "provisioning/keepalived.h"
+#include "provisioning/keepalived_migration.h"
 #include "provisioning/neighbours.h"
 #include "util/words.h"
 
 #include <QHostAddress>
+
+#include <algorithm>
 
 namespace clustd::daemon {
 
@@ -50,7 +55,7 @@ void askForService(NewCluster &cluster, Questions &questions)
         // Also require dots or a colon, because QHostAddress accepts the "15" of "15/main" as an
         // address.
         if (!QHostAddress(head).isNull() && (head.count(u'.') == 3 || head.contains(u':')))
-            cluster.address = word;
+            cluster.vips += drivers::VirtualIp{word};
         else if (!word.contains(u'/'))
             cluster.services += word;
         else
@@ -61,19 +66,12 @@ void askForService(NewCluster &cluster, Questions &questions)
 Result<void> askForMissingServiceSettings(
     NewCluster &cluster, const Arguments &arguments, Questions &questions)
 {
-    if (cluster.others.isEmpty() && cluster.address.isEmpty() && cluster.services.isEmpty()
+    if (cluster.others.isEmpty() && cluster.vips.isEmpty() && cluster.services.isEmpty()
         && cluster.optionValues.isEmpty())
         askForService(cluster, questions);
-    if (const auto fault = cluster.address.isEmpty()
-            ? std::nullopt
-            : drivers::faultOfServiceAddress(cluster.address))
-        return fail(ErrorCode::Config, u"--vip"_s, fault->what, fault->remedy);
-    for (const TypeOption &option : typeOptions()) {
-        if (const QString value = cluster.optionValues.value(option.name); !value.isEmpty())
-            cluster.detectedKeys.insert(
-                option.name, option.driverType->provisioning().configYamlFromRunningService(value));
-    }
-    if (!cluster.services.isEmpty() && !cluster.address.isEmpty() && !cluster.areServicesEverywhere
+    if (Result<void> detected = detectDriverSettings(cluster); !detected)
+        return detected;
+    if (!cluster.services.isEmpty() && !cluster.vips.isEmpty() && !cluster.areServicesEverywhere
         && !arguments.isSet(u"once"_s))
         cluster.areServicesEverywhere = questions.askYesOrNo(
             u"May %1 run on all machines at once, so that only the virtual IP moves? Yes for a "
@@ -83,18 +81,27 @@ Result<void> askForMissingServiceSettings(
     return {};
 }
 
+QList<QHostAddress> virtualHostsOf(const NewCluster &cluster)
+{
+    QList<QHostAddress> hosts;
+    for (const drivers::VirtualIp &vip : cluster.vips)
+        hosts += vip.host();
+    return hosts;
+}
+
 /// Determines the address at which the other machines reach this one.
 Result<QString> determineLocalAddress(const NewCluster &cluster, Questions &questions)
 {
-    const QStringList local = localAddressesReachableByPeers(cluster.address);
+    const QString firstVip = cluster.vips.value(0).address;
+    const QStringList local = localAddressesReachableByPeers(firstVip, virtualHostsOf(cluster));
     if (!cluster.others.isEmpty()) {
         Result<QString> found = addressTowards(cluster.others.first().uri);
-        if (!found || *found != cluster.address.section(u'/', 0, 0))
+        if (!found || !virtualHostsOf(cluster).contains(QHostAddress(*found)))
             return found;
     }
     if (local.size() == 1)
         return local.first();
-    if (const QString floating = cluster.address.section(u'/', 0, 0);
+    if (const QString floating = firstVip.section(u'/', 0, 0);
         local.isEmpty() && !interfaceOf(floating).isEmpty())
         return fail(ErrorCode::Usage, u"--vip"_s,
             u"%1 is the only address of this machine, and it would move away with the service"_s
@@ -120,11 +127,58 @@ bool isClusterIndependentOfVip(const NewCluster &cluster)
         // the virtual IP. It must not be a loopback address either: a host name that resolves to
         // loopback here does not reveal which address the other machines use for that host.
         return source && !QHostAddress(*source).isLoopback()
-            && QHostAddress(*source) != QHostAddress(cluster.address.section(u'/', 0, 0));
+            && !virtualHostsOf(cluster).contains(QHostAddress(*source));
     });
 }
 
 } // namespace
+
+Result<void> detectDriverSettings(NewCluster &cluster)
+{
+    for (const drivers::VirtualIp &vip : std::as_const(cluster.vips)) {
+        if (const auto fault = drivers::faultOfServiceAddress(vip.address))
+            return fail(ErrorCode::Config, u"--vip"_s, fault->what, fault->remedy);
+    }
+    for (const TypeOption &option : typeOptions()) {
+        if (const QString value = cluster.optionValues.value(option.name); !value.isEmpty())
+            cluster.detectedKeys.insert(
+                option.name, option.driverType->provisioning().configYamlFromRunningService(value));
+    }
+    resolveServiceUnits(cluster);
+    return {};
+}
+
+Result<void> chooseInterfaces(NewCluster &cluster, const Arguments &arguments)
+{
+    const QList<QHostAddress> hosts = virtualHostsOf(cluster);
+    const bool isMigrating
+        = !hosts.isEmpty() && (arguments.isSet(u"replace-keepalived"_s) || isKeepalivedOn());
+    const KeepalivedFile keepalived = isMigrating ? readKeepalivedConfig() : KeepalivedFile();
+    const QString given = arguments.value(u"interface"_s);
+    for (drivers::VirtualIp &vip : cluster.vips) {
+        const QString host = vip.host().toString();
+        const QString holder = interfaceOf(host);
+        // With --force, the previous clustd may hold the address, and removes it when it stops.
+        if (!given.isEmpty() && !holder.isEmpty() && given != holder
+            && !arguments.isSet(u"force"_s))
+            return fail(ErrorCode::Usage, u"--interface"_s,
+                u"%1 is on %2 now, and would stay there after a failover"_s.arg(host, holder),
+                u"omit --interface, or first remove the address from "_s + holder);
+        vip.interface = given.isEmpty() ? holder : given;
+        convertKeepalivedSettings(keepalived, vip);
+        if (vip.interface.isEmpty()) {
+            const QStringList candidates = localAddressesReachableByPeers(vip.address, hosts);
+            vip.interface = interfaceOf(
+                candidates.size() == 1 ? candidates.first() : cluster.self.uri.host());
+        }
+        if (vip.interface.isEmpty())
+            return failMissingOption(
+                u"interface"_s, u"give the interface for the virtual IP, as 'ip link' shows it"_s);
+        vip.isOnlyAddress = isOnlyAddressOnInterface(vip.interface, vip.address, hosts)
+            && isClusterIndependentOfVip(cluster);
+    }
+    return {};
+}
 
 Result<Member> readOwnMember(const QString &text, int port)
 {
@@ -170,8 +224,10 @@ Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
     if (!self)
         return fail(self.error());
     cluster.self = *self;
-    cluster.address = arguments.value(u"vip"_s);
-    cluster.interface = arguments.value(u"interface"_s);
+    for (const QString &address : arguments.values(u"vip"_s)) {
+        if (!address.isEmpty())
+            cluster.vips += drivers::VirtualIp{address, arguments.value(u"interface"_s)};
+    }
     cluster.services = arguments.values(u"service"_s);
     for (const TypeOption &option : typeOptions()) {
         if (const QString value = arguments.value(option.name); !value.isEmpty())
@@ -211,19 +267,8 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
                 quoted(name) + u" is not the name of a machine"_s,
                 u"use its host name, such as cm-2; repeat --prefer for the next choice"_s);
     }
-    if (cluster.interface.isEmpty()) {
-        const QStringList candidates = localAddressesReachableByPeers(cluster.address);
-        const QString local = cluster.self.uri.host();
-        const QString holder = interfaceOf(cluster.address.section(u'/', 0, 0));
-        cluster.interface = isOnlyAddressOnInterface(holder, cluster.address)
-            ? holder
-            : interfaceOf(candidates.size() == 1 ? candidates.first() : local);
-    }
-    if (!cluster.address.isEmpty() && cluster.interface.isEmpty())
-        return failMissingOption(
-            u"interface"_s, u"give the interface for the virtual IP, as 'ip link' shows it"_s);
-    cluster.isOnlyAddress = isOnlyAddressOnInterface(cluster.interface, cluster.address)
-        && isClusterIndependentOfVip(cluster);
+    if (const Result<void> chosen = chooseInterfaces(cluster, arguments); !chosen)
+        return fail(chosen.error());
     return cluster;
 }
 

@@ -17,6 +17,15 @@ namespace clustd::daemon {
 [[nodiscard]] Result<provisioning::NewCluster> readRequestedCluster(
     const Arguments &arguments, int port);
 
+/// Validates the virtual IPs, resolves the units and lets driver types inspect their services.
+/// Errors: Config.
+[[nodiscard]] Result<void> detectDriverSettings(provisioning::NewCluster &cluster);
+
+/// Chooses the interface of each virtual IP, and converts keepalived's settings for it. This
+/// machine's address must be known. Errors: Usage.
+[[nodiscard]] Result<void> chooseInterfaces(
+    provisioning::NewCluster &cluster, const Arguments &arguments);
+
 /// Returns the machine that --address names. If the option is not given, returns an empty Member.
 /// Errors: Usage.
 [[nodiscard]] Result<provisioning::Member> readRequestedMember(

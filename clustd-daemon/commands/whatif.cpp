@@ -48,6 +48,7 @@ Command whatifCommand()
         .argumentsSyntax = u"--down ID..."_s,
         .argumentsMax = 64,
         .options = {{u"down"_s, u"Assume that this machine is down. May be repeated."_s, u"ID"_s}},
+        .repeatableOptions = {u"down"_s},
         .run = executeWhatif};
 }
 

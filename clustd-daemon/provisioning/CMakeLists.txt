@@ -17,6 +17,8 @@ add_library(clustd_provisioning STATIC
     join_notes.cpp
     join_request.cpp
     keepalived.cpp
+    keepalived_migration.cpp
+    keepalived_parser.cpp
     keepalived_restart_policy.cpp
     listening_ports.cpp
     membership.cpp
@@ -25,11 +27,12 @@ add_library(clustd_provisioning STATIC
     new_config_file.cpp
     programs.cpp
     rollout.cpp
+    service_ports.cpp
     ssh_command.cpp
     system_unit.cpp
     unfinished.cpp
     web_page.cpp)
 target_include_directories(clustd_provisioning PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
-target_link_libraries(clustd_provisioning PUBLIC clustd_config clustd_control clustd_runner
-    PRIVATE clustd_crypto clustd_driver_checks clustd_driver_systemd clustd_driver_vip clustd_drivers clustd_socket_table Qt6::Network)
+target_link_libraries(clustd_provisioning PUBLIC clustd_config clustd_control clustd_runner Qt6::Network
+    PRIVATE clustd_crypto clustd_driver_checks clustd_driver_systemd clustd_driver_vip clustd_drivers clustd_socket_table)
 clustd_qt_target(clustd_provisioning WITHOUT_MOC)

@@ -18,9 +18,6 @@ namespace {
 constexpr std::chrono::milliseconds kProbeTimeout{2000};
 constexpr int kServerBannerTimeoutMs = 300;
 constexpr qsizetype kProbedPortsMax = 8;
-/// The start of Linux's ephemeral port range. A service that listens on such a port probably gets a
-/// different one after a restart.
-constexpr quint16 kEphemeralPortMin = 32768;
 
 /// Returns whether a bare TCP check is known to have side effects on this server. Such a server
 /// logs, counts or blocks clients that send nothing, or starts a job for each connection.
@@ -125,7 +122,7 @@ HealthCheckChoice chooseHealthCheck(
     QList<quint16> probed;
     QUrl tcp;
     for (const ListeningSocket &listener : std::as_const(listeners)) {
-        if (probed.contains(listener.port) || probed.size() == kProbedPortsMax)
+        if (listener.isUdp || probed.contains(listener.port) || probed.size() == kProbedPortsMax)
             continue;
         const QUrl address = loopbackUrl(u"tcp"_s, listener);
         QString obstacle = whyPortIsUnsuitable(listener);
@@ -167,7 +164,7 @@ bool startsAfterItsDependencies(const QString &unit, const NewCluster &cluster)
     const QStringList later = cluster.services.mid(cluster.services.indexOf(unit) + 1);
     // Assume that the unit depends on every service listed after it, and on every driver added by
     // an `init` option such as `--postgresql`. Even a database that starts first may be unreachable
-    // through the virtual IP, which comes up only after all units have started.
+    // through the virtual IP, which comes up after the units that run everywhere.
     return std::none_of(later.begin(), later.end(), isServiceUnit)
         && cluster.optionValues.isEmpty();
 }

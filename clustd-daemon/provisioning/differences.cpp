@@ -18,21 +18,21 @@ bool isSameVirtualIp(const QString &a, const QString &b)
         && a.section(u'/', 1) == b.section(u'/', 1);
 }
 
-QString describeVirtualIpDifference(const NewCluster &cluster, const config::Config &config)
+QString describeVirtualIpDifference(const drivers::VirtualIp &vip, const config::Config &config)
 {
     QStringList configured;
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
         configured += one.address;
-        if (!isSameVirtualIp(one.address, cluster.address))
+        if (!isSameVirtualIp(one.address, vip.address))
             continue;
-        if (cluster.interface.isEmpty() || cluster.interface == one.interface)
+        if (vip.interface.isEmpty() || vip.interface == one.interface)
             return {};
         return u"%1 is on the interface %2, not on %3"_s.arg(
-            one.address, one.interface, cluster.interface);
+            one.address, one.interface, vip.interface);
     }
     return configured.isEmpty()
-        ? u"no driver has the virtual IP "_s + cluster.address
-        : u"the virtual IP is %1, not %2"_s.arg(configured.join(u", "_s), cluster.address);
+        ? u"no driver has the virtual IP "_s + vip.address
+        : u"the virtual IP is %1, not %2"_s.arg(configured.join(u", "_s), vip.address);
 }
 
 QString describeUnitDifference(
@@ -113,8 +113,8 @@ QStringList differencesFrom(const Member &self, const config::Config &config)
 QStringList differencesFrom(const NewCluster &cluster, const config::Config &config)
 {
     QStringList differences = differencesFrom(cluster.self, config);
-    if (!cluster.address.isEmpty())
-        differences += describeVirtualIpDifference(cluster, config);
+    for (const drivers::VirtualIp &vip : cluster.vips)
+        differences += describeVirtualIpDifference(vip, config);
     for (const QString &unit : cluster.services)
         differences += describeUnitDifference(unit,
             cluster.areServicesEverywhere ? drivers::RunOn::All : drivers::RunOn::Master, config);

@@ -47,4 +47,12 @@ std::vector<drivers::InterfaceAddress> floatingAddressesOf(const config::Config 
     return addresses;
 }
 
+QList<drivers::VirtualIp> virtualIpsOf(const config::Config &config)
+{
+    QList<drivers::VirtualIp> vips;
+    for (const drivers::DriverConfig &driver : config.drivers)
+        vips += drivers::configuredVirtualIps(driver);
+    return vips;
+}
+
 } // namespace clustd::provisioning

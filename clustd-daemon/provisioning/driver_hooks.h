@@ -3,6 +3,7 @@
 #include "config/config.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/type_provisioning.h"
+#include "drivers/vip/vip_provisioning.h"
 
 /// Queries the provisioning hooks of all drivers or all driver types. Thread: main.
 namespace clustd::provisioning {
@@ -25,5 +26,8 @@ struct TypeOption : drivers::InitOption
 /// The virtual IPs of all drivers of @p config, with their prefix lengths.
 [[nodiscard]] std::vector<drivers::InterfaceAddress> floatingAddressesOf(
     const config::Config &config);
+
+/// The same addresses, with the settings of their drivers.
+[[nodiscard]] QList<drivers::VirtualIp> virtualIpsOf(const config::Config &config);
 
 } // namespace clustd::provisioning

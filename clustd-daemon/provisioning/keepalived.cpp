@@ -3,11 +3,14 @@
 #include "provisioning/driver_hooks.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
+#include "util/read_file.h"
 
 #include <QDirIterator>
 #include <QFile>
 #include <QRegularExpression>
+#include <QSysInfo>
 
+#include <algorithm>
 #include <thread>
 
 namespace clustd::provisioning {
@@ -18,46 +21,44 @@ namespace {
 
 const QString kKeepalivedUnit = u"keepalived.service"_s;
 
-/// Returns the text of keepalived's configuration files and of the files that they include, without
-/// comments.
-QString keepalivedConfigText(const QString &directory = kKeepalivedConfigDirectory)
+/// Returns the value of a command-line option of keepalived, which need not be running.
+/// @param names a pattern for the option's short and long name
+QString keepalivedOption(const QString &names, const QString &defaultValue)
 {
-    constexpr qsizetype kFilesMax = 1000;
-    static const QRegularExpression comment(u"[#!].*"_s);
-    static const QRegularExpression include(
-        u"^\\s*include[rmwba]?\\s+\"?([^\\s\"]+)"_s, QRegularExpression::MultilineOption);
-    QStringList paths;
-    QDirIterator files(directory, {u"*.conf"_s}, QDir::Files, QDirIterator::Subdirectories);
-    while (files.hasNext())
-        paths += files.next();
-    QString all;
-    for (qsizetype next = 0; next < std::min(paths.size(), kFilesMax); ++next) {
-        QFile file(paths.at(next));
-        if (!file.open(QIODevice::ReadOnly))
-            continue;
-        const QString text = QString::fromUtf8(file.readAll()).remove(comment);
-        all += text + u'\n';
-        for (const QRegularExpressionMatch &match : include.globalMatch(text)) {
-            const QFileInfo pattern(QFileInfo(file).dir(), match.captured(1));
-            const QFileInfoList found
-                = pattern.dir().entryInfoList({pattern.fileName()}, QDir::Files);
-            for (const QFileInfo &one : found)
-                paths += one.absoluteFilePath();
-        }
-        paths.removeDuplicates();
+    const QString unit = u"/etc/systemd/system/"_s + kKeepalivedUnit;
+    QStringList paths{u"/etc/default/keepalived"_s, u"/etc/sysconfig/keepalived"_s, unit};
+    for (const QFileInfo &dropIn : QDir(unit + u".d"_s).entryInfoList({u"*.conf"_s}))
+        paths += dropIn.filePath();
+    const QRegularExpression option(
+        uR"((?m)^\s*(?:ExecStart|Environment|[A-Z_]+)=(?:.*[\s"'=])?(?:%1)[ =]*([^\s"'$]+))"_s.arg(
+            names));
+    QString value = defaultValue;
+    for (const QString &path : std::as_const(paths)) {
+        if (const auto match = option.match(QString::fromUtf8(readFileOrEmpty(path)));
+            match.hasMatch())
+            value = match.captured(1);
     }
-    return all;
+    return value;
+}
+
+bool mentionsAddress(const KeepalivedDirective &directive, const QHostAddress &address)
+{
+    return std::ranges::any_of(directive.arguments + QStringList{directive.keyword},
+               [&](const QString &word) {
+                   return QHostAddress(word.section(u'/', 0, 0)) == address;
+               })
+        || std::ranges::any_of(directive.children,
+            [&](const KeepalivedDirective &child) { return mentionsAddress(child, address); });
 }
 
 /// Returns an upper bound on the time that a VRRP backup waits before it takes over. The wait is
 /// shorter than four advertisement intervals (RFC 5798, 6.1).
 std::chrono::milliseconds vrrpMasterDownIntervalMax()
 {
-    static const QRegularExpression interval(u"\\badvert_int\\s+([0-9.]+)"_s);
     double seconds = 1;
-    const QString text = keepalivedConfigText();
-    for (const QRegularExpressionMatch &match : interval.globalMatch(text))
-        seconds = std::max(seconds, match.captured(1).toDouble());
+    const KeepalivedFile file = readKeepalivedConfig();
+    for (const KeepalivedDirective *interval : file.root.findAll({u"advert_int"_s}))
+        seconds = std::max(seconds, interval->arguments.value(0).toDouble());
     return std::chrono::milliseconds(qRound64((4 * seconds + 1) * 1000));
 }
 
@@ -65,46 +66,33 @@ std::chrono::milliseconds vrrpMasterDownIntervalMax()
 
 QString addressOfKeepalived(const config::Config &config, const QString &directory)
 {
-    static const QRegularExpression separators(u"[\\s/{}=]+"_s);
-    const QStringList words = keepalivedConfigText(directory).split(separators);
+    const KeepalivedFile file = readKeepalivedConfig(directory);
     for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
         QString host = one.address.section(u'/', 0, 0);
-        if (words.contains(host, Qt::CaseInsensitive))
+        if (mentionsAddress(file.root, QHostAddress(host)))
             return host;
     }
     return {};
 }
 
-QStringList keepalivedExtras()
+KeepalivedFile readKeepalivedConfig(const QString &directory)
 {
-    static const QRegularExpression keyword(
-        u"\\b(vrrp_script|track_(process|file)|notify(_[a-z]+)?|virtual_(routes|rules|server))(?=\\s)"_s);
-    QStringList found;
-    for (const QRegularExpressionMatch &match : keyword.globalMatch(keepalivedConfigText()))
-        found += match.captured();
-    found.removeDuplicates();
-    return found;
-}
-
-bool keepalivedUsesOwnInterface(const QString &directory)
-{
-    static const QRegularExpression option(u"\\buse_(vmac|ipvlan)\\b"_s);
-    return option.match(keepalivedConfigText(directory)).hasMatch();
-}
-
-QStringList otherAddressesOfKeepalived(const config::Config &config, const QString &directory)
-{
-    static const QRegularExpression block(u"\\bvirtual_ipaddress(?:_excluded)?\\s*\\{([^}]*)"_s);
-    static const QRegularExpression leadingAddress(
-        u"^\\s*([0-9a-fA-F:.]{3,})"_s, QRegularExpression::MultilineOption);
-    QStringList others;
-    for (const QRegularExpressionMatch &list : block.globalMatch(keepalivedConfigText(directory))) {
-        for (const QRegularExpressionMatch &line : leadingAddress.globalMatch(list.captured(1)))
-            others += line.captured(1).toLower();
+    const QString id
+        = keepalivedOption(u"-i|--config-id"_s, QSysInfo::machineHostName().section(u'.', 0, 0));
+    QString path = directory + u"/keepalived.conf"_s;
+    if (directory == kKeepalivedConfigDirectory)
+        path = keepalivedOption(u"-f|--use-file"_s, path);
+    KeepalivedFile all = parseKeepalivedFile(path, id);
+    if (QFile::exists(path))
+        return all;
+    QDirIterator files(directory, {u"*.conf"_s}, QDir::Files, QDirIterator::Subdirectories);
+    while (files.hasNext()) {
+        const KeepalivedFile file = parseKeepalivedFile(files.next(), id);
+        all.root.children.insert(
+            all.root.children.end(), file.root.children.begin(), file.root.children.end());
+        all.problems += file.problems;
     }
-    for (const drivers::InterfaceAddress &one : floatingAddressesOf(config))
-        others.removeAll(one.address.section(u'/', 0, 0).toLower());
-    return others;
+    return all;
 }
 
 bool isKeepalivedOn()

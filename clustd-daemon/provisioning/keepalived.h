@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/config.h"
+#include "provisioning/keepalived_parser.h"
 #include "util/result.h"
 
 #include <QStringList>
@@ -15,17 +16,10 @@ inline const QString kKeepalivedConfigDirectory = QStringLiteral("/etc/keepalive
 [[nodiscard]] QString addressOfKeepalived(
     const config::Config &config, const QString &directory = kKeepalivedConfigDirectory);
 
-/// Returns the keywords in keepalived's files for features that clustd does not take over, such as
-/// health checks, notification scripts and routes.
-[[nodiscard]] QStringList keepalivedExtras();
-/// Returns whether keepalived creates its own network interface for its virtual IPs (`use_vmac` or
-/// `use_ipvlan`). clustd cannot take over from such a keepalived: the virtual IP would stay on that
-/// interface when clustd moves it to another machine.
-[[nodiscard]] bool keepalivedUsesOwnInterface(
+/// Parses the file that keepalived's options name, or else keepalived.conf in @p directory. If that
+/// does not exist, it parses the other *.conf files there.
+[[nodiscard]] KeepalivedFile readKeepalivedConfig(
     const QString &directory = kKeepalivedConfigDirectory);
-/// Returns the virtual IPs that appear in keepalived's configuration but not in @p config.
-[[nodiscard]] QStringList otherAddressesOfKeepalived(
-    const config::Config &config, const QString &directory = kKeepalivedConfigDirectory);
 
 /// Whether keepalived is running or enabled.
 [[nodiscard]] bool isKeepalivedOn();

@@ -113,13 +113,13 @@ Result<QString> addressTowards(const QUrl &other)
     return address.toString();
 }
 
-QStringList localAddressesReachableByPeers(const QString &floating)
+QStringList localAddressesReachableByPeers(const QString &floating, const QList<QHostAddress> &vips)
 {
     QStringList sameSubnet;
     QStringList ipv4;
     QStringList ipv6;
     for (const QNetworkAddressEntry &entry : externalAddressEntries()) {
-        if (entry.ip() == addressWithoutPrefixLength(floating))
+        if (vips.contains(entry.ip()))
             continue;
         const QString text = entry.ip().toString();
         if (addressWithoutPrefixLength(floating).isInSubnet(entry.ip(), entry.prefixLength()))
@@ -135,19 +135,21 @@ QString interfaceOf(const QString &host)
     for (const QNetworkInterface &interface : QNetworkInterface::allInterfaces()) {
         for (const QNetworkAddressEntry &entry : interface.addressEntries()) {
             if (entry.ip() == own)
-                return interface.name();
+                return interface.name().section(u':', 0, 0); // Without an address label
         }
     }
     return {};
 }
 
-bool isOnlyAddressOnInterface(const QString &interface, const QString &floating)
+bool isOnlyAddressOnInterface(
+    const QString &interface, const QString &floating, const QList<QHostAddress> &vips)
 {
     const QHostAddress host = addressWithoutPrefixLength(floating);
     QList<QNetworkAddressEntry> entries
         = QNetworkInterface::interfaceFromName(interface).addressEntries();
-    entries.removeIf([&host](const QNetworkAddressEntry &entry) {
-        return entry.ip().protocol() != host.protocol() || entry.ip().isLinkLocal();
+    entries.removeIf([&](const QNetworkAddressEntry &entry) {
+        return entry.ip().protocol() != host.protocol() || entry.ip().isLinkLocal()
+            || (entry.ip() != host && vips.contains(entry.ip()));
     });
     return entries.size() == 1 && entries.constFirst().ip() == host;
 }

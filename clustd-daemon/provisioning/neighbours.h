@@ -2,6 +2,7 @@
 
 #include "util/result.h"
 
+#include <QHostAddress>
 #include <QList>
 #include <QString>
 #include <QUrl>
@@ -16,15 +17,17 @@ namespace clustd::provisioning {
 
 /// Returns the addresses at which other machines could reach this one. It prefers those in the
 /// subnet of the virtual IP @p floating ("10.0.0.100/24"; may be empty), and then IPv4 addresses.
-/// The virtual IP itself is never included.
-[[nodiscard]] QStringList localAddressesReachableByPeers(const QString &floating);
+/// None of @p vips is included.
+[[nodiscard]] QStringList localAddressesReachableByPeers(
+    const QString &floating, const QList<QHostAddress> &vips);
 
 /// Returns the name of the interface that has the address @p host, or an empty string.
 [[nodiscard]] QString interfaceOf(const QString &host);
 
 /// Whether the virtual IP @p floating is the only address of its family (IPv4 or IPv6) on
-/// @p interface. Link-local addresses are ignored.
-[[nodiscard]] bool isOnlyAddressOnInterface(const QString &interface, const QString &floating);
+/// @p interface. Link-local addresses and the other @p vips are ignored.
+[[nodiscard]] bool isOnlyAddressOnInterface(
+    const QString &interface, const QString &floating, const QList<QHostAddress> &vips);
 
 /// Whether @p host accepts a TCP connection on @p port.
 [[nodiscard]] bool isListening(const QString &host, int port);

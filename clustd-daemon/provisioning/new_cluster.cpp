@@ -70,11 +70,22 @@ QString driverYamlForInitOptions(const NewCluster &cluster, TypeOption::StartOrd
     return text;
 }
 
-QString driverYamlForUnits(const NewCluster &cluster)
+/// Returns one driver for each combination of interface and label, and adds its name to @p names.
+QString driverYamlForVips(const NewCluster &cluster, QStringList &names)
 {
-    QStringList names{kVipDriverName};
-    for (const TypeOption &option : typeOptions())
-        names += option.driverName;
+    QMap<QStringList, QList<drivers::VirtualIp>> groups;
+    for (const drivers::VirtualIp &vip : cluster.vips)
+        groups[{vip.interface, vip.label}] += vip;
+    QString text;
+    for (const QList<drivers::VirtualIp> &group : std::as_const(groups)) {
+        names += uniqueDriverNameForUnit(kVipDriverName, names);
+        text += drivers::vipDriverYaml(names.last(), group);
+    }
+    return text;
+}
+
+QString driverYamlForUnits(const NewCluster &cluster, QStringList names)
+{
     QString text;
     for (const QString &unit : cluster.services) {
         names += uniqueDriverNameForUnit(unit, names);
@@ -150,6 +161,19 @@ std::optional<Error> conflictIn(const NewCluster &cluster)
     return std::nullopt;
 }
 
+QString driverEntriesOf(const NewCluster &cluster, QStringList takenNames)
+{
+    for (const TypeOption &option : typeOptions())
+        takenNames += option.driverName;
+    const QString vips = driverYamlForVips(cluster, takenNames);
+    const QString units = driverYamlForUnits(cluster, takenNames);
+    // A unit on the master may bind to the virtual IP when it starts, and needs the address to
+    // close its connections when it stops. Units that run everywhere have started long before.
+    return driverYamlForInitOptions(cluster, TypeOption::StartOrder::First)
+        + (cluster.areServicesEverywhere ? units + vips : vips + units)
+        + driverYamlForInitOptions(cluster, TypeOption::StartOrder::Last);
+}
+
 QByteArray configTextOf(const NewCluster &cluster)
 {
     QString text
@@ -164,12 +188,7 @@ QByteArray configTextOf(const NewCluster &cluster)
         text += kPreferAndFailbackYaml.arg(cluster.preferred.join(u", "_s));
     if (!cluster.stateDir.isEmpty())
         text += u"state_dir: %1\n"_s.arg(cluster.stateDir);
-    QString entries = driverYamlForInitOptions(cluster, TypeOption::StartOrder::First)
-        + driverYamlForUnits(cluster);
-    if (!cluster.address.isEmpty())
-        entries += drivers::vipDriverYaml(
-            kVipDriverName, {cluster.address, cluster.interface}, cluster.isOnlyAddress);
-    entries += driverYamlForInitOptions(cluster, TypeOption::StartOrder::Last);
+    const QString entries = driverEntriesOf(cluster);
     if (!entries.isEmpty())
         text += u"drivers:\n"_s + entries;
     return text.toUtf8();

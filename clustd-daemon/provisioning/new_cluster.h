@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/access.h"
+#include "drivers/vip/vip_provisioning.h"
 #include "util/result.h"
 
 #include <QByteArray>
@@ -32,11 +33,7 @@ struct NewCluster
     QString name; ///< The instance name (`clustd -i NAME`); empty for the default instance.
     Member self;
     QList<Member> others;
-    QString address; ///< The virtual IP, such as "10.0.0.100/24"; empty if there is none.
-    QString interface; ///< The network interface for the virtual IP.
-    /// True to write `only_address: true`, which lets clustd move the virtual IP even though it is
-    /// currently the only address on its interface.
-    bool isOnlyAddress = false;
+    QList<drivers::VirtualIp> vips;
     QStringList services; ///< The systemd units that clustd will manage.
     QMap<QString, QUrl> checks; ///< The health check of each unit that has one
     /// True if the units run on all machines; false if they run only on the master.
@@ -58,6 +55,10 @@ struct NewCluster
 /// Returns an error if two machines of @p cluster have the same address or id, or if some machines
 /// have loopback addresses and others do not.
 [[nodiscard]] std::optional<Error> conflictIn(const NewCluster &cluster);
+
+/// Returns the entries of `drivers:` in start order. Units and virtual IPs get none of @p
+/// takenNames.
+[[nodiscard]] QString driverEntriesOf(const NewCluster &cluster, QStringList takenNames = {});
 
 /// Returns the text of the configuration file. All machines use the same text.
 [[nodiscard]] QByteArray configTextOf(const NewCluster &cluster);

@@ -1,5 +1,6 @@
 #include "drivers/vip/vip_provisioning.h"
 
+#include "drivers/contract/driver_type.h"
 #include "drivers/contract/system_programs.h"
 #include "drivers/vip/announcer.h"
 #include "drivers/vip/vip_settings.h"
@@ -59,6 +60,19 @@ void removeVipIfDuplicate(const InterfaceAddress &vip)
     if (listing && listing->contains(u'\n'))
         static_cast<void>(
             runProgram({u"ip"_s, u"address"_s, u"del"_s, vip.address, u"dev"_s, vip.interface}));
+}
+
+/// Returns a driver's key with one value or a list. Without a value, the key is omitted.
+QString yamlLineWithValues(const QString &key, QStringList values)
+{
+    values.removeAll(QString());
+    values.removeDuplicates();
+    if (values.isEmpty())
+        return {};
+    for (QString &value : values)
+        value = yamlQuoted(value);
+    return (values.size() == 1 ? u"    %1: %2\n"_s : u"    %1: [%2]\n"_s)
+        .arg(key, values.join(u", "_s));
 }
 
 class VipProvisioning final : public TypeProvisioning
@@ -140,13 +154,41 @@ const TypeProvisioning &vipProvisioning()
     return hooks;
 }
 
-QString vipDriverYaml(const QString &name, const InterfaceAddress &vip, bool isOnlyAddress)
+QList<VirtualIp> configuredVirtualIps(const DriverConfig &driver)
 {
-    QString text
-        = u"  - name: %1\n"
-          "    type: vip\n"
-          "    address: %2\n"
-          "    interface: %3\n"_s.arg(name, yamlQuoted(vip.address), yamlQuoted(vip.interface));
+    QList<VirtualIp> vips;
+    if (&driver.type->provisioning() != &vipProvisioning())
+        return vips;
+    const auto &own = driver.own.as<VipSettings>();
+    for (const InterfaceAddress &one : own.addresses)
+        vips += VirtualIp{
+            one.address, one.interface, own.label, own.trackedInterfaces, {}, own.mayBeOnlyAddress};
+    return vips;
+}
+
+QString vipDriverYaml(const QString &name, const QList<VirtualIp> &vips)
+{
+    constexpr qsizetype kWrittenPortsMax = 64;
+    QStringList addresses;
+    QStringList tracked;
+    QStringList ports;
+    bool isOnlyAddress = false;
+    for (const VirtualIp &vip : vips) {
+        addresses += vip.address;
+        tracked += vip.trackedInterfaces;
+        ports += vip.ports;
+        isOnlyAddress = isOnlyAddress || vip.isOnlyAddress;
+    }
+    ports.removeDuplicates();
+    QString text = u"  - name: %1\n    type: vip\n"_s.arg(name)
+        + yamlLineWithValues(u"address"_s, addresses)
+        + yamlLineWithValues(u"interface"_s, {vips.first().interface})
+        + yamlLineWithValues(u"label"_s, {vips.first().label})
+        + yamlLineWithValues(u"track_interface"_s, tracked);
+    if (!ports.isEmpty())
+        text
+            += u"    ports: [%1]  # raise an alarm if the master does not listen on one of them\n"_s
+                   .arg(ports.mid(0, kWrittenPortsMax).join(u", "_s));
     if (isOnlyAddress)
         text += u"    only_address: true  # it moves although the interface has no other\n"_s;
     return text;

@@ -2,14 +2,33 @@
 
 #include "drivers/contract/type_provisioning.h"
 
+#include <QHostAddress>
+#include <QStringList>
+
 namespace clustd::drivers {
 
 /// The hooks of `type: vip` for `init`, `join` and `leave`.
 [[nodiscard]] const TypeProvisioning &vipProvisioning();
 
+/// A virtual IP with the settings that `init` can write for it.
+struct VirtualIp
+{
+    QString address; ///< "10.0.0.100/24"
+    QString interface = {};
+    QString label = {};
+    QStringList trackedInterfaces = {};
+    QStringList ports = {}; ///< "53/udp"
+    /// True if the address is already on the interface, which has no address of its own.
+    bool isOnlyAddress = false;
+
+    [[nodiscard]] QHostAddress host() const { return QHostAddress(address.section(u'/', 0, 0)); }
+};
+
+/// Returns the virtual IPs of @p driver, without their ports. Other driver types have none.
+[[nodiscard]] QList<VirtualIp> configuredVirtualIps(const DriverConfig &driver);
+
 /// Returns the entry of `drivers:` that `init --vip` writes.
-/// @param isOnlyAddress true if the virtual IP is already on the interface, as its only address
-[[nodiscard]] QString vipDriverYaml(
-    const QString &name, const InterfaceAddress &vip, bool isOnlyAddress);
+/// @param vips at least one; all have the same interface and label
+[[nodiscard]] QString vipDriverYaml(const QString &name, const QList<VirtualIp> &vips);
 
 } // namespace clustd::drivers

@@ -82,6 +82,28 @@ class TestCommandLine : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void warnsOfAnOverriddenValue()
+    {
+        Words words("-c a init --config b --vip 1 --vip 2 --yes --yes --address x --address=y");
+        const Arguments arguments = std::get<Arguments>(words.parse(commandTable()));
+        QCOMPARE(arguments.config(), u"b"_s);
+        const QStringList warnings = repeatedOptionWarnings(arguments);
+        QCOMPARE(warnings.size(), 2);
+        QVERIFY(warnings[0].contains(u"--address") && warnings[1].contains(u"--config"));
+    }
+
+    void theHelpNamesTheRepeatableOptions()
+    {
+        for (const Command &command : commandTable()) {
+            QStringList described;
+            for (const QCommandLineOption &option : command.options) {
+                if (option.description().contains(u"repeat", Qt::CaseInsensitive))
+                    described += option.names().constLast();
+            }
+            QCOMPARE(command.repeatableOptions, described);
+        }
+    }
+
     void findsTheCommand_data()
     {
         QTest::addColumn<QByteArray>("line");

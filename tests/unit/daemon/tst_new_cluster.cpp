@@ -119,8 +119,7 @@ private Q_SLOTS:
     {
         NewCluster cluster = sample();
         cluster.stateDir = u"/var/lib/clustd"_s;
-        cluster.address = u"10.0.0.100/24"_s;
-        cluster.interface = u"eth0"_s;
+        cluster.vips = {{u"10.0.0.100/24"_s, u"eth0"_s}};
         cluster.services = {u"nginx"_s};
         const QByteArray yaml = configTextOf(cluster);
         for (const auto &[name, address, id] : {std::tuple(u"web-1"_s, u"10.0.0.1"_s, "web-1"),
@@ -132,8 +131,8 @@ private Q_SLOTS:
             QCOMPARE(loaded.config->cluster.id, NodeId(id));
             QCOMPARE(loaded.config->cluster.machines.size(), 2U);
             QCOMPARE(loaded.config->drivers.size(), 2U);
-            QCOMPARE(loaded.config->drivers[0].type->name(), u"systemd"_s);
-            QCOMPARE(loaded.config->drivers[1].type->name(), u"vip"_s);
+            QCOMPARE(loaded.config->drivers[0].type->name(), u"vip"_s);
+            QCOMPARE(loaded.config->drivers[1].type->name(), u"systemd"_s);
         }
         const config::Loaded own = readOn(u"web-1"_s, u"10.0.0.1"_s, yaml);
         for (const config::Machine &other : own.config->cluster.machines)
@@ -168,8 +167,7 @@ private Q_SLOTS:
     {
         NewCluster cluster = sample();
         cluster.optionValues[u"postgresql"_s] = u"15/main"_s;
-        cluster.address = u"10.0.0.100/24"_s;
-        cluster.interface = u"eth0"_s;
+        cluster.vips = {{u"10.0.0.100/24"_s, u"eth0"_s}};
         const config::Loaded loaded = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));
         QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
         QCOMPARE(loaded.config->drivers.size(), 2U);
@@ -187,8 +185,7 @@ private Q_SLOTS:
     {
         NewCluster cluster = sample();
         cluster.optionValues[u"compose"_s] = u"/srv/our web"_s;
-        cluster.address = u"10.0.0.100/24"_s;
-        cluster.interface = u"eth0"_s;
+        cluster.vips = {{u"10.0.0.100/24"_s, u"eth0"_s}};
         const config::Loaded loaded = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));
         QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
         QCOMPARE(loaded.config->drivers.size(), 2U);

@@ -19,8 +19,7 @@ private Q_SLOTS:
         NewCluster made;
         made.self = *readMember(u"cm-1=127.0.0.1"_s);
         made.others = {*readMember(u"cm-2=127.0.0.2"_s), *readMember(u"cm-3=127.0.0.3"_s)};
-        made.address = u"10.0.0.100/24"_s;
-        made.interface = u"eth0"_s;
+        made.vips = {{u"10.0.0.100/24"_s, u"eth0"_s}};
         made.services = {u"nginx"_s, u"backup.timer"_s};
         made.optionValues[u"compose"_s] = u"/srv/web"_s;
         made.preferred = {u"cm-2"_s, u"cm-1"_s};
@@ -41,9 +40,11 @@ private Q_SLOTS:
         QCOMPARE(differencesFrom(NewCluster(), *loaded.config), QStringList());
         QCOMPARE(after(&NewCluster::services, QStringList{u"nginx.service"_s}), QString());
         QCOMPARE(withOption(u"compose"_s, u"/srv/web/"_s), QString());
-        QCOMPARE(after(&NewCluster::address, u"10.0.0.100/16"_s),
+        QCOMPARE(
+            after(&NewCluster::vips, made.vips + QList{drivers::VirtualIp{u"10.0.0.100/16"_s}}),
             u"the virtual IP is 10.0.0.100/24, not 10.0.0.100/16"_s);
-        QVERIFY(after(&NewCluster::interface, u"eth1"_s).contains(u"not on eth1"));
+        QVERIFY(after(&NewCluster::vips, QList{drivers::VirtualIp{u"10.0.0.100/24"_s, u"eth1"_s}})
+                    .contains(u"not on eth1"));
         QVERIFY(after(&NewCluster::areServicesEverywhere, true).contains(u"not 'run_on: all'"));
         QVERIFY(after(&NewCluster::services, QStringList{u"backup"_s}).contains(u"unit backup"));
         QVERIFY(withOption(u"postgresql"_s, u"15/main"_s).contains(u"15/main"));

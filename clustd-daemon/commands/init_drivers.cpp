@@ -1,0 +1,114 @@
+#include "commands/init_drivers.h"
+
+#include "commands/init_answers.h"
+#include "config/config_loader.h"
+#include "config/instance.h"
+#include "control/control_api.h"
+#include "drivers/systemd/wrapper_unit.h"
+#include "output.h"
+#include "provisioning/check_choice.h"
+#include "provisioning/driver_hooks.h"
+#include "provisioning/service_ports.h"
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+using namespace provisioning;
+
+namespace {
+
+/// Returns the entries that the options ask for, for the existing cluster @p config.
+Result<QString> entriesForExistingCluster(const config::Config &config, const Arguments &arguments)
+{
+    Result<NewCluster> cluster = readRequestedCluster(arguments, control::kUsualPort);
+    if (!cluster)
+        return fail(cluster.error());
+    if (driverEntriesOf(*cluster).isEmpty())
+        return QString();
+    cluster->self.uri = config.server.remoteAddress;
+    Result<void> done = detectDriverSettings(*cluster);
+    if (done)
+        done = chooseInterfaces(*cluster, arguments);
+    const bool usesExistingVips = cluster->vips.isEmpty();
+    if (usesExistingVips)
+        cluster->vips = virtualIpsOf(config);
+    if (!done)
+        return fail(done.error());
+    // The new service may be a backend, which clients need not reach.
+    if (const Result<void> inspected = inspectServices(*cluster, arguments); !inspected)
+        printNote(u"warning: "_s + inspected.error().text());
+    if (usesExistingVips) {
+        for (const drivers::VirtualIp &vip : std::as_const(cluster->vips)) {
+            if (!vip.ports.isEmpty())
+                printNote(
+                    u"add %1 to 'ports' of the driver for %2, and list the new units after that driver"_s
+                        .arg(vip.ports.join(u", "_s), vip.address));
+        }
+        cluster->vips.clear();
+    }
+    QStringList names;
+    for (const drivers::DriverConfig &driver : config.drivers)
+        names += driver.name;
+    return driverEntriesOf(*cluster, names);
+}
+
+} // namespace
+
+void resolveServiceUnits(NewCluster &cluster)
+{
+    QStringList resolved;
+    for (const QString &unit : std::as_const(cluster.services)) {
+        const QStringList actual = drivers::unitsBehind(unit);
+        if (actual != QStringList{unit})
+            printNote(u"%1 only stands for %2, which clustd manages instead"_s.arg(
+                unit, actual.join(u", "_s)));
+        resolved += actual;
+    }
+    resolved.removeDuplicates();
+    cluster.services = resolved;
+}
+
+Result<void> inspectServices(NewCluster &cluster, const Arguments &arguments)
+{
+    if (arguments.isSet(u"no-check"_s))
+        return {};
+    PortReview review = cluster.vips.isEmpty()
+        ? PortReview()
+        : addServicePorts(cluster, readServiceSockets(cluster.services));
+    for (const QString &note : addHealthChecks(cluster))
+        printNote(note);
+    for (const QString &warning : std::as_const(review.warnings))
+        printNote(u"warning: "_s + warning);
+    if (review.obstacles.isEmpty())
+        return {};
+    Error last = review.obstacles.takeLast();
+    for (const Error &obstacle : std::as_const(review.obstacles))
+        printNote(obstacle.text());
+    last.remedy += u". If the service is right as it is, add --no-check"_s;
+    return fail(last);
+}
+
+ExitCode suggestDrivers(const QString &file, const Error &refusal, const Arguments &arguments)
+{
+    const config::Loaded loaded = config::loadConfig(file);
+    const Result<QString> entries
+        = loaded.config ? entriesForExistingCluster(*loaded.config, arguments) : QString();
+    if (!entries)
+        printNote(entries.error().text());
+    if (!entries || entries->isEmpty())
+        return report(refusal, arguments);
+    const ExitCode code = report(refusal);
+    const std::optional<config::Instance> instance = config::Instance::ofFile(file);
+    printNote(u"to extend this cluster, add those of the following entries that it lacks to "
+              u"'drivers' in %1, "
+              u"and run 'clustd%2 apply'"_s.arg(
+                  file, instance ? instance->option() : u" --config "_s + file));
+    if (arguments.isJson())
+        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, false}, {u"code"_s, u"refused"_s},
+            {u"error"_s, refusal.text()}, {u"drivers_yaml"_s, *entries}});
+    else
+        printOut(*entries);
+    return code;
+}
+
+} // namespace clustd::daemon

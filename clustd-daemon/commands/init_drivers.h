@@ -1,0 +1,23 @@
+#pragma once
+
+#include "arguments.h"
+#include "provisioning/new_cluster.h"
+
+/// Completes the drivers of `clustd init` from the state of this machine. The functions print their
+/// findings and change nothing. Thread: main; blocks.
+namespace clustd::daemon {
+
+/// Replaces each alias and wrapper among the services with the units that do the work.
+void resolveServiceUnits(provisioning::NewCluster &cluster);
+
+/// Adds the ports and health checks of the running services, unless --no-check is given.
+/// Errors: Refused, if the services would not work at the virtual IP.
+[[nodiscard]] Result<void> inspectServices(
+    provisioning::NewCluster &cluster, const Arguments &arguments);
+
+/// Reports the @p refusal to overwrite @p file. If the options name drivers, it also prints their
+/// entries, so that the user can add them to that file.
+[[nodiscard]] ExitCode suggestDrivers(
+    const QString &file, const Error &refusal, const Arguments &arguments);
+
+} // namespace clustd::daemon
