@@ -19,6 +19,8 @@ POOLER = f"host={Network.address(CLIENT)} port=6432 user=app"
 class DatabaseCluster:
     """clustd manages the database."""
 
+    loop_wait = 0  # Seconds between two checks, for a manager that polls the database.
+
     def __init__(self, program: pathlib.Path, folder: pathlib.Path, network: Network) -> None:
         self.folder, self.network = folder, network
         self.machines = [Machine(network, i, folder, program, bin_dir()) for i in range(CLIENT)]

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """How long do the clients of a database wait when its primary is lost?
 
-Usage: postgresql_bench.py BUILD_DIR [--rounds 5] [--synchronous] [--pooler]
+Usage: postgresql_bench.py BUILD_DIR [--rounds 5] [--synchronous] [--pooler | --patroni default|fastest]
 Three machines, each in a network namespace, and a client in a fourth: it writes a row every 10 ms over a floating address, with the
 connection string of docs/drivers/postgresql.md. Prints for each way to lose the primary the longest time between two
-confirmed writes, in seconds: median, and all. --pooler: through PgBouncer, on the client's machine. Needs root and PostgreSQL."""
+confirmed writes, in seconds: median, and all. --pooler: through PgBouncer, on the client's machine.
+--patroni: Patroni manages the database instead of clustd. Needs root and PostgreSQL."""
 
 import argparse
 import os
@@ -17,11 +18,13 @@ import threading
 import time
 
 from database_cluster import ADDRESS, CLIENT, POOLER, DatabaseCluster, open_cluster
+from patroni_cluster import DefaultPatroni, FastestPatroni
 from rig.checks import until
 from rig.network import Network
 from rig.postgresql import PATIENCE, WHERE, bin_dir
 
 INTERVAL = 0.01
+PATRONI: dict[str, type[DatabaseCluster]] = {"default": DefaultPatroni, "fastest": FastestPatroni}
 
 
 class Client(threading.Thread):
@@ -100,11 +103,12 @@ def switchover(cluster: DatabaseCluster, client: Client) -> float:
 def measure(cluster: DatabaseCluster, client: Client, rounds: int) -> None:
     for fault in (power_cut, server_killed, switchover):
         gaps = []
-        for _ in range(rounds):
+        for number in range(rounds):
             cluster.primary()
+            time.sleep(cluster.loop_wait * (number + 0.5) / rounds)  # Varies the moment of the fault within the polling cycle.
             client.gap()
             gaps.append(fault(cluster, client))
-        print(f"{fault.__name__}: {statistics.median(gaps):.2f}  ({', '.join(f'{gap:.2f}' for gap in sorted(gaps))})", flush=True)
+        print(f"{fault.__name__}: {statistics.median(gaps):.2f}  ({', '.join(f'{gap:.2f}' for gap in sorted(gaps))}), load {os.getloadavg()[0]:.1f}", flush=True)
 
 
 def main() -> int:
@@ -112,9 +116,11 @@ def main() -> int:
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--synchronous", action="store_true")
-    parser.add_argument("--pooler", action="store_true")
+    group = parser.add_mutually_exclusive_group()
+    group.add_argument("--pooler", action="store_true")
+    group.add_argument("--patroni", choices=PATRONI, help="measure Patroni with these settings instead of clustd")
     options = parser.parse_args()
-    with open_cluster(options.build, options.synchronous, options.pooler) as cluster:
+    with open_cluster(options.build, options.synchronous, options.pooler, PATRONI.get(options.patroni, DatabaseCluster)) as cluster:
         client = Client(cluster.network, f"{POOLER} dbname=postgres" if options.pooler else f"host={ADDRESS} {WHERE}")
         client.start()
         try:
