@@ -49,6 +49,8 @@ void SwitchoverOrder::noteFailure(const QString &machine, const QString &why)
 
 void SwitchoverOrder::noteActiveHere(Term token, Instant now)
 {
+    m_stopBeganAt.reset();
+    m_stopEndedAt.reset();
     if (!m_order || m_order->token == token)
         return;
     if (m_order->from.isEmpty()) {
@@ -62,6 +64,31 @@ void SwitchoverOrder::noteActiveHere(Term token, Instant now)
     giveUpIfDue(now);
 }
 
+void SwitchoverOrder::recordStopping(bool isStopping, Instant now)
+{
+    if (isStopping && (!m_stopBeganAt || m_stopEndedAt)) {
+        m_stopBeganAt = now;
+        m_stopEndedAt.reset();
+    } else if (!isStopping && m_stopBeganAt && !m_stopEndedAt) {
+        m_stopEndedAt = now;
+    }
+}
+
+/// Names the stop as the cause if it has taken most of the time.
+QString SwitchoverOrder::timeoutText(Instant now) const
+{
+    QString text = u"no other machine became active in time"_s;
+    if (!m_order || m_order->from.isEmpty() || !m_stopBeganAt)
+        return text;
+    const auto spent
+        = std::chrono::round<std::chrono::seconds>(m_stopEndedAt.value_or(now) - *m_stopBeganAt);
+    if (2 * spent > now - *m_stopBeganAt)
+        text += u", because %1 has spent %2 s stopping the service. To shorten the downtime, "
+                u"configure the service to stop sooner, or lower its driver's timeouts.stop"_s.arg(
+                    m_order->from, QString::number(spent.count()));
+    return text;
+}
+
 void SwitchoverOrder::giveUpIfDue(Instant now)
 {
     if (!m_order || now < m_order->giveUpAt)
@@ -70,7 +97,7 @@ void SwitchoverOrder::giveUpIfDue(Instant now)
         failWithReason(
             u"failed"_s, u"no other machine took over in time, so this one is master again"_s);
     else
-        failWithReason(u"timeout"_s, u"no other machine became active in time"_s);
+        failWithReason(u"timeout"_s, timeoutText(now));
 }
 
 void SwitchoverOrder::failWithReason(const QString &code, const QString &what)

@@ -39,15 +39,20 @@ public:
     /// This machine is active with the mandate @p token. Where nobody has said yet why the other
     /// one is not, that is awaited for a moment.
     void noteActiveHere(Term token, Instant now);
+    /// Records whether this machine is stopping its service, so that a timeout can be explained.
+    void recordStopping(bool isStopping, Instant now);
     void giveUpIfDue(Instant now);
     void fail(const QString &code, const QString &why);
 
 private:
+    [[nodiscard]] QString timeoutText(Instant now) const;
     void failWithReason(const QString &code, const QString &what);
 
     std::optional<Order> m_order;
     QString m_failure; ///< The last one elsewhere
     bool m_isBack = false; ///< The role is here again
+    std::optional<Instant> m_stopBeganAt; ///< Of the stop that ends the latest tenure
+    std::optional<Instant> m_stopEndedAt;
 };
 
 } // namespace clustd::mastership

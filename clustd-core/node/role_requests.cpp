@@ -185,6 +185,8 @@ void RoleRequests::campaignAcceptingDataLoss(
 
 void RoleRequests::note(const election::Situation &situation)
 {
+    m_pendingSwitchover.recordStopping(
+        situation.phase == Phase::Stopping, m_collaborators.self.clock.now());
     if (std::exchange(m_lastPhase, situation.phase) != situation.phase
         && situation.phase == Phase::Active)
         m_pendingSwitchover.noteActiveHere(situation.token, m_collaborators.self.clock.now());

@@ -121,6 +121,21 @@ private Q_SLOTS:
         QCOMPARE(code(), u"timeout"_s);
     }
 
+    void aTimeoutNamesASlowStop()
+    {
+        SwitchoverOrder order;
+        const auto messageAfter = [&](std::chrono::seconds elapsed, bool isStillStopping) {
+            order.begin(orderTo(u"n2"_s));
+            order.recordStopping(true, Instant{});
+            order.recordStopping(isStillStopping, Instant{} + elapsed);
+            order.giveUpIfDue(Instant{} + 10s);
+            return m_answers.back().error().message;
+        };
+        QVERIFY(messageAfter(9s, false).contains(u"n1 has spent 9 s stopping"));
+        QCOMPARE(messageAfter(1s, false), u"no other machine became active in time"_s);
+        QVERIFY(messageAfter(1s, true).contains(u"n1 has spent 10 s stopping"));
+    }
+
     void whoDoesNotWaitIsAnsweredWhenItIsUnderWay()
     {
         SwitchoverOrder order;
