@@ -73,6 +73,15 @@ QUrl loopbackUrl(const QString &scheme, const ListeningSocket &listener)
     return url;
 }
 
+/// Returns @p listener as an IPv4 socket if it is an IPv6 wildcard that accepts IPv4 too. The check
+/// must also work on a machine that has IPv6 disabled, and so lacks ::1.
+ListeningSocket preferIpv4(ListeningSocket listener)
+{
+    if (listener.address == QHostAddress::AnyIPv6 && !listener.isIpv6Only)
+        listener.address = QHostAddress::AnyIPv4;
+    return listener;
+}
+
 /// Returns why the port of @p listener is unsuitable for a check, or an empty string.
 QString whyPortIsUnsuitable(const ListeningSocket &listener)
 {
@@ -124,11 +133,18 @@ HealthCheckChoice chooseHealthCheck(
     for (const ListeningSocket &listener : std::as_const(listeners)) {
         if (listener.isUdp || probed.contains(listener.port) || probed.size() == kProbedPortsMax)
             continue;
-        const QUrl address = loopbackUrl(u"tcp"_s, listener);
+        ListeningSocket target = preferIpv4(listener);
+        QUrl address = loopbackUrl(u"tcp"_s, target);
         QString obstacle = whyPortIsUnsuitable(listener);
         if (obstacle.isEmpty()) {
             probed += listener.port;
-            const PortProbes::ConnectResult reaction = probes.tryConnect(address);
+            PortProbes::ConnectResult reaction = probes.tryConnect(address);
+            if (reaction == PortProbes::ConnectResult::Refused
+                && target.address != listener.address) {
+                target = listener; // IPV6_V6ONLY cannot always be read.
+                address = loopbackUrl(u"tcp"_s, target);
+                reaction = probes.tryConnect(address);
+            }
             if (reaction == PortProbes::ConnectResult::SendsBanner)
                 obstacle = u"opens a session for every connection"_s;
             else if (reaction == PortProbes::ConnectResult::Refused)
@@ -138,7 +154,7 @@ HealthCheckChoice chooseHealthCheck(
             obstacles += u"port %1 %2"_s.arg(QString::number(listener.port), obstacle);
             continue;
         }
-        if (const QUrl http = loopbackUrl(u"http"_s, listener);
+        if (const QUrl http = loopbackUrl(u"http"_s, target);
             mayUseHttp && !isKnownNonHttpServer(listener) && probes.passesHealthCheck(http))
             return {http,
                 u"'check: %1' requests this page every second. It must answer with a status below "

@@ -131,10 +131,9 @@ void reviewReachability(
         const Error error{ErrorCode::Refused, cluster.services.join(u", "_s),
             u"the service listens at %1, but not at the virtual IP %2"_s.arg(
                 drivers::joinFirstFew(addresses, u", "_s), vip.host().toString()),
-            u"configure it to listen on all addresses, and restart it. To bind it to the virtual "
-            u"IP instead, "
-            u"this machine needs that address before the restart ('ip address add %1 dev %2')"_s
-                .arg(vip.address, vip.interface)};
+            u"configure it to listen on all addresses, and restart it. If it binds to each address "
+            u"separately, or should bind to the virtual IP only, add that address before the "
+            u"restart ('ip address add %1 dev %2')"_s.arg(vip.address, vip.interface)};
         if (mayServeClients)
             review.warnings += error.text();
         else

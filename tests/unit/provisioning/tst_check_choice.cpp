@@ -26,7 +26,9 @@ private Q_SLOTS:
               };
         // Ports 80 and 8080 answer HTTP, and port 2222 greets. "c80": connected, "h80": sent HTTP.
         row("web server", "::,80 0.0.0.0,443 0.0.0.0,80", "http://127.0.0.1:80/", "c80 h80");
-        row("IPv6 only", "::,8080", "http://[::1]:8080/", "c8080 h8080");
+        row("IPv6 only", "::,8080,v6only", "http://[::1]:8080/", "c8080 h8080");
+        row("dual stack", "::,8080", "http://127.0.0.1:8080/", "c8080 h8080");
+        row("IPv4 is refused", "::,666", "tcp://[::1]:666", "c666 c666 h666");
         row("mapped loopback", "::ffff:127.0.0.1,8080", "http://127.0.0.1:8080/", "c8080 h8080");
         row("clients first", "127.0.0.1,80 0.0.0.0,8080", "http://127.0.0.1:8080/", "c8080 h8080");
         row("HTTP first", "0.0.0.0,443 0.0.0.0,8080", "http://127.0.0.1:8080/", "c443 c8080 h8080");
@@ -50,10 +52,13 @@ private Q_SLOTS:
             const QStringList parts = word.split(u',');
             listeners
                 += ListeningSocket{QHostAddress(parts[0]), parts[1].toUShort(), parts.value(2)};
+            listeners.last().isIpv6Only = parts.contains(u"v6only");
         }
         QStringList seen;
         const auto connect = [&seen](const QUrl &address) {
             seen += u"c%1"_s.arg(address.port());
+            if (address == QUrl(u"tcp://127.0.0.1:666"_s))
+                return PortProbes::ConnectResult::Refused;
             return address.port() == 2222 ? PortProbes::ConnectResult::SendsBanner
                                           : PortProbes::ConnectResult::WaitsForRequest;
         };
