@@ -9,9 +9,10 @@ import shutil
 import tempfile
 import time
 
-from machines import Machine, unpack_base
+from machines import Machine
 from rig import network, steps
 from rig.checks import Failure, check, run, until
+from rig.debian import unpack_base
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 COUNT = 3

@@ -1,34 +1,17 @@
 """Clean machines: a minimal Debian each, with a systemd, a disk and a network card of its own (see
 tests/rig/sandbox, which also keeps them away from the host)."""
 
-import hashlib
 import os
 import shutil
 
-from rig import ROOT
 from rig.checks import check, run
 from rig.sandbox import Sandbox
-
-ALWAYS = ["systemd", "dbus", "iproute2"]
 
 
 def needs_of(package):
     """Names of the packages that a .deb depends on; the first where there is a choice."""
     fields = run("dpkg-deb", "--showformat=${Pre-Depends}, ${Depends}", "--show", package)
     return sorted({entry.split()[0] for entry in fields.split(",") if entry.strip()})
-
-
-def unpack_base(release, needs, folder):
-    """The root below all machines: Debian, and what the package needs, but not the package. Made once and kept in build/."""
-    include = ",".join(ALWAYS + needs)
-    archive = os.path.join(ROOT, "build", f"{release}-{hashlib.sha256(include.encode()).hexdigest()[:12]}.tar")
-    if not os.path.exists(archive):
-        print(f"making a Debian {release} with {include}", flush=True)
-        run("mmdebstrap", "--variant=minbase", "--mode=root", f"--include={include}", release, archive + ".new.tar",
-            timeout=1800)
-        os.rename(archive + ".new.tar", archive)
-    os.mkdir(folder)
-    run("tar", "-C", folder, "--numeric-owner", "--exclude=./dev/*", "-xf", archive)
 
 
 class Machine(Sandbox):

@@ -6,7 +6,6 @@ loses processes and packets, but no write.
 
 import contextlib
 import ctypes
-import json
 import os
 import pathlib
 import shutil
@@ -38,11 +37,11 @@ SETUP_TIMEOUT = 180  # Seconds for a step that only prepares a host.
 
 # This stand-in passes its streams to the test, which runs the command on the other host.
 SSH = """#!/usr/bin/python3 -IS
-import json, signal, socket, sys
+import signal, socket, sys
 signal.signal(signal.SIGINT, signal.SIG_DFL)
 server = socket.socket(socket.AF_UNIX)
 server.connect("/exchange/ssh")
-socket.send_fds(server, [json.dumps(sys.argv[-2:]).encode()], [0, 1, 2])
+socket.send_fds(server, [" ".join(sys.argv[-2:]).encode()], [0, 1, 2])
 sys.exit(int(server.recv(16) or 255))
 """
 MOUNT_DISK = """
@@ -207,7 +206,7 @@ class Host:
             request, streams, _, _ = socket.recv_fds(client, 65536, 3)
             if not request:
                 return
-            address, line = json.loads(request)
+            address, line = request.decode().split(" ", 1)
             target = next((host for host in self.lab.hosts if host.is_on and host.address == address and host.is_cut_off == self.is_cut_off), None)
             try:
                 if not target:

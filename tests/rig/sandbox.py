@@ -63,7 +63,7 @@ class Sandbox:
         except FileNotFoundError:
             return ""
 
-    def start(self):
+    def start(self, before_systemd=lambda: None):
         self.log = open(self.path("log"), "wb")
         self.process = subprocess.Popen([ROOT / "tests/rig/sandbox", self.folder],
             stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log, start_new_session=True)
@@ -71,8 +71,9 @@ class Sandbox:
         for place in ("/", "/tmp", self.path("base"), self.path("base/tmp")):
             check(f"a file of the sandbox is seen outside, in {place}: refused",
                 not os.path.exists(os.path.join(place, probe)))
-        self.write("exchange/go", "")
         self.init = until("process 1 of the sandbox", lambda: children(self.process.pid))[0]
+        before_systemd()
+        self.write("exchange/go", "")
         until("systemd answers", lambda: self.systemctl("is-system-running").stdout.strip()
             in ("running", "degraded"))
 

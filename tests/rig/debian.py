@@ -1,0 +1,45 @@
+"""Root file systems of a minimal Debian. Their packages are neither installed nor started on this host."""
+
+import hashlib
+import os
+import platform
+import re
+import shutil
+
+from . import ROOT
+from .checks import run
+
+ALWAYS = ["systemd", "dbus", "iproute2"]
+
+
+def host_release():
+    """Returns the code name of this host's Debian, or None on another distribution."""
+    system = platform.freedesktop_os_release()
+    return system.get("VERSION_CODENAME") if system["ID"] == "debian" else None
+
+
+def unpack_base(release, packages, directory):
+    """Unpacks a Debian with these packages into a new directory. The archive is created once and kept in build/."""
+    include = ",".join(ALWAYS + packages)
+    archive = ROOT / "build" / f"{release}-{hashlib.sha256(include.encode()).hexdigest()[:12]}.tar"
+    if not archive.exists():
+        print(f"creating a Debian {release} with {include}", flush=True)
+        archive.parent.mkdir(exist_ok=True)
+        partial = archive.with_suffix(f".{os.getpid()}.tar")
+        # The namespaces remove every process and mount, also after an interruption.
+        run("unshare", "--pid", "--fork", "--kill-child", "--mount-proc", "mmdebstrap", "--variant=minbase", "--mode=root", "--dpkgopt=force-unsafe-io",
+            f"--include={include}", release, partial, timeout=1800)
+        partial.rename(archive)
+    os.mkdir(directory)
+    run("tar", "-C", directory, "--numeric-owner", "--exclude=./dev/*", "-xf", archive)
+
+
+def add_libraries(program, root):
+    """Copies the shared libraries that the program needs and the root lacks. The root must have this host's release."""
+    for library in re.findall(r"=> (/\S+)", run("ldd", program)):
+        copy = root / os.path.realpath(os.path.dirname(library))[1:] / os.path.basename(library)
+        if not os.path.lexists(copy):
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(library, copy)
+        if copy.name.startswith("libQt6Network"):  # It loads these plugins at run time.
+            shutil.copytree(f"{os.path.dirname(library)}/qt6/plugins/tls", copy.parent / "qt6/plugins/tls", dirs_exist_ok=True)
