@@ -59,6 +59,13 @@ ELSEWHERE = {
     "runuser -u postgres -- pg_dumpall > /root/saved.sql": "tst_postgresql_commits",
     "clustd rebuild": "tst_postgresql_later",
     "clustd stop": "tst_postgresql_debian",
+    "clustd init --vip 10.0.0.100/24": "tst_services",
+    **{f"clustd init --vip 10.0.0.100/24 --service {words}": "tst_services" for words in (
+        "haproxy", "haproxy --everywhere", "dnsmasq", "unbound", "unbound --everywhere", "postfix", "mosquitto", "redis-server")},
+    "ip address add 10.0.0.100/24 dev eth0": "tst_services",
+    "systemctl disable --now redis-server": "tst_services",
+    "systemctl enable --now redis-server": "tst_services",
+    "systemctl daemon-reload": "tst_services",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials")
 # Run by hand, and why.
 BY_HAND = {

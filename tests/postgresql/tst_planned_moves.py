@@ -9,6 +9,7 @@ import pathlib
 import re
 import subprocess
 import tempfile
+import textwrap
 
 from fixtures import TestPostgresql, ThreeMachines, main
 from rig.postgresql import PATIENCE, until
@@ -71,7 +72,8 @@ class TestRedisMoves(ThreeMachines):
 
     def setUp(self):
         super().setUp()
-        example = re.search(r"drivers:\n  - name: cache\n[^`]*", EXEC_PAGE.read_text())[0].replace("valkey", "redis")
+        example = textwrap.dedent(re.search(r" *drivers:\n +- name: cache\n[^`]*\n", EXEC_PAGE.read_text())[0])
+        example = re.sub(r" +(user|env): .*\n", "", example)  # These servers do not use Debian's files.
         # The hook runs when the master has decided to stop, and before Redis is demoted.
         self.hook = self.folder / "hook"
         self.hook.write_text("")
