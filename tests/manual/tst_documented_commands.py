@@ -66,6 +66,8 @@ ELSEWHERE = {
     "systemctl disable --now redis-server": "tst_services",
     "systemctl enable --now redis-server": "tst_services",
     "systemctl daemon-reload": "tst_services",
+    "ip address add": "tst_services",
+    "systemctl reload": "tst_systemd_suspension",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials")
 # Run by hand, and why.
 BY_HAND = {
@@ -82,6 +84,9 @@ BY_HAND = {
     "docs/pictures/make.py build/release": "takes minutes",
     "loginctl enable-linger": "needs a login manager",
     "systemctl --user": "as above",
+    "apt remove": "'./dev package --test' runs it on clean machines",
+    "clustd driver test provider check": "needs an account at AWS",
+    "ip dscp set cs0": "a statement of nftables, not a command",
     "modprobe softdog": "loads a module into the kernel of this host",
     "systemctl disable postgresql-15": "a unit of Red Hat",
     "systemctl mask nfsdcld": "needs an NFS server, and with it a kernel of its own",

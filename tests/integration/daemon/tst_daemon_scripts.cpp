@@ -127,7 +127,7 @@ private Q_SLOTS:
         doctor.start(QStringLiteral(CLUSTD_PROGRAM), {u"doctor"_s, u"--config"_s, u"cm-2.yml"_s});
         QVERIFY(doctor.waitForFinished(kWait));
         const QByteArray out = doctor.readAllStandardOutput();
-        QVERIFY2(out.contains("daemon         answers"), out.constData());
+        QVERIFY2(out.contains("daemon         running;"), out.constData());
     }
 
     void aReportHasWhatTheDaemonSaysAndNotWhatDriversPrinted()
