@@ -1,5 +1,6 @@
 #include "drivers/chain/driver_chain.h"
 
+#include "drivers/contract/driver_type.h"
 #include "drivers/processes/process_table.h"
 
 #include <algorithm>
