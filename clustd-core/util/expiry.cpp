@@ -14,7 +14,7 @@ constexpr qint64 kSecondsPerDay = 24 * kSecondsPerHour;
 bool endsSoon(const QDateTime &begin, const QDateTime &end, const QDateTime &now)
 {
     const qint64 lifetime = begin.secsTo(end);
-    return now.secsTo(end) < std::min(lifetime / 4, 14 * kSecondsPerDay);
+    return now >= end || now.secsTo(end) < std::min(lifetime / 4, 14 * kSecondsPerDay);
 }
 
 QString expiryText(const QDateTime &end, const QDateTime &now)

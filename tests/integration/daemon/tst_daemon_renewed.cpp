@@ -73,12 +73,13 @@ private Q_SLOTS:
     void aCertificateThatEndsSoonIsAnAlarm()
     {
         const auto certificate = [](const QString &days) {
-            return clustd::test::said(u"openssl"_s,
-                {u"req"_s, u"-x509"_s, u"-newkey"_s, u"ec"_s, u"-pkeyopt"_s,
-                    u"ec_paramgen_curve:P-256"_s, u"-nodes"_s, u"-subj"_s, u"/CN=ca"_s, u"-days"_s,
-                    days, u"-keyout"_s, u"/dev/null"_s});
+            // Only x509 accepts a lifetime of 0 days, with which the certificate expires at once.
+            return clustd::test::said(u"sh"_s,
+                {u"-c"_s,
+                    u"openssl genpkey -algorithm ed25519 | openssl x509 -new -key /dev/stdin -subj /CN=ca -days "_s
+                        + days});
         };
-        const std::optional<QByteArray> old = certificate(u"10"_s);
+        const std::optional<QByteArray> old = certificate(u"0"_s);
         if (!old)
             QSKIP("openssl is not installed");
         DaemonCluster::Options options;
