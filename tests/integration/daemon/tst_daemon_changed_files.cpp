@@ -119,7 +119,7 @@ private Q_SLOTS:
         cluster.start(0);
         QTRY_COMPARE_WITH_TIMEOUT(jobs().size(), 1, kWait);
         const QString mark = cluster.folder() + u"/stamps-cm-1"_s;
-        const qint64 first = jobs().first();
+        const qint64 first = jobs().constFirst();
         QList<qint64> own = DaemonCluster::processesOf(cluster.configFile(0));
         for (const int signal : {SIGSTOP, SIGKILL}) {
             for (const qint64 pid : std::as_const(own))
@@ -148,12 +148,13 @@ private Q_SLOTS:
         };
         for (int run = 1; run <= 2; ++run) {
             cluster.start(0);
-            QTRY_VERIFY_WITH_TIMEOUT(marks().size() == run && !marks().last().isEmpty(), kWait);
+            QTRY_VERIFY_WITH_TIMEOUT(
+                marks().size() == run && !marks().constLast().isEmpty(), kWait);
             cluster.cutPower(0);
             QVERIFY(QDir(cluster.folder() + u"/state-cm-1"_s).removeRecursively());
         }
         const auto machineIn = [](const QByteArray &mark) { return mark.split('/').value(1); };
-        QVERIFY(machineIn(marks()[0]) != machineIn(marks()[1]));
+        QVERIFY(machineIn(marks().at(0)) != machineIn(marks().at(1)));
     }
 };
 

@@ -7,7 +7,6 @@
 #include <QTest>
 
 using namespace clustd;
-using namespace clustd::daemon;
 using namespace clustd::provisioning;
 using namespace Qt::Literals::StringLiterals;
 
