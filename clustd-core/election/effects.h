@@ -147,7 +147,8 @@ enum class HandOverReason {
     SetChange,
     Unguarded, ///< The guard does not answer
     Storage, ///< The state folder takes no writes
-    NewData ///< D9: other data come in, with an election
+    NewData, ///< D9: other data come in, with an election
+    FailedCheck ///< R8
 };
 [[nodiscard]] const char *toText(HandOverReason reason);
 /// M5: the mandate ends whether another machine can take over or not.
@@ -168,7 +169,8 @@ enum class HandOverReason {
 [[nodiscard]] constexpr bool isPlanned(HandOverReason reason)
 {
     return reason == HandOverReason::Switchover || reason == HandOverReason::Maintenance
-        || reason == HandOverReason::Failback || reason == HandOverReason::SetChange;
+        || reason == HandOverReason::Failback || reason == HandOverReason::SetChange
+        || reason == HandOverReason::FailedCheck;
 }
 
 /// M5: the role is to move. Answered in Effects::answers under the same number. The answer to a

@@ -109,6 +109,10 @@ enum class Mutation {
     IgnoredMovesRole, ///< on_failure: ignore
     RejectionNeverTolerated, ///< R7
     OldRejectionsCount, ///< R7
+    FailedCheckOverlooked, ///< R8
+    OldPassMovesRole, ///< R8
+    BriefPassMovesRole, ///< R8
+    OldPassIsRedundant, ///< R9
     IgnoredLeftLying, ///< on_failure: ignore
     PauseUnheeded, ///< C4: what has stopped during a pause is started again
     FailbackAtOnce,

@@ -48,6 +48,8 @@ const char *toText(HandOverReason reason)
         return "shutdown";
     case HandOverReason::Failback:
         return "failback";
+    case HandOverReason::FailedCheck:
+        return "failed check";
     case HandOverReason::SetChange:
         return "set-change";
     case HandOverReason::Unguarded:

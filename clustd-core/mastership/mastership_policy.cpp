@@ -51,6 +51,7 @@ Actions MastershipPolicy::step(const PolicyEvent &event, const Outlook &outlook,
     considerCleanUp();
     considerService();
     considerGuardAndStorage();
+    considerChecks();
     considerFailback();
     considerData();
     if (election::SelfChanged self = this->self(); self != m_told) {
@@ -76,7 +77,8 @@ election::SelfChanged MastershipPolicy::self() const
     self.isSuspendable = m_isSuspendable && !m_isGuardSilent;
     self.service = m_service.record();
     self.service.wasUnhealthyLately = m_settings.wasUnhealthyLately;
-    if (!m_lacks.empty())
+    if (!m_lacks.empty()
+        || (!m_checks.arePassing && !mutated(election::Mutation::FailedCheckOverlooked)))
         self.service.lastRun = election::LastRun::CannotStart;
     if (m_isLeaving)
         self.barred = "leaving";
@@ -343,6 +345,22 @@ void MastershipPolicy::considerGuardAndStorage()
         handOver(m_isGuardSilent ? HandOverReason::Unguarded : HandOverReason::Storage);
 }
 
+/// R8
+void MastershipPolicy::considerChecks()
+{
+    if (m_checks.betterMachines.empty() || m_isLeaving || m_settings.isPaused || !isLeading()
+        || m_now < m_askAgainAt)
+        return;
+    m_askAgainAt = m_now + kAskAgainAfter;
+    const auto better
+        = std::ranges::find_if(m_outlook->successors, [this](const election::Successor &one) {
+              return one.lastRun == election::LastRun::Good
+                  && std::ranges::count(m_checks.betterMachines, one.id) > 0;
+          });
+    if (better != m_outlook->successors.end() && !isUnconfirmed())
+        handOver(HandOverReason::FailedCheck, better->id);
+}
+
 /// D9: a mandate covers the data with which it was won, so others come in while there is none.
 void MastershipPolicy::considerData()
 {
@@ -421,8 +439,9 @@ Instant MastershipPolicy::nextDeadline() const
         next = std::min(next, m_service.wakeAt());
     else if (isWatched && !m_settings.isPaused)
         next = std::min(next, m_restartFrom);
-    if ((m_isGuardSilent || !m_storageTrouble.empty() || m_settings.isDataDue) && isLeading()
-        && !m_isLeaving && !m_settings.isPaused)
+    if ((m_isGuardSilent || !m_storageTrouble.empty() || m_settings.isDataDue
+            || !m_checks.betterMachines.empty())
+        && isLeading() && !m_isLeaving && !m_settings.isPaused)
         next = std::min(next, m_askAgainAt);
     if (m_settings.failback && m_outlook->situation.phase == Phase::Active)
         next = std::min(next, m_now + kFailbackLook);

@@ -64,10 +64,12 @@ private:
     void on(const drivers::SuspensionFailed &event);
     void on(const RoleSettings &event);
     void on(const HandOverAnswered &event);
+    void on(const ChecksJudged &event) { m_checks = event; }
 
     void considerCleanUp();
     void considerGuardAndStorage();
     void considerService();
+    void considerChecks();
     void considerFailback();
     void considerData();
     void restartOrMove();
@@ -87,6 +89,7 @@ private:
     const bool m_hasWatchdog;
 
     ServiceWatch m_service;
+    ChecksJudged m_checks;
     Failback m_failback;
     GrowingPause m_stopPause;
     Instant m_restartFrom = Instant::min(); ///< After the end of a pause
@@ -104,7 +107,7 @@ private:
     Instant m_unconfirmedSince = kNever;
     bool m_isLeaving = false;
     std::string m_refusal; ///< Why the role could not be handed over, the last time
-    Instant m_askAgainAt = Instant::min(); ///< For guard, storage and new data
+    Instant m_askAgainAt = Instant::min(); ///< For guard, storage, checks and new data
     std::map<PolicyAlarm, std::string> m_raised;
 
     std::optional<election::SelfChanged> m_told;

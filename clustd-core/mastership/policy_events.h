@@ -93,8 +93,18 @@ struct HandOverAnswered
     std::string why; ///< Of a refusal
 };
 
+/// R8: what the `type: check` drivers with `on_failure: handover` say about this machine.
+struct ChecksJudged
+{
+    bool arePassing = true;
+    bool hasFailed = false; ///< Both are false while a check has no verdict yet.
+    std::vector<NodeId> betterMachines = {}; ///< After a failure, those that keep passing.
+
+    friend bool operator==(const ChecksJudged &, const ChecksJudged &) = default;
+};
+
 using PolicyEvent = std::variant<TimePassed, ServiceReport, StorageChanged, Stalled, LeaseRenewed,
-    QuorumRegained, Leaving, RoleSettings, HandOverAnswered>;
+    QuorumRegained, Leaving, RoleSettings, HandOverAnswered, ChecksJudged>;
 
 /// What the election says at the moment of a step.
 struct Outlook

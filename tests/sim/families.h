@@ -37,6 +37,8 @@ void runSuspension(SimCluster &cluster);
 
 /// One rule for a service that fails, from a calm beginning: half of the failing family.
 void runServiceStory(SimCluster &cluster);
+/// R8 and R9: checks fail on some machines or on all, from a calm beginning under @p master.
+void runCheckStory(SimCluster &cluster, std::size_t master);
 
 /// The number of stories that runMembershipStory() has.
 [[nodiscard]] std::size_t membershipStoryCount();

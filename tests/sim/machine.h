@@ -74,6 +74,8 @@ public:
     void setFitness(Fitness fitness);
     /// What its examination says, right or wrong.
     void setLacking(bool isLacking);
+    /// R8: what the results of all machines' checks mean for this one.
+    void setChecks(const mastership::ChecksJudged &judged);
     void setAble(bool isAble) { setFitness(isAble ? Fitness::Works : Fitness::DoesNotStart); }
     /// The service ends by itself; it would start again.
     void breakService();

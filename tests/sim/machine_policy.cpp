@@ -292,6 +292,12 @@ void Machine::setLacking(bool isLacking)
         });
 }
 
+void Machine::setChecks(const mastership::ChecksJudged &judged)
+{
+    if (m_daemon)
+        callDaemon(0ns, [this, judged] { tellPolicy(judged); });
+}
+
 void Machine::breakService()
 {
     if (!m_daemon || !m_isUp)

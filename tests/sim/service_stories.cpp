@@ -27,13 +27,13 @@ public:
     void tell()
     {
         using Sequence = void (ServiceStory::*)();
-        constexpr std::array<Sequence, 12> kStories{&ServiceStory::restartsAreCounted,
+        constexpr std::array<Sequence, 13> kStories{&ServiceStory::restartsAreCounted,
             &ServiceStory::aRestartThatHangsIsGivenUp, &ServiceStory::whatWorkedIsBackAtOnce,
             &ServiceStory::anIgnoredDriverMovesNothing, &ServiceStory::whoLacksSomethingIsLast,
             &ServiceStory::whereAllLackSomethingOneTries, &ServiceStory::aPauseLeavesItLying,
             &ServiceStory::failbackWaits, &ServiceStory::failbackSparesTheUnhealthy,
             &ServiceStory::failbackLearns, &ServiceStory::aSilentGuardCostsTheRole,
-            &ServiceStory::aWrongCheckIsTolerated};
+            &ServiceStory::aWrongCheckIsTolerated, &ServiceStory::checksFail};
         m_cluster.runFor(kProven + m_random.upTo(5s));
         if (!m_cluster.isBroken())
             (this->*kStories[m_random.below(kStories.size())])();
@@ -95,6 +95,8 @@ private:
         expectSoon([this] { return isServedElsewhere(); }, longestSearch(m_cluster),
             "a check that only the master rejects is tolerated");
     }
+
+    void checksFail() { runCheckStory(m_cluster, m_master); }
 
     /// R3: what a machine lacks is known before it is master.
     void whoLacksSomethingIsLast()
