@@ -234,7 +234,8 @@ const QList<ExitMeaning> &exitMeanings()
         {ExitCode::Forbidden, u"Permission was denied."_s},
         {ExitCode::NoMaster, u"There is no master or no quorum, or the service is not working."_s},
         {ExitCode::TimedOut, u"The command timed out or did not finish."_s},
-        {ExitCode::Degraded, u"The cluster needs attention (only with status --exit-code)."_s},
+        {ExitCode::Degraded,
+            u"The cluster needs attention (only with status --exit-code and whatif)."_s},
     };
     return meanings;
 }

@@ -2,6 +2,7 @@
 
 #include "config/addresses.h"
 #include "config/config_text.h"
+#include "drivers/check_only/check_settings.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/read_drivers.h"
 #include "util/duration_text.h"
@@ -216,7 +217,8 @@ private:
         if (!canServe)
             fault(u"cluster.role"_s, u"every machine is a witness, so none can become master"_s,
                 u"give at least one machine role: voter"_s);
-        if (cluster.role == MachineRole::Witness && !m_config.drivers.empty()
+        if (cluster.role == MachineRole::Witness
+            && !std::ranges::all_of(m_config.drivers, drivers::isCheckOnly)
             && m_lines.contains(u"cluster.role"_s))
             warn(u"drivers"_s, u"a witness never becomes master, so its drivers never start"_s,
                 u"remove them or change cluster.role"_s);

@@ -67,6 +67,19 @@ QList<AlarmText> serviceAlarms()
             u"Test the service as a client. If it works, correct the URL in `check` and run "
             u"`clustd apply`. Otherwise repair the service, and switch over if you "
             u"repaired it on another machine. Meanwhile, `/master` reports success."_s},
+        {u"check-failed"_s,
+            u"A driver of `type: check` fails on this machine. Unless it has `on_failure: ignore`, "
+            u"the machine ranks last, and a master hands over to a machine that passes."_s,
+            u"Repair what the check tests; clustd restarts nothing. `clustd driver test NAME "
+            u"check` "
+            u"shows its whole output. If the check is wrong, correct it and run `clustd apply`."_s},
+        {u"redundancy-lost"_s,
+            u"A check with `redundancy: true` fails on this machine, so the data may not survive "
+            u"the loss of any machine."_s,
+            u"Repair the replication, or wait until it has caught up. Restart no machine "
+            u"meanwhile: "
+            u"the one that reports the failure may have the only good copy. See "
+            u"[drivers/check.md](drivers/check.md#redundancy)."_s},
         {u"job-ended"_s,
             u"The `run` program of an `exec` driver has exited with code 0, and clustd does "
             u"not start it again."_s,

@@ -79,6 +79,8 @@ struct DriverRow
     std::map<QString, QString> alarms = {}; ///< What people are to put right, by code
     std::map<QString, QString> keys = {}; ///< See drivers::DriverConfig::written
     std::optional<CheckRow> check = {}; ///< Absent until an HTTP check has a result.
+    /// The driver runs on all machines, and has not started or does not pass its check here.
+    bool isPending = false;
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -94,7 +96,8 @@ struct DriverRow
             Field("delayed", &DriverRow::isDelayed, Shown::Here),
             Field("alarms", &DriverRow::alarms, Shown::Here),
             Field("keys", &DriverRow::keys, Shown::ToMachines),
-            Field("check", &DriverRow::check, Shown::ToMachines));
+            Field("check", &DriverRow::check, Shown::ToMachines),
+            Field("pending", &DriverRow::isPending, Shown::IfSet));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };
@@ -206,6 +209,7 @@ struct NodeRow
         = {}; ///< Nothing: unreachable, no quorum election, or an earlier release
     bool learner = false; ///< J3: it is new, and its data have not caught up yet.
     std::optional<ProbeRow> probe = {}; ///< Absent unless the machine probes a virtual IP.
+    bool supportsChecks = false; ///< The machine's release knows `type: check`.
 
     [[nodiscard]] static constexpr auto fields()
     {
@@ -219,7 +223,8 @@ struct NodeRow
             Field("version", &NodeRow::version), Field("uptime_s", &NodeRow::uptimeS),
             Field("drivers", &NodeRow::drivers), Field("delays", &NodeRow::delays, Shown::IfSet),
             Field("learner", &NodeRow::learner, Shown::IfSet),
-            Field("probe", &NodeRow::probe, Shown::IfSet));
+            Field("probe", &NodeRow::probe, Shown::IfSet),
+            Field("supports_checks", &NodeRow::supportsChecks, Shown::ToMachines));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };
@@ -327,6 +332,8 @@ struct ClusterStatus
     std::int64_t toleratedStallMs = 0;
     bool keepsData = false; ///< A driver replicates data, so elections compare data positions.
     bool reloading = false; ///< The drivers of `self` have not yet taken the latest reload.
+    /// R9: why the data may not survive the loss of a machine. If this is set, `canLose` is 0.
+    QString redundancyGap = {};
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -357,7 +364,8 @@ struct ClusterStatus
             Field("typical_failover_ms", &ClusterStatus::typicalFailoverMs, Shown::IfSet),
             Field("tolerated_stall_ms", &ClusterStatus::toleratedStallMs, Shown::IfSet),
             Field("keeps_data", &ClusterStatus::keepsData, Shown::IfSet),
-            Field("reloading", &ClusterStatus::reloading, Shown::IfSet));
+            Field("reloading", &ClusterStatus::reloading, Shown::IfSet),
+            Field("redundancy_gap", &ClusterStatus::redundancyGap, Shown::IfSet));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };

@@ -34,7 +34,7 @@ QString toleranceText(const ClusterStatus &status)
 {
     if (status.paused && status.master)
         return u"paused: nothing is started or moved until 'clustd resume'"_s;
-    if (status.election == u"naive")
+    if (status.election == u"naive" && status.redundancyGap.isEmpty())
         return u"naive election: if the two machines lose contact, both become active"_s;
     // Before the first set is in force a majority of it means nothing.
     if (!status.waitingFor.isEmpty())
@@ -125,9 +125,9 @@ QString driverTable(const ClusterStatus &status)
             if (isQuiet && node.id != status.master && driver.detail.isEmpty())
                 continue;
             rows.push_back({driver.name, node.id, driver.type, driver.state,
-                !driver.healthy                           ? u"unhealthy"_s
-                    : isQuiet && !driver.detail.isEmpty() ? u"-"_s
-                                                          : u"healthy"_s,
+                !driver.healthy                                                 ? u"unhealthy"_s
+                    : driver.isPending || (isQuiet && !driver.detail.isEmpty()) ? u"-"_s
+                                                                                : u"healthy"_s,
                 driver.detail.isEmpty() ? lagText(driver)
                                         : withOutput(driver.detail, driver.output)});
         }
@@ -309,6 +309,9 @@ QString statusLine(const ClusterStatus &status, const QDateTime &now)
                                           : u", not active yet"_s,
             toleranceText(status));
     }
+    if (const QString pending = pendingDriverOfMaster(status);
+        verdict == Verdict::Degraded && !pending.isEmpty())
+        line += u"; %1 is not ready on the master"_s.arg(pending);
     if (status.paused && !status.master)
         line += u"; paused: no machine takes over until 'clustd resume'"_s;
     if (!status.alarms.empty())

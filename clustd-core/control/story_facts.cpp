@@ -22,7 +22,8 @@ Cause causeOf(const QString &word)
     static const QHash<QString, Cause> causes{{u"silent"_s, Cause::Lost},
         {u"died"_s, Cause::DaemonDied}, {u"fenced"_s, Cause::CutOff},
         {u"switchover"_s, Cause::Requested}, {u"maintenance"_s, Cause::Maintenance},
-        {u"shutdown"_s, Cause::Stopped}, {u"failback"_s, Cause::Automatic}};
+        {u"shutdown"_s, Cause::Stopped}, {u"failback"_s, Cause::Automatic},
+        {u"failed check"_s, Cause::Automatic}};
     return causes.value(word, Cause::Unknown);
 }
 

@@ -61,6 +61,8 @@ QString brokenLinksText(const std::vector<LinkRow> &links)
 
 QString whyNoneMayBeLost(const ClusterStatus &status)
 {
+    if (!status.redundancyGap.isEmpty())
+        return status.redundancyGap;
     if (status.canLose == 0 && !status.brokenLinks.empty())
         return brokenLinksText(status.brokenLinks);
     const bool hasEtcd = status.election == u"etcd";
@@ -114,6 +116,24 @@ bool isSuspended(const ClusterStatus &status)
     return master != nullptr && master->state == u"suspended";
 }
 
+QString pendingDriverOfMaster(const ClusterStatus &status)
+{
+    const NodeRow *master = status.master ? status.find(*status.master) : nullptr;
+    if (master == nullptr)
+        return {};
+    const auto pending = std::ranges::find(master->drivers, true, &DriverRow::isPending);
+    return pending == master->drivers.end() ? QString() : pending->name;
+}
+
+QString redundancyRefusal(const ClusterStatus &status)
+{
+    if (status.redundancyGap.isEmpty())
+        return {};
+    return u"%1, so any machine may hold the only good copy of some data. Wait with 'clustd "
+           u"status --wait 10m', or add --ignore-redundancy to accept the risk"_s.arg(
+               status.redundancyGap);
+}
+
 bool isAdvisory(const AlarmRow &alarm)
 {
     return alarm.code == u"near-miss" || alarm.code == u"job-skipped";
@@ -145,7 +165,8 @@ Verdict verdictOf(const ClusterStatus &status)
         return Verdict::Paused;
     const bool isWeak = status.canLose == 0 && status.election != u"naive";
     return !std::ranges::all_of(status.alarms, isAdvisory) || isWeak || !status.brokenLinks.empty()
-            || isAnyoneMissing(status)
+            || isAnyoneMissing(status) || !status.redundancyGap.isEmpty()
+            || !pendingDriverOfMaster(status).isEmpty()
         ? Verdict::Degraded
         : Verdict::Ok;
 }

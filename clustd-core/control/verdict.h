@@ -34,6 +34,12 @@ enum class Verdict {
 /// Always true in a naive election, which needs none.
 [[nodiscard]] bool hasQuorum(const ClusterStatus &status);
 
+/// Returns the name of a driver that runs on all machines, but does not work on the master yet.
+/// Returns an empty string if there is none.
+[[nodiscard]] QString pendingDriverOfMaster(const ClusterStatus &status);
+/// R9: returns why a command must not take a machine away now, with the remedy, or an empty string.
+[[nodiscard]] QString redundancyRefusal(const ClusterStatus &status);
+
 /// U1: the master has suspended the service.
 [[nodiscard]] bool isSuspended(const ClusterStatus &status);
 /// The alarm gives advice for the future, and the cluster works as it should.

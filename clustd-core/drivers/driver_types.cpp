@@ -17,6 +17,7 @@ DriverTypes driverTypes()
         ocfType(),
         webhookType(),
         dnsType(),
+        checkType(),
     };
     return types;
 }

@@ -144,6 +144,8 @@ void takeAdvice(const Section &section, const yaml::LineMap &lines, DriverConfig
         driver.onFailure = advice.onFailure;
     if (!lines.contains(section.path(u"suspend"_s)))
         driver.suspends = advice.suspends;
+    if (!section.has(u"run_on"_s))
+        driver.runOn = advice.runOn;
 }
 
 /// The same for all ways to write one value: the order of keys, quotation marks, units of time,
@@ -200,9 +202,9 @@ std::optional<DriverConfig> readDriver(
         return std::nullopt;
     section.refuseUnknown(namesOf(commonKeys()) + namesOf(driver.type->keys()));
     driver.own = driver.type->read(section, reading);
+    takeAdvice(section, reading.lines, driver);
     if (driver.type->isPromotable(driver.own))
         driver.runOn = RunOn::Promotable;
-    takeAdvice(section, reading.lines, driver);
     driver.written = writtenKeys(element, path, reading, driver.runOn);
     return driver;
 }
@@ -299,7 +301,7 @@ const QList<KeyText> &commonKeys()
             u"a unique name, shown in the status, in events and in logs"_s},
         {u"type"_s, u"name"_s, u"required"_s,
             u"the type of the driver, which determines its other keys"_s},
-        {u"run_on"_s, u"`master`, `others`, `all`"_s, u"master"_s,
+        {u"run_on"_s, u"`master`, `others`, `all`"_s, u"master; `check`: all"_s,
             u"where the driver runs. `others` means every machine except the master"_s},
         {u"wait_for"_s, u"`{tcp: '127.0.0.1:5432'}`, `{file: path}`, `{mount: path}`"_s, u"none"_s,
             u"what must be available before the driver starts. clustd waits up to "

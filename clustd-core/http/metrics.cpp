@@ -115,8 +115,14 @@ void addStatus(const control::ClusterStatus &status, Snapshot &shot)
     const control::Quorum &quorum = status.quorum;
     const int margin = quorum.reachable - quorum.needed;
     shot.ofMachine("clustd_quorum_margin",
-        "How many more voters may fail before the quorum is lost; negative if it is lost",
-        status.brokenLinks.empty() ? margin : std::min(margin, status.canLose));
+        "How many more voters may fail before the quorum is lost; negative if it is lost, and at "
+        "most 0 unless all redundancy checks pass",
+        status.brokenLinks.empty() && status.redundancyGap.isEmpty()
+            ? margin
+            : std::min(margin, status.canLose));
+    shot.ofMachine("clustd_can_lose",
+        "How many more machines may fail before the service or its data are unavailable",
+        status.canLose);
     shot.ofMachine("clustd_voters_reachable", "Voters that this machine can reach, itself included",
         quorum.reachable);
     std::map<QString, int> alarms;

@@ -97,6 +97,19 @@ QStringList activeFencingMechanisms(const OwnMachine &self)
     return chain;
 }
 
+/// Returns whether @p node is still starting a driver that a master cannot do without.
+bool isVitalDriverPending(const control::NodeRow *node, const config::Config &config)
+{
+    return node != nullptr
+        && std::ranges::any_of(node->drivers, [&config](const control::DriverRow &row) {
+               const auto driver
+                   = std::ranges::find(config.drivers, row.name, &drivers::DriverConfig::name);
+               return row.isPending
+                   && (driver == config.drivers.end()
+                       || driver->onFailure == drivers::OnFailure::Handover);
+           });
+}
+
 } // namespace
 
 QString ClusterView::localStateText(const election::View &view) const
@@ -168,6 +181,7 @@ PeerDetail ClusterView::ownDetail() const
     if (view.role == Role::Master)
         detail.masterSince = m_sources.masterHistory.masterChangedAt();
     m_sources.lookout.fillAvailabilityFields(detail, view);
+    m_sources.checks.fillDetail(detail);
     return detail;
 }
 
@@ -185,6 +199,7 @@ control::NodeRow ClusterView::localNodeRow(const election::View &view) const
     fillMaintenance(row, detail);
     row.healthy = detail.isHealthy;
     row.version = detail.version;
+    row.supportsChecks = detail.supportsChecks;
     row.uptimeS = detail.uptimeSeconds;
     row.drivers = detail.drivers;
     row.delays = detail.heartbeatDelayStatistics;
@@ -220,6 +235,7 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
     fillMaintenance(row, peerState.detail);
     row.healthy = peerState.detail.isHealthy;
     row.version = peerState.detail.version;
+    row.supportsChecks = peerState.detail.supportsChecks;
     if (peerState.detailReceivedAt)
         row.uptimeS = peerState.detail.uptimeSeconds
             + (m_sources.self.clock.now() - *peerState.detailReceivedAt) / std::chrono::seconds(1);
@@ -341,7 +357,8 @@ void ClusterView::fillFailureTolerance(
                 return (alarm.code == u"replay-held-up" || alarm.code == u"commits-missing")
                     && alarm.node == text(one.id);
             });
-        if (one.lastRun == election::LastRun::Good && !isReplayBlocked && !isDisconnected(one.id))
+        if (one.lastRun == election::LastRun::Good && !isReplayBlocked && !isDisconnected(one.id)
+            && !isVitalDriverPending(status.find(text(one.id)), m_sources.self.config))
             eligibleIds.append(text(one.id));
     }
     const std::ptrdiff_t eligibleCount = eligibleIds.size();
@@ -482,7 +499,8 @@ control::ClusterStatus ClusterView::status() const
                 status.alarms.back().text = u"%1 says: %2"_s.arg(text(id), alarm.text);
         }
     }
-    if (view.set)
+    status.redundancyGap = m_sources.checks.redundancyGap();
+    if (view.set && status.redundancyGap.isEmpty())
         fillFailureTolerance(status, view);
     status.why = m_explanations.why(view, status);
     return status;

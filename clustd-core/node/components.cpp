@@ -75,6 +75,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , policy(mastershipPolicyOptions(self, suitability), election, *services, clock)
     , peers(self, mesh, election, alarms)
     , rollout(self, peers, election, alarms)
+    , checks(self, peers, election, policy, alarms)
     , history(self)
     , change(self.nodeId(), clock)
     , lookout(self, peers, election, policy, change)
@@ -86,7 +87,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
               : nullptr)
     , clusterViewSources{self, mesh, peers, election, policy, *services, persistentSettings,
           suitability, history, lookout, alarms, notifications, events.journal(), fleet, probe,
-          rollout}
+          rollout, checks}
     , explanations(clusterViewSources)
     , clusterView(clusterViewSources, explanations)
     , sender(self, mesh,
@@ -94,13 +95,15 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
               PeerDetail detail = clusterView.ownDetail();
               detail.needsElectionForNewDatabase = rollout.hasNewData();
               detail.admissions = joining.admissions();
+              checks.recordAnnounced(detail);
               return detail;
           })
     , topology(self, mesh, peers, election, *services)
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , nearMiss(self.config.timing)
     , pause(self, persistentSettings, peers, election, policy, events)
-    , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig))
+    , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig),
+          [this] { return clusterView.status(); })
     , role({self, peers, explanations, persistentSettings, failures, change, events, election,
           policy})
     , membershipChangeApprovals(self, rollout, election, control)

@@ -42,6 +42,7 @@ struct Components
     mastership::PolicyLoop policy;
     Peers peers;
     DriverRollout rollout;
+    ClusterChecks checks;
     MasterHistory history;
     MasterChangeTracker change;
     AvailabilityTracker lookout;

@@ -1,6 +1,7 @@
 #include "node/driver_rollout.h"
 
 #include "drivers/chain/driver_changes.h"
+#include "drivers/check_only/check_settings.h"
 #include "node/node_text.h"
 
 #include <algorithm>
@@ -89,7 +90,7 @@ bool DriverRollout::isUnfinished(const std::vector<control::DriverRow> &rows) co
     };
     return m_pendingDriverConfigs
         || (!rows.empty() && !m_self.isWitness()
-            && !std::ranges::equal(rows, m_self.config.drivers, matches));
+            && !std::ranges::equal(rows, drivers::withoutChecks(m_self.config.drivers), matches));
 }
 
 bool DriverRollout::isDataDue() const

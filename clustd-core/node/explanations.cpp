@@ -206,6 +206,11 @@ QString Explanations::noHandOver(const std::string &why, const std::optional<Nod
 QString Explanations::unable(const NodeId &machine, const HeardPeer &heard) const
 {
     const QString id = text(machine);
+    for (const CheckReportRow &check : heard.detail.checks) {
+        if (check.decidesMaster
+            && check.verdict != std::int64_t(drivers::CheckState::Verdict::Passing))
+            return u"%1 does not pass the check %2"_s.arg(id, check.name);
+    }
     const auto &alarms = heard.detail.alarms;
     const auto reason
         = std::find_if(alarms.begin(), alarms.end(), [&id](const control::AlarmRow &alarm) {
@@ -235,6 +240,8 @@ QStringList Explanations::explain(
         lines << u"this machine starts an election when its election timeout expires"_s;
     if (const QString *lacking = m_facts.alarms.find(unableCode(), m_facts.self.id()))
         lines << u"this machine %1 -> it takes over only if no other can"_s.arg(*lacking);
+    if (!m_facts.checks.arePassing())
+        lines << u"this machine does not pass a check -> it ranks last"_s;
     if (view.promisedTo && m_facts.self.clock.now() < view.promiseUntil)
         lines << u"this machine has promised %1 not to vote for another for %2 ms"_s
                      .arg(text(view.promisedTo->machine))
@@ -302,6 +309,8 @@ Explanations::Follower Explanations::followerWithout(const QStringList &down) co
         const QString *own = m_facts.alarms.find(unableCode(), m_facts.self.id());
         if (own && !isGone(m_facts.self.nodeId()))
             reasons.append(m_facts.self.id() + u' ' + *own);
+        if (!m_facts.checks.arePassing() && !isGone(m_facts.self.nodeId()))
+            reasons.append(m_facts.self.id() + u" does not pass a check"_s);
         answer.why = reasons.join(u"; "_s);
         answer.isForWantOfMeans = true;
     } else if (best != succession.end()) {

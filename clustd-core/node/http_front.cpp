@@ -115,7 +115,7 @@ http::Standing HttpFront::standingAsReplica()
     if (m_isRecovering || !policy.isClean())
         return Standing::Starting;
     const std::vector<control::DriverRow> drivers = m_facts.services.drivers();
-    const bool isHealthy = self.barred.empty()
+    const bool isHealthy = self.barred.empty() && m_facts.checks.arePassing()
         && std::all_of(drivers.begin(), drivers.end(),
             [](const control::DriverRow &driver) { return driver.healthy; });
     if (!isHealthy)

@@ -1,5 +1,6 @@
 #include "node/master_suitability.h"
 
+#include "drivers/check_only/check_settings.h"
 #include "drivers/contract/driver_type.h"
 
 #include <algorithm>
@@ -17,7 +18,8 @@ mastership::RoleSettings MasterSuitability::now() const
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isDatabaseRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
-        && !m_self.config.drivers.empty() && m_services.drivers().empty();
+        && !std::ranges::all_of(m_self.config.drivers, drivers::isCheckOnly)
+        && m_services.drivers().empty();
     const drivers::DriverConfig *driver = m_self.isWitness() ? nullptr : m_self.dataDriver();
     if (driver == nullptr)
         return result;

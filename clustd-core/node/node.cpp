@@ -87,6 +87,7 @@ Result<void> Node::start()
     p.services->tell(drivers::Pause{p.pause.isOn()});
     m_awaitsElection = !m_setup.resumed;
     p.services->tell(drivers::AwaitElection{m_awaitsElection});
+    p.checks.update();
     p.policy.tell(mastership::TimePassed{});
     for (const Incarnation &dead : m_setup.deadIncarnations)
         p.election.feed(election::FormerIncarnationDead{dead});
@@ -110,6 +111,7 @@ void Node::tick()
     p.policy.tell(p.suitability.now());
     p.topology.tell();
     updateCheckTolerance(p.self, p.peers, p.election, *p.services);
+    p.checks.update();
     p.disk.look();
     p.probe.updateTargets();
     const QString nearMiss = p.nearMiss.alarmText(m_clock.now());
@@ -222,6 +224,7 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
     if (c.http != before.http)
         p.http.serve();
     p.peers.compareAccess();
+    p.checks.update();
     return needsRestart;
 }
 

@@ -37,6 +37,7 @@ void Node::connectMesh()
             if (p.peers.counts(peer))
                 p.events.record(
                     EventKind::LinkDown, {{u"peer"_s, text(peer.machine)}, {u"reason"_s, reason}});
+            p.checks.update();
             renewDetail();
             p.pause.answer();
             Q_EMIT changed();
@@ -70,6 +71,8 @@ void Node::connectMesh()
                 QDateTime::currentMSecsSinceEpoch(), p.self.clock.now()));
         if (!p.fleet) // A fleet says too much for that; the tick does it.
             rollOut(p.rollout.look());
+        if (!p.peers.find(machine)->detail.checks.empty() || !p.checks.redundancyGap().isEmpty())
+            p.checks.update();
         // It may have changed since the link began.
         if (const QString &role = p.peers.find(machine)->detail.role; !role.isEmpty())
             p.mesh.noteRole(machine, role);
@@ -266,6 +269,7 @@ void Node::connectServices()
             p.alarms.set(isRaised, code, p.self.id(), what);
         });
     connect(&p.policy, &PolicyLoop::selfChanged, this, tell);
+    connect(&p.checks, &ClusterChecks::changed, this, tell);
     connect(&p.policy, &PolicyLoop::dataDue, this, [this, &p] { rollOut(p.rollout.take()); });
     connect(&p.policy, &PolicyLoop::unhealthy, this, [&p] { p.failures.noteUnhealthy(); });
     connect(&p.policy, &PolicyLoop::movingRole, this,
@@ -287,6 +291,8 @@ void Node::onNews(const drivers::News &news)
         p.events.record(event->name, event->detail);
     } else if (const auto *alarm = drivers::newsOf<drivers::AlarmChanged>(news)) {
         p.alarms.set(!alarm->what.isEmpty(), alarm->code, p.self.id(), alarm->what);
+    } else if (const auto *result = drivers::newsOf<drivers::CheckRan>(news)) {
+        p.checks.recordResult(*result);
     } else if (const auto *known = drivers::newsOf<drivers::Rows>(news)) {
         p.alarms.setOfDrivers(known->rows, p.self.id());
         renewDetail();

@@ -39,6 +39,34 @@ struct ConnectivityReport
     friend bool operator==(const ConnectivityReport &, const ConnectivityReport &) = default;
 };
 
+/// The encoding of mastership::CheckReport. Times are sent as ages, because clocks differ.
+struct CheckReportRow
+{
+    QString name;
+    bool decidesMaster = false;
+    bool isRedundancy = false;
+    bool runsOnWitness = false;
+    std::int64_t verdict = 0;
+    std::int64_t failures = 0;
+    std::int64_t sinceMsAgo = 0;
+    std::int64_t ranMsAgo = 0;
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        using control::Field;
+        return std::tuple(Field("name", &CheckReportRow::name),
+            Field("handover", &CheckReportRow::decidesMaster),
+            Field("redundancy", &CheckReportRow::isRedundancy),
+            Field("on_witness", &CheckReportRow::runsOnWitness),
+            Field("verdict", &CheckReportRow::verdict),
+            Field("failures", &CheckReportRow::failures),
+            Field("since_ms_ago", &CheckReportRow::sinceMsAgo),
+            Field("ran_ms_ago", &CheckReportRow::ranMsAgo));
+    }
+
+    friend bool operator==(const CheckReportRow &, const CheckReportRow &) = default;
+};
+
 struct PeerDetail
 {
     QString uri;
@@ -92,6 +120,11 @@ struct PeerDetail
     std::optional<control::DelayRow> heartbeatDelayStatistics;
     std::optional<control::OutageRow> currentServiceOutage;
     std::optional<control::ProbeRow> virtualIpDowntimeReport;
+    bool supportsChecks = false; ///< The sender's release knows `type: check`.
+    std::vector<CheckReportRow> checks;
+    /// The sender asks for the result of every run of a check, not only for changes.
+    bool awaitsCheckResults = false;
+    QString redundancyGap; ///< The gap that the sender itself sees (rule R9).
 
     /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
     /// the other members explicitly.
@@ -117,7 +150,11 @@ struct PeerDetail
             Field("sight", &PeerDetail::connectivity, Shown::IfSet),
             Field("delays", &PeerDetail::heartbeatDelayStatistics, Shown::IfSet),
             Field("outage", &PeerDetail::currentServiceOutage, Shown::IfSet),
-            Field("probe", &PeerDetail::virtualIpDowntimeReport, Shown::IfSet));
+            Field("probe", &PeerDetail::virtualIpDowntimeReport, Shown::IfSet),
+            Field("supports_checks", &PeerDetail::supportsChecks, Shown::IfSet),
+            Field("checks", &PeerDetail::checks, Shown::IfSet),
+            Field("awaits_checks", &PeerDetail::awaitsCheckResults, Shown::IfSet),
+            Field("redundancy_gap", &PeerDetail::redundancyGap, Shown::IfSet));
     }
 };
 

@@ -4,6 +4,7 @@
 #include "node/address_probe.h"
 #include "node/alarms.h"
 #include "node/availability_tracker.h"
+#include "node/cluster_checks.h"
 #include "node/driver_rollout.h"
 #include "node/etcd_fleet.h"
 #include "node/master_history.h"
@@ -36,6 +37,7 @@ struct ViewSources
     const std::unique_ptr<EtcdFleet> &fleet;
     const AddressProbe &virtualIpProbe;
     const DriverRollout &rollout;
+    const ClusterChecks &checks;
 };
 
 } // namespace clustd::node

@@ -3,6 +3,7 @@
 #include "crypto/cluster_secret.h"
 #include "drivers/chain/driver_changes.h"
 #include "drivers/chain/fence_plan_of.h"
+#include "drivers/check_only/check_settings.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/driver_factory.h"
@@ -33,11 +34,11 @@ QByteArray passwordFor(const config::Cluster &cluster)
         .toHex();
 }
 
-/// Of those of the file, what this machine has a part in.
+/// Returns the drivers that this machine starts and stops.
 std::vector<drivers::DriverConfig> driversHere(
     const std::vector<drivers::DriverConfig> &drivers, bool isWitness)
 {
-    return isWitness ? std::vector<drivers::DriverConfig>() : drivers;
+    return isWitness ? std::vector<drivers::DriverConfig>() : drivers::withoutChecks(drivers);
 }
 
 QString doingOf(ServiceCommand::Kind kind)
@@ -128,6 +129,9 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
     connect(&m_guard, &GuardPort::silenceChanged, this,
         [this](bool isSilent) { say(GuardSilenceChanged{isSilent}); });
     connect(&m_guard, &GuardPort::lost, this, [this] { say(GuardLost{}); });
+    connect(&m_checks, &drivers::CheckThread::ran, this,
+        [this](const drivers::CheckRan &result) { Q_EMIT said(result); });
+    m_checks.setChecks(drivers::checksAmong(config.drivers, m_isWitness), m_scope);
     m_rows = m_chain->rows();
     m_thread.start();
 }
@@ -370,6 +374,7 @@ Result<void> ServiceControl::reconfigure(const std::vector<drivers::DriverConfig
     const std::vector<drivers::DriverConfig> drivers = driversHere(all, m_isWitness);
     m_config.drivers = drivers;
     m_examination.setDrivers(drivers);
+    m_checks.setChecks(drivers::checksAmong(all, m_isWitness), m_scope);
     if (m_advise)
         return {};
     QMetaObject::invokeMethod(
@@ -379,7 +384,7 @@ Result<void> ServiceControl::reconfigure(const std::vector<drivers::DriverConfig
 
 void ServiceControl::examineFresh(const std::vector<drivers::DriverConfig> &drivers)
 {
-    m_examination.examineFresh(drivers);
+    m_examination.examineFresh(drivers::withoutChecks(drivers));
 }
 
 void ServiceControl::tell(const drivers::DriverOrder &order)

@@ -3,6 +3,7 @@
 #include "config/config.h"
 #include "drivers/chain/machine_drivers.h"
 #include "drivers/chain/machine_examination.h"
+#include "drivers/check_only/check_thread.h"
 #include "mastership/services.h"
 #include "runner/guard_port.h"
 
@@ -95,6 +96,7 @@ private:
     drivers::MachineDrivers *m_chain; ///< Lives in m_thread, deleted by it
     QByteArray m_password; ///< Touched by the chain's thread alone; see drivers::Topology
     drivers::MachineExamination m_examination;
+    drivers::CheckThread m_checks;
     std::optional<drivers::Activation> m_start; ///< As soon as the guard holds its plan
     QTimer m_startTimer; ///< M2: until it is given up
     std::vector<control::DriverRow> m_rows;

@@ -42,6 +42,8 @@ void ServicesHost::listenToServices()
             std::visit([this](const auto &one) { note(one); }, *report);
         if (const auto *alarm = drivers::newsOf<drivers::AlarmChanged>(news))
             return setAlarm(alarm->code, alarm->what);
+        if (const auto *result = drivers::newsOf<drivers::CheckRan>(news))
+            m_checks[result->driver] = *result;
         m_line.say(news);
         if (!drivers::newsOf<drivers::FreshExamined>(news))
             return;
@@ -96,6 +98,8 @@ void ServicesHost::tellWhatIsKnown()
 {
     m_line.say(drivers::Rows{m_services.drivers()});
     using mastership::ServiceReport;
+    for (const auto &[driver, result] : m_checks)
+        m_line.say(result);
     if (m_cleanUp)
         m_line.say(ServiceReport(*m_cleanUp));
     if (m_examined)

@@ -112,6 +112,7 @@ private:
     bool m_isChecked = false;
     std::map<std::string, mastership::DriverFailed> m_failures; ///< Not recovered since
     std::map<QString, QString> m_alarms; ///< Raised, by code
+    std::map<QString, drivers::CheckRan> m_checks; ///< The latest result of each check.
     std::optional<mastership::CleanUpEnded> m_cleanUp; ///< The last one
     std::optional<mastership::MachineExamined> m_examined; ///< The last one
     std::optional<mastership::CopiesReported> m_copies; ///< The last one

@@ -3,6 +3,7 @@
 #include "control/link_pages.h"
 #include "control/map_reader.h"
 #include "control/request_limits.h"
+#include "control/verdict.h"
 #include "serving/control_server.h"
 #include "serving/requester.h"
 #include "storage/journal.h"
@@ -290,9 +291,14 @@ void ControlServer::whatIf(
         }
     }
     const ControlBackend::WhatIf after = m_backend.whatIf(down);
-    answer(requester, request.id,
-        QCborMap{{u"master"_s, after.master ? QCborValue(*after.master) : QCborValue(nullptr)},
-            {u"why"_s, after.why}});
+    QCborMap result{{u"master"_s, after.master ? QCborValue(*after.master) : QCborValue(nullptr)},
+        {u"why"_s, after.why}};
+    if (!now.redundancyGap.isEmpty()) {
+        result[u"redundancy_gap"_s] = now.redundancyGap;
+        result[u"why"_s] = u"%1; but the data may be unavailable, because %2"_s.arg(
+            after.why, now.redundancyGap);
+    }
+    answer(requester, request.id, result);
 }
 
 // ---- acting
@@ -322,11 +328,12 @@ void ControlServer::maintenance(
     const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
     MapReader reader(request.params);
-    reader.allowOnly({u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s});
+    reader.allowOnly({u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s, u"ignore_redundancy"_s});
     MaintenanceRequest asked;
     if (!reader.has(u"on"_s))
         reader.fail(u"on"_s, u"is required"_s);
     asked.on = reader.boolean(u"on"_s);
+    const bool needsRedundancy = !reader.boolean(u"ignore_redundancy"_s) && asked.on;
     asked.id = readName(reader, u"id"_s);
     asked.forMs = readForMs(reader);
     asked.reason = reader.text(u"reason"_s, control::kReasonLengthMax);
@@ -335,6 +342,9 @@ void ControlServer::maintenance(
         return;
     const qint64 waitMs = asked.on ? kStepDownWaitMs : kUsualWaitMs;
     if (isMeantForUs(requester, request, asked.id, waitMs)) {
+        if (const QString why = control::redundancyRefusal(m_backend.status());
+            needsRedundancy && !why.isEmpty())
+            return refuse(requester, request, u"refused"_s, why);
         asked.id = m_backend.journal().node();
         m_backend.maintenance(asked, replyTo(requester, request, waitMs));
     }

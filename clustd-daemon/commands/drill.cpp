@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/ignore_redundancy.h"
 #include "commands/measured_switchover.h"
 #include "commands/text_table.h"
 #include "control/port_status.h"
@@ -25,7 +26,7 @@ constexpr auto kAddressProbeTimeout = 15s; ///< The alarm `address-unreachable` 
 constexpr auto kPortAlarmTimeout = 15s; ///< The alarm `port-not-listening` takes about 10 s.
 
 /// Why this is no time to rehearse, or nothing.
-std::optional<ResponseError> objection(const ClusterStatus &status)
+std::optional<ResponseError> objection(const ClusterStatus &status, bool ignoresRedundancy)
 {
     const auto refused = [](const QString &why) { return ResponseError{u"refused"_s, why, {}}; };
     if (!status.master)
@@ -35,11 +36,20 @@ std::optional<ResponseError> objection(const ClusterStatus &status)
     if (status.paused)
         return refused(u"the cluster is paused"_s);
     const bool isNaive = status.election == u"naive";
-    if (!isNaive && status.canLose < 1)
+    if (const QString why = control::redundancyRefusal(status);
+        !why.isEmpty() && !ignoresRedundancy)
+        return refused(why);
+    // A redundancy gap always sets canLose to 0, so only the votes are left to go by.
+    const bool canLoseOne = status.redundancyGap.isEmpty()
+        ? status.canLose > 0
+        : status.election == u"etcd" || status.quorum.reachable > status.quorum.needed;
+    if (!isNaive && !canLoseOne)
         return refused(
             u"the cluster cannot lose another machine, so a real failure during the drill would "
             u"interrupt the service"_s);
     for (const control::AlarmRow &alarm : status.alarms) {
+        if (ignoresRedundancy && alarm.code == u"redundancy-lost")
+            continue;
         // This one stands as long as the mode is on, and says nothing of today.
         if ((!isNaive || alarm.code != u"naive-election") && !control::isAdvisory(alarm))
             return refused(u"there is an alarm: %1 (%2); 'clustd status' shows how to fix it"_s.arg(
@@ -237,7 +247,8 @@ ExitCode executeDrill(const Arguments &arguments)
     const Result<ClusterStatus> status = control::statusFromCbor(*answer);
     if (!status)
         return report(status.error(), arguments);
-    if (const std::optional<ResponseError> why = objection(*status))
+    if (const std::optional<ResponseError> why
+        = objection(*status, arguments.isSet(kIgnoreRedundancy)))
         return reportRefusal(arguments, *why, where);
 
     Report report(arguments.isJson());
@@ -283,7 +294,8 @@ Command drillCommand()
                    u"the service did not listen on its ports. It is 7 if a switchover timed out."_s,
         .options
         = {{u"to"_s, u"Switch over to this machine (default: the next candidate)."_s, u"ID"_s},
-            {u"wait"_s, u"Timeout for each switchover (default: 30s, at most 10m)."_s, u"TIME"_s}},
+            {u"wait"_s, u"Timeout for each switchover (default: 30s, at most 10m)."_s, u"TIME"_s},
+            ignoreRedundancyOption()},
         .run = executeDrill};
 }
 

@@ -272,7 +272,7 @@ QString optionsKey(const Arguments &arguments)
         words += arguments.values(name).join(u',');
     if (arguments.isSet(u"everywhere"_s))
         words += u"everywhere"_s;
-    return words.join(u' ');
+    return (words + arguments.values(u"check"_s)).join(u' ');
 }
 
 Result<void> setUp(
@@ -447,6 +447,10 @@ Command initCommand()
         {u"everywhere"_s,
             u"Run the units on all machines and move only the virtual IP. This suits a web "
             u"server or proxy."_s},
+        {u"check"_s,
+            u"A command or URL that should pass on every machine, e.g. for a database that "
+            u"clustd does not manage. A master on which it fails hands over. May be repeated."_s,
+            u"COMMAND"_s},
         {u"no-check"_s,
             u"Do not inspect the ports of the units. Write no health check and no ports."_s}};
     for (const TypeOption &option : typeOptions())
@@ -470,7 +474,7 @@ Command initCommand()
             u"downtime."_s,
             u"NAME"_s}};
     command.options += machineOptions + FirstStart::options();
-    command.repeatableOptions = {u"vip"_s, u"service"_s, u"machine"_s, u"prefer"_s};
+    command.repeatableOptions = {u"vip"_s, u"service"_s, u"check"_s, u"machine"_s, u"prefer"_s};
     command.isLocal = true;
     command.run = executeInit;
     return command;

@@ -229,6 +229,12 @@ Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
             cluster.vips += drivers::VirtualIp{address, arguments.value(u"interface"_s)};
     }
     cluster.services = arguments.values(u"service"_s);
+    cluster.machineChecks = arguments.values(u"check"_s);
+    for (const QString &check : std::as_const(cluster.machineChecks)) {
+        if (check.trimmed().isEmpty() || check.contains(u'\n'))
+            return fail(ErrorCode::Usage, u"--check"_s, u"needs a command or URL on one line"_s,
+                u"put a longer command into a script"_s);
+    }
     for (const TypeOption &option : typeOptions()) {
         if (const QString value = arguments.value(option.name); !value.isEmpty())
             cluster.optionValues.insert(option.name, value);

@@ -1,9 +1,11 @@
 #include "commands/command_table.h"
 #include "commands/if_needed.h"
+#include "commands/ignore_redundancy.h"
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
 #include "commands/questions.h"
 #include "control/control_api.h"
+#include "control/verdict.h"
 #include "output.h"
 #include "provisioning/cluster_dissolution.h"
 #include "provisioning/deferred_signals.h"
@@ -103,6 +105,19 @@ ExitCode dissolveCluster(const config::Config &config, DaemonAccess &daemon,
     return printLeaveOutcome(end.run(), config.file, arguments);
 }
 
+/// R9. A departure that has begun may always finish, and the last machine keeps its data in use.
+Result<void> checkRedundancyForLeave(
+    const QString &file, DaemonAccess &daemon, const Arguments &arguments)
+{
+    if (arguments.isSet(kIgnoreRedundancy) || arguments.isSet(u"force"_s)
+        || isMembershipUnfinished(file) || !daemon.isRunning())
+        return {};
+    const Result<control::ClusterStatus> status = daemon.status();
+    if (status && status->nodes.size() > 1 && !status->redundancyGap.isEmpty())
+        return fail(ErrorCode::Refused, {}, control::redundancyRefusal(*status));
+    return {};
+}
+
 ExitCode executeLeave(const Arguments &arguments)
 {
     const QString file = meantConfigFile(arguments);
@@ -136,12 +151,17 @@ ExitCode executeLeave(const Arguments &arguments)
         .reportProgress = printNote};
     if (arguments.isSet(u"all"_s))
         return dissolveCluster(*config, daemon, options, arguments);
+    if (const auto redundant = checkRedundancyForLeave(config->file, daemon, arguments); !redundant)
+        return report(redundant.error(), arguments);
     Departure departure(*config, daemon, options);
     const Result<Departure::Plan> plan = departure.createPlan();
     if (!plan)
         return report(plan.error(), arguments);
     if (!Questions(arguments).confirm(departure.describeConsequences(*plan)))
         return ExitCode::Failed;
+    // The prompt may have been open for a long time.
+    if (const auto redundant = checkRedundancyForLeave(config->file, daemon, arguments); !redundant)
+        return report(redundant.error(), arguments);
     const DeferredSignals deferred;
     return printLeaveOutcome(departure.run(*plan), config->file, arguments);
 }
@@ -167,7 +187,7 @@ Command leaveCommand()
               {u"force"_s,
                   u"Leave even if the other machines cannot be reached. This can cause downtime, "
                   u"or the loss of data that only this machine has."_s},
-              ifNeededOption(), Questions::yesOption()}
+              ignoreRedundancyOption(), ifNeededOption(), Questions::yesOption()}
             + sshOptions(),
         .isLocal = true,
         .run = executeLeave};

@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/ignore_redundancy.h"
 #include "commands/provisioning_support.h"
 #include "output.h"
 #include "provisioning/departure.h"
@@ -115,6 +116,8 @@ ExitCode executeMaintenance(const Arguments &arguments)
         return report(reason.error());
     if (*reason)
         params[u"reason"_s] = **reason;
+    if (arguments.isSet(kIgnoreRedundancy))
+        params[u"ignore_redundancy"_s] = true;
     const auto data = requestMaintenance(arguments, params);
     if (!data)
         return data.error();
@@ -150,7 +153,8 @@ Command maintenanceCommand()
         .argumentsMax = 2,
         .options
         = {{u"for"_s, u"End the maintenance automatically after this time, e.g. 2h."_s, u"TIME"_s},
-            {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s}},
+            {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s},
+            ignoreRedundancyOption()},
         .run = executeMaintenance};
 }
 

@@ -34,7 +34,9 @@ ExitCode executeWhatif(const Arguments &arguments)
                      data->value(u"why"_s).toString()))
             + u'\n');
     }
-    return master.isEmpty() ? ExitCode::NoMaster : ExitCode::Done;
+    if (master.isEmpty())
+        return ExitCode::NoMaster;
+    return data->contains(u"redundancy_gap"_s) ? ExitCode::Degraded : ExitCode::Done;
 }
 
 } // namespace
@@ -44,6 +46,7 @@ Command whatifCommand()
     return {.name = u"whatif"_s,
         .summary = u"Show which machine would be master if some machines failed"_s,
         .details = u"If no machine would be master, the command explains why and exits with 6. It "
+                   u"exits with 8 if a redundancy check does not pass. It "
                    u"changes nothing in the cluster."_s,
         .argumentsSyntax = u"--down ID..."_s,
         .argumentsMax = 64,

@@ -446,8 +446,10 @@ Result<void> Departure::handOverIfMaster()
             return fail(moved.error());
     }
     // Turn on maintenance mode, so that the service cannot move back here before clustd stops.
-    static_cast<void>(
-        m_daemon.request(u"maintenance"_s, {{u"on"_s, true}, {u"reason"_s, u"leaving"_s}}));
+    QCborMap params{{u"on"_s, true}, {u"reason"_s, u"leaving"_s}};
+    if (const control::NodeRow *self = status->find(status->self); self && self->supportsChecks)
+        params[u"ignore_redundancy"_s] = true; // The command has already decided that.
+    static_cast<void>(m_daemon.request(u"maintenance"_s, params));
     return {};
 }
 

@@ -1,5 +1,6 @@
 #include "provisioning/differences.h"
 
+#include "drivers/check_only/check_settings.h"
 #include "provisioning/driver_hooks.h"
 
 #include <QHostAddress>
@@ -122,6 +123,15 @@ QStringList differencesFrom(const NewCluster &cluster, const config::Config &con
         if (cluster.optionValues.contains(option.name))
             differences += describeServiceDifference(
                 option, cluster.optionValues.value(option.name), config);
+    }
+    for (const QString &check : cluster.machineChecks) {
+        const auto runsCheck = [&check](const drivers::DriverConfig &driver) {
+            const drivers::ServiceCheck &own = driver.own.as<drivers::CheckSettings>().check;
+            return own.command.isEmpty() ? own.address == QUrl(check)
+                                         : own.command.argv.last() == check;
+        };
+        if (std::ranges::none_of(drivers::checksAmong(config.drivers, false), runsCheck))
+            differences += u"no driver runs the check '%1'"_s.arg(check);
     }
     for (const Member &other : cluster.others) {
         if (!isMachineListedInConfig(other, config))

@@ -1,5 +1,6 @@
 #include "provisioning/driver_checks.h"
 
+#include "drivers/check_only/check_settings.h"
 #include "drivers/contract/earlier_drivers.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/neighbours.h"
@@ -28,13 +29,13 @@ QString factOf(const Finding &finding)
 QList<Finding> examineDrivers(const config::Config &config)
 {
     QList<Finding> findings;
-    if (config.cluster.role == election::MachineRole::Witness)
-        return findings;
+    const bool isWitness = config.cluster.role == election::MachineRole::Witness;
     drivers::ProcessScope scope = config::scopeOf(config);
     scope.isReadOnly = true;
     const QUrl &self = config.server.remoteAddress;
     const auto resolve = [&self] { return addressTowards(self).value_or(QString()); };
-    for (const drivers::DriverConfig &driver : config.drivers)
+    for (const drivers::DriverConfig &driver :
+        isWitness ? drivers::checksAmong(config.drivers, true) : config.drivers)
         findings += drivers::examineInList(config.drivers, driver, scope)
             + driver.type->provisioning().checkOwnAddressNotManaged(driver, self.host(), resolve);
     if (config.lastResort == config::LastResort::Reset)

@@ -15,8 +15,8 @@ using drivers::Health;
 /// output may contain secrets, so show it only to users who may read the configuration.
 [[nodiscard]] QString factOf(const Finding &finding);
 
-/// Runs the preflight checks of all drivers on this machine. Returns no findings on a witness,
-/// which runs no driver.
+/// Runs the preflight checks of all drivers on this machine. A witness has only the checks with
+/// `on_witness`.
 [[nodiscard]] QList<Finding> examineDrivers(const config::Config &config);
 
 /// Returns a warning for each virtual IP whose network interface does not carry the heartbeats.

@@ -1,5 +1,6 @@
 #include "provisioning/give_back.h"
 
+#include "drivers/check_only/check_settings.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/keepalived.h"
 
@@ -15,14 +16,15 @@ bool returnServicesToOs(const config::Config &config, const ProgressCallback &re
                                              : virtualIps.front().address.section(u'/', 0, 0),
         .areVipsManagedByKeepalived = !addressOfKeepalived(config).isEmpty() && isKeepalivedOn()};
     std::vector<Result<QString>> results;
-    results.reserve(config.drivers.size());
-    for (const drivers::DriverConfig &driver : config.drivers)
+    const std::vector<drivers::DriverConfig> services = drivers::withoutChecks(config.drivers);
+    results.reserve(services.size());
+    for (const drivers::DriverConfig &driver : services)
         results.push_back(driver.runOn == drivers::RunOn::Others
                 ? Result<QString>(u"stays stopped"_s)
                 : driver.type->provisioning().handServiceBackToOs(driver, context));
     bool haveAllSucceeded = true;
     for (std::size_t i = 0; i < results.size(); ++i) {
-        const drivers::DriverConfig &driver = config.drivers[i];
+        const drivers::DriverConfig &driver = services[i];
         Result<QString> &result = results[i];
         // Verify the services only now that the operating system has taken over all of them from
         // clustd. A service may need a virtual IP that comes later in the list of drivers.
@@ -43,7 +45,7 @@ void keepServicesStopped(const config::Config &config, const ProgressCallback &r
 {
     if (config.cluster.role == election::MachineRole::Witness)
         return;
-    for (const drivers::DriverConfig &driver : config.drivers) {
+    for (const drivers::DriverConfig &driver : drivers::withoutChecks(config.drivers)) {
         const bool runs = driver.runOn == drivers::RunOn::All
             && driver.type->provisioning().tryRestartAfterLeavingCluster(driver);
         report(driver.type->describe(driver)

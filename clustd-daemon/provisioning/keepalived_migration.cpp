@@ -41,7 +41,7 @@ QString remedyForKeyword(const QString &keyword)
 {
     static const QList<std::pair<QString, QString>> remedies{
         {u"vrrp_script|(vrrp_)?track_(script|process|file)"_s,
-            u"write a 'check' for the service's driver"_s},
+            u"write a 'check' for the service's driver, or add a driver of 'type: check' (--check)"_s},
         {u"notify.*"_s, u"use 'start' and 'stop' of an exec driver"_s},
         {u"smtp_alert.*|notification_email"_s, u"set notify.mail"_s},
         {u"virtual_routes"_s, u"set 'routes' in the vip driver, or the next master lacks them"_s},

@@ -84,7 +84,7 @@ QString driverYamlForVips(const NewCluster &cluster, QStringList &names)
     return text;
 }
 
-QString driverYamlForUnits(const NewCluster &cluster, QStringList names)
+QString driverYamlForUnits(const NewCluster &cluster, QStringList &names)
 {
     QString text;
     for (const QString &unit : cluster.services) {
@@ -94,6 +94,18 @@ QString driverYamlForUnits(const NewCluster &cluster, QStringList names)
             text += kRunOnAllYaml;
         else if (isServiceUnit(unit)) // A timer is suspended by default, and other units cannot be.
             text += drivers::yamlLineAllowingSuspension();
+    }
+    return text;
+}
+
+QString driverYamlForChecks(const NewCluster &cluster, QStringList &names)
+{
+    QString text;
+    for (const QString &check : cluster.machineChecks) {
+        names += uniqueDriverNameForUnit(u"health"_s, names);
+        text
+            += u"  - name: %1\n    type: check  # a machine on which it fails is the last choice as master\n    check: %2\n"_s
+                   .arg(names.last(), yamlQuoted(check));
     }
     return text;
 }
@@ -171,7 +183,8 @@ QString driverEntriesOf(const NewCluster &cluster, QStringList takenNames)
     // close its connections when it stops. Units that run everywhere have started long before.
     return driverYamlForInitOptions(cluster, TypeOption::StartOrder::First)
         + (cluster.areServicesEverywhere ? units + vips : vips + units)
-        + driverYamlForInitOptions(cluster, TypeOption::StartOrder::Last);
+        + driverYamlForInitOptions(cluster, TypeOption::StartOrder::Last)
+        + driverYamlForChecks(cluster, takenNames);
 }
 
 QByteArray configTextOf(const NewCluster &cluster)

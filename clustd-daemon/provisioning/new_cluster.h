@@ -46,6 +46,7 @@ struct NewCluster
     QStringList preferred; ///< Machines that should be master, the best first
     QString stateDir; ///< The state directory. If empty, it is next to the configuration file.
     QByteArray secret;
+    QStringList machineChecks; ///< The command or URL of each `type: check` driver.
 };
 
 /// Returns true if @p unit is a systemd service, rather than a timer, socket or other unit type.

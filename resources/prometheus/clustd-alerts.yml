@@ -29,7 +29,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} cannot tolerate another failure"
-          description: "Bring back the missing machines: 'clustd status' names them."
+          description: "Bring back the missing machines or copies of the data: 'clustd status' names them."
       - alert: ClustdAlarm
         expr: max by (cluster, code) (clustd_alarms) > 0
         for: 1m

@@ -83,6 +83,8 @@ void ManagedDriver::createOrRemoveHealthCheck()
     });
     connect(m_healthCheck.get(), &HealthCheck::passed, this, [this] {
         m_hasPassedCheckSinceStart = true;
+        if (config().runOn == RunOn::All)
+            Q_EMIT changed();
         if (!m_isHealthy)
             setHealth(true);
         Q_EMIT passed();
@@ -107,6 +109,7 @@ control::DriverRow ManagedDriver::row() const
     control::DriverRow row{name(), m_driver->typeName(),
         toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_statusDetail,
         m_failureOutput};
+    row.isPending = config().runOn == RunOn::All && !isWorking();
     row.alarms = m_alarms;
     row.keys = config().written;
     const CheckResult &check = m_checkHistory.result();

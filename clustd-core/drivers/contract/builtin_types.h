@@ -26,5 +26,7 @@ namespace clustd::drivers {
 [[nodiscard]] const DriverType *webhookType();
 /// `type: dns`: a DNS record that points to the master. See DnsDriver.
 [[nodiscard]] const DriverType *dnsType();
+/// `type: check`: a health check of something that clustd does not manage. See CheckThread.
+[[nodiscard]] const DriverType *checkType();
 
 } // namespace clustd::drivers

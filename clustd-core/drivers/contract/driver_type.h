@@ -41,6 +41,7 @@ struct Advice
     int retries = 2;
     OnFailure onFailure = OnFailure::Handover; ///< Ignore: it is beside the service
     bool suspends = false;
+    RunOn runOn = RunOn::Master;
 
     friend bool operator==(const Advice &, const Advice &) = default;
 };

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/control_api.h"
+#include "drivers/contract/check_state.h"
 #include "drivers/contract/service_report.h"
 
 #include <QCborMap>
@@ -56,8 +57,22 @@ struct AlarmChanged
     [[nodiscard]] auto fields() { return std::tie(code, what); }
 };
 
-using News
-    = std::variant<ServiceReport, DriverEvent, Rows, ReadyToStop, FreshExamined, AlarmChanged>;
+/// The state of a `type: check` driver. Sent when the driver is created, and after each run.
+struct CheckRan
+{
+    QString driver;
+    CheckState state = {};
+    QString why = {}; ///< Why the latest run failed.
+    QString output = {}; ///< The last line that the failed run printed.
+    [[nodiscard]] auto fields()
+    {
+        return std::tie(
+            driver, state.verdict, state.failures, state.since, state.ranAt, why, output);
+    }
+};
+
+using News = std::variant<ServiceReport, DriverEvent, Rows, ReadyToStop, FreshExamined,
+    AlarmChanged, CheckRan>;
 
 namespace detail {
 template <typename T, typename Variant> inline constexpr bool kIsVariantAlternative = false;

@@ -89,4 +89,4 @@ tests:
           - exp_labels: {cluster: web, severity: warning}
             exp_annotations:
               summary: web cannot tolerate another failure
-              description: "Bring back the missing machines: 'clustd status' names them."
+              description: "Bring back the missing machines or copies of the data: 'clustd status' names them."

@@ -1,0 +1,3 @@
+add_library(clustd_driver_check_only STATIC check_thread.cpp check_type.cpp)
+target_link_libraries(clustd_driver_check_only PUBLIC clustd_driver_checks PRIVATE clustd_driver_exec Qt6::Network)
+clustd_qt_target(clustd_driver_check_only)
