@@ -178,7 +178,8 @@ void Cluster::show()
                 quorum.reachable += node.state == u"unreachable" ? 0 : 1;
             }
             quorum.needed = quorum.voters / 2 + 1;
-            shown->canLose = std::max(0, quorum.reachable - quorum.needed);
+            if (shown->redundancyGap.isEmpty())
+                shown->canLose = std::max(0, quorum.reachable - quorum.needed);
         }
     }
     const bool isOther = shown != m_shown;

@@ -117,6 +117,12 @@ ClusterStatus ClusterFold::status(const EventStore &store) const
         if (!isKnown && isUp(alarm.reporter))
             status.alarms.push_back(alarm.row);
     }
+    for (const AlarmRow &alarm : status.alarms) {
+        if (alarm.code == u"redundancy-lost") {
+            status.redundancyGap = u"a redundancy check fails on "_s + alarm.node;
+            status.canLose = 0;
+        }
+    }
     return status;
 }
 
