@@ -80,6 +80,11 @@ QList<AlarmText> serviceAlarms()
             u"meanwhile: "
             u"the one that reports the failure may have the only good copy. See "
             u"[drivers/check.md](drivers/check.md#redundancy)."_s},
+        {u"mount-slow"_s,
+            u"A mount that a driver provides or waits for does not answer. clustd restarts "
+            u"nothing, because the other machines probably depend on the same file server."_s,
+            u"Check the file server and the network. If only this machine is affected, switch "
+            u"over. The alarm clears when the mount answers."_s},
         {u"job-ended"_s,
             u"The `run` program of an `exec` driver has exited with code 0, and clustd does "
             u"not start it again."_s,

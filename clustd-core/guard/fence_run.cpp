@@ -26,6 +26,7 @@ constexpr Duration kPauseMax = 16ms;
 /// SIGKILL works at once unless a process is stuck in the kernel; then the commands must not wait
 /// for it.
 constexpr Duration kKillMost = 1s;
+constexpr Duration kKillWaitMin = 20ms;
 constexpr Duration kCommandDefault = 5s; ///< For one without a timeout of its own
 constexpr Duration kCommandMost = 1h;
 
@@ -161,7 +162,7 @@ void FenceRun::enterKilling(Phase phase, Instant now)
     // What is left of the lease is for the commands too, if there are any.
     const Duration left
         = m_deadline == kNever ? kKillMost : std::max(m_deadline - now, Duration::zero());
-    m_killUntil = now + std::clamp(left / 2, Duration(20ms), Duration(kKillMost));
+    m_killUntil = now + std::clamp(left / 2, kKillWaitMin, Duration(kKillMost));
 }
 
 void FenceRun::fail(std::string_view culprit, const char *how)
@@ -179,11 +180,9 @@ bool FenceRun::hasCommands() const
         [](const FencePlan::Step &step) { return step.kind == FencePlan::StepKind::Run; });
 }
 
-bool FenceRun::killOnce(bool isChildless)
+bool FenceRun::killOnce(bool isChildless, Instant now)
 {
-    bool isDone = isChildless;
-    if (!isChildless)
-        killDescendantsOnce();
+    bool isDone = isChildless || (killDescendantsOnce() == 0 && areAllChildrenHungChecks());
     if (m_orphans.runner != 0)
         isDone = killProcessOnce(m_orphans.runner, m_orphans.start) && isDone;
     if (m_orphans.guard != 0) {
@@ -205,6 +204,9 @@ bool FenceRun::killOnce(bool isChildless)
             // moment. It stays frozen until the commands have told systemd to stop it.
             const bool isKilledLast = (m_phase == Phase::KillFirst || m_hasFailed) && hasCommands()
                 && thawAroundFrozenChild(directory[0]);
+            // The frozen unit may be a FUSE client, without whose end the others cannot die.
+            if (isKilledLast)
+                m_killUntil = std::min(m_killUntil, now + kKillWaitMin);
             isDone = (isKilledLast || killCgroupOnce(directory[0])) && isDone;
         }
     }
@@ -341,7 +343,7 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
         return m_state;
     }
 
-    const bool isDone = killOnce(isChildless);
+    const bool isDone = killOnce(isChildless, now);
     if (!isDone && now < m_killUntil) {
         m_nextStep = now + m_pause;
         m_pause = std::min(m_pause * 2, kPauseMax);

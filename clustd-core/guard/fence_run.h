@@ -70,7 +70,7 @@ private:
 
     void enterKilling(Phase phase, Instant now);
     [[nodiscard]] bool hasCommands() const;
-    bool killOnce(bool isChildless);
+    bool killOnce(bool isChildless, Instant now);
     void startCommand(const FencePlan::Step &step, Instant now);
     void commandFailed(const char *how);
     bool nextCommand(Instant now);

@@ -218,6 +218,7 @@ int GuardLoop::run()
     }
     m_page->drop();
     m_watchdog.release();
+    moveHungChecksOutOfUnit();
     return m_asked != 0 && *m_endWith == m_options.beginAnew ? 0 : *m_endWith;
 }
 

@@ -1,5 +1,7 @@
 #include "guard/process_scan.h"
 
+#include "util/descriptor.h"
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -166,12 +168,21 @@ std::optional<ProcessStat> readProcessStat(pid_t pid)
     ProcessStat stat;
     stat.pid = pid;
     unsigned long long start = 0;
+    unsigned long long rssLimit = 0;
+    unsigned long long pending = 0;
+    unsigned flags = 0;
     const int fields = std::sscanf(at, // NOLINT(cert-err34-c): the kernel writes these numbers
-        ") %c %d %d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %d %*d %llu",
-        &stat.state, &stat.parent, &stat.group, &stat.threads, &start);
-    if (fields != 5)
+        ") %c %d %d %*d %*d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %d %*d %llu "
+        "%*s %*s %llu %*s %*s %*s %*s %*s %llu",
+        &stat.state, &stat.parent, &stat.group, &flags, &stat.threads, &start, &rssLimit, &pending);
+    if (fields != 8)
         return {};
     stat.start = start;
+    stat.checkTag = isCheckTag(rssLimit) ? static_cast<CheckTag>(rssLimit) : 0;
+    constexpr unsigned kExiting = 0x4; // PF_EXITING
+    constexpr unsigned kSignaled = 0x400; // PF_SIGNALED
+    stat.isEnding = (pending & (1ULL << unsigned(SIGKILL - 1))) != 0 || (flags & kSignaled) != 0
+        || ((flags & kExiting) != 0 && stat.threads <= 1);
     return stat;
 }
 
@@ -183,6 +194,7 @@ std::size_t killDescendantsOnce(pid_t root)
     static std::array<pid_t, 4096> found;
     std::size_t count = 0;
     std::size_t unknown = 0;
+    std::size_t alive = 0;
     if (root == 0)
         root = getpid();
     const bool areAllNamed = forEachProcess([&](pid_t pid) {
@@ -197,9 +209,49 @@ std::size_t killDescendantsOnce(pid_t root)
             return;
         if (count < found.size())
             found[count++] = pid;
+        if (!stat->isHungCheck())
+            ++alive;
         killExactly(*stat);
     });
-    return count + unknown + (areAllNamed ? 0 : 1);
+    return alive + unknown + (areAllNamed ? 0 : 1);
+}
+
+bool areAllChildrenHungChecks()
+{
+    bool hasHung = false;
+    bool hasOther = false;
+    const bool areAllNamed = forEachProcess([&, self = getpid()](pid_t pid) {
+        const std::optional<ProcessStat> stat = readProcessStat(pid);
+        if (stat ? stat->parent == self : isUnknown(errno))
+            (stat && stat->isHungCheck() ? hasHung : hasOther) = true;
+    });
+    return areAllNamed && hasHung && !hasOther;
+}
+
+void moveHungChecksOutOfUnit()
+{
+    std::array<char, 4096> own{};
+    readWhole("/proc/self/cgroup", std::span(own).first(own.size() - 1));
+    if (!std::string_view(own.data()).ends_with(".service\n"))
+        return;
+    forEachProcess([&own](pid_t pid) {
+        const std::optional<ProcessStat> stat = readProcessStat(pid);
+        if (!stat || !stat->isHungCheck())
+            return;
+        std::array<char, 64> text{};
+        std::snprintf(text.data(), text.size(), "/proc/%d/cgroup", pid);
+        std::array<char, 4096> cgroup{};
+        if (readWhole(text.data(), cgroup) <= 0 || cgroup != own)
+            return;
+        std::snprintf(text.data(), text.size(), "%d", pid);
+        // The root cgroup of a container may accept no processes.
+        for (const char *target : {"/sys/fs/cgroup/cgroup.procs",
+                 "/sys/fs/cgroup/unified/cgroup.procs", "/sys/fs/cgroup/init.scope/cgroup.procs"}) {
+            const Descriptor file(::open(target, O_WRONLY | O_CLOEXEC));
+            if (file.isOpen() && write(file.get(), text.data(), std::strlen(text.data())) > 0)
+                return;
+        }
+    });
 }
 
 bool killProcessOnce(pid_t pid, std::uint64_t start)
@@ -207,7 +259,7 @@ bool killProcessOnce(pid_t pid, std::uint64_t start)
     const std::optional<ProcessStat> stat = readProcessStat(pid);
     if (!stat)
         return isGone(errno);
-    return stat->start != start || stat->isDead() || killExactly(*stat);
+    return stat->start != start || stat->isDead() || stat->isHungCheck() || killExactly(*stat);
 }
 
 bool killGroupOnce(pid_t leader, std::uint64_t start)
@@ -220,7 +272,7 @@ bool killGroupOnce(pid_t leader, std::uint64_t start)
     // A dead leader that nobody has reaped still keeps the number from being given away, so the
     // group is meant.
     kill(-leader, SIGKILL);
-    return stat->isDead();
+    return stat->isDead() || stat->isHungCheck();
 }
 
 static bool killMembersOnce(std::string_view directory)
@@ -353,7 +405,7 @@ std::size_t killMarkedOnce(std::string_view entry, std::uint64_t since)
             ++unknown;
         // Reading the environment of a process that is stuck may get this one stuck too, so only
         // those are read that can have the mark.
-        if (!stat || stat->isDead() || stat->start < since)
+        if (!stat || stat->isDead() || stat->isHungCheck() || stat->start < since)
             return;
         const auto known = std::span(found).first(count);
         const bool isChild = std::any_of(known.begin(), known.end(),

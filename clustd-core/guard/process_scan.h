@@ -1,5 +1,7 @@
 #pragma once
 
+#include "guard/check_tag.h"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -21,6 +23,8 @@ struct ProcessStat
     int threads = 0; ///< Not yet ended; 0 or 1 of a dead process that waits to be reaped
     std::uint64_t start
         = 0; ///< Clock ticks after the boot; with the pid it names one process for ever
+    CheckTag checkTag = 0; ///< 0 unless the process belongs to a health check.
+    bool isEnding = false; ///< The process was killed or is exiting, and runs no more of its code.
 
     /// A process whose main thread has ended alone (pthread_exit) shows 'Z' and goes on.
     [[nodiscard]] bool isDead() const { return (state == 'Z' || state == 'X') && threads <= 1; }
@@ -28,6 +32,11 @@ struct ProcessStat
     [[nodiscard]] bool isRunnable() const { return state == 'R'; }
     /// The process waits in the kernel, usually for a page from disk or swap.
     [[nodiscard]] bool isWaitingForDisk() const { return state == 'D'; }
+    /// G11: the process belongs to a killed check, and only the kernel keeps it from ending.
+    [[nodiscard]] bool isHungCheck() const
+    {
+        return checkTag != 0 && isEnding && !isRunnable() && !isDead();
+    }
 };
 
 /// Nothing if there is no such process (errno is ENOENT or ESRCH), or if it cannot be looked at
@@ -38,7 +47,7 @@ struct ProcessStat
 ssize_t readWhole(const char *path, std::span<char> buffer);
 
 // What cannot be looked at, as where a process has too many open files, is unknown and not gone: to
-// the functions below it counts as alive.
+// the functions below it counts as alive. A hung check counts as gone.
 
 /// One pass over /proc that sends SIGKILL to every living descendant of a process. Those below a
 /// process that is dying are found by a later pass, when they have come up to @p root (which must
@@ -47,6 +56,14 @@ ssize_t readWhole(const char *path, std::span<char> buffer);
 /// @return how many were signalled; none left of this process is known only from waitpid() saying
 /// ECHILD
 std::size_t killDescendantsOnce(pid_t root = 0);
+
+/// Returns true if every child of this process is a hung check. A child that is not reaped yet
+/// counts as another child, so that a process cannot escape the scan by forking.
+[[nodiscard]] bool areAllChildrenHungChecks();
+
+/// Moves hung checks out of this process's systemd service, if permitted. systemd would otherwise
+/// wait for them before it runs ExecStopPost= or restarts clustd. A move takes milliseconds.
+void moveHungChecksOutOfUnit();
 
 /// SIGKILL to the group of @p leader, if the leader is still the process that started at @p start.
 /// @return true when that process is gone or dead

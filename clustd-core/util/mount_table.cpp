@@ -4,9 +4,18 @@
 
 #include <QList>
 
+#include <algorithm>
+
 namespace clustd {
 
 using namespace Qt::Literals::StringLiterals;
+
+bool MountEntry::isFuseStorage() const
+{
+    static const QList<QByteArray> others{"fusectl", "fuse.lxcfs", "fuse.gvfsd-fuse", "fuse.portal",
+        "fuse.snapfuse", "fuse.fuse-overlayfs"};
+    return fileSystemType.startsWith("fuse") && !others.contains(fileSystemType);
+}
 
 std::vector<MountEntry> parseMountTable(const QByteArray &mountInfo)
 {
@@ -27,6 +36,11 @@ std::vector<MountEntry> parseMountTable(const QByteArray &mountInfo)
 std::vector<MountEntry> readMountTable()
 {
     return parseMountTable(readFileOrEmpty(u"/proc/self/mountinfo"_s));
+}
+
+bool isMountPoint(const QByteArray &path)
+{
+    return std::ranges::count(readMountTable(), path, &MountEntry::mountPoint) > 0;
 }
 
 } // namespace clustd

@@ -11,10 +11,14 @@ struct MountEntry
     QByteArray root; ///< The directory of the file system that is mounted; "/" for all of it
     QByteArray mountPoint;
     QByteArray fileSystemType; ///< For example "ext4", "nfs4" or "cgroup2"
+
+    /// True if a process serves the file system, other than those of desktops and containers.
+    [[nodiscard]] bool isFuseStorage() const;
 };
 
 [[nodiscard]] std::vector<MountEntry> parseMountTable(const QByteArray &mountInfo);
 /// Reads /proc/self/mountinfo. It accesses no mounted file system, so a hung one cannot block it.
 [[nodiscard]] std::vector<MountEntry> readMountTable();
+[[nodiscard]] bool isMountPoint(const QByteArray &path);
 
 } // namespace clustd

@@ -138,7 +138,7 @@ ExitCode executeDoctor(const Arguments &arguments)
     if (loaded.config) {
         list += told + examineLastNets(*loaded.config) + examineNetwork(*loaded.config, isUp)
             + examineCertificates(*loaded.config) + examineState(*loaded.config)
-            + examineDrivers(*loaded.config)
+            + examineDrivers(*loaded.config) + examineMounts(*loaded.config)
             + provisioning::examineHeartbeatInterface(*loaded.config)
             + examineNotify(*loaded.config) + examineTiming(*loaded.config);
     }

@@ -33,6 +33,8 @@ using provisioning::factOf;
 [[nodiscard]] QList<Finding> examineEtcd(const config::Config &config);
 /// Certificates in files of the configuration that end soon.
 [[nodiscard]] QList<Finding> examineCertificates(const config::Config &config);
+/// Network mounts that the fence does not end, and mount points that are writable while unmounted.
+[[nodiscard]] QList<Finding> examineMounts(const config::Config &config);
 /// The programs and secrets that `notify` needs.
 [[nodiscard]] QList<Finding> examineNotify(const config::Config &config);
 [[nodiscard]] QList<Finding> examineTiming(const config::Config &config);

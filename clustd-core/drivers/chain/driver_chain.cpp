@@ -61,6 +61,7 @@ void DriverChain::tellAwaited()
 
 void DriverChain::advance()
 {
+    m_isHeldByMount = false;
     if (m_busy || m_retryTimer.isActive())
         return;
     if (m_descent)
@@ -82,7 +83,8 @@ void DriverChain::advanceUp()
             all.begin(), all.end(), [](const ManagedDriver *driver) { return !driver->isTried(); });
     const bool isServing = std::all_of(all.begin(), all.end(),
         [](const ManagedDriver *driver) { return driver->isTried() || !driver->isVital(); });
-    if (next != all.end())
+    m_isHeldByMount = next != all.end() && !m_list.areMountsUsableFor(**next);
+    if (next != all.end() && !m_isHeldByMount)
         begin(**next, Action::Start);
     // Nobody waits for what nothing rests on.
     if (isServing && !std::exchange(m_isUpTold, true)) {
@@ -100,6 +102,9 @@ void DriverChain::begin(ManagedDriver &driver, Action action)
     if (action == Action::Start)
         m_last = *m_up;
     m_pending.begin([this, action](const Outcome &outcome) { onDone(action, outcome); });
+    // A driver sends its own SIGKILL after half of its slice.
+    if (m_descent && m_descent->isForced)
+        m_pending.limit(forcedSlice() / 2, [this] { killPossibleFuseClients(); });
     driver.carryOut(action, orders(),
         m_descent && m_descent->isForced ? std::optional(forcedSlice()) : std::nullopt,
         m_pending.answerer());

@@ -82,6 +82,9 @@ public:
     void holdChanges(bool isHeld) { m_isChangeHeld = isHeld; }
     /// Goes on with whatever is due, if nothing is under way.
     void advance();
+    /// R11: the next start waits for a mount, or the stop of a mount waits for its users. The owner
+    /// must then call advance() whenever a driver changes.
+    [[nodiscard]] bool isHeldByMount() const { return m_isHeldByMount; }
 
     /// What is promotable can go over to another place now.
     [[nodiscard]] bool canLetGoOfPromotable() const;
@@ -168,6 +171,7 @@ private:
     void settle(ManagedDriver &driver, const QString &failure, const QString &output = {});
     void finishDescent();
     void killAll();
+    void killPossibleFuseClients();
     [[nodiscard]] Duration forcedSlice() const;
     [[nodiscard]] QList<FoundProcess> straysOfRole() const;
     [[nodiscard]] bool killStrays();
@@ -188,6 +192,7 @@ private:
     bool m_isWorkTold = false; ///< The drivers were told that all of it works
     bool m_isHalted = false; ///< A start failed; restart() goes on with it
     bool m_isChangeHeld = false;
+    bool m_isHeldByMount = false;
     bool m_isTaking = false; ///< Posted
     bool m_isStuck = false; ///< The last stop failed: what the file changes waits for the next one
     bool m_isShuttingDown = false;

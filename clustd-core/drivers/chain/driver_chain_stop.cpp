@@ -1,8 +1,10 @@
 #include "drivers/chain/driver_chain.h"
+#include "drivers/contract/driver_type.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/driver_processes.h"
 #include "drivers/processes/strays.h"
 #include "util/log_categories.h"
+#include "util/mount_table.h"
 
 #include <algorithm>
 #include <csignal>
@@ -223,6 +225,9 @@ void DriverChain::interrupt()
 void DriverChain::advanceDown()
 {
     if (ManagedDriver *driver = nextDown()) {
+        m_isHeldByMount = m_list.isMountUserStopping(*driver);
+        if (m_isHeldByMount)
+            return;
         if (m_descent->isForced)
             begin(*driver, Action::Fence);
         else if (!driver->isActive() && !driver->isServiceStateUnknown())
@@ -428,8 +433,28 @@ void DriverChain::finishDescent()
 
 void DriverChain::killAll()
 {
-    for (const ManagedDriver *driver : drivers()) {
+    // Killing a unit also queues its stop job, so the order is that of a stop.
+    std::vector<ManagedDriver *> all = drivers();
+    std::ranges::reverse(all);
+    for (const ManagedDriver *driver : all) {
         if (driver->isActive())
+            driver->driver().killNow();
+    }
+}
+
+/// A process that waits for a FUSE mount dies only after the mount's client, which any other driver
+/// may run. Their processes are therefore killed before the current driver waits for its own (M3).
+/// A promotable service keeps its chance to be demoted.
+void DriverChain::killPossibleFuseClients()
+{
+    if (std::ranges::none_of(readMountTable(), &MountEntry::isFuseStorage))
+        return;
+    std::vector<ManagedDriver *> all = drivers();
+    std::ranges::reverse(all);
+    for (const ManagedDriver *driver : all) {
+        const DriverConfig &config = driver->config();
+        if (driver != m_busy && driver->isActive() && config.runOn == RunOn::Master
+            && config.type->hasProcesses())
             driver->driver().killNow();
     }
 }

@@ -4,6 +4,7 @@
 #include "drivers/chain/fence_plan_of.h"
 #include "drivers/chain/former_run.h"
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/mount_provider.h"
 
 #include <algorithm>
 #include <utility>
@@ -50,6 +51,37 @@ ManagedDriver *DriverList::find(const QString &name) const
     const auto found = std::find_if(m_drivers.begin(), m_drivers.end(),
         [&name](const auto &driver) { return driver->name() == name; });
     return found == m_drivers.end() ? nullptr : found->get();
+}
+
+QStringList DriverList::mountsBefore(const ManagedDriver &driver) const
+{
+    QStringList mounts;
+    for (const DriverConfig &earlier : m_configuredDrivers) {
+        if (earlier.name == driver.name())
+            return mounts;
+        if (earlier.runOn == RunOn::All && earlier.onFailure == OnFailure::Handover
+            && !providedMount(earlier).isEmpty())
+            mounts += earlier.name;
+    }
+    return {};
+}
+
+bool DriverList::areMountsUsableFor(const ManagedDriver &driver) const
+{
+    return std::ranges::all_of(mountsBefore(driver), [this](const QString &name) {
+        const ManagedDriver *mount = find(name);
+        return mount != nullptr && !mount->isLeaving() && mount->isMountUsable();
+    });
+}
+
+bool DriverList::isMountUserStopping(const ManagedDriver &mount) const
+{
+    return mount.config().runOn == RunOn::All
+        && std::ranges::any_of(m_drivers, [&](const std::unique_ptr<ManagedDriver> &user) {
+               return placeOf(user->config()) != RunOn::All && user->isActive()
+                   && user->part == ManagedDriver::Part::ToStop
+                   && mountsBefore(*user).contains(mount.name());
+           });
 }
 
 bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope)

@@ -38,6 +38,12 @@ public:
     void moveRole(bool isMaster) { m_isMaster = isMaster; }
     [[nodiscard]] bool isRoleHere() const { return m_isMaster; }
 
+    /// R11: returns the names of the `run_on: all` mounts on which @p driver depends.
+    [[nodiscard]] QStringList mountsBefore(const ManagedDriver &driver) const;
+    [[nodiscard]] bool areMountsUsableFor(const ManagedDriver &driver) const;
+    /// Returns true if another chain is still stopping a driver that depends on @p mount.
+    [[nodiscard]] bool isMountUserStopping(const ManagedDriver &mount) const;
+
     /// Stores a reloaded driver configuration, which change() applies later.
     /// Returns true if the new configuration adds a driver or requires a driver to restart.
     bool setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope);

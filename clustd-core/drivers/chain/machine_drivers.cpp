@@ -1,5 +1,6 @@
 #include "drivers/chain/machine_drivers.h"
 
+#include "drivers/contract/mount_provider.h"
 #include "drivers/contract/service_observer.h"
 
 #include <algorithm>
@@ -38,6 +39,10 @@ MachineDrivers::MachineDrivers(
     m_outside.token = kOutside;
     m_rowsTimer.setSingleShot(true);
     connect(&m_rowsTimer, &QTimer::timeout, this, [this] {
+        for (DriverChain *held : m_chains) {
+            if (held->isHeldByMount())
+                held->advance();
+        }
         updateServiceObservers(m_list);
         Q_EMIT said(Rows{rows()});
         reportSuspendable();
@@ -134,8 +139,10 @@ void MachineDrivers::sayFailure(const QString &name, const QString &why, bool ha
         failure.movesRole = driver->isVital();
         failure.isOutsideRole = m_list.placeOf(config) != RunOn::Master;
         failure.restarts = config.restarts;
+        // The restart of a mount includes that of the master's drivers (R11).
         if (config.runOn == RunOn::All)
-            failure.startTook = m_outsideTook;
+            failure.startTook
+                = m_outsideTook + (providedMount(config).isEmpty() ? Duration::zero() : m_roleTook);
     }
     if (failure.movesRole)
         m_roleSince.reset();
@@ -317,7 +324,10 @@ void MachineDrivers::restart(const QStringList &drivers, const QString &reason)
     for (DriverChain *chain : m_chains) {
         QStringList here;
         for (const ManagedDriver *driver : chain->drivers()) {
-            if (drivers.contains(driver->name()))
+            const bool losesMount = driver->isActive() && driver->driver().restsOnOthers()
+                && std::ranges::any_of(m_list.mountsBefore(*driver),
+                    [&drivers](const QString &mount) { return drivers.contains(mount); });
+            if (drivers.contains(driver->name()) || losesMount)
                 here += driver->name();
         }
         if (!here.isEmpty())

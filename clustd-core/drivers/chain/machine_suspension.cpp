@@ -63,9 +63,9 @@ void MachineDrivers::suspend(Suspension &suspension, Term token, const election:
     Result<QList<QByteArray>> cgroups = cgroupsOfService();
     if (cgroups && chain(RunOn::Master).hasStrays())
         cgroups = fail(ErrorCode::System, {}, u"a process of the service belongs to no driver"_s);
-    const Result<Suspension::End> end = cgroups
-        ? suspension.run({activeDrivers(), *cgroups, limit, onSuspended, readOutput})
-        : fail(cgroups.error());
+    const Result<Suspension::End> end = cgroups ? suspension.run({activeDrivers(), *cgroups, limit,
+                                            onSuspended, readOutput, timing.fence / 4})
+                                                : fail(cgroups.error());
     for (const std::unique_ptr<ManagedDriver> &driver : m_list.all())
         driver->resumeHealthChecks();
     if (end && *end == Suspension::End::Resume)

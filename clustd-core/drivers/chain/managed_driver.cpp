@@ -1,6 +1,7 @@
 #include "drivers/chain/managed_driver.h"
 
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/mount_provider.h"
 #include "drivers/contract/timer_limits.h"
 #include "util/log_categories.h"
 
@@ -29,16 +30,19 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
     , m_clock(clock)
     , m_driver(std::move(driver))
     , m_readinessWaiter(this)
+    , m_mountWatch(*m_driver, this)
 {
     m_driver->setParent(this); // The driver must follow this object in moveToThread().
+    // A mount that recovers must not revive a service that has ended meanwhile.
+    connect(m_driver.get(), &Driver::ended, &m_mountWatch, &MountWatch::end);
     connect(m_driver.get(), &Driver::ended, this, &ManagedDriver::ended);
     connect(m_driver.get(), &Driver::revived, this, &ManagedDriver::revived);
     connect(
         m_driver.get(), &Driver::inDoubt, this, [this](const QString &why, const QString &output) {
             if (m_healthCheck && m_phase == Phase::Started)
-                m_healthCheck->decideNow();
-            else
-                Q_EMIT ended(why, output);
+                return m_healthCheck->decideNow();
+            m_mountWatch.end();
+            Q_EMIT ended(why, output);
         });
     connect(m_driver.get(), &Driver::intruderStopped, this,
         [this](const QString &what) { reportEvent(u"driver-stopped"_s, Action::Check, what); });
@@ -49,6 +53,16 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
     connect(m_driver.get(), &Driver::output, this, [this](const QString &line) {
         qCInfo(lcOutput).noquote() << name() + u": "_s + line;
         Q_EMIT output(name(), line);
+    });
+    connect(&m_mountWatch, &MountWatch::failed, this,
+        [this](const QString &why) { Q_EMIT ended(why, {}); });
+    connect(&m_mountWatch, &MountWatch::recovered, this, &ManagedDriver::revived);
+    connect(&m_mountWatch, &MountWatch::slowChanged, this,
+        [this](const QString &what) { setAlarm(u"mount-slow"_s, what); });
+    connect(&m_mountWatch, &MountWatch::usableChanged, this, [this] {
+        Q_EMIT changed();
+        if (isWorking())
+            Q_EMIT passed();
     });
     createOrRemoveHealthCheck();
 }
@@ -128,12 +142,17 @@ control::DriverRow ManagedDriver::row() const
 bool ManagedDriver::isWorking() const
 {
     return m_phase == Phase::Started && m_isHealthy
-        && (m_hasPassedCheckSinceStart || !hasHealthCheck());
+        && (m_hasPassedCheckSinceStart || !hasHealthCheck())
+        && (m_mountWatch.isUsable() || providedMount(config()).isEmpty());
 }
 
 void ManagedDriver::setPhase(Phase phase, const QString &detail, const QString &output)
 {
     m_phase = phase;
+    if (phase == Phase::Started)
+        m_mountWatch.begin();
+    else if (phase != Phase::Failed)
+        m_mountWatch.end();
     m_statusDetail = detail;
     m_failureOutput = output;
     Q_EMIT changed();
@@ -310,6 +329,7 @@ void ManagedDriver::suspendHealthChecks()
 
 void ManagedDriver::resumeHealthChecks()
 {
+    m_mountWatch.postpone();
     if (m_healthCheck)
         m_healthCheck->resume();
 }
@@ -325,6 +345,8 @@ void ManagedDriver::applyConfigWithoutRestart(const DriverConfig &config)
     }
     Q_EMIT changed();
     createOrRemoveHealthCheck();
+    if (m_phase == Phase::Started && m_wasStartAttempted)
+        m_mountWatch.begin();
     if (m_healthCheck && m_phase == Phase::Started && m_wasStartAttempted && !m_healthCheck->isOn())
         m_healthCheck->begin(m_activation);
 }
@@ -335,6 +357,7 @@ void ManagedDriver::changeSides(bool isOwnedByMasterChain)
         Q_EMIT recovered(name());
     if (m_healthCheck)
         m_healthCheck->end();
+    m_mountWatch.end();
     m_driver->cutShort(); // A health check may be in progress.
     // The driver is moving between two chains: one runs only on the master, and the other runs on
     // every machine. The master's chain promotes the service by starting the driver. The driver
@@ -376,6 +399,7 @@ void ManagedDriver::prepareForDeletion()
 
 void ManagedDriver::stopHealthChecks(bool isAboutToStop)
 {
+    m_mountWatch.end();
     if (isAboutToStop)
         m_errorDuringCurrentStop.clear();
     if (m_healthCheck)

@@ -2,6 +2,7 @@
 
 #include "drivers/chain/check_history.h"
 #include "drivers/chain/health_check.h"
+#include "drivers/chain/mount_watch.h"
 #include "drivers/chain/readiness.h"
 #include "drivers/contract/driver.h"
 #include "util/clock.h"
@@ -61,6 +62,11 @@ public:
     /// True if the driver is started and healthy, and its check (if any) has passed since the
     /// start.
     [[nodiscard]] bool isWorking() const;
+    /// True if the driver is started and healthy, and its mounts are connected.
+    [[nodiscard]] bool isMountUsable() const
+    {
+        return m_phase == Phase::Started && m_isHealthy && m_mountWatch.isUsable();
+    }
     /// The error of the most recent stop or fence attempt; empty if that attempt succeeded.
     [[nodiscard]] const QString &lastStopAttemptError() const { return m_lastStopAttemptError; }
     /// The most recent error while the chain has been stopping this driver; empty if there was
@@ -181,6 +187,7 @@ private:
     const Clock &m_clock;
     std::unique_ptr<Driver> m_driver;
     Readiness m_readinessWaiter;
+    MountWatch m_mountWatch;
     std::unique_ptr<HealthCheck> m_healthCheck; ///< Null if the driver has no health check.
     CheckHistory m_checkHistory;
     /// The context, such as the fencing token, that was passed with the most recent action.

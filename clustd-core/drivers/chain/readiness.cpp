@@ -1,5 +1,6 @@
 #include "drivers/chain/readiness.h"
 
+#include "drivers/checks/mount_probe.h"
 #include "drivers/contract/timer_limits.h"
 #include "util/mount_table.h"
 #include "util/words.h"
@@ -21,13 +22,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kLookInterval = 100ms;
-
-/// From the kernel's list, which no file system can hold up.
-bool isMounted(const QString &path)
-{
-    return std::ranges::count(readMountTable(), QFile::encodeName(path), &MountEntry::mountPoint)
-        > 0;
-}
+/// A mount that has not answered after this time is only slow, so the driver starts.
+constexpr Duration kSlowMountDelayMax = 1s;
 
 } // namespace
 
@@ -48,6 +44,8 @@ Readiness::Readiness(QObject *parent)
     : QObject(parent)
     , m_action(this)
     , m_look(this)
+    , m_mountProbe(this)
+    , m_mountAnswer(this)
 {
     m_look.setSingleShot(true);
     connect(&m_look, &QTimer::timeout, this, &Readiness::look);
@@ -60,6 +58,7 @@ void Readiness::await(const std::vector<Needed> &needed, Duration within, Driver
     m_needed = needed;
     m_action.begin(std::move(done));
     m_why.clear();
+    m_mountTimeout = std::min(within / 2, kSlowMountDelayMax);
     giveUpAfter(within);
     m_look.start(0);
 }
@@ -78,6 +77,7 @@ void Readiness::cutShort()
         return;
     m_why = u"was interrupted"_s;
     m_look.stop();
+    m_mountAnswer.forget();
     giveUpAfter(Duration::zero()); // From the event loop, as every answer.
 }
 
@@ -95,12 +95,25 @@ void Readiness::look()
         m_socket->connectToHost(first.what, first.port);
         return;
     }
-    const bool isThere
-        = first.kind == Needed::Kind::File ? QFile::exists(first.what) : isMounted(first.what);
-    if (isThere)
+    if (first.kind == Needed::Kind::Mount && isMountPoint(QFile::encodeName(first.what)))
+        checkMount(first.what);
+    else if (first.kind == Needed::Kind::File && QFile::exists(first.what))
         next();
     else
         m_look.start(kLookInterval);
+}
+
+void Readiness::checkMount(const QString &path)
+{
+    m_mountAnswer.forget();
+    probeMount(m_mountProbe, {}, path, m_mountTimeout,
+        m_mountAnswer.whileOn([this](const MountState &state) {
+            m_why = state.error;
+            if (m_why.isEmpty())
+                next();
+            else
+                m_look.start(kLookInterval);
+        }));
 }
 
 void Readiness::onSocket()
@@ -127,6 +140,8 @@ void Readiness::next()
 void Readiness::finish(const Outcome &outcome)
 {
     m_look.stop();
+    m_mountAnswer.forget();
+    m_mountProbe.cutShort();
     if (m_socket) {
         m_socket->disconnect(this);
         std::exchange(m_socket, nullptr)->deleteLater();

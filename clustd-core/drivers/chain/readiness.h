@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/checks/service_probe.h"
 #include "drivers/contract/pending_action.h"
 #include "yaml/section.h"
 
@@ -31,6 +32,7 @@ public:
 private:
     void giveUpAfter(Duration within);
     void look();
+    void checkMount(const QString &path);
     void onSocket();
     void next();
     void finish(const Outcome &outcome);
@@ -40,6 +42,9 @@ private:
     QString m_why;
     QTcpSocket *m_socket = nullptr;
     QTimer m_look;
+    ServiceProbe m_mountProbe;
+    PendingAction m_mountAnswer;
+    Duration m_mountTimeout{};
 };
 
 /// What the file may say at `wait_for`; faulty entries are left out.

@@ -5,6 +5,7 @@
 #include "drivers/processes/driver_cgroup.h"
 #include "guard/process_scan.h"
 #include "util/clock.h"
+#include "util/mount_table.h"
 
 #include <QFile>
 
@@ -175,8 +176,17 @@ Result<Suspension::End> Suspension::freezeAndWait(const Service &service)
             return fail(ErrorCode::System, {},
                 errnoText(u"cannot freeze "_s + QFile::decodeName(directory), errno));
     }
-    if (const std::optional<End> end = waitUntilFrozen(service.cgroups))
-        return *end;
+    while (!areCgroupsFrozen(service.cgroups)) {
+        if (const std::optional<End> end = waitForEndRequest(kFreezePollInterval))
+            return *end;
+        // A process that waits for another driver's frozen FUSE client never freezes. Both must get
+        // SIGKILL as early as without a suspension (M3).
+        if (clusterNow() - begin >= service.fuseTimeout && service.cgroups.size() > 1
+            && std::ranges::any_of(readMountTable(), &MountEntry::isFuseStorage)
+            && !areCgroupsFrozen(service.cgroups))
+            return fail(ErrorCode::Timeout, {},
+                u"a process cannot be frozen, probably because it waits for a FUSE mount"_s);
+    }
     if (const Result<void> suspended = suspendDrivers(service.drivers); !suspended)
         return fail(suspended.error());
     // A driver may have moved its processes to another cgroup.

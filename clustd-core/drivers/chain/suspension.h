@@ -47,6 +47,8 @@ public:
         Duration limit{}; ///< After this time the suspension fails.
         std::function<void()> onSuspended;
         std::function<void()> whileWaiting; ///< Called every few milliseconds.
+        /// How long freezing may take on a machine with a FUSE mount.
+        Duration fuseTimeout = Duration::max();
     };
 
     /// Ends the suspension by resuming or killing the service, which makes run() return. Only the

@@ -1,5 +1,6 @@
 #include "drivers/exec/exec_driver.h"
 
+#include "drivers/processes/check_processes.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
@@ -33,7 +34,7 @@ ExecDriver::ExecDriver(DriverConfig config, ProcessScope scope, QObject *parent)
                                     : DriverCgroup())
     , m_watch(m_processes, this)
     , m_action(this)
-    , m_addressCheck(this)
+    , m_checkProbe(this)
     , m_strays(*this)
     , m_probeTimer(this)
 {
@@ -47,6 +48,18 @@ ExecDriver::ExecDriver(DriverConfig config, ProcessScope scope, QObject *parent)
             Q_EMIT ended(why, m_lastLine); // Its addresses know nothing of that.
         else
             Q_EMIT inDoubt(why, m_lastLine);
+    });
+    connect(&m_checkProbe, &ServiceProbe::commandStarted, this, [this](pid_t session) {
+        m_processes.noteSession(session);
+        m_watch.setPassing(session);
+    });
+    connect(&m_checkProbe, &ServiceProbe::commandEnded, this, [this](pid_t session) {
+        m_processes.forgetSession(session);
+        m_watch.setPassing(0);
+    });
+    connect(&m_checkProbe, &ServiceProbe::output, this, [this](const QString &line) {
+        qCDebug(lcOutput).noquote() << this->config().name + u": check: "_s + line;
+        Q_EMIT checkOutput(line);
     });
     m_probeTimer.setSingleShot(true);
 }
@@ -66,7 +79,6 @@ ExecDriver::~ExecDriver()
         m_processes.kill(DriverProcesses::Reach::Descendants);
     }
     delete m_job;
-    delete m_check;
     m_service.reset();
     m_processes.cgroup().remove();
 }
@@ -190,30 +202,11 @@ void ExecDriver::check(const Activation &activation, Done then)
     }
     const Duration within = config().timeouts.check;
     if (!own().check.address.isEmpty()) {
-        m_addressCheck.start(own().check.address, within, withToleratedStatus(done));
+        m_checkProbe.start(own().check, {}, within, withToleratedStatus(done));
         return;
     }
-    // One that was cut short may not have vanished yet; nobody waits for its answer any more.
-    delete m_check;
-    m_check = new CommandRun(this);
-    const CommandLimits limits{within, Duration::zero(), kKillWithin};
-    m_check->start(spec(own().check.command, "check", activation, within), u"check"_s, limits,
-        [this, run = m_check, done](const Outcome &outcome) {
-            m_checkCode = run->exitCode();
-            m_processes.forgetSession(run->sessionId());
-            m_watch.setPassing(0);
-            run->deleteLater();
-            m_check = nullptr;
-            done(outcome);
-        });
-    m_processes.noteSession(m_check->sessionId());
-    m_watch.setPassing(m_check->sessionId());
-    if (OutputReader *output = m_check->output()) {
-        connect(output, &OutputReader::line, this, [this](const QString &line) {
-            qCDebug(lcOutput).noquote() << config().name + u": check: "_s + line;
-            Q_EMIT checkOutput(line);
-        });
-    }
+    m_checkProbe.start(
+        own().check, spec(own().check.command, "check", activation, within), within, done);
 }
 
 /// What is stopped and still has one of its addresses is alive.
@@ -237,9 +230,7 @@ Outcome ExecDriver::checkAddresses()
 
 void ExecDriver::interruptCheck()
 {
-    m_addressCheck.cutShort();
-    if (m_check)
-        m_check->cutShort(u"was interrupted"_s);
+    m_checkProbe.cutShort();
 }
 
 void ExecDriver::cutShort()
@@ -277,9 +268,14 @@ Outcome ExecDriver::suspend()
 {
     QList<FoundProcess> outside = processesLeft();
     const QList<pid_t> frozen = m_processes.cgroup().members();
+    // Checks run outside the cgroup, so what they have left behind cannot be frozen.
+    for (const FoundProcess &process : std::as_const(outside)) {
+        if (isCheckProcess(process.pid))
+            DriverProcesses::signal({process}, SIGKILL);
+    }
     outside.removeIf([this, &frozen](const FoundProcess &process) {
-        return frozen.contains(process.pid) || isHelper(process) || isKilled(process.pid)
-            || DriverProcesses::isGone(process.pid, process.startTicks);
+        return frozen.contains(process.pid) || isHelper(process) || isCheckProcess(process.pid)
+            || isKilled(process.pid) || DriverProcesses::isGone(process.pid, process.startTicks);
     });
     return outside.isEmpty()
         ? Outcome::ok()

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/checks/address_check.h"
+#include "drivers/checks/service_probe.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/exec/exec_settings.h"
@@ -43,6 +43,7 @@ namespace clustd::drivers {
 /// check), CLUSTD_TERM, CLUSTD_NODE, CLUSTD_MASTER, CLUSTD_PREVIOUS_MASTER, CLUSTD_CLUSTER,
 /// CLUSTD_REASON and CLUSTD_DEADLINE_MS (how long it may take), beside the daemon's own environment
 /// and `env:`.
+/// A check runs outside the cgroup (G11).
 /// What it prints goes to the log line by line; what a check prints only into its failure.
 class ExecDriver : public Driver
 {
@@ -115,7 +116,7 @@ protected:
         return m_processes.find(DriverProcesses::Reach::Descendants);
     }
     /// How the last check exited; -1: it did not.
-    [[nodiscard]] int checkCode() const { return m_checkCode; }
+    [[nodiscard]] int checkCode() const { return m_checkProbe.exitCode(); }
 
     /// How a command of it is run.
     [[nodiscard]] ChildSpec spec(
@@ -149,13 +150,11 @@ private:
     std::vector<FoundProcess> m_left;
 
     PendingAction m_action;
-    CommandRun *m_job = nullptr; ///< start, stop or fence; our child, as are the next two
-    CommandRun *m_check = nullptr;
+    CommandRun *m_job = nullptr; ///< start, stop or fence; our child, as is the next
     ProcessSweep *m_sweep = nullptr;
-    AddressCheck m_addressCheck;
+    ServiceProbe m_checkProbe;
     StrayAddresses m_strays; ///< While it is stopped
     std::vector<InterfaceAddress> m_added; ///< Of fence_addresses, seen since the last action
-    int m_checkCode = -1;
     std::unique_ptr<ChildProcess> m_service; ///< run
     QPointer<OutputReader> m_serviceOutput;
     QString m_lastLine;

@@ -1,7 +1,9 @@
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/mount_provider.h"
 #include "drivers/ocf/ocf_driver.h"
 #include "drivers/processes/fence_command.h"
 
+#include <QDir>
 #include <QFileInfo>
 
 #include <algorithm>
@@ -12,7 +14,7 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-class OcfType final : public DriverType
+class OcfType final : public DriverType, public MountProvider
 {
 public:
     [[nodiscard]] QString name() const override { return u"ocf"_s; }
@@ -67,6 +69,17 @@ public:
                 things += ownedPath(value, key);
         }
         return things;
+    }
+
+    [[nodiscard]] QString mountPoint(const Settings &settings) const override
+    {
+        const auto &own = settings.as<OcfSettings>();
+        for (const auto &[variable, value] : own.parameters) {
+            if (variable == u"OCF_RESKEY_directory" && value.startsWith(u'/')
+                && own.agent.name().endsWith(u":Filesystem"))
+                return QDir::cleanPath(value);
+        }
+        return {};
     }
 
     [[nodiscard]] bool mayBringFiles(const Settings & /*own*/) const override { return true; }

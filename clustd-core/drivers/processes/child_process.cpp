@@ -1,5 +1,6 @@
 #include "drivers/processes/child_process.h"
 
+#include "drivers/processes/check_processes.h"
 #include "drivers/processes/orphans.h"
 #include "drivers/processes/program_fault.h"
 #include "util/process_start.h"
@@ -7,6 +8,7 @@
 #include <QFile>
 #include <QStandardPaths>
 
+#include <algorithm>
 #include <cerrno>
 #include <climits>
 #include <csignal>
@@ -65,6 +67,8 @@ struct Prepared
     pid_t parent = 0;
     const Account *account = nullptr; ///< Null: ours
     bool isPowerless = false;
+    guard::CheckTag checkTag = 0;
+    int (*function)(const char *path) = nullptr;
 };
 
 void closeAllAbove(int first, int kept)
@@ -115,6 +119,10 @@ void giveUpRights()
 
 [[noreturn]] void runChild(const Prepared &prepared)
 {
+    if (rlimit limit{}; prepared.checkTag != 0 && ::getrlimit(RLIMIT_RSS, &limit) == 0) {
+        limit = {prepared.checkTag, std::max<rlim_t>(limit.rlim_max, prepared.checkTag)};
+        ::setrlimit(RLIMIT_RSS, &limit);
+    }
     ::setsid();
     becomeOrdinaryProcess();
     // Without its cgroup a process can still be found by its session, mark and descent.
@@ -138,6 +146,8 @@ void giveUpRights()
         failInChild(prepared.execPipe);
     closeAllAbove(STDERR_FILENO + 1, prepared.execPipe);
 
+    if (prepared.function != nullptr)
+        ::_exit(prepared.function(prepared.program));
     ::execve(prepared.program, prepared.argv, prepared.environment);
     if (errno == ENOEXEC)
         ::execve("/bin/sh", prepared.shellArgv, prepared.environment);
@@ -211,7 +221,9 @@ ChildProcess::~ChildProcess()
         signalGroup(SIGKILL);
         // Bounded, as a process that waits for a dead disk bears SIGKILL; the guard inherits it.
         pollfd exit{m_pidFd, POLLIN, 0};
-        ::poll(&exit, m_pidFd >= 0 ? 1 : 0, m_pidFd >= 0 ? kLastWaitMs : 0);
+        // A child without its own session cannot hang yet, and OrphanReaper would not reap it.
+        if (!isCheck() || ::getsid(m_pid) != m_pid)
+            ::poll(&exit, m_pidFd >= 0 ? 1 : 0, m_pidFd >= 0 ? kLastWaitMs : 0);
         abandonAwaited(m_pid);
     }
     m_exitWatch.reset();
@@ -231,6 +243,7 @@ Result<void> ChildProcess::start(const ChildSpec &spec)
     m_folder = QFile::decodeName(spec.folder);
     m_user = spec.account ? spec.account->user : QString();
     m_exitMeaning = spec.exitMeaning;
+    m_checkTag = spec.checkTag;
 
     QList<QByteArray> argv;
     for (const QString &word : spec.argv)
@@ -270,7 +283,8 @@ Result<void> ChildProcess::start(const ChildSpec &spec)
         environmentPointers.data(), spec.folder.constData(), input,
         spec.output >= 0 ? spec.output : output[1],
         spec.output >= 0 && !spec.keepsErrorsApart ? spec.output : output[1], exec[1], cgroup,
-        ::getpid(), spec.account ? &*spec.account : nullptr, spec.isPowerless};
+        ::getpid(), spec.account ? &*spec.account : nullptr, spec.isPowerless, spec.checkTag,
+        spec.function};
     // No handler of ours may run in the child before it has put them back to their defaults.
     sigset_t all;
     sigset_t before;
@@ -311,6 +325,8 @@ void ChildProcess::signalGroup(int signal)
 {
     if (m_pid <= 0)
         return;
+    if (isCheck() && signal == SIGKILL)
+        killCheckRun(m_pid, m_checkTag);
     // Between fork and setsid the group does not exist yet; then the process alone is all there is.
     if (::kill(-m_pid, signal) != 0 && errno == ESRCH)
         ::kill(m_pid, signal);

@@ -2,6 +2,7 @@
 
 #include "drivers/processes/account.h"
 #include "drivers/processes/command.h"
+#include "guard/check_tag.h"
 #include "util/result.h"
 
 #include <QByteArray>
@@ -40,6 +41,11 @@ struct ChildSpec
     bool isPowerless = false;
     /// What an exit code means to people, empty: nothing; null: no code has a meaning.
     QString (*exitMeaning)(int code) = nullptr;
+    /// Set for a health check. Nothing waits for such a process after SIGKILL.
+    guard::CheckTag checkTag = 0;
+    /// If set, the child executes no program. It calls this async-signal-safe function with
+    /// argv[0], an absolute path, and exits with the result.
+    int (*function)(const char *path) = nullptr;
 };
 
 /// How a process ended.
@@ -71,7 +77,7 @@ class ChildProcess : public QObject
 public:
     explicit ChildProcess(QObject *parent = nullptr);
     /// Kills the group of a process that still runs, and waits up to a second for the
-    /// process (not for its descendants).
+    /// process (not for its descendants), unless it is a check.
     ~ChildProcess() override;
 
     /// Once per object. Errors: System, e.g. no program of that name, or too many processes.
@@ -80,6 +86,7 @@ public:
     /// To the whole group; nothing when the process has ended.
     void signalGroup(int signal);
 
+    [[nodiscard]] bool isCheck() const { return m_checkTag != 0; }
     [[nodiscard]] bool isRunning() const { return m_pid > 0; }
     /// The id of the process, its group and its session; 0 before start(), kept after the end.
     [[nodiscard]] pid_t sessionId() const { return m_session; }
@@ -100,6 +107,7 @@ private:
 
     pid_t m_pid = 0;
     pid_t m_session = 0;
+    guard::CheckTag m_checkTag = 0;
     int m_pidFd = -1;
     int m_execPipe = -1;
     int m_output = -1;

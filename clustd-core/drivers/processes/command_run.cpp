@@ -10,6 +10,7 @@ using namespace std::chrono_literals;
 
 /// How long a command that was cut short is waited for: SIGKILL leaves it nothing to do but vanish.
 constexpr Duration kCutWait = 100ms;
+constexpr Duration kCheckCutWait = 5ms;
 
 } // namespace
 
@@ -45,12 +46,13 @@ void CommandRun::cutShort(const QString &why)
 {
     if (!m_action.isOn())
         return;
+    const Duration wait = m_child->isCheck() ? kCheckCutWait : kCutWait;
     if (m_isKilling) {
-        QTimer::singleShot(timerSpan(kCutWait), this, m_action.whileOn([this] { giveUp(); }));
+        QTimer::singleShot(timerSpan(wait), this, m_action.whileOn([this] { giveUp(); }));
         return;
     }
     m_failure = u"%1 %2"_s.arg(m_what, why);
-    m_limits.killWithin = kCutWait;
+    m_limits.killWithin = wait;
     kill();
 }
 
@@ -91,8 +93,9 @@ void CommandRun::giveUp()
     m_child->disconnect(this);
     m_child->setParent(parent());
     connect(m_child, &ChildProcess::ended, m_child, &QObject::deleteLater);
-    m_action.answer(
-        Outcome::failed(u"%1; pid %2 survived SIGKILL"_s.arg(m_failure).arg(sessionId())));
+    m_action.answer(m_child->isCheck()
+            ? Outcome::failed(m_failure, m_lastLine)
+            : Outcome::failed(u"%1; pid %2 survived SIGKILL"_s.arg(m_failure).arg(sessionId())));
 }
 
 } // namespace clustd::drivers

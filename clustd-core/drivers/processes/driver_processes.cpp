@@ -1,5 +1,6 @@
 #include "drivers/processes/driver_processes.h"
 
+#include "drivers/processes/check_processes.h"
 #include "drivers/processes/process_table.h"
 #include "drivers/processes/strays.h"
 
@@ -176,7 +177,8 @@ QList<FoundProcess> DriverProcesses::pick(const Snapshot &snapshot, Reach reach)
     QList<FoundProcess> result;
     for (const Process &process : all) {
         if (process.isDead() || spared.contains(process.pid)
-            || !holdsUpwards(process.pid, all, belongs, isDrivers))
+            || !holdsUpwards(process.pid, all, belongs, isDrivers)
+            || (process.state != 'S' && isHungCheck(process.pid)))
             continue;
         remember(process);
         // Its children may lose it, and their marks by setting a title (setproctitle(3)).

@@ -64,7 +64,7 @@ public:
                      ///< subreaper
         Machine ///< All that have the mark: leftovers of a former daemon too
     };
-    /// Live ones, in no order; never this process or one that it descends from.
+    /// Live ones, in no order; never a hung check, this process or one that it descends from.
     [[nodiscard]] QList<FoundProcess> find(Reach reach);
 
     /// To each one that is still the process that was found.

@@ -1,6 +1,7 @@
 #include "drivers/processes/strays.h"
 
 #include "drivers/contract/process_scope.h"
+#include "drivers/processes/check_processes.h"
 #include "drivers/processes/driver_processes.h"
 #include "drivers/processes/orphans.h"
 
@@ -57,7 +58,7 @@ QList<Process> findStrays(quint64 since)
     QList<Process> strays;
     for (const Process &process : family) {
         if (process.parent == self && !process.isDead() && process.startTicks >= since
-            && !isAwaited(process.pid) && !isKept(process)
+            && !isAwaited(process.pid) && !isKept(process) && !isHungCheck(process.pid)
             && !hasMark(process.pid, QByteArray(DriverProcesses::kMarkName) + '=')
             && !controlGroupOf(process.pid).contains(QByteArray("/") + ProcessScope::kCgroupPrefix))
             strays += process;

@@ -4,6 +4,7 @@
 #include "drivers/processes/control_group.h"
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/shutdown_order.h"
+#include "drivers/systemd/unit_names.h"
 #include "util/clock.h"
 
 #include <QMetaMethod>
@@ -87,6 +88,7 @@ void SystemdDriver::setStep(Step step)
     if (step != Step::Stopping && step != Step::Unknown)
         m_processesBeforeStop.clear();
     m_inStep.forget();
+    m_isUnmountRetryDue = false;
     const bool isInAction = step != Step::Up && step != Step::Down && step != Step::Ended;
     if (step == Step::Unknown)
         m_pulse.stop();
@@ -494,6 +496,10 @@ void SystemdDriver::killNow()
 {
     if (m_frozen)
         return killFrozenProcesses();
+    DriverProcesses::signal(m_mountClients, SIGKILL);
+    // An unmount or a stop command must wait for its turn.
+    if (m_units.endsBy == EndsBy::ItsStop && m_step == Step::Up)
+        return;
     // In this order: a unit with a job to stop is not started again by its Restart=.
     for (const QString &unit : std::as_const(m_units.units)) {
         if (!m_bus.isReady())
@@ -529,6 +535,38 @@ bool SystemdDriver::sparesCleanUp() const
 bool SystemdDriver::areProcessesLeft() const
 {
     return std::any_of(m_units.groups.begin(), m_units.groups.end(), isControlGroupUsed);
+}
+
+/// Only the end of a FUSE client releases the processes that wait for it. The fence cannot kill the
+/// whole cgroup of a mount unit, because umount(8) runs there too.
+void SystemdDriver::recordMountClients(const UnitState &unit)
+{
+    if (!isMountUnit(own().unit) || !unit.isUp() || m_step == Step::Stopping)
+        return;
+    QList<FoundProcess> clients;
+    for (const pid_t pid : controlGroupMembers(unit.controlGroup(own().isOfUser)))
+        clients += {pid, 0, DriverProcesses::startTicks(pid), {}};
+    m_mountClients.swap(clients);
+    if (!std::ranges::equal(clients, m_mountClients, {}, &FoundProcess::pid, &FoundProcess::pid))
+        Q_EMIT runningChanged();
+}
+
+/// systemd tries only once, but a mount stays busy until its killed users have ended.
+void SystemdDriver::retryUnmount()
+{
+    if (std::exchange(m_isUnmountRetryDue, true))
+        return;
+    const bool isFence = m_killWithin < kKillWithin;
+    QTimer::singleShot(isFence ? kLookAgainAfter : kPulseInAction, this, m_inStep.whileOn([this] {
+        m_isUnmountRetryDue = false;
+        askToStop();
+    }));
+}
+
+void SystemdDriver::addRunning(guard::FencePlan &plan) const
+{
+    for (const FoundProcess &client : m_mountClients)
+        plan.killProcess(client.pid, client.startTicks);
 }
 
 bool SystemdDriver::addFence(guard::FencePlan &plan, const Activation & /*activation*/) const

@@ -3,6 +3,7 @@
 #include "drivers/checks/service_probe.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/processes/command_run.h"
+#include "drivers/processes/driver_processes.h"
 #include "drivers/systemd/frozen_unit.h"
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_bus.h"
@@ -69,6 +70,7 @@ public:
     void leaveRunning() override { m_isLeft = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
+    void addRunning(guard::FencePlan &plan) const override;
     void onPlanHeld() override;
 
 private:
@@ -115,6 +117,8 @@ private:
     void stopByCommand();
     void onDown();
     void killProcesses();
+    void recordMountClients(const UnitState &unit);
+    void retryUnmount();
     [[nodiscard]] bool sparesCleanUp() const;
     [[nodiscard]] bool areProcessesLeft() const;
 
@@ -157,6 +161,8 @@ private:
     Duration m_killWithin{}; ///< From SIGKILL until the stop has failed
     bool m_isKilling = false;
     QList<pid_t> m_processesBeforeStop; ///< Recorded only for a unit with ExecStopPost=.
+    QList<FoundProcess> m_mountClients; ///< The processes that serve a FUSE mount unit.
+    bool m_isUnmountRetryDue = false;
     bool m_areLeft = false; ///< The unit has stopped, and processes of it have not
     bool m_isIntruder = false; ///< What is being stopped was started by somebody else
     bool m_isOfPackage = false; ///< The unit was stopped while packages were changing

@@ -53,6 +53,7 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
     const QStringList names = m_units.units;
     if (learn(units))
         Q_EMIT runningChanged();
+    recordMountClients(unit);
     if (m_units.units != names) {
         if (m_step == Step::Stopping)
             askToStop();
@@ -108,6 +109,8 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
             onDown();
         else if (!isDown && !m_trouble.isEmpty() && !m_isKilling)
             finish(Outcome::failed(u"stop: "_s + m_trouble));
+        else if (isMountUnit(unit.unit()) && unit.isUp() && unit.job().isEmpty())
+            retryUnmount();
         return;
     }
     case Step::Down: {

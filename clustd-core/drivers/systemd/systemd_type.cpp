@@ -1,4 +1,5 @@
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/mount_provider.h"
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_driver.h"
 #include "drivers/systemd/systemd_examination.h"
@@ -10,7 +11,7 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-class SystemdType final : public DriverType
+class SystemdType final : public DriverType, public MountProvider
 {
 public:
     [[nodiscard]] QString name() const override { return u"systemd"_s; }
@@ -65,6 +66,11 @@ public:
             units += ExclusiveResource{ExclusiveResource::Kind::Unit,
                 own.isOfUser ? unit + u" of the user"_s : installedName(unit), u"unit"_s};
         return units;
+    }
+
+    [[nodiscard]] QString mountPoint(const Settings &own) const override
+    {
+        return mountPointOfUnit(own.as<SystemdSettings>().unit);
     }
 
     [[nodiscard]] bool mayBringFiles(const Settings & /*own*/) const override { return true; }

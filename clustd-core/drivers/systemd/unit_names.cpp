@@ -137,6 +137,16 @@ bool isMountUnit(const QString &unit)
     return typeOf(unit) == u"mount";
 }
 
+QString mountPointOfUnit(const QString &unit)
+{
+    if (!isMountUnit(unit))
+        return {};
+    QByteArray path = unit.section(u'.', 0, -2).toUtf8();
+    path.replace('-', '/').replace("\\x", "%");
+    return path == "/" ? u"/"_s
+                       : u"/%1"_s.arg(QString::fromUtf8(QByteArray::fromPercentEncoding(path)));
+}
+
 QString unitObjectPath(const QString &unit)
 {
     QString path = u"/org/freedesktop/systemd1/unit/"_s;

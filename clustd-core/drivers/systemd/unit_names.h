@@ -29,6 +29,8 @@ struct NameFault
 [[nodiscard]] QString installedName(const QString &unit);
 
 [[nodiscard]] bool isMountUnit(const QString &unit);
+/// Returns "/srv/data" for "srv-data.mount", and an empty string for other types of unit.
+[[nodiscard]] QString mountPointOfUnit(const QString &unit);
 
 /// "/org/freedesktop/systemd1/unit/nginx_2eservice".
 [[nodiscard]] QString unitObjectPath(const QString &unit);

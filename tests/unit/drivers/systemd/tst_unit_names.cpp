@@ -101,6 +101,8 @@ private Q_SLOTS:
             u"/user.slice/user-%1.slice/user@%1.service/app.slice/x.service"_s.arg(::geteuid()));
         QCOMPARE(unitObjectPath(u"1-x@y.service"_s),
             u"/org/freedesktop/systemd1/unit/_31_2dx_40y_2eservice"_s);
+        QCOMPARE(mountPointOfUnit(u"srv-a.b\\x2dc.mount"_s), u"/srv/a.b-c"_s);
+        QCOMPARE(mountPointOfUnit(u"srv.service"_s), QString());
         QCOMPARE(unitInterface(u"srv.mount"_s), u"org.freedesktop.systemd1.Mount"_s);
         QCOMPARE(unitsOf(u"backup.timer"_s), (QStringList{u"backup.timer"_s, u"backup.service"_s}));
     }

@@ -1,0 +1,50 @@
+#!/usr/bin/python3 -IS
+"""A mount helper for an empty FUSE file system: hanging_fuse.py SOURCE DIRECTORY
+
+While /exchange/hang exists, it accepts lookups and statfs calls but holds back the replies. The callers then survive SIGKILL.
+"""
+
+import ctypes
+import errno
+import os
+import select
+import struct
+import sys
+
+LOOKUP, FORGET, GETATTR, STATFS, INIT, INTERRUPT, BATCH_FORGET = 1, 2, 3, 17, 26, 36, 42
+REPLIES = {INIT: struct.pack("II12xI40x", 7, 31, 4096), STATFS: bytes(80), GETATTR: struct.pack("16xQ52xII20x", 1, 0o40755, 2)}
+
+
+def reply(device, opcode, unique):
+    body = REPLIES.get(opcode, b"")
+    error = 0 if body else errno.ENOENT if opcode == LOOKUP else errno.ENOSYS
+    os.write(device, struct.pack("IiQ", 16 + len(body), -error, unique) + body)
+
+
+def serve(device):
+    held = []
+    while True:
+        if select.select([device], [], [], 0.05)[0]:
+            opcode, unique = struct.unpack_from("4xIQ", os.read(device, 1 << 17))
+            if opcode in (LOOKUP, STATFS):
+                held.append((opcode, unique))
+            elif opcode not in (FORGET, INTERRUPT, BATCH_FORGET):
+                reply(device, opcode, unique)
+        while held and not os.path.exists("/exchange/hang"):
+            reply(device, *held.pop())
+
+
+def main():
+    device = os.open("/dev/fuse", os.O_RDWR)
+    options = b"fd=%d,rootmode=40000,user_id=0,group_id=0,allow_other" % device
+    if ctypes.CDLL(None).mount(sys.argv[1].encode(), sys.argv[2].encode(), b"fuse.hanging", ctypes.c_ulong(0), options):
+        sys.exit("cannot mount")
+    if os.fork() == 0:
+        try:
+            serve(device)
+        except OSError as error:
+            sys.exit(error.errno != errno.ENODEV)
+
+
+if __name__ == "__main__":
+    main()

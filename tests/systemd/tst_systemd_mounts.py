@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+"""Does clustd notice a broken mount, and does it fence in time while a FUSE mount hangs? (R10, R11, G11)
+
+    tst_systemd_mounts.py --program build/dev/bin/clustd
+
+Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no FUSE).
+"""
+
+import os
+import pathlib
+import sys
+
+from rig import hosts, steps, units
+from rig.checks import check, until
+from rig.hosts import CONFIG
+from rig.shell import expect, invite, run, status
+from rig.units import KILLS, RUNNER
+
+UNITS = {
+    "srv-files.mount": "ConditionPathExists=!/exchange/broken\n[Mount]\nWhat=files\nWhere=/srv/files\nType=hanging\n",
+    "files.service": "[Service]\nType=forking\nExecStartPre=-/bin/umount -cl /srv/files\nExecStart=/sbin/mount.hanging files /srv/files\n",
+    "web.service": "[Service]\nExecStart=/bin/sh -c 'grep -c /srv/files /proc/mounts >>/exchange/starts; cd /srv/files; while sleep 0.1; do test -e x; done'\n",
+}
+PREPARE = """mount --make-rshared /; mknod /dev/fuse c 10 229; mkdir -p /srv/files
+rm /sbin; mkdir /sbin; ln -s /usr/sbin/* /programs/mount.hanging /sbin; systemctl daemon-reload"""
+QUICK = "check_interval: 200ms, timeouts: {check: 500ms}"
+MOUNT = f"name: files, type: systemd, unit: srv-files.mount, {QUICK}"
+WEB = "name: web, type: systemd, unit: web, suspend: true"
+WAITS = "wait_for: {mount: /srv/files}"
+IDLE = "name: idle, type: exec, run: [sleep, '1000'], suspend: true"
+KILL_CLIENT = "kill -9 $(cat /sys/fs/cgroup/system.slice/*files.*/cgroup.procs)"
+
+
+def shows(host, text):
+    return text in str(status(host))
+
+
+def is_stopped(host, unit):
+    return expect(host, f"systemctl show -P ActiveState {unit}") in ("inactive", "failed")
+
+
+def starts(host):
+    """Returns "1" for each start of the service with the mount, and "0" for each start without it."""
+    return host.box.read("exchange/starts").split()
+
+
+class Log:
+    """What a host logs from now on."""
+
+    def __init__(self, host):
+        self.host, self.offset = host, len(host.box.read("exchange/log"))
+
+    def __contains__(self, text):
+        return text in self.host.box.read("exchange/log")[self.offset:]
+
+    def expect(self, text):
+        until(f"{self.host} logs {text!r}", lambda: text in self)
+
+    def check_fenced_in_time(self):
+        for text in ("not everything has stopped", "has not renewed", "did not stop", "survives SIGKILL"):
+            check(f"{self.host} has logged {text!r}", text not in self)
+
+
+class Story:
+    def __init__(self, lab):
+        self.lab = lab
+        self.hosts = [lab.add_host() for _ in range(3)]
+
+    def configure(self, *drivers):
+        """Restarts the cluster with these drivers, and returns the master."""
+        for host in self.hosts:
+            host.set_cut_off(False)
+            host.write(CONFIG, host.read(CONFIG).split("drivers:")[0] + "drivers:\n" + "".join(f"  - {{{driver}}}\n" for driver in drivers))
+        for line in ("rm -f /exchange/hang /exchange/broken; systemctl stop clustd; umount -qcl /srv/files || true", "systemctl start clustd"):
+            for process in [host.start(line) for host in self.hosts]:
+                check(line, process.wait(60) == 0)
+        return self.await_master()
+
+    def await_master(self):
+        return until("a master", lambda: next((host for host in self.hosts if (now := status(host)).get("master") == host.name and now["active"]), None))
+
+    def set_up(self):
+        for host in self.hosts:
+            host.box.write("programs/mount.hanging", pathlib.Path(__file__).with_name("hanging_fuse.py").read_text(), 0o755)
+            host.boot()
+            for name, text in UNITS.items():
+                host.write(f"/etc/systemd/system/{name}", f"{units.NO_EARLY_UNITS}StartLimitIntervalSec=0\n{text}")
+            host.set_up(PREPARE)
+        expect(self.hosts[0], "clustd init --yes --service web")
+        for host in self.hosts[1:]:
+            expect(host, invite(self.hosts[0]))
+        for host in self.hosts:
+            # This leaves a busy host more time to fence.
+            expect(host, f"sed -i '/^  failover_within:/d; /^cluster:/a\\  failover_within: 4s' {CONFIG}; rm -f /exchange/starts")
+
+    def the_service_follows_a_shared_mount(self):
+        master = self.configure(MOUNT + ", run_on: all", WEB)
+        until("the service runs", lambda: starts(master)[-1:] == ["1"])
+        expect(master, ": >/exchange/starts")
+        log = Log(master)
+        expect(master, KILL_CLIENT)
+        log.expect("the mount at /srv/files is disconnected")
+        until("a restart on the new mount", lambda: starts(master) == ["1"])
+
+        expect(master, "touch /exchange/hang")
+        until("the alarm", lambda: shows(master, "mount-slow"))
+        check("doctor does not warn", "outside the fence" in run(master, "clustd doctor").stdout)
+        check("probes pile up", expect(master, "pgrep -cx clustd-statfs") == "1")
+        expect(master, "rm /exchange/hang")
+        until("the alarm clears", lambda: not shows(master, "mount-slow"))
+
+        expect(master, "touch /exchange/broken; umount -l /srv/files")
+        until("a failover", lambda: self.await_master() is not master)
+        check(f"the service has restarted on a slow or missing mount: {starts(master)}", starts(master) == ["1"])
+
+    def partition_with_blocked_service(self, master, unit):
+        log = Log(master)
+        expect(master, "touch /exchange/hang")
+        until("the alarm", lambda: shows(master, "mount-slow"))
+        master.set_cut_off(True)
+        log.expect("web: fence succeeded")
+        log.expect("files: fence succeeded")
+        check("a unit is left", is_stopped(master, "web") and is_stopped(master, unit))
+        log.check_fenced_in_time()
+
+    def the_fence_kills_the_client_of_a_mount_unit(self):
+        self.partition_with_blocked_service(self.configure(MOUNT, WEB), "srv-files.mount")
+
+    def the_fence_kills_a_frozen_client(self):
+        master = self.configure("name: files, type: systemd, unit: files, suspend: true", f"{WEB}, {WAITS}, {QUICK}")
+        check("doctor warns of a fenced mount", "outside the fence" not in run(master, "clustd doctor").stdout)
+        self.partition_with_blocked_service(master, "files")
+
+    def hung_checks_delay_nothing(self):
+        # The first check hangs in a grandchild with its own process group and environment. The second hangs in the shell's exec.
+        drivers = [f"{IDLE}, {QUICK}, retries: 100, check: 'env -i timeout 60 stat -f /srv/files; true'",
+                   f"name: watch, type: check, on_failure: ignore, {QUICK}, check: 'test ! -e /exchange/hang || exec /srv/files/x'"]
+        master = self.configure(*drivers)
+        log = Log(master)
+        expect(master, "systemctl start files; touch /exchange/hang")
+        log.expect("idle: check was not started")
+        log.expect("watch: check was not started")
+        check("checks pile up", expect(master, "pgrep -cx stat") == "1")
+        expect(master, f"sed -i 's,exec /srv/files/x,! echo corrected,' {CONFIG}; clustd reload")
+        log.expect("watch: corrected")
+
+        self.lab.unplug_all()
+        until("the suspension", lambda: "frozen 1" in run(master, "cat /sys/fs/cgroup/system.slice/clustd.service/*idle/cgroup.events").stdout)
+        expect(master, KILLS["runner"])
+        self.lab.plug_in_all()
+        log.expect("everything has stopped -> restart")
+        log.check_fenced_in_time()
+        expect(master, f"sed -i 's,! echo corrected,exec /srv/files/x,; s,500ms,60s,' {CONFIG}; timeout 20 systemctl restart clustd")
+        until("a check that has not timed out yet", lambda: run(master, f"pgrep -P {RUNNER} -f '^/bin/sh -c test'").stdout)
+        expect(master, "timeout 20 systemctl stop clustd")
+
+    def a_driver_needs_the_mount_that_it_waits_for(self):
+        master = self.configure("name: files, type: exec, start: systemctl start files, stop: systemctl stop files", f"{IDLE}, {WAITS}, {QUICK}")
+        for command, text in ((KILL_CLIENT, "is disconnected"), ("umount -l /srv/files", "nothing is mounted")):
+            log = Log(master)
+            expect(master, command)
+            log.expect(text)
+            log.expect("idle: stop succeeded")
+            check("the service has started without its mount", run(master, "pgrep -x sleep").stdout == "")
+            expect(master, "systemctl restart files")
+            log.expect("idle: start succeeded")
+
+    STEPS = [set_up, the_service_follows_a_shared_mount, the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
+             hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for]
+
+
+def main():
+    parser = steps.parser(__doc__, Story.STEPS)
+    parser.add_argument("--program", required=True)
+    options = parser.parse_args()
+    steps.skip_unless(os.path.exists("/dev/fuse"), "FUSE")
+    return hosts.play(Story.STEPS, options, Story)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
