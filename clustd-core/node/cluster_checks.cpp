@@ -155,6 +155,7 @@ void ClusterChecks::updateAlarm(const QString &code, bool isRedundancy, const QS
         outputs += result.output;
     }
     outputs.removeAll(QString());
+    outputs.removeDuplicates();
     m_alarms.set(!reasons.isEmpty(), code, m_self.id(), reasons.join(u"; "_s) + u" -> "_s + advice);
     m_alarms.setOutput(code, m_self.id(), outputs.join(u"; "_s));
 }
