@@ -69,6 +69,7 @@ ELSEWHERE = {
     "ip address add": "tst_services",
     "systemctl reload": "tst_systemd_suspension",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials")
+ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}
 # Run by hand, and why.
 BY_HAND = {
     "./dev test": "continuous integration runs it before this",

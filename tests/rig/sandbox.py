@@ -29,6 +29,7 @@ class Sandbox:
         """With `program`, the sandbox has clustd's unit and the configuration CONFIG. `service` is the tests' stamp_service."""
         self.folder = str(folder or tempfile.mkdtemp(prefix="clustd-systemd-"))
         self.process, self.init = None, 0
+        self.booted_states = ["running", "degraded"]
         self._lives, self._stamps_offset = {}, 0
         for name in ("units", "programs", "exchange"):
             os.makedirs(self.path(name))
@@ -74,8 +75,7 @@ class Sandbox:
         self.init = until("process 1 of the sandbox", lambda: children(self.process.pid))[0]
         before_systemd()
         self.write("exchange/go", "")
-        until("systemd answers", lambda: self.systemctl("is-system-running").stdout.strip()
-            in ("running", "degraded"))
+        until("systemd answers", lambda: self.systemctl("is-system-running").stdout.strip() in self.booted_states)
 
     def probe(self):
         if self.process.poll() is not None:

@@ -1,0 +1,128 @@
+#!/usr/bin/python3
+"""Do the manual's recipes for Galera and GlusterFS keep every acknowledged write, and is "can lose 1" true with them?
+
+    tst_engines.py --program build/dev/bin/clustd galera|glusterfs [--witness] [--rounds N] [--minutes M]
+
+Exit codes: 0 passed, 1 failed, 77 not possible here (not root, not Debian, no mmdebstrap, no namespaces, no FUSE).
+"""
+
+import itertools
+import sys
+import time
+
+from rig import steps
+from rig.checks import check
+from rig.data_host import data_lab
+from rig.engine import on_each
+from rig.galera import Galera
+from rig.glusterfs import GlusterFs
+from rig.shell import expect, run, status, until
+
+ENGINES = {"galera": Galera, "glusterfs": GlusterFs}
+MISSED_DEADLINE = "not everything has stopped"
+
+
+class Story:
+    def __init__(self, engine, options):
+        self.engine, self.options = engine, options
+
+    def survive(self, fault, repair=lambda: None):
+        with self.engine.writing():
+            print(f"downtime {self.engine.downtime_of(fault):.1f} s")
+            self.engine.audit()
+            repair()
+            self.engine.await_redundancy()
+
+    def judge(self):
+        self.engine.await_redundancy()
+        print(f"all {self.engine.audit()} acknowledged writes are present")
+        for host in self.engine.machines:
+            check(f"{host} has missed a fence deadline", MISSED_DEADLINE not in expect(host, "journalctl --unit=clustd"))
+
+    def set_up(self):
+        self.engine.set_up()
+        with self.engine.writing():
+            expect(self.engine.master(), "clustd status --wait 100s")
+
+    def switchover(self):
+        self.survive(lambda: expect(self.engine.master(), "clustd switchover"))
+
+    def partition(self):
+        master = self.engine.master()
+        self.survive(lambda: master.set_cut_off(True), lambda: master.set_cut_off(False))
+
+    def network_outages(self):
+        def interrupt():
+            self.engine.lab.unplug_all()
+            time.sleep(seconds)
+            self.engine.lab.plug_in_all()
+
+        for seconds in (1, 20):
+            self.survive(interrupt)
+
+    def all_lose_power(self):
+        def cut():
+            self.engine.lab.switches[0].detach(*(host.port for host in self.engine.machines))
+            on_each(self.engine.machines, lambda host: host.power_off())
+            on_each(self.engine.machines, lambda host: host.boot())
+
+        self.survive(cut)
+
+    def all_shut_down(self):
+        def restart():
+            for host in self.engine.machines:
+                host.shut_down()
+            on_each(self.engine.machines, lambda host: host.boot())
+            self.engine.start_after_shutdown()
+
+        self.survive(restart)
+
+    def can_lose_one_is_true(self):
+        """Breaks and repairs one copy, and cuts another machine's power as soon as the status allows it."""
+        engine = self.engine
+        for number, (broken, victim) in zip(range(self.options.rounds), itertools.cycle(itertools.permutations(engine.machines, 2))):
+            with engine.writing():
+                with engine.broken_copy(broken):
+                    until("can_lose falls to 0", lambda: status(victim)["can_lose"] == 0)
+                    engine.await_writes(20)
+                until("the status says 'can lose 1'", lambda: status(victim)["can_lose"] == 1, patience=300)
+                victim.power_off()
+                engine.await_writes()
+            print(f"round {number + 1}: {broken.name} was repaired, {victim.name} is off, and all {engine.audit()} writes are present", flush=True)
+            victim.boot()
+            engine.await_redundancy()
+
+    def steady_writing_raises_no_alarm(self):
+        master = self.engine.master()
+        alarms = "clustd events --json --event alarm --since 1h"
+        with self.engine.writing():
+            expect(master, "clustd status --wait 100s")
+            before = expect(master, alarms).count("redundancy-lost")
+            end = time.monotonic() + 60 * self.options.minutes
+            while time.monotonic() < end:
+                self.engine.await_writes()
+                expect(master, "clustd status --exit-code")
+            check("a false alarm", expect(master, alarms).count("redundancy-lost") <= before)
+
+    STEPS = [set_up, switchover, partition, network_outages, all_lose_power, all_shut_down, can_lose_one_is_true, steady_writing_raises_no_alarm]
+
+
+def main():
+    parser = steps.parser(__doc__, Story.STEPS)
+    parser.add_argument("engine", choices=ENGINES)
+    parser.add_argument("--program", required=True)
+    parser.add_argument("--witness", action="store_true", help="the third machine is an arbitrator and clustd's witness")
+    parser.add_argument("--rounds", type=int, default=6, help="repairs that are followed by a power cut (default: %(default)s)")
+    parser.add_argument("--minutes", type=float, default=1, help="of steady writing (default: %(default)s)")
+    options = parser.parse_args()
+    with data_lab(options.program) as lab:
+        story = Story(ENGINES[options.engine](lab, options.witness), options)
+        if code := steps.run(Story.STEPS, options, story, story.judge):
+            for host in story.engine.machines:
+                if host.is_on:
+                    print(f"---- {host} ----\n{run(host, 'clustd status').stdout}\n{host.journal(60)}")
+        return code
+
+
+if __name__ == "__main__":
+    sys.exit(main())
