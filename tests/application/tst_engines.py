@@ -37,7 +37,7 @@ class Story:
         self.engine.await_redundancy()
         print(f"all {self.engine.audit()} acknowledged writes are present")
         for host in self.engine.machines:
-            check(f"{host} has missed a fence deadline", MISSED_DEADLINE not in expect(host, "journalctl --unit=clustd"))
+            check(f"{host} has missed a fence deadline", MISSED_DEADLINE not in expect(host, "journalctl --merge --unit=clustd"))
 
     def set_up(self):
         self.engine.set_up()
