@@ -165,8 +165,16 @@ class Story:
             expect(master, "systemctl restart files")
             log.expect("idle: start succeeded")
 
+    def a_shutdown_does_not_deadlock(self):
+        """A local mount is ordered before all services, so its stop job waits for clustd's exit."""
+        master = self.configure(MOUNT, WEB)
+        expect(master, "printf '[Unit]\\nBefore=clustd.service\\n' >>/etc/systemd/system/srv-files.mount; systemctl daemon-reload")
+        log = Log(master)
+        expect(master, "systemctl stop --no-block clustd srv-files.mount")
+        log.expect("files: stop succeeded")
+
     STEPS = [set_up, the_service_follows_a_shared_mount, the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
-             hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for]
+             hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for, a_shutdown_does_not_deadlock]
 
 
 def main():

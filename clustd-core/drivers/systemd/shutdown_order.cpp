@@ -1,6 +1,7 @@
 #include "drivers/systemd/shutdown_order.h"
 
 #include <QDBusObjectPath>
+#include <QDBusVariant>
 
 #include <unistd.h>
 
@@ -41,6 +42,20 @@ void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList 
 void releaseShutdownOrder(SystemdBus &bus, const QString &slice)
 {
     bus.callManager(u"StopUnit"_s, {slice, u"ignore-dependencies"_s}, kShutdownOrderDbusTimeout);
+}
+
+void unblockStopAtShutdown(SystemdBus &bus, const QStringList &units)
+{
+    bus.call(u"/org/freedesktop/systemd1/unit/self"_s, u"org.freedesktop.DBus.Properties"_s,
+        u"Get"_s, {u"org.freedesktop.systemd1.Unit"_s, u"ActiveState"_s}, kShutdownOrderDbusTimeout,
+        [&bus, units](const QDBusMessage &reply) {
+            if (reply.arguments().value(0).value<QDBusVariant>().variant().toString()
+                != u"deactivating")
+                return;
+            for (const QString &unit : units)
+                bus.callManager(
+                    u"StopUnit"_s, {unit, u"ignore-dependencies"_s}, kShutdownOrderDbusTimeout);
+        });
 }
 
 } // namespace clustd::drivers

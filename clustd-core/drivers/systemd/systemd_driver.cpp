@@ -431,6 +431,9 @@ void SystemdDriver::beginStop(Duration killAfter, Duration killWithin, Done done
 void SystemdDriver::askToStop()
 {
     releaseShutdownOrder(m_bus, m_units.orderingSlice);
+    // Units that depend on this one get a moment to stop first.
+    QTimer::singleShot(
+        1s, this, m_inStep.whileOn([this] { unblockStopAtShutdown(m_bus, m_units.units); }));
     for (const QString &unit : std::as_const(m_units.units))
         m_bus.callManager(u"StopUnit"_s, {unit, u"replace"_s}, kAnswerWithin,
             m_inStep.whileOn([this](const QDBusMessage &reply) {
