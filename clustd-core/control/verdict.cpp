@@ -61,7 +61,11 @@ QString brokenLinksText(const std::vector<LinkRow> &links)
 
 QString whyNoneMayBeLost(const ClusterStatus &status)
 {
-    if (!status.redundancyGap.isEmpty())
+    // While a voter is missing, the checks of healthy machines fail too, and would mislead.
+    const bool lacksVoter = status.election == u"quorum"
+        && status.quorum.reachable < status.quorum.voters
+        && status.quorum.reachable <= status.quorum.needed;
+    if (!status.redundancyGap.isEmpty() && !lacksVoter)
         return status.redundancyGap;
     if (status.canLose == 0 && !status.brokenLinks.empty())
         return brokenLinksText(status.brokenLinks);

@@ -92,7 +92,8 @@ private Q_SLOTS:
         QCOMPARE(run(1, u"reload"_s).code, 0);
         QTRY_VERIFY_WITH_TIMEOUT(isOk(0), kWait);
         m_cluster->cutPower(2);
-        QTRY_VERIFY_WITH_TIMEOUT(says(0, u"status"_s, 0, "engine has not passed on cm-3"), kWait);
+        QTRY_VERIFY_WITH_TIMEOUT(
+            says(0, u"status --json"_s, 0, "engine has not passed on cm-3"), kWait);
     }
 
     void aNewDaemonKnowsTheLastResult()
