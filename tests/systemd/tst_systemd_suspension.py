@@ -170,7 +170,7 @@ class Story:
         master = self.await_master()
         master.write(CONFIG, master.read(CONFIG).replace("drivers:\n", f"drivers:\n{TIMER}") + COMPANIONS)
         expect(master, "clustd apply --yes && clustd status --wait 100s")
-        until("the timer", lambda: unit_state(master, "job.timer") == "active")
+        until("all drivers have started", lambda: unit_state(master, "job.timer") == "active" and run(master, "pgrep -x python3").stdout and status(master).get("suspends"))
         client = next(host for host in self.hosts if host is not master)
         identity = f"{PSQL} 'SELECT pg_postmaster_start_time()'; systemctl show -P MainPID nginx; pgrep -x python3"
         before = expect(master, identity)
