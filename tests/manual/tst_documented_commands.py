@@ -82,6 +82,8 @@ BY_HAND = {
     "clustd init --vip 10.0.0.100/24 --service nginx --everywhere --replace-keepalived": "needs keepalived",
     "systemctl disable --now keepalived": "as above",
     "systemctl enable --now keepalived": "as above",
+    "./dev application bench galera": "takes minutes",
+    "./dev application bench glusterfs": "takes minutes",
     "docs/pictures/make.py build/release": "takes minutes",
     "loginctl enable-linger": "needs a login manager",
     "systemctl --user": "as above",
