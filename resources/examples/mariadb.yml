@@ -9,6 +9,7 @@ state_dir: /var/lib/clustd
 drivers:
   - name: address
     type: vip
+    interface: eth0
     address: 10.0.0.100/24
   - name: galera                # this server can answer queries
     type: check

@@ -9,6 +9,7 @@ state_dir: /var/lib/clustd
 drivers:
   - name: address
     type: vip
+    interface: eth0
     address: 10.0.0.100/24
   - name: files                 # without 'suspend', so that a fence kills the FUSE client
     type: systemd
