@@ -68,7 +68,7 @@ ELSEWHERE = {
     "systemctl daemon-reload": "tst_services",
     "ip address add": "tst_services",
     "systemctl reload": "tst_systemd_suspension",
-} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials")
+} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials or tst_wordpress")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}
 # Run by hand, and why.
 BY_HAND = {

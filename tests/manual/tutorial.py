@@ -1,6 +1,6 @@
 """Reads the steps of a tutorial from its page.
 
-A ```sh block holds one command. The paragraph before it names the machines in bold, as in PLACES. A bold phrase of
+A ```sh block holds the commands of one step. The paragraph before it names the machines in bold, as in PLACES. A bold phrase of
 ACTIONS is a step without a command. A ```text block holds the output of the step before it.
 """
 
@@ -11,8 +11,9 @@ import re
 import documented
 
 PAGES = ("docs/TUTORIAL-WEB.md", "docs/TUTORIAL-POSTGRESQL.md")
+WORDPRESS = "docs/TUTORIAL-WORDPRESS.md"  # tests/application follows this page.
 MACHINES = ("cm-1", "cm-2", "cm-3")
-PLACES = {"all three machines": MACHINES, "the client": ("client",), **{name: (name,) for name in MACHINES}}
+PLACES = {"all three machines": MACHINES, "cm-2 and cm-3": MACHINES[1:], "the client": ("client",), **{name: (name,) for name in MACHINES}}
 POWER_OFF, POWER_ON, INTERRUPT = ACTIONS = ("Cut the power of cm-1", "Switch cm-1 on again", "Press Ctrl+C")
 PART = re.compile(r"^```(\w*)\n(.*?)^```$|\*\*(.+?)\.?\*\*", re.M | re.S)
 
@@ -38,16 +39,16 @@ def read(page):
             steps.append(Step(where, bold))
         elif bold:
             machines = PLACES.get(bold, machines)
-        elif language == "sh" and machines and block.count("\n") == 1:
+        elif language == "sh" and machines:
             steps.append(Step(where, block.strip(), machines))
             machines = None
         elif language == "text" and steps and not steps[-1].output:
             steps[-1].output = slice(*part.span(2))
         else:
-            raise documented.Unknown(f"{where}: expected one command after the name of a machine in bold, or the output of a step")
+            raise documented.Unknown(f"{where}: expected commands after the name of a machine in bold, or the output of a step")
     return text, steps
 
 
 def commands():
     """Returns the commands of all tutorials."""
-    return {step.command for page in PAGES for step in read(page)[1] if step.machines}
+    return {line.strip() for page in (*PAGES, WORDPRESS) for step in read(page)[1] if step.machines for line in step.command.splitlines()}
