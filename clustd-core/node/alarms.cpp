@@ -6,7 +6,8 @@ namespace clustd::node {
 
 using namespace Qt::Literals::StringLiterals;
 
-void Alarms::set(bool isRaised, const QString &code, const QString &machine, const QString &what)
+void Alarms::set(bool isRaised, const QString &code, const QString &machine, const QString &what,
+    const QString &output)
 {
     const std::pair key(code, machine);
     if (!isRaised) {
@@ -18,7 +19,7 @@ void Alarms::set(bool isRaised, const QString &code, const QString &machine, con
         return;
     }
     const auto [alarm, isNew]
-        = m_alarms.insert_or_assign(key, control::AlarmRow{code, machine, what});
+        = m_alarms.insert_or_assign(key, control::AlarmRow{code, machine, what, output});
     if (!isNew)
         return;
     qCWarning(lcCluster).noquote() << code << machine << "->" << what;
@@ -38,12 +39,6 @@ void Alarms::setOfDrivers(const std::vector<control::DriverRow> &rows, const QSt
     }
     for (const auto &[code, what] : current)
         set(true, code, machine, what.join(u"; "_s));
-}
-
-void Alarms::setOutput(const QString &code, const QString &machine, const QString &output)
-{
-    if (const auto known = m_alarms.find({code, machine}); known != m_alarms.end())
-        known->second.output = output;
 }
 
 const QString *Alarms::find(const QString &code, const QString &machine) const

@@ -17,7 +17,9 @@ class Alarms : public QObject
     Q_OBJECT
 public:
     /// Raises or clears an alarm. Raising it again only updates its text and emits no signal.
-    void set(bool isRaised, const QString &code, const QString &machine, const QString &what);
+    /// @param output what a program has printed; only admins see it
+    void set(bool isRaised, const QString &code, const QString &machine, const QString &what,
+        const QString &output = {});
     /// Updates the driver alarms of @p machine to match those that @p rows report. If several
     /// drivers report the same alarm code, their reports are merged into one alarm.
     void setOfDrivers(const std::vector<control::DriverRow> &rows, const QString &machine);
@@ -30,10 +32,6 @@ public:
                 set(false, code, alarm.node, {});
         }
     }
-
-    /// Attaches a program's output to an alarm, if that alarm is raised. Only admins see the
-    /// output.
-    void setOutput(const QString &code, const QString &machine, const QString &output);
 
     /// Returns the text of the alarm, or null if it is not raised.
     [[nodiscard]] const QString *find(const QString &code, const QString &machine) const;

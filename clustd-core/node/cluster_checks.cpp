@@ -156,8 +156,8 @@ void ClusterChecks::updateAlarm(const QString &code, bool isRedundancy, const QS
     }
     outputs.removeAll(QString());
     outputs.removeDuplicates();
-    m_alarms.set(!reasons.isEmpty(), code, m_self.id(), reasons.join(u"; "_s) + u" -> "_s + advice);
-    m_alarms.setOutput(code, m_self.id(), outputs.join(u"; "_s));
+    m_alarms.set(!reasons.isEmpty(), code, m_self.id(), reasons.join(u"; "_s) + u" -> "_s + advice,
+        outputs.join(u"; "_s));
 }
 
 /// Returns null if the peer's last status no longer says anything about its checks.

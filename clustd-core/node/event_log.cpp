@@ -16,8 +16,9 @@ EventLog::EventLog(std::unique_ptr<storage::Journal> journal, Alarms &alarms)
                 u"log.journal"_s.arg(why));
         });
     connect(&alarms, &Alarms::raised, this, [this](const control::AlarmRow &alarm) {
-        record(EventKind::Alarm,
-            {{u"code"_s, alarm.code}, {u"node"_s, alarm.node}, {u"text"_s, alarm.text}});
+        QCborMap detail{{u"code"_s, alarm.code}, {u"node"_s, alarm.node}, {u"text"_s, alarm.text}};
+        control::addOutput(detail, alarm.output);
+        record(EventKind::Alarm, detail);
     });
     connect(&alarms, &Alarms::cleared, this, [this](const control::AlarmRow &alarm) {
         record(EventKind::AlarmCleared, {{u"code"_s, alarm.code}, {u"node"_s, alarm.node}});

@@ -56,7 +56,10 @@ void Node::connectMesh()
                 {{u"address"_s, address}, {u"peer"_s, node}, {u"reason"_s, reason},
                     {u"count"_s, count}});
         });
-    connect(&p.mesh, &mesh::Mesh::alarm, &p.alarms, &Alarms::set);
+    connect(&p.mesh, &mesh::Mesh::alarm, &p.alarms,
+        [&p](bool isRaised, const QString &code, const QString &machine, const QString &what) {
+            p.alarms.set(isRaised, code, machine, what);
+        });
     connect(&p.mesh, &mesh::Mesh::rosterChanged, this,
         [&p] { p.election.feed(wantedMachines(p.self, p.mesh.roster())); });
     connect(&p.mesh, &mesh::Mesh::finished, this, [this] {
@@ -367,8 +370,7 @@ void Node::connectPeople()
         [&p](const QCborMap &detail) { p.events.record(EventKind::Notified, detail); });
     connect(&p.notifications, &notify::Notifications::failureChanged, this,
         [&p](const QString &why, const QString &output) {
-            p.alarms.set(!why.isEmpty(), u"notify-failed"_s, p.self.id(), why);
-            p.alarms.setOutput(u"notify-failed"_s, p.self.id(), output);
+            p.alarms.set(!why.isEmpty(), u"notify-failed"_s, p.self.id(), why, output);
         });
     connect(&p.notifications, &notify::Notifications::readinessChanged, this,
         [this] { renewDetail(); });

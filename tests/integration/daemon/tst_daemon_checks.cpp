@@ -83,6 +83,7 @@ private Q_SLOTS:
             for (const QString &line : {u"maintenance on"_s, u"leave --yes"_s, u"drill"_s})
                 QVERIFY2(says(i, line, 1, "--ignore-redundancy"), qPrintable(line));
         }
+        QVERIFY(says(1, u"events"_s, 0, "7 files to heal"));
         QVERIFY(says(0, u"whatif cm-3"_s, 8, "engine fails on cm-2"));
         QCOMPARE(run(0, u"maintenance on cm-3 --ignore-redundancy"_s).code, 0);
         QCOMPARE(run(0, u"maintenance off cm-3"_s).code, 0);
