@@ -3,12 +3,33 @@
 #include "config/config_keys.h"
 #include "drivers/chain/driver_changes.h"
 #include "drivers/chain/suspension.h"
+#include "drivers/check_only/check_settings.h"
 
 #include <algorithm>
 
 namespace clustd::config {
 
 using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+QString describeDriverChange(
+    const drivers::DriverChange &change, const Config &old, const Config &fresh)
+{
+    using drivers::DriverConfig;
+    const auto before = std::ranges::find(old.drivers, change.name, &DriverConfig::name);
+    const auto after = std::ranges::find(fresh.drivers, change.name, &DriverConfig::name);
+    if (after == fresh.drivers.end())
+        return toText(change.kind);
+    if (before != old.drivers.end() && !isCheckOnly(*before) && isCheckOnly(*after))
+        return u"now only checks: its service will be stopped, and clustd will not start it again"_s;
+    if (std::ranges::any_of(
+            old.drivers, [&after](const DriverConfig &mount) { return isRemount(mount, *after); }))
+        return toText(change.kind) + u"; the drivers after this mount will be restarted with it"_s;
+    return toText(change.kind);
+}
+
+} // namespace
 
 QList<Difference> configDifferences(const Config &old, const Config &fresh)
 {
@@ -32,7 +53,7 @@ QList<Difference> configDifferences(const Config &old, const Config &fresh)
     const bool wasSuspended = old.cluster.election == ElectionMode::Quorum && !old.drivers.empty()
         && drivers::whyDriversCannotSuspend(old.drivers).isEmpty();
     for (const drivers::DriverChange &change : drivers::driverChanges(old.drivers, fresh.drivers)) {
-        QString what = toText(change.kind);
+        QString what = describeDriverChange(change, old, fresh);
         const auto driver
             = std::ranges::find(fresh.drivers, change.name, &drivers::DriverConfig::name);
         if (wasSuspended && driver != fresh.drivers.end()) {

@@ -44,6 +44,10 @@ def starts(host):
     return host.box.read("exchange/starts").split()
 
 
+def write_drivers(host, *drivers):
+    host.write(CONFIG, host.read(CONFIG).split("drivers:")[0] + "drivers:\n" + "".join(f"  - {{{driver}}}\n" for driver in drivers))
+
+
 class Log:
     """What a host logs from now on."""
 
@@ -70,7 +74,7 @@ class Story:
         """Restarts the cluster with these drivers, and returns the master."""
         for host in self.hosts:
             host.set_cut_off(False)
-            host.write(CONFIG, host.read(CONFIG).split("drivers:")[0] + "drivers:\n" + "".join(f"  - {{{driver}}}\n" for driver in drivers))
+            write_drivers(host, *drivers)
         for line in ("rm -f /exchange/hang /exchange/broken; systemctl stop clustd; umount -qcl /srv/files || true", "systemctl start clustd"):
             for process in [host.start(line) for host in self.hosts]:
                 check(line, process.wait(60) == 0)
@@ -112,6 +116,18 @@ class Story:
         expect(master, "touch /exchange/broken; umount -l /srv/files")
         until("a failover", lambda: self.await_master() is not master)
         check(f"the service has restarted on a slow or missing mount: {starts(master)}", starts(master) == ["1"])
+
+    def the_service_follows_a_reloaded_mount(self):
+        master = self.configure(MOUNT + ", run_on: all", WEB)
+        until("the service uses the mount", lambda: run(master, "pgrep -x sleep").stdout)
+        for name, place in (("files", "master"), ("a", "master"), ("a", "all"), ("b", "all"), ("c", "master"), ("d", "all")):
+            log = Log(master)
+            write_drivers(master, MOUNT.replace("name: files", f"name: {name}") + f", run_on: {place}", WEB)
+            expect(master, ": >/exchange/starts; clustd reload")
+            log.expect(f"{name}: start succeeded")
+            log.expect("web: start succeeded")
+            check("the service has not started once, on the new mount", until("the service runs", lambda: starts(master)) == ["1"])
+            check("a driver has failed", "clustd.drivers: warning" not in log)
 
     def partition_with_blocked_service(self, master, unit):
         log = Log(master)
@@ -173,7 +189,8 @@ class Story:
         expect(master, "systemctl stop --no-block clustd srv-files.mount")
         log.expect("files: stop succeeded")
 
-    STEPS = [set_up, the_service_follows_a_shared_mount, the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
+    STEPS = [set_up, the_service_follows_a_shared_mount, the_service_follows_a_reloaded_mount,
+             the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
              hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for, a_shutdown_does_not_deadlock]
 
 

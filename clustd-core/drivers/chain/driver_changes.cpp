@@ -1,5 +1,7 @@
 #include "drivers/chain/driver_changes.h"
 
+#include "drivers/contract/mount_provider.h"
+
 #include <algorithm>
 
 namespace clustd::drivers {
@@ -38,6 +40,13 @@ bool goesOn(const DriverConfig &old, const DriverConfig &fresh)
 {
     return old.name == fresh.name && old.type == fresh.type && old.runOn == fresh.runOn
         && old.type->isSameService(old.own, fresh.own);
+}
+
+bool isRemount(const DriverConfig &old, const DriverConfig &fresh)
+{
+    const QString path = providedMount(old);
+    return !path.isEmpty() && path == providedMount(fresh) && old.onFailure == OnFailure::Handover
+        && !goesOn(old, fresh);
 }
 
 QList<DriverChange> driverChanges(

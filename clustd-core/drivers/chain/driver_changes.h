@@ -30,6 +30,9 @@ struct DriverChange
 /// Whether what runs of @p old is what @p fresh asks for.
 [[nodiscard]] bool goesOn(const DriverConfig &old, const DriverConfig &fresh);
 
+/// R11: returns true if a reload unmounts @p old, and @p fresh mounts the same directory again.
+[[nodiscard]] bool isRemount(const DriverConfig &old, const DriverConfig &fresh);
+
 /// In the order of @p fresh, then what is gone. Another order alone changes nothing that runs.
 [[nodiscard]] QList<DriverChange> driverChanges(
     const std::vector<DriverConfig> &old, const std::vector<DriverConfig> &fresh);

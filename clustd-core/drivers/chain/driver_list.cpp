@@ -66,12 +66,44 @@ QStringList DriverList::mountsBefore(const ManagedDriver &driver) const
     return {};
 }
 
+bool DriverList::isRemountedUnder(const ManagedDriver &mount, const ManagedDriver &user) const
+{
+    const DriverConfig &old = mount.config();
+    if (&mount == &user || !mount.isLeaving() || !mount.isActive())
+        return false;
+    for (const DriverConfig &configured : m_configuredDrivers) {
+        const bool isUser = configured.name == user.name();
+        if (isRemount(old, configured))
+            return isUser || old.runOn == RunOn::All || old.runOn == placeOf(user.config());
+        if (isUser)
+            break;
+    }
+    return false;
+}
+
+bool DriverList::awaitsRemount(const ManagedDriver &driver) const
+{
+    return std::ranges::any_of(
+        m_drivers, [&](const auto &mount) { return isRemountedUnder(*mount, driver); });
+}
+
 bool DriverList::areMountsUsableFor(const ManagedDriver &driver) const
 {
-    return std::ranges::all_of(mountsBefore(driver), [this](const QString &name) {
-        const ManagedDriver *mount = find(name);
-        return mount != nullptr && !mount->isLeaving() && mount->isMountUsable();
-    });
+    // A chain starts its own mounts in order, but a reload may not have given it all of them yet.
+    for (const DriverConfig &earlier : m_configuredDrivers) {
+        if (earlier.name == driver.name())
+            break;
+        if (earlier.runOn != placeOf(driver.config()) || earlier.onFailure != OnFailure::Handover
+            || providedMount(earlier).isEmpty())
+            continue;
+        if (const ManagedDriver *mount = find(earlier.name); mount == nullptr || mount->isLeaving())
+            return false;
+    }
+    return !awaitsRemount(driver)
+        && std::ranges::all_of(mountsBefore(driver), [this](const QString &name) {
+               const ManagedDriver *mount = find(name);
+               return mount != nullptr && !mount->isLeaving() && mount->isMountUsable();
+           });
 }
 
 bool DriverList::isMountUserStopping(const ManagedDriver &mount) const
@@ -80,7 +112,8 @@ bool DriverList::isMountUserStopping(const ManagedDriver &mount) const
         && std::ranges::any_of(m_drivers, [&](const std::unique_ptr<ManagedDriver> &user) {
                return placeOf(user->config()) != RunOn::All && user->isActive()
                    && user->part == ManagedDriver::Part::ToStop
-                   && mountsBefore(*user).contains(mount.name());
+                   && (mountsBefore(*user).contains(mount.name())
+                       || isRemountedUnder(mount, *user));
            });
 }
 

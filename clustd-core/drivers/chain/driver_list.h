@@ -41,6 +41,8 @@ public:
     /// R11: returns the names of the `run_on: all` mounts on which @p driver depends.
     [[nodiscard]] QStringList mountsBefore(const ManagedDriver &driver) const;
     [[nodiscard]] bool areMountsUsableFor(const ManagedDriver &driver) const;
+    /// Returns true if a reload replaces a mount of @p driver, and has not unmounted it yet.
+    [[nodiscard]] bool awaitsRemount(const ManagedDriver &driver) const;
     /// Returns true if another chain is still stopping a driver that depends on @p mount.
     [[nodiscard]] bool isMountUserStopping(const ManagedDriver &mount) const;
 
@@ -67,6 +69,8 @@ Q_SIGNALS:
 private:
     [[nodiscard]] std::vector<DriverConfig> driversConfiguredFor(RunOn placement) const;
     [[nodiscard]] ManagedDriver *find(const QString &name) const;
+    [[nodiscard]] bool isRemountedUnder(
+        const ManagedDriver &mount, const ManagedDriver &user) const;
     ManagedDriver &add(std::unique_ptr<Driver> driver);
     void sortInConfigOrder();
 

@@ -26,6 +26,18 @@ void updateServiceObservers(const DriverList &list)
     }
 }
 
+/// R11: a running service would keep its mount busy, or write into the bare directory.
+void restartUsersOfReplacedMounts(DriverChain &chain, const DriverList &list)
+{
+    QStringList users;
+    for (const ManagedDriver *driver : chain.drivers()) {
+        if (driver->isActive() && driver->driver().restsOnOthers() && list.awaitsRemount(*driver))
+            users += driver->name();
+    }
+    if (!users.isEmpty())
+        chain.restart(users, u"the configuration of its mount has changed"_s);
+}
+
 } // namespace
 
 MachineDrivers::MachineDrivers(
@@ -471,8 +483,10 @@ void MachineDrivers::reconfigure(
     // G1: the guard knows how to stop the new ones before they start.
     m_planWanted = isGuarded ? m_planCount + 1 : 0;
     role.holdChanges(isGuarded);
-    for (DriverChain *chain : m_chains)
+    for (DriverChain *chain : m_chains) {
         chain->noteFile();
+        restartUsersOfReplacedMounts(*chain, m_list);
+    }
     if (isGuarded)
         tellPlan();
     for (DriverChain *chain : m_chains)

@@ -140,6 +140,20 @@ private Q_SLOTS:
                 u"has changed: it will be restarted where it is running"_s, false}}));
     }
 
+    void effectsOnServicesAreNamed()
+    {
+        const auto withDriver = [](const QByteArray &keys) {
+            return configOf(kSample + "drivers: [{name: a, " + keys + "}]\n");
+        };
+        const QByteArray mount = "type: systemd, unit: srv.mount";
+        const auto textOf = [&](const QByteArray &keys) {
+            return configDifferences(withDriver(mount), withDriver(keys)).at(0).what;
+        };
+        QVERIFY(textOf("type: check, check: x").contains(u"will not start it again"));
+        QVERIFY(textOf(mount + ", run_on: all").contains(u"the drivers after this mount"));
+        QCOMPARE(textOf(mount + ", retries: 7"), u"is updated without a restart"_s);
+    }
+
     void aDriverThatEndsSuspensionIsNamed()
     {
         const QByteArray before
