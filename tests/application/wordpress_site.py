@@ -37,6 +37,7 @@ printf '[Unit]\\nStartLimitIntervalSec=0\\n' >>/etc/systemd/system/wordpress-cro
 systemctl daemon-reload
 sync --file-system /
 """
+JOURNAL = "journalctl --merge --no-hostname --output=short-precise --unit=clustd"
 MISSED_DEADLINE = "not everything has stopped"
 
 
@@ -113,9 +114,10 @@ class Site:
         for earlier, later in itertools.pairwise(self.job_runs()):
             check(f"the job ran twice at once: {earlier}, {later}", earlier[1] < later[0])
         for host in self.running():
-            journal = expect(host, "journalctl --merge --unit=clustd")
+            journal = expect(host, JOURNAL)
             check(f"{host} has no journal of clustd", "clustd[" in journal)
-            check(f"{host} has missed a fence deadline", MISSED_DEADLINE not in journal)
+            before, miss, after = journal.partition(MISSED_DEADLINE)
+            check(f"{host} has missed a fence deadline:\n{before[-5000:]}{miss}{after[:3000]}", not miss)
 
     def audit(self, writes):
         lost = self.author.missing_posts(writes) + self.author.missing_uploads(writes)
@@ -132,4 +134,4 @@ class Site:
     def print_state(self):
         print("the last failed request:", self.author and self.author.last_refusal)
         for host in self.running():
-            print(f"---- {host} ----\n{run(host, 'tail /var/log/apache2/error.log; clustd status').stdout}\n{host.journal(60)}")
+            print(f"---- {host} ----\n{run(host, 'tail /var/log/apache2/error.log; clustd status').stdout}\n{run(host, f'{JOURNAL} --lines=40').stdout}")
