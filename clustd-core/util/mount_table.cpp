@@ -28,7 +28,8 @@ std::vector<MountEntry> parseMountTable(const QByteArray &mountInfo)
         // proc(5): id parent major:minor root mount-point options [tags] - type source options
         const QList<QByteArray> fields = line.split(' ');
         if (const qsizetype dash = fields.indexOf("-", 6); dash > 0)
-            mounts.push_back({unescape(fields[3]), unescape(fields[4]), fields.value(dash + 1)});
+            mounts.push_back({unescape(fields[3]), unescape(fields[4]), fields.value(dash + 1),
+                fields[0].toInt()});
     }
     return mounts;
 }

@@ -11,6 +11,7 @@ struct MountEntry
     QByteArray root; ///< The directory of the file system that is mounted; "/" for all of it
     QByteArray mountPoint;
     QByteArray fileSystemType; ///< For example "ext4", "nfs4" or "cgroup2"
+    int id = 0; ///< The kernel does not reuse it while a process still uses the mount.
 
     /// True if a process serves the file system, other than those of desktops and containers.
     [[nodiscard]] bool isFuseStorage() const;

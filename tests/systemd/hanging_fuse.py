@@ -2,10 +2,12 @@
 """A mount helper for an empty FUSE file system: hanging_fuse.py SOURCE DIRECTORY
 
 While /exchange/hang exists, it accepts lookups and statfs calls but holds back the replies. The callers then survive SIGKILL.
+While /exchange/flaky exists, statfs fails with EHOSTUNREACH and ETIMEDOUT in turn.
 """
 
 import ctypes
 import errno
+import itertools
 import os
 import select
 import struct
@@ -13,11 +15,14 @@ import sys
 
 LOOKUP, FORGET, GETATTR, STATFS, INIT, INTERRUPT, BATCH_FORGET = 1, 2, 3, 17, 26, 36, 42
 REPLIES = {INIT: struct.pack("II12xI40x", 7, 31, 4096), STATFS: bytes(80), GETATTR: struct.pack("16xQ52xII20x", 1, 0o40755, 2)}
+FLAKY_ERRORS = itertools.cycle((errno.EHOSTUNREACH, errno.ETIMEDOUT))
 
 
 def reply(device, opcode, unique):
     body = REPLIES.get(opcode, b"")
     error = 0 if body else errno.ENOENT if opcode == LOOKUP else errno.ENOSYS
+    if opcode == STATFS and os.path.exists("/exchange/flaky"):
+        body, error = b"", next(FLAKY_ERRORS)
     os.write(device, struct.pack("IiQ", 16 + len(body), -error, unique) + body)
 
 

@@ -129,6 +129,28 @@ class Story:
             check("the service has not started once, on the new mount", until("the service runs", lambda: starts(master)) == ["1"])
             check("a driver has failed", "clustd.drivers: warning" not in log)
 
+    def the_service_follows_an_indirect_restart(self):
+        master = self.configure("name: server, type: exec, run: [sleep, '999'], run_on: all", MOUNT + ", run_on: all", WEB)
+        log = Log(master)
+        expect(master, "kill -9 $(pgrep -f 'sleep 999$')")
+        log.expect("files: start succeeded")
+        check("the service has kept running", "web: stop succeeded" in log)
+        log.expect("web: start succeeded")
+        expect(master, "touch /exchange/flaky")
+        log.expect("is disconnected: No route to host")
+        expect(master, "rm /exchange/flaky")
+
+    def a_file_on_a_hung_mount_blocks_nothing(self):
+        master = self.configure(IDLE)
+        log = Log(master)
+        write_drivers(master, IDLE, "name: late, type: exec, start: 'true', stop: 'true', on_failure: ignore, "
+                                    "wait_for: {file: /srv/files/x}, timeouts: {start: 500ms}")
+        expect(master, "systemctl start files; touch /exchange/hang; clustd reload")
+        log.expect("for the file /srv/files/x")
+        expect(master, "umount -cl /srv/files; mount -t tmpfs new /srv/files; touch /srv/files/x")
+        log.expect("late: start succeeded")
+        expect(master, "pgrep -x clustd-stat; systemctl stop files")
+
     def partition_with_blocked_service(self, master, unit):
         log = Log(master)
         expect(master, "touch /exchange/hang")
@@ -189,8 +211,8 @@ class Story:
         expect(master, "systemctl stop --no-block clustd srv-files.mount")
         log.expect("files: stop succeeded")
 
-    STEPS = [set_up, the_service_follows_a_shared_mount, the_service_follows_a_reloaded_mount,
-             the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
+    STEPS = [set_up, the_service_follows_a_shared_mount, the_service_follows_a_reloaded_mount, the_service_follows_an_indirect_restart,
+             a_file_on_a_hung_mount_blocks_nothing, the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
              hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for, a_shutdown_does_not_deadlock]
 
 

@@ -333,12 +333,18 @@ void MachineDrivers::restart(const QStringList &drivers, const QString &reason)
 {
     if (m_isRoleWaiting && !m_areOthersStopped)
         chain(RunOn::Others).stop(kOutside, u"this machine becomes master"_s);
+    // R11: a mount also restarts with every vital driver before it.
+    QStringList restarted;
+    for (const ManagedDriver *driver : m_list.at(RunOn::All)) {
+        if (!restarted.isEmpty() || (driver->isVital() && drivers.contains(driver->name())))
+            restarted += driver->name();
+    }
     for (DriverChain *chain : m_chains) {
         QStringList here;
         for (const ManagedDriver *driver : chain->drivers()) {
             const bool losesMount = driver->isActive() && driver->driver().restsOnOthers()
                 && std::ranges::any_of(m_list.mountsBefore(*driver),
-                    [&drivers](const QString &mount) { return drivers.contains(mount); });
+                    [&restarted](const QString &mount) { return restarted.contains(mount); });
             if (drivers.contains(driver->name()) || losesMount)
                 here += driver->name();
         }

@@ -80,10 +80,13 @@ void MountWatch::finishRound(const QString &error, int retries, const QString &s
     schedule(m_driver.config().checkInterval);
     setSlowPath(slowPath);
     const bool isUsable = error.isEmpty();
-    m_failures = isUsable ? 0 : m_failures + 1;
+    if (!isUsable)
+        ++m_failures;
+    else if (slowPath.isEmpty()) // A timeout between two errors is no recovery.
+        m_failures = 0;
     if (std::exchange(m_isUsable, isUsable) != isUsable)
         Q_EMIT usableChanged();
-    if (m_failures > retries && !std::exchange(m_hasFailed, true))
+    if (!isUsable && m_failures > retries && !std::exchange(m_hasFailed, true))
         Q_EMIT failed(error);
     else if (isUsable && slowPath.isEmpty() && std::exchange(m_hasFailed, false))
         Q_EMIT recovered();

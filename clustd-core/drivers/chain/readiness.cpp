@@ -58,7 +58,7 @@ void Readiness::await(const std::vector<Needed> &needed, Duration within, Driver
     m_needed = needed;
     m_action.begin(std::move(done));
     m_why.clear();
-    m_mountTimeout = std::min(within / 2, kSlowMountDelayMax);
+    m_timeout = within;
     giveUpAfter(within);
     m_look.start(0);
 }
@@ -97,8 +97,8 @@ void Readiness::look()
     }
     if (first.kind == Needed::Kind::Mount && isMountPoint(QFile::encodeName(first.what)))
         checkMount(first.what);
-    else if (first.kind == Needed::Kind::File && QFile::exists(first.what))
-        next();
+    else if (first.kind == Needed::Kind::File)
+        checkFile(first.what);
     else
         m_look.start(kLookInterval);
 }
@@ -106,7 +106,7 @@ void Readiness::look()
 void Readiness::checkMount(const QString &path)
 {
     m_mountAnswer.forget();
-    probeMount(m_mountProbe, {}, path, m_mountTimeout,
+    probeMount(m_mountProbe, {}, path, std::min(m_timeout / 2, kSlowMountDelayMax),
         m_mountAnswer.whileOn([this](const MountState &state) {
             m_why = state.error;
             if (m_why.isEmpty())
@@ -114,6 +114,17 @@ void Readiness::checkMount(const QString &path)
             else
                 m_look.start(kLookInterval);
         }));
+}
+
+void Readiness::checkFile(const QString &path)
+{
+    m_mountAnswer.forget();
+    probeFile(m_mountProbe, path, m_timeout, m_mountAnswer.whileOn([this](const Outcome &outcome) {
+        if (outcome.isOk)
+            next();
+        else
+            m_look.start(kLookInterval);
+    }));
 }
 
 void Readiness::onSocket()

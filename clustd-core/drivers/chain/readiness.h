@@ -33,6 +33,7 @@ private:
     void giveUpAfter(Duration within);
     void look();
     void checkMount(const QString &path);
+    void checkFile(const QString &path);
     void onSocket();
     void next();
     void finish(const Outcome &outcome);
@@ -44,7 +45,7 @@ private:
     QTimer m_look;
     ServiceProbe m_mountProbe;
     PendingAction m_mountAnswer;
-    Duration m_mountTimeout{};
+    Duration m_timeout{};
 };
 
 /// What the file may say at `wait_for`; faulty entries are left out.

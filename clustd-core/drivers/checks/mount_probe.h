@@ -22,4 +22,8 @@ struct MountState
 void probeMount(ServiceProbe &probe, const QString &driver, const QString &path, Duration timeout,
     std::function<void(const MountState &)> then);
 
+/// Succeeds if @p path exists. This too runs in a child, because the path may be on a hung mount.
+void probeFile(ServiceProbe &probe, const QString &path, Duration timeout,
+    std::function<void(const Outcome &)> then);
+
 } // namespace clustd::drivers
