@@ -264,6 +264,24 @@ def restarts_for_a_setting(cluster):
     check("the setting has no effect", site.status()["failover_within_ms"] == 3000)
 
 
+def waits_for_redundancy(cluster):
+    """Restarts and removals wait while a redundancy check fails, but a corrected check is applied."""
+    site = cluster.site
+    copies = {"name": "copies", "type": "check", "check": "exit 1", "redundancy": True, "on_failure": "ignore"}
+    site.variables["clustd_drivers"].append(copies)
+    site.variables["clustd_settings"]["cluster"] = {"failover_within": "4s"}
+    site.variables["clustd_wait"] = 3
+    output = site.apply("restart without redundancy", fails_with="redundancy check")
+    check("a machine was restarted", "TASK [clustd : Restart clustd" not in output)
+    site.hosts["cm-4"] = {"clustd_state": "absent"}
+    output = site.apply("removal without redundancy", fails_with="--ignore-redundancy")
+    check("the removal has not waited", re.search("RETRYING.*Leave the cluster", output))
+    site.hosts["cm-4"] = {}
+    copies["check"] = "exit 0"
+    site.variables["clustd_wait"] = 90
+    site.apply("corrected check", downtime_max=3)
+
+
 def removes_a_dead_machine(cluster):
     site = cluster.site
     master = cluster.settled().name
@@ -333,7 +351,7 @@ def sql(machine, statement):
 
 STORIES = {
     "web": ([takes_over_a_web_server, changes_nothing, takes_drivers_and_settings, rotates_the_secret, adds_a_machine, upgrades_the_master_last,
-        clustd_leaves_the_files_alone, replaces_the_master, restarts_for_a_setting, removes_a_dead_machine], "postgresql.service", 4),
+        clustd_leaves_the_files_alone, replaces_the_master, restarts_for_a_setting, waits_for_redundancy, removes_a_dead_machine], "postgresql.service", 4),
     "database": ([takes_over_a_database, changes_nothing, keeps_manual_settings, upgrades_under_the_database,
         waits_for_the_restart_of_the_primary], "nginx.service", 3),
 }

@@ -5,6 +5,8 @@ clustd_group: clustd
 # The package, as a path on the control node. If this is empty, clustd must be installed already.
 clustd_deb: ""
 clustd_allow_downgrade: false
+# Lets a machine leave although a redundancy check fails.
+clustd_ignore_redundancy: false
 # The machine that runs the service today, and the options of "clustd init" there.
 # Both take effect only while there is no cluster.
 clustd_first: ""

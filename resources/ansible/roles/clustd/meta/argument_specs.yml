@@ -12,6 +12,9 @@ argument_specs:
       clustd_allow_downgrade:
         type: bool
         description: Whether to accept a package with a lower version.
+      clustd_ignore_redundancy:
+        type: bool
+        description: Whether a machine may leave although a redundancy check fails.
       clustd_first:
         type: str
         description: The host that runs the service today. The first run needs it.

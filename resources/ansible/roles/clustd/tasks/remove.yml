@@ -7,7 +7,8 @@
 # The master refuses a departure that would cost the majority or committed data.
 # A refusal by a redundancy check ends once the data have been copied.
 - name: Leave the cluster
-  ansible.builtin.command: clustd leave --if-needed --yes --json --config {{ clustd_file }}
+  ansible.builtin.command: >-
+    clustd leave --if-needed --yes --json --config {{ clustd_file }} {{ '--ignore-redundancy' if clustd_ignore_redundancy | bool else '' }}
   register: clustd_left
   changed_when: clustd_left.rc == 0 and (clustd_left.stdout | from_json).changed
   until: "'--ignore-redundancy' not in clustd_left.stdout"
