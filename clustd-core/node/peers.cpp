@@ -143,7 +143,11 @@ void Peers::expire(const NodeId &machine)
     const auto known = m_statusByMachine.find(machine);
     if (known == m_statusByMachine.end())
         return;
-    if (known->second.detail.isShuttingDown)
+    // R9: a machine that holds data is missed while it reboots, but not after `clustd leave`.
+    const PeerDetail &detail = known->second.detail;
+    const bool isMissed = std::ranges::any_of(detail.checks, &CheckReportRow::isRedundancy)
+        && detail.maintenance.reason != u"leaving";
+    if (detail.isShuttingDown && !isMissed)
         m_statusByMachine.erase(known);
     else
         known->second.expiredAt = m_self.clock.now();
