@@ -13,8 +13,7 @@ Result<void> checkReleasesSupport(
 {
     QStringList outdated;
     for (const control::NodeRow &machine : machines) {
-        if (!machine.supportsChecks && !machine.version.isEmpty()
-            && machine.state != u"unreachable")
+        if (!machine.supportsChecks && !machine.version.isEmpty())
             outdated += machine.id;
     }
     const auto check = std::ranges::find_if(config.drivers, drivers::isCheckOnly);

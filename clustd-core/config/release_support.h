@@ -8,7 +8,7 @@
 
 namespace clustd::config {
 
-/// Checks that the releases which the reachable @p machines run can read @p config. A daemon runs
+/// Checks that the releases which @p machines last ran can read @p config. A daemon runs
 /// only under a runner with the same protocol, so it answers for both. Errors: Refused.
 [[nodiscard]] Result<void> checkReleasesSupport(
     const Config &config, const std::vector<control::NodeRow> &machines);

@@ -13,7 +13,7 @@ class TestReleaseSupport : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
-    void aCheckNeedsAllRunningMachines()
+    void aCheckNeedsAllMachinesUpgraded()
     {
         control::NodeRow machine;
         machine.id = u"cm-2"_s;
@@ -28,10 +28,10 @@ private Q_SLOTS:
         QVERIFY(
             refused.error().what.contains(u"cm-2") && refused.error().remedy.contains(u"upgrade"));
 
-        control::NodeRow upgraded = machine;
-        upgraded.supportsChecks = true;
         machine.state = u"unreachable"_s;
-        QVERIFY(config::checkReleasesSupport(file, {machine, upgraded}));
+        QVERIFY(!config::checkReleasesSupport(file, {machine}));
+        machine.supportsChecks = true;
+        QVERIFY(config::checkReleasesSupport(file, {machine}));
     }
 };
 
