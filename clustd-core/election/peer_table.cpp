@@ -64,6 +64,10 @@ std::size_t PeerTable::rankOf(const Standing &self, Duration span, Instant now) 
         ServiceRecord record = peer.service;
         if (!record.data)
             record.data = self.record.data;
+        // D1 comes before a failed check. With five voters, older data could otherwise win.
+        if (record.data != self.record.data
+            && (!peer.canServe() || self.record.lastRun == LastRun::CannotStart))
+            return record.data > self.record.data;
         return comesBefore({peer.id, peer.priority, record}, self, m_workedIn);
     }));
 }

@@ -1,5 +1,6 @@
 // Are the results of the `type: check` drivers judged as rules R8 and R9 say?
 
+#include "election/peer_table.h"
 #include "mastership/check_rules.h"
 
 #include <QTest>
@@ -83,6 +84,21 @@ private Q_SLOTS:
         m_machines.front().checks.front().decidesMaster = false;
         run("-++", 9);
         QVERIFY(judged() == ChecksJudged() && m_gap);
+    }
+
+    void newerDataComeBeforeAFailedCheck()
+    {
+        election::PeerTable peers(1);
+        election::Peer &failing = *peers.add(NodeId{"a"});
+        failing.isEligible = true;
+        failing.incarnation = Incarnation{1};
+        failing.heardAt = m_now;
+        failing.service.data = {Term{1}, 5};
+        const election::ServiceRecord passing = failing.service;
+        failing.service.lastRun = election::LastRun::CannotStart;
+        QCOMPARE(peers.rankOf({NodeId{"b"}, 100, passing}, 1s, m_now), 0U);
+        failing.service.data->offset += 1;
+        QCOMPARE(peers.rankOf({NodeId{"b"}, 100, passing}, 1s, m_now), 1U);
     }
 
     void allMustPassAgainAfterARepair()
