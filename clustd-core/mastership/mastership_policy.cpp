@@ -77,7 +77,7 @@ election::SelfChanged MastershipPolicy::self() const
     self.isSuspendable = m_isSuspendable && !m_isGuardSilent;
     self.service = m_service.record();
     self.service.wasUnhealthyLately = m_settings.wasUnhealthyLately;
-    if (!m_lacks.empty()
+    if (!m_lacks.empty() || m_settings.isMountPending
         || (!m_checks.arePassing && !mutated(election::Mutation::FailedCheckOverlooked)))
         self.service.lastRun = election::LastRun::CannotStart;
     if (m_isLeaving)

@@ -80,6 +80,7 @@ struct RoleSettings
     bool lacksDrivers = false; ///< It began as a witness, without those of its file
     bool isDeparting = false; ///< See election::SelfChanged, as for the next.
     bool isRestartDue = false;
+    bool isMountPending = false; ///< R11: the service would have to wait for a mount here.
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };

@@ -351,10 +351,11 @@ void ClusterView::fillFailureTolerance(
     for (const election::Successor &one : succession) {
         // Check whether the machine's replica has stopped replaying its log. Such a replica could
         // become master, but only after an unknown delay. One with `commits-missing` replicates
-        // nothing.
+        // nothing, and one with `mount-slow` cannot reach its files.
         const bool isReplayBlocked = std::any_of(
             status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
-                return (alarm.code == u"replay-held-up" || alarm.code == u"commits-missing")
+                return (alarm.code == u"replay-held-up" || alarm.code == u"commits-missing"
+                           || alarm.code == u"mount-slow")
                     && alarm.node == text(one.id);
             });
         if (one.lastRun == election::LastRun::Good && !isReplayBlocked && !isDisconnected(one.id)

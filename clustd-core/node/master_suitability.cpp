@@ -2,6 +2,7 @@
 
 #include "drivers/check_only/check_settings.h"
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/mount_provider.h"
 
 #include <algorithm>
 #include <utility>
@@ -20,6 +21,14 @@ mastership::RoleSettings MasterSuitability::now() const
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
         && !std::ranges::all_of(m_self.config.drivers, drivers::isCheckOnly)
         && m_services.drivers().empty();
+    for (const control::DriverRow &row : m_services.drivers()) {
+        const auto configured
+            = std::ranges::find(m_self.config.drivers, row.name, &drivers::DriverConfig::name);
+        if (row.isPending && configured != m_self.config.drivers.end()
+            && configured->onFailure == drivers::OnFailure::Handover
+            && !drivers::providedMount(*configured).isEmpty())
+            result.isMountPending = true;
+    }
     const drivers::DriverConfig *driver = m_self.isWitness() ? nullptr : m_self.dataDriver();
     if (driver == nullptr)
         return result;

@@ -298,6 +298,7 @@ void Node::onNews(const drivers::News &news)
         p.checks.recordResult(*result);
     } else if (const auto *known = drivers::newsOf<drivers::Rows>(news)) {
         p.alarms.setOfDrivers(known->rows, p.self.id());
+        p.policy.tell(p.suitability.now());
         renewDetail();
         Q_EMIT changed();
     }

@@ -115,6 +115,7 @@ class Story:
 
         expect(master, "touch /exchange/broken; umount -l /srv/files")
         until("a failover", lambda: self.await_master() is not master)
+        expect(master, f"clustd switchover --dry-run --to {master.name}", 1, "cannot run the service")
         check(f"the service has restarted on a slow or missing mount: {starts(master)}", starts(master) == ["1"])
 
     def the_service_follows_a_reloaded_mount(self):
