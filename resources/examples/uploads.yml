@@ -14,6 +14,7 @@ drivers:
   - name: files                 # without 'suspend', so that a fence kills the FUSE client
     type: systemd
     unit: files
+    check: grep -q ' /srv/files ' /proc/mounts
   - name: app
     type: systemd
     unit: app                   # your application
