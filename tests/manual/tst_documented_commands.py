@@ -31,6 +31,7 @@ ELSEWHERE = {
     "./dev demo --auto": "demo_auto",
     "clustd demo": "tst_demo",
     "./dev bench": "bench_link",
+    "./dev application wordpress": "tst_wordpress",
     "clustd -i db init --prefer cm-1 --postgresql 15/main": "tst_systemd_instances",
     "clustd -i web init --prefer cm-2 --service nginx --vip 10.0.0.100/24": "tst_systemd_instances",
     "clustd -i db init": "tst_systemd_instances",
