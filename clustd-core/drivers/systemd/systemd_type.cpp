@@ -73,6 +73,8 @@ public:
         return mountPointOfUnit(own.as<SystemdSettings>().unit);
     }
 
+    /// systemd confirms one unit after the other, each in 30 ms on an idle machine.
+    [[nodiscard]] Duration fenceTime() const override { return std::chrono::milliseconds(70); }
     [[nodiscard]] bool mayBringFiles(const Settings & /*own*/) const override { return true; }
 
     [[nodiscard]] QString suspensionObstacle(const Settings &settings) const override

@@ -518,6 +518,16 @@ private Q_SLOTS:
         QVERIFY(!loaded.findings.warnings[0].what.contains(u"abc"_s));
     }
 
+    void warnsOfMoreUnitsThanAFenceCanStop()
+    {
+        QByteArray file = kSample + "drivers:\n";
+        for (const QByteArray name : {"a", "b", "c", "d"}) {
+            file += "  - {name: " + name + ", type: systemd, unit: " + name + "}\n";
+            QCOMPARE(has(parsed(file).findings.warnings, 10, u"drivers"_s, u"needs about"_s),
+                name == "d");
+        }
+    }
+
     void leadsToTheWarning_data()
     {
         columns();
