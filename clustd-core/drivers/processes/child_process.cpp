@@ -325,11 +325,12 @@ void ChildProcess::signalGroup(int signal)
 {
     if (m_pid <= 0)
         return;
-    if (isCheck() && signal == SIGKILL)
-        killCheckRun(m_pid, m_checkTag);
     // Between fork and setsid the group does not exist yet; then the process alone is all there is.
     if (::kill(-m_pid, signal) != 0 && errno == ESRCH)
         ::kill(m_pid, signal);
+    // The group dies first, or a shell could report the death of its child as a result.
+    if (isCheck() && signal == SIGKILL)
+        killCheckRun(m_pid, m_checkTag);
 }
 
 int ChildProcess::takeOutput()

@@ -1,5 +1,7 @@
 #include "drivers/processes/command_run.h"
 
+#include "drivers/processes/check_processes.h"
+
 #include <csignal>
 
 namespace clustd::drivers {
@@ -46,13 +48,18 @@ void CommandRun::cutShort(const QString &why)
 {
     if (!m_action.isOn())
         return;
-    const Duration wait = m_child->isCheck() ? kCheckCutWait : kCutWait;
+    // G11: a check that hangs in the kernel is not awaited, but one that only needs a CPU is.
+    if (m_child->isCheck())
+        QTimer::singleShot(timerSpan(kCheckCutWait), this, m_action.whileOn([this] {
+            if (isHungCheck(sessionId()))
+                giveUp();
+        }));
     if (m_isKilling) {
-        QTimer::singleShot(timerSpan(wait), this, m_action.whileOn([this] { giveUp(); }));
+        QTimer::singleShot(timerSpan(kCutWait), this, m_action.whileOn([this] { giveUp(); }));
         return;
     }
     m_failure = u"%1 %2"_s.arg(m_what, why);
-    m_limits.killWithin = wait;
+    m_limits.killWithin = kCutWait;
     kill();
 }
 
