@@ -13,6 +13,8 @@ constexpr int kOcfRunning = 0;
 constexpr int kOcfNotRunning = 7;
 constexpr int kOcfRunningPromoted = 8;
 
+constexpr std::chrono::milliseconds kKilledCheckWait{5};
+
 } // namespace
 
 PromotableDriver::PromotableDriver(DriverConfig config, ProcessScope scope, QObject *parent)
@@ -88,10 +90,14 @@ void PromotableDriver::beginRoleTransition(RoleTransitionRequest action)
     m_action = std::move(action);
     m_isActionAborted = false;
     m_isActionQueued = m_isCheckOrDemotionRunning;
-    if (m_isActionQueued)
-        ExecDriver::cutShort();
-    else
-        runNextStep();
+    if (!m_isActionQueued)
+        return runNextStep();
+    ExecDriver::cutShort();
+    // G11: a fence gives the killed check only a moment to end, because it may hang in the kernel.
+    QTimer::singleShot(kKilledCheckWait, this, [this] {
+        if (m_isCheckRunning && m_action.transition.isPartOfFencing)
+            startQueuedAction();
+    });
 }
 
 void PromotableDriver::runNextStep()
@@ -177,11 +183,11 @@ void PromotableDriver::finishRoleTransition(const Outcome &outcome)
 
 void PromotableDriver::check(const Activation &activation, Done done)
 {
-    m_isCheckOrDemotionRunning = true;
+    m_isCheckRunning = m_isCheckOrDemotionRunning = true;
     ExecDriver::check(activation,
         [this, isOfMaster = activation.isOfMaster(), done = std::move(done)](
             const Outcome &outcome) {
-            m_isCheckOrDemotionRunning = false;
+            m_isCheckRunning = m_isCheckOrDemotionRunning = false;
             const int code = checkCode();
             if (saysLevel())
                 updatePossibleStates(code);

@@ -79,6 +79,7 @@ private:
     /// True if a start, stop or fence is waiting for a running check or demotion to end.
     bool m_isActionQueued = false;
     bool m_isCheckOrDemotionRunning = false;
+    bool m_isCheckRunning = false;
     bool m_isStarted = false;
 };
 

@@ -48,7 +48,8 @@ std::optional<guard::ProcessStat> findEndingCheck(guard::CheckTag tag)
 void killCheckRun(pid_t leader, guard::CheckTag tag)
 {
     const quint64 since = DriverProcesses::startTicks(leader);
-    for (const Process &process : readDescendants()) {
+    const Processes descendants = readDescendants();
+    for (const Process &process : descendants) {
         if (process.startTicks < since)
             continue;
         if (const auto stat = guard::readProcessStat(process.pid); stat && stat->checkTag == tag)

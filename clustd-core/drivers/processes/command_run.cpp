@@ -1,7 +1,5 @@
 #include "drivers/processes/command_run.h"
 
-#include "drivers/processes/check_processes.h"
-
 #include <csignal>
 
 namespace clustd::drivers {
@@ -12,7 +10,6 @@ using namespace std::chrono_literals;
 
 /// How long a command that was cut short is waited for: SIGKILL leaves it nothing to do but vanish.
 constexpr Duration kCutWait = 100ms;
-constexpr Duration kCheckCutWait = 5ms;
 
 } // namespace
 
@@ -48,12 +45,6 @@ void CommandRun::cutShort(const QString &why)
 {
     if (!m_action.isOn())
         return;
-    // G11: a check that hangs in the kernel is not awaited, but one that only needs a CPU is.
-    if (m_child->isCheck())
-        QTimer::singleShot(timerSpan(kCheckCutWait), this, m_action.whileOn([this] {
-            if (isHungCheck(sessionId()))
-                giveUp();
-        }));
     if (m_isKilling) {
         QTimer::singleShot(timerSpan(kCutWait), this, m_action.whileOn([this] { giveUp(); }));
         return;
