@@ -51,7 +51,7 @@ private:
     std::optional<Order> m_order;
     QString m_failure; ///< The last one elsewhere
     bool m_isBack = false; ///< The role is here again
-    std::optional<Instant> m_stopBeganAt; ///< Of the stop that ends the latest tenure
+    std::optional<Instant> m_stopBeganAt; ///< When this machine last began to stop its service.
     std::optional<Instant> m_stopEndedAt;
 };
 

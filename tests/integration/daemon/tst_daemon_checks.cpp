@@ -19,7 +19,7 @@ class TestDaemonChecks : public QObject
     Q_OBJECT
 
 private:
-    /// Creates a cluster with one driver, whose check fails where setBroken() says so.
+    /// Creates a cluster with one driver, whose check fails on machines marked by setBroken().
     void create(const QString &keys)
     {
         DaemonCluster::Options options;
