@@ -325,7 +325,7 @@ void Node::onGuardLost()
 {
     qCCritical(lcCluster, "the guard is gone -> stopping everything by force, then exiting");
     m_isLeaving = true;
-    m_parts->events.record(EventKind::Stopping, {{u"reason"_s, u"the guard is gone"_s}});
+    m_parts->events.record(EventKind::Stopping, {{u"reason"_s, kGuardLostReason}});
     m_parts->policy.tell(mastership::GuardLost{});
     continueLeaving();
 }

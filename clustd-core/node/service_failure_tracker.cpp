@@ -24,23 +24,27 @@ void ServiceFailureTracker::noteLoss(std::chrono::seconds served)
 
 void ServiceFailureTracker::recall(const storage::Journal &journal)
 {
+    const QDateTime recordedUntil = m_settings.current().failures.until();
+    bool hasStopped = false;
     const auto &entries = journal.entries();
     for (auto it = entries.rbegin(); it != entries.rend(); ++it) {
         if (it->node != m_self.id())
             continue;
         const EventKind kind = control::kindOf(*it);
         const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
-        // A Fencing event normally ends this backward search, because its failure is already
-        // stored. However, the daemon may have been killed after writing the event and before
-        // storing the failure, for example when the guard died. In that case, continue to the
-        // earlier Active event, where noteLoss() stores the missing failure.
-        const QDateTime recordedUntil = m_settings.current().failures.until();
-        if (kind == EventKind::Fencing && !(recordedUntil.isValid() && recordedUntil >= time))
-            continue;
-        if (kind == EventKind::Active)
+        // A fence normally stores its own failure, but the daemon may be killed before the write
+        // completes. systemd kills it at any point after the guard has died, so a stop that began
+        // for that reason proves nothing.
+        const bool isGuardLost
+            = kind == EventKind::Stopping && it->detail[u"reason"_s] == kGuardLostReason;
+        const bool isStored = recordedUntil.isValid() && recordedUntil >= time;
+        if ((isGuardLost || kind == EventKind::Fencing) && isStored)
+            return;
+        if (kind == EventKind::Stopping || kind == EventKind::Inactive)
+            hasStopped = !isGuardLost;
+        if (kind == EventKind::Active && !hasStopped)
             noteLoss(std::chrono::seconds(time.secsTo(QDateTime::currentDateTimeUtc())));
-        if (kind == EventKind::Active || kind == EventKind::Started || kind == EventKind::Stopping
-            || kind == EventKind::Inactive || kind == EventKind::Fencing)
+        if (kind == EventKind::Active || kind == EventKind::Started)
             return;
     }
 }

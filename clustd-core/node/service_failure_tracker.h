@@ -7,6 +7,9 @@
 
 namespace clustd::node {
 
+/// The reason in the event `stopping` after the guard has died. Stored journals contain this text.
+inline constexpr QLatin1StringView kGuardLostReason{"the guard is gone"};
+
 /// Records failures of the service on this machine. Recent failures delay failback, which is the
 /// return of the master role to this machine. The record survives restarts. Thread: the cluster
 /// thread.

@@ -95,22 +95,41 @@ private Q_SLOTS:
 
     void aLossThatWasNotKeptIsCountedAtTheNextStart_data()
     {
-        QTest::addColumn<bool>("isKept");
-        QTest::newRow("killed before it could") << false;
-        QTest::newRow("kept") << true;
+        // "stored" marks where the loss reached the disk. The daemon is killed after the last step.
+        QTest::addColumn<QString>("steps");
+        QTest::addColumn<int>("losses");
+        const auto row = [](const char *steps, int losses) {
+            QTest::newRow(steps) << QString::fromLatin1(steps) << losses;
+        };
+        row("fencing", 1);
+        row("fencing stored", 1);
+        row("guard-lost", 1);
+        row("guard-lost stored", 1);
+        row("guard-lost fencing", 1);
+        row("guard-lost fencing inactive", 1);
+        row("guard-lost fencing stored inactive", 1);
+        row("stopping", 0);
+        row("inactive guard-lost", 0);
+        row("started guard-lost", 0);
     }
 
     void aLossThatWasNotKeptIsCountedAtTheNextStart()
     {
-        QFETCH(bool, isKept);
+        QFETCH(QString, steps);
+        QFETCH(int, losses);
         node::PartsByHand machine;
         node::Components &p = machine.parts;
         p.events.record(EventKind::Active);
-        p.events.record(EventKind::Fencing);
-        if (isKept)
-            p.failures.noteLoss();
+        for (const QString &step : steps.split(u' ')) {
+            if (step == u"stored")
+                p.failures.noteLoss();
+            else if (step == u"guard-lost")
+                p.events.record(EventKind::Stopping, {{u"reason"_s, u"the guard is gone"_s}});
+            else
+                p.events.record(step, {});
+        }
         p.failures.recall(p.events.journal());
-        QCOMPARE(p.persistentSettings.current().failures.count(), 1);
+        QCOMPARE(p.persistentSettings.current().failures.count(), losses);
     }
 
     void settingsThatCannotBeReadAreAnAlarmAndTheDefaults()
