@@ -68,11 +68,6 @@ std::optional<bool> readWitness(MapReader &reader, const wire::Request &request)
 /// In the order of ApprovalRequest::Command.
 const QStringList kApprovedCommands{u"maintenance"_s, u"leave"_s, u"join"_s};
 
-Asker askerOf(const QString &requester, const wire::Request &request)
-{
-    return request.onBehalfOf.isEmpty() ? requester : request.onBehalfOf;
-}
-
 } // namespace
 
 const ControlServer::Method *ControlServer::findMethod(const QString &name) const
@@ -167,20 +162,16 @@ QCborMap ControlServer::statusFor(const Requester &requester) const
 // ---- looking
 // -------------------------------------------------------------------------------------------------------
 
-bool ControlServer::isWellFormed(const std::shared_ptr<Requester> &requester,
-    const wire::Request &request, const MapReader &reader)
+bool ControlServer::isWellFormed(const Call &call, const MapReader &reader)
 {
     if (reader.fault())
-        refuse(requester, request, u"bad-params"_s, *reader.fault());
+        refuse(call, u"bad-params"_s, *reader.fault());
     return !reader.fault();
 }
 
-void ControlServer::getMaster(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::getMaster(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({});
-    if (!isWellFormed(requester, request, reader))
+    if (!isWellFormed(call, call.parameters({})))
         return;
     const control::ClusterStatus now = m_backend.status();
     QCborMap data{{u"master"_s, nullptr}, {u"term"_s, qint64(now.term)}, {u"uri"_s, QString()},
@@ -190,103 +181,87 @@ void ControlServer::getMaster(
         if (const control::NodeRow *row = now.find(*now.master))
             data[u"uri"_s] = row->uri;
     }
-    answer(requester, request.id, data);
+    answer(call, data);
 }
 
-void ControlServer::getCluster(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::getCluster(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({});
-    if (isWellFormed(requester, request, reader))
-        answer(requester, request.id, statusFor(*requester));
+    if (isWellFormed(call, call.parameters({})))
+        answer(call, statusFor(*call.requester));
 }
 
-void ControlServer::getLinks(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::getLinks(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"after"_s});
+    MapReader reader = call.parameters({u"after"_s});
     const QString after = readName(reader, u"after"_s);
-    if (!isWellFormed(requester, request, reader))
+    if (!isWellFormed(call, reader))
         return;
-    answer(requester, request.id, control::linksPage(m_backend.links(), after, kReplyBytesMax));
+    answer(call, control::linksPage(m_backend.links(), after, kReplyBytesMax));
 }
 
-void ControlServer::subscribe(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::subscribe(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly(QStringList{u"since"_s} + control::filterKeys());
+    MapReader reader = call.parameters(QStringList{u"since"_s} + control::filterKeys());
     const std::optional<qint64> since = reader.integerOrNull(u"since"_s, 0);
     control::EventFilter filter = control::readFilter(reader);
-    if (!isWellFormed(requester, request, reader))
+    if (!isWellFormed(call, reader))
         return;
     const quint64 last = m_backend.journal().lastSeq();
-    answer(requester, request.id,
-        QCborMap{{u"cluster"_s, statusFor(*requester)}, {u"next"_s, qint64(last)}});
+    answer(call, QCborMap{{u"cluster"_s, statusFor(*call.requester)}, {u"next"_s, qint64(last)}});
     // A number from before a lost journal file means: all that there is.
     const quint64 from = since ? static_cast<quint64>(*since) : last;
-    requester->subscription
+    call.requester->subscription
         = Requester::Subscription{from > last ? 0 : from, last, std::nullopt, std::move(filter)};
 }
 
-void ControlServer::events(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::events(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly(QStringList{u"since"_s, u"limit"_s} + control::filterKeys());
+    MapReader reader = call.parameters(QStringList{u"since"_s, u"limit"_s} + control::filterKeys());
     const std::optional<qint64> since = reader.integerOrNull(u"since"_s, 0);
     const qint64 limit = reader.integer(u"limit"_s, kEventsDefault, 1, kEventsMax);
     const control::EventFilter filter = control::readFilter(reader);
-    if (!isWellFormed(requester, request, reader))
+    if (!isWellFormed(call, reader))
         return;
     const storage::Journal &journal = m_backend.journal();
     const storage::Journal::Extent most{static_cast<std::size_t>(limit), kReplyBytesMax};
     using storage::Journal;
     const auto output
-        = requester->maySeeOutput() ? Journal::Output::Shown : Journal::Output::Withheld;
+        = call.requester->maySeeOutput() ? Journal::Output::Shown : Journal::Output::Withheld;
     const Journal::Page page = since
         ? journal.after(static_cast<quint64>(*since), most, Journal::Whose::All, output, filter)
         : journal.newest(most, Journal::Whose::All, output, filter);
-    requester->open.erase(request.id);
-    send(*requester,
-        wire::encodeResponse(request.id,
+    call.requester->open.erase(call.request.id);
+    send(*call.requester,
+        wire::encodeResponse(call.request.id,
             wire::CborBytes::map({{"entries", wire::CborBytes::array(page.entries)},
                 {"next", std::int64_t(page.next)}, {"lost", page.lost}})));
 }
 
-void ControlServer::explain(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::explain(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"seq"_s});
+    MapReader reader = call.parameters({u"seq"_s});
     const std::optional<qint64> seq = reader.integerOrNull(u"seq"_s, 0);
-    if (!isWellFormed(requester, request, reader))
+    if (!isWellFormed(call, reader))
         return;
     const QStringList lines
         = m_backend.explain(seq ? std::optional(static_cast<quint64>(*seq)) : std::nullopt);
     if (seq && lines.isEmpty()) {
-        refuse(requester, request, u"not-found"_s,
-            u"event %1 is not in this machine's event log"_s.arg(*seq));
+        refuse(call, u"not-found"_s, u"event %1 is not in this machine's event log"_s.arg(*seq));
         return;
     }
-    answer(requester, request.id, QCborMap{{u"lines"_s, QCborArray::fromStringList(lines)}});
+    answer(call, QCborMap{{u"lines"_s, QCborArray::fromStringList(lines)}});
 }
 
-void ControlServer::whatIf(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::whatIf(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"down"_s});
+    MapReader reader = call.parameters({u"down"_s});
     const QStringList down = readNames(reader, u"down"_s);
-    if (!isWellFormed(requester, request, reader))
+    if (!isWellFormed(call, reader))
         return;
     const control::ClusterStatus now = m_backend.status();
     for (const QString &id : down) {
         if (!now.find(id)) {
-            refuse(requester, request, u"not-found"_s,
-                u"there is no machine '%1' in this cluster"_s.arg(id));
+            refuse(call, u"not-found"_s, u"there is no machine '%1' in this cluster"_s.arg(id));
             return;
         }
     }
@@ -298,20 +273,19 @@ void ControlServer::whatIf(
         result[u"why"_s] = u"%1; but the data may be unavailable, because %2"_s.arg(
             after.why, now.redundancyGap);
     }
-    answer(requester, request.id, result);
+    answer(call, result);
 }
 
 // ---- acting
 // --------------------------------------------------------------------------------------------------------
 
-void ControlServer::switchover(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::switchover(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"to"_s, u"reason"_s, u"wait_ms"_s, u"dry_run"_s, u"accept_loss"_s});
+    MapReader reader
+        = call.parameters({u"to"_s, u"reason"_s, u"wait_ms"_s, u"dry_run"_s, u"accept_loss"_s});
     SwitchoverRequest asked;
     asked.to = readName(reader, u"to"_s);
-    if (asked.to.isEmpty() && request.params[u"to"_s].isString())
+    if (asked.to.isEmpty() && call.request.params[u"to"_s].isString())
         reader.fail(u"to"_s, u"is empty; omit it to let clustd choose the machine"_s);
     asked.reason = reader.text(u"reason"_s, control::kReasonLengthMax);
     asked.waitMs = reader.integer(u"wait_ms"_s, 0, 0, kWaitMsMax);
@@ -319,16 +293,15 @@ void ControlServer::switchover(
     asked.acceptsLoss = reader.boolean(u"accept_loss"_s);
     if (asked.acceptsLoss && asked.to.isEmpty())
         reader.fail(u"to"_s, u"is required with accept_loss"_s);
-    asked.asker = askerOf(requester->text(), request);
-    if (isWellFormed(requester, request, reader))
-        m_backend.switchover(asked, replyTo(requester, request, asked.waitMs));
+    asked.asker = call.asker();
+    if (isWellFormed(call, reader))
+        m_backend.switchover(asked, replyTo(call, asked.waitMs));
 }
 
-void ControlServer::maintenance(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::maintenance(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s, u"ignore_redundancy"_s});
+    MapReader reader
+        = call.parameters({u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s, u"ignore_redundancy"_s});
     MaintenanceRequest asked;
     if (!reader.has(u"on"_s))
         reader.fail(u"on"_s, u"is required"_s);
@@ -337,36 +310,34 @@ void ControlServer::maintenance(
     asked.id = readName(reader, u"id"_s);
     asked.forMs = readForMs(reader);
     asked.reason = reader.text(u"reason"_s, control::kReasonLengthMax);
-    asked.asker = askerOf(requester->text(), request);
-    if (!isWellFormed(requester, request, reader))
+    asked.asker = call.asker();
+    if (!isWellFormed(call, reader))
         return;
     const qint64 waitMs = asked.on ? kStepDownWaitMs : kUsualWaitMs;
-    if (isMeantForUs(requester, request, asked.id, waitMs)) {
+    if (isMeantForUs(call, asked.id, waitMs)) {
         if (const QString why = control::redundancyRefusal(m_backend.status());
             needsRedundancy && !why.isEmpty())
-            return refuse(requester, request, u"refused"_s, why);
+            return refuse(call, u"refused"_s, why);
         asked.id = m_backend.journal().node();
-        m_backend.maintenance(asked, replyTo(requester, request, waitMs));
+        m_backend.maintenance(asked, replyTo(call, waitMs));
     }
 }
 
-void ControlServer::leave(const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::leave(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"dry_run"_s, u"force"_s});
-    const LeaveRequest asked{reader.boolean(u"dry_run"_s), reader.boolean(u"force"_s),
-        askerOf(requester->text(), request)};
-    if (isWellFormed(requester, request, reader))
-        m_backend.leave(asked, replyTo(requester, request, kUsualWaitMs));
+    MapReader reader = call.parameters({u"dry_run"_s, u"force"_s});
+    const LeaveRequest asked{
+        reader.boolean(u"dry_run"_s), reader.boolean(u"force"_s), call.asker()};
+    if (isWellFormed(call, reader))
+        m_backend.leave(asked, replyTo(call, kUsualWaitMs));
 }
 
-void ControlServer::approve(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::approve(const Call &call)
 {
-    if (!requester->isMachine())
-        return refuse(requester, request, u"forbidden"_s, u"only members may request approval"_s);
-    MapReader reader(request.params);
-    reader.allowOnly({u"command"_s, u"machine"_s, u"dry_run"_s, u"addresses"_s, u"witness"_s});
+    if (!call.requester->isMachine())
+        return refuse(call, u"forbidden"_s, u"only members may request approval"_s);
+    MapReader reader
+        = call.parameters({u"command"_s, u"machine"_s, u"dry_run"_s, u"addresses"_s, u"witness"_s});
     const qsizetype command
         = kApprovedCommands.indexOf(reader.textOrNull(u"command"_s).value_or(QString()));
     if (command < 0)
@@ -374,10 +345,10 @@ void ControlServer::approve(
     const QString id = readName(reader, u"machine"_s);
     const bool isDryRun = reader.boolean(u"dry_run"_s);
     const QStringList addresses = reader.texts(u"addresses"_s);
-    const std::optional<bool> isWitness = readWitness(reader, request);
-    if (isWellFormed(requester, request, reader))
+    const std::optional<bool> isWitness = readWitness(reader, call.request);
+    if (isWellFormed(call, reader))
         m_backend.approve({ApprovalRequest::Command(command), id, isDryRun, addresses, isWitness},
-            replyTo(requester, request, kUsualWaitMs));
+            replyTo(call, kUsualWaitMs));
 }
 
 bool ControlServer::askApproval(
@@ -394,103 +365,83 @@ bool ControlServer::askApproval(
             [](const QString &) {});
 }
 
-void ControlServer::order(const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::order(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"id"_s});
+    MapReader reader = call.parameters({u"id"_s});
     const QString id = readName(reader, u"id"_s);
-    if (isWellFormed(requester, request, reader)
-        && isMeantForUs(requester, request, id, kUsualWaitMs))
-        m_backend.order(request.method, askerOf(requester->text(), request),
-            replyTo(requester, request, kUsualWaitMs));
+    if (isWellFormed(call, reader) && isMeantForUs(call, id, kUsualWaitMs))
+        m_backend.order(call.request.method, call.asker(), replyTo(call, kUsualWaitMs));
 }
 
 /// What is meant for another machine is passed on, or refused. @param id empty: this one
-bool ControlServer::isMeantForUs(const std::shared_ptr<Requester> &requester,
-    const wire::Request &request, const QString &id, qint64 waitMs)
+bool ControlServer::isMeantForUs(const Call &call, const QString &id, qint64 waitMs)
 {
     if (id.isEmpty() || id == m_backend.journal().node())
         return true;
     if (m_machines.contains(NodeId{id.toStdString()})) {
-        passOn(requester, request, id, waitMs);
-    } else if (requester->isMachine() || !askElsewhere(requester, request, id, waitMs)) {
+        passOn(call, id, waitMs);
+    } else if (call.requester->isMachine() || !askElsewhere(call, id, waitMs)) {
         const bool isKnown = m_backend.status().find(id) != nullptr;
-        refuse(requester, request, isKnown ? u"failed"_s : u"not-found"_s,
+        refuse(call, isKnown ? u"failed"_s : u"not-found"_s,
             isKnown ? u"%1 is not connected to this machine"_s.arg(id)
                     : u"there is no machine '%1' in this cluster"_s.arg(id));
     }
     return false;
 }
 
-void ControlServer::pause(const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::pause(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"for_ms"_s, u"reason"_s});
+    MapReader reader = call.parameters({u"for_ms"_s, u"reason"_s});
     PauseRequest asked;
     asked.forMs = readForMs(reader);
     asked.reason = reader.text(u"reason"_s, control::kReasonLengthMax);
-    asked.asker = askerOf(requester->text(), request);
-    if (isWellFormed(requester, request, reader))
-        m_backend.pause(asked, replyTo(requester, request, kUsualWaitMs));
+    asked.asker = call.asker();
+    if (isWellFormed(call, reader))
+        m_backend.pause(asked, replyTo(call, kUsualWaitMs));
 }
 
-void ControlServer::resume(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::resume(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({});
-    if (isWellFormed(requester, request, reader))
-        m_backend.resume(
-            askerOf(requester->text(), request), replyTo(requester, request, kUsualWaitMs));
+    if (isWellFormed(call, call.parameters({})))
+        m_backend.resume(call.asker(), replyTo(call, kUsualWaitMs));
 }
 
-void ControlServer::reload(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::reload(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"dry_run"_s});
+    MapReader reader = call.parameters({u"dry_run"_s});
     const bool dryRun = reader.boolean(u"dry_run"_s);
-    if (isWellFormed(requester, request, reader))
-        m_backend.reload(
-            dryRun, askerOf(requester->text(), request), replyTo(requester, request, kUsualWaitMs));
+    if (isWellFormed(call, reader))
+        m_backend.reload(dryRun, call.asker(), replyTo(call, kUsualWaitMs));
 }
 
-void ControlServer::adopt(const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::adopt(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({u"ids"_s});
+    MapReader reader = call.parameters({u"ids"_s});
     const QStringList ids = readNames(reader, u"ids"_s);
-    if (isWellFormed(requester, request, reader))
-        m_backend.adopt(
-            ids, askerOf(requester->text(), request), replyTo(requester, request, kUsualWaitMs));
+    if (isWellFormed(call, reader))
+        m_backend.adopt(ids, call.asker(), replyTo(call, kUsualWaitMs));
 }
 
-void ControlServer::testNotify(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::testNotify(const Call &call)
 {
-    MapReader reader(request.params);
-    reader.allowOnly({});
-    if (isWellFormed(requester, request, reader))
-        m_backend.testNotify(replyTo(requester, request, kUsualWaitMs));
+    if (isWellFormed(call, call.parameters({})))
+        m_backend.testNotify(replyTo(call, kUsualWaitMs));
 }
 
-void ControlServer::health(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::health(const Call &call)
 {
-    refuse(requester, request, u"not-found"_s,
+    refuse(call, u"not-found"_s,
         u"this request is obsolete: a driver of 'type: app' tells a program whether it is "
         u"master"_s);
 }
 
-void ControlServer::invite(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::invite(const Call &call)
 {
     // Any other admin could revive an old join command, and fetch the secret with it.
-    if (requester->isMachine() || requester->name != u"cli")
-        return refuse(requester, request, u"forbidden"_s,
+    if (call.requester->isMachine() || call.requester->name != u"cli")
+        return refuse(call, u"forbidden"_s,
             u"only root, or the user that runs clustd, may invite a machine"_s);
-    MapReader reader(request.params);
-    reader.allowOnly({u"names"_s, u"for_ms"_s, u"open"_s, u"replaces"_s});
+    MapReader reader = call.parameters({u"names"_s, u"for_ms"_s, u"open"_s, u"replaces"_s});
     const QStringList names = readNames(reader, u"names"_s);
     if (names.isEmpty())
         reader.fail(u"names"_s, u"must not be empty"_s);
@@ -498,16 +449,15 @@ void ControlServer::invite(
     const qint64 forMs = reader.integer(u"for_ms"_s, most, 1, most);
     const bool isOpen = reader.boolean(u"open"_s);
     const QStringList replaces = readNames(reader, u"replaces"_s);
-    if (isWellFormed(requester, request, reader))
-        m_backend.invite({names, forMs, isOpen, replaces}, askerOf(requester->text(), request),
-            replyTo(requester, request, kUsualWaitMs));
+    if (isWellFormed(call, reader))
+        m_backend.invite(
+            {names, forMs, isOpen, replaces}, call.asker(), replyTo(call, kUsualWaitMs));
 }
 
-void ControlServer::join(const std::shared_ptr<Requester> &requester, const wire::Request &request)
+void ControlServer::join(const Call &call)
 {
     constexpr qsizetype kPortsMost = 4;
-    MapReader reader(request.params);
-    reader.allowOnly(
+    MapReader reader = call.parameters(
         {u"id"_s, u"host"_s, u"addresses"_s, u"name"_s, u"nonce"_s, u"ports"_s, u"witness"_s});
     const auto text
         = [&reader](const QString &key) { return reader.textOrNull(key).value_or(QString()); };
@@ -515,9 +465,9 @@ void ControlServer::join(const std::shared_ptr<Requester> &requester, const wire
         readName(reader, u"name"_s), readName(reader, u"nonce"_s)};
     for (const QString &port : reader.texts(u"ports"_s).mid(0, kPortsMost))
         joiner.ports += port.toUShort();
-    joiner.isWitness = readWitness(reader, request);
-    if (isWellFormed(requester, request, reader))
-        m_backend.join(requester->name, joiner, replyTo(requester, request, kUsualWaitMs));
+    joiner.isWitness = readWitness(reader, call.request);
+    if (isWellFormed(call, reader))
+        m_backend.join(call.requester->name, joiner, replyTo(call, kUsualWaitMs));
 }
 
 } // namespace clustd::serving

@@ -199,9 +199,10 @@ void ControlServer::handleRequest(
 void ControlServer::carryOut(
     const std::shared_ptr<Requester> &requester, const wire::Request &request)
 {
+    const Call call{requester, request};
     const Method *method = findMethod(request.method);
     if (!method) {
-        refuse(requester, request, u"unknown-method"_s,
+        refuse(call, u"unknown-method"_s,
             u"this release does not support the request '%1'"_s.arg(request.method.left(64)));
         return;
     }
@@ -211,7 +212,7 @@ void ControlServer::carryOut(
         const bool isPassedOn = requester->isMachine() && request.onBehalfOf.startsWith(u"admin/")
             && crypto::isName(request.onBehalfOf.mid(6).toStdString());
         if (!isPassedOn) {
-            refuse(requester, request, u"forbidden"_s,
+            refuse(call, u"forbidden"_s,
                 u"only a cluster member may forward a request, and only for an admin"_s);
             return;
         }
@@ -219,112 +220,99 @@ void ControlServer::carryOut(
     if (!mayAsk(requester->role, method->audience)) {
         qCInfo(lcControl).noquote() << request.method << "asked by" << requester->text()
                                     << "-> denied: not permitted for this role";
-        refuse(requester, request, u"forbidden"_s,
+        refuse(call, u"forbidden"_s,
             u"'%1' is not permitted for the role '%2'"_s.arg(
                 request.method, QString::fromLatin1(crypto::toText(requester->role))));
         return;
     }
     if (method->audience == Audience::Act && requester->isMachine()
         && !m_backend.counts(requester->machine)) {
-        refuse(requester, request, u"forbidden"_s,
+        refuse(call, u"forbidden"_s,
             u"%2 does not know %1 as a machine of this cluster: add it to cluster.machines in "
             u"every file, or ask a machine that belongs to the cluster"_s.arg(
                 requester->name, m_backend.journal().node()));
         return;
     }
     if (method->audience == Audience::Act) {
-        qCInfo(lcControl).noquote()
-            << request.method << "asked by"
-            << (request.onBehalfOf.isEmpty() ? requester->text() : request.onBehalfOf);
+        qCInfo(lcControl).noquote() << request.method << "asked by" << call.asker();
     }
     (this->*method->handler)(
-        requester, method->audience == Audience::Join ? request : withKnownNames(request));
+        {requester, method->audience == Audience::Join ? request : withKnownNames(request)});
 }
 
-void ControlServer::answer(
-    const std::shared_ptr<Requester> &requester, quint64 id, const Answer &answer)
+void ControlServer::answer(const Call &call, const Answer &answer)
 {
-    if (requester->open.erase(id) == 0)
-        return;
-    if (answer)
-        send(*requester, wire::Response{id, *answer, {}});
-    else
-        send(*requester, wire::Response{id, {}, answer.error()});
+    const quint64 id = call.request.id;
+    if (call.requester->open.erase(id) != 0)
+        send(*call.requester,
+            answer ? wire::Response{id, *answer, {}} : wire::Response{id, {}, answer.error()});
 }
 
-void ControlServer::refuse(const std::shared_ptr<Requester> &requester,
-    const wire::Request &request, const QString &code, const QString &message)
+void ControlServer::refuse(const Call &call, const QString &code, const QString &message)
 {
-    answer(requester, request.id, tl::unexpected(wire::ResponseError{code, message, {}}));
+    answer(call, tl::unexpected(wire::ResponseError{code, message, {}}));
 }
 
 /// The backend's way to answer @p request. A `not-master` of a client's request is passed on to
 /// that master instead.
-Reply ControlServer::replyTo(
-    const std::shared_ptr<Requester> &requester, const wire::Request &request, qint64 waitMs)
+Reply ControlServer::replyTo(const Call &call, qint64 waitMs)
 {
-    return
-        [server = QPointer<ControlServer>(this), requester, request, waitMs](const Answer &answer) {
-            if (!server)
+    return [server = QPointer<ControlServer>(this), call, waitMs](const Answer &answer) {
+        if (!server)
+            return;
+        if (!answer && answer.error().code == u"not-master" && !call.requester->isMachine()) {
+            const QString master = answer.error().detail.value(u"master"_s).toString();
+            if (server->m_machines.contains(NodeId{master.toStdString()})) {
+                server->passOn(call, master, waitMs);
                 return;
-            if (!answer && answer.error().code == u"not-master" && !requester->isMachine()) {
-                const QString master = answer.error().detail.value(u"master"_s).toString();
-                if (server->m_machines.contains(NodeId{master.toStdString()})) {
-                    server->passOn(requester, request, master, waitMs);
-                    return;
-                }
-                if (server->askElsewhere(requester, request, master, waitMs))
-                    return;
             }
-            server->answer(requester, request.id, answer);
-        };
+            if (server->askElsewhere(call, master, waitMs))
+                return;
+        }
+        server->answer(call, answer);
+    };
 }
 
 // ---- passing on
 // ----------------------------------------------------------------------------------------------------
 
-bool ControlServer::askElsewhere(const std::shared_ptr<Requester> &requester,
-    const wire::Request &request, const QString &machine, qint64 waitMs)
+bool ControlServer::askElsewhere(const Call &call, const QString &machine, qint64 waitMs)
 {
-    return m_backend.askElsewhere(machine, request, requester->text(),
+    return m_backend.askElsewhere(machine, call.request, call.requester->text(),
         std::chrono::milliseconds(waitMs) + kPassOnExtra,
-        [server = QPointer<ControlServer>(this), requester, id = request.id](const Answer &answer) {
+        [server = QPointer<ControlServer>(this), call](const Answer &answer) {
             if (server)
-                server->answer(requester, id, answer);
+                server->answer(call, answer);
         });
 }
 
-void ControlServer::passOn(const std::shared_ptr<Requester> &requester,
-    const wire::Request &request, const QString &machine, qint64 waitMs)
+void ControlServer::passOn(const Call &call, const QString &machine, qint64 waitMs)
 {
-    if (requester->isMachine()) {
+    if (call.requester->isMachine()) {
         // What was passed on once is not passed on again, or two machines could play ball with it.
-        refuse(requester, request, u"refused"_s,
+        refuse(call, u"refused"_s,
             u"this machine does not forward requests that were already forwarded"_s);
         return;
     }
     const auto to = m_machines.find(NodeId{machine.toStdString()});
-    if (to == m_machines.end() && askElsewhere(requester, request, machine, waitMs))
+    if (to == m_machines.end() && askElsewhere(call, machine, waitMs))
         return;
     if (to == m_machines.end()) {
-        refuse(requester, request, u"failed"_s,
+        refuse(call, u"failed"_s,
             u"cannot forward the request: %1 is not connected to this machine"_s.arg(machine));
         return;
     }
-    const auto progress = [server = QPointer<ControlServer>(this), requester, id = request.id](
-                              const QString &text) {
-        if (server && requester->open.contains(id))
-            server->send(*requester, wire::Progress{id, text});
+    const auto progress = [server = QPointer<ControlServer>(this), call](const QString &text) {
+        if (server && call.requester->open.contains(call.request.id))
+            server->send(*call.requester, wire::Progress{call.request.id, text});
     };
-    const Reply reply = [server = QPointer<ControlServer>(this), requester, id = request.id](
-                            const Answer &answer) {
+    const Reply reply = [server = QPointer<ControlServer>(this), call](const Answer &answer) {
         if (server)
-            server->answer(requester, id, answer);
+            server->answer(call, answer);
     };
-    if (!ask(to->second, request.method, request.params, requester->text(),
+    if (!ask(to->second, call.request.method, call.request.params, call.requester->text(),
             std::chrono::milliseconds(waitMs) + kPassOnExtra, reply, progress))
-        refuse(requester, request, u"busy"_s,
-            u"the link to %1 does not accept more requests now"_s.arg(machine));
+        refuse(call, u"busy"_s, u"the link to %1 does not accept more requests now"_s.arg(machine));
 }
 
 bool ControlServer::ask(const std::shared_ptr<Requester> &machine, const QString &method,

@@ -98,9 +98,9 @@ private:
     ControlServer(ControlBackend &backend, std::unique_ptr<ControlLinks> links, QObject *parent);
 
     struct Requester;
+    struct Call;
     struct PassedOn;
-    using Handler
-        = void (ControlServer::*)(const std::shared_ptr<Requester> &, const wire::Request &);
+    using Handler = void (ControlServer::*)(const Call &);
     struct Method;
     using Answer = tl::expected<QCborMap, wire::ResponseError>;
 
@@ -112,12 +112,10 @@ private:
     void handleResponse(
         const std::shared_ptr<Requester> &requester, const wire::Response &response);
     bool send(const Requester &requester, const wire::Content &content);
-    void answer(const std::shared_ptr<Requester> &requester, quint64 id, const Answer &answer);
-    void refuse(const std::shared_ptr<Requester> &requester, const wire::Request &request,
-        const QString &code, const QString &message);
+    void answer(const Call &call, const Answer &answer);
+    void refuse(const Call &call, const QString &code, const QString &message);
     [[nodiscard]] QCborMap statusFor(const Requester &requester) const;
-    [[nodiscard]] Reply replyTo(
-        const std::shared_ptr<Requester> &requester, const wire::Request &request, qint64 waitMs);
+    [[nodiscard]] Reply replyTo(const Call &call, qint64 waitMs);
 
     // control_turns.cpp
     void queue(const std::shared_ptr<Requester> &requester);
@@ -126,37 +124,33 @@ private:
     void serve(const std::shared_ptr<Requester> &requester);
 
     // control_requests.cpp: one for each method
-    [[nodiscard]] bool isWellFormed(const std::shared_ptr<Requester> &requester,
-        const wire::Request &request, const control::MapReader &reader);
-    void getMaster(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void getCluster(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void getLinks(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void subscribe(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void events(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void explain(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void whatIf(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void switchover(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void maintenance(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void leave(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void approve(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void order(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    [[nodiscard]] bool isMeantForUs(const std::shared_ptr<Requester> &requester,
-        const wire::Request &request, const QString &id, qint64 waitMs);
-    void pause(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void resume(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void reload(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void adopt(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void testNotify(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void health(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void invite(const std::shared_ptr<Requester> &requester, const wire::Request &request);
-    void join(const std::shared_ptr<Requester> &requester, const wire::Request &request);
+    [[nodiscard]] bool isWellFormed(const Call &call, const control::MapReader &reader);
+    void getMaster(const Call &call);
+    void getCluster(const Call &call);
+    void getLinks(const Call &call);
+    void subscribe(const Call &call);
+    void events(const Call &call);
+    void explain(const Call &call);
+    void whatIf(const Call &call);
+    void switchover(const Call &call);
+    void maintenance(const Call &call);
+    void leave(const Call &call);
+    void approve(const Call &call);
+    void order(const Call &call);
+    [[nodiscard]] bool isMeantForUs(const Call &call, const QString &id, qint64 waitMs);
+    void pause(const Call &call);
+    void resume(const Call &call);
+    void reload(const Call &call);
+    void adopt(const Call &call);
+    void testNotify(const Call &call);
+    void health(const Call &call);
+    void invite(const Call &call);
+    void join(const Call &call);
 
     // Passing on
-    void passOn(const std::shared_ptr<Requester> &requester, const wire::Request &request,
-        const QString &machine, qint64 waitMs);
+    void passOn(const Call &call, const QString &machine, qint64 waitMs);
     /// Passes a request on to a machine without a link here.
-    bool askElsewhere(const std::shared_ptr<Requester> &requester, const wire::Request &request,
-        const QString &machine, qint64 waitMs);
+    bool askElsewhere(const Call &call, const QString &machine, qint64 waitMs);
     bool ask(const std::shared_ptr<Requester> &machine, const QString &method,
         const QCborMap &params, const QString &onBehalfOf, std::chrono::milliseconds timeout,
         Reply reply, std::function<void(const QString &)> progress);

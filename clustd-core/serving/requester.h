@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/event_filter.h"
+#include "control/map_reader.h"
 #include "serving/control_server.h"
 
 #include <deque>
@@ -77,6 +78,26 @@ struct ControlServer::Method
     QString name;
     Audience audience = Audience::Look;
     Handler handler = nullptr;
+};
+
+/// A request together with its sender.
+struct ControlServer::Call
+{
+    std::shared_ptr<Requester> requester;
+    wire::Request request;
+
+    /// Returns a reader for the parameters, which reports a fault if one is not in @p known.
+    [[nodiscard]] control::MapReader parameters(const QStringList &known) const
+    {
+        control::MapReader reader(request.params);
+        reader.allowOnly(known);
+        return reader;
+    }
+    /// Returns the original sender, even if another machine has forwarded the request.
+    [[nodiscard]] Asker asker() const
+    {
+        return request.onBehalfOf.isEmpty() ? requester->text() : request.onBehalfOf;
+    }
 };
 
 } // namespace clustd::serving
