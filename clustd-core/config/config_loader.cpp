@@ -3,6 +3,7 @@
 #include "config/config_checks.h"
 #include "config/config_keys.h"
 #include "config/hidden_secrets.h"
+#include "config/instance.h"
 #include "config/sections.h"
 #include "config/stored_machine_id.h"
 #include "drivers/driver_types.h"
@@ -153,6 +154,17 @@ Loaded loadConfig(const QString &path, LoadOptions options)
             ? why.remedy
             : u"choose a file that clustd can read, with --config or CLUSTD_CONFIG"_s});
     return loaded;
+}
+
+std::vector<Config> otherInstanceConfigs(const QString &file)
+{
+    std::vector<Config> others;
+    const std::optional<Instance> own = Instance::ofFile(file);
+    for (const Instance &one : Instance::all()) {
+        if (one != own)
+            others.push_back(loadConfig(one.file()).asFarAsRead);
+    }
+    return others;
 }
 
 } // namespace clustd::config

@@ -50,4 +50,9 @@ struct LoadOptions
 [[nodiscard]] Loaded parseConfig(
     const QByteArray &yaml, const QString &file, LoadOptions options = {});
 
+/// Loads the configurations of the other clustd instances on this machine. An invalid file is
+/// included as far as it can be parsed, because its instance may still be running with an earlier
+/// version.
+[[nodiscard]] std::vector<Config> otherInstanceConfigs(const QString &file);
+
 } // namespace clustd::config

@@ -191,10 +191,7 @@ void findUnknownPreference(config::Loaded &loaded)
     const auto session = ControlSession::toOwn(loaded.asFarAsRead);
     if (!session)
         return;
-    const ControlSession::Answer answer
-        = (*session)->request(u"get_cluster"_s, {}, std::chrono::seconds(2));
-    const auto status
-        = answer ? control::statusFromCbor(*answer) : Result<control::ClusterStatus>(fail(Error{}));
+    const auto status = (*session)->status(std::chrono::seconds(2));
     if (!status)
         return;
     QStringList ids;

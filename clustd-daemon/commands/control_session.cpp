@@ -102,9 +102,9 @@ Result<std::unique_ptr<ControlSession>> ControlSession::toOwn(const config::Conf
     return running ? to(running->uri, {}) : makeFor(config, ownUri(config.server));
 }
 
-Result<control::ClusterStatus> ControlSession::status()
+Result<control::ClusterStatus> ControlSession::status(std::chrono::milliseconds timeout)
 {
-    const Answer answer = request(u"get_cluster"_s);
+    const Answer answer = request(u"get_cluster"_s, {}, timeout);
     if (!answer)
         return fail(control::toError(answer.error(), where()));
     return control::statusFromCbor(*answer);
@@ -278,20 +278,15 @@ ExitCode reportRefusal(
     return report(control::toError(error, where));
 }
 
-std::optional<QCborMap> askOnce(const Arguments &arguments, const QString &method,
-    const QCborMap &params, std::chrono::milliseconds timeout, ExitCode &exitCode)
+tl::expected<QCborMap, ExitCode> askOnce(const Arguments &arguments, const QString &method,
+    const QCborMap &params, std::chrono::milliseconds timeout)
 {
     const auto session = ControlSession::make(arguments);
-    if (!session) {
-        exitCode = session.error();
-        return std::nullopt;
-    }
+    if (!session)
+        return tl::unexpected(session.error());
     const ControlSession::Answer answer = (*session)->request(method, params, timeout);
-    if (!answer) {
-        exitCode = reportRefusal(arguments, answer.error(), (*session)->where());
-        return std::nullopt;
-    }
-    exitCode = ExitCode::Done;
+    if (!answer)
+        return tl::unexpected(reportRefusal(arguments, answer.error(), (*session)->where()));
     return *answer;
 }
 

@@ -45,7 +45,7 @@ public:
         std::chrono::milliseconds timeout = kUsual);
 
     /// Asks for `get_cluster`.
-    [[nodiscard]] Result<control::ClusterStatus> status();
+    [[nodiscard]] Result<control::ClusterStatus> status(std::chrono::milliseconds timeout = kUsual);
 
     /// What another machine sees: one that hears a master and a majority, where the machine that
     /// was asked (@p own) does not, or does not answer (nullptr). Waits up to kElsewhere for it.
@@ -91,9 +91,10 @@ private:
 [[nodiscard]] QUrl ownUri(const config::Server &server);
 
 /// Opens a session, asks once and reports a failure; with --json as {schema, ok: false, code,
-/// error} on standard output too. Nothing: it was reported, @p exitCode says how the command ends.
-[[nodiscard]] std::optional<QCborMap> askOnce(const Arguments &arguments, const QString &method,
-    const QCborMap &params, std::chrono::milliseconds timeout, ExitCode &exitCode);
+/// error} on standard output too. A failure returns the command's exit code.
+[[nodiscard]] tl::expected<QCborMap, ExitCode> askOnce(const Arguments &arguments,
+    const QString &method, const QCborMap &params,
+    std::chrono::milliseconds timeout = ControlSession::kUsual);
 [[nodiscard]] ExitCode reportRefusal(
     const Arguments &arguments, const wire::ResponseError &error, const QString &where);
 

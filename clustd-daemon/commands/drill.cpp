@@ -68,9 +68,8 @@ bool reportsLag(const control::NodeRow &node)
 /// starts, the machine is eligible for a moment and then is not.
 bool runsReplica(ControlSession &session, const QString &id)
 {
-    const ControlSession::Answer answer = session.request(u"get_cluster"_s);
-    const Result<ClusterStatus> status = control::statusFromCbor(answer.value_or(QCborMap()));
-    const control::NodeRow *node = answer && status ? status->find(id) : nullptr;
+    const Result<ClusterStatus> status = session.status();
+    const control::NodeRow *node = status ? status->find(id) : nullptr;
     return node != nullptr && reportsLag(*node);
 }
 
@@ -103,9 +102,8 @@ Probed awaitProbes(ControlSession &session)
     const QDeadlineTimer deadline(kAddressProbeTimeout);
     Probed probed;
     do {
-        const ControlSession::Answer answer = session.request(u"get_cluster"_s);
-        const Result<ClusterStatus> status = control::statusFromCbor(answer.value_or(QCborMap()));
-        if (!answer || !status)
+        const Result<ClusterStatus> status = session.status();
+        if (!status)
             return probed;
         for (const control::AlarmRow &alarm : status->alarms) {
             if (alarm.code == u"address-unreachable")
@@ -151,9 +149,8 @@ QString awaitPorts(ControlSession &session, const QString &id, const ClusterStat
     const QDeadlineTimer deadline(wait + kPortAlarmTimeout);
     bool isWaiting = false;
     do {
-        const ControlSession::Answer answer = session.request(u"get_cluster"_s);
-        const Result<ClusterStatus> status = control::statusFromCbor(answer.value_or(QCborMap()));
-        const control::NodeRow *master = answer && status ? status->find(id) : nullptr;
+        const Result<ClusterStatus> status = session.status();
+        const control::NodeRow *master = status ? status->find(id) : nullptr;
         if (master == nullptr || (isWaiting && status->master != id))
             break;
         isWaiting = std::ranges::any_of(master->drivers, [](const control::DriverRow &driver) {

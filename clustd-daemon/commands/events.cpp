@@ -115,9 +115,7 @@ void addFromElsewhere(ControlSession &session, const EventChoice &choice, bool i
 {
     std::optional<control::ClusterStatus> own;
     if (isAnswered) {
-        const ControlSession::Answer answer = session.request(u"get_cluster"_s);
-        const auto status = answer ? control::statusFromCbor(*answer)
-                                   : Result<control::ClusterStatus>(fail(Error{}));
+        const auto status = session.status();
         if (!status)
             return;
         own = *status;
@@ -148,9 +146,7 @@ void noteUnknownNames(ControlSession &session, const control::EventFilter &filte
 {
     if (filter.machines.isEmpty() && filter.drivers.isEmpty())
         return;
-    const ControlSession::Answer answer = session.request(u"get_cluster"_s);
-    const auto status
-        = answer ? control::statusFromCbor(*answer) : Result<control::ClusterStatus>(fail(Error{}));
+    const auto status = session.status();
     if (!status)
         return;
     QStringList machines;

@@ -21,10 +21,9 @@ ExitCode executeExplain(const Arguments &arguments)
                 u"see the first column of 'clustd events'"_s});
         params[u"seq"_s] = number;
     }
-    ExitCode exitCode = ExitCode::Failed;
-    const auto data = askOnce(arguments, u"explain"_s, params, ControlSession::kUsual, exitCode);
+    const auto data = askOnce(arguments, u"explain"_s, params);
     if (!data)
-        return exitCode;
+        return data.error();
     if (arguments.isJson()) {
         printJson(doneJson(*data));
         return ExitCode::Done;

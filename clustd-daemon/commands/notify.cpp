@@ -22,10 +22,9 @@ ExitCode executeNotify(const Arguments &arguments)
         return report({ErrorCode::Usage, u"notify"_s,
             quoted(arguments.positional(0)) + u" is not a subcommand of notify"_s,
             u"use clustd notify test"_s});
-    ExitCode exitCode = ExitCode::Failed;
-    const auto data = askOnce(arguments, u"notify_test"_s, {}, kSentWithin, exitCode);
+    const auto data = askOnce(arguments, u"notify_test"_s, {}, kSentWithin);
     if (!data)
-        return exitCode;
+        return data.error();
     const QCborArray ways = data->value(u"ways"_s).toArray();
     bool isAllSent = true;
     for (const QCborValue way : ways) {

@@ -22,10 +22,9 @@ ExitCode executePause(const Arguments &arguments)
         return report(reason.error());
     if (*reason)
         params[u"reason"_s] = **reason;
-    ExitCode exitCode = ExitCode::Failed;
-    const auto data = askOnce(arguments, u"pause"_s, params, ControlSession::kUsual, exitCode);
+    const auto data = askOnce(arguments, u"pause"_s, params);
     if (!data)
-        return exitCode;
+        return data.error();
     noteUnconfirmed(*data);
     if (arguments.isJson())
         printJson(doneJson(*data));

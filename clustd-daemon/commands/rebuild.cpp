@@ -12,10 +12,9 @@ ExitCode executeRebuild(const Arguments &arguments)
     QCborMap params;
     if (const QString id = arguments.positional(0); !id.isEmpty())
         params[u"id"_s] = id;
-    ExitCode exitCode = ExitCode::Failed;
-    const auto data = askOnce(arguments, u"rebuild"_s, params, ControlSession::kUsual, exitCode);
+    const auto data = askOnce(arguments, u"rebuild"_s, params);
     if (!data)
-        return exitCode;
+        return data.error();
     if (arguments.isJson())
         printJson(doneJson(*data));
     else

@@ -9,10 +9,9 @@ using namespace Qt::Literals::StringLiterals;
 
 ExitCode executeResume(const Arguments &arguments)
 {
-    ExitCode exitCode = ExitCode::Failed;
-    const auto data = askOnce(arguments, u"resume"_s, {}, ControlSession::kUsual, exitCode);
+    const auto data = askOnce(arguments, u"resume"_s, {});
     if (!data)
-        return exitCode;
+        return data.error();
     noteUnconfirmed(*data);
     if (arguments.isJson())
         printJson(doneJson(*data));

@@ -18,11 +18,10 @@ ExitCode executeWhatif(const Arguments &arguments)
     if (down.isEmpty())
         return report(
             {ErrorCode::Usage, u"whatif"_s, u"no machine given"_s, u"use --down ID..."_s});
-    ExitCode exitCode = ExitCode::Failed;
-    const auto data = askOnce(arguments, u"whatif"_s,
-        {{u"down"_s, QCborArray::fromStringList(down)}}, ControlSession::kUsual, exitCode);
+    const auto data
+        = askOnce(arguments, u"whatif"_s, {{u"down"_s, QCborArray::fromStringList(down)}});
     if (!data)
-        return exitCode;
+        return data.error();
     const QString master = data->value(u"master"_s).toString();
     if (arguments.isJson()) {
         QJsonObject object = doneJson(*data);

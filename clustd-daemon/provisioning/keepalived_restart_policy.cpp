@@ -1,7 +1,6 @@
 #include "provisioning/keepalived_restart_policy.h"
 
 #include "config/config_loader.h"
-#include "config/instance.h"
 #include "provisioning/membership.h"
 
 #include <algorithm>
@@ -26,13 +25,7 @@ bool mayHaveStoppedKeepalived(const config::Config &config)
 
 KeepalivedRestartPolicy KeepalivedRestartPolicy::loadForThisHost(const QString &file)
 {
-    std::vector<config::Config> others;
-    const std::optional<config::Instance> thisInstance = config::Instance::ofFile(file);
-    for (const config::Instance &one : config::Instance::all()) {
-        if (one != thisInstance)
-            others.push_back(config::loadConfig(one.file()).asFarAsRead);
-    }
-    return {std::move(others), kKeepalivedConfigDirectory};
+    return {config::otherInstanceConfigs(file), kKeepalivedConfigDirectory};
 }
 
 KeepalivedRestartPolicy::KeepalivedRestartPolicy(

@@ -147,11 +147,7 @@ private:
             add(statusText, whatStatus, session.error().text() + u'\n');
             return;
         }
-        const auto answer = (*session)->request(u"get_cluster"_s, {}, kDaemonWithin);
-        const Result<control::ClusterStatus> status = answer
-            ? control::statusFromCbor(*answer)
-            : Result<control::ClusterStatus>(
-                fail(control::toError(answer.error(), (*session)->where())));
+        const Result<control::ClusterStatus> status = (*session)->status(kDaemonWithin);
         if (!status) {
             add(statusText, whatStatus, status.error().text() + u'\n');
             return;

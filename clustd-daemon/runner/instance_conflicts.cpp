@@ -16,20 +16,6 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Loads the configurations of the other clustd instances on this machine. An invalid file is
-/// included as far as it can be parsed, because its instance may still be running with an earlier
-/// version.
-std::vector<config::Config> otherInstanceConfigs(const QString &file)
-{
-    std::vector<config::Config> others;
-    const std::optional<config::Instance> own = config::Instance::ofFile(file);
-    for (const config::Instance &one : config::Instance::all()) {
-        if (one != own)
-            others.push_back(config::loadConfig(one.file()).asFarAsRead);
-    }
-    return others;
-}
-
 /// Whether the configuration file is at a standard path for an instance's file. Only such files get
 /// conflict warnings, because a copy stored elsewhere would appear to conflict with its original.
 bool isInstanceConfigFile(const config::Loaded &loaded)
@@ -68,7 +54,7 @@ QList<yaml::Finding> conflictsWithOtherInstances(const config::Loaded &loaded)
 {
     yaml::Findings findings;
     if (isInstanceConfigFile(loaded)) {
-        for (const config::Config &other : otherInstanceConfigs(loaded.asFarAsRead.file)) {
+        for (const config::Config &other : config::otherInstanceConfigs(loaded.asFarAsRead.file)) {
             for (const config::ResourceConflict &one : config::findResourceConflicts(loaded, other))
                 findings.warn(one.warning);
         }
@@ -83,7 +69,7 @@ std::optional<yaml::Finding> harmfulConflict(
     const QString own = loaded.asFarAsRead.file;
     if (against != Against::Running && !isInstanceConfigFile(loaded))
         return std::nullopt;
-    for (const config::Config &other : otherInstanceConfigs(own)) {
+    for (const config::Config &other : config::otherInstanceConfigs(own)) {
         const QList<config::ResourceConflict> claimed
             = config::findResourceConflicts(loaded, other);
         const auto known = previous ? config::findResourceConflicts(*previous, other)
