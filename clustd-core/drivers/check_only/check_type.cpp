@@ -5,8 +5,6 @@
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/read_commands.h"
 
-#include <QFile>
-
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
@@ -29,14 +27,7 @@ public:
     {
         const auto &own = config().own.as<CheckSettings>();
         const Duration timeout = config().timeouts.check;
-        ChildSpec spec;
-        spec.account = own.account;
-        spec.folder = QFile::encodeName(scope().folder);
-        spec.environment = inheritedEnvironment();
-        if (own.account)
-            spec.environment = withEnvironment(spec.environment, own.account->environment());
-        spec.environment = withEnvironment(spec.environment,
-            commandEnvironment(scope(), config().name, own.env, "check", activation, timeout));
+        ChildSpec spec = commandSpec(*this, "check", activation, timeout, own.env, own.account);
         m_probe.start(own.check, std::move(spec), timeout, std::move(done));
     }
     void cutShort() override { m_probe.cutShort(); }

@@ -3,8 +3,6 @@
 #include "drivers/processes/command_environment.h"
 #include "util/clock.h"
 
-#include <QFile>
-
 #include <algorithm>
 #include <utility>
 
@@ -254,12 +252,7 @@ void ContainerDriver::check(const Activation &activation, Done done)
 
 ChildSpec ContainerDriver::healthCheckChildSpec() const
 {
-    ChildSpec spec;
-    spec.environment = withEnvironment(inheritedEnvironment(),
-        commandEnvironment(
-            scope(), config().name, {}, "check", m_activation, config().timeouts.check));
-    spec.folder = QFile::encodeName(scope().folder);
-    return spec;
+    return commandSpec(*this, "check", m_activation, config().timeouts.check);
 }
 
 } // namespace clustd::drivers

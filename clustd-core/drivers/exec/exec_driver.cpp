@@ -5,8 +5,6 @@
 #include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
 
-#include <QFile>
-
 #include <algorithm>
 #include <csignal>
 
@@ -28,7 +26,6 @@ const QString kJobAlarm = u"job-ended"_s;
 
 ExecDriver::ExecDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
-    , m_inherited(inheritedEnvironment())
     , m_processes(this->scope(), this->config().name,
           this->scope().usesCgroups ? DriverCgroup(this->scope().cgroupName(this->config().name))
                                     : DriverCgroup())
@@ -287,13 +284,8 @@ Outcome ExecDriver::suspend()
 ChildSpec ExecDriver::spec(
     const Command &command, const char *action, const Activation &activation, Duration within)
 {
-    ChildSpec result;
+    ChildSpec result = commandSpec(*this, action, activation, within, own().env, own().account);
     result.argv = command.argv;
-    result.account = own().account;
-    result.environment = withEnvironment(
-        own().account ? withEnvironment(m_inherited, own().account->environment()) : m_inherited,
-        commandEnvironment(scope(), config().name, own().env, action, activation, within));
-    result.folder = QFile::encodeName(scope().folder);
     if (m_processes.cgroup().create())
         result.cgroup = m_processes.cgroup().path();
     complete(result, action, within);

@@ -142,8 +142,6 @@ private:
     void beginAction(Done done);
     void onLine(const QString &line);
 
-    const QList<QByteArray>
-        m_inherited; ///< The daemon's, without what is meant for the daemon alone
     DriverProcesses m_processes;
     ProcessWatch m_watch; ///< start/stop: of what `start` left running
     /// What outlives the command that made it, as it was last seen: what the guard is told of.

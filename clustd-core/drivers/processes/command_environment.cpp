@@ -75,6 +75,20 @@ QList<QByteArray> commandEnvironment(const ProcessScope &scope, const QString &d
     return result;
 }
 
+ChildSpec commandSpec(const Driver &driver, const char *action, const Activation &activation,
+    Duration within, const Environment &env, const std::optional<Account> &account)
+{
+    ChildSpec spec;
+    spec.account = account;
+    spec.folder = QFile::encodeName(driver.scope().folder);
+    spec.environment = inheritedEnvironment();
+    if (account)
+        spec.environment = withEnvironment(spec.environment, account->environment());
+    spec.environment = withEnvironment(spec.environment,
+        commandEnvironment(driver.scope(), driver.config().name, env, action, activation, within));
+    return spec;
+}
+
 QList<QByteArray> withEnvironment(const QList<QByteArray> &base, const QList<QByteArray> &added)
 {
     QList<QByteArray> result;

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "drivers/contract/activation.h"
-#include "drivers/contract/process_scope.h"
+#include "drivers/contract/driver.h"
+#include "drivers/processes/child_process.h"
 #include "drivers/processes/command.h"
 
 #include <QByteArray>
@@ -22,6 +22,11 @@ namespace clustd::drivers {
 /// @param within how long it may take
 [[nodiscard]] QList<QByteArray> commandEnvironment(const ProcessScope &scope, const QString &driver,
     const Environment &env, const char *action, const Activation &activation, Duration within);
+
+/// Returns the user, environment and working directory for a command of @p driver.
+[[nodiscard]] ChildSpec commandSpec(const Driver &driver, const char *action,
+    const Activation &activation, Duration within, const Environment &env = {},
+    const std::optional<Account> &account = {});
 
 /// @p added on top of @p base: a name in both has the value of @p added.
 [[nodiscard]] QList<QByteArray> withEnvironment(

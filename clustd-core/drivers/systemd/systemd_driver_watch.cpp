@@ -7,7 +7,6 @@
 #include "util/clock.h"
 
 #include <QDBusVariant>
-#include <QFile>
 
 #include <algorithm>
 #include <memory>
@@ -271,11 +270,8 @@ void SystemdDriver::check(const Activation &activation, Done done)
 
 ChildSpec SystemdDriver::spec(const QStringList &argv, const char *action, Duration within) const
 {
-    ChildSpec result;
+    ChildSpec result = commandSpec(*this, action, m_activation, within);
     result.argv = argv;
-    result.environment = withEnvironment(inheritedEnvironment(),
-        commandEnvironment(scope(), config().name, {}, action, m_activation, within));
-    result.folder = QFile::encodeName(scope().folder);
     return result;
 }
 
