@@ -200,4 +200,16 @@ void Cluster::select(const QString &machine)
     Q_EMIT selectionChanged();
 }
 
+bool switchCluster(const QObject *view, QPointer<Cluster> &shown, Cluster *next)
+{
+    if (shown == next)
+        return false;
+    if (shown) {
+        shown->disconnect(view);
+        shown->events().disconnect(view);
+    }
+    shown = next;
+    return true;
+}
+
 } // namespace clustd::monitor

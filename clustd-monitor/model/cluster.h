@@ -7,6 +7,7 @@
 #include "model/replay.h"
 
 #include <QObject>
+#include <QPointer>
 
 #include <memory>
 #include <optional>
@@ -108,5 +109,8 @@ private:
     QString m_selected;
     qint64 m_openedMs = 0;
 };
+
+/// Disconnects @p view from @p shown, which becomes @p next. Returns false if nothing changes.
+bool switchCluster(const QObject *view, QPointer<Cluster> &shown, Cluster *next);
 
 } // namespace clustd::monitor

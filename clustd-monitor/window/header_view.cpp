@@ -36,12 +36,6 @@ QString withBoldName(const Trouble &trouble)
         wrappable(text.mid(trouble.who.size())).toHtmlEscaped());
 }
 
-void setTextIfOther(QLabel *label, const QString &text)
-{
-    if (label->text() != text)
-        label->setText(text);
-}
-
 } // namespace
 
 HeaderView::HeaderView(QWidget *parent)
@@ -282,20 +276,19 @@ void HeaderView::refreshTime()
         m_subline->setToolTip({});
     }
     if (!m_cluster) {
-        setTextIfOther(m_headline, {});
-        setTextIfOther(m_subline, {});
+        m_headline->setText({});
+        m_subline->setText({});
         m_tick.stop();
         return;
     }
     if (!m_cluster->status()) {
-        setTextIfOther(
-            m_headline, u"<b>%1</b>"_s.arg(printable(m_cluster->title()).toHtmlEscaped()));
-        setTextIfOther(m_subline, Sidebar::summaryOf(*m_cluster));
+        m_headline->setText(u"<b>%1</b>"_s.arg(printable(m_cluster->title()).toHtmlEscaped()));
+        m_subline->setText(Sidebar::summaryOf(*m_cluster));
         m_tick.stop();
         return;
     }
     const auto show = [](QLabel *label, const QStringList &parts) {
-        setTextIfOther(label, fittedLine(parts, label->font(), label->width()));
+        label->setText(fittedLine(parts, label->font(), label->width()));
         label->setToolTip(u"<qt>%1</qt>"_s.arg(parts.join(u"<br>"_s)));
     };
     show(m_headline, headlineParts(*m_cluster, colors));
@@ -333,7 +326,7 @@ void HeaderView::showAlarms()
     first.text
         = fontMetrics().elidedText(first.text, Qt::ElideRight, std::max(room, 2 * room - em * 5));
     const bool isCut = first.text != lines.front().text;
-    setTextIfOther(m_alarmText, inTone(withBoldName(first), tone, colors));
+    m_alarmText->setText(inTone(withBoldName(first), tone, colors));
     QStringList all;
     for (const Trouble &line : lines)
         all << u"<p>%1</p>"_s.arg(withBoldName(line));
@@ -406,7 +399,7 @@ void HeaderView::showBanner()
     m_banner->setPalette(own);
     const int size = fontMetrics().height();
     m_bannerSign->setPixmap(icon(sign, tone, colors, size, devicePixelRatioF()));
-    setTextIfOther(m_bannerText, printable(text));
+    m_bannerText->setText(printable(text));
     m_bannerButton->setVisible(!button.isEmpty());
     m_bannerButton->setText(button);
     m_bannerChange->setVisible(!change.isEmpty());

@@ -119,13 +119,8 @@ ChartsView::ChartsView(QWidget *parent)
 
 void ChartsView::setCluster(Cluster *cluster)
 {
-    if (m_cluster == cluster)
+    if (!switchCluster(this, m_cluster, cluster))
         return;
-    if (m_cluster) {
-        m_cluster->disconnect(this);
-        m_cluster->events().disconnect(this);
-    }
-    m_cluster = cluster;
     m_areGapsOld = true;
     if (cluster) {
         connect(cluster, &Cluster::seriesGrown, this, &ChartsView::noteMore);

@@ -2,6 +2,7 @@
 
 #include "control/printable.h"
 
+#include <QAbstractItemView>
 #include <QCoreApplication>
 #include <QDateTime>
 #include <QFile>
@@ -34,6 +35,8 @@ struct Theme
     Q_DECLARE_TR_FUNCTIONS(clustd::monitor::Theme)
 };
 
+} // namespace
+
 QColor mixed(const QColor &a, const QColor &b, double share)
 {
     const auto mix = [share](int x, int y) {
@@ -42,7 +45,24 @@ QColor mixed(const QColor &a, const QColor &b, double share)
     return {mix(a.red(), b.red()), mix(a.green(), b.green()), mix(a.blue(), b.blue())};
 }
 
-} // namespace
+void paintCellHighlight(QPainter *painter, const QStyleOptionViewItem &option)
+{
+    const QPalette &palette = option.palette;
+    const int em = QFontMetrics(option.font).height();
+    if (option.state.testFlag(QStyle::State_Selected)) {
+        painter->fillRect(option.rect, toneWash(Tone::Accent, palette));
+        // A wash alone is faint: the first cell shown has an edge too.
+        const auto *view = qobject_cast<const QAbstractItemView *>(option.widget);
+        if (view && option.rect.left() <= view->viewport()->rect().left() + 1)
+            painter->fillRect(QRect(option.rect.left(), option.rect.top(), std::max(2, em / 6),
+                                  option.rect.height()),
+                toneColor(Tone::Accent, palette));
+    } else if (option.state.testFlag(QStyle::State_MouseOver)) {
+        QColor wash = toneWash(Tone::Accent, palette);
+        wash.setAlphaF(0.5F);
+        painter->fillRect(option.rect, wash);
+    }
+}
 
 bool isDark(const QPalette &palette)
 {

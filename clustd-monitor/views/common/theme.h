@@ -12,6 +12,7 @@
 
 #include <cstdint>
 
+class QStyleOptionViewItem;
 class QWidget;
 
 /// Colours, icons and words that all views share. Colour is never the only sign: each state has a
@@ -41,6 +42,10 @@ inline constexpr std::int64_t kLossShownPpm = 1000;
 [[nodiscard]] QColor toneColor(Tone tone, const QPalette &palette);
 /// The same, faint, for behind a text.
 [[nodiscard]] QColor toneWash(Tone tone, const QPalette &palette);
+/// Blends two colours. @p share is the weight of @p b, from 0 to 1.
+[[nodiscard]] QColor mixed(const QColor &a, const QColor &b, double share);
+/// Paints the background of a table cell that is selected or under the pointer.
+void paintCellHighlight(QPainter *painter, const QStyleOptionViewItem &option);
 
 [[nodiscard]] Tone toneOf(control::Verdict verdict);
 [[nodiscard]] Tone toneOf(EventWeight weight);

@@ -177,11 +177,8 @@ LinksView::LinksView(QWidget *parent)
 
 void LinksView::setCluster(Cluster *cluster)
 {
-    if (m_cluster == cluster)
+    if (!switchCluster(this, m_cluster, cluster))
         return;
-    if (m_cluster)
-        m_cluster->disconnect(this);
-    m_cluster = cluster;
     if (cluster) {
         connect(cluster, &Cluster::statusChanged, this, &LinksView::refresh);
         connect(cluster, &Cluster::linksChanged, this, &LinksView::refreshLinks);

@@ -5,7 +5,6 @@
 #include "model/short_names.h"
 #include "tables/machine_rows.h"
 
-#include <QAbstractItemView>
 #include <QPainter>
 
 #include <algorithm>
@@ -93,19 +92,7 @@ void MachineCells::paint(
     painter->save();
     painter->setRenderHint(QPainter::Antialiasing);
 
-    if (option.state.testFlag(QStyle::State_Selected)) {
-        painter->fillRect(option.rect, toneWash(Tone::Accent, palette));
-        // A wash alone is faint: the first cell shown has an edge too.
-        const auto *view = qobject_cast<const QAbstractItemView *>(option.widget);
-        if (view && option.rect.left() <= view->viewport()->rect().left() + 1)
-            painter->fillRect(QRect(option.rect.left(), option.rect.top(), std::max(2, em / 6),
-                                  option.rect.height()),
-                toneColor(Tone::Accent, palette));
-    } else if (option.state.testFlag(QStyle::State_MouseOver)) {
-        QColor wash = toneWash(Tone::Accent, palette);
-        wash.setAlphaF(0.5F);
-        painter->fillRect(option.rect, wash);
-    }
+    paintCellHighlight(painter, option);
 
     QRect place = option.rect.adjusted(em / 2, 0, -em / 2, 0);
     if (index.column() == ClusterModel::RoundTrip) {

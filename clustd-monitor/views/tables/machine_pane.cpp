@@ -34,12 +34,6 @@ constexpr std::size_t kEventsShown = 8;
 constexpr std::size_t kEventsSearched = 20'000;
 constexpr qsizetype kEventLettersMax = 200;
 
-void setTextIfOther(QLabel *label, const QString &text)
-{
-    if (label->text() != text)
-        label->setText(text);
-}
-
 QString seconds(qint64 ms)
 {
     return QLocale().toString(static_cast<double>(ms) / 1000.0, 'f', 2);
@@ -198,13 +192,8 @@ void MachinePane::build()
 
 void MachinePane::setCluster(Cluster *cluster)
 {
-    if (m_cluster == cluster)
+    if (!switchCluster(this, m_cluster, cluster))
         return;
-    if (m_cluster) {
-        m_cluster->disconnect(this);
-        m_cluster->events().disconnect(this);
-    }
-    m_cluster = cluster;
     if (cluster) {
         connect(cluster, &Cluster::statusChanged, this, &MachinePane::refresh);
         connect(cluster, &Cluster::selectionChanged, this, &MachinePane::refresh);
@@ -304,10 +293,10 @@ void MachinePane::refreshFacts(const ClusterStatus &status, const NodeRow &node)
     const QString sign = isMaster ? u"crown"_s : iconOfState(node.state);
     m_sign->setPixmap(icon(sign, isMaster ? Tone::Master : toneOfState(node.state), palette(),
         em * 13 / 10, devicePixelRatioF()));
-    setTextIfOther(m_name, wrappable(withoutScheme(m_machine)));
+    m_name->setText(wrappable(withoutScheme(m_machine)));
     const QString address
         = node.id.isEmpty() ? tr("(not seen yet)") : wrappable(withoutScheme(node.uri));
-    setTextIfOther(m_address, address);
+    m_address->setText(address);
     m_address->setHidden(address.isEmpty());
     setAccessibleDescription(u"%1, %2"_s.arg(m_name->text(), stateWord(node.state)));
 
@@ -378,7 +367,7 @@ void MachinePane::refreshHistory()
                     wrappable(event.name).toHtmlEscaped(), wrappable(text).toHtmlEscaped()));
         }
     }
-    setTextIfOther(m_events, lines.join(u"<br>"_s));
+    m_events->setText(lines.join(u"<br>"_s));
     m_events->setHidden(lines.isEmpty());
     m_eventsTitle->setHidden(lines.isEmpty());
 }
@@ -408,7 +397,7 @@ void MachinePane::setRow(Row row, const QString &text, Tone tone, bool isBold)
 {
     const auto at = static_cast<std::size_t>(row);
     QLabel *value = m_values[at];
-    setTextIfOther(value, text);
+    value->setText(text);
     value->setHidden(text.isEmpty());
     m_keys[at]->setHidden(text.isEmpty());
     if (m_tones[at] != tone) {

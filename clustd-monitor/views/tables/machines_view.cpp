@@ -121,11 +121,8 @@ MachinesView::MachinesView(QWidget *parent)
 
 void MachinesView::setCluster(Cluster *cluster)
 {
-    if (m_cluster == cluster)
+    if (!switchCluster(this, m_cluster, cluster))
         return;
-    if (m_cluster)
-        m_cluster->disconnect(this);
-    m_cluster = cluster;
     m_cells.setCluster(cluster);
     if (cluster) {
         connect(cluster, &Cluster::statusChanged, this, &MachinesView::refresh);

@@ -4,7 +4,6 @@
 #include "model/event_model.h"
 #include "model/short_names.h"
 
-#include <QAbstractItemView>
 #include <QFontDatabase>
 #include <QPainter>
 
@@ -104,18 +103,7 @@ void EventCells::paint(
     painter->save();
     painter->setRenderHint(QPainter::Antialiasing);
     const bool isHovered = option.state.testFlag(QStyle::State_MouseOver);
-    if (option.state.testFlag(QStyle::State_Selected)) {
-        painter->fillRect(option.rect, toneWash(Tone::Accent, palette));
-        const auto *view = qobject_cast<const QAbstractItemView *>(option.widget);
-        if (view && option.rect.left() <= view->viewport()->rect().left() + 1)
-            painter->fillRect(QRect(option.rect.left(), option.rect.top(), std::max(2, em / 6),
-                                  option.rect.height()),
-                toneColor(Tone::Accent, palette));
-    } else if (isHovered) {
-        QColor wash = toneWash(Tone::Accent, palette);
-        wash.setAlphaF(0.5F);
-        painter->fillRect(option.rect, wash);
-    }
+    paintCellHighlight(painter, option);
 
     QRect place = option.rect.adjusted(
         index.column() == EventModel::Time ? em * 3 / 4 : em / 2, 0, -em / 2, 0);

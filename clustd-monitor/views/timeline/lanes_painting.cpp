@@ -40,14 +40,6 @@ double thickness(LaneState state)
     return 0;
 }
 
-QColor mixed(const QColor &a, const QColor &b, double share)
-{
-    const auto mix = [share](int x, int y) {
-        return static_cast<int>(std::lround(x * (1 - share) + y * share));
-    };
-    return {mix(a.red(), b.red()), mix(a.green(), b.green()), mix(a.blue(), b.blue())};
-}
-
 /// Tones are made for letters; a bar of the same hue may be brighter.
 QColor brightColor(LaneState state, const QPalette &palette)
 {

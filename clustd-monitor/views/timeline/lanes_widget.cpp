@@ -55,13 +55,8 @@ LanesWidget::LanesWidget(QWidget *parent)
 
 void LanesWidget::setCluster(Cluster *cluster)
 {
-    if (cluster == m_cluster)
+    if (!switchCluster(this, m_cluster, cluster))
         return;
-    if (m_cluster) {
-        m_cluster->disconnect(this);
-        m_cluster->events().disconnect(this);
-    }
-    m_cluster = cluster;
     m_order.clear();
     m_marks.clear();
     m_marked.reset();

@@ -52,11 +52,8 @@ TopologyView::TopologyView(QWidget *parent)
 
 void TopologyView::setCluster(Cluster *cluster)
 {
-    if (m_cluster == cluster)
+    if (!switchCluster(this, m_cluster, cluster))
         return;
-    if (m_cluster)
-        m_cluster->disconnect(this);
-    m_cluster = cluster;
     if (cluster) {
         connect(cluster, &Cluster::statusChanged, this, &TopologyView::refresh);
         connect(cluster, &Cluster::linksChanged, this, &TopologyView::refresh);
