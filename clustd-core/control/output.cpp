@@ -24,14 +24,6 @@ void addOutput(QCborMap &map, const Output &output)
         map[kOutputKey] = *output;
 }
 
-void addOutput(QJsonObject &object, const Output &output)
-{
-    if (!output)
-        object[kOutputKey] = QJsonValue();
-    else if (!output->isEmpty())
-        object[kOutputKey] = *output;
-}
-
 Output outputOf(const QCborMap &map)
 {
     const QCborValue value = map.value(kOutputKey);

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <QCborMap>
-#include <QJsonObject>
 #include <QString>
 
 #include <optional>
@@ -19,7 +18,6 @@ using Output = std::optional<QString>;
 /// The key of output in rows and events: a text, null where it is withheld, else absent.
 inline constexpr QLatin1StringView kOutputKey{"output"};
 void addOutput(QCborMap &map, const Output &output);
-void addOutput(QJsonObject &object, const Output &output);
 [[nodiscard]] Output outputOf(const QCborMap &map);
 
 /// For who may only look.

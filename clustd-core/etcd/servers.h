@@ -61,8 +61,6 @@ public:
         const QString &path, const QJsonObject &body) const;
     /// What a server answers to a GET. Ends after Patience::giveUpAfter, or a second.
     [[nodiscard]] QNetworkReply *read(qsizetype server, const QString &path);
-    /// Whose answers are the quickest at present.
-    [[nodiscard]] qsizetype preferred() const { return m_preferred; }
     [[nodiscard]] qsizetype count() const { return m_credentials.endpoints.size(); }
     [[nodiscard]] QString nameOf(qsizetype server) const;
     [[nodiscard]] const Patience &patience() const { return m_patience; }

@@ -38,7 +38,6 @@ public:
 
     /// For the next attempts; a link that stands stays.
     void setSettings(Settings settings);
-    [[nodiscard]] const QUrl &uri() const { return m_settings.uri; }
 
     /// Dials at once, and from then on whenever its link is lost. No change if it does so already.
     void start();
@@ -49,7 +48,6 @@ public:
     /// A link to this machine was up for so long, ours or not: the backoff starts anew.
     void settled() { m_backoff.reset(); }
 
-    [[nodiscard]] bool isPaused() const { return m_isPaused; }
     /// The attempt under way or the link that stands, or null.
     [[nodiscard]] Link *link() const { return m_link; }
     [[nodiscard]] const FailedAddresses &failedAddresses() const { return m_failed; }

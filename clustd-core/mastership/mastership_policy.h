@@ -34,7 +34,6 @@ public:
     [[nodiscard]] election::SelfChanged self() const;
     /// After a stall, until a majority has answered what was sent since: nothing is begun.
     [[nodiscard]] bool isUnconfirmed() const { return m_unconfirmedSince != kNever; }
-    [[nodiscard]] bool isLeaving() const { return m_isLeaving; }
     [[nodiscard]] bool isSuspendable() const { return m_isSuspendable; }
     [[nodiscard]] bool isClean() const { return m_isClean; }
     [[nodiscard]] const ServiceWatch &service() const { return m_service; }

@@ -232,15 +232,6 @@ qint64 Mesh::queuedToClient(ClientId client) const
     return found != d->clientLinks.end() ? found->second->queuedBytes() : 0;
 }
 
-void Mesh::closeClient(ClientId client, const QString &reason)
-{
-    const auto found = d->clientLinks.find(client);
-    if (found == d->clientLinks.end())
-        return;
-    const auto known = link::closeReasonFrom(reason);
-    found->second->close(known.value_or(CloseReason::Bye), known ? QString() : reason);
-}
-
 PeerView Mesh::Private::viewOf(
     const QUrl &uri, const std::optional<NodeId> &id, const Target *target) const
 {

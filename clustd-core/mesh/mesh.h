@@ -105,7 +105,6 @@ public:
     /// Bytes that wait to be taken by the other side; 0 without such a link.
     [[nodiscard]] qint64 queued(const election::NodeIncarnation &to) const;
     [[nodiscard]] qint64 queuedToClient(ClientId client) const;
-    void closeClient(ClientId client, const QString &reason);
 
     [[nodiscard]] std::vector<PeerView> peers() const;
     [[nodiscard]] std::vector<ClientInfo> clients() const;

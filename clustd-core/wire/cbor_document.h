@@ -72,11 +72,13 @@ private:
     const Node *m_node = nullptr;
 };
 
-/// Encoded CBOR, checked as decodeStrict() says and read in place. The bytes must outlive it.
+/// Encoded CBOR, checked and read in place. The bytes must outlive it.
 class CborDocument
 {
 public:
-    /// Nothing where decodeStrict() has nothing.
+    /// Accepts exactly one value. Rejects indefinite lengths, tags, floats, keys that are repeated
+    /// or are not text, invalid UTF-8, integers beyond +-2^63, more than 8 levels of nesting, and
+    /// maps of more than 128 entries.
     [[nodiscard]] static std::optional<CborDocument> read(const QByteArray &bytes);
 
     [[nodiscard]] CborItem root() const { return CborItem(m_nodes.data()); }

@@ -55,8 +55,6 @@ public:
         control::ClusterStatus status;
     };
     [[nodiscard]] std::optional<View> viewFromElsewhere(const control::ClusterStatus *own) const;
-    /// The addresses of the machines that the configuration names.
-    [[nodiscard]] const std::vector<QUrl> &others() const { return m_others; }
     [[nodiscard]] std::vector<crypto::Credentials> credentialsElsewhere() const;
     /// To the machine at @p uri, as the same person.
     [[nodiscard]] std::unique_ptr<ControlSession> elsewhere(const QUrl &uri) const;

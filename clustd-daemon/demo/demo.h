@@ -53,7 +53,6 @@ public:
     [[nodiscard]] bool isEveryoneBack() const;
     [[nodiscard]] const std::vector<ServiceRun> &runs() const { return m_runs.all(); }
     [[nodiscard]] ServiceProbe::Report clients() const { return m_probe.report(); }
-    [[nodiscard]] const ClusterWatch &watch() const { return m_watch; }
     [[nodiscard]] BoardModel model() const;
     [[nodiscard]] QString serviceUrl() const;
 

@@ -65,12 +65,9 @@ void ServiceProbe::onAnswer()
         return;
     const QString body = QString::fromUtf8(m_answer.mid(head + 4));
     const QString server = body.section(u' ', 0, 0);
-    const bool isOther = server != m_report.server;
     m_report.server = server;
     m_report.term = body.trimmed().section(u' ', -1).toULongLong();
     finish(true);
-    if (isOther)
-        Q_EMIT serverChanged(server);
 }
 
 void ServiceProbe::finish(bool isAnswered)

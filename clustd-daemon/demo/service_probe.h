@@ -35,10 +35,6 @@ public:
     };
     [[nodiscard]] Report report() const;
 
-Q_SIGNALS:
-    /// Another machine answers than before, or the first one.
-    void serverChanged(const QString &server);
-
 private:
     void ask();
     void onAnswer();

@@ -22,7 +22,6 @@ struct EventFilter
     std::optional<qint64> fromMs; ///< Milliseconds since 1970 UTC, both included
     std::optional<qint64> toMs;
 
-    [[nodiscard]] bool isAll() const { return *this == EventFilter(); }
     friend bool operator==(const EventFilter &, const EventFilter &) = default;
 };
 

@@ -77,7 +77,6 @@ void Replay::advance(std::size_t first)
         }
     }
     m_lanes.resize(std::max(m_lanes.size(), static_cast<std::size_t>(m_store.nodes().size())));
-    Q_EMIT lanesChanged();
 }
 
 ClusterFold Replay::foldAt(qint64 timeMs) const

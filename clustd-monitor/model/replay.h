@@ -157,10 +157,6 @@ public:
     /// Of @p lane at @p timeMs; nothing: not heard of yet.
     [[nodiscard]] static const LaneSpan *spanAt(const std::vector<LaneSpan> &lane, qint64 timeMs);
 
-Q_SIGNALS:
-    /// Lanes have grown or were made again.
-    void lanesChanged();
-
 private:
     struct Checkpoint
     {

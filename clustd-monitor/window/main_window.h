@@ -53,7 +53,6 @@ public:
     [[nodiscard]] HeaderView *header() const { return m_header; }
     [[nodiscard]] TopologyView *topology() const { return m_topology; }
     [[nodiscard]] MachinesView *machines() const { return m_machines; }
-    [[nodiscard]] LinksView *links() const { return m_links; }
     [[nodiscard]] TimelineView *timeline() const { return m_timeline; }
     [[nodiscard]] OverviewView *overview() const { return m_overview; }
     [[nodiscard]] OverviewHeader *overviewHeader() const { return m_overviewHeader; }

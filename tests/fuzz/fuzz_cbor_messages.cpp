@@ -5,7 +5,7 @@
 
 #include "fuzz/fuzz.h"
 #include "node/peer_detail.h"
-#include "wire/cbor_strict.h"
+#include "support/cbor_values.h"
 #include "wire/codec.h"
 
 #include <QCborArray>

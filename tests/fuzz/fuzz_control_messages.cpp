@@ -8,7 +8,7 @@
 #include "control/printable.h"
 #include "control/verdict.h"
 #include "fuzz/fuzz.h"
-#include "wire/cbor_strict.h"
+#include "support/cbor_values.h"
 
 #include <QJsonDocument>
 

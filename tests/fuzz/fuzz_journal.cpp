@@ -6,7 +6,7 @@
 
 #include "fuzz/fuzz.h"
 #include "storage/journal.h"
-#include "wire/cbor_strict.h"
+#include "support/cbor_values.h"
 
 #include <QCborArray>
 #include <QDir>

@@ -25,7 +25,6 @@ std::optional<ControlData> ControlData::fromLines(const QStringList &lines)
     data.checkpointLsn = parseWalPosition(fields[u"Latest checkpoint location"_s]).value_or(0);
     data.walSegmentSize = fields[u"Bytes per WAL segment"_s].toULongLong();
     data.walPageSize = fields[u"WAL block size"_s].toULongLong();
-    data.walLevel = fields[u"wal_level setting"_s];
     for (const auto &[name, label] : {std::pair{u"max_connections"_s, u"max_connections setting"_s},
              {u"max_worker_processes"_s, u"max_worker_processes setting"_s},
              {u"max_wal_senders"_s, u"max_wal_senders setting"_s},

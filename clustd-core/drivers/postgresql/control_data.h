@@ -17,7 +17,6 @@ struct ControlData
     quint64 checkpointLsn = 0; ///< The WAL position of the latest checkpoint.
     quint64 walSegmentSize = 0; ///< The size of a WAL segment in bytes.
     quint64 walPageSize = 0; ///< The size of a WAL page in bytes.
-    QString walLevel; ///< The wal_level with which the WAL was written.
     /// The lowest values of settings such as max_connections with which a replica can start, by
     /// setting name. They are the values that the primary had when it wrote the WAL.
     QMap<QString, int> minHotStandbySettings;

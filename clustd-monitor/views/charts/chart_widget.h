@@ -44,7 +44,6 @@ public:
     [[nodiscard]] bool isEmpty() const;
     /// Where a value is drawn, and the frame in which.
     [[nodiscard]] QPointF pointOf(qint64 timeMs, double value) const;
-    [[nodiscard]] QRectF plotRect() const { return m_plot; }
     /// What the cross-hair says, line by line; the time first.
     [[nodiscard]] QStringList readingAt(qint64 timeMs) const;
     /// How often the picture was made anew.

@@ -263,7 +263,7 @@ void TestMeshAccess::aTokenOfAPreviousSecretIsNamed()
     a.config.secrets = {kOtherSecret, kSecret};
     a.mesh->reconfigure(a.config);
     QCOMPARE(a.alarms, QStringList{u"old-secret observer/alice"_s});
-    a.mesh->closeClient(a.clientUps[0].id, {});
+    alice->sendContent(wire::Bye{u"bye"_s});
     QTRY_VERIFY(a.alarms.isEmpty());
 }
 
@@ -343,7 +343,7 @@ void TestMeshAccess::observerIsAdmittedAndAnswered()
     QTRY_COMPARE(alice->received().size(), 3U);
     QCOMPARE(std::get<wire::Response>(alice->received()[1]).data.value(u"term"_s).toInteger(), 7);
     QCOMPARE(std::get<wire::Pong>(alice->received()[2]).t1, 9U);
-    a.mesh->closeClient(a.clientUps[0].id, u"busy"_s);
+    alice->sendContent(wire::Bye{u"bye"_s});
     QTRY_VERIFY(alice->isClosed());
     QTRY_COMPARE(a.clientDowns, 1);
 }

@@ -2,7 +2,7 @@
 // machines?
 
 #include "storage/journal.h"
-#include "wire/cbor_strict.h"
+#include "support/cbor_values.h"
 
 #include <QFile>
 #include <QJsonDocument>

@@ -1,8 +1,8 @@
 // Is what stands in bytes found there without a copy, and written as the free-form writer does?
 
+#include "support/cbor_values.h"
 #include "wire/cbor_bytes.h"
 #include "wire/cbor_document.h"
-#include "wire/cbor_strict.h"
 #include "wire/codec.h"
 
 #include <QCborArray>

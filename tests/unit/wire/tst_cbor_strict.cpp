@@ -1,6 +1,6 @@
 // Is exactly the CBOR of docs/PROTOCOL.md, Content, read, and written in its one deterministic way?
 
-#include "wire/cbor_strict.h"
+#include "support/cbor_values.h"
 
 #include <QCborArray>
 #include <QCborMap>

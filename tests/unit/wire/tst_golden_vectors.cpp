@@ -2,7 +2,7 @@
 // and is refused what must be?
 
 #include "crypto/handshake.h"
-#include "wire/cbor_strict.h"
+#include "support/cbor_values.h"
 #include "wire/codec.h"
 #include "wire/sealed_channel.h"
 
