@@ -1,6 +1,7 @@
 #include "config/machine_entry.h"
 
 #include "config/config_text.h"
+#include "util/find_by.h"
 #include "yaml/yaml_document.h"
 
 #include <QRegularExpression>
@@ -18,9 +19,7 @@ const YamlNode *findYamlChild(const YamlNode *map, QStringView key)
 {
     if (map == nullptr)
         return nullptr;
-    const auto found = std::find_if(map->children.begin(), map->children.end(),
-        [key](const YamlNode &one) { return one.key == key; });
-    return found == map->children.end() ? nullptr : &*found;
+    return findBy(map->children, &YamlNode::key, key);
 }
 
 /// The fields of one entry of `cluster.machines`, as they are written in the file.

@@ -1,5 +1,7 @@
 #include "control/control_api.h"
 
+#include "util/find_by.h"
+
 #include <algorithm>
 #include <tuple>
 
@@ -7,9 +9,7 @@ namespace clustd::control {
 
 const NodeRow *ClusterStatus::find(const QString &id) const
 {
-    const auto row = std::find_if(
-        nodes.begin(), nodes.end(), [&id](const NodeRow &node) { return node.id == id; });
-    return row == nodes.end() ? nullptr : &*row;
+    return findBy(nodes, &NodeRow::id, id);
 }
 
 void sortByTime(std::vector<EventEntry> &entries)

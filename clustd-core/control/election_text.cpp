@@ -1,6 +1,7 @@
 #include "control/election_text.h"
 
 #include "control/verdict.h"
+#include "util/find_by.h"
 
 #include <algorithm>
 
@@ -41,8 +42,7 @@ QString joinLearnerIds(const ClusterStatus &status)
 QString electionStateText(const ClusterStatus &status, const QString &refusal)
 {
     const bool isOverdue = isElectionOverdue(status);
-    const bool hasCandidate = std::ranges::any_of(
-        status.nodes, [](const NodeRow &node) { return node.state == u"candidate"; });
+    const bool hasCandidate = findBy(status.nodes, &NodeRow::state, u"candidate");
     if (!refusal.isEmpty())
         return u"this machine has not won an election: "_s + refusal;
     if (hasCandidate && !isOverdue)

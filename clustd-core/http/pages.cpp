@@ -4,6 +4,7 @@
 #include "crypto/primitives.h"
 #include "http/metrics.h"
 #include "http/summary.h"
+#include "util/find_by.h"
 
 #include <QJsonDocument>
 
@@ -46,9 +47,7 @@ const Place *find(std::string_view path)
 {
     if (path.substr(0, kGroup.size()) == kGroup)
         path.remove_prefix(kGroup.size());
-    const auto *place = std::find_if(
-        kPlaces.begin(), kPlaces.end(), [path](const Place &one) { return one.path == path; });
-    return place == kPlaces.end() ? nullptr : place;
+    return findBy(kPlaces, &Place::path, path);
 }
 
 Reply refusal(unsigned status, std::string text)

@@ -3,6 +3,7 @@
 #include "drivers/chain/driver_changes.h"
 #include "drivers/check_only/check_settings.h"
 #include "node/node_text.h"
+#include "util/find_by.h"
 
 #include <algorithm>
 #include <utility>
@@ -15,13 +16,6 @@ using drivers::RunOn;
 namespace {
 
 constexpr Duration kRestartWaitAlarmDelay = std::chrono::seconds(30);
-
-const control::DriverRow *findDriverRow(const PeerDetail &detail, const QString &driver)
-{
-    const auto found = std::find_if(detail.drivers.begin(), detail.drivers.end(),
-        [&driver](const control::DriverRow &row) { return row.name == driver; });
-    return found == detail.drivers.end() ? nullptr : &*found;
-}
 
 } // namespace
 
@@ -151,7 +145,8 @@ bool DriverRollout::changesDatabaseLocation() const
 bool DriverRollout::peerHasNewDatabaseConfig(const PeerDetail &detail) const
 {
     const drivers::DriverConfig &reloaded = *findReplicatedDataDriver(*m_pendingDriverConfigs);
-    const control::DriverRow *row = findDriverRow(detail, reloaded.name);
+    const control::DriverRow *row
+        = findBy(detail.drivers, &control::DriverRow::name, reloaded.name);
     return row != nullptr && (m_self.dataDriver() == nullptr || row->keys == reloaded.written);
 }
 
@@ -191,7 +186,8 @@ QString DriverRollout::driverMoveWaitReason() const
         if (!startsHere)
             continue;
         for (const auto &[id, peerState] : m_peers.all()) {
-            const control::DriverRow *row = findDriverRow(peerState.detail, reloaded.name);
+            const control::DriverRow *row
+                = findBy(peerState.detail.drivers, &control::DriverRow::name, reloaded.name);
             if (row != nullptr && row->state != u"stopped" && m_peers.isUp(id)
                 && (isMaster || master == id))
                 return u"driver %1 waits until it has stopped on %2, where run_on differs: copy "
@@ -211,7 +207,8 @@ void DriverRollout::updateDriversMismatchAlarm()
     QString differs;
     for (const auto &[id, peerState] : m_peers.all()) {
         for (const drivers::DriverConfig &driver : m_self.config.drivers) {
-            const control::DriverRow *row = findDriverRow(peerState.detail, driver.name);
+            const control::DriverRow *row
+                = findBy(peerState.detail.drivers, &control::DriverRow::name, driver.name);
             if (row == nullptr || !m_peers.isUp(id))
                 continue;
             const auto peerRunOn = row->keys.find(u"run_on"_s);

@@ -1,6 +1,7 @@
 #include "node/peers.h"
 
 #include "node/node_text.h"
+#include "util/find_by.h"
 #include "util/words.h"
 
 #include <algorithm>
@@ -49,9 +50,7 @@ bool Peers::isUp(const NodeId &machine) const
 bool Peers::isNonMember(const election::NodeIncarnation &machine) const
 {
     const std::vector<mesh::MachineAddress> machines = m_mesh.roster().machines;
-    return !counts(machine)
-        && std::none_of(machines.begin(), machines.end(),
-            [&](const mesh::MachineAddress &entry) { return entry.id == machine.machine; });
+    return !counts(machine) && !findBy(machines, &mesh::MachineAddress::id, machine.machine);
 }
 
 std::vector<mesh::PeerView> Peers::machinesWithLinkState() const

@@ -3,10 +3,10 @@
 #include "crypto/key_schedule.h"
 #include "election/mutation.h"
 #include "election/quorum.h"
+#include "util/find_by.h"
 
 #include <QList>
 
-#include <algorithm>
 #include <utility>
 
 namespace clustd::storage {
@@ -14,26 +14,16 @@ namespace {
 
 constexpr std::size_t kStoredMachineNamesMax = 256;
 
-template <typename T>
-const MachineName *findMachineByField(
-    const MachineNames &names, T MachineName::*field, const T &value)
-{
-    const auto found = std::find_if(
-        names.begin(), names.end(), [&](const MachineName &one) { return one.*field == value; });
-    return found == names.end() ? nullptr : &*found;
-}
-
 /// Returns the entry of @p present that is the machine @p earlier, judged by its address. Returns
 /// null if the address is unused now, or if another known machine has moved there.
 const MachineName *findPresentEntry(
     const MachineName &earlier, const MachineNames &before, const MachineNames &present)
 {
     const auto at = [&](const MachineName &name) {
-        return findMachineByField(present, &MachineName::configuredAddress, name.configuredAddress);
+        return findBy(present, &MachineName::configuredAddress, name.configuredAddress);
     };
     const MachineName *now = at(earlier);
-    const MachineName *known
-        = now ? findMachineByField(before, &MachineName::id, now->id) : nullptr;
+    const MachineName *known = now ? findBy(before, &MachineName::id, now->id) : nullptr;
     const bool hasMoved = known && !at(*known) && !mutated(election::Mutation::AddressCarriesVote);
     return hasMoved ? nullptr : now;
 }
@@ -64,10 +54,9 @@ MachineNames withEarlier(MachineNames present, const MachineNames &before)
     const MachineNames configured = present;
     for (const MachineName &name : before) {
         const bool isDisplaced = !findPresentEntry(name, before, configured)
-            && findMachineByField(
-                configured, &MachineName::configuredAddress, name.configuredAddress);
+            && findBy(configured, &MachineName::configuredAddress, name.configuredAddress);
         if (present.size() < kStoredMachineNamesMax && !isDisplaced
-            && !findMachineByField(present, &MachineName::id, name.id))
+            && !findBy(present, &MachineName::id, name.id))
             present.push_back(name);
     }
     return present;
@@ -83,31 +72,28 @@ std::optional<election::DurableState> underPresentNames(election::DurableState s
     const auto takesOwnName = [&](const NodeId &oldId, const NodeId &newId) {
         return newId == self && oldId != writer && !mutated(election::Mutation::AddressCarriesVote);
     };
-    const MachineName *own = findMachineByField(before, &MachineName::id, writer);
+    const MachineName *own = findBy(before, &MachineName::id, writer);
     if (writer != self && (!own || own->configuredAddress != present.front().configuredAddress))
         return std::nullopt;
     const auto nameOf = [&](const NodeId &id) {
         if (id == writer)
             return self;
-        const MachineName *then = findMachineByField(before, &MachineName::id, id);
+        const MachineName *then = findBy(before, &MachineName::id, id);
         const MachineName *now = then ? findPresentEntry(*then, before, present) : nullptr;
         return now && !takesOwnName(id, now->id) ? now->id : id;
     };
     std::vector<election::Member> members;
     for (const election::Member &member : state.set->members()) {
         const NodeId id = nameOf(member.id);
-        if (takesOwnName(member.id, id)
-            || std::any_of(members.begin(), members.end(),
-                [&](const election::Member &known) { return known.id == id; }))
+        if (takesOwnName(member.id, id) || findBy(members, &election::Member::id, id))
             return std::nullopt;
         members.push_back({id, member.isWitness});
     }
     auto set = std::make_shared<const election::VoterSet>(state.set->epoch(), std::move(members),
         state.set->identity(),
         mutated(election::Mutation::PolicyNotLoaded) ? election::SetPolicy{} : state.set->policy());
-    const bool isMajorityConfigured = election::isMajority(*set, [&](const NodeId &id) {
-        return findMachineByField(present, &MachineName::id, id) != nullptr;
-    });
+    const bool isMajorityConfigured = election::isMajority(
+        *set, [&](const NodeId &id) { return findBy(present, &MachineName::id, id) != nullptr; });
     if (!isMajorityConfigured)
         return std::nullopt;
     if (state.votedFor)

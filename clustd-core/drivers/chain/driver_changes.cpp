@@ -1,23 +1,13 @@
 #include "drivers/chain/driver_changes.h"
 
 #include "drivers/contract/mount_provider.h"
+#include "util/find_by.h"
 
 #include <algorithm>
 
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
-
-namespace {
-
-const DriverConfig *find(const std::vector<DriverConfig> &drivers, const QString &name)
-{
-    const auto found = std::find_if(drivers.begin(), drivers.end(),
-        [&name](const DriverConfig &driver) { return driver.name == name; });
-    return found == drivers.end() ? nullptr : &*found;
-}
-
-} // namespace
 
 QString toText(DriverChange::Kind kind)
 {
@@ -55,7 +45,7 @@ QList<DriverChange> driverChanges(
     using Kind = DriverChange::Kind;
     QList<DriverChange> changes;
     for (const DriverConfig &driver : fresh) {
-        const DriverConfig *before = find(old, driver.name);
+        const DriverConfig *before = findBy(old, &DriverConfig::name, driver.name);
         if (before == nullptr)
             changes += {driver.name, Kind::Added};
         else if (before->runOn != driver.runOn)
@@ -66,7 +56,7 @@ QList<DriverChange> driverChanges(
             changes += {driver.name, Kind::Adjusted};
     }
     for (const DriverConfig &driver : old) {
-        if (find(fresh, driver.name) == nullptr)
+        if (findBy(fresh, &DriverConfig::name, driver.name) == nullptr)
             changes += {driver.name, Kind::Removed};
     }
     return changes;

@@ -3,13 +3,13 @@
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/processes/driver_processes.h"
+#include "util/find_by.h"
 #include "util/log_categories.h"
 #include "util/trusted_file.h"
 
 #include <QJsonDocument>
 #include <QJsonObject>
 
-#include <algorithm>
 #include <csignal>
 
 namespace clustd::drivers {
@@ -77,8 +77,7 @@ void takeOverFormerRun(const std::vector<DriverConfig> &drivers, const ProcessSc
     previous.salt = record[u"salt"_s].toString().toLatin1();
     const QJsonObject names = record[u"drivers"_s].toObject();
     for (const QString &name : names.keys()) {
-        const bool isStillConfigured = std::any_of(drivers.begin(), drivers.end(),
-            [&name](const DriverConfig &driver) { return driver.name == name; });
+        const bool isStillConfigured = findBy(drivers, &DriverConfig::name, name);
         if (!isStillConfigured || previous.mark(name) != scope.mark(name))
             killLeftoverProcesses(previous, name);
         for (const DriverConfig &driver : drivers) {

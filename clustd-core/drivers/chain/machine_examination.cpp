@@ -5,6 +5,7 @@
 #include "drivers/contract/earlier_drivers.h"
 #include "drivers/contract/timer_limits.h"
 #include "util/clock.h"
+#include "util/find_by.h"
 
 #include <algorithm>
 #include <utility>
@@ -127,8 +128,7 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
 void MachineExamination::startCheck()
 {
     m_pendingCheck.forget();
-    const bool mayOthersStop = std::any_of(m_drivers.begin(), m_drivers.end(),
-        [](const DriverConfig &driver) { return driver.runOn == RunOn::Others; });
+    const bool mayOthersStop = findBy(m_drivers, &DriverConfig::runOn, RunOn::Others);
     checkPrerequisitesOnWorker(m_drivers, {}, mayOthersStop, true,
         m_pendingCheck.whileOn([this, since = clusterNow()](const MissingPrerequisites &found) {
             if (m_isServiceRunning)

@@ -5,6 +5,7 @@
 #include "drivers/processes/driver_cgroup.h"
 #include "guard/process_scan.h"
 #include "util/clock.h"
+#include "util/find_by.h"
 #include "util/mount_table.h"
 
 #include <QFile>
@@ -96,8 +97,7 @@ QString whyServicesCannotSuspend(const std::vector<DriverConfig> &drivers)
 /// clients therefore wait until it is killed.
 Duration suspensionLimit(const std::vector<DriverConfig> &drivers, const election::Timing &timing)
 {
-    const bool hasDatabase = std::ranges::any_of(
-        drivers, [](const DriverConfig &driver) { return driver.runOn == RunOn::Promotable; });
+    const bool hasDatabase = findBy(drivers, &DriverConfig::runOn, RunOn::Promotable);
     const bool hasAddress
         = std::ranges::any_of(ownedByMaster(drivers), [](const ExclusiveResource &resource) {
               return resource.kind == ExclusiveResource::Kind::Address;

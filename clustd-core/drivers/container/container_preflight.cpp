@@ -6,6 +6,7 @@
 #include "drivers/processes/program_fault.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
+#include "util/find_by.h"
 
 #include <QDir>
 #include <QEventLoop>
@@ -95,8 +96,7 @@ public:
             && (!m_settings.isComposeProject()
                 || (createMissingContainers() && areContainersUpToDate())))
             checkHostRequirements();
-        if (std::none_of(m_findings.cbegin(), m_findings.cend(),
-                [](const Finding &one) { return one.health == Health::Fault; }))
+        if (!findBy(m_findings, &Finding::health, Health::Fault))
             m_findings.prepend({u"driver"_s, Health::Ok,
                 m_driverName + u": Docker can start the containers"_s, {}});
         return m_findings;
@@ -223,8 +223,7 @@ private:
 
     [[nodiscard]] bool hasContainerForService(const ComposeProject::Service &service) const
     {
-        return std::any_of(m_containers.begin(), m_containers.end(),
-            [&service](const Container &one) { return one.composeService == service.name; });
+        return findBy(m_containers, &Container::composeService, service.name);
     }
 
     /// Creates the project's missing containers.
@@ -475,8 +474,7 @@ QList<Finding> runContainerPreflight(const DriverConfig &driver, const ProcessSc
     QList<Finding> found;
     // Several containers may produce the same finding; report it once.
     for (const Finding &one : ContainerPreflight(driver, scope).run()) {
-        if (std::none_of(found.cbegin(), found.cend(),
-                [&one](const Finding &other) { return other.what == one.what; }))
+        if (!findBy(found, &Finding::what, one.what))
             found += one;
     }
     const auto &settings = driver.own.as<ContainerSettings>();

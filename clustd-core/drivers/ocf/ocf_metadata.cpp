@@ -1,9 +1,9 @@
 #include "drivers/ocf/ocf_metadata.h"
 
+#include "util/find_by.h"
+
 #include <QRegularExpression>
 #include <QXmlStreamReader>
-
-#include <algorithm>
 
 namespace clustd::drivers {
 
@@ -59,9 +59,7 @@ OcfMetadata::Parameter readParameter(QXmlStreamReader &xml)
 
 const OcfMetadata::Parameter *OcfMetadata::parameter(const QString &name) const
 {
-    const auto found = std::find_if(parameters.begin(), parameters.end(),
-        [&name](const Parameter &one) { return one.name == name; });
-    return found == parameters.end() ? nullptr : &*found;
+    return findBy(parameters, &Parameter::name, name);
 }
 
 QStringList OcfMetadata::parameterNames() const
@@ -74,9 +72,7 @@ QStringList OcfMetadata::parameterNames() const
 
 const OcfMetadata::Action *OcfMetadata::action(const QString &name) const
 {
-    const auto found = std::find_if(
-        actions.begin(), actions.end(), [&name](const Action &one) { return one.name == name; });
-    return found == actions.end() ? nullptr : &*found;
+    return findBy(actions, &Action::name, name);
 }
 
 bool OcfMetadata::canBePromoted() const

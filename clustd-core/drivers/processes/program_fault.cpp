@@ -2,6 +2,7 @@
 
 #include "drivers/processes/shell_commands.h"
 #include "util/escaped_text.h"
+#include "util/find_by.h"
 #include "util/trusted_path.h"
 
 #include <QDir>
@@ -9,7 +10,6 @@
 #include <QFileInfo>
 #include <QStandardPaths>
 
-#include <algorithm>
 #include <cstring>
 #include <elf.h>
 
@@ -118,8 +118,7 @@ QList<Finding> changeableByOthers(
         const PathFault &fault = file.error();
         const QString what = u"%1: other users can change what clustd runs: %2 %3"_s.arg(
             name, QString::fromStdString(fault.path), QString::fromStdString(fault.what()));
-        const bool isKnown = std::any_of(
-            list.begin(), list.end(), [&what](const Finding &one) { return one.what == what; });
+        const bool isKnown = findBy(list, &Finding::what, what);
         if (!isKnown)
             list += {subject, Health::Warning, what, QString::fromStdString(fault.remedy())};
     }

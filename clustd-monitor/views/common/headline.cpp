@@ -1,6 +1,7 @@
 #include "common/headline.h"
 
 #include "model/short_names.h"
+#include "util/find_by.h"
 
 #include <algorithm>
 
@@ -11,13 +12,6 @@ using control::ClusterStatus;
 using control::Verdict;
 
 namespace {
-
-const control::NodeRow *masterOf(const ClusterStatus &status)
-{
-    const auto master = std::find_if(status.nodes.begin(), status.nodes.end(),
-        [&status](const control::NodeRow &node) { return node.id == status.master; });
-    return master == status.nodes.end() ? nullptr : &*master;
-}
 
 /// The first one that does not work; those after it wait for it.
 QString culpritOf(const control::NodeRow &node)
@@ -40,7 +34,7 @@ Headline Headline::of(const ClusterStatus &status)
     const QString masterId
         = status.hearsay ? status.hearsay->master : status.master.value_or(QString());
     const QString master = name(masterId);
-    const control::NodeRow *node = masterOf(status);
+    const control::NodeRow *node = findBy(status.nodes, &control::NodeRow::id, status.master);
     const QString downSince = status.outage ? status.outage->since : QString();
     if (control::isSuspended(status))
         return {Tone::Bad, tr("Suspended"), tr("%1 waits for a majority").arg(master), downSince};
