@@ -136,10 +136,8 @@ QString ActionDialog::forecast() const
 
 void ActionDialog::setForecast(const QString &text, bool isPossible)
 {
-    QPalette colors = m_forecast->palette();
-    colors.setColor(QPalette::WindowText,
+    setTextColor(m_forecast,
         isPossible ? palette().color(QPalette::WindowText) : toneColor(Tone::Bad, palette()));
-    m_forecast->setPalette(colors);
     const bool hasChanged = std::exchange(m_hasChanged, false);
     m_forecast->setText(
         printable(hasChanged ? tr("The cluster's state has changed. %1").arg(text) : text));

@@ -33,9 +33,7 @@ QLabel *faultLabel()
 
 void showFault(QLabel *label, const QString &fault)
 {
-    QPalette colors = label->palette();
-    colors.setColor(QPalette::WindowText, toneColor(Tone::Bad, colors));
-    label->setPalette(colors);
+    setTextColor(label, toneColor(Tone::Bad, label->palette()));
     label->setText(fault);
     label->setVisible(!fault.isEmpty());
     // What is said must not squeeze the fields.

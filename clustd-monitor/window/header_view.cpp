@@ -2,6 +2,7 @@
 
 #include "common/theme.h"
 #include "common/troubles.h"
+#include "views/common/theme.h"
 #include "window/header_words.h"
 #include "window/sidebar.h"
 
@@ -59,9 +60,7 @@ HeaderView::HeaderView(QWidget *parent)
     m_headline = new QLabel;
     m_headline->setTextFormat(Qt::RichText);
     m_headline->setTextInteractionFlags(Qt::TextSelectableByMouse);
-    QFont large = font();
-    large.setPointSizeF(large.pointSizeF() * 1.6);
-    m_headline->setFont(large);
+    m_headline->setFont(scaledFont(font(), 1.6));
     m_headline->setMinimumWidth(fontMetrics().height() * 8);
     m_subline = new QLabel;
     m_subline->setTextFormat(Qt::RichText);

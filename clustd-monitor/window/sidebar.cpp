@@ -3,6 +3,7 @@
 #include "common/headline.h"
 #include "common/theme.h"
 #include "model/short_names.h"
+#include "views/common/theme.h"
 
 #include <QContextMenuEvent>
 #include <QLabel>
@@ -80,8 +81,7 @@ Sidebar::Sidebar(ClusterBook &book, QWidget *parent)
     auto *column = new QVBoxLayout(this);
     column->setContentsMargins(8, 10, 8, 10);
     auto *title = new QLabel(tr("CLUSTERS"));
-    QFont small = title->font();
-    small.setPointSizeF(small.pointSizeF() * 0.85);
+    QFont small = scaledFont(title->font(), 0.85);
     small.setBold(true);
     small.setLetterSpacing(QFont::AbsoluteSpacing, 0.8);
     title->setFont(small);

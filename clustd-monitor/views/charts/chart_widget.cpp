@@ -3,6 +3,7 @@
 #include "charts/strokes.h"
 #include "charts/ticks.h"
 #include "common/theme.h"
+#include "views/common/theme.h"
 
 #include <QKeyEvent>
 #include <QMouseEvent>
@@ -164,9 +165,7 @@ void ChartWidget::scale(Picture &picture) const
 
 QFont ChartWidget::smallFont() const
 {
-    QFont small = font();
-    small.setPointSizeF(small.pointSizeF() * 0.85);
-    return small;
+    return scaledFont(font(), 0.85);
 }
 
 /// Where the frame lies: under the title and the legend, right of the figures.

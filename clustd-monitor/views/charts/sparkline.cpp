@@ -3,6 +3,7 @@
 #include "charts/strokes.h"
 #include "charts/ticks.h"
 #include "common/theme.h"
+#include "views/common/theme.h"
 
 #include <QPainter>
 
@@ -138,8 +139,7 @@ void SparklineLabel::paintEvent(QPaintEvent *)
         painter.drawText(rect(), Qt::AlignLeft | Qt::AlignVCenter, tr("no measurements yet"));
         return;
     }
-    QFont small = font();
-    small.setPointSizeF(small.pointSizeF() * 0.85);
+    const QFont small = scaledFont(font(), 0.85);
     painter.setFont(small);
     const QFontMetrics metrics(small);
     const QString high = valueWords(frame.high);

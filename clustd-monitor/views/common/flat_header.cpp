@@ -1,6 +1,7 @@
 #include "common/flat_header.h"
 
 #include "common/theme.h"
+#include "views/common/theme.h"
 
 #include <QPainter>
 
@@ -44,8 +45,7 @@ void FlatHeader::paintSection(QPainter *painter, const QRect &rect, int section)
     painter->fillRect(rect.adjusted(0, 0, 0, -1), toneColor(Tone::Surface, palette()));
     painter->setPen(QPen(toneColor(Tone::Line, palette()), 0));
     painter->drawLine(rect.bottomLeft(), rect.bottomRight());
-    QFont small = font();
-    small.setPointSizeF(small.pointSizeF() * 0.9);
+    QFont small = scaledFont(font(), 0.9);
     small.setBold(isSorting);
     painter->setFont(small);
     const QFontMetrics metrics(small);

@@ -295,6 +295,12 @@ QString electionWord(const QString &election)
     return election;
 }
 
+QFont scaledFont(QFont font, double factor)
+{
+    font.setPointSizeF(font.pointSizeF() * factor);
+    return font;
+}
+
 void setTextColor(QWidget *widget, const QColor &color)
 {
     QPalette palette = widget->palette();

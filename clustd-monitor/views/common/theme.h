@@ -5,6 +5,7 @@
 #include "model/replay.h"
 
 #include <QColor>
+#include <QFont>
 #include <QIcon>
 #include <QPalette>
 #include <QPixmap>
@@ -63,6 +64,8 @@ void paintCellHighlight(QPainter *painter, const QStyleOptionViewItem &option);
 [[nodiscard]] QString laneWord(LaneState state);
 [[nodiscard]] QString driverWord(const QString &state);
 [[nodiscard]] QString electionWord(const QString &election);
+
+[[nodiscard]] QFont scaledFont(QFont font, double factor);
 
 /// Of a label's words.
 void setTextColor(QWidget *widget, const QColor &color);

@@ -1,5 +1,7 @@
 #include "overview/overview_header.h"
 
+#include "views/common/theme.h"
+
 #include <QEvent>
 #include <QHBoxLayout>
 #include <QLabel>
@@ -19,8 +21,7 @@ OverviewHeader::OverviewHeader(QWidget *parent)
     auto *texts = new QVBoxLayout;
     texts->setSpacing(2);
     m_headline = new QLabel;
-    QFont large = font();
-    large.setPointSizeF(large.pointSizeF() * 1.6);
+    QFont large = scaledFont(font(), 1.6);
     large.setBold(true);
     m_headline->setFont(large);
     m_subline = new QLabel;

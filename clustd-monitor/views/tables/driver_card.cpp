@@ -3,6 +3,7 @@
 #include "common/theme.h"
 #include "control/status_text.h"
 #include "model/event_store.h"
+#include "views/common/theme.h"
 
 #include <QEvent>
 #include <QGridLayout>
@@ -92,9 +93,7 @@ void DriverCard::refresh()
     painter.setRenderHint(QPainter::Antialiasing);
     painter.setPen(QPen(toneColor(Tone::Muted, palette()), 1.2));
     painter.drawEllipse(QRectF(1, 1, size - 2, size - 2));
-    QFont small = font();
-    small.setPointSizeF(small.pointSizeF() * 0.8);
-    painter.setFont(small);
+    painter.setFont(scaledFont(font(), 0.8));
     painter.setPen(toneColor(Tone::Text, palette()));
     painter.drawText(QRectF(0, 0, size, size), Qt::AlignCenter, QString::number(m_number));
     painter.end();

@@ -3,6 +3,7 @@
 #include "model/event_store.h"
 #include "model/short_names.h"
 #include "tables/machine_rows.h"
+#include "views/common/theme.h"
 
 #include <QCoreApplication>
 #include <QLocale>
@@ -148,9 +149,7 @@ void LinkCells::paint(
     painter->drawText(
         QPointF(x, middle + (wordMetrics.ascent() - wordMetrics.descent()) / 2), word);
     if (hasLoss) {
-        QFont small = option.font;
-        small.setPointSizeF(small.pointSizeF() * 0.8);
-        painter->setFont(small);
+        painter->setFont(scaledFont(option.font, 0.8));
         const QString loss
             = Links::tr("%1 % lost")
                   .arg(QLocale().toString(static_cast<double>(cell.lossPpm) / 10'000.0, 'f', 1));

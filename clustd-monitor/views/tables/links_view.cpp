@@ -2,6 +2,7 @@
 
 #include "common/row_copy.h"
 #include "common/theme.h"
+#include "views/common/theme.h"
 
 #include <QAbstractButton>
 #include <QHelpEvent>
@@ -65,8 +66,7 @@ private:
             {{u"down"_s, 0, 0}, true, LinksView::tr("one way: only the reverse works")},
             {{u"down"_s, 0, 0}, false, LinksView::tr("not heard")},
             {{}, false, LinksView::tr("not reported")}}};
-        QFont small = font();
-        small.setPointSizeF(small.pointSizeF() * 0.9);
+        QFont small = scaledFont(font(), 0.9);
         const QFontMetrics metrics(small);
         const int em = metrics.height();
         const int box = em * 12 / 10;
@@ -322,8 +322,7 @@ void LinksView::paintCorner()
 {
     QPainter painter(m_corner);
     painter.fillRect(m_corner->rect(), toneColor(Tone::Surface, palette()));
-    QFont small = font();
-    small.setPointSizeF(small.pointSizeF() * 0.85);
+    const QFont small = scaledFont(font(), 0.85);
     painter.setFont(small);
     painter.setPen(toneColor(Tone::Muted, palette()));
     const int em = fontMetrics().height();

@@ -4,6 +4,7 @@
 #include "common/theme.h"
 #include "model/short_names.h"
 #include "tables/machine_rows.h"
+#include "views/common/theme.h"
 
 #include <QDateTime>
 #include <QEvent>
@@ -79,8 +80,7 @@ QLabel *MachinePane::caption(const QString &text)
 {
     auto *label = new QLabel(text.toUpper());
     label->setAccessibleName(text);
-    QFont small = font();
-    small.setPointSizeF(small.pointSizeF() * 0.82);
+    QFont small = scaledFont(font(), 0.82);
     small.setBold(true);
     small.setLetterSpacing(QFont::PercentageSpacing, 106);
     label->setFont(small);
@@ -111,8 +111,7 @@ void MachinePane::build()
     auto *names = new QVBoxLayout;
     names->setSpacing(0);
     m_name = new QLabel;
-    QFont large = font();
-    large.setPointSizeF(large.pointSizeF() * 1.35);
+    QFont large = scaledFont(font(), 1.35);
     large.setBold(true);
     m_name->setFont(large);
     m_address = new QLabel;

@@ -1,5 +1,6 @@
 #include "common/time_ticks.h"
 #include "timeline/lanes_widget.h"
+#include "views/common/theme.h"
 
 #include <QDateTime>
 #include <QLocale>
@@ -237,8 +238,7 @@ void LanesWidget::paintSegment(
 void LanesWidget::paintTermLabel(
     QPainter &painter, const LaneSegment &segment, const QRectF &bar) const
 {
-    QFont small = smallFont();
-    small.setPointSizeF(small.pointSizeF() * 0.92);
+    QFont small = scaledFont(smallFont(), 0.92);
     small.setWeight(QFont::DemiBold);
     const QFontMetrics metrics(small);
     const QString text = tr("term %1").arg(segment.term);

@@ -1,6 +1,7 @@
 #include "timeline/lanes_widget.h"
 
 #include "model/short_names.h"
+#include "views/common/theme.h"
 
 #include <QGuiApplication>
 #include <QHelpEvent>
@@ -161,9 +162,7 @@ qint64 LanesWidget::timeAt(double x) const
 
 QFont LanesWidget::smallFont() const
 {
-    QFont small = font();
-    small.setPointSizeF(small.pointSizeF() * 0.86);
-    return small;
+    return scaledFont(font(), 0.86);
 }
 
 EventMarks::Sizes LanesWidget::markSizes() const
