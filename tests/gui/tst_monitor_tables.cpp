@@ -13,6 +13,7 @@
 #include <QClipboard>
 #include <QGuiApplication>
 #include <QHeaderView>
+#include <QLabel>
 #include <QLineEdit>
 #include <QSignalSpy>
 #include <QTableView>
@@ -354,21 +355,30 @@ private Q_SLOTS:
     {
         const std::unique_ptr<Cluster> cluster = liveCluster();
         MachinePane pane;
-        QCOMPARE(pane.text(), u"Select a machine"_s);
+        const auto shownText = [&pane] {
+            QStringList texts;
+            const auto labels = pane.findChildren<QLabel *>();
+            for (const QLabel *label : labels) {
+                if (label->isVisibleTo(&pane))
+                    texts += label->text();
+            }
+            return texts.join(u'\n').remove(QChar(0x200b));
+        };
+        QCOMPARE(shownText(), u"Select a machine"_s);
         pane.setCluster(cluster.get());
         QVERIFY(pane.machine().isEmpty());
         Q_EMIT cluster->connection()->statusArrived(status());
         Q_EMIT cluster->connection()->leaseArrived(u"cm-2"_s, 860, 1200);
         pane.show();
         QCOMPARE(pane.machine(), u"cm-2"_s);
-        QVERIFY(pane.text().contains(u"next in order after cm-1 crashed"_s));
-        QVERIFY(pane.text().contains(u"lease"_s));
-        QVERIFY(pane.text().contains(u"web"_s));
+        QVERIFY(shownText().contains(u"next in order after cm-1 crashed"_s));
+        QVERIFY(shownText().contains(u"lease"_s));
+        QVERIFY(shownText().contains(u"web"_s));
         cluster->select(u"cm-3"_s);
         QCOMPARE(pane.machine(), u"cm-3"_s);
-        QVERIFY(!pane.text().contains(u"next in order"_s));
+        QVERIFY(!shownText().contains(u"next in order"_s));
         cluster->select(u"gone"_s);
-        QCOMPARE(pane.text(), u"Select a machine"_s);
+        QCOMPARE(shownText(), u"Select a machine"_s);
     }
 
     void longWordsOfOthersMakeNoPaneWide()

@@ -430,23 +430,6 @@ void MachinePane::retone()
     m_events->setPalette(box);
 }
 
-QString MachinePane::text() const
-{
-    if (m_machine.isEmpty())
-        return m_hint->text();
-    QStringList lines{m_name->text(), m_address->text()};
-    for (int row = 0; row < RoundTrips; ++row) {
-        const auto at = static_cast<std::size_t>(row);
-        if (!m_values[at]->text().isEmpty())
-            lines.append(u"%1: %2"_s.arg(m_keys[at]->text(), m_values[at]->text()));
-    }
-    for (const DriverCard *card : m_cards) {
-        if (!card->isHidden())
-            lines.append(card->accessibleName());
-    }
-    return lines.join(u'\n').remove(QChar(0x200b));
-}
-
 QSize MachinePane::sizeHint() const
 {
     const int em = fontMetrics().height();

@@ -31,8 +31,6 @@ public:
     void setCluster(Cluster *cluster);
     /// Which machine is shown; empty: none.
     [[nodiscard]] const QString &machine() const { return m_machine; }
-    /// One line for each thing it says, for tests and for the clipboard.
-    [[nodiscard]] QString text() const;
 
     [[nodiscard]] QSize sizeHint() const override;
     [[nodiscard]] QSize minimumSizeHint() const override;
