@@ -1,5 +1,6 @@
 #include "logging.h"
 
+#include "guard/guard_log.h"
 #include "util/escaped_text.h"
 
 #include <QLoggingCategory>
@@ -10,7 +11,6 @@
 #include <mutex>
 
 #include <poll.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 namespace clustd::daemon {
@@ -20,16 +20,6 @@ using namespace Qt::Literals::StringLiterals;
 
 // Written by setUpLogging() before any other thread starts.
 LineStyle s_style;
-
-/// journald names the socket it reads as "device:inode"; a redirected standard error is another
-/// file.
-bool isJournalStream()
-{
-    struct stat file = {};
-    if (fstat(STDERR_FILENO, &file) != 0)
-        return false;
-    return qEnvironmentVariable("JOURNAL_STREAM") == u"%1:%2"_s.arg(file.st_dev).arg(file.st_ino);
-}
 
 int priorityOf(QtMsgType type)
 {
@@ -145,7 +135,7 @@ QString logLine(QtMsgType type, const QString &category, const QString &text, co
 void setUpLogging()
 {
     s_style.hasPriority = isatty(STDERR_FILENO) == 0;
-    s_style.hasTime = !isJournalStream();
+    s_style.hasTime = !guard::isJournalStream();
     qInstallMessageHandler(writeLine);
     setLogLevel(config::LogLevel::Info);
 }

@@ -12,15 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 
 QString toText(election::MachineRole role)
 {
-    switch (role) {
-    case election::MachineRole::Voter:
-        return u"voter"_s;
-    case election::MachineRole::Witness:
-        return u"witness"_s;
-    case election::MachineRole::Standby:
-        return u"standby"_s;
-    }
-    return {};
+    return QString::fromLatin1(election::kMachineRoleNames.at(std::size_t(role)));
 }
 
 QString toText(ElectionMode mode)

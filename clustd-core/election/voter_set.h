@@ -4,6 +4,7 @@
 #include "util/instant.h"
 #include "util/strong_id.h"
 
+#include <array>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -24,6 +25,8 @@ struct NodeIncarnation
 };
 
 enum class MachineRole { Voter, Witness, Standby };
+/// The roles' names in the configuration and on the wire, in the order of the enumeration.
+inline constexpr std::array kMachineRoleNames{"voter", "witness", "standby"};
 
 /// A member of a voter set. Standbys are in no set.
 struct Member

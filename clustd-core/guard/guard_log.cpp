@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 namespace clustd::guard {
-namespace {
 
 /// journald has a time of its own; it names the socket it reads as "device:inode".
 bool isJournalStream()
@@ -29,6 +28,8 @@ bool isJournalStream()
         static_cast<unsigned long long>(file.st_ino));
     return std::string_view(stream) == own.data();
 }
+
+namespace {
 
 /// "12:34:56.789 " of the local day, as the runner writes it, at @p text; its length.
 std::size_t putTime(char *text, std::size_t room)

@@ -16,6 +16,9 @@ enum class LogLevel { Critical = 3, Warning = 4, Info = 6 };
 /// and counted; the next one that it takes says how many. Not for several threads.
 [[gnu::format(printf, 2, 3)]] void logLine(LogLevel level, const char *format, ...);
 
+/// Returns true if standard error is connected to journald.
+[[nodiscard]] bool isJournalStream();
+
 /// What printf takes for %lld and %llu.
 [[nodiscard]] inline long long milliseconds(Duration span)
 {

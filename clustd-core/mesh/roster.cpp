@@ -21,15 +21,7 @@ QString textOf(const NodeId &id)
 
 QString roleText(election::MachineRole role)
 {
-    switch (role) {
-    case election::MachineRole::Voter:
-        return u"voter"_s;
-    case election::MachineRole::Witness:
-        return u"witness"_s;
-    case election::MachineRole::Standby:
-        return u"standby"_s;
-    }
-    return {};
+    return QString::fromLatin1(election::kMachineRoleNames.at(std::size_t(role)));
 }
 
 void Roster::configure(NodeId self, std::vector<MachineAddress> machines)

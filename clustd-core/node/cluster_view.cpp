@@ -396,12 +396,6 @@ void ClusterView::fillFailureTolerance(
     }
 }
 
-quint64 ClusterView::settledClusterId() const
-{
-    const election::SharedVoterSet set = m_sources.election.view().set;
-    return set && set->identity().isSettled ? set->identity().number : 0;
-}
-
 control::ClusterStatus ClusterView::status() const
 {
     const election::View view = m_sources.election.view();

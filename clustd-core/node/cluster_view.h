@@ -28,7 +28,6 @@ public:
     /// Returns the network connections between machines: this machine's own, and the ones that its
     /// peers report.
     [[nodiscard]] std::vector<control::LinkRow> links() const;
-    [[nodiscard]] quint64 settledClusterId() const;
     [[nodiscard]] PeerDetail ownDetail() const;
 
 private:

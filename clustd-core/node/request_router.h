@@ -45,7 +45,7 @@ public:
     }
     [[nodiscard]] quint64 clusterNumber() const override
     {
-        return m_collaborators.clusterView.settledClusterId();
+        return m_collaborators.approvals.clusterNumber();
     }
     [[nodiscard]] std::vector<control::LinkRow> links() const override
     {

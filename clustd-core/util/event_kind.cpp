@@ -59,16 +59,7 @@ constexpr std::array kRows{
     Row{K::Notified, {"notified", ""}, S::Info},
     Row{K::Other, {"", ""}, S::Info},
 };
-
-constexpr bool isInOrder()
-{
-    for (std::size_t i = 0; i < kRows.size(); ++i) {
-        if (kRows[i].kind != EventKind(i))
-            return false;
-    }
-    return kRows.size() == std::size_t(K::Other) + 1;
-}
-static_assert(isInOrder());
+static_assert(isIndexedByKind(kRows));
 
 } // namespace
 

@@ -69,4 +69,14 @@ struct EventName
 /// @param reason may be any text, for people too; it counts only where kinds share @p name.
 [[nodiscard]] EventKind eventKindOf(std::string_view name, std::string_view reason = {});
 
+/// Returns true if @p rows has one row for each kind, in the order of the enumeration.
+template <typename Rows> constexpr bool isIndexedByKind(const Rows &rows)
+{
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+        if (rows[i].kind != EventKind(i))
+            return false;
+    }
+    return rows.size() == std::size_t(EventKind::Other) + 1;
+}
+
 } // namespace clustd

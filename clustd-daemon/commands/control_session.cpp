@@ -308,4 +308,11 @@ QJsonObject doneJson(const QCborMap &data)
     return object;
 }
 
+void processEventsFor(std::chrono::milliseconds span)
+{
+    QEventLoop loop;
+    QTimer::singleShot(span, &loop, &QEventLoop::quit);
+    loop.exec();
+}
+
 } // namespace clustd::daemon

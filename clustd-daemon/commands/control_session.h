@@ -102,4 +102,7 @@ void noteUnconfirmed(const QCborMap &data);
 /// For --json of an action that was done: {schema, ok: true} and @p data.
 [[nodiscard]] QJsonObject doneJson(const QCborMap &data);
 
+/// Waits without blocking the open sessions.
+void processEventsFor(std::chrono::milliseconds span);
+
 } // namespace clustd::daemon

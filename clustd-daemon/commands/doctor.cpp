@@ -9,6 +9,7 @@
 #include "control/control_client.h"
 #include "output.h"
 #include "process_context.h"
+#include "provisioning/daemon_access.h"
 #include "runner/instance_conflicts.h"
 
 #include <QCborArray>
@@ -80,11 +81,8 @@ QList<Finding> examineUse(const Arguments &arguments)
     const auto session = ControlSession::make(arguments);
     const auto changed = session ? (*session)->request(u"reload"_s, {{u"dry_run"_s, true}}, 3s)
                                  : ControlSession::Answer();
-    QStringList changes;
-    if (changed) {
-        for (const QCborValue change : changed->value(u"changes"_s).toArray())
-            changes += change.toString();
-    }
+    const QStringList changes
+        = provisioning::toStringListFromCbor(changed.value_or(QCborMap()).value(u"changes"_s));
     if (changes.isEmpty())
         return {};
     return {{u"file"_s, Health::Warning,

@@ -9,9 +9,7 @@
 #include "output.h"
 
 #include <QDeadlineTimer>
-#include <QEventLoop>
 #include <QJsonArray>
-#include <QTimer>
 
 namespace clustd::daemon {
 namespace {
@@ -82,9 +80,7 @@ bool waitEligible(
         if ((!needsReplica || runsReplica(session, id))
             && session.request(u"switchover"_s, {{u"to"_s, id}, {u"dry_run"_s, true}}))
             return true;
-        QEventLoop loop;
-        QTimer::singleShot(kLookEvery, &loop, &QEventLoop::quit);
-        loop.exec();
+        processEventsFor(kLookEvery);
     } while (!deadline.hasExpired());
     return false;
 }
@@ -120,9 +116,7 @@ Probed awaitProbes(ControlSession &session)
         }
         if (isComplete)
             break;
-        QEventLoop loop;
-        QTimer::singleShot(kLookEvery, &loop, &QEventLoop::quit);
-        loop.exec();
+        processEventsFor(kLookEvery);
     } while (!deadline.hasExpired());
     return probed;
 }
@@ -162,9 +156,7 @@ QString awaitPorts(ControlSession &session, const QString &id, const ClusterStat
         }
         if (!isWaiting && !isDriverStartPending(*master, before))
             break;
-        QEventLoop loop;
-        QTimer::singleShot(kLookEvery, &loop, &QEventLoop::quit);
-        loop.exec();
+        processEventsFor(kLookEvery);
     } while (!deadline.hasExpired());
     return isWaiting ? u"the service did not open its ports on %1 in time; see 'clustd events', or "
                        u"raise --wait if it starts slowly"_s.arg(id)

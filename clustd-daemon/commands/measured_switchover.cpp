@@ -4,8 +4,6 @@
 
 #include <QCborArray>
 #include <QDeadlineTimer>
-#include <QEventLoop>
-#include <QTimer>
 
 #include <algorithm>
 
@@ -49,9 +47,7 @@ std::optional<double> gapMs(ControlSession &session, quint64 since, const QStrin
             const QCborValue gap = entry->detail[u"gap_us"_s];
             return gap.isInteger() ? std::optional(double(gap.toInteger()) / 1000) : std::nullopt;
         }
-        QEventLoop loop;
-        QTimer::singleShot(50ms, &loop, &QEventLoop::quit);
-        loop.exec();
+        processEventsFor(50ms);
     }
     return std::nullopt;
 }

@@ -57,16 +57,7 @@ constexpr std::array kRows{
     Row{K::Notified, W::Quiet, G::Alarms},
     Row{K::Other, W::Quiet, G::Daemon},
 };
-
-constexpr bool isInOrder()
-{
-    for (std::size_t i = 0; i < kRows.size(); ++i) {
-        if (kRows[i].kind != EventKind(i))
-            return false;
-    }
-    return kRows.size() == std::size_t(K::Other) + 1;
-}
-static_assert(isInOrder());
+static_assert(isIndexedByKind(kRows));
 
 const Row &rowOf(EventKind kind)
 {
