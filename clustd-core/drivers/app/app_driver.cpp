@@ -332,12 +332,6 @@ void AppDriver::look()
     }
 }
 
-void AppDriver::check(const Activation &, Done done)
-{
-    QMetaObject::invokeMethod(
-        this, [done = std::move(done)] { done(Outcome::ok()); }, Qt::QueuedConnection);
-}
-
 void AppDriver::cutShort()
 {
     failLater(u"was interrupted"_s);

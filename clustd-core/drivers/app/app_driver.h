@@ -42,7 +42,7 @@ public:
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
     void sweep(Duration killWithin, Done done) override;
     [[nodiscard]] bool hasCheck() const override { return false; }
-    void check(const Activation &activation, Done done) override;
+    void check(const Activation &, Done done) override { reportLater(done); }
     void cutShort() override;
     void killNow() override;
     [[nodiscard]] bool canOutliveUs() const override { return false; }

@@ -22,7 +22,6 @@ public:
         connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
     }
 
-    [[nodiscard]] bool hasCheck() const override { return true; }
     void check(const Activation &activation, Done done) override
     {
         const auto &own = config().own.as<CheckSettings>();
@@ -33,18 +32,12 @@ public:
     void cutShort() override { m_probe.cutShort(); }
     void killNow() override { m_probe.cutShort(); }
 
-    void start(const Activation &, Done done) override { succeed(done); }
-    void stop(const Activation &, Done done) override { succeed(done); }
-    void fence(const Activation &, Duration, Duration, Done done) override { succeed(done); }
-    void sweep(Duration, Done done) override { succeed(done); }
+    void start(const Activation &, Done done) override { reportLater(done); }
+    void stop(const Activation &, Done done) override { reportLater(done); }
+    void fence(const Activation &, Duration, Duration, Done done) override { reportLater(done); }
+    void sweep(Duration, Done done) override { reportLater(done); }
 
 private:
-    void succeed(const Done &done)
-    {
-        QMetaObject::invokeMethod(
-            this, [done] { done(Outcome::ok()); }, Qt::QueuedConnection);
-    }
-
     ServiceProbe m_probe;
 };
 

@@ -47,7 +47,6 @@ public:
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
     void sweep(Duration killWithin, Done done) override;
-    [[nodiscard]] bool hasCheck() const override { return true; }
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
     [[nodiscard]] bool canAdjustWhileStarting() const override { return true; }
     void check(const Activation &activation, Done done) override;

@@ -92,4 +92,10 @@ QList<Finding> DriverType::examine(
     return {};
 }
 
+void Driver::reportLater(const Done &done, const Outcome &outcome)
+{
+    QMetaObject::invokeMethod(
+        this, [done, outcome] { done(outcome); }, Qt::QueuedConnection);
+}
+
 } // namespace clustd::drivers

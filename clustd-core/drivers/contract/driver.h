@@ -91,13 +91,15 @@ public:
     virtual void sweep(Duration killWithin, Done done) = 0;
 
     /// False: health is known only from ended().
-    [[nodiscard]] virtual bool hasCheck() const = 0;
+    [[nodiscard]] virtual bool hasCheck() const { return true; }
     /// A start succeeds only once the check has.
     [[nodiscard]] virtual bool isCheckedByStart() const { return false; }
     /// R7: a check that gets this HTTP status succeeds; 0 for none.
     void setToleratedStatus(std::int64_t status) { m_toleratedStatus = status; }
     /// Asks whether it works, within timeouts.check.
     virtual void check(const Activation &activation, Done done) = 0;
+    /// Passes @p outcome to @p done from the event loop, unless this driver is destroyed first.
+    void reportLater(const Done &done, const Outcome &outcome = Outcome::ok());
 
     /// The role will leave this machine, and what is started still serves: whatever would hold up
     /// its stop is done now. @p then comes once.

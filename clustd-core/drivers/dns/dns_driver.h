@@ -26,7 +26,6 @@ public:
     void stop(const Activation &activation, Done done) override;
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
-    [[nodiscard]] bool hasCheck() const override { return true; }
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
     void check(const Activation &activation, Done done) override;
     void reassert() override { m_nextLook = {}; }

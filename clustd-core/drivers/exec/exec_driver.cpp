@@ -192,11 +192,8 @@ void ExecDriver::check(const Activation &activation, Done then)
     const Done done = [this, isReplica, then = std::move(then)](const Outcome &outcome) {
         then(outcome.isOk && !isReplica ? checkAddresses() : outcome);
     };
-    if (own().check.isEmpty()) {
-        QMetaObject::invokeMethod(
-            this, [done] { done(Outcome::ok()); }, Qt::QueuedConnection);
-        return;
-    }
+    if (own().check.isEmpty())
+        return reportLater(done);
     const Duration within = config().timeouts.check;
     if (!own().check.address.isEmpty()) {
         m_checkProbe.start(own().check, {}, within, withToleratedStatus(done));

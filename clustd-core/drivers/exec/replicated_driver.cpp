@@ -27,9 +27,7 @@ void ReplicatedDriver::start(const Activation &activation, Done done)
         && activation.token != m_lastWriterTerm;
     if (const Result<void> stored = isNewTenure ? writeTermFile(activation.token) : Result<void>();
         !stored) {
-        QMetaObject::invokeMethod(
-            this, [done, why = stored.error().text()] { done(Outcome::failed(why)); },
-            Qt::QueuedConnection);
+        reportLater(done, Outcome::failed(stored.error().text()));
         return;
     }
     m_activation = activation;

@@ -23,7 +23,7 @@ void ActionQueue::setStep(Step step)
 void ActionQueue::enqueue(Driver::Done done, bool isStop, const Continuation &next)
 {
     const auto answer = [this, done = std::move(done)](
-                            const Outcome &outcome) { reportOutcomeAsync(done, outcome); };
+                            const Outcome &outcome) { m_driver.reportLater(done, outcome); };
     // A stop aborts any work in progress. A start aborts only a repair (pg_rewind or a base
     // backup), because a repair may take hours. It waits for any other work to end.
     m_queuedAction = QueuedAction{answer, next, isStop || m_control.isRepairRunning()};
@@ -76,12 +76,6 @@ void ActionQueue::cutShort()
             m_control.abortBlockingWork();
         fail(u"was cut short"_s);
     }
-}
-
-void ActionQueue::reportOutcomeAsync(const Driver::Done &done, const Outcome &outcome)
-{
-    QMetaObject::invokeMethod(
-        &m_driver, [done, outcome] { done(outcome); }, Qt::QueuedConnection);
 }
 
 } // namespace clustd::drivers

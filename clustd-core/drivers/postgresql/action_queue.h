@@ -25,8 +25,6 @@ public:
     void cutShort();
     /// Returns whether a record was @p stored. If it was not, the running action fails.
     [[nodiscard]] bool failUnlessStored(const Result<void> &stored);
-    /// Passes @p outcome to @p done later, from the event loop.
-    void reportOutcomeAsync(const Driver::Done &done, const Outcome &outcome);
 
     void setStep(Step step);
     [[nodiscard]] Step step() const { return m_step; }

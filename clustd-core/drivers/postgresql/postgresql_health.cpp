@@ -11,7 +11,7 @@ using namespace Qt::Literals::StringLiterals;
 void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 {
     const auto server = m_server.directory().readPostmasterInfo();
-    m_actions.reportOutcomeAsync(done,
+    reportLater(done,
         server && server->isAcceptingConnections && server->pid == servicePid()
             ? Outcome::ok()
             : Outcome::failed(u"the server does not accept connections yet"_s));
@@ -28,7 +28,7 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         if (m_actions.step() == Step::StoppedUntilMasterKnown
             || (m_actions.step() == Step::StoppedOrFailed && !m_database.hasUsableData()))
             m_follower.lag().updateStreamingAlarm(false);
-        m_actions.reportOutcomeAsync(done, Outcome::ok());
+        reportLater(done, Outcome::ok());
         return;
     }
     m_server.query(queries::replicationProgress(),

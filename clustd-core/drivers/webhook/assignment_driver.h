@@ -33,7 +33,6 @@ public:
     void stop(const Activation &activation, Done done) override;
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
-    [[nodiscard]] bool hasCheck() const override { return true; }
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
     void check(const Activation &activation, Done done) override;
     /// Aborts any pending start() and any request to the provider. The driver does not contact the
