@@ -256,7 +256,6 @@ enum class Phase { None, Starting, Active, Stopping, Fencing, Suspended };
 [[nodiscard]] bool saysEngaged(const NodeStatus &status);
 
 enum class Role { Follower, PreCandidate, Candidate, Master };
-[[nodiscard]] const char *toText(Role role);
 
 /// What the guard and the drivers must do. `token` is the fencing token: the term that was won.
 struct ServiceCommand

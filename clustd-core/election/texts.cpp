@@ -116,19 +116,4 @@ bool saysEngaged(const NodeStatus &status)
         [&](Phase phase) { return status.state == stateText(phase); });
 }
 
-const char *toText(Role role)
-{
-    switch (role) {
-    case Role::Follower:
-        return "follower";
-    case Role::PreCandidate:
-        return "pre-candidate";
-    case Role::Candidate:
-        return "candidate";
-    case Role::Master:
-        return "master";
-    }
-    return "";
-}
-
 } // namespace clustd::election

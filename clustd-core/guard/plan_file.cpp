@@ -212,11 +212,6 @@ void PlanFile::replaceBy(Descriptor directory) const
         dup3(directory.get(), descriptor(), O_CLOEXEC);
 }
 
-bool PlanFile::hasPlan() const
-{
-    return faccessat(descriptor(), kName, F_OK, 0) == 0;
-}
-
 bool PlanFile::store(const PlanOwner &owner, const FencePlan &plan)
 {
     ByteWriter out(s_buffer);

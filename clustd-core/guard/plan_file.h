@@ -91,8 +91,6 @@ public:
     void close();
 
     [[nodiscard]] bool store(const PlanOwner &owner, const FencePlan &plan);
-    /// What was stored is there.
-    [[nodiscard]] bool hasPlan() const;
     void remove();
 
     /// Notes for troubleOn() why there is no runner; until remove() or forgetTrouble(), and no

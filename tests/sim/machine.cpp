@@ -4,6 +4,7 @@
 #include "sim/sim_cluster.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <utility>
 
@@ -38,7 +39,9 @@ std::string Machine::describe() const
         return m_isPowered ? "no daemon" : "no power";
     const election::View v = view();
     std::string text = m_isFrozen ? "paused, " : m_isHung ? "hung, " : "";
-    text += std::string(toText(v.role)) + ", term " + std::to_string(v.term.value());
+    constexpr std::array kRoleNames{"follower", "pre-candidate", "candidate", "master"};
+    text += std::string(kRoleNames.at(std::size_t(v.role))) + ", term "
+        + std::to_string(v.term.value());
     if (v.set) {
         text += ", set " + std::to_string(v.set->epoch().term.value()) + "."
             + std::to_string(v.set->epoch().n) + " {";

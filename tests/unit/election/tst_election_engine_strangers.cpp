@@ -34,7 +34,7 @@ NodeStatus inventedStatus()
 QByteArray stateOf(const ElectionByHand &hand)
 {
     const View view = hand.view();
-    return QByteArray(toText(view.role)) + " term "
+    return "role " + QByteArray::number(int(view.role)) + " term "
         + QByteArray::number(qulonglong(view.term.value())) + " set "
         + QByteArray::number(qulonglong(view.set->epoch().term.value())) + " promised to "
         + (view.promisedTo ? view.promisedTo->machine.value().c_str() : "nobody") + " master "

@@ -147,7 +147,7 @@ private Q_SLOTS:
         if (isMadeByHand)
             QVERIFY(QDir().mkdir(directory));
         QCOMPARE(file.keepPlace(fault), PlanFile::Place::Other);
-        QVERIFY(!file.hasPlan());
+        QVERIFY(!QFile::exists(directory + QStringLiteral("/plan")));
         QVERIFY(file.store(sampleOwner(), m_plan));
         QVERIFY(QFile::exists(directory + QStringLiteral("/plan")));
         QCOMPARE(runningGuard(directory.toStdString()).value()->pid, getpid());
