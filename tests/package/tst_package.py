@@ -27,6 +27,7 @@ def pages_lead_somewhere(cluster):
         broken = [f"{page.name}: {link}" for page in pages for link in re.findall(r"\]\((?!https?:)([^)#]+)", page.read_text(encoding="utf-8"))
                   if not (page.parent / link).exists()]
         check(f"links that lead nowhere: {broken}", pages and not broken)
+        check("the package contains a Python cache", not list(pathlib.Path(folder).rglob("__pycache__")))
 
 
 def restarted_with_a_faulty_file(cluster):
