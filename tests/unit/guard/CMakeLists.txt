@@ -8,6 +8,13 @@ clustd_test(NAME tst_fence_run LABEL unit SOURCES tst_fence_run.cpp LIBS clustd_
 clustd_test(NAME tst_last_resort LABEL unit SOURCES tst_last_resort.cpp LIBS clustd_guard)
 clustd_test(NAME tst_watchdog LABEL unit SOURCES tst_watchdog.cpp LIBS clustd_guard)
 clustd_test(NAME tst_process_scan LABEL unit SOURCES tst_process_scan.cpp LIBS clustd_guard)
+clustd_test(NAME tst_passed_descriptor LABEL unit SOURCES tst_passed_descriptor.cpp LIBS clustd_guard)
+clustd_test(NAME tst_plan_directory LABEL unit SOURCES tst_plan_directory.cpp LIBS clustd_guard)
+clustd_test(NAME tst_frozen_cgroup LABEL unit SOURCES tst_frozen_cgroup.cpp LIBS clustd_guard)
+clustd_test(NAME tst_unreaped_children LABEL unit SOURCES tst_unreaped_children.cpp LIBS clustd_guard)
+clustd_test(NAME tst_suspension_message LABEL unit SOURCES tst_suspension_message.cpp LIBS clustd_guard)
+clustd_test(NAME tst_plan_decoding LABEL unit SOURCES tst_plan_decoding.cpp LIBS clustd_guard)
+clustd_test(NAME tst_descriptor_exhaustion LABEL unit SOURCES tst_descriptor_exhaustion.cpp LIBS clustd_guard)
 
 # A runner to be guarded: std and POSIX only, as the guard demands of the process that it forks.
 add_executable(guard_helper guard_helper.cpp)
