@@ -76,22 +76,24 @@ void ElectionEngine::tellWhomWeWaitFor()
             m_effects.notices);
         return;
     }
-    if (!m_recovery->onlyCluster())
+    if (!m_recovery->onlyCluster()) {
         text += "machines of different clusters answer: correct the addresses in cluster.machines, "
                 "or reset the machines that were moved here. The data that only they have will be "
                 "LOST: save them, then delete 'vote' and 'commitment' on those machines";
-    else if (!missing.empty())
-        text += "no usable answer from " + join(missing);
-    if (m_wanted.complete && m_wanted.others.empty() && !missing.empty())
-        text += ", which know this machine but are missing from its configuration: add them to "
-                "cluster.machines and run 'clustd reload'";
-    if (!m_wanted.unmet.empty() && m_recovery->onlyCluster())
-        text += (missing.empty() ? "" : ", and ") + ("never seen: " + join(m_wanted.unmet));
-    else if (missing.empty() && !m_wanted.complete)
-        text += "two entries of the configuration contradict each other";
-    else if (missing.empty())
-        text += "the configuration files name different machines, or only some machines have a "
-                "state file";
+    } else {
+        if (!missing.empty())
+            text += "no usable answer from " + join(missing);
+        if (m_wanted.complete && m_wanted.others.empty() && !missing.empty())
+            text += ", which know this machine but are missing from its configuration: add them to "
+                    "cluster.machines and run 'clustd reload'";
+        if (!m_wanted.unmet.empty())
+            text += (missing.empty() ? "" : ", and ") + ("never seen: " + join(m_wanted.unmet));
+        else if (missing.empty() && !m_wanted.complete)
+            text += "two entries of the configuration contradict each other";
+        else if (missing.empty())
+            text += "the configuration files name different machines, or only some machines have a "
+                    "state file";
+    }
     text += " -> this machine cannot vote or become master yet, and keeps trying.";
     if (!missing.empty())
         text += " If machines are permanently lost, run 'clustd adopt'.";

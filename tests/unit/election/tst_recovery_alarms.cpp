@@ -63,6 +63,7 @@ private Q_SLOTS:
         answerRecovery(hand, hand.set, voterSet({Term{3}, 1}, hand.set->members(), {99, true}));
         QVERIFY(hand.view().isRecovering);
         QVERIFY(alarmText(hand).contains("machines of different clusters answer"));
+        QVERIFY(alarmText(hand).contains("on those machines -> this machine cannot vote"));
     }
 
     void aChangeToTheNaiveElectionWaitsUntilThePreviousVotersAreDeclaredLost()
