@@ -5,6 +5,10 @@
 #include <QList>
 
 #include <algorithm>
+#include <array>
+#include <climits>
+
+#include <unistd.h>
 
 namespace clustd {
 
@@ -15,6 +19,14 @@ bool MountEntry::isFuseStorage() const
     static const QList<QByteArray> others{"fusectl", "fuse.lxcfs", "fuse.gvfsd-fuse", "fuse.portal",
         "fuse.snapfuse", "fuse.fuse-overlayfs"};
     return fileSystemType.startsWith("fuse") && !others.contains(fileSystemType);
+}
+
+bool MountEntry::isNetwork() const
+{
+    static const QList<QByteArray> types{"nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "beegfs",
+        "fuse.glusterfs", "fuse.ceph-fuse", "fuse.sshfs", "fuse.juicefs", "fuse.s3fs",
+        "fuse.rclone"};
+    return types.contains(fileSystemType);
 }
 
 std::vector<MountEntry> parseMountTable(const QByteArray &mountInfo)
@@ -42,6 +54,37 @@ std::vector<MountEntry> readMountTable()
 bool isMountPoint(const QByteArray &path)
 {
     return std::ranges::count(readMountTable(), path, &MountEntry::mountPoint) > 0;
+}
+
+bool crossesRemoteMount(const QByteArray &path, const std::vector<MountEntry> &mounts)
+{
+    constexpr int kSymlinksMax = 40; // path_resolution(7)
+    QList<QByteArray> remaining = path.split('/');
+    QByteArray directory;
+    for (int symlinks = 0; !remaining.isEmpty() && symlinks <= kSymlinksMax;) {
+        const QByteArray name = remaining.takeFirst();
+        if (name == "..")
+            directory.truncate(directory.lastIndexOf('/'));
+        if (name.isEmpty() || name == "." || name == "..")
+            continue;
+        const QByteArray next = directory + '/' + name;
+        if (std::ranges::any_of(mounts, [&next](const MountEntry &mount) {
+                return mount.mountPoint == next
+                    && (mount.isNetwork() || mount.isFuseStorage()
+                        || mount.fileSystemType == "autofs");
+            }))
+            return true;
+        std::array<char, PATH_MAX + 1> target{};
+        if (::readlink(next.constData(), target.data(), PATH_MAX) <= 0) {
+            directory = next;
+            continue;
+        }
+        ++symlinks;
+        remaining = QByteArray(target.data()).split('/') + remaining;
+        if (target.front() == '/')
+            directory.clear();
+    }
+    return false;
 }
 
 } // namespace clustd

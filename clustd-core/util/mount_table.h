@@ -15,11 +15,16 @@ struct MountEntry
 
     /// True if a process serves the file system, other than those of desktops and containers.
     [[nodiscard]] bool isFuseStorage() const;
+    [[nodiscard]] bool isNetwork() const;
 };
 
 [[nodiscard]] std::vector<MountEntry> parseMountTable(const QByteArray &mountInfo);
 /// Reads /proc/self/mountinfo. It accesses no mounted file system, so a hung one cannot block it.
 [[nodiscard]] std::vector<MountEntry> readMountTable();
 [[nodiscard]] bool isMountPoint(const QByteArray &path);
+/// Returns true if an absolute path leads through a network, FUSE or automatic mount other than the
+/// root file system. It follows symbolic links without accessing such a mount.
+[[nodiscard]] bool crossesRemoteMount(
+    const QByteArray &path, const std::vector<MountEntry> &mounts);
 
 } // namespace clustd

@@ -19,14 +19,6 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-bool isNetworkMount(const MountEntry &mount)
-{
-    static const QList<QByteArray> types{"nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "beegfs",
-        "fuse.glusterfs", "fuse.ceph-fuse", "fuse.sshfs", "fuse.juicefs", "fuse.s3fs",
-        "fuse.rclone"};
-    return types.contains(mount.fileSystemType);
-}
-
 /// The kernel does not say which process serves a FUSE mount, so this looks for a process of the
 /// driver that has the mount point as an argument.
 bool runsFuseClient(const drivers::DriverConfig &driver, const QByteArray &mountPoint)
@@ -61,7 +53,7 @@ bool isWritableBareDirectory(const QByteArray &path, const std::vector<MountEntr
     // A directory on a network mount is not opened, because that could hang.
     if (std::ranges::any_of(mounts, [&path](const MountEntry &mount) {
             return mount.mountPoint == path
-                || ((isNetworkMount(mount) || mount.isFuseStorage())
+                || ((mount.isNetwork() || mount.isFuseStorage())
                     && path.startsWith(mount.mountPoint + '/'));
         }))
         return false;
@@ -88,8 +80,8 @@ QList<Finding> examineMounts(const config::Config &config)
     QList<Finding> list;
     for (const MountEntry &mount : mounts) {
         const QString path = QFile::decodeName(mount.mountPoint);
-        const bool canBlock = used.contains(path) ? isNetworkMount(mount) || mount.isFuseStorage()
-                                                  : isNetworkMount(mount) && hasFencedProcesses;
+        const bool canBlock = used.contains(path) ? mount.isNetwork() || mount.isFuseStorage()
+                                                  : mount.isNetwork() && hasFencedProcesses;
         if (canBlock && !isMountFenced(mount, config))
             list.push_back({u"mount"_s, Health::Warning,
                 u"the network mount %1 (%2) is outside the fence: a process that waits for it may "

@@ -5,8 +5,10 @@
 #include "util/read_file.h"
 #include "util/socket_table.h"
 
+#include <QFile>
 #include <QProcess>
 #include <QTcpServer>
+#include <QTemporaryDir>
 #include <QTest>
 #include <QUdpSocket>
 
@@ -65,6 +67,23 @@ private Q_SLOTS:
         QCOMPARE(mounts[1].mountPoint, "/c - d\\040"_ba);
         QCOMPARE(mounts[1].fileSystemType, "nfs4"_ba);
         QVERIFY(std::ranges::count(readMountTable(), "proc"_ba, &MountEntry::fileSystemType) > 0);
+    }
+
+    void followsLinksToARemoteMount()
+    {
+        const QTemporaryDir directory;
+        const QByteArray base = QFile::encodeName(directory.path());
+        QVERIFY(QFile::link(u"/remote/bin"_s, directory.filePath(u"absolute"_s)));
+        QVERIFY(QFile::link(u"./absolute"_s, directory.filePath(u"relative"_s)));
+        QVERIFY(QFile::link(u"loop"_s, directory.filePath(u"loop"_s)));
+        const std::vector<MountEntry> mounts{{"/", "/", "nfs"}, {"/", "/remote", "nfs4"},
+            {"/", "/fuse", "fuse.any"}, {"/", "/auto", "autofs"}, {"/", "/disk", "ext4"}};
+        for (const QByteArray &path : QList<QByteArray>{"/remote", "//fuse/x", "/../disk/../auto/x",
+                 "/remote/../x", base + "/absolute", base + "/relative/x"})
+            QVERIFY2(crossesRemoteMount(path, mounts), path.constData());
+        for (const QByteArray &path :
+            QList<QByteArray>{"/", "/remote2/x", "/disk/remote", base + "/loop"})
+            QVERIFY2(!crossesRemoteMount(path, mounts), path.constData());
     }
 
     void findsSockets_data()
