@@ -261,6 +261,7 @@ void FenceRun::startChild(Duration allowed, Instant now)
     m_nextStep = m_commandUntil;
     const pid_t pid = fork();
     if (pid == 0) {
+        closeInheritedDescriptors();
         if (m_running->kind == FencePlan::StepKind::RemoveAddress)
             becomeRemoval(*m_plan);
         becomeCommand(*m_plan, *m_running, allowed);

@@ -1,9 +1,14 @@
 #include "util/process_start.h"
 
+#include <algorithm>
+#include <climits>
+
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 namespace clustd {
@@ -73,6 +78,25 @@ void becomeOrdinaryProcess()
     if (score >= 0) {
         [[maybe_unused]] const ssize_t written = write(score, "0", 1);
         close(score);
+    }
+}
+
+void closeInheritedDescriptors(int kept)
+{
+    const int first = STDERR_FILENO + 1;
+    const auto range = [](unsigned int from, unsigned int to) {
+        return from > to || ::syscall(SYS_close_range, from, to, 0U) == 0;
+    };
+    const auto below = static_cast<unsigned int>(kept - 1);
+    const auto above = static_cast<unsigned int>(kept + 1);
+    if (range(static_cast<unsigned int>(first), below) && range(above, UINT_MAX))
+        return;
+    rlimit limit{};
+    ::getrlimit(RLIMIT_NOFILE, &limit);
+    const int end = static_cast<int>(std::min<rlim_t>(limit.rlim_cur, 65536));
+    for (int fd = first; fd < end; ++fd) {
+        if (fd != kept)
+            ::close(fd);
     }
 }
 

@@ -3,6 +3,7 @@
 #include <array>
 
 #include <signal.h>
+#include <unistd.h>
 
 /// What must hold before anything else of a program runs, and what nothing that it starts inherits.
 /// Everything here calls only what is async-signal-safe and allocates nothing. Linux.
@@ -36,5 +37,9 @@ void releaseSignals();
 /// the OOM score adjustment is 0, so that a leaking service is ended and not all the others; the
 /// umask is 022, as services expect it.
 void becomeOrdinaryProcess();
+
+/// Closes every descriptor above standard error, except @p kept. A child that hangs in exec would
+/// otherwise hold its parent's locks.
+void closeInheritedDescriptors(int kept = STDERR_FILENO);
 
 } // namespace clustd

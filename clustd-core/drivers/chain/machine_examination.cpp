@@ -166,6 +166,7 @@ void MachineExamination::checkPrerequisitesOnWorker(const std::vector<DriverConf
 {
     ProcessScope scope = m_processScope;
     scope.isReadOnly = !areDriversInUse;
+    scope.isInRunner = true;
     m_workerPool.start([this, drivers, fullList, scope, mayOthersStop, then = std::move(then)] {
         const MissingPrerequisites missing = lackingFor(drivers, scope, mayOthersStop, fullList);
         QMetaObject::invokeMethod(

@@ -35,6 +35,8 @@ struct ProcessScope
     quint16 port = 0;
     /// An examination must create nothing, as for `doctor` or a dry run.
     bool isReadOnly = false;
+    /// An examination runs in the runner, which must not hang on the mount of a check (G11).
+    bool isInRunner = false;
 
     /// "cluster/node@1f2e3d4c/driver/": what the mark of each process of @p driver begins with.
     [[nodiscard]] QByteArray mark(const QString &driver) const;

@@ -145,10 +145,13 @@ QList<Finding> rightsThere(const QString &name, const ExecSettings &own)
 
 QList<Finding> examineExec(const QString &name, const ExecSettings &own, const ProcessScope &scope)
 {
+    ExecSettings inspected = own;
+    if (scope.isInRunner && hasRemoteProgram(own.check.command, scope.folder))
+        inspected.check = {};
     QList<Finding> list;
-    list += programsThere(name, own, QDir(scope.folder));
+    list += programsThere(name, inspected, QDir(scope.folder));
     list += rightsThere(name, own);
-    list += changeableByOthers(u"driver"_s, name, filesRun(own, scope.folder));
+    list += changeableByOthers(u"driver"_s, name, filesRun(inspected, scope.folder));
     for (const InterfaceAddress &one : own.fenceAddresses) {
         if (!QNetworkInterface::interfaceFromName(one.interface).isValid())
             list.push_back({u"driver"_s, Health::Warning,

@@ -10,7 +10,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <climits>
 #include <csignal>
 #include <cstring>
 
@@ -71,25 +70,6 @@ struct Prepared
     int (*function)(const char *path) = nullptr;
 };
 
-void closeAllAbove(int first, int kept)
-{
-    // The pipe that tells of a failed exec is close-on-exec; everything else goes now.
-    const auto range = [](unsigned int from, unsigned int to) {
-        return from > to || ::syscall(SYS_close_range, from, to, 0U) == 0;
-    };
-    const auto below = static_cast<unsigned int>(kept - 1);
-    const auto above = static_cast<unsigned int>(kept + 1);
-    if (range(static_cast<unsigned int>(first), below) && range(above, UINT_MAX))
-        return;
-    rlimit limit{};
-    ::getrlimit(RLIMIT_NOFILE, &limit);
-    const int end = static_cast<int>(std::min<rlim_t>(limit.rlim_cur, 65536));
-    for (int fd = first; fd < end; ++fd) {
-        if (fd != kept)
-            ::close(fd);
-    }
-}
-
 /// Added to the errno that the child tells: what it could not do is to become another user.
 constexpr int kAccountFailed = 1 << 16;
 
@@ -144,7 +124,8 @@ void giveUpRights()
     if (::dup2(prepared.input, STDIN_FILENO) < 0 || ::dup2(prepared.output, STDOUT_FILENO) < 0
         || ::dup2(prepared.errors, STDERR_FILENO) < 0)
         failInChild(prepared.execPipe);
-    closeAllAbove(STDERR_FILENO + 1, prepared.execPipe);
+    // The pipe that tells of a failed exec is close-on-exec; everything else goes now.
+    closeInheritedDescriptors(prepared.execPipe);
 
     if (prepared.function != nullptr)
         ::_exit(prepared.function(prepared.program));
@@ -354,10 +335,15 @@ void ChildProcess::onExecPipe()
         Q_EMIT executed();
 }
 
+bool ChildProcess::mayInspectPrograms() const
+{
+    return !isCheck() || !hasRemoteProgram(m_command, m_folder);
+}
+
 QString ChildProcess::whyNotExecuted() const
 {
     const QString what = u"cannot execute %1"_s.arg(m_program);
-    const QString fault = programFault(m_program, m_folder);
+    const QString fault = mayInspectPrograms() ? programFault(m_program, m_folder) : QString();
     return fault.isEmpty() ? errnoText(what, m_execErrno) : u"%1: it %2"_s.arg(what, fault);
 }
 
@@ -393,7 +379,8 @@ void ChildProcess::reap()
         end.exitCode = 127;
     if (m_exitMeaning != nullptr)
         end.meaning = m_exitMeaning(end.exitCode);
-    else if (end.exitCode == kNotExecutable || end.exitCode == kNotExecutable + 1)
+    else if ((end.exitCode == kNotExecutable || end.exitCode == kNotExecutable + 1)
+        && mayInspectPrograms())
         end.meaning = programFaultIn(m_command, m_folder);
     Q_EMIT ended(end);
 }

@@ -102,6 +102,7 @@ Q_SIGNALS:
 
 private:
     void onExecPipe();
+    [[nodiscard]] bool mayInspectPrograms() const;
     [[nodiscard]] QString whyNotExecuted() const;
     void reap();
 

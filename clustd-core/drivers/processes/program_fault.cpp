@@ -3,6 +3,7 @@
 #include "drivers/processes/shell_commands.h"
 #include "util/escaped_text.h"
 #include "util/find_by.h"
+#include "util/mount_table.h"
 #include "util/trusted_path.h"
 
 #include <QDir>
@@ -10,6 +11,7 @@
 #include <QFileInfo>
 #include <QStandardPaths>
 
+#include <algorithm>
 #include <cstring>
 #include <elf.h>
 
@@ -105,6 +107,15 @@ QString programFaultIn(const Command &command, const QString &baseDirectory)
             return program + u' ' + fault;
     }
     return {};
+}
+
+bool hasRemoteProgram(const Command &command, const QString &baseDirectory)
+{
+    return std::ranges::any_of(programsOf(command), [&baseDirectory](const QString &program) {
+        return program.contains(u'/')
+            && crossesRemoteMount(
+                QFile::encodeName(QDir(baseDirectory).absoluteFilePath(program)), readMountTable());
+    });
 }
 
 QList<Finding> changeableByOthers(

@@ -22,6 +22,10 @@ struct Command;
 /// cannot be executed and the reason, or an empty string if there is none.
 [[nodiscard]] QString programFaultIn(const Command &command, const QString &baseDirectory);
 
+/// Returns true if the command names a program on a mount that can hang. A thread that inspects
+/// such a program can make its whole process survive SIGKILL (G11).
+[[nodiscard]] bool hasRemoteProgram(const Command &command, const QString &baseDirectory);
+
 /// Returns a warning for each file that a user other than root or this process's user can modify.
 /// Such a user could use the file to run code with the privileges of this process.
 /// @param name the name of the driver or setting that runs the files
