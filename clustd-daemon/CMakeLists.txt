@@ -58,6 +58,7 @@ add_library(clustd_daemon STATIC
     commands/command_table.cpp
     commands/demo.cpp
     commands/fence.cpp
+    commands/fence_unit.cpp
     commands/keygen.cpp
     commands/load_config.cpp
     commands/run.cpp

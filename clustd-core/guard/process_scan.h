@@ -62,7 +62,8 @@ std::size_t killDescendantsOnce(pid_t root = 0);
 [[nodiscard]] bool areAllChildrenHungChecks();
 
 /// Moves hung checks out of this process's systemd service, if permitted. systemd would otherwise
-/// wait for them before it runs ExecStopPost= or restarts clustd. A move takes milliseconds.
+/// report them as left over, or wait for them if the unit lacks KillMode=process. A move takes
+/// milliseconds.
 void moveHungChecksOutOfUnit();
 
 /// SIGKILL to the group of @p leader, if the leader is still the process that started at @p start.

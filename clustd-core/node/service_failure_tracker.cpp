@@ -33,7 +33,7 @@ void ServiceFailureTracker::recall(const storage::Journal &journal)
         const EventKind kind = control::kindOf(*it);
         const QDateTime time = QDateTime::fromString(it->time, Qt::ISODateWithMs);
         // A fence normally stores its own failure, but the daemon may be killed before the write
-        // completes. systemd kills it at any point after the guard has died, so a stop that began
+        // completes. It is killed at any point after the guard has died, so a stop that began
         // for that reason proves nothing.
         const bool isGuardLost
             = kind == EventKind::Stopping && it->detail[u"reason"_s] == kGuardLostReason;

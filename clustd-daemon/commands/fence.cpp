@@ -1,4 +1,5 @@
 #include "commands/command_table.h"
+#include "commands/fence_unit.h"
 #include "commands/own_daemon.h"
 #include "control/control_api.h"
 #include "guard/guard_process.h"
@@ -29,6 +30,7 @@ std::optional<QStringList> planDirectories(const Arguments &arguments)
 
 ExitCode executeFence(const Arguments &arguments)
 {
+    killRestOfEndedUnit(Duration::zero());
     const Result<std::optional<Duration>> within = arguments.duration(u"within"_s);
     if (!within)
         return report(within.error());
@@ -47,6 +49,8 @@ ExitCode executeFence(const Arguments &arguments)
                 {ErrorCode::Usage, u"--plan-directory"_s, u"%1 is not a directory"_s.arg(directory),
                     u"name the directory that holds the file 'plan'"_s});
     }
+    // Fence commands may have left processes, and the next start must not meet one that is dying.
+    killRestOfEndedUnit(within->value_or(kWithinDefault));
     if (isStopped && !arguments.isJson() && !directories->isEmpty())
         printNote(
             u"nothing that a previous clustd started is left running, according to the fence plans "
@@ -67,7 +71,8 @@ Command fenceCommand()
           u"to stop the service. This command kills the processes in the plan and then "
           u"runs its fence commands. It is meant for ExecStopPost= in a service manager; "
           u"clustd also does this whenever it starts. The command is refused while clustd "
-          u"is running on this machine. The exit code is 1 if something is still running."_s,
+          u"is running on this machine. As ExecStopPost= of clustd's systemd unit, it first "
+          u"kills all other processes of that unit. The exit code is 1 if something is still running."_s,
         .options = {{u"within"_s, u"Give up after this time (default: 30s)."_s, u"TIME"_s},
             {u"plan-directory"_s,
                 u"Read the fence plan from this directory (default: from the configuration or "

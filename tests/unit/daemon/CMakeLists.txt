@@ -9,6 +9,7 @@ clustd_test(NAME tst_files_of_others LABEL unit SOURCES tst_files_of_others.cpp 
 clustd_test(NAME tst_new_cluster LABEL unit SOURCES tst_new_cluster.cpp LIBS clustd_daemon)
 clustd_test(NAME tst_renewal LABEL unit SOURCES tst_renewal.cpp LIBS clustd_daemon)
 clustd_test(NAME tst_process_tree LABEL unit SOURCES tst_process_tree.cpp LIBS clustd_daemon)
+clustd_test(NAME tst_fence_unit LABEL unit SOURCES tst_fence_unit.cpp LIBS clustd_daemon)
 clustd_test(NAME tst_kept_config LABEL unit SOURCES tst_kept_config.cpp LIBS clustd_daemon)
 clustd_test(NAME tst_runner_protocol LABEL unit SOURCES tst_runner_protocol.cpp LIBS clustd_daemon)
 
