@@ -117,11 +117,11 @@ class Story:
         """The guard's child hangs in exec, where it must not keep the fence plan locked."""
         self.configure("name: late, type: exec, start: 'true', stop: [/etc/clustd/stop], timeouts: {stop: 1s}")
         log = Log(self.host)
-        expect(self.host, f"ln -sf /srv/files/stop /etc/clustd/stop; touch /exchange/hang; {KILLS['runner']}")
+        expect(self.host, f"ln -sfT /srv/files/stop /etc/clustd/stop; touch /exchange/hang; {KILLS['runner']}")
         log.expect('fence command of "late" timed out')
         self.crash(KILL_OWN_PROCESSES)
         log.expect("was left by a guard that was killed")
-        expect(self.host, "ln -sf /bin/true /etc/clustd/stop")
+        expect(self.host, "rm /exchange/hang; ln -sfT /bin/true /etc/clustd/stop")
 
     def a_fence_command_while_clustd_runs_kills_nothing(self):
         self.configure()
