@@ -42,8 +42,10 @@ def status(name, box=None):
 
 
 def await_master(name, index, box=None):
+    # One step stalls the master of web, which rightly raises this alarm if the stall is long enough.
+    allowed = {"near-miss"} if name == "web" else set()
     until(f"{name} is served by cm-{index + 1}",
-        lambda: (now := status(name, box)).get("master") == f"cm-{index + 1}" and not now["alarms"] and all(
+        lambda: (now := status(name, box)).get("master") == f"cm-{index + 1}" and {alarm["code"] for alarm in now["alarms"]} <= allowed and all(
             one["healthy"] for one in now["nodes"] if one["id"] == now["master"]))
 
 
