@@ -136,6 +136,7 @@ void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant dead
     m_plan = &plan;
     m_orphans = orphans;
     m_deadline = deadline;
+    m_earlyRemovalAt = kNever;
     m_state = State::Running;
     m_step = 0;
     m_running = nullptr;
@@ -143,6 +144,12 @@ void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant dead
     m_hasFailed = false;
     m_culprit = {};
     enterKilling(Phase::KillFirst, now);
+}
+
+void FenceRun::hurryFrom(Instant time)
+{
+    m_killUntil = std::min(m_killUntil, time);
+    m_earlyRemovalAt = time;
 }
 
 void FenceRun::abandon()
@@ -333,6 +340,14 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
     if (m_state != State::Running)
         return m_state;
 
+    if (m_phase == Phase::Commands && now >= m_earlyRemovalAt) {
+        m_earlyRemovalAt = kNever;
+        // The removal after the commands still decides whether the addresses are gone.
+        if (fork() == 0) {
+            closeInheritedDescriptors();
+            becomeRemoval(*m_plan);
+        }
+    }
     if (m_phase == Phase::Commands || m_phase == Phase::Addresses) {
         if (m_command != 0 && now >= m_commandUntil) {
             kill(-m_command, SIGKILL);

@@ -41,6 +41,11 @@ public:
     /// timeouts bind
     void begin(const FencePlan &plan, const Orphans &orphans, Instant deadline, Instant now);
 
+    /// G12: for an attempt that does not know when the lease ends. From @p time on, commands no
+    /// longer wait for a process that survives SIGKILL, and addresses no longer wait for commands.
+    /// Call it after begin(), and then poll advance().
+    void hurryFrom(Instant time);
+
     /// A child of this process has ended, as waitpid() says.
     void childReaped(pid_t pid, int status);
 
@@ -88,6 +93,7 @@ private:
     Phase m_phase = Phase::KillFirst;
     Instant m_nextStep = kNever;
     Instant m_killUntil{};
+    Instant m_earlyRemovalAt = kNever;
     Duration m_pause{};
     std::size_t m_step = 0; ///< The next of the plan to look at for a command
     const FencePlan::Step *m_running = nullptr;

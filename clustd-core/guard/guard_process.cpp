@@ -21,6 +21,8 @@ using namespace std::chrono_literals;
 
 constexpr std::string_view kMarkName = "CLUSTD_GUARD";
 constexpr Duration kLeftOverMost = 30s;
+/// The lease of a killed guard may be about to end.
+constexpr Duration kLeftOverHurryDelay = 200ms;
 
 std::string_view textOf(const Mark &mark)
 {
@@ -71,8 +73,10 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
     long failures = 0;
     std::string_view culprit = "a process or a command that has not ended";
     for (Instant now = clusterNow(); now < end; now = clusterNow()) {
-        if (run.state() != FenceRun::State::Running)
+        if (run.state() != FenceRun::State::Running) {
             run.begin(*plan, {owner.runner, owner.runnerStart, textOf(owner.mark)}, end, now);
+            run.hurryFrom(now + kLeftOverHurryDelay);
+        }
         const FenceRun::State state = run.advance(run.reapChildren(), now);
         if (state == FenceRun::State::Stopped) {
             logLine(LogLevel::Info,

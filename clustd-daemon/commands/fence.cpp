@@ -5,6 +5,7 @@
 #include "guard/guard_process.h"
 #include "output.h"
 #include "plan_directory.h"
+#include "util/clock.h"
 
 #include <QFile>
 #include <QFileInfo>
@@ -37,6 +38,7 @@ ExitCode executeFence(const Arguments &arguments)
     const std::optional<QStringList> directories = planDirectories(arguments);
     if (!directories)
         return ExitCode::Config;
+    const Instant deadline = clusterNow() + within->value_or(kWithinDefault);
     bool isStopped = true;
     for (const QString &directory : *directories) {
         // Nothing was ever active where there is no folder.
@@ -50,7 +52,7 @@ ExitCode executeFence(const Arguments &arguments)
                     u"name the directory that holds the file 'plan'"_s});
     }
     // Fence commands may have left processes, and the next start must not meet one that is dying.
-    killRestOfEndedUnit(within->value_or(kWithinDefault));
+    killRestOfEndedUnit(deadline - clusterNow());
     if (isStopped && !arguments.isJson() && !directories->isEmpty())
         printNote(
             u"nothing that a previous clustd started is left running, according to the fence plans "

@@ -123,6 +123,13 @@ class Story:
         log.expect("was left by a guard that was killed")
         expect(self.host, "rm /exchange/hang; ln -sfT /bin/true /etc/clustd/stop")
 
+    def the_address_does_not_wait_for_a_slow_stop_command(self):
+        self.configure("name: late, type: exec, start: 'true', stop: 'while test -e /exchange/hang; do sleep 0.1; done', timeouts: {stop: 70s}")
+        self.override("ExecStopPost=\nExecStopPost=/programs/clustd fence --within 10m")
+        log = Log(self.host)
+        self.crash(f"touch /exchange/hang; {KILL_OWN_PROCESSES}")
+        check("the address has waited for the command", "timed out" not in log)
+
     def a_fence_command_while_clustd_runs_kills_nothing(self):
         self.configure()
         self.override("ExecStop=\nExecStop=-/programs/clustd fence --within 10ms\nExecStop=/programs/clustd stop")
@@ -138,7 +145,7 @@ class Story:
 
     STEPS = [set_up, a_check_that_has_not_timed_out, a_check_that_hangs_while_it_exits, a_hung_service_does_not_keep_the_others_running,
              a_check_program_on_the_hung_mount, a_drop_in_that_replaces_the_fence_command, a_stop_program_on_the_hung_mount,
-             a_fence_command_while_clustd_runs_kills_nothing, a_sandbox_that_cannot_be_set_up]
+             the_address_does_not_wait_for_a_slow_stop_command, a_fence_command_while_clustd_runs_kills_nothing, a_sandbox_that_cannot_be_set_up]
 
 
 def main():

@@ -19,6 +19,21 @@ class TestUnreapedChildren : public QObject
 private Q_SLOTS:
     void aProcessWithoutChildrenHasNoHungChecks() { QVERIFY(!areAllChildrenHungChecks()); }
 
+    void aHurriedFenceStopsWaitingEarlier()
+    {
+        const FencePlan plan;
+        const Instant start(100s);
+        for (const bool isHurried : {false, true}) {
+            FenceRun run;
+            run.begin(plan, {}, kNever, start);
+            if (isHurried)
+                run.hurryFrom(start + 200ms);
+            QCOMPARE(run.advance(false, start + 200ms), FenceRun::State::Running);
+            // Only an attempt that has left its first wait can fail in the next step.
+            QCOMPARE(run.advance(false, start + 1h) == FenceRun::State::Failed, isHurried);
+        }
+    }
+
     void theFenceFailsUntilTheChildIsReaped()
     {
         const pid_t child = fork();
