@@ -1,11 +1,14 @@
 #include "commands/doctor_checks.h"
+#include "config/instance.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/processes/process_table.h"
+#include "drivers/systemd/wrapper_unit.h"
 #include "util/descriptor.h"
 #include "util/mount_table.h"
 #include "util/read_file.h"
 
 #include <QFile>
+#include <QProcess>
 
 #include <algorithm>
 
@@ -64,6 +67,28 @@ bool isWritableBareDirectory(const QByteArray &path, const std::vector<MountEntr
         && (flags & FS_IMMUTABLE_FL) == 0;
 }
 
+/// G12: systemd looks up these paths before it runs any command of clustd's unit.
+QList<Finding> examineSandboxPaths(
+    const config::Config &config, const std::vector<MountEntry> &mounts)
+{
+    const std::optional<config::Instance> instance = config::Instance::ofFile(config.file);
+    if (!instance)
+        return {};
+    const QString unit = instance->systemdUnitName();
+    QList<Finding> list;
+    for (const QString &entry :
+        QProcess::splitCommand(drivers::unitProperty(unit, u"ReadWritePaths"_s))) {
+        const QString path = entry.mid(entry.indexOf(u'/'));
+        if (crossesRemoteMount(QFile::encodeName(path), mounts))
+            list.push_back({u"mount"_s, Health::Warning,
+                u"ReadWritePaths= of %1 names %2, which is on a network or FUSE mount: while that mount is broken, systemd can neither start clustd nor fence after its crash"_s
+                    .arg(unit, path),
+                u"run 'systemctl edit %1', and name the local directory above the mount point instead"_s
+                    .arg(unit)});
+    }
+    return list;
+}
+
 } // namespace
 
 QList<Finding> examineMounts(const config::Config &config)
@@ -77,7 +102,7 @@ QList<Finding> examineMounts(const config::Config &config)
     }
     used.removeDuplicates();
     const std::vector<MountEntry> mounts = readMountTable();
-    QList<Finding> list;
+    QList<Finding> list = examineSandboxPaths(config, mounts);
     for (const MountEntry &mount : mounts) {
         const QString path = QFile::decodeName(mount.mountPoint);
         const bool canBlock = used.contains(path) ? mount.isNetwork() || mount.isFuseStorage()

@@ -140,7 +140,9 @@ class Story:
     def a_sandbox_that_cannot_be_set_up(self):
         """systemd cannot start `clustd fence`, so the runner must be left to stop the services."""
         self.configure()
-        self.override("ReadWritePaths=/missing")
+        self.override("ReadWritePaths=/missing /srv -/srv/files/data")
+        warnings = [line for line in run(self.host, "clustd doctor").stdout.splitlines() if "ReadWritePaths= of" in line]
+        check(f"doctor does not warn of exactly the path on the mount: {warnings}", ["/srv/files/data" in line for line in warnings] == [True])
         self.crash(KILLS["guard"])
 
     STEPS = [set_up, a_check_that_has_not_timed_out, a_check_that_hangs_while_it_exits, a_hung_service_does_not_keep_the_others_running,
