@@ -6,15 +6,14 @@
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no FUSE).
 """
 
-import os
 import pathlib
 import sys
 
-from rig import hosts, steps, units
+from rig import hosts, units
 from rig.checks import check, until
 from rig.shell import expect, run, status
 from rig.units import KILLS
-from tst_systemd_mounts import PREPARE, UNITS, Log, write_drivers
+from tst_systemd_mounts import PREPARE, UNITS, Log, play_with_fuse, write_drivers
 
 ADDRESS = f"{hosts.NETWORK}.100"
 DETACHED = "type: exec, start: 'setsid sleep {} </dev/null >/dev/null 2>&1 &', stop: 'true'"
@@ -150,13 +149,5 @@ class Story:
              the_address_does_not_wait_for_a_slow_stop_command, a_fence_command_while_clustd_runs_kills_nothing, a_sandbox_that_cannot_be_set_up]
 
 
-def main():
-    parser = steps.parser(__doc__, Story.STEPS)
-    parser.add_argument("--program", required=True)
-    options = parser.parse_args()
-    steps.skip_unless(os.path.exists("/dev/fuse"), "FUSE")
-    return hosts.play(Story.STEPS, options, Story)
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(play_with_fuse(__doc__, Story))

@@ -217,13 +217,13 @@ class Story:
              hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for, a_shutdown_does_not_deadlock]
 
 
-def main():
-    parser = steps.parser(__doc__, Story.STEPS)
+def play_with_fuse(doc, story):
+    parser = steps.parser(doc, story.STEPS)
     parser.add_argument("--program", required=True)
     options = parser.parse_args()
     steps.skip_unless(os.path.exists("/dev/fuse"), "FUSE")
-    return hosts.play(Story.STEPS, options, Story)
+    return hosts.play(story.STEPS, options, story)
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(play_with_fuse(__doc__, Story))
