@@ -71,11 +71,13 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
     FenceRun run;
     const Instant end = clusterNow() + limit;
     long failures = 0;
+    bool isLateAttempt = false;
     std::string_view culprit = "a process or a command that has not ended";
     for (Instant now = clusterNow(); now < end; now = clusterNow()) {
         if (run.state() != FenceRun::State::Running) {
             run.begin(*plan, {owner.runner, owner.runnerStart, textOf(owner.mark)}, end, now);
             run.hurryFrom(now + kLeftOverHurryDelay);
+            isLateAttempt = failures > 0 && end - now < limit / 2;
         }
         const FenceRun::State state = run.advance(run.reapChildren(), now);
         if (state == FenceRun::State::Stopped) {
@@ -88,7 +90,9 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
             return true;
         }
         if (state == FenceRun::State::Failed) {
-            culprit = run.culprit();
+            // A late attempt has so little time that a working command may time out.
+            if (!isLateAttempt)
+                culprit = run.culprit();
             if (failures == 0)
                 noteFailure(plans, "new guard", run);
             failures = std::min(failures + 1, 10L);

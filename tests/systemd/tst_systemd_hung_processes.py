@@ -95,6 +95,16 @@ class Story:
         log.expect("survives SIGKILL")
         check("the hung service counts as stopped", "everything has stopped" not in log)
 
+    def the_last_retry_does_not_blame_a_working_command(self):
+        """The retries get less and less time, so the last ones cut `slow` short."""
+        self.configure("name: broken, type: exec, start: 'true', stop: 'test ! -e /exchange/hang'",
+                       "name: slow, type: exec, start: 'true', stop: 'sleep 0.4'")
+        self.override("ExecStopPost=\nExecStopPost=/programs/clustd fence --within 20s")
+        log = Log(self.host)
+        self.crash(f"touch /exchange/hang; {KILL_OWN_PROCESSES}")
+        log.expect("cannot be carried out")
+        check("the message names the wrong driver", "cannot be carried out: broken" in log)
+
     def a_check_program_on_the_hung_mount(self):
         self.configure()
         write_drivers(self.host, *SERVICES, "name: idle, type: exec, run: [sleep, '1000'], check: 'true || /etc/clustd/checks/run'")
@@ -145,8 +155,9 @@ class Story:
         self.crash(KILLS["guard"])
 
     STEPS = [set_up, a_check_that_has_not_timed_out, a_check_that_hangs_while_it_exits, a_hung_service_does_not_keep_the_others_running,
-             a_check_program_on_the_hung_mount, a_drop_in_that_replaces_the_fence_command, a_stop_program_on_the_hung_mount,
-             the_address_does_not_wait_for_a_slow_stop_command, a_fence_command_while_clustd_runs_kills_nothing, a_sandbox_that_cannot_be_set_up]
+             the_last_retry_does_not_blame_a_working_command, a_check_program_on_the_hung_mount, a_drop_in_that_replaces_the_fence_command,
+             a_stop_program_on_the_hung_mount, the_address_does_not_wait_for_a_slow_stop_command,
+             a_fence_command_while_clustd_runs_kills_nothing, a_sandbox_that_cannot_be_set_up]
 
 
 if __name__ == "__main__":
