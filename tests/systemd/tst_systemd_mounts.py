@@ -28,6 +28,9 @@ MOUNT = f"name: files, type: systemd, unit: srv-files.mount, {QUICK}"
 WEB = "name: web, type: systemd, unit: web, suspend: true"
 WAITS = "wait_for: {mount: /srv/files}"
 IDLE = "name: idle, type: exec, run: [sleep, '1000'], suspend: true"
+FROZEN_CLIENT = ("name: files, type: systemd, unit: files, suspend: true", f"{WEB}, {WAITS}, {QUICK}")
+# For steps in which the runner must finish before the guard takes over. After a failed suspension, it has only D/8 for that (G3, G9).
+LONG_FENCE = ("14s", "fence: 5s")
 KILL_CLIENT = "kill -9 $(cat /sys/fs/cgroup/system.slice/*files.*/cgroup.procs)"
 
 
@@ -70,11 +73,13 @@ class Story:
         self.lab = lab
         self.hosts = [lab.add_host() for _ in range(3)]
 
-    def configure(self, *drivers):
+    def configure(self, *drivers, timing=("4s", "")):
         """Restarts the cluster with these drivers, and returns the master."""
+        failover_within, overrides = timing
         for host in self.hosts:
             host.set_cut_off(False)
             write_drivers(host, *drivers)
+            expect(host, f"sed -i 's/failover_within: .*/failover_within: {failover_within}/' {CONFIG}; echo 'timing: {{{overrides}}}' >>{CONFIG}")
         for line in ("rm -f /exchange/hang /exchange/broken; systemctl stop clustd; umount -qcl /srv/files || true", "systemctl start clustd"):
             for process in [host.start(line) for host in self.hosts]:
                 check(line, process.wait(60) == 0)
@@ -152,23 +157,37 @@ class Story:
         log.expect("late: start succeeded")
         expect(master, "pgrep -x clustd-stat; systemctl stop files")
 
-    def partition_with_blocked_service(self, master, unit):
+    def partition_with_blocked_service(self, master):
         log = Log(master)
         expect(master, "touch /exchange/hang")
         until("the alarm", lambda: shows(master, "mount-slow"))
         master.set_cut_off(True)
+        return log
+
+    def expect_fence_by_runner(self, master, unit):
+        log = self.partition_with_blocked_service(master)
         log.expect("web: fence succeeded")
         log.expect("files: fence succeeded")
         check("a unit is left", is_stopped(master, "web") and is_stopped(master, unit))
         log.check_fenced_in_time()
 
     def the_fence_kills_the_client_of_a_mount_unit(self):
-        self.partition_with_blocked_service(self.configure(MOUNT, WEB), "srv-files.mount")
+        self.expect_fence_by_runner(self.configure(MOUNT, WEB, timing=LONG_FENCE), "srv-files.mount")
 
     def the_fence_kills_a_frozen_client(self):
-        master = self.configure("name: files, type: systemd, unit: files, suspend: true", f"{WEB}, {WAITS}, {QUICK}")
+        master = self.configure(*FROZEN_CLIENT, timing=LONG_FENCE)
         check("doctor warns of a fenced mount", "outside the fence" not in run(master, "clustd doctor").stdout)
-        self.partition_with_blocked_service(master, "files")
+        self.expect_fence_by_runner(master, "files")
+
+    def the_guard_kills_a_frozen_client_if_the_runner_is_late(self):
+        master = self.configure(*FROZEN_CLIENT, timing=LONG_FENCE)
+        staller = master.start(f"runner={RUNNER}; until grep -q 1 /sys/fs/cgroup/system.slice/web.service/cgroup.freeze; do sleep 0.05; done; "
+                               "kill -STOP $runner")
+        log = self.partition_with_blocked_service(master)
+        check("the runner was not stopped", staller.wait(30) == 0)
+        log.expect("carried out at attempt 1: everything has stopped")
+        check("the guard has missed its deadline", "not everything has stopped" not in log)
+        until("both units have stopped", lambda: is_stopped(master, "web") and is_stopped(master, "files"))
 
     def hung_checks_delay_nothing(self):
         # The first check hangs in a grandchild with its own process group and environment. The second hangs in the shell's exec.
@@ -214,7 +233,8 @@ class Story:
 
     STEPS = [set_up, the_service_follows_a_shared_mount, the_service_follows_a_reloaded_mount, the_service_follows_an_indirect_restart,
              a_file_on_a_hung_mount_blocks_nothing, the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
-             hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for, a_shutdown_does_not_deadlock]
+             the_guard_kills_a_frozen_client_if_the_runner_is_late, hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for,
+             a_shutdown_does_not_deadlock]
 
 
 def play_with_fuse(doc, story):
