@@ -90,6 +90,16 @@ void noteSideEffects(const config::Config &proposed, const control::ClusterStatu
     }
 }
 
+/// Reads the status again, because the master may have failed while the user answered a prompt.
+Result<void> checkRemovalsUnlessForced(
+    const config::Config &proposed, OwnDaemonAccess &daemon, const Arguments &arguments)
+{
+    if (arguments.isSet(u"force"_s))
+        return {};
+    const Result<control::ClusterStatus> status = daemon.status();
+    return status ? checkRemovalsHaveMaster(proposed, *status) : fail(status.error());
+}
+
 ExitCode executeApply(const Arguments &arguments)
 {
     const Result<QString> file = config::findConfigFile(arguments.config());
@@ -182,6 +192,9 @@ ExitCode executeApply(const Arguments &arguments)
     if (!isDryRun && !changes.isEmpty()
         && !Questions(arguments).askYesOrNo(u"Apply on %1?"_s.arg(names.join(u", "_s)), true))
         return ExitCode::Failed;
+    if (const Result<void> allowed = checkRemovalsUnlessForced(*loaded.config, daemon, arguments);
+        !allowed)
+        return report(allowed.error(), arguments);
     const DeferredSignals deferred;
     if (!isDryRun) {
         Unfinished record(path, Unfinished::Kind::Apply);
@@ -222,6 +235,8 @@ Command applyCommand()
                 {u"new-join-key"_s,
                     u"Replace the key that authenticates joining and leaving. Rotating the secret "
                     u"also replaces it."_s},
+                {u"force"_s,
+                    u"Remove a machine with replicated data even if there is no master."_s},
                 {u"dry-run"_s, u"Validate the file and show the changes without applying them."_s},
                 Questions::yesOption()},
         .repeatableOptions = {u"without"_s},

@@ -38,6 +38,33 @@ std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     return targets;
 }
 
+Result<void> checkRemovalsHaveMaster(
+    const config::Config &proposed, const control::ClusterStatus &status)
+{
+    const control::NodeRow *master = status.master ? status.find(*status.master) : nullptr;
+    const bool hasMaster
+        = master != nullptr && (master->id == status.self || master->link == u"up");
+    if (hasMaster || !status.keepsData || proposed.cluster.election != config::ElectionMode::Quorum)
+        return {};
+    QStringList removed;
+    for (const control::NodeRow &row : status.nodes) {
+        const QString host = QUrl(row.uri).host();
+        const bool isListed
+            = std::ranges::any_of(proposed.cluster.machines, [&](const config::Machine &one) {
+                  return one.uri.host() == host || one.id == NodeId(row.id.toStdString());
+              });
+        if (!isListed && row.id != status.self && row.role != u"witness")
+            removed += row.id.isEmpty() ? host : row.id;
+    }
+    if (removed.isEmpty())
+        return {};
+    return fail(ErrorCode::Refused, {},
+        u"%1 cannot be removed while there is no master, because the newest data may be there"_s
+            .arg(removed.join(u", "_s)),
+        u"apply again when a master is elected ('clustd status' says what is missing); --force "
+        u"changes the files anyway, but does not restore a quorum"_s);
+}
+
 Result<QJsonObject> buildConfigValidationRequest(const config::Loaded &loaded, bool renewsJoinKey)
 {
     const config::Config &config = *loaded.config;

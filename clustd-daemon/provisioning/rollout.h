@@ -32,6 +32,11 @@ struct RolloutTarget
 [[nodiscard]] std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded);
 
+/// Refuses to remove a machine with replicated data while there is no master (J7). That machine
+/// stays a voter and may have the newest data, but no replica would follow it. Errors: Refused.
+[[nodiscard]] Result<void> checkRemovalsHaveMaster(
+    const config::Config &proposed, const control::ClusterStatus &status);
+
 /// Builds the request that asks each machine to validate the new configuration @p loaded. This
 /// function changes nothing. Errors: Refused.
 [[nodiscard]] Result<QJsonObject> buildConfigValidationRequest(

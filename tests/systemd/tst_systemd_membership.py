@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Do `leave`, `join`, `invite` and `maintenance off` report only what the master has confirmed (J7)?
+"""Do `leave`, `join`, `invite`, `apply` and `maintenance off` report only what the master has confirmed (J7)?
 After each refusal the test follows the remedy, and checks that one primary serves every row.
 
     tst_systemd_membership.py --program build/dev/bin/clustd
@@ -65,6 +65,7 @@ class Story:
         expect(self.second, "clustd leave")
         expect(self.second, invite(self.first), 0, "has joined")
 
+    @steps.required
     def the_only_voter_keeps_its_vote_without_its_configuration(self):
         self.switch_over(self.second)
         line = invite(self.second, self.first.name)
@@ -110,6 +111,7 @@ class Story:
         expect(self.third, invite(self.second) + " --witness --if-needed", 0, "has been started")
         self.check_serves_every_row(self.second)
 
+    @steps.required
     def a_witness_stays_a_witness_at_another_address(self):
         expect(self.second, f"sed -i '/type: postgresql/a\\    synchronous: true' {CONFIG}; clustd apply")
         until("replication is synchronous", lambda: status(self.second).get("synchronous"))
@@ -122,9 +124,26 @@ class Story:
         until("the witness votes", lambda: voters(replacement).get(replacement.name) == "witness" and status(replacement).get("can_lose"))
         self.switch_over(self.first)
 
+    def apply_removes_no_database_without_a_master(self):
+        """The removed machine has the newest data, so it must be elected, and the other one must replicate from it."""
+        expect(self.second, "systemctl stop clustd")
+        self.check_serves_every_row(self.first)
+        self.first.set_cut_off(True)
+        expect(self.second, "systemctl start clustd")
+        before = self.second.read(CONFIG)
+        expect(self.second, f"install -m 600 {CONFIG} /var/lib/new.yml; sed -i '/{self.first.address}:/d' /var/lib/new.yml")
+        for option in ("--dry-run", "--yes"):
+            expect(self.second, f"clustd apply /var/lib/new.yml {option}", 1, f"{self.first.name} cannot be removed")
+        expect(self.second, "clustd apply /var/lib/new.yml --dry-run --force")
+        check("the configuration has changed", self.second.read(CONFIG) == before)
+        expect(self.second, f"clustd apply --without {self.first.name}")
+        self.first.set_cut_off(False)
+        self.switch_over(self.second)
+
     STEPS = (leave_undoes_an_init_that_nobody_has_joined, leave_undoes_an_unfinished_join, the_only_voter_keeps_its_vote_without_its_configuration,
              a_stopped_replica_does_not_dissolve_the_cluster, invite_needs_the_join_key, a_join_that_the_master_ignores_is_unfinished,
-             a_departure_is_cancelled_completely_or_not_at_all, a_witness_stays_a_witness_at_another_address)
+             a_departure_is_cancelled_completely_or_not_at_all, a_witness_stays_a_witness_at_another_address,
+             apply_removes_no_database_without_a_master)
 
 
 if __name__ == "__main__":

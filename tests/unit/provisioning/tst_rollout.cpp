@@ -105,6 +105,76 @@ private Q_SLOTS:
         QCOMPARE(targets.front().uri, config.cluster.machines.front().uri);
     }
 
+    void aRemovalNeedsAMaster_data()
+    {
+        QTest::addColumn<QString>("master");
+        QTest::addColumn<QString>("id");
+        QTest::addColumn<QString>("address");
+        QTest::addColumn<QString>("role");
+        QTest::addColumn<bool>("isAllowed");
+        QTest::newRow("no master") << ""
+                                   << "d"
+                                   << "old"
+                                   << "voter" << false;
+        QTest::newRow("a standby") << ""
+                                   << "d"
+                                   << "old"
+                                   << "standby" << false;
+        QTest::newRow("never seen") << ""
+                                    << ""
+                                    << "old"
+                                    << "voter" << false;
+        QTest::newRow("the master has just failed") << "d"
+                                                    << "d"
+                                                    << "old"
+                                                    << "voter" << false;
+        QTest::newRow("this machine is master") << "a"
+                                                << "d"
+                                                << "old"
+                                                << "voter" << true;
+        QTest::newRow("a peer is master") << "b"
+                                          << "d"
+                                          << "old"
+                                          << "voter" << true;
+        QTest::newRow("a witness") << ""
+                                   << "d"
+                                   << "old"
+                                   << "witness" << true;
+        QTest::newRow("a new address") << ""
+                                       << "c"
+                                       << "old"
+                                       << "voter" << true;
+        QTest::newRow("listed, but never seen") << ""
+                                                << ""
+                                                << "listed"
+                                                << "voter" << true;
+    }
+
+    void aRemovalNeedsAMaster()
+    {
+        QFETCH(const QString, master);
+        QFETCH(const QString, id);
+        QFETCH(const QString, address);
+        QFETCH(const QString, role);
+        QFETCH(const bool, isAllowed);
+        config::Config proposed = host(kOwn).config();
+        proposed.cluster.machines.emplace_back().uri = QUrl(u"ws://listed:3001"_s);
+        control::ClusterStatus status;
+        status.self = status.nodes.emplace_back().id = u"a"_s;
+        if (!master.isEmpty())
+            status.master = master;
+        status.nodes.emplace_back().id = u"b"_s;
+        status.nodes.back().link = u"up"_s;
+        status.nodes.emplace_back().id = id;
+        status.nodes.back().uri = u"ws://%1:3001"_s.arg(address);
+        status.nodes.back().role = role;
+        QVERIFY(checkRemovalsHaveMaster(proposed, status));
+        status.keepsData = true;
+        QCOMPARE(checkRemovalsHaveMaster(proposed, status).has_value(), isAllowed);
+        proposed.cluster.election = config::ElectionMode::Etcd;
+        QVERIFY(checkRemovalsHaveMaster(proposed, status));
+    }
+
     void aRenewedJoinKeyKeepsTheAdmissions()
     {
         host(kOwn).write(u"config.yml"_s, ScriptedHost::yaml().replace("  id: a\n", ""));
