@@ -5,10 +5,33 @@
 #include "drivers/processes/process_table.h"
 
 #include <QHash>
+#include <QSet>
 
 #include <unistd.h>
 
 namespace clustd::drivers {
+namespace {
+
+/// A process that may not be killed and keeps forking must not block the drivers' thread.
+constexpr int kCheckKillPassesMax = 8;
+
+/// Returns true if it found a process that was not in @p killed yet, and may thus have forked.
+bool killCheckRunOnce(quint64 since, guard::CheckTag tag, QSet<pid_t> &killed)
+{
+    const qsizetype before = killed.size();
+    const Processes descendants = readDescendants();
+    for (const Process &process : descendants) {
+        if (process.startTicks < since || killed.contains(process.pid))
+            continue;
+        if (const auto stat = guard::readProcessStat(process.pid); stat && stat->checkTag == tag) {
+            guard::killProcessOnce(stat->pid, stat->start);
+            killed.insert(stat->pid);
+        }
+    }
+    return killed.size() > before;
+}
+
+} // namespace
 
 guard::CheckTag checkTagOf(const ChildSpec &spec)
 {
@@ -48,12 +71,10 @@ std::optional<guard::ProcessStat> findEndingCheck(guard::CheckTag tag)
 void killCheckRun(pid_t leader, guard::CheckTag tag)
 {
     const quint64 since = DriverProcesses::startTicks(leader);
-    const Processes descendants = readDescendants();
-    for (const Process &process : descendants) {
-        if (process.startTicks < since)
-            continue;
-        if (const auto stat = guard::readProcessStat(process.pid); stat && stat->checkTag == tag)
-            guard::killProcessOnce(stat->pid, stat->start);
+    QSet<pid_t> killed;
+    for (int pass = 0; pass < kCheckKillPassesMax; ++pass) {
+        if (!killCheckRunOnce(since, tag, killed))
+            break;
     }
 }
 

@@ -25,6 +25,27 @@ using namespace Qt::Literals::StringLiterals;
 /// environment is searched in its first part.
 constexpr qsizetype kEnvironmentBytes = 1024 * 1024;
 
+/// A process that keeps forking and exiting must not make a scan endless.
+constexpr int kDescendantPassesMax = 8;
+
+/// Adds the processes in @p open and their descendants. Returns true if any of them was new.
+bool addTrees(Processes &result, std::vector<pid_t> open)
+{
+    const qsizetype before = result.size();
+    while (!open.empty()) {
+        const pid_t pid = open.back();
+        open.pop_back();
+        const std::optional<Process> process
+            = result.contains(pid) ? std::nullopt : readProcess(pid);
+        if (!process)
+            continue;
+        result.insert(pid, *process);
+        for (const pid_t child : childrenOf(pid))
+            open.push_back(child);
+    }
+    return result.size() > before;
+}
+
 } // namespace
 
 Processes readAllProcesses()
@@ -40,16 +61,11 @@ Processes readAllProcesses()
 Processes readDescendants()
 {
     Processes result;
-    std::vector<pid_t> open{::getpid()};
-    while (!open.empty()) {
-        const pid_t pid = open.back();
-        open.pop_back();
-        const std::optional<Process> process = readProcess(pid);
-        if (!process || result.contains(pid))
-            continue;
-        result.insert(pid, *process);
-        for (const pid_t child : childrenOf(pid))
-            open.push_back(child);
+    addTrees(result, {::getpid()});
+    // If a parent dies during a pass, its children move to this process, whose list was read first.
+    for (int pass = 1; pass < kDescendantPassesMax; ++pass) {
+        if (!addTrees(result, childrenOf(::getpid())))
+            break;
     }
     return result;
 }
