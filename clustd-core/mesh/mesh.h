@@ -146,6 +146,9 @@ public:
         bool complete = false;
     };
     [[nodiscard]] Roster roster() const;
+    /// Returns the id of a previous secret if a link to a configured machine still uses one, and
+    /// otherwise the id of the current secret.
+    [[nodiscard]] QByteArray sharedKeyId() const;
     /// S5: who is of this cluster beside the machines of the file. Of others only a few may link.
     void setMembership(std::function<bool(const NodeId &)> isMember);
     /// Joiners whose names @p isInvited does not know are refused, as `expired`. Without it all

@@ -138,6 +138,23 @@ bool Mesh::Private::isOfPlainSecret(const link::Link &link) const
         [&](const crypto::ClusterKeys &one) { return one.keyId() == link.peer().keyId; });
 }
 
+QByteArray Mesh::sharedKeyId() const
+{
+    std::size_t shared = 0;
+    for (const MachineAddress &entry : d->roster.roster().machines) {
+        const auto peer = entry.id ? d->machines.find(*entry.id) : d->machines.end();
+        if (peer == d->machines.end())
+            continue;
+        for (const link::Link *link : peer->second.links) {
+            const auto used
+                = std::ranges::find(*d->keys, link->peer().keyId, &crypto::ClusterKeys::keyId);
+            if (const auto index = std::size_t(used - d->keys->begin()); index < d->keysToDial)
+                shared = std::max(shared, index);
+        }
+    }
+    return d->keys->empty() ? QByteArray() : d->keys->at(shared).keyId();
+}
+
 void Mesh::Private::noteOldSecret(const NodeId &machine, const Peer &peer)
 {
     const QString name = QString::fromStdString(machine.value());

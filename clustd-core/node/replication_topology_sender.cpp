@@ -57,6 +57,7 @@ void ReplicationTopologySender::tell()
             topology.host = peer.uri.host();
     }
     topology.fencingToken = situation.masterToken;
+    topology.keyId = m_mesh.sharedKeyId();
     topology.reportApprovedForCommitAlone = situation.aloneSince;
     topology.didOperatorChooseMasterDatabase = m_hasSeenConflictingDatabases;
     if (view.set->identity().isSettled)

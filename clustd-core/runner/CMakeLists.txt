@@ -10,6 +10,7 @@ add_library(clustd_runner STATIC
     guard_port.cpp
     known_machines.cpp
     notify_host.cpp
+    replication_password.cpp
     service_control.cpp
     service_suspension.cpp
     services_host.cpp

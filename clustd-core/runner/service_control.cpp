@@ -1,6 +1,5 @@
 #include "runner/service_control.h"
 
-#include "crypto/cluster_secret.h"
 #include "drivers/chain/driver_changes.h"
 #include "drivers/chain/fence_plan_of.h"
 #include "drivers/check_only/check_settings.h"
@@ -21,18 +20,6 @@ using namespace mastership;
 using election::ServiceCommand;
 
 namespace {
-
-/// By which the databases of the cluster's machines know each other.
-QByteArray passwordFor(const config::Cluster &cluster)
-{
-    const auto keys = crypto::keysOf(cluster.secret, cluster.name.toStdString());
-    const auto own
-        = keys ? keys->credentialsFor(crypto::PeerRole::Driver, "replication") : fail(keys.error());
-    if (!own)
-        return {};
-    return QByteArray(reinterpret_cast<const char *>(own->psk.data()), crypto::Key32::size())
-        .toHex();
-}
 
 /// Returns the drivers that this machine starts and stops.
 std::vector<drivers::DriverConfig> driversHere(
@@ -78,6 +65,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
               return QString::fromStdString(guard::watchdogTrouble({.device = device}));
           })
 {
+    noteSecrets(config.cluster);
     m_config.drivers = driversHere(config.drivers, m_isWitness);
     using drivers::MachineDrivers;
     m_thread.setObjectName(u"drivers"_s);
@@ -180,6 +168,12 @@ void ServiceControl::onStopped(Term token)
 void ServiceControl::noteRole(election::MachineRole role)
 {
     m_isWitness = m_isWitness && role != election::MachineRole::Voter;
+}
+
+void ServiceControl::noteSecrets(const config::Cluster &cluster)
+{
+    m_secrets = {cluster.previousSecrets.begin(), cluster.previousSecrets.end()};
+    m_secrets.prepend(cluster.secret);
 }
 
 void ServiceControl::takeOver()
@@ -392,12 +386,9 @@ void ServiceControl::tell(const drivers::DriverOrder &order)
     // In the chain's thread: a secret that a person chose is stretched first, which takes 0.1 s.
     QMetaObject::invokeMethod(
         m_chain,
-        [this, order = order]() mutable {
-            if (auto *topology = std::get_if<drivers::Topology>(&order)) {
-                if (m_password.isEmpty())
-                    m_password = passwordFor(m_config.cluster);
-                topology->password = m_password;
-            }
+        [this, order = order, secrets = m_secrets]() mutable {
+            if (auto *topology = std::get_if<drivers::Topology>(&order))
+                topology->password = m_password.derive(secrets, topology->keyId);
             m_chain->tell(order);
         },
         Qt::QueuedConnection);

@@ -6,6 +6,7 @@
 #include "drivers/check_only/check_thread.h"
 #include "mastership/services.h"
 #include "runner/guard_port.h"
+#include "runner/replication_password.h"
 
 #include <QThread>
 #include <QTimer>
@@ -36,6 +37,8 @@ public:
 
     /// A witness that becomes a voter has its drivers from the next reconfigure() on.
     void noteRole(election::MachineRole role);
+    /// The replication password of the next topology is derived from one of these secrets.
+    void noteSecrets(const config::Cluster &cluster);
     /// See drivers::MachineDrivers::takeOver(). Before any order.
     void takeOver();
 
@@ -94,7 +97,8 @@ private:
     const Clock &m_clock;
     QThread m_thread;
     drivers::MachineDrivers *m_chain; ///< Lives in m_thread, deleted by it
-    QByteArray m_password; ///< Touched by the chain's thread alone; see drivers::Topology
+    QByteArrayList m_secrets; ///< The current secret, and then the previous ones.
+    ReplicationPassword m_password{m_config.cluster.name}; ///< Only the chain's thread uses it.
     drivers::MachineExamination m_examination;
     drivers::CheckThread m_checks;
     std::optional<drivers::Activation> m_start; ///< As soon as the guard holds its plan

@@ -338,6 +338,7 @@ void Runner::followConfig()
     const config::Config &latest = *m_reader.latest().config;
     m_files.follow(latest);
     m_others.follow(latest);
+    m_services.noteSecrets(latest.cluster);
     m_host.follow(m_reader.inForce());
     config::Loaded loaded = m_reader.latest();
     loaded.config->stateDir = m_setup.config.stateDir; // Another one needs a restart.

@@ -35,12 +35,15 @@ struct Topology
     /// to keep the master's database (rule D8).
     bool didOperatorChooseMasterDatabase = false;
     quint64 clusterNumber = 0; ///< The number of the cluster (rule S6); 0 until it is settled.
+    /// Names the secret from which the runner derives the password. During a rotation, that is the
+    /// previous secret until all connected machines have the new one, so that any can take over.
+    QByteArray keyId = {};
 
     /// The serialized fields. The password is omitted, because the runner already has it.
     [[nodiscard]] auto fields()
     {
         return std::tie(master, host, fencingToken, machines, reportApprovedForCommitAlone,
-            masterWritePosition, didOperatorChooseMasterDatabase, clusterNumber);
+            masterWritePosition, didOperatorChooseMasterDatabase, clusterNumber, keyId);
     }
     friend bool operator==(const Topology &, const Topology &) = default;
 };

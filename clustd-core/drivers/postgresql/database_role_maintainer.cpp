@@ -41,8 +41,11 @@ QString DatabaseRoleMaintainer::storeWriteHistorySql(const WriteHistory &history
 
 void DatabaseRoleMaintainer::setPassword(const QByteArray &password)
 {
-    if (std::exchange(m_password, password) != password)
-        m_expectedRoleDefinitionHash.clear();
+    if (std::exchange(m_password, password) == password)
+        return;
+    m_expectedRoleDefinitionHash.clear();
+    if (m_pollTimer.isActive())
+        restoreRoleIfChanged();
 }
 
 void DatabaseRoleMaintainer::startMaintainingLoginRole(const WriteHistory &history)

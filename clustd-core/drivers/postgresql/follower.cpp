@@ -216,7 +216,7 @@ bool Follower::retryUnlessStored(const Result<void> &stored)
 }
 
 /// Queries the master to decide how to follow it. No query is sent if this machine is the master,
-/// is busy with a start or a repair, or is already streaming.
+/// is busy with a start or a repair, or is already streaming with the current password.
 void Follower::pollMaster()
 {
     const bool shouldFollow = !m_topology.master.isEmpty()
@@ -233,12 +233,13 @@ void Follower::pollMaster()
     }
     const bool isFollowing = m_actions.step() == Step::RunningAsReplica
         && followedTerm() == m_topology.fencingToken && !m_isRebuildRequested;
-    if (isFollowing && m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax)
+    const bool isConfigured = isFollowing && m_replicationPassword == m_topology.password;
+    if (isConfigured && m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax)
         return scheduleMasterPoll(kMasterPollInterval);
     m_pendingMasterStateQuery.forget();
     m_sessionToMaster.runQuery(queries::masterServerState(), 5s,
         m_actions.bindToStep(m_pendingMasterStateQuery.whileOn(
-            [this, isFollowing](const Result<queries::MasterServerState> &state) {
+            [this, isFollowing, isConfigured](const Result<queries::MasterServerState> &state) {
                 if (!state)
                     m_replicaLagMonitor.setNotStreamingReason(state.error().text());
                 if (!state && !isFollowing)
@@ -246,7 +247,7 @@ void Follower::pollMaster()
                 if (!state || !state->isPromoted)
                     scheduleMasterPoll(state ? kMasterPollRetryDelay : kMasterPollInterval);
                 // The diagnosis may replace the data, so it needs the history that was compared.
-                else if (isFollowing && state->writeHistory == m_masterWriteHistory)
+                else if (isConfigured && state->writeHistory == m_masterWriteHistory)
                     diagnoseStalledStream();
                 else
                     decideHowToFollowMaster(*state);
@@ -393,6 +394,7 @@ void Follower::startFollowingMaster(const WriteHistory &master)
     if (const Result<void> written = m_server.directory().writePasswordFile(m_topology.password);
         !written)
         return retryBecause(written.error().text());
+    m_replicationPassword = m_topology.password;
     if (m_replicationSlotName.isEmpty())
         configureReplication({});
     else

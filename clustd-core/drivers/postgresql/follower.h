@@ -109,6 +109,9 @@ private:
     /// The fencing token (election term) of the master that this replica was last configured to
     /// follow.
     Term m_followedMasterTerm;
+    /// After a change of the secret, replication keeps this password until the master accepts the
+    /// new one.
+    QByteArray m_replicationPassword;
     /// The master's write history, as read when this replica last compared itself with the master.
     WriteHistory m_masterWriteHistory;
     QString m_masterSystemId;
