@@ -137,6 +137,7 @@ class Story:
         expect(self.second, "clustd apply /var/lib/new.yml --dry-run --force")
         check("the configuration has changed", self.second.read(CONFIG) == before)
         expect(self.second, f"clustd apply --without {self.first.name}")
+        until("the master has stepped down", lambda: (now := status(self.first)) and not now.get("master"))
         self.first.set_cut_off(False)
         self.switch_over(self.second)
 

@@ -26,7 +26,9 @@ class Story:
         self.primary, *self.replicas = self.hosts
 
     def senders(self):
-        return set(expect(self.primary, f"{PSQL} 'SELECT pid FROM pg_stat_replication WHERE flush_lsn IS NOT NULL'").split())
+        """Returns the primary's WAL senders, without those of base backups and repairs."""
+        rows = expect(self.primary, f"{PSQL} 'SELECT pid, application_name, state FROM pg_stat_replication'").splitlines()
+        return {row.split("|")[0] for row in rows for host in self.replicas if row.endswith(f"|{host.name}|streaming")}
 
     def check_commits_after_reconnect(self):
         before = set(expect(self.primary, f"{PSQL} 'SELECT pid FROM pg_stat_get_wal_senders() WHERE pg_terminate_backend(pid)'").split())
@@ -37,8 +39,8 @@ class Story:
         return run(self.replicas[0], f"PGPASSWORD={password} psql -wh {self.primary.address} -U clustd postgres -c 'SELECT 1'").returncode == 0
 
     def await_password_change(self, previous):
-        until("the previous password is refused", lambda: not self.accepts(previous))
-        until("the replicas have the new password", lambda: all(self.accepts(replication_password(host)) for host in self.replicas))
+        until("the replicas have another password", lambda: previous not in map(replication_password, self.replicas))
+        until("the primary accepts only that one", lambda: not self.accepts(previous) and self.accepts(replication_password(self.replicas[0])))
 
     def write_new_secret(self, targets):
         secret = expect(self.primary, "clustd keygen")
@@ -78,6 +80,7 @@ class Story:
         previous = replication_password(self.replicas[0])
         self.write_new_secret(self.hosts)
         expect(self.replicas[0], "clustd reload")
+        until("the cluster can lose a machine", lambda: status(self.primary).get("can_lose"))
         failed = self.primary
         failed.power_off()
         self.primary = until("a failover",
