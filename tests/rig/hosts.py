@@ -288,6 +288,14 @@ class Lab:
         self.memory.rmdir()
 
 
+def log_excerpt(log):
+    """Returns the end of a log. A service's output is limited separately, so that it cannot displace clustd's own messages."""
+    lines = list(enumerate(log.splitlines()))
+    output = [entry for entry in lines if " clustd.output: " in entry[1]]
+    own = [entry for entry in lines if " clustd.output: " not in entry[1]]
+    return "\n".join(line for _, line in sorted(output[-8:] + own[-25:]))
+
+
 def play(story, options, subject=lambda lab: lab, has_postgresql=False):
     """Runs the story on subject(lab) in a new lab for options.program, and returns the exit code."""
     skip_without_sandboxes()
@@ -296,5 +304,5 @@ def play(story, options, subject=lambda lab: lab, has_postgresql=False):
     with tempfile.TemporaryDirectory(prefix="clustd-lab-") as directory, contextlib.closing(Lab(pathlib.Path(directory), options.program, has_postgresql)) as lab:
         if code := steps.run(story, options, subject(lab)):
             for host in lab.hosts:
-                print(f"---- {host} ----\n{host.box.read('exchange/console')[-1000:]}{host.box.read('exchange/log')[-4000:]}")
+                print(f"---- {host} ----\n{host.box.read('exchange/console')[-1000:]}{log_excerpt(host.box.read('exchange/log'))}")
         return code
