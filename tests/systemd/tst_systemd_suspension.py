@@ -38,6 +38,8 @@ int open64(const char *, int, int) __attribute__((alias("open")));
 """
 VIP = f"{hosts.NETWORK}.100"
 TIMER = "  - {name: job, type: systemd, unit: job.timer}\n"
+# With PartOf=, the timer's stop always waits for the job's. Without it, that depends on when systemd runs its queue.
+JOB_DEPENDENCIES = ["", "PartOf=job.timer\n"]
 # The first program fills its pipe several times a second. The second exits if it ever runs without the virtual IP.
 COMPANIONS = f"""\
   - {{name: chatty, type: exec, run_on: all, run: "while printf %20000s; do echo >>/run/clustd/chatty; sleep 0.1; done"}}
@@ -107,7 +109,7 @@ class Story:
         for host in self.hosts:
             shutil.copy(self.options.service, host.box.path("programs/stamp_service"))
             host.boot()
-            host.set_up(f"cd /etc/systemd/system; mkdir web.service.d nginx.service.d; {PREPARE_NGINX}")
+            host.set_up(f"cd /etc/systemd/system; mkdir web.service.d job.service.d nginx.service.d; {PREPARE_NGINX}")
             for name, text in UNITS.items():
                 host.write(f"/etc/systemd/system/{name}", f"{units.NO_EARLY_UNITS}StartLimitIntervalSec=0\n{text}")
             host.set_up("systemctl daemon-reload")
@@ -180,7 +182,9 @@ class Story:
                 return int(session.stdout.readline())
 
             first_backend = backend()
-            for seconds in self.options.outages:
+            for seconds, dependency in zip(self.options.outages, itertools.cycle(JOB_DEPENDENCIES)):
+                master.write("/etc/systemd/system/job.service.d/variant.conf", f"[Unit]\n{dependency}")
+                expect(master, "systemctl daemon-reload")
                 count = writes(master, "job")
                 expect(master, "systemctl start --no-block job.service")
                 until("the job runs", lambda: writes(master, "job") > count)

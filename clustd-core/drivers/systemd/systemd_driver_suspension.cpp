@@ -112,7 +112,9 @@ Outcome SystemdDriver::stopTimerAndJob()
     m_timerWatch.suspend(m_last, areProcessesLeft());
     if (!queueStopJobs())
         return Outcome::failed(u"systemd did not accept the request to stop "_s + own().unit);
-    for (const QString &name : std::as_const(m_units.units)) {
+    // The timer is awaited last, because systemd may stop it only after its job has ended. A timer
+    // with a pending stop starts no new run.
+    for (const QString &name : QStringList(m_units.units.crbegin(), m_units.units.crend())) {
         for (;; std::this_thread::sleep_for(kTimerPollInterval)) {
             const auto unit = readUnit(m_bus, {name, {}}, kBlockingCallTimeout);
             const bool isJob = name != m_units.units.first();
