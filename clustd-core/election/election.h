@@ -39,6 +39,10 @@ struct Successor
     LastRun lastRun = LastRun::Good; ///< Since the service last worked anywhere
     Term failedIn; ///< Unless it was good
     bool wasUnhealthyLately = false;
+    bool isUnlisted = false; ///< The local replica would not follow it (J1).
+
+    /// Whether the service can be expected to work with that machine as master.
+    [[nodiscard]] bool isSuitable() const { return lastRun == LastRun::Good && !isUnlisted; }
 };
 
 /// How one machine looks from inside the election; for status, metrics, invariants. Copied on

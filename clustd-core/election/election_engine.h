@@ -235,6 +235,7 @@ private:
 
     // Planned moves: engine_moves.cpp
     [[nodiscard]] bool comparesPositions(const HandOverAsked &request) const;
+    [[nodiscard]] bool isUnlisted(const NodeId &id) const;
     [[nodiscard]] MoveVerdict judgeVoters(bool acceptsLoss) const;
     [[nodiscard]] MoveVerdict judgeSuccessor(const Peer &peer, const PendingMove &move) const;
     [[nodiscard]] MoveVerdict judgeMove(const PendingMove &move);

@@ -328,7 +328,17 @@ std::optional<NodeId> ElectionEngine::successor(const std::optional<NodeId> &to)
     // M7: the operator's choice stands although the machine's data make it ineligible.
     if (to && m_mandate && m_mandate->handOver && m_mandate->handOver->acceptsLoss && hears(*to))
         return to;
-    return successorAmong(m_peers, to, 2 * m_timing.heartbeat, m_now);
+    std::optional<NodeId> next = successorAmong(m_peers, to, 2 * m_timing.heartbeat, m_now);
+    const bool isPlannedMove
+        = m_mandate && m_mandate->handOver && isPlanned(m_mandate->handOver->reason);
+    if (!isPlannedMove || !next || !isUnlisted(*next))
+        return next;
+    // The successor that M7 checked has dropped out during the stop.
+    for (const Peer *peer : m_peers.eligible(2 * m_timing.heartbeat, m_now)) {
+        if (!isUnlisted(peer->id))
+            return peer->id;
+    }
+    return std::nullopt;
 }
 
 } // namespace clustd::election

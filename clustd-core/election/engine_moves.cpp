@@ -48,6 +48,14 @@ bool ElectionEngine::comparesPositions(const HandOverAsked &request) const
         && !m_machine.unhealthy;
 }
 
+/// Whether this machine's replica would refuse to follow @p id, because its configuration does not
+/// list that machine (J1). Such a machine remains a voter until the voter set has changed.
+bool ElectionEngine::isUnlisted(const NodeId &id) const
+{
+    return m_machine.data && id != m_self.machine && std::ranges::count(m_wanted.others, id) == 0
+        && !mutated(Mutation::MoveToUnlistedVoter);
+}
+
 /// Checks that the voters could elect a successor right now.
 MoveVerdict ElectionEngine::judgeVoters(bool acceptsLoss) const
 {
@@ -79,6 +87,9 @@ MoveVerdict ElectionEngine::judgeSuccessor(const Peer &peer, const PendingMove &
         return {name + " is not reachable"};
     if (peer.isInMaintenance || isWitnessByFile(peer.id))
         return {name + " is not eligible"};
+    if (isUnlisted(peer.id))
+        return {name + " is missing from cluster.machines on " + m_self.machine.value()
+            + ", which would not replicate from it; add it there, and run 'clustd apply'"};
     if (!peer.canServe())
         return {name + " cannot run the service"};
     if (peer.membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart))
@@ -136,7 +147,8 @@ MoveVerdict ElectionEngine::judgeMove(const PendingMove &move)
         MoveVerdict verdict = judgeSuccessor(*peer, move);
         if (verdict.successor || (verdict.isTemporary && waitsForPreferred))
             return verdict;
-        if (verdict.isTemporary && !best.isTemporary)
+        if (!best.isTemporary
+            && (verdict.isTemporary || (peer->isEligible && isUnlisted(peer->id))))
             best = std::move(verdict);
     }
     return best;

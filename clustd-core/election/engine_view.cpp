@@ -186,7 +186,7 @@ std::vector<Successor> ElectionEngine::succession(Instant now) const
     const auto successor = [this](const Standing &standing) {
         return Successor{standing.id, standing.priority,
             lastRunSince(standing.record, m_peers.workedIn()), standing.record.failedIn,
-            standing.record.wasUnhealthyLately};
+            standing.record.wasUnhealthyLately, isUnlisted(standing.id)};
     };
     std::vector<Successor> result;
     for (const Peer *peer : m_peers.eligible(2 * m_timing.heartbeat, now))

@@ -79,6 +79,7 @@ enum class Mutation {
     // Planned moves, M7 and M8
     MoveDuringQuietStart, ///< M7: the service stops before the successor may campaign
     MoveWithoutBarrier, ///< M7: the service stops although the successor is behind
+    MoveToUnlistedVoter, ///< M7: the successor is a machine that the replicas would not follow
     MoveWithoutFinalCheck, ///< M8
     // Suspension, U1-U6
     ResumeWithoutMajority, ///< U3: one acknowledgement is enough

@@ -15,8 +15,7 @@ std::optional<NodeId> Failback::due(const std::vector<election::Successor> &succ
     std::map<NodeId, Instant> since;
     const election::Successor *best = nullptr;
     for (const election::Successor &successor : successors) {
-        const bool isTrusted
-            = successor.lastRun == election::LastRun::Good && !successor.wasUnhealthyLately;
+        const bool isTrusted = successor.isSuitable() && !successor.wasUnhealthyLately;
         if (!isTrusted && !mutated(Mutation::FailbackToUnhealthy))
             continue;
         const auto known = m_since.find(successor.id);

@@ -354,8 +354,7 @@ void MastershipPolicy::considerChecks()
     m_askAgainAt = m_now + kAskAgainAfter;
     const auto better
         = std::ranges::find_if(m_outlook->successors, [this](const election::Successor &one) {
-              return one.lastRun == election::LastRun::Good
-                  && std::ranges::count(m_checks.betterMachines, one.id) > 0;
+              return one.isSuitable() && std::ranges::count(m_checks.betterMachines, one.id) > 0;
           });
     if (better != m_outlook->successors.end() && !isUnconfirmed())
         handOver(HandOverReason::FailedCheck, better->id);

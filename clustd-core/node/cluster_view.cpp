@@ -334,7 +334,8 @@ static std::ptrdiff_t spareReplicaCount(
             status.alarms.begin(), status.alarms.end(), [&node](const control::AlarmRow &alarm) {
                 return alarm.node == node.id
                     && (alarm.code == u"replica-not-whole" || alarm.code == u"replica-not-streaming"
-                        || alarm.code == u"replay-held-up" || alarm.code == u"commits-missing");
+                        || alarm.code == u"replay-held-up" || alarm.code == u"commits-missing"
+                        || alarm.code == u"unlisted-master");
             });
         usableReplicas += isUp && isReplicating && !node.learner ? 1 : 0;
     }
@@ -350,15 +351,15 @@ void ClusterView::fillFailureTolerance(
     QStringList eligibleIds;
     for (const election::Successor &one : succession) {
         // Check whether the machine's replica has stopped replaying its log. Such a replica could
-        // become master, but only after an unknown delay. One with `commits-missing` replicates
-        // nothing, and one with `mount-slow` cannot reach its files.
+        // become master, but only after an unknown delay. One with `commits-missing` or
+        // `unlisted-master` replicates nothing, and one with `mount-slow` cannot reach its files.
         const bool isReplayBlocked = std::any_of(
             status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
                 return (alarm.code == u"replay-held-up" || alarm.code == u"commits-missing"
-                           || alarm.code == u"mount-slow")
+                           || alarm.code == u"unlisted-master" || alarm.code == u"mount-slow")
                     && alarm.node == text(one.id);
             });
-        if (one.lastRun == election::LastRun::Good && !isReplayBlocked && !isDisconnected(one.id)
+        if (one.isSuitable() && !isReplayBlocked && !isDisconnected(one.id)
             && !isVitalDriverPending(status.find(text(one.id)), m_sources.self.config))
             eligibleIds.append(text(one.id));
     }
@@ -393,6 +394,11 @@ void ClusterView::fillFailureTolerance(
             = int(std::max<std::ptrdiff_t>(spareReplicaCount(status, *view.set, data->name), 0));
         status.needsCopies = spare < status.canLose;
         status.canLose = std::min(status.canLose, spare);
+        // An unlisted voter wins a failover if it has the newest data, and commits then wait (J1).
+        if (std::ranges::any_of(succession, &election::Successor::isUnlisted)) {
+            status.needsCopies = true;
+            status.canLose = 0;
+        }
     }
 }
 

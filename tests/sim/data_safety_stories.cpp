@@ -192,6 +192,26 @@ void movesToStalledReplicas(SimCluster &cluster)
     grown.expect([&] { return cluster.master() == 1U; }, "a switchover with --accept-loss");
 }
 
+/// M7: a voter was removed from the other machines' files, but is still in the set. They would not
+/// replicate from it, so a switchover to it is refused until it is listed again.
+void movesToAnUnlistedVoter(SimCluster &cluster)
+{
+    GrownCluster grown(cluster, 3, cluster.random().chance(1, 2) ? kSynchronous : kAnyLag);
+    for (const std::size_t host : {0U, 2U})
+        grown.administrator.putBackOldFile(host, 1, true);
+    grown.wait(1);
+    const Term token = cluster.judge().highestToken();
+    grown[0].handOver(grown[1].id(), HandOverReason::Switchover, cluster.random().chance(1, 2));
+    grown.wait(4);
+    if (cluster.judge().highestToken() != token || cluster.master() != 0U)
+        cluster.judge().report(4, cluster.now(), "the service was stopped for an unlisted voter");
+    grown.administrator.applyAll();
+    grown.wait(1);
+    grown[0].handOver(grown[1].id(), HandOverReason::Switchover);
+    grown.expect(
+        [&] { return cluster.master().value_or(0) != 0; }, "a switchover after the correction");
+}
+
 /// M8: replication stalls just when the service begins to stop.
 void replicationStallsDuringTheStop(SimCluster &cluster)
 {
@@ -211,7 +231,7 @@ void replicationStallsDuringTheStop(SimCluster &cluster)
 constexpr std::array kDataSafetyStories{powerFailsEverywhere, standbyTakesTheVotersAddress,
     replicaIsRestored, primaryLosesItsVote, majorUpgrade, newReplicasStandStill,
     replicaBecomesWitness, masterBecomesWitness, switchoverAfterARestart, movesToStalledReplicas,
-    replicationStallsDuringTheStop};
+    replicationStallsDuringTheStop, movesToAnUnlistedVoter};
 
 } // namespace
 

@@ -23,6 +23,12 @@ class TestSwitchoverChecks : public QObject
         return effects.answers.at(0);
     }
 
+    /// In the master's configuration, replaces n2 with a machine that has never connected.
+    static void unlistN2(ScriptedCluster &cluster)
+    {
+        cluster.hand.step(WantedChanged{{NodeId{"n3"}}, false, {"ws://n4:3001"}, {}});
+    }
+
 private Q_SLOTS:
     void aLaggingSuccessorIsRefused()
     {
@@ -72,6 +78,52 @@ private Q_SLOTS:
         ScriptedCluster cluster(ScriptedCluster::kAsynchronous);
         cluster.followers["n2"].position = {kToken, 99};
         QCOMPARE(requestSwitchover(cluster, std::nullopt).successor, NodeId{"n3"});
+    }
+
+    void anUnlistedVoterIsNoSuccessor()
+    {
+        ScriptedCluster cluster(ScriptedCluster::kAsynchronous);
+        unlistN2(cluster);
+        QVERIFY(requestSwitchover(cluster).why.starts_with("n2 is missing from cluster.machines"));
+        QCOMPARE(requestSwitchover(cluster, std::nullopt).successor, NodeId{"n3"});
+    }
+
+    void anUnlistedVoterMayTakeOverAServiceWithoutData()
+    {
+        ScriptedCluster cluster;
+        unlistN2(cluster);
+        QVERIFY(requestSwitchover(cluster).accepted);
+    }
+
+    void theRefusalNamesAnUnlistedVoterIfNoOtherIsLeft()
+    {
+        ScriptedCluster cluster(ScriptedCluster::kAsynchronous);
+        unlistN2(cluster);
+        cluster.followers["n3"].isReachable = false;
+        QVERIFY(requestSwitchover(cluster, std::nullopt).why.starts_with("n2 is missing from"));
+    }
+
+    void aSuccessorThatIsUnlistedDuringTheStopIsReplaced()
+    {
+        ScriptedCluster cluster(ScriptedCluster::kAsynchronous);
+        QVERIFY(requestSwitchover(cluster).accepted);
+        unlistN2(cluster);
+        cluster.runFor(50ms);
+        cluster.hand.step(ServiceStopped{kToken});
+        QCOMPARE(sentTo<Released>("n3", cluster.runFor(400ms)).successor, NodeId{"n3"});
+    }
+
+    void theSwitchoverIsCancelledIfOnlyAnUnlistedVoterRemains()
+    {
+        ScriptedCluster cluster(ScriptedCluster::kAsynchronous);
+        unlistN2(cluster);
+        QVERIFY(requestSwitchover(cluster, NodeId{"n3"}).accepted);
+        cluster.followers["n3"].isReachable = false;
+        cluster.runFor(1s);
+        cluster.hand.step(ServiceStopped{kToken});
+        const Effects effects = cluster.runFor(3200ms);
+        QVERIFY(effects.moveCancelled);
+        QVERIFY(sent<Released>(effects).empty());
     }
 
     void theMasterStepsDownOnceTheSuccessorHasTheLastWrite()

@@ -57,6 +57,15 @@ private Q_SLOTS:
         QCOMPARE(failback.due(heirs, 100, kAfter, at(4 * kAfter)), id("n1"));
     }
 
+    void anUnlistedMachineIsSkipped()
+    {
+        Failback failback;
+        std::vector<election::Successor> heirs{heir("n1", 300), heir("n2", 200)};
+        heirs[0].isUnlisted = true;
+        QCOMPARE(failback.due(heirs, 100, kAfter, at(0s)), std::nullopt);
+        QCOMPARE(failback.due(heirs, 100, kAfter, at(kAfter)), id("n2"));
+    }
+
     void aBreakBeginsTheSpanAnew()
     {
         Failback failback;
