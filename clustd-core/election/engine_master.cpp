@@ -170,6 +170,10 @@ void ElectionEngine::on(const ServiceStopped &event)
 {
     if (!m_mandate || m_mandate->token != event.token)
         return;
+    // A single voter may have renewed its lease earlier in this step, but a service that has
+    // stopped needs no deadline.
+    if (m_mandate->phase == Phase::Stopping)
+        m_effects.deadlines.clear();
     if (m_mandate->phase == Phase::Stopping
         && !callsSuccessor(m_mandate->handOver->reason, m_isPaused))
         endMandate(std::nullopt, "stopped during a pause");
