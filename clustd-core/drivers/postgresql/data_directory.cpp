@@ -41,6 +41,9 @@ std::optional<DataDirectory::PostmasterInfo> DataDirectory::readPostmasterInfo()
     server.pid = pid_t(lines.value(0).toLongLong());
     server.port = lines.value(3).toUShort();
     server.socketDirectory = QString::fromLocal8Bit(lines.value(4));
+    // A relative path refers to the data directory. A name with '@' is an abstract socket.
+    if (!server.socketDirectory.isEmpty() && !server.socketDirectory.startsWith(u'@'))
+        server.socketDirectory = QDir(m_path).absoluteFilePath(server.socketDirectory);
     const QByteArray state = lines.value(7).trimmed();
     server.isAcceptingConnections = state == "ready" || state == "standby";
     return server.pid > 0 ? std::optional(server) : std::nullopt;
