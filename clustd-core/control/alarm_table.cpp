@@ -170,11 +170,18 @@ QList<AlarmText> databaseAlarms()
             u"Set the same value on all machines. `clustd status` names the setting."_s},
         {u"differs-from-primary"_s,
             u"The replica's configuration differs from the primary's in `pg_hba.conf`, the "
-            u"port, WAL archiving or the preloaded libraries. After a failover to the machine, "
+            u"port, WAL archiving, the preloaded libraries or a setting of `ALTER SYSTEM`. "
+            u"After a failover to the machine, "
             u"clients may be refused or archiving may stop."_s,
             u"Run `clustd status` to list the differences. Make `pg_hba.conf` and "
             u"`postgresql.conf` identical on all machines. Then run `clustd reload` and "
-            u"`SELECT pg_reload_conf()`."_s},
+            u"`SELECT pg_reload_conf()`. Repeat an `ALTER SYSTEM` statement on the machine that "
+            u"has missed it."_s},
+        {u"data-directory-differs"_s,
+            u"`data_directory` in `postgresql.conf` is not the directory in which clustd runs the "
+            u"server. After its next restart, clustd may refuse to start the server."_s,
+            u"Undo the change. To move the data, stop clustd on the machine, copy the data "
+            u"again, and start clustd."_s},
         {u"collation-differs"_s,
             u"The machine's collation version differs from the one with which the database's "
             u"indexes were built, or a locale is missing. Text indexes may be invalid on this "

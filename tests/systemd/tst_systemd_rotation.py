@@ -17,7 +17,8 @@ from rig.shell import expect, invite, run, status, until
 
 def replication_password(replica):
     path = re.search("passfile='(.*?)'", expect(replica, f"{PSQL} 'SHOW primary_conninfo'"))[1]
-    return replica.read(path).strip().split(":")[-1]
+    check("a server outside clustd's unit cannot find the password", run(replica, f"test -e {path}").returncode != 0)
+    return expect(replica, f"cat /proc/$(systemctl show -P MainPID clustd)/root{path}").strip().split(":")[-1]
 
 
 class Story:

@@ -32,6 +32,12 @@ bool reportsFullLocalDisk(const QString &line)
         && !line.contains(":  "_L1);
 }
 
+/// Whether @p line passes on the primary's error about a file that it may not read.
+bool reportsUnreadableSource(const QString &line)
+{
+    return line.contains("ERROR:  could not "_L1) && line.contains("Permission denied"_L1);
+}
+
 } // namespace
 
 BaseBackupJob::BaseBackupJob(PostgresqlSettings settings,
@@ -349,7 +355,13 @@ void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
                 if (isPgBasebackup)
                     detectChecksumFailure();
                 ++m_consecutiveFailures;
-                reportProblemAndRetry({u"%1: %2"_s.arg(what, lines.error().text())});
+                RepairProblem problem{u"%1: %2"_s.arg(what, lines.error().text())};
+                if (reportsUnreadableSource(problem.description))
+                    problem.remedy
+                        = u"on the primary (%1), move that entry out of the data directory, or "
+                          u"give it to the database's user. clustd then tries again"_s.arg(
+                              m_masterEndpoint.host);
+                reportProblemAndRetry(problem);
             }
         });
 }

@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/processes/scoped_file_system_user.h"
+#include "util/descriptor.h"
 #include "util/read_file.h"
 #include "util/replace_file.h"
 
@@ -9,8 +10,11 @@
 #include <QFile>
 #include <QFileInfo>
 
+#include <cerrno>
 #include <csignal>
+#include <cstring>
 
+#include <fcntl.h>
 #include <unistd.h>
 
 namespace clustd::drivers {
@@ -129,25 +133,23 @@ int DataDirectory::majorVersion() const
     return readFileOrEmpty(m_path + u"/PG_VERSION"_s).trimmed().toInt();
 }
 
-/// Reads the fields `state` and `checkPoint` of pg_control (see PostgreSQL's catalog/pg_control.h).
+std::optional<DataDirectory::ControlHeader> DataDirectory::readControlHeader() const
+{
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
+    const QByteArray bytes = readUntrustedFile(m_path + u"/global/pg_control"_s).value_or("");
+    ControlHeader header;
+    if (size_t(bytes.size()) < sizeof header)
+        return std::nullopt;
+    std::memcpy(&header, bytes.constData(), sizeof header);
+    return header;
+}
+
 std::optional<quint64> DataDirectory::shutdownCheckpointLsn() const
 {
-    constexpr qint32 kShutDown = 1; // DB_SHUTDOWNED
-    struct
-    {
-        quint64 systemIdentifier;
-        quint32 controlVersion;
-        quint32 catalogVersion;
-        qint32 state;
-        qint64 time;
-        quint64 checkpoint;
-    } header = {};
-    constexpr qint64 kHeaderBytes = sizeof header;
-    const ScopedFileSystemUser fsUser(m_ownerAccount);
-    QFile file(m_path + u"/global/pg_control"_s);
-    const bool isRead = file.open(QIODevice::ReadOnly)
-        && file.read(reinterpret_cast<char *>(&header), kHeaderBytes) == kHeaderBytes;
-    return isRead && header.state == kShutDown ? std::optional(header.checkpoint) : std::nullopt;
+    const std::optional<ControlHeader> header = readControlHeader();
+    return header && header->state == ControlHeader::kShutDownAsPrimary
+        ? std::optional(header->checkpointLsn)
+        : std::nullopt;
 }
 
 qsizetype DataDirectory::unarchivedWalFileCount() const
@@ -199,13 +201,32 @@ Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
     return lines == before ? Result<void>() : replaceFile(followSymlink(path), lines);
 }
 
-Result<void> DataDirectory::writePasswordFile(const QByteArray &password) const
+void DataDirectory::removeLegacyPasswordFile() const
 {
     const ScopedFileSystemUser fsUser(m_ownerAccount);
-    const QByteArray text = "*:*:*:clustd:" + password + '\n';
-    const bool isUpToDate = readFileOrEmpty(passwordFilePath()) == text;
-    return password.isEmpty() || isUpToDate ? Result<void>()
-                                            : replaceFile(followSymlink(passwordFilePath()), text);
+    QFile::remove(m_path + u"/clustd.passfile"_s);
+}
+
+QString DataDirectory::findUnreadableEntry() const
+{
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
+    for (QStringList directories{m_path}; !directories.isEmpty();) {
+        const QFileInfoList entries = QDir(directories.takeFirst())
+                                          .entryInfoList(QDir::Dirs | QDir::Files | QDir::Hidden
+                                              | QDir::NoSymLinks | QDir::NoDotAndDotDot);
+        for (const QFileInfo &entry : entries) {
+            // Open the entry, because access() would test root's permissions.
+            const QByteArray path = QFile::encodeName(entry.filePath());
+            const Descriptor file(
+                ::open(path.constData(), O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC));
+            if (!file.isOpen() && errno == EACCES)
+                return entry.filePath();
+            // A base backup does not list pg_wal. A database's directory has a number as its name.
+            if (entry.isDir() && entry.fileName() != u"pg_wal" && entry.fileName().toUInt() == 0)
+                directories += entry.filePath();
+        }
+    }
+    return {};
 }
 
 void DataDirectory::removeUnusedTimelineHistories(quint32 currentTimeline) const

@@ -65,6 +65,26 @@ public:
     /// The major version in PG_VERSION, such as 15; 0 if the file is missing.
     [[nodiscard]] int majorVersion() const;
 
+    /// The first fields of pg_control (see PostgreSQL's catalog/pg_control.h).
+    struct ControlHeader
+    {
+        static constexpr qint32 kShutDownAsPrimary = 1; ///< DB_SHUTDOWNED
+        static constexpr qint32 kShutDownAsReplica = 2; ///< DB_SHUTDOWNED_IN_RECOVERY
+
+        quint64 systemIdentifier = 0;
+        quint32 controlVersion = 0;
+        quint32 catalogVersion = 0;
+        qint32 state = 0;
+        qint64 modifiedAt = 0; ///< In seconds since 1970.
+        quint64 checkpointLsn = 0;
+
+        [[nodiscard]] bool isShutDown() const
+        {
+            return state == kShutDownAsPrimary || state == kShutDownAsReplica;
+        }
+        friend bool operator==(const ControlHeader &, const ControlHeader &) = default;
+    };
+    [[nodiscard]] std::optional<ControlHeader> readControlHeader() const;
     /// Whether pg_control shows that the primary has written its shutdown checkpoint.
     [[nodiscard]] bool hasShutdownCheckpoint() const { return shutdownCheckpointLsn().has_value(); }
     /// The WAL position at which that checkpoint begins; empty if there is none.
@@ -82,13 +102,12 @@ public:
     using AutoConfSettings = QMap<QString, QString>;
     [[nodiscard]] Result<void> updateAutoConf(const AutoConfSettings &values) const;
 
-    /// The file with the password that the local replica uses to connect to the primary. The
-    /// password is kept out of primary_conninfo, because that setting appears in the server's log.
-    [[nodiscard]] QString passwordFilePath() const
-    {
-        return m_path + QStringLiteral("/clustd.passfile");
-    }
-    [[nodiscard]] Result<void> writePasswordFile(const QByteArray &password) const;
+    /// Removes the password file that earlier releases kept here. A base backup or pg_rewind copies
+    /// it from a primary that still runs such a release.
+    void removeLegacyPasswordFile() const;
+    /// Returns the path of an entry that the owner cannot read, which makes every base backup of
+    /// this directory fail; empty if there is none. The files of tables are not checked.
+    [[nodiscard]] QString findUnreadableEntry() const;
 
     /// Removes the history file of each timeline after @p currentTimeline that has no WAL in
     /// pg_wal. Such a file can prevent PostgreSQL from starting: the server follows the newest

@@ -108,7 +108,7 @@ void Follower::stopFollowing()
     m_replicaLagMonitor.clearLagAndAlarms();
     m_blockingQueryTerminator.stopPolling();
     m_thirdPartySlotMonitor.clearAlarms();
-    m_primarySettingsSync.clearAlarm();
+    m_primarySettingsSync.stop();
 }
 
 void Follower::stopHelperProcesses()
@@ -122,7 +122,7 @@ void Follower::stopHelperProcesses()
 
 void Follower::onPromoted()
 {
-    m_followedMasterConninfo.clear();
+    stopFollowing();
     reportRepairProblem({});
 }
 
@@ -197,7 +197,7 @@ QString Follower::replicationConninfo(const QString &name) const
 {
     return u"%1 passfile='%2' application_name=%3 connect_timeout=2 tcp_user_timeout=3000 "
            u"dbname=postgres options='-c wal_sender_timeout=5000'"_s.arg(
-               masterConninfo(), m_server.directory().passwordFilePath(), name);
+               masterConninfo(), m_server.passwordFile().path(), name);
 }
 
 void Follower::retryBecause(const QString &reason)
@@ -233,7 +233,8 @@ void Follower::pollMaster()
     }
     const bool isFollowing = m_actions.step() == Step::RunningAsReplica
         && followedTerm() == m_topology.fencingToken && !m_isRebuildRequested;
-    const bool isConfigured = isFollowing && m_replicationPassword == m_topology.password;
+    const bool isConfigured
+        = isFollowing && m_replicationPassword == m_topology.password && !m_areSettingsEdited;
     if (isConfigured && m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax)
         return scheduleMasterPoll(kMasterPollInterval);
     m_pendingMasterStateQuery.forget();
@@ -391,8 +392,7 @@ void Follower::startFollowingMaster(const WriteHistory &master)
     m_commitProtection.trackAsReplica(
         m_database.systemId(), master.lastEntry(), m_server.psqlSpec(masterConninfo()));
     recordMasterPort(m_masterPort);
-    if (const Result<void> written = m_server.directory().writePasswordFile(m_topology.password);
-        !written)
+    if (const Result<void> written = m_server.passwordFile().write(m_topology.password); !written)
         return retryBecause(written.error().text());
     m_replicationPassword = m_topology.password;
     if (m_replicationSlotName.isEmpty())
@@ -455,6 +455,7 @@ void Follower::configureReplication(const QString &extraSql)
                 if (!result)
                     return scheduleMasterPoll(kMasterPollRetryDelay);
                 m_followedMasterConninfo = address;
+                m_areSettingsEdited = false;
                 m_followedMasterTerm = token;
                 if (!names.isEmpty())
                     m_standbys.recordAppliedNames(names);
@@ -505,22 +506,39 @@ void Follower::checkMasterHasWal(quint64 position)
                 u"will replace the replica's data"_s,
                 BaseBackupJob::LocalDataState::MissingOrBehind);
         else
-            verifyReplicationSettings();
+            reconfigureStalledReplica();
     }));
 }
 
-/// Checks the replication settings of the local server, which an operator may have reset.
+void Follower::reconfigureStalledReplica()
+{
+    // A slot may have to be created again, because the master drops the slot of a replica that
+    // stays disconnected for a long time.
+    if (usesSlot())
+        m_followedMasterConninfo.clear();
+    else
+        verifyReplicationSettings();
+    scheduleMasterPoll(kMasterPollInterval);
+}
+
+/// Makes the next poll configure replication again if an operator has changed its settings. A
+/// replica that streams needs this check too, because it may use another source or name.
 void Follower::verifyReplicationSettings()
 {
-    m_server.query(queries::doSettingsMatch({{u"primary_slot_name"_s, m_replicationSlotName},
-                       {u"primary_conninfo"_s, replicationConninfo(m_server.machine())}}),
+    if (m_actions.step() != Step::RunningAsReplica || followedTerm() != m_topology.fencingToken)
+        return;
+    // A program that cleans /tmp may have removed the file.
+    if (const Result<void> written = m_server.passwordFile().write(m_replicationPassword); !written)
+        m_replicaLagMonitor.setNotStreamingReason(written.error().text());
+    QMap<QString, QString> expected{{u"primary_slot_name"_s, m_replicationSlotName},
+        {u"primary_conninfo"_s, replicationConninfo(m_server.machine())}};
+    if (m_standbys.rule().isSynchronous())
+        expected[u"synchronous_standby_names"_s]
+            = SynchronousStandbys::formatStandbyNames(m_standbys.rule());
+    m_server.query(queries::doSettingsMatch(expected),
         m_actions.bindToStep([this](const Result<bool> &isConfigured) {
-            // Configure replication again if the settings were changed. Also do so if the
-            // replica uses a slot, which may have to be created again. The master drops the slot of
-            // a replica that stays disconnected for a long time.
-            if ((isConfigured && !*isConfigured) || !m_replicationSlotName.isEmpty())
-                m_followedMasterConninfo.clear();
-            scheduleMasterPoll(kMasterPollInterval);
+            if (isConfigured && !*isConfigured)
+                m_areSettingsEdited = true;
         }));
 }
 
@@ -590,6 +608,8 @@ void Follower::stopAndRepair(const QString &what, const Continuation &repair)
 
 void Follower::takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState existingData)
 {
+    if (!retryUnlessStored(m_server.location().claim()))
+        return;
     stopAndRepair(why, [this, existingData] {
         m_isRebuildRequested = false;
         m_repair.startBaseBackup({m_topology.host, masterConninfo()}, existingData);

@@ -48,6 +48,7 @@ public:
     [[nodiscard]] bool usesSlot() const { return !m_replicationSlotName.isEmpty(); }
     [[nodiscard]] ThirdPartySlotMonitor &thirdPartySlots() { return m_thirdPartySlotMonitor; }
     void syncSlotsAndSettingsFromPrimary();
+    void verifyReplicationSettings();
 
     void requestReplicaRebuild();
     void dropRebuildRequest() { m_isRebuildRequested = false; }
@@ -70,7 +71,7 @@ private:
     void configureReplication(const QString &extraSql);
     void diagnoseStalledStream();
     void checkMasterHasWal(quint64 position);
-    void verifyReplicationSettings();
+    void reconfigureStalledReplica();
     void retryBecause(const QString &reason);
     /// Returns whether a record was @p stored. If it was not, the replica raises an alarm and
     /// decides again later how to follow the master.
@@ -112,6 +113,8 @@ private:
     /// After a change of the secret, replication keeps this password until the master accepts the
     /// new one.
     QByteArray m_replicationPassword;
+    /// The server's replication settings are no longer those that clustd has configured.
+    bool m_areSettingsEdited = false;
     /// The master's write history, as read when this replica last compared itself with the master.
     WriteHistory m_masterWriteHistory;
     QString m_masterSystemId;

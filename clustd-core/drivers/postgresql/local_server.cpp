@@ -6,6 +6,7 @@
 #include "drivers/processes/scoped_file_system_user.h"
 #include "util/log_categories.h"
 
+#include <QDir>
 #include <QFile>
 #include <QFileInfo>
 
@@ -39,6 +40,8 @@ LocalServer::LocalServer(Driver &driver, const Activation &activation, const Top
     , m_activation(activation)
     , m_topology(topology)
     , m_dataDirectory(settings().dataDirectory, settings().ownerAccount)
+    , m_dataLocation(settings(), driver.scope(), driverName())
+    , m_passwordFile(settings().ownerAccount)
     , m_localSession(*newSession(this))
     , m_longRunningQuerySession(*newSession(this))
     , m_onlineToolRunner(this)
@@ -93,18 +96,73 @@ ServerConfig LocalServer::loadConfig() const
     return config;
 }
 
+void LocalServer::applyParameters()
+{
+    const Result<void> written
+        = m_dataDirectory.updateAutoConf(autoConfChangesForParameters(settings()));
+    if (written)
+        execute(u"SELECT pg_reload_conf();"_s);
+    else
+        qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(driverName(), written.error().text());
+}
+
+void LocalServer::checkConfigFiles(bool isSynchronous)
+{
+    if (m_diskProbe.pendingWriteAge() > 1s) // Reading the files would block this thread.
+        return;
+    const QString other = readDifferingDataDirectory(settings());
+    reportAlarm(u"data-directory-differs"_s,
+        other.isEmpty()
+            ? QString()
+            : u"%1 sets data_directory to %2, but clustd runs the server in %3. To fix: undo that "
+              u"change, or follow 'Move the data to another disk' in "
+              u"/usr/share/doc/clustd/POSTGRESQL.md"_s.arg(
+                  settings().postgresqlConfPath(), other, m_dataDirectory.path()));
+    restoreParametersIfReset(isSynchronous);
+}
+
+void LocalServer::restoreParametersIfReset(bool isSynchronous)
+{
+    // After ALTER SYSTEM RESET ALL, a reload would end synchronous replication, so wait until its
+    // setting is back.
+    const ServerConfig autoConf = ServerConfig::fromText(m_dataDirectory.autoConfText());
+    if (!lacksManagedParameters(autoConf)
+        || (isSynchronous && !autoConf.contains(u"synchronous_standby_names"_s)))
+        return;
+    if (!m_localSession.isIdle()) { // A queued ALTER SYSTEM would rewrite the file concurrently.
+        query(QString(), [this, isSynchronous](const Result<QStringList> &reply) {
+            if (reply)
+                restoreParametersIfReset(isSynchronous);
+        });
+        return;
+    }
+    qCWarning(lcDrivers).noquote()
+        << u"%1: postgresql.auto.conf lacks clustd's settings -> add them again"_s.arg(
+               driverName());
+    applyParameters();
+}
+
+void LocalServer::locateHbaFile()
+{
+    const QDir directory(m_dataDirectory.path());
+    QString named = loadConfig().value(u"hba_file"_s);
+    if (named.isEmpty())
+        named = directory.exists(u"pg_hba.conf"_s) ? u"pg_hba.conf"_s : settings().hbaFile;
+    m_hbaFile = directory.absoluteFilePath(named);
+}
+
 Result<bool> LocalServer::ensureRequiredHbaRules() const
 {
     const PostgresqlSettings &pgSettings = settings();
-    return addRequiredHbaRules(pgSettings.hbaFile, userName(),
-        chooseFileEditingAccount(pgSettings.hbaFile, pgSettings.configFileOutsideDataDirectory,
-            pgSettings.ownerAccount));
+    return addRequiredHbaRules(m_hbaFile, userName(),
+        chooseFileEditingAccount(
+            m_hbaFile, pgSettings.configFileOutsideDataDirectory, pgSettings.ownerAccount));
 }
 
 /// Restores clustd's lines in pg_hba.conf, which a configuration management tool may have replaced.
 void LocalServer::restoreHbaRulesIfFileChanged()
 {
-    const QDateTime changedAt = QFileInfo(settings().hbaFile).lastModified();
+    const QDateTime changedAt = QFileInfo(m_hbaFile).lastModified();
     if (std::exchange(m_hbaModifiedAt, changedAt) == changedAt)
         return;
     const Result<bool> admitted = ensureRequiredHbaRules();
@@ -117,8 +175,8 @@ void LocalServer::restoreHbaRulesIfFileChanged()
         return;
     qCWarning(lcDrivers).noquote()
         << u"%1: %2 lacked the access rules for replicas -> added them again"_s.arg(
-               driverName(), settings().hbaFile);
-    m_hbaModifiedAt = QFileInfo(settings().hbaFile).lastModified();
+               driverName(), m_hbaFile);
+    m_hbaModifiedAt = QFileInfo(m_hbaFile).lastModified();
     execute(u"SELECT pg_reload_conf();"_s);
 }
 

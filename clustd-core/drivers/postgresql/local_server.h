@@ -2,7 +2,9 @@
 
 #include "drivers/contract/driver.h"
 #include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/disk_probe.h"
+#include "drivers/postgresql/password_file.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/sql_session.h"
@@ -49,9 +51,19 @@ public:
     void runPgControldata(ToolRun &runner, const ToolRun::ResultCallback &then) const;
 
     [[nodiscard]] const DataDirectory &directory() const { return m_dataDirectory; }
+    [[nodiscard]] const DataLocation &location() const { return m_dataLocation; }
+    [[nodiscard]] PasswordFile &passwordFile() { return m_passwordFile; }
     [[nodiscard]] DiskProbe &disk() { return m_diskProbe; }
     [[nodiscard]] ServerConfig loadConfig() const;
     [[nodiscard]] bool areWritesStalled(qint64 written);
+    /// Writes the driver's `parameters` to postgresql.auto.conf, and reloads the running server.
+    void applyParameters();
+    /// Undoes or reports edits of the running server's configuration that contradict clustd.
+    void checkConfigFiles(bool isSynchronous);
+    /// Updates hbaFile(). Call it before each launch, because only then does the server read
+    /// the setting `hba_file`.
+    void locateHbaFile();
+    [[nodiscard]] const QString &hbaFile() const { return m_hbaFile; }
     [[nodiscard]] Result<bool> ensureRequiredHbaRules() const;
     void restoreHbaRulesIfFileChanged();
 
@@ -61,10 +73,15 @@ public:
     [[nodiscard]] QString lastFatalLogLine() const;
 
 private:
+    void restoreParametersIfReset(bool isSynchronous);
+
     const Driver &m_driver;
     const Activation &m_activation;
     const Topology &m_topology;
     const DataDirectory m_dataDirectory;
+    const DataLocation m_dataLocation;
+    PasswordFile m_passwordFile;
+    QString m_hbaFile;
     SqlSession &m_localSession;
     SqlSession &m_longRunningQuerySession; ///< A second local session, for slow statements.
     /// Runs programs, such as pg_waldump, that may run while the server is running.

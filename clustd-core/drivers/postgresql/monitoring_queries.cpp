@@ -41,7 +41,8 @@ Query<PendingRestartInfo> pendingRestartInfo()
           u"'max_wal_senders', 'max_prepared_transactions', 'max_locks_per_transaction') THEN "
           u"setting::int > coalesce((SELECT f.setting FROM pg_file_settings f WHERE lower(f.name) "
           u"= s.name AND f.setting ~ '^[0-9]{1,9}$' ORDER BY seqno DESC LIMIT 1), boot_val)::int "
-          u"END) FROM pg_settings s WHERE pending_restart AND source <> 'command line'; SELECT "
+          u"END) FROM pg_settings s WHERE pending_restart AND source <> 'command line' AND "
+          u"name <> 'data_directory'; SELECT "
           u"extract(epoch FROM now() - min(backend_start))::bigint FROM pg_stat_replication WHERE "
           u"usename = 'clustd';"_s;
     const auto parse = [](const QStringList &rows) -> std::optional<PendingRestartInfo> {

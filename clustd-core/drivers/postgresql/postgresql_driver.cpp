@@ -83,6 +83,10 @@ PostgresqlDriver::PostgresqlDriver(
     });
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, &m_follower,
         &Follower::syncSlotsAndSettingsFromPrimary);
+    connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, &m_follower,
+        &Follower::verifyReplicationSettings);
+    connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, this,
+        [this] { m_server.checkConfigFiles(m_standbys.rule().isSynchronous()); });
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::replicaRestartRequested, &m_follower,
         &Follower::scheduleStaggeredRestart);
     connect(&m_standbys, &SynchronousStandbys::caughtUpReplicasReported, this,
@@ -131,7 +135,7 @@ void PostgresqlDriver::setTopology(const Topology &topology)
     // give it the master's address now.
     const bool isWaitingForWal = m_actions.step() == Step::Launching && m_needsMasterWalToStart
         && servicePid() > 0 && topology.master != scope().node;
-    if (isWaitingForWal && m_server.directory().writePasswordFile(topology.password)
+    if (isWaitingForWal && m_server.passwordFile().write(topology.password)
         && m_server.directory().updateAutoConf(
             {{u"primary_conninfo"_s, m_follower.replicationConninfo(u"clustd-mending"_s)}}))
         ::kill(servicePid(), SIGHUP);
@@ -249,6 +253,10 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
             // postgresql.conf, the operator must run pg_createcluster while that directory is
             // empty.
             m_actions.fail(missing);
+        } else if (const Result<void> checked
+                   = m_actions.isServerUp() ? Result<void>() : m_server.location().checkNotStale();
+                   !checked) {
+            m_actions.fail(checked.error().text());
         } else if (!m_database.hasUsableData() && isOfMaster) {
             m_actions.fail(
                 u"%1 holds no complete database: create one with initdb or pg_createcluster"_s.arg(
@@ -395,22 +403,31 @@ void PostgresqlDriver::awaitReplicasAfterPromotion(const Continuation &then)
         });
 }
 
-bool PostgresqlDriver::isUnmanagedServerRunning() const
+/// Returns the process id of a server that clustd has not started, or 0. After an edit of
+/// `data_directory`, a server that is started by hand runs in that directory, on the same port.
+pid_t PostgresqlDriver::findUnmanagedServer() const
 {
     const auto server = m_server.directory().readPostmasterInfo();
-    return server && server->pid != servicePid() && m_server.directory().isServerRunning();
+    if (server && m_server.directory().isServerRunning())
+        return server->pid == servicePid() ? 0 : server->pid;
+    const DataDirectory named(readDifferingDataDirectory(settings()), settings().ownerAccount);
+    const auto other = named.path().isEmpty() ? std::nullopt : named.readPostmasterInfo();
+    return other && other->pid != servicePid() && other->port == settings().port
+            && named.isServerRunning()
+        ? other->pid
+        : 0;
 }
 
-/// Cleanly shuts down a server that runs in the data directory but was not started by clustd.
+/// Cleanly shuts down a server of this database that was not started by clustd.
 void PostgresqlDriver::stopUnmanagedServer(Instant until, const Continuation &then)
 {
-    const auto server = m_server.directory().readPostmasterInfo();
-    if (!server || !isUnmanagedServerRunning() || clusterNow() >= until)
+    const pid_t pid = findUnmanagedServer();
+    if (pid == 0 || clusterNow() >= until)
         return then();
     qCInfo(lcDrivers).noquote()
-        << u"%1: a server that clustd has not started runs in %2 -> shut it down"_s.arg(
-               config().name, m_server.directory().path());
-    ::kill(server->pid, SIGINT);
+        << u"%1: a server that clustd has not started runs as process %2 -> shut it down"_s.arg(
+               config().name, QString::number(pid));
+    ::kill(pid, SIGINT);
     awaitUnmanagedServerExit(until, then);
 }
 

@@ -80,7 +80,8 @@ private:
     void awaitReplicasAfterPromotion(const Continuation &then);
     void stopUnmanagedServer(Instant until, const Continuation &then);
     void awaitUnmanagedServerExit(Instant until, const Continuation &then);
-    [[nodiscard]] bool isUnmanagedServerRunning() const;
+    [[nodiscard]] pid_t findUnmanagedServer() const;
+    [[nodiscard]] bool isUnmanagedServerRunning() const { return findUnmanagedServer() != 0; }
 
     // Health checks and their helpers: postgresql_health.cpp
     void onUnexpectedPromotion();

@@ -10,6 +10,9 @@ using namespace Qt::Literals::StringLiterals;
 
 void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 {
+    // A start may take hours, during which the cluster lacks this replica.
+    m_follower.lag().setNotStreamingReason(u"the server here is still starting; see its log"_s);
+    m_follower.lag().updateStreamingAlarm(false);
     const auto server = m_server.directory().readPostmasterInfo();
     reportLater(done,
         server && server->isAcceptingConnections && server->pid == servicePid()

@@ -131,6 +131,8 @@ void PostgresqlDriver::deferStartUntilMasterKnown()
 
 void PostgresqlDriver::launchServer(ServerStartMode as)
 {
+    if (const Result<void> claimed = m_server.location().claim(); !claimed)
+        return m_actions.fail(claimed.error().text());
     // The data may have been replaced while the server stayed shut down.
     DataGeneration &generation = m_persistentState.generation();
     const quint64 inspectedGeneration = generation.number();
@@ -161,6 +163,7 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
         && !describeSettingsLowerThanPrimary(m_server.loadConfig(), *m_database.controlData())
                 .isEmpty();
     m_follower.chooseSlotName();
+    m_follower.lag().clearLagAndAlarms();
     ExecDriver::start(
         m_activation, m_actions.beginBlockingOperation([this, as](const Outcome &outcome) {
             const QString fatalLine = outcome.isOk ? QString() : m_server.lastFatalLogLine();
@@ -180,10 +183,15 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
         && (m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica
             || !WalFile::findNewestInUse(m_server.directory().path() + u"/pg_wal"_s,
                 m_database.controlData()->walSegmentSize));
-    const QString from = m_needsMasterWalToStart && !m_topology.master.isEmpty()
-            && m_topology.master != scope().node
-        ? m_follower.replicationConninfo(u"clustd-mending"_s)
-        : QString();
+    // An empty value overrides any primary_conninfo in postgresql.conf. The replica must not stream
+    // before its history has been compared with the master's.
+    QString from = u""_s;
+    if (m_needsMasterWalToStart && !m_topology.master.isEmpty()
+        && m_topology.master != scope().node) {
+        if (Result<void> written = m_server.passwordFile().write(m_topology.password); !written)
+            return written;
+        from = m_follower.replicationConninfo(u"clustd-mending"_s);
+    }
     DataDirectory::AutoConfSettings changes = autoConfChangesForParameters(settings());
     changes[u"primary_conninfo"_s] = from;
     changes.insert(slotSettingsToReset(isReplica, m_server.loadConfig()));
@@ -199,8 +207,8 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
         : m_server.directory().setStandbySignal(isReplica);
     if (done)
         done = m_server.directory().updateAutoConf(changes);
-    if (done)
-        done = m_server.directory().writePasswordFile(m_topology.password);
+    m_server.directory().removeLegacyPasswordFile();
+    m_server.locateHbaFile();
     if (done && isReplica)
         m_server.directory().removeUnusedTimelineHistories(m_database.controlData()->timeline);
     const Result<bool> admitted = done ? m_server.ensureRequiredHbaRules() : Result<bool>(false);
@@ -224,7 +232,7 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
                    config().name);
     if (*admitted)
         qCInfo(lcDrivers).noquote() << u"%1: added the access rules for replicas to %2"_s.arg(
-            config().name, settings().hbaFile);
+            config().name, m_server.hbaFile());
     return {};
 }
 
@@ -233,15 +241,8 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
 /// the server's next start.
 void PostgresqlDriver::onAdjusted()
 {
-    if (!m_actions.isServerUp())
-        return;
-    if (const Result<void> written
-        = m_server.directory().updateAutoConf(autoConfChangesForParameters(settings()));
-        !written) {
-        qCWarning(lcDrivers).noquote() << u"%1: %2"_s.arg(config().name, written.error().text());
-        return;
-    }
-    m_server.execute(u"SELECT pg_reload_conf();"_s);
+    if (m_actions.isServerUp())
+        m_server.applyParameters();
 }
 
 void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*within*/) const

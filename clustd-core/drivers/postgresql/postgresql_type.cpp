@@ -1,5 +1,6 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/timer_limits.h"
+#include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/installation_locator.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/postgresql_provisioning.h"
@@ -199,7 +200,7 @@ public:
     }
 
     [[nodiscard]] QList<Finding> examine(
-        const DriverConfig &driver, const ProcessScope & /*scope*/) const override
+        const DriverConfig &driver, const ProcessScope &scope) const override
     {
         const auto &pgSettings = driver.own.as<PostgresqlSettings>();
         const auto finding = [&](Health health, const QString &what, const QString &remedy = {}) {
@@ -217,6 +218,10 @@ public:
         if (const QString why = readServerConfig(pgSettings).readError(); !why.isEmpty())
             return {finding(Health::Fault, why,
                 u"correct the includes of "_s + pgSettings.postgresqlConfPath())};
+        if (const Result<void> checked
+            = DataLocation(pgSettings, scope, driver.name).checkNotStale();
+            !checked)
+            return {finding(Health::Fault, checked.error().what, checked.error().remedy)};
         if (const QString unit = packagedSystemdUnit(pgSettings);
             !unit.isEmpty() && InstallationLocator().isUnitEnabled(unit)) {
             Finding enabled = finding(Health::Fault,
@@ -240,6 +245,14 @@ public:
         }
         QList<Finding> found{
             finding(Health::Ok, u"PostgreSQL is installed in "_s + pgSettings.binDirectory)};
+        // The runner ignores warnings, so it need not search the directory.
+        const DataDirectory directory(pgSettings.dataDirectory, pgSettings.ownerAccount);
+        if (const QString entry = scope.isInRunner ? QString() : directory.findUnreadableEntry();
+            !entry.isEmpty())
+            found += finding(Health::Warning,
+                u"the database's user cannot read %1, so no replica can be created from this machine"_s
+                    .arg(entry),
+                u"move it out of the data directory, or give it to that user with chown"_s);
         const QStringList backups = walArchiveDirectories(readArchiveCommand(pgSettings),
             pgSettings.ownerAccount ? QFile::decodeName(pgSettings.ownerAccount->home)
                                     : QDir::homePath());

@@ -37,6 +37,15 @@ QString joinHbaRulesTruncated(const QStringList &rules)
         : u"%1 and %2 more"_s.arg(named).arg(rules.size() - kHbaRulesInAlarmMax);
 }
 
+QStringList listDifferingAutoConfNames(const ServerConfig &primary, const ServerConfig &local)
+{
+    DataDirectory::AutoConfSettings differences = autoConfChangesToApply(local, primary, local);
+    // Backup programs set these on the machine that they restore, and a primary ignores them.
+    differences.remove(u"restore_command"_s);
+    differences.remove(u"archive_cleanup_command"_s);
+    return differences.keys();
+}
+
 } // namespace
 
 DataDirectory::AutoConfSettings autoConfChangesToApply(
@@ -73,6 +82,7 @@ PrimarySettingsSync::PrimarySettingsSync(SqlSession &server, const DataDirectory
     , m_dataDirectory(dataDirectory)
     , m_driverName(std::move(driver))
     , m_lastReadPrimarySettings(scope, m_driverName, u"settings"_s)
+    , m_pendingSync(this)
 {
 }
 
@@ -81,32 +91,41 @@ void PrimarySettingsSync::recordAutoConfBaseline(const QString &master)
     m_lastReadPrimarySettings.writeOrWarn(master.toUtf8() + '\n' + m_dataDirectory.autoConfText());
 }
 
-void PrimarySettingsSync::clearAlarm()
+void PrimarySettingsSync::stop()
 {
+    m_pendingSync.forget();
+    m_differingAutoConfNames.clear();
     reportAlarm(u"differs-from-primary"_s, {});
 }
 
 void PrimarySettingsSync::syncFromPrimary(const QString &master, SqlSession &primary)
 {
-    primary.runQuery(queries::autoConfText(), 5s, [this, master](const Result<QByteArray> &file) {
-        if (file)
+    m_pendingSync.forget();
+    primary.runQuery(queries::autoConfText(), 5s,
+        m_pendingSync.whileOn([this, master](const Result<QByteArray> &file) {
+            if (!file)
+                return;
             applyAutoConfChanges(master, *file);
-    });
+            m_differingAutoConfNames = listDifferingAutoConfNames(ServerConfig::fromText(*file),
+                ServerConfig::fromText(m_dataDirectory.autoConfText()));
+        }));
     using Compared = Result<queries::FailoverRelevantSettings>;
-    primary.runQuery(queries::failoverRelevantSettings(), 5s, [this](const Compared &onPrimary) {
-        if (!onPrimary)
-            return;
-        m_localSession.runQuery(
-            queries::failoverRelevantSettings(), 5s, [this, onPrimary](const Compared &local) {
-                if (local)
-                    compareWithPrimary(*onPrimary, *local);
-            });
-    });
+    primary.runQuery(queries::failoverRelevantSettings(), 5s,
+        m_pendingSync.whileOn([this](const Compared &onPrimary) {
+            if (!onPrimary)
+                return;
+            m_localSession.runQuery(queries::failoverRelevantSettings(), 5s,
+                m_pendingSync.whileOn([this, onPrimary](const Compared &local) {
+                    if (local)
+                        compareWithPrimary(*onPrimary, *local);
+                }));
+        }));
 }
 
 /// Updates the local postgresql.auto.conf with the changes made on the primary since the last poll.
 /// The first poll after a change of master only records the new primary's file as a baseline.
-/// Settings that are already in that file are therefore not copied.
+/// A difference from that file is reported and not copied, because either machine may be the one
+/// that has missed a change.
 void PrimarySettingsSync::applyAutoConfChanges(const QString &master, const QByteArray &file)
 {
     const QByteArray head = master.toUtf8() + '\n';
@@ -162,6 +181,13 @@ void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSett
         texts += settings.join(u", "_s)
             + u". To fix: make postgresql.conf identical on all machines, then run 'clustd "
               u"reload' and 'SELECT pg_reload_conf()'"_s;
+    // The values are left out, because a command among them may contain a password.
+    if (!m_differingAutoConfNames.isEmpty())
+        texts += u"postgresql.auto.conf here differs from the primary's in %1. To fix: repeat the "
+                 u"ALTER SYSTEM statement and 'SELECT pg_reload_conf()' on the machine that has "
+                 u"missed "
+                 u"it. Put a value for only one machine into its postgresql.conf"_s.arg(
+                     m_differingAutoConfNames.join(u", "_s));
     reportAlarm(u"differs-from-primary"_s, texts.join(u"; "_s));
 }
 

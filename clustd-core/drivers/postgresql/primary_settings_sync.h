@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/contract/driver_state_file.h"
+#include "drivers/contract/pending_action.h"
 #include "drivers/postgresql/alarm_source.h"
 #include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/monitoring_queries.h"
@@ -40,7 +41,8 @@ public:
     /// Saves the local postgresql.auto.conf as the baseline for detecting later ALTER SYSTEM
     /// changes on @p master. Call it right after the local data has been resynced from @p master.
     void recordAutoConfBaseline(const QString &master);
-    void clearAlarm();
+    /// Clears the alarm, and ignores the results of queries that are still running.
+    void stop();
 
 private:
     void applyAutoConfChanges(const QString &master, const QByteArray &file);
@@ -53,6 +55,9 @@ private:
     /// A state file with the master's name on the first line, followed by the master's
     /// postgresql.auto.conf as it was last read.
     const DriverStateFile m_lastReadPrimarySettings;
+    PendingAction m_pendingSync;
+    /// The ALTER SYSTEM settings that still differed from the primary's after the last poll.
+    QStringList m_differingAutoConfNames;
     QStringList m_loadedHbaRules; ///< The rules in the local pg_hba.conf at the last reload.
 };
 

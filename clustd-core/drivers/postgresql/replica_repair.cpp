@@ -1,6 +1,7 @@
 #include "drivers/postgresql/replica_repair.h"
 
 #include "drivers/postgresql/control_data.h"
+#include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/persistent_replication_state.h"
 #include "drivers/postgresql/replication_queries.h"
 #include "drivers/postgresql/server_config.h"
@@ -144,6 +145,9 @@ void ReplicaRepair::dryRunRewind(quint64 divergence)
     if (!m_settings.configFileOutsideDataDirectory.isEmpty()
         && m_dataDirectory.majorVersion() >= kRewindConfigFileVersionMin)
         argv += u"--config-file="_s + m_settings.configFileOutsideDataDirectory;
+    // pg_rewind's crash recovery would run in the directory that postgresql.conf names.
+    if (!readDifferingDataDirectory(m_settings).isEmpty())
+        argv += u"--no-ensure-shutdown"_s;
     // Remove standby.signal, because that file would prevent the crash recovery that pg_rewind
     // runs.
     (void)m_dataDirectory.setStandbySignal(false);

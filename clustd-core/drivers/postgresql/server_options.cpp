@@ -1,5 +1,7 @@
 #include "drivers/postgresql/server_options.h"
 
+#include "drivers/postgresql/data_directory.h"
+
 #include <algorithm>
 
 namespace clustd::drivers {
@@ -9,6 +11,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kWalSendersMin = 10; ///< PostgreSQL's default max_wal_senders.
+constexpr int kPromoteTriggerFileVersionMax = 15;
 
 int builtInSettingDefault(const QString &name)
 {
@@ -36,6 +39,13 @@ QStringList serverCommandLineOptions(ServerStartMode as, const PostgresqlSetting
     const auto set = [&options](const QString &name, const QString &value) {
         options += {u"-c"_s, name + u'=' + value};
     };
+    // postgresql.conf overrides the option -D. In any other directory, the server would not find
+    // standby.signal and would start as a second primary.
+    set(u"data_directory"_s, settings.dataDirectory);
+    // Only clustd may promote the server. PostgreSQL 16 has removed this setting.
+    if (DataDirectory(settings.dataDirectory, settings.ownerAccount).majorVersion()
+        <= kPromoteTriggerFileVersionMax)
+        set(u"promote_trigger_file"_s, {});
     set(u"hot_standby"_s, u"on"_s);
     if (config.value(u"wal_level"_s).toLower() == u"minimal")
         set(u"wal_level"_s, u"replica"_s);

@@ -71,8 +71,16 @@ DataDirectory::AutoConfSettings autoConfChangesForParameters(const PostgresqlSet
         lines[it.key()] = it.value();
         names += it.key();
     }
-    lines[kManagedParametersSetting] = names.join(u',');
+    lines[kManagedParametersSetting] = names.isEmpty() ? u""_s : names.join(u',');
     return lines;
+}
+
+bool lacksManagedParameters(const ServerConfig &autoConf)
+{
+    QStringList names = autoConf.value(kManagedParametersSetting).split(u',', Qt::SkipEmptyParts);
+    names += kManagedParametersSetting;
+    return !std::ranges::all_of(
+        names, [&](const QString &name) { return autoConf.contains(name); });
 }
 
 DataDirectory::AutoConfSettings slotSettingsToReset(bool isReplica, const ServerConfig &config)

@@ -14,6 +14,9 @@ namespace clustd::drivers {
 [[nodiscard]] DataDirectory::AutoConfSettings autoConfChangesForParameters(
     const PostgresqlSettings &settings);
 
+/// Whether ALTER SYSTEM RESET has removed a setting of autoConfChangesForParameters().
+[[nodiscard]] bool lacksManagedParameters(const ServerConfig &autoConf);
+
 /// Returns the changes to postgresql.auto.conf that clear `primary_slot_name` and
 /// `sync_replication_slots`. On a replica, they also clear `synchronized_standby_slots` if it names
 /// clustd's slots. Apply them before the server starts, because the slots may no longer exist.

@@ -84,7 +84,7 @@ private Q_SLOTS:
         const DataDirectory folder(at(u"home/data"_s), m_owner);
         (void)folder.setStandbySignal(true);
         (void)folder.updateAutoConf({{u"port"_s, u"5433"_s}});
-        (void)folder.writePasswordFile("abc");
+        folder.removeLegacyPasswordFile();
         (void)addRequiredHbaRules(at(u"home/data/pg_hba.conf"_s), u"postgres"_s, m_owner);
         (void)disableDebianAutoStart(at(u"home/data/start.conf"_s), m_owner);
         QCOMPARE(whatIsRoots(), before);

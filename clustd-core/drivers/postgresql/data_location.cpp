@@ -1,0 +1,123 @@
+#include "drivers/postgresql/data_location.h"
+
+#include "drivers/postgresql/data_stamp.h"
+#include "drivers/postgresql/server_config.h"
+#include "drivers/processes/scoped_file_system_user.h"
+
+#include <QDir>
+#include <QFile>
+
+#include <filesystem>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+bool leadToSameDirectory(const QString &first, const QString &second)
+{
+    std::error_code ignored;
+    return QDir::cleanPath(first) == QDir::cleanPath(second)
+        || std::filesystem::equivalent(QFile::encodeName(first).toStdString(),
+            QFile::encodeName(second).toStdString(), ignored);
+}
+
+DataStamp readStampOrNone(const DataDirectory &data)
+{
+    return DataStamp::read(data).value_or(DataStamp());
+}
+
+/// Whether a server has used @p other since the two directories were identical.
+bool mayHaveLaterWrites(const DataDirectory &other, const DataDirectory &own)
+{
+    const auto otherControl = other.readControlHeader();
+    const auto ownControl = own.readControlHeader();
+    if (!otherControl || !ownControl)
+        return otherControl.has_value();
+    if (otherControl == ownControl && ownControl->isShutDown())
+        return false;
+    if (otherControl->modifiedAt > ownControl->modifiedAt
+        || otherControl->checkpointLsn > ownControl->checkpointLsn || other.isServerRunning())
+        return true;
+    // Commits do not change pg_control until the next checkpoint, but they advance the stamp.
+    const DataStamp otherStamp = readStampOrNone(other);
+    const DataStamp ownStamp = readStampOrNone(own);
+    return otherStamp.id == ownStamp.id && otherStamp.counter > ownStamp.counter;
+}
+
+bool holdSameDatabase(const DataDirectory &first, const DataDirectory &second)
+{
+    const auto firstControl = first.readControlHeader();
+    const auto secondControl = second.readControlHeader();
+    return firstControl && secondControl
+        && firstControl->systemIdentifier == secondControl->systemIdentifier;
+}
+
+Result<void> refuseStaleDirectory(const DataDirectory &own, const DataDirectory &other)
+{
+    return fail(ErrorCode::Refused, {},
+        u"the data directory %1 may lack commits, because a server has also used %2"_s.arg(
+            own.path(), other.path()),
+        u"stop clustd here, set data_directory (or the driver's data_dir) to the directory with "
+        u"the current data, rename the other one, and start clustd. See 'Move the data to another "
+        u"disk' in /usr/share/doc/clustd/POSTGRESQL.md"_s);
+}
+
+} // namespace
+
+QString readDifferingDataDirectory(const PostgresqlSettings &settings)
+{
+    const ScopedFileSystemUser fsUser(settings.ownerAccount);
+    const QString named = ServerConfig(settings.postgresqlConfPath()).value(u"data_directory"_s);
+    return leadToSameDirectory(named, settings.dataDirectory) ? QString() : named;
+}
+
+DataLocation::DataLocation(
+    const PostgresqlSettings &settings, const ProcessScope &scope, const QString &driver)
+    : m_settings(settings)
+    , m_directory(settings.dataDirectory, settings.ownerAccount)
+    , m_lastPathFile(scope, driver, u"directory"_s)
+{
+}
+
+Result<void> DataLocation::checkNotStale() const
+{
+    const DataDirectory named(readDifferingDataDirectory(m_settings), m_directory.owner());
+    if (!named.path().isEmpty() && mayHaveLaterWrites(named, m_directory))
+        return refuseStaleDirectory(m_directory, named);
+    // An empty directory, or another database after a major upgrade, is no stale copy.
+    const DataDirectory previous(readPreviousPath(), m_directory.owner());
+    if (!previous.path().isEmpty() && !leadToSameDirectory(previous.path(), m_directory.path())
+        && holdSameDatabase(previous, m_directory) && mayHaveLaterWrites(previous, m_directory))
+        return refuseStaleDirectory(m_directory, previous);
+    return {};
+}
+
+Result<void> DataLocation::claim() const
+{
+    if (Result<void> checked = checkNotStale(); !checked)
+        return checked;
+    // Links are resolved, because a move may change only the target of a link.
+    const QString resolved = QFileInfo(m_directory.path()).canonicalFilePath();
+    const QByteArray path = QFile::encodeName(resolved.isEmpty() ? m_directory.path() : resolved);
+    if (m_lastPathFile.readAll() != path)
+        m_lastPathFile.writeOrWarn(path);
+    return {};
+}
+
+QString DataLocation::readPreviousPath() const
+{
+    if (m_lastPathFile.exists())
+        return QFile::decodeName(m_lastPathFile.readAll());
+    // Earlier releases kept no record, but PostgreSQL saves the option -D that they passed. Without
+    // a stamp, that option may come from another program.
+    if (readStampOrNone(m_directory).id == 0)
+        return {};
+    const ScopedFileSystemUser fsUser(m_directory.owner());
+    const QByteArray options
+        = readUntrustedFile(m_directory.path() + u"/postmaster.opts"_s).value_or(QByteArray());
+    return QFile::decodeName(options).section(u"\"-D\" \""_s, 1).section(u'"', 0, 0);
+}
+
+} // namespace clustd::drivers
