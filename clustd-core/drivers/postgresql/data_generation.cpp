@@ -53,7 +53,7 @@ Result<void> DataGeneration::store(quint64 number, quint64 stampId)
     return stored;
 }
 
-Result<bool> DataGeneration::detectReplacement(const DataDirectory &data)
+Result<bool> DataGeneration::recognizes(const DataDirectory &data) const
 {
     if (m_stampId == 0)
         return false;
@@ -62,11 +62,7 @@ Result<bool> DataGeneration::detectReplacement(const DataDirectory &data)
     const Result<DataStamp> found = DataStamp::read(data);
     if (!found)
         return fail(found.error());
-    if (found->continues(recorded) && data.hasData())
-        return false;
-    if (const Result<void> stored = store(m_number + 1, 0); !stored)
-        return fail(stored.error());
-    return true;
+    return found->continues(recorded) && data.hasData();
 }
 
 Result<void> DataGeneration::startTracking(const DataDirectory &data)

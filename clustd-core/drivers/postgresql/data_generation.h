@@ -32,9 +32,11 @@ public:
 
     [[nodiscard]] quint64 number() const { return m_number; }
 
-    /// Returns whether @p data were replaced since they were last stamped. If so, number() has been
-    /// increased durably, and tracking has stopped. After an error, the data must not be used.
-    Result<bool> detectReplacement(const DataDirectory &data);
+    [[nodiscard]] bool isTracking() const { return m_stampId != 0; }
+    /// Returns whether @p data are the tracked data, with their latest stamp.
+    [[nodiscard]] Result<bool> recognizes(const DataDirectory &data) const;
+    /// Durably increases number(), and stops tracking.
+    Result<void> raise() { return store(m_number + 1, 0); }
     /// Stamps @p data unless they are tracked already. Call it before the server starts.
     Result<void> startTracking(const DataDirectory &data);
     /// Call it before clustd itself rewinds or replaces the data.

@@ -140,11 +140,14 @@ std::optional<LocalDataPosition> DatabaseState::positionFromQueryResult(
         ? std::max(replayed, received > 0 ? received : *m_walEndBeforeServerStart)
         : replayed;
     // The write history in the database (`known`) covers only replayed WAL. clustd's state files
-    // hold a copy (`recorded`) that may have later entries. Use the copy unless it lacks an entry
-    // of `known`.
+    // hold a copy (`recorded`) that may have later entries. Use the copy unless the database
+    // knows better. After a repair, nothing has confirmed yet that the copy describes the data.
     const WriteHistory recorded = recordedHistory();
+    const bool isOverwritten
+        = m_persistentState.recordedRole() != PersistentReplicationState::Role::RepairedReplica
+        && known.wasOverwrittenSince(recorded, end);
     const WriteHistory history
-        = recorded.extendsOrEquals(known) ? recorded.truncatedAt(end) : known;
+        = isOverwritten || recorded.extendsOrEquals(known) ? recorded.truncatedAt(end) : known;
     // A position includes the election term in which the newest WAL was written. Report no position
     // if that term is unknown. It is unknown if this replica has unreplayed WAL and has not read
     // the master's write history since the master was re-elected.
@@ -200,8 +203,7 @@ DataCopy DatabaseState::toReportedPosition(const LocalDataPosition &position) co
 
 Result<void> DatabaseState::checkForReplacedData()
 {
-    const Result<bool> isReplaced
-        = m_persistentState.generation().detectReplacement(m_server.directory());
+    const Result<bool> isReplaced = m_persistentState.detectReplacement(m_server.directory());
     if (!isReplaced)
         return fail(isReplaced.error());
     if (!*isReplaced)

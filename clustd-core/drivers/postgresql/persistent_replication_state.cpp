@@ -153,6 +153,28 @@ void PersistentReplicationState::markDataUsable()
         m_unusableDataMarker.remove();
 }
 
+Result<bool> PersistentReplicationState::detectReplacement(const DataDirectory &data)
+{
+    if (!m_generation.isTracking())
+        return false;
+    const Result<bool> isRecognized = m_generation.recognizes(data);
+    if (!isRecognized)
+        return fail(isRecognized.error());
+    if (*isRecognized)
+        return false;
+    // The system identifier stays, so that a restored copy starts as a replica and writes no WAL.
+    // The generation is raised last, because a crash before that makes the next start repeat this.
+    Result<void> stored = m_recordedRole == Role::Unknown
+        ? Result<void>()
+        : recordRoleAndHistory(Role::Replica, m_systemId, {});
+    if (stored) {
+        clearDivergenceLsn();
+        clearPositionBeforeRepair();
+        stored = m_generation.raise();
+    }
+    return stored ? Result<bool>(true) : fail(stored.error());
+}
+
 QStringList PersistentReplicationState::tablespacePaths() const
 {
     return QFile::decodeName(m_tablespacePathsFile.readAll()).split(u'\n', Qt::SkipEmptyParts);

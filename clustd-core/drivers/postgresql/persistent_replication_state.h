@@ -96,6 +96,10 @@ public:
     [[nodiscard]] bool hasEverHadData() const { return m_everHadDataMarkerFile.exists(); }
 
     [[nodiscard]] DataGeneration &generation() { return m_generation; }
+    /// Returns whether @p data were replaced since they were last stamped. If so, the generation
+    /// has been raised, and the records about the previous data are gone. After an error, the data
+    /// must not be used.
+    Result<bool> detectReplacement(const DataDirectory &data);
 
 private:
     struct FinishedRepair

@@ -140,15 +140,13 @@ void PostgresqlDriver::recordTenureInWriteHistory()
             if (!tenure)
                 return m_actions.fail(tenure.error().text(), m_server.lastFatalLogLine());
             // The promotion has replayed all WAL, so the write history in the database is up to
-            // date.
+            // date, unless somebody has dropped or restored the role that holds it.
             const Term token = m_activation.token;
             WriteHistory history = tenure->writeHistory;
             const WriteHistory recorded = m_database.recordedHistory();
-            // If the database has no write history, use the copy in clustd's state files. The
-            // database stores the history as a setting of the role `clustd` (ALTER ROLE ... SET),
-            // so dropping that role deletes the history.
-            if (history.lastEntryTerm() == Term{})
-                history = recorded;
+            const WriteHistory earlier = recorded.without(token);
+            if (history.wasOverwrittenSince(earlier, tenure->walPosition))
+                history = earlier.truncatedAt(tenure->walPosition);
             if (history.lastEntryTerm() != token)
                 history.add(makeTenureEntry(m_activation, tenure->walPosition, recorded));
             m_server.query(DatabaseRoleMaintainer::storeWriteHistorySql(history),

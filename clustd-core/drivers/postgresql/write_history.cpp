@@ -62,6 +62,23 @@ WriteHistory WriteHistory::truncatedAt(quint64 end) const
     return part;
 }
 
+WriteHistory WriteHistory::without(Term term) const
+{
+    WriteHistory part = *this;
+    std::erase_if(part.m_entries, [term](const Entry &entry) { return entry.masterTerm == term; });
+    return part;
+}
+
+bool WriteHistory::wasOverwrittenSince(const WriteHistory &recorded, quint64 end) const
+{
+    if (recorded.m_entries.empty() || lastEntry().isSameTenure(recorded.lastEntry()))
+        return false;
+    const bool isRelated = mayHaveDropped(recorded.lastEntryTerm())
+        || std::ranges::any_of(recorded.m_entries,
+            [this](const Entry &entry) { return find(entry) != m_entries.end(); });
+    return !isRelated || lastEntryTerm() <= recorded.lastEntryTerm() || lastEntryStartLsn() > end;
+}
+
 bool WriteHistory::extendsOrEquals(const WriteHistory &older) const
 {
     return older.m_entries.empty() || find(older.m_entries.back()) != m_entries.end();

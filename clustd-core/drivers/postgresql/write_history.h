@@ -58,6 +58,13 @@ public:
     /// Returns a copy of the history without the entries that begin at or after the WAL position
     /// @p end.
     [[nodiscard]] WriteHistory truncatedAt(quint64 end) const;
+    /// Returns a copy of the history without the entry of @p term.
+    [[nodiscard]] WriteHistory without(Term term) const;
+    /// Whether this history, as read from a database, cannot have developed from @p recorded. The
+    /// history is a setting of a role, so loading a dump of the roles overwrites it.
+    /// @param recorded a history that the same data are known to have followed
+    /// @param end the position at which the database's WAL ends
+    [[nodiscard]] bool wasOverwrittenSince(const WriteHistory &recorded, quint64 end) const;
     /// Whether this history extends @p older or is equal to it.
     [[nodiscard]] bool extendsOrEquals(const WriteHistory &older) const;
 

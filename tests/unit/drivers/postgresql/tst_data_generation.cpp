@@ -48,7 +48,7 @@ class TestDataGeneration : public QObject
     [[nodiscard]] int numberAfterRestart()
     {
         restart();
-        return generation().detectReplacement(data()) ? int(generation().number()) : -1;
+        return m_state->detectReplacement(data()) ? int(generation().number()) : -1;
     }
 
 private Q_SLOTS:
@@ -105,6 +105,20 @@ private Q_SLOTS:
         QCOMPARE(numberAfterRestart(), expected);
     }
 
+    void forgetsTheRecordsAboutReplacedData()
+    {
+        QVERIFY(m_state->recordRoleAndHistory(
+            PersistentReplicationState::Role::Primary, u"7"_s, WriteHistory::fromText(u"1@100"_s)));
+        QVERIFY(m_state->recordDivergenceLsn(150));
+        QVERIFY(m_state->recordPositionBeforeRepair({Term{1}, 150}));
+        shell(u"cp backup/* data"_s);
+        QCOMPARE(numberAfterRestart(), 1);
+        restart();
+        QVERIFY(!m_state->divergenceLsn() && !m_state->positionBeforeRepair());
+        QCOMPARE(m_state->writeHistoryForSystemId(u"7"_s), WriteHistory());
+        QVERIFY(m_state->isManagedSystemId(u"7"_s) && !m_state->isManagedSystemId(u"8"_s));
+    }
+
     void countsASecondRestoreOfTheSameBackup()
     {
         for (const int expected : {1, 2}) {
@@ -156,9 +170,9 @@ private Q_SLOTS:
     void failsUntilTheNewNumberIsStored()
     {
         shell(u"cp backup/* data; rm state/db.generation; mkdir state/db.generation"_s);
-        QVERIFY(!generation().detectReplacement(data()));
+        QVERIFY(!m_state->detectReplacement(data()));
         shell(u"rmdir state/db.generation"_s);
-        QVERIFY(generation().detectReplacement(data()).value_or(false));
+        QVERIFY(m_state->detectReplacement(data()).value_or(false));
         QCOMPARE(numberAfterRestart(), 1);
     }
 

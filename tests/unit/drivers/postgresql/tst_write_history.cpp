@@ -13,6 +13,30 @@ class TestWriteHistory : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void recognizesAHistoryFromADump_data()
+    {
+        QTest::addColumn<QString>("inDatabase");
+        QTest::addColumn<bool>("isOverwritten");
+        QTest::newRow("unchanged") << "1@100,id-a,3@300,id-c" << false;
+        QTest::newRow("later tenure") << "1@100,id-a,3@300,id-c,4@400" << false;
+        QTest::newRow("outdated state directory") << "1@100,id-a,4@250" << false;
+        QTest::newRow("dropped role") << "" << true;
+        QTest::newRow("earlier dump") << "1@100,id-a" << true;
+        QTest::newRow("discarded branch") << "1@100,id-a,2@350" << true;
+        QTest::newRow("another cluster") << "1@100,id-f,9@200" << true;
+        QTest::newRow("clone that is ahead") << "1@100,id-a,3@300,id-c,9@900" << true;
+    }
+
+    void recognizesAHistoryFromADump()
+    {
+        QFETCH(QString, inDatabase);
+        QFETCH(bool, isOverwritten);
+        const WriteHistory found = WriteHistory::fromText(inDatabase);
+        const WriteHistory recorded = WriteHistory::fromText(u"1@100,id-a,3@300,id-c"_s);
+        QCOMPARE(found.wasOverwrittenSince(recorded, 500), isOverwritten);
+        QVERIFY(!found.wasOverwrittenSince({}, 500));
+    }
+
     void isContinuedWhereNothingWasWrittenApart_data()
     {
         QTest::addColumn<QString>("own");
