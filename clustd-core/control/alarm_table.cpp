@@ -132,7 +132,8 @@ QList<AlarmText> databaseAlarms()
     return {
         {u"replica-not-whole"_s,
             u"The replica on the machine is not consistent yet. clustd is rewinding or "
-            u"re-cloning it, or the data directory holds a different database than the "
+            u"re-cloning it, its data are missing or not mounted, "
+            u"or the data directory holds a different database than the "
             u"primary's. The machine cannot become master in this state."_s,
             u"Wait for the repair to finish; `clustd status` shows its progress or its error. "
             u"If the directory holds a different database, that database is lost in a rebuild. "

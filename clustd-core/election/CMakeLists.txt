@@ -6,7 +6,7 @@ set(election_sources
     engine_sets.cpp engine_view.cpp engine_voter.cpp hand_over.cpp kept_set.cpp lease.cpp incarnation_memory.cpp
     last_machine.cpp join_name_reservations.cpp naive_election.cpp naive_rules.cpp peer_table.cpp promise.cpp recovery.cpp register_access.cpp register_election.cpp
     register_master.cpp register_rules.cpp released_incarnations.cpp set_change.cpp succession.cpp vote_tally.cpp
-    texts.cpp timing.cpp transition.cpp voter_set.cpp)
+    engine_absent_data.cpp texts.cpp timing.cpp transition.cpp voter_set.cpp)
 add_library(clustd_election STATIC ${election_sources})
 target_link_libraries(clustd_election PUBLIC clustd_std PRIVATE clustd_warnings)
 

@@ -163,6 +163,10 @@ private:
     [[nodiscard]] bool beginsNewDatabase(const std::optional<DataPosition> &candidateData) const;
     [[nodiscard]] std::string onlyVoterRefusal() const;
     [[nodiscard]] bool isLearner() const { return m_commitment.isLearner && m_machine.data; }
+    [[nodiscard]] bool areDataAbsent() const;
+    [[nodiscard]] std::optional<DataPosition> publishedPosition(const DataRead &read) const;
+    [[nodiscard]] bool mayVoteWithoutData(
+        const NodeId &candidate, const std::optional<DataPosition> &candidateData) const;
     [[nodiscard]] bool votesAsLearner(const std::optional<DataPosition> &candidateData) const;
     [[nodiscard]] DataPosition countedPosition(const DataPosition &position) const;
     [[nodiscard]] bool refusesAsLearner(

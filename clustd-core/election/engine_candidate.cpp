@@ -49,7 +49,7 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
     if (m_machine.isDataLate && !isLossAccepted)
         return "its data are further behind than max_lag";
     if (m_machine.data && m_dataRead && !m_dataRead->isWhole)
-        return "its replica is not consistent";
+        return areDataAbsent() ? "its data are missing" : "its replica is not consistent";
     // J3: without a master, D8 decides whether a learner stands.
     if (isLearner() && !m_machine.service.data && !isLossAccepted)
         return "it is new, and its data have not caught up yet";

@@ -58,13 +58,15 @@ void ElectionEngine::on(const DataRead &event)
         return;
     m_dataRead = event;
     trackDataGeneration(event);
+    if (areDataAbsent())
+        on(FenceNow{"the database on this machine is missing"});
     reportPosition();
     if (isLeading() && event.isWhole && event.isReplicating
         && event.position.token == m_mandate->token)
         m_mandate->barriers.recordPrimaryPosition(event.position, event.askedAt);
     trackRestart(event);
     ServiceRecord &service = m_machine.service;
-    const DataPosition counted = countedPosition(event.position);
+    const std::optional<DataPosition> counted = publishedPosition(event);
     if (event.askedAt >= m_freeSince
         && (service.data != counted || service.origin != event.origin)) {
         service.data = counted;
@@ -106,10 +108,15 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
             && *position < m_set->policy().floor && !mutated(Mutation::WitnessTakesNoData);
         return isBelowFloor ? std::optional(Refusal::OlderData) : std::nullopt;
     }
+    if (position == kLossAccepted)
+        return std::nullopt;
     if (!m_dataRead || (m_dataRead->askedAt < since && !mutated(Mutation::OldReadingCounts)))
         return Refusal::ReadingData;
+    if (areDataAbsent())
+        return mayVoteWithoutData(asker.machine, position) ? std::nullopt
+                                                           : std::optional(Refusal::ReadingData);
     const DataPosition local = countedPosition(m_dataRead->position);
-    if (position && position != kLossAccepted && isUnwritten(*position) && isUnwritten(local)
+    if (position && isUnwritten(*position) && isUnwritten(local)
         && !mutated(Mutation::EmptyCopyWins)) {
         const Peer *peer = m_peers.find(asker.machine);
         const FirstCopy remote{*position, peer ? peer->service.origin : 0};

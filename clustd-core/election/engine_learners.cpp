@@ -30,7 +30,8 @@ void ElectionEngine::trackDataGeneration(const DataRead &read)
             giveUp(why);
         on(FenceNow{why}); // A tenure covers only the data with which it was won (D9).
     }
-    recordDataDirectory();
+    if (!areDataAbsent() || m_commitment.dataDirectoryHash == 0)
+        recordDataDirectory();
 }
 
 /// Takes over what the state directory knows of the data, although it has lost the vote.
@@ -55,8 +56,8 @@ bool ElectionEngine::hasOwnData() const
 /// (D8).
 bool ElectionEngine::beginsNewDatabase(const std::optional<DataPosition> &candidateData) const
 {
-    return isLearner() && m_commitment.dataDirectoryHash != 0 && !hasOwnData() && candidateData
-        && isUnwritten(*candidateData);
+    return (isLearner() || areDataAbsent()) && m_commitment.dataDirectoryHash != 0 && !hasOwnData()
+        && candidateData && isUnwritten(*candidateData);
 }
 
 /// No voter checks the data of the only voter. While that machine is a learner, it therefore
@@ -86,8 +87,9 @@ void ElectionEngine::recordDataDirectory()
 }
 
 /// Whether this machine may lack committed writes, and must therefore vote as a learner. Such a
-/// vote counts only in a unanimous election (J3). The result is true for a learner. It is also
-/// true for a machine that has given up its database, until the voter set lists it as a witness.
+/// vote counts only in a unanimous election (J3). The result is true for a learner, and while the
+/// data are absent (D10). It is also true for a machine that has given up its database, until the
+/// voter set lists it as a witness.
 /// @param candidateData the candidate's data position. If it is kLossAccepted (`--accept-loss`),
 /// the result is false.
 bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidateData) const
@@ -100,7 +102,7 @@ bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidate
             = m_set->isSynchronous() || (candidateData && !mutated(Mutation::WitnessTakesNoData));
         return hasServiceData && own && !own->isWitness;
     }
-    return isLearner() && !beginsNewDatabase(candidateData);
+    return (isLearner() || areDataAbsent()) && !beginsNewDatabase(candidateData);
 }
 
 /// Whether this machine, as a learner, must refuse to vote for @p candidate. It refuses if:

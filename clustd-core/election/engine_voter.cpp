@@ -120,7 +120,8 @@ void ElectionEngine::answerRequest(
 {
     const std::optional<Refusal> refusal
         = voteRefusal(from, message.term, message.set, message.data, arrivedAt);
-    if (refusal == Refusal::ReadingData) {
+    // A reading that has found the data absent is final for this request (D10).
+    if (refusal == Refusal::ReadingData && (!m_dataRead || m_dataRead->askedAt < arrivedAt)) {
         m_heldRequest = HeldRequest{from, message, arrivedAt};
         m_effects.isDataWanted = true;
         return;

@@ -74,6 +74,7 @@ enum class Mutation {
     AddressCarriesVote, ///< T5: a machine that takes another's address takes its vote too
     RestoredMachineVotes, ///< J3: only an empty state directory makes a learner
     RestoredDataVote, ///< J3: a restored database makes no learner
+    AbsentDataAreEmpty, ///< D10: a machine with absent data votes for any candidate
     LearnerMayLag, ///< J3: max_lag applies to a learner's barrier
     WitnessTakesNoData, ///< J2: a voter becomes a witness whoever has the data
     // Planned moves, M7 and M8

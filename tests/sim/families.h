@@ -46,6 +46,8 @@ void runCheckStory(SimCluster &cluster, std::size_t master);
 void runMembershipStory(SimCluster &cluster, std::size_t story);
 /// Runs one of the stories about restarts, restored data and planned moves; any number will do.
 void runDataSafetyStory(SimCluster &cluster, std::uint64_t number);
+/// Runs one of the stories about volumes that are late or empty (D10); any number will do.
+void runAbsentDataStory(SimCluster &cluster, std::uint64_t number);
 
 /// G8 at its worst moments, from a calm beginning under @p master: a part of the single family.
 void runGoingOnStory(SimCluster &cluster, std::size_t master);

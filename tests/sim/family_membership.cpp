@@ -184,7 +184,10 @@ void runMembership(SimCluster &cluster)
 {
     constexpr std::uint64_t kSeedsPerStory = 4;
     const std::uint64_t seed = cluster.plan().seed;
-    if (seed % kSeedsPerStory == 0)
+    constexpr std::uint64_t kSeedsPerAbsentDataStory = 16;
+    if (seed % kSeedsPerAbsentDataStory == 15)
+        runAbsentDataStory(cluster, seed / kSeedsPerAbsentDataStory);
+    else if (seed % kSeedsPerStory == 0)
         runMembershipStory(cluster, seed / kSeedsPerStory % membershipStoryCount());
     else if (seed % kSeedsPerStory == 2)
         runDataSafetyStory(cluster, seed / kSeedsPerStory);

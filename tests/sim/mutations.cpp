@@ -139,6 +139,8 @@ constexpr std::array kMutations = {
         106},
     MutationCase{Mutation::RestoredDataVote, "restored-data-vote",
         "a restored database makes no learner (J3)", 6, Family::Membership},
+    MutationCase{Mutation::AbsentDataAreEmpty, "absent-data-are-empty",
+        "a machine with absent data votes for any candidate (D10)", 6, Family::Membership, 15},
     MutationCase{Mutation::LearnerMayLag, "learner-may-lag",
         "max_lag applies to a learner's barrier (J3)", 6, Family::Membership},
     MutationCase{Mutation::WitnessTakesNoData, "witness-takes-no-data",

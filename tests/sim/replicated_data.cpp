@@ -1,5 +1,6 @@
 #include "sim/replicated_data.h"
 
+#include "election/absent_data.h"
 #include "election/mutation.h"
 #include "sim/sim_cluster.h"
 
@@ -70,6 +71,9 @@ ReplicatedData::Copy ReplicatedData::read(std::size_t machine) const
 {
     const Replica &replica = m_replicas[machine];
     const DataPosition now = positionOf(replica);
+    if (replica.isAbsent)
+        return {election::AbsentData{now.token, now.token == replica.promotedIn}.toPosition(),
+            false, 0, false, replica.generation};
     const bool isForgotten = election::mutated(election::Mutation::TouchedCopyForgets);
     return {isForgotten ? now : std::max(now, replica.before), replica.isWhole && !isDown(machine),
         replica.origin, !replica.isBrought && !replica.log.empty() && !isDown(machine),
@@ -92,6 +96,7 @@ void ReplicatedData::promote(std::size_t machine, Term token)
     if (replica.origin == 0)
         replica.origin = ++m_count;
     replica.isBrought = false;
+    replica.promotedIn = token;
     replica.log.push_back({token, ++m_count});
     replica.replayed = replica.log.size();
     Confirmation &own = m_confirmations[machine];
@@ -158,7 +163,7 @@ void ReplicatedData::restart(std::size_t machine)
 
 bool ReplicatedData::isDown(std::size_t machine) const
 {
-    return m_cluster.now() < m_replicas[machine].downUntil;
+    return m_replicas[machine].isAbsent || m_cluster.now() < m_replicas[machine].downUntil;
 }
 
 /// Whether the commit rule of @p master names @p other.

@@ -62,6 +62,8 @@ public:
     {
         m_replicas[machine].isBlocked = isBlocked;
     }
+    /// Unmounts or mounts the volume of the machine's data (D10).
+    void setAbsent(std::size_t machine, bool isAbsent) { m_replicas[machine].isAbsent = isAbsent; }
     /// J6: reports promise 5 if another server is down for the same reason.
     void restart(std::size_t machine);
     /// From now on every commit must survive, whatever the master reports.
@@ -90,6 +92,8 @@ private:
         election::DataPosition before; ///< The newest that it had when it was touched
         bool isBrought = false; ///< It holds a database from outside the cluster.
         bool isBlocked = false;
+        bool isAbsent = false;
+        Term promotedIn;
         std::uint64_t generation = 0;
         TrueTime downUntil{}; ///< For a planned restart.
     };

@@ -123,8 +123,27 @@ void BaseBackupJob::retryAfterError(const Error &error)
     reportProblemAndRetry(RepairProblem::fromError(error));
 }
 
+bool BaseBackupJob::areDataAbsent() const
+{
+    return m_persistentState.findAbsence({m_settings.dataDirectory, m_settings.ownerAccount})
+        .has_value();
+}
+
+bool BaseBackupJob::cancelIfDataHaveReturned()
+{
+    if (m_localDataState != LocalDataState::Absent || m_persistentState.isDataUnusable()
+        || areDataAbsent())
+        return false;
+    qCInfo(lcDrivers).noquote() << u"%1: the data in %2 are back -> cancel the base backup"_s.arg(
+        m_driverName, m_settings.dataDirectory);
+    cancel();
+    return true;
+}
+
 void BaseBackupJob::prepareDirectories()
 {
+    if (cancelIfDataHaveReturned())
+        return;
     m_isOldDataMovedAway = false;
     if (DataDirectory(m_settings.dataDirectory, m_settings.ownerAccount).isServerRunning()) {
         reportProblemAndRetry(
@@ -265,6 +284,14 @@ void BaseBackupJob::installBackup()
 bool BaseBackupJob::tryMoveOldDataAside(bool hasRoom)
 {
     m_preservedOldDataPath.clear();
+    if (cancelIfDataHaveReturned())
+        return false;
+    if (m_localDataState == LocalDataState::Absent || areDataAbsent()) {
+        if (const Result<void> stored = m_persistentState.abandonAbsentData(); !stored) {
+            retryAfterError(stored.error());
+            return false;
+        }
+    }
     // The local data are unusable from now until the backup is fully installed.
     if (const Result<void> marked = m_persistentState.markDataUnusable(); !marked) {
         retryAfterError(marked.error());
@@ -272,7 +299,7 @@ bool BaseBackupJob::tryMoveOldDataAside(bool hasRoom)
     }
     Result<void> done;
     if (hasRoom && m_localDataState != LocalDataState::MissingOrBehind
-        && m_directories->canPreserveOldData()) {
+        && m_localDataState != LocalDataState::Absent && m_directories->canPreserveOldData()) {
         const Result<QString> preservedPath = m_directories->preserveOldData();
         if (preservedPath)
             m_preservedOldDataPath = *preservedPath;
@@ -320,6 +347,9 @@ void BaseBackupJob::removePaths(const QStringList &paths, const std::function<vo
 
 void BaseBackupJob::pollProgress()
 {
+    // After the installation, the data in the directory are the backup itself.
+    if (!m_isOldDataMovedAway && cancelIfDataHaveReturned())
+        return;
     m_sessionToMaster.runQuery(queries::backupProgress(m_applicationName), 5s,
         [this](const Result<queries::BackupProgress> &backup) {
             if (!backup || !backup->isRunning || !m_progressTimer.isActive())

@@ -36,6 +36,8 @@ public:
         /// The local data are missing, or are an earlier state of the master's data. They are
         /// deleted.
         MissingOrBehind,
+        /// Like MissingOrBehind, but the data may still be mounted. The job then ends.
+        Absent,
         /// The local data contain writes that the master lacks. They are moved aside if possible.
         Diverged,
         /// The data directory holds an unrelated database with user data. The base backup is taken
@@ -90,6 +92,8 @@ Q_SIGNALS:
     void problemOccurred(const clustd::drivers::RepairProblem &problem);
 
 private:
+    [[nodiscard]] bool areDataAbsent() const;
+    [[nodiscard]] bool cancelIfDataHaveReturned();
     void prepareDirectories();
     void freeDiskSpaceAndRunBackup();
     void reportDiskTooSmall();

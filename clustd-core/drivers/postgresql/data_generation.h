@@ -48,6 +48,7 @@ public:
     /// Advances the stamp in the background. Does nothing while isAdvancing().
     void advanceStamp(const DataDirectory &data);
     [[nodiscard]] bool isAdvancing() const;
+    [[nodiscard]] bool hasAdvanceFailed() const { return m_hasAdvanceFailed; }
 
 private:
     Result<void> store(quint64 number, quint64 stampId);

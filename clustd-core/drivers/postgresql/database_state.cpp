@@ -1,6 +1,7 @@
 #include "drivers/postgresql/database_state.h"
 
 #include "drivers/postgresql/voting_position.h"
+#include "election/absent_data.h"
 #include "util/log_categories.h"
 
 #include <algorithm>
@@ -201,15 +202,26 @@ DataCopy DatabaseState::toReportedPosition(const LocalDataPosition &position) co
         m_systemIdIfNotEmpty};
 }
 
+std::optional<DataAbsence> DatabaseState::findAbsence() const
+{
+    if (m_actions.isServerUp() || m_actions.step() == Step::Launching
+        || m_actions.step() == Step::Promoting || m_actions.step() == Step::Stopping
+        || m_server.disk().isDiskHung())
+        return std::nullopt;
+    return m_persistentState.findAbsence(m_server.directory());
+}
+
 Result<void> DatabaseState::checkForReplacedData()
 {
+    if (const std::optional<DataAbsence> absence = findAbsence())
+        return fail(ErrorCode::Storage, {}, absence->problem.description, absence->problem.remedy);
     const Result<bool> isReplaced = m_persistentState.detectReplacement(m_server.directory());
     if (!isReplaced)
         return fail(isReplaced.error());
     if (!*isReplaced)
         return {};
     qCWarning(lcDrivers).noquote()
-        << u"%1: %2 was emptied, replaced or restored outside clustd -> it may lack committed writes until it has caught up with a master"_s
+        << u"%1: %2 was replaced or restored outside clustd -> it may lack committed writes until it has caught up with a master"_s
                .arg(m_server.driverName(), m_server.directory().path());
     m_inspectedDataPosition.reset();
     m_systemIdIfNotEmpty = 0;
@@ -219,10 +231,10 @@ Result<void> DatabaseState::checkForReplacedData()
     return {};
 }
 
-void DatabaseState::readPosition(bool isSynchronous, const DataRead &then)
+void DatabaseState::readPosition(const DataRead &then)
 {
     if (!m_actions.isServerUp()) {
-        readStoppedServerPosition(isSynchronous, [then](DataCopy dataPosition) {
+        readStoppedServerPosition([then](DataCopy dataPosition) {
             dataPosition.isReplicating = false;
             then(dataPosition);
         });
@@ -261,7 +273,7 @@ void DatabaseState::recordPositionAtShutdown()
     }
 }
 
-void DatabaseState::readStoppedServerPosition(bool isSynchronous, const DataRead &then)
+void DatabaseState::readStoppedServerPosition(const DataRead &then)
 {
     if (m_positionAtShutdown)
         return then(*m_positionAtShutdown);
@@ -270,8 +282,7 @@ void DatabaseState::readStoppedServerPosition(bool isSynchronous, const DataRead
     StoppedServerFacts facts;
     facts.isUnderRepair = m_persistentState.positionBeforeRepair().has_value();
     facts.isDataDirectoryUsable = !facts.isUnderRepair && hasUsableData();
-    facts.isReplicationSynchronous = isSynchronous;
-    facts.hasEverHadData = facts.isReplicationSynchronous && m_persistentState.hasEverHadData();
+    facts.hasEverHadData = !facts.isDataDirectoryUsable && m_persistentState.hasEverHadData();
     facts.isWalReadable
         = (m_actions.step() == Step::StoppedUntilMasterKnown || m_actions.step() == Step::Launching)
         && m_controlData;
@@ -280,9 +291,8 @@ void DatabaseState::readStoppedServerPosition(bool isSynchronous, const DataRead
     facts.isWriteHistoryAvailable
         = m_inspectedDataPosition || (m_controlData && recordedHistory().lastEntryTerm() != Term{});
     const StoppedServerPosition choice = chooseVotePositionWhileStopped(facts);
-    // Check the data only if the report describes them. A disk that is mounted late then starts no
-    // new generation under synchronous replication.
-    if (choice != StoppedServerPosition::Unknown
+    // Check the data only if the report describes them.
+    if (choice != StoppedServerPosition::Unknown && choice != StoppedServerPosition::Absent
         && choice != StoppedServerPosition::PositionSavedBeforeRepair) {
         const quint64 generation = m_persistentState.generation().number();
         if (!checkForReplacedData())
@@ -296,6 +306,13 @@ void DatabaseState::readStoppedServerPosition(bool isSynchronous, const DataRead
         return;
     case StoppedServerPosition::PositionSavedBeforeRepair:
         return then(*m_persistentState.positionBeforeRepair());
+    case StoppedServerPosition::Absent: {
+        using Role = PersistentReplicationState::Role;
+        const Role role = m_persistentState.recordedRole();
+        const election::AbsentData absent{
+            m_persistentState.lastRecordedTenure(), role == Role::Primary || role == Role::Unknown};
+        return then({absent.lastTenure, absent.toPosition().offset, false});
+    }
     case StoppedServerPosition::NoData:
         return then({{}, 0, true, 0});
     case StoppedServerPosition::MinimalPosition:

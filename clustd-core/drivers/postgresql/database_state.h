@@ -38,15 +38,19 @@ public:
     void forgetPositionAtShutdown() { m_positionAtShutdown.reset(); }
     /// Checks whether somebody has replaced or restored the data, and if so, forgets what the
     /// driver knows about them. It must succeed before a stopped server's data are used or
-    /// reported.
+    /// reported. It fails while the data are absent.
     Result<void> checkForReplacedData();
 
     /// Whether the data directory contains a database that can be started. Returns false if the
-    /// directory is empty or marked as broken, for example after an interrupted pg_rewind.
+    /// directory is empty, incomplete or marked as broken, for example after an interrupted
+    /// pg_rewind.
     [[nodiscard]] bool hasUsableData() const
     {
-        return m_server.directory().hasData() && !m_persistentState.isDataUnusable();
+        return m_server.directory().hasData() && !m_persistentState.isDataUnusable()
+            && !findAbsence();
     }
+    /// Returns what is missing of the data. The files of a running server are not checked.
+    [[nodiscard]] std::optional<DataAbsence> findAbsence() const;
     [[nodiscard]] bool wasReplacedDuring(Term term) const
     {
         return term == m_tenureWithReplacedData;
@@ -63,7 +67,7 @@ public:
     [[nodiscard]] StartDecisionInputs collectStartDecisionInputs(bool isPaused) const;
 
     /// Passes the position for elections to @p then, which is not called if it is unknown.
-    void readPosition(bool isSynchronous, const DataRead &then);
+    void readPosition(const DataRead &then);
     /// Queries the running server for its WAL position and write history, and passes them to
     /// @p then. Passes std::nullopt if the position is not known yet.
     void queryPosition(const std::function<void(const std::optional<LocalDataPosition> &)> &then);
@@ -78,7 +82,7 @@ private:
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readPositionFromWalOnDisk(const DataRead &then);
-    void readStoppedServerPosition(bool isSynchronous, const DataRead &then);
+    void readStoppedServerPosition(const DataRead &then);
 
     LocalServer &m_server;
     PersistentReplicationState &m_persistentState;

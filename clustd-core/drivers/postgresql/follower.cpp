@@ -271,9 +271,10 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
     const DatabaseKind surveyed = !m_database.wasFoundInUse()
         ? DatabaseKind::NeverManagedEmpty
         : DatabaseKind::NeverManagedWithUserData;
+    const std::optional<DataAbsence> absence = m_database.findAbsence();
     const FollowDecisionInputs facts{.isRebuildRequested
         = m_isRebuildRequested || m_persistentState.isDataReplacementRequested(),
-        .hasUsableData = m_database.hasUsableData(),
+        .hasUsableData = !absence && m_database.hasUsableData(),
         .isUnrelatedDatabase
         = m_database.controlData() && m_database.systemId() != m_masterSystemId,
         .managementState = m_database.isNewToClustd() ? surveyed : DatabaseKind::Managed,
@@ -284,6 +285,12 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
         = u"the local database is unrelated to the master's, and will be replaced with a "
           u"base backup"_s;
     const FollowStep step = decideFollowStep(facts);
+    if (absence && absence->isVolumeMissing && !facts.isRebuildRequested)
+        return retryBecause(absence->problem.description);
+    // The data have appeared during the query. The driver decides whether to start on them.
+    if (m_actions.step() == Step::StoppedOrFailed && facts.hasUsableData
+        && !facts.isRebuildRequested)
+        return;
     const bool replacesDataUnasked = step == FollowStep::CloneBecauseNoUsableData
         || step == FollowStep::CloneBecauseDatabaseEmpty
         || step == FollowStep::MoveDataAsideAndClone;
@@ -297,7 +304,7 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
             ExistingData::Diverged);
     case FollowStep::CloneBecauseNoUsableData:
         return takeBaseBackup(u"this machine has no usable data, and needs a base backup"_s,
-            ExistingData::MissingOrBehind);
+            absence ? ExistingData::Absent : ExistingData::MissingOrBehind);
     case FollowStep::CloneBecauseDatabaseEmpty:
         return takeBaseBackup(otherDatabase, ExistingData::Diverged);
     case FollowStep::MoveDataAsideAndClone:
@@ -585,7 +592,7 @@ void Follower::stopAndRepair(const QString &what, const Continuation &repair)
         });
     };
     if (m_actions.step() != Step::RunningAsReplica) {
-        if (!retryUnlessStored(m_database.checkForReplacedData()))
+        if (!m_database.findAbsence() && !retryUnlessStored(m_database.checkForReplacedData()))
             return;
         // A machine that never had data has acknowledged no commits, so it votes with an empty
         // position during the repair.

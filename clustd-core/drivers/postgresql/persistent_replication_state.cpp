@@ -28,6 +28,7 @@ PersistentReplicationState::PersistentReplicationState(
     , m_tablespacePathsFile(scope, driver, u"tablespaces"_s)
     , m_dataReplacementRequestMarker(scope, driver, u"replace"_s)
     , m_generation(scope, driver)
+    , m_volumes(scope, driver)
 {
     // The history file holds the replication role, the system identifier and the write history, for
     // example "replica 7721968849635991634 5@50331648,7@83886080". Each history entry is a master's
@@ -173,6 +174,19 @@ Result<bool> PersistentReplicationState::detectReplacement(const DataDirectory &
         stored = m_generation.raise();
     }
     return stored ? Result<bool>(true) : fail(stored.error());
+}
+
+std::optional<DataAbsence> PersistentReplicationState::findAbsence(const DataDirectory &data) const
+{
+    if (!hasEverHadData())
+        return std::nullopt;
+    return m_volumes.findAbsence(data, m_generation.recognizes(data).value_or(false));
+}
+
+Result<void> PersistentReplicationState::abandonAbsentData()
+{
+    m_volumes.forget();
+    return m_generation.isTracking() ? m_generation.raise() : Result<void>();
 }
 
 QStringList PersistentReplicationState::tablespacePaths() const

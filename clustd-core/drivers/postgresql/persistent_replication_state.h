@@ -3,6 +3,7 @@
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/replication.h"
 #include "drivers/postgresql/data_generation.h"
+#include "drivers/postgresql/data_volumes.h"
 #include "drivers/postgresql/write_history.h"
 
 #include <optional>
@@ -101,6 +102,15 @@ public:
     /// must not be used.
     Result<bool> detectReplacement(const DataDirectory &data);
 
+    [[nodiscard]] const DataVolumes &volumes() const { return m_volumes; }
+    /// Returns what is missing of the data that this machine has had. It changes no record, so the
+    /// data count as before when they return.
+    [[nodiscard]] std::optional<DataAbsence> findAbsence(const DataDirectory &data) const;
+    /// Must succeed before a base backup takes the place of absent data. It raises the generation,
+    /// because nobody knows which commits those data had.
+    Result<void> abandonAbsentData();
+    [[nodiscard]] Term lastRecordedTenure() const { return m_writeHistory.lastEntryTerm(); }
+
 private:
     struct FinishedRepair
     {
@@ -118,6 +128,7 @@ private:
     const DriverStateFile m_tablespacePathsFile;
     const DriverStateFile m_dataReplacementRequestMarker;
     DataGeneration m_generation;
+    const DataVolumes m_volumes;
     Role m_recordedRole = Role::Unknown;
     QString m_systemId;
     WriteHistory m_writeHistory;

@@ -164,7 +164,7 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
 
 void PostgresqlDriver::readData(const DataRead &then)
 {
-    m_database.readPosition(m_standbys.rule().isSynchronous(), [this, then](DataCopy position) {
+    m_database.readPosition([this, then](DataCopy position) {
         position.generation = m_persistentState.generation().number();
         then(position);
     });
@@ -248,6 +248,9 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         if (m_server.disk().isDiskHung()
             && (isOfMaster || m_actions.step() != Step::RunningAsReplica)) {
             m_actions.fail(m_server.disk().hangDescription());
+        } else if (const std::optional<DataAbsence> absence = m_database.findAbsence();
+                   absence && settings().missingConfigFileError().isEmpty()) {
+            awaitAbsentData(*absence);
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
             // Fail now, before a base backup fills the data directory. To create a missing
             // postgresql.conf, the operator must run pg_createcluster while that directory is

@@ -101,6 +101,11 @@ private:
     void compareSettingsWithPrimary(const std::function<void(bool isTooSmall)> &then);
     [[nodiscard]] bool isWaitingForRemovedWal() const;
 
+    // Absent data: postgresql_absent_data.cpp
+    void awaitAbsentData(const DataAbsence &absence);
+    void pollAbsentData(const QString &reported);
+    [[nodiscard]] bool canStartOnReturnedData();
+
     // The primary: postgresql_primary.cpp
     void promote();
     void readPositionAndPromote();

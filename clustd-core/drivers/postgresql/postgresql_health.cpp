@@ -60,8 +60,12 @@ void PostgresqlDriver::onReplicationProgress(const queries::ReplicationProgress 
     m_server.restoreHbaRulesIfFileChanged();
     if (m_actions.step() != Step::RunningAsReplica)
         return;
+    const DataGeneration &generation = m_persistentState.generation();
     if (!row.isReplica)
         onUnexpectedPromotion();
+    else if (generation.hasAdvanceFailed() && m_server.disk().pendingWriteAge() == Duration::zero()
+        && !generation.recognizes(m_server.directory()).value_or(true))
+        restartServer(u"the data directory was replaced or mounted under the running server"_s);
     else if (row.isReplayPaused || m_areLimitsRaisedToMatchPrimary
         || !m_settingsMismatchMessage.isEmpty())
         restartIfLimitsBelowPrimary();

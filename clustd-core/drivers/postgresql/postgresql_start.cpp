@@ -143,6 +143,7 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     if (!m_actions.failUnlessStored(generation.startTracking(m_server.directory())))
         return;
     generation.advanceStamp(m_server.directory());
+    m_persistentState.volumes().record(m_server.directory());
     m_actions.setStep(Step::Launching);
     m_database.recordLaunch();
     m_lastCpuTicks = 0;

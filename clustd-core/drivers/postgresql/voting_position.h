@@ -51,7 +51,6 @@ struct StoppedServerFacts
     bool isUnderRepair = false;
     /// False if the data directory is empty or broken, for example by an interrupted repair.
     bool isDataDirectoryUsable = true;
-    bool isReplicationSynchronous = false; ///< Replication is synchronous.
     bool hasEverHadData = false; ///< This machine has had data, and may have acknowledged commits.
     /// True if clustd can look up the end of the WAL on disk. This requires that clustd has read
     /// pg_control, and that the server is in one of two states:
@@ -67,6 +66,7 @@ struct StoppedServerFacts
 enum class StoppedServerPosition {
     Unknown, ///< Report no position.
     PositionSavedBeforeRepair, ///< Report the position that was recorded before the repair.
+    Absent, ///< Report that the data which this machine has had are missing (D10).
     NoData, ///< Report that this machine has no data.
     /// Report the lowest position that still counts as having data. Used for a restored backup, so
     /// that it ranks below every database in use.
@@ -79,13 +79,9 @@ enum class StoppedServerPosition {
 {
     if (facts.isUnderRepair)
         return StoppedServerPosition::PositionSavedBeforeRepair;
-    // With synchronous replication, a machine that has lost its data reports no position and so
-    // does not vote. It may have acknowledged commits, and voting as an empty machine could elect a
-    // master that lacks those commits.
+    // The missing data may be the newest, so voting as an empty machine could elect a stale master.
     if (!facts.isDataDirectoryUsable)
-        return facts.isReplicationSynchronous && facts.hasEverHadData
-            ? StoppedServerPosition::Unknown
-            : StoppedServerPosition::NoData;
+        return facts.hasEverHadData ? StoppedServerPosition::Absent : StoppedServerPosition::NoData;
     if (!facts.isWalReadable)
         return StoppedServerPosition::Unknown;
     // A restored backup ranks below every database in use, so its machine becomes master only if an

@@ -26,7 +26,7 @@ class FakePostgresql
 public:
     FakePostgresql()
     {
-        QDir().mkpath(path(u"data/pg_wal"_s));
+        QDir().mkpath(path(u"data/pg_wal/archive_status"_s));
         write(u"data/PG_VERSION"_s, "15");
         write(u"data/end"_s, "500");
         write(u"data/standby.signal"_s);
@@ -85,7 +85,8 @@ pg_rewind*--dry-run) begin 'dry run'; echo 'servers diverged at WAL location 0/1
 pg_rewind*) begin rewind; echo 400 >data/end ;;
 pg_basebackup*)
     begin 'base backup'
-    mkdir -p "$2/pg_tblspc" "$2/pg_wal" && echo 15 >"$2/PG_VERSION" && echo 400 >"$2/end" ;;
+    mkdir -p "$2/pg_tblspc" "$2/pg_wal/archive_status" &&
+        echo 15 >"$2/PG_VERSION" && echo 400 >"$2/end" ;;
 esac
 )sh";
 

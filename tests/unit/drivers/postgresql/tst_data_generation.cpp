@@ -92,8 +92,6 @@ private Q_SLOTS:
         QTest::newRow("restored in place") << "cp backup/* data" << 1;
         QTest::newRow("copied from another machine") << "cp other/* data" << 1;
         QTest::newRow("re-created") << "rm -r data; mv fresh data" << 1;
-        QTest::newRow("emptied") << "rm data/*" << 1;
-        QTest::newRow("deleted") << "rm -r data" << 1;
     }
 
     void countsEachReplacementOnce()
@@ -103,6 +101,45 @@ private Q_SLOTS:
         shell(change);
         QCOMPARE(numberAfterRestart(), expected);
         QCOMPARE(numberAfterRestart(), expected);
+    }
+
+    void findsAbsentParts_data()
+    {
+        QTest::addColumn<QString>("change");
+        QTest::addColumn<QString>("expected");
+        const QString unmount = uR"(printf '%s\t%s\n' "$0/data" "$0" >state/db.volumes; )"_s;
+        QTest::newRow("complete") << "true"
+                                  << "present";
+        QTest::newRow("emptied") << "rm -r data/*"
+                                 << "rebuild";
+        QTest::newRow("deleted") << "rm -r data"
+                                 << "rebuild";
+        QTest::newRow("unmounted") << unmount + u"rm -r data"_s << "wait";
+        QTest::newRow("copy under the mount point") << unmount + u"cp backup/* data"_s << "wait";
+        QTest::newRow("moved off its volume") << unmount << "present";
+        QTest::newRow("empty WAL disk") << "rm -r wal/*"
+                                        << "rebuild";
+        QTest::newRow("no WAL disk") << "rm -r wal"
+                                     << "wait";
+        QTest::newRow("backup without WAL") << "rm -r wal/*; >data/recovery.signal"
+                                            << "present";
+        QTest::newRow("empty tablespace") << "rm -r space/*"
+                                          << "rebuild";
+        QTest::newRow("no tablespace") << "rm -r space"
+                                       << "wait";
+    }
+
+    void findsAbsentParts()
+    {
+        QFETCH(QString, change);
+        QFETCH(QString, expected);
+        shell(u"mkdir -p wal/archive_status space/PG_15_1 data/pg_tblspc; >state/db.copy; "
+              u"ln -s ../wal data/pg_wal; ln -s ../../space data/pg_tblspc/1"_s);
+        m_state->volumes().record(data());
+        shell(change);
+        const std::optional<DataAbsence> absence = m_state->findAbsence(data());
+        QCOMPARE(absence.has_value(), expected != u"present");
+        QCOMPARE(absence && absence->isVolumeMissing, expected == u"wait");
     }
 
     void forgetsTheRecordsAboutReplacedData()

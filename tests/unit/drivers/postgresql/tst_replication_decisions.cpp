@@ -155,23 +155,14 @@ private Q_SLOTS:
             QTest::newRow(name) << facts << result;
         };
         row("during a base backup",
-            {.isUnderRepair = true,
-                .isDataDirectoryUsable = false,
-                .isReplicationSynchronous = true,
-                .hasEverHadData = true},
+            {.isUnderRepair = true, .isDataDirectoryUsable = false, .hasEverHadData = true},
             Position::PositionSavedBeforeRepair);
         row("starting after a rewind",
             {.isUnderRepair = true, .isWalReadable = true, .isWriteHistoryAvailable = true},
             Position::PositionSavedBeforeRepair);
-        row("new machine", {.isDataDirectoryUsable = false, .isReplicationSynchronous = true},
-            Position::NoData);
-        row("data lost, asynchronous", {.isDataDirectoryUsable = false, .hasEverHadData = true},
-            Position::NoData);
-        row("data lost, synchronous",
-            {.isDataDirectoryUsable = false,
-                .isReplicationSynchronous = true,
-                .hasEverHadData = true},
-            Position::Unknown);
+        row("new machine", {.isDataDirectoryUsable = false}, Position::NoData);
+        row("data missing", {.isDataDirectoryUsable = false, .hasEverHadData = true},
+            Position::Absent);
         row("stopped", {.isRestoredBackup = true, .isWriteHistoryAvailable = true},
             Position::Unknown);
         row("restored",
