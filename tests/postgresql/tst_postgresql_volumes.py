@@ -3,8 +3,8 @@
 
 tst_postgresql_volumes.py CLUSTD    exit code 77: not without root, or without PostgreSQL"""
 
-import os
 import shutil
+import subprocess
 
 from fixtures import TestPostgresql, main
 from rig.checks import run
@@ -18,7 +18,7 @@ def create_directory(path):
 class TestLateVolumes(TestPostgresql):
     def mount(self, *words):
         run("mount", *words)
-        self.addCleanup(lambda: os.path.ismount(words[-1]) and run("umount", "--lazy", words[-1]))
+        self.addCleanup(subprocess.run, ["umount", "--quiet", "--lazy", words[-1]], check=False)
 
     def prepare(self):
         self.gate = self.folder / "gate"
@@ -89,7 +89,7 @@ class TestLateVolumes(TestPostgresql):
         replica.start()
         until("its server on the base backup", lambda: replica.ask("SELECT 1") and not replica.alarm("replica-not-whole"))
         self.mount("--bind", volume, replica.data)
-        until("its restart on the volume", lambda: self.generation(replica) == 2)
+        until("that it notices the volume", lambda: self.generation(replica) == 2)
         self.assert_nothing_is_lost()
 
 

@@ -65,6 +65,12 @@ Result<bool> DataGeneration::recognizes(const DataDirectory &data) const
     return found->continues(recorded) && data.hasData();
 }
 
+bool DataGeneration::hasForeignStamp(const DataDirectory &data) const
+{
+    const quint64 id = DataStamp::read(data).value_or(DataStamp()).id;
+    return isTracking() && id != 0 && id != m_stampId;
+}
+
 Result<void> DataGeneration::startTracking(const DataDirectory &data)
 {
     // A trial run stores no state, and must leave the daemon's stamp as it is.

@@ -35,6 +35,8 @@ public:
     [[nodiscard]] bool isTracking() const { return m_stampId != 0; }
     /// Returns whether @p data are the tracked data, with their latest stamp.
     [[nodiscard]] Result<bool> recognizes(const DataDirectory &data) const;
+    /// Returns whether @p data have the stamp of another directory than the tracked one.
+    [[nodiscard]] bool hasForeignStamp(const DataDirectory &data) const;
     /// Durably increases number(), and stops tracking.
     Result<void> raise() { return store(m_number + 1, 0); }
     /// Stamps @p data unless they are tracked already. Call it before the server starts.
@@ -48,7 +50,6 @@ public:
     /// Advances the stamp in the background. Does nothing while isAdvancing().
     void advanceStamp(const DataDirectory &data);
     [[nodiscard]] bool isAdvancing() const;
-    [[nodiscard]] bool hasAdvanceFailed() const { return m_hasAdvanceFailed; }
 
 private:
     Result<void> store(quint64 number, quint64 stampId);

@@ -56,4 +56,30 @@ bool PostgresqlDriver::canStartOnReturnedData()
         && m_persistentState.generation().recognizes(m_server.directory()).value_or(false);
 }
 
+/// Whether the path of the data directory leads to other data than those that the server runs on.
+bool PostgresqlDriver::isServerDirectoryHidden()
+{
+    const bool isRunning = m_actions.isServerUp() || m_actions.step() == Step::Launching
+        || m_actions.step() == Step::Promoting;
+    // A slow disk would block this thread.
+    return isRunning && m_server.disk().pendingWriteAge() < std::chrono::seconds(1)
+        && m_persistentState.generation().hasForeignStamp(m_server.directory());
+}
+
+/// PostgreSQL writes pg_control by its absolute path, and the other files relative to its working
+/// directory. It therefore corrupts a database that is mounted over that directory.
+void PostgresqlDriver::discardDataMountedOverServer()
+{
+    if (!isServerDirectoryHidden())
+        return;
+    qCWarning(lcDrivers).noquote()
+        << u"%1: %2 was mounted or replaced while the server ran, which can corrupt it -> a base "
+           u"backup will replace it"_s.arg(config().name, m_server.directory().path());
+    Result<void> stored = m_persistentState.markDataUnusable();
+    if (stored)
+        stored = m_persistentState.generation().raise();
+    if (!stored)
+        m_follower.reportRepairProblem(RepairProblem::fromError(stored.error()));
+}
+
 } // namespace clustd::drivers

@@ -321,6 +321,7 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
     m_server.session().close(u"the server has stopped"_s);
     m_server.slowSession().close(u"the server has stopped"_s);
     m_follower.stopHelperProcesses();
+    discardDataMountedOverServer();
     if (m_actions.isServerUp())
         m_persistentState.generation().advanceStamp(m_server.directory());
     if (!m_server.disk().isDiskHung() && m_server.directory().hasData())

@@ -105,6 +105,8 @@ private:
     void awaitAbsentData(const DataAbsence &absence);
     void pollAbsentData(const QString &reported);
     [[nodiscard]] bool canStartOnReturnedData();
+    [[nodiscard]] bool isServerDirectoryHidden();
+    void discardDataMountedOverServer();
 
     // The primary: postgresql_primary.cpp
     void promote();

@@ -60,12 +60,10 @@ void PostgresqlDriver::onReplicationProgress(const queries::ReplicationProgress 
     m_server.restoreHbaRulesIfFileChanged();
     if (m_actions.step() != Step::RunningAsReplica)
         return;
-    const DataGeneration &generation = m_persistentState.generation();
     if (!row.isReplica)
         onUnexpectedPromotion();
-    else if (generation.hasAdvanceFailed() && m_server.disk().pendingWriteAge() == Duration::zero()
-        && !generation.recognizes(m_server.directory()).value_or(true))
-        restartServer(u"the data directory was replaced or mounted under the running server"_s);
+    else if (isServerDirectoryHidden())
+        restartServer(u"other data were mounted over the running server's directory"_s);
     else if (row.isReplayPaused || m_areLimitsRaisedToMatchPrimary
         || !m_settingsMismatchMessage.isEmpty())
         restartIfLimitsBelowPrimary();

@@ -32,6 +32,9 @@ void PostgresqlDriver::prepareStart()
 {
     if (!m_actions.failUnlessStored(m_persistentState.storeFinishedRepair()))
         return;
+    if (m_persistentState.isDataUnusable())
+        return m_actions.fail(
+            u"%1 is not consistent, and needs a base backup"_s.arg(m_server.directory().path()));
     m_actions.setStep(Step::InspectingDataDirectory);
     m_server.runPgControldata(m_offlineToolRunner,
         m_actions.beginBlockingOperation([this](const Result<QStringList> &lines) {
