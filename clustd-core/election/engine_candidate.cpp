@@ -179,7 +179,7 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
         m_heldUpBy = voter.value() + " does not know its replication position yet";
     else if (message.granted && message.isLearner)
         m_heldUpBy = voter.value()
-            + " is new and has not caught up, so its vote counts only if all voters agree";
+            + " lacks its data or has not caught up, so its vote counts only if all voters agree";
     if (message.granted)
         m_question->grant(voter, message.isLearner);
     else

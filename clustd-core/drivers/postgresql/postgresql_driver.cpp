@@ -248,8 +248,9 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         if (m_server.disk().isDiskHung()
             && (isOfMaster || m_actions.step() != Step::RunningAsReplica)) {
             m_actions.fail(m_server.disk().hangDescription());
-        } else if (const std::optional<DataAbsence> absence = m_database.findAbsence();
-                   absence && settings().missingConfigFileError().isEmpty()) {
+        } else if (const std::optional<DataAbsence> absence = m_database.findAbsence(); absence
+                   && settings().missingConfigFileError().isEmpty()
+                   && m_server.location().checkNotStale()) {
             awaitAbsentData(*absence);
         } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
             // Fail now, before a base backup fills the data directory. To create a missing
