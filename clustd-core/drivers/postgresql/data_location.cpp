@@ -106,6 +106,19 @@ Result<void> DataLocation::claim() const
     return {};
 }
 
+Result<void> DataLocation::checkStartWithoutClustd() const
+{
+    const QString remedy = u"set data_directory (and the driver's data_dir) to the directory with "
+                           u"the current data, and rename the other one"_s;
+    if (const QString named = readDifferingDataDirectory(m_settings); !named.isEmpty())
+        return fail(ErrorCode::Refused, m_settings.postgresqlConfPath(),
+            u"sets data_directory to %1, but clustd has used %2"_s.arg(named, m_directory.path()),
+            remedy);
+    if (const Result<void> checked = checkNotStale(); !checked)
+        return fail(ErrorCode::Refused, {}, checked.error().what, remedy);
+    return {};
+}
+
 QString DataLocation::readPreviousPath() const
 {
     if (m_lastPathFile.exists())

@@ -24,6 +24,8 @@ public:
     /// Runs checkNotStale(), and then records that clustd uses the driver's directory. Call it
     /// before a server or a base backup writes there.
     [[nodiscard]] Result<void> claim() const;
+    /// Fails unless a server that starts without clustd's options would use the current data.
+    [[nodiscard]] Result<void> checkStartWithoutClustd() const;
 
 private:
     [[nodiscard]] QString readPreviousPath() const;

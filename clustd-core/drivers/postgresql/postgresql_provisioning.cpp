@@ -1,6 +1,7 @@
 #include "drivers/postgresql/postgresql_provisioning.h"
 
 #include "drivers/contract/system_programs.h"
+#include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/local_database.h"
 #include "drop_in.h"
 #include "reload_drop_in.h"
@@ -86,8 +87,12 @@ public:
     }
 
     [[nodiscard]] Result<QString> handServiceBackToOs(
-        const DriverConfig &driver, const HandBackContext & /*context*/) const override
+        const DriverConfig &driver, const HandBackContext &context) const override
     {
+        const DataLocation location(
+            driver.own.as<PostgresqlSettings>(), context.processScope, driver.name);
+        if (const Result<void> checked = location.checkStartWithoutClustd(); !checked)
+            return fail(checked.error());
         if (const Result<void> done = LocalDatabase(driver).returnControlToSystemd(); !done)
             return fail(done.error());
         return u"runs as a primary, started by the system"_s;

@@ -119,6 +119,20 @@ private Q_SLOTS:
         QVERIFY(claim(u"absent"_s));
     }
 
+    void handsBackOnlyTheCurrentDirectory()
+    {
+        const auto check = [this](const QString &name) {
+            return DataLocation(settingsFor(name), {u"c"_s, u"n"_s, m_root->path()}, u"db"_s)
+                .checkStartWithoutClustd();
+        };
+        QVERIFY(claim(m_old));
+        QVERIFY(check(m_old));
+        create(m_old, {.time = 101});
+        nameInConfig(m_new);
+        QVERIFY(!check(m_old));
+        QVERIFY(!check(m_new));
+    }
+
     void followsLinks()
     {
         const QString link = u"link"_s;
