@@ -63,7 +63,10 @@ Result<void> ClusterDissolution::findOtherMachines(const control::ClusterStatus 
         const QString name = row.id.isEmpty() ? host : row.id;
         // Skip this machine and those that have already left. The status still lists departed
         // machines if `leave` could not remove them from a read-only configuration file.
-        if (row.id == status.self || departedHosts.contains(host))
+        // A machine that is connected or votes has joined again since then.
+        const bool hasDeparted = departedHosts.contains(host) && row.link != u"up"
+            && !status.set.voters.contains(row.id);
+        if (row.id == status.self || hasDeparted)
             continue;
         if (row.link != u"up") {
             const bool isForced = m_options.force != Departure::ForcedLeaveMode::None;
