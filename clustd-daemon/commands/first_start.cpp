@@ -3,8 +3,8 @@
 #include "commands/doctor_checks.h"
 #include "commands/if_needed.h"
 #include "commands/load_config.h"
-#include "commands/provisioning_support.h"
 #include "commands/questions.h"
+#include "control/control_api.h"
 #include "output.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/keepalived.h"
@@ -176,12 +176,6 @@ Result<void> FirstStart::clearTheWay(
             print(one);
     }
     return {};
-}
-
-Result<void> FirstStart::startClustd(const config::Config &config)
-{
-    OwnDaemonAccess daemon(config);
-    return m_setup.start(config, daemon);
 }
 
 } // namespace clustd::daemon

@@ -26,7 +26,7 @@ public:
     [[nodiscard]] static bool accept(config::Loaded &loaded, const Arguments &arguments);
 
     /// Whether an interrupted command with the same @p key has written the configuration, so that
-    /// only startClustd() is left to do.
+    /// only HostSetup::start() is left to do.
     [[nodiscard]] bool resumes(const QString &key);
     /// Why the configuration must not be written, with any command that is unfinished here.
     [[nodiscard]] std::optional<Error> conflict() const;
@@ -55,8 +55,6 @@ public:
     /// name from now on. Errors: as HostSetup.
     [[nodiscard]] Result<void> clearTheWay(
         const config::Loaded &loaded, const QString &key, QJsonObject details = {});
-    /// Starts clustd if startsClustd(), and returns when the daemon is ready. Errors: as HostSetup.
-    [[nodiscard]] Result<void> startClustd(const config::Config &config);
 
 private:
     [[nodiscard]] bool lookAtKeepalived(const config::Config &config, bool mayAsk);

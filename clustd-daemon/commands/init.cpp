@@ -14,11 +14,13 @@
 #include "provisioning/differences.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/founder.h"
+#include "provisioning/give_back.h"
 #include "provisioning/invitations.h"
 #include "provisioning/keepalived.h"
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
+#include "provisioning/service_takeover.h"
 
 #include <QFileInfo>
 #include <QSet>
@@ -160,28 +162,43 @@ QStringList changesFor(
     return changes;
 }
 
-/// Empty: this machine serves. Else why not.
-QString awaitService(const config::Config &config)
+QJsonObject initReply(
+    const config::Config &config, const QList<Invitation> &invitations, bool isStarted)
 {
+    QJsonObject reply = invitationsJson(invitations);
+    reply.insert(u"schema"_s, control::kSchema);
+    reply.insert(u"ok"_s, true);
+    reply.insert(u"changed"_s, true);
+    reply.insert(u"id"_s, QString::fromStdString(config.cluster.id.value()));
+    reply.insert(u"file"_s, config.file);
+    reply.insert(u"started"_s, isStarted);
+    return reply;
+}
+
+/// Ends an init whose service has not started because of @p reason.
+ExitCode undoAndReport(const config::Config &config, FirstStart &start, const QString &reason,
+    const Arguments &arguments)
+{
+    printNote(u"the service does NOT run under clustd: "_s + reason);
     OwnDaemonAccess daemon(config);
-    QString trouble;
-    const auto isDecided = [&] {
-        const Result<control::ClusterStatus> status = daemon.status();
-        trouble = !status ? status.error().text() : status->active ? QString() : status->why;
-        if (!status)
-            return true;
-        for (const control::AlarmRow &alarm : status->alarms) {
-            if (alarm.code == u"service-unhealthy") {
-                trouble = alarm.text;
-                return true;
-            }
-        }
-        return status->active;
-    };
-    // After ^C the service still gets the few seconds that it usually takes.
-    if (!waitUntil(isDecided, 5s))
-        static_cast<void>(waitUnlessInterrupted(isDecided, 55s));
-    return trouble;
+    const Result<void> undone = undoInit(config, daemon, start.setup().record(), reason, printNote);
+    const bool isUnfinished = !undone && undone.error().code == ErrorCode::Timeout;
+    QString outcome
+        = u"clustd is stopped and init is undone; remove the cause, and run init again"_s;
+    if (isUnfinished)
+        outcome = undone.error().text();
+    else if (!undone)
+        outcome = u"clustd keeps trying, and init is not undone: %1; see 'clustd%2 status'"_s.arg(
+            undone.error().what, start.instanceOption());
+    printNote(outcome);
+    if (arguments.isJson()) {
+        QJsonObject reply = initReply(config, {}, daemon.isRunning());
+        reply.insert(u"ok"_s, false);
+        reply.insert(u"code"_s, isUnfinished ? u"timeout"_s : u"failed"_s);
+        reply.insert(u"error"_s, u"the service does not run: %1; %2"_s.arg(reason, outcome));
+        printJson(reply);
+    }
+    return isUnfinished ? ExitCode::TimedOut : ExitCode::Failed;
 }
 
 void warnOfKeepalivedBackup(const config::Config &config)
@@ -203,18 +220,24 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
     const config::Config &config = *loaded.config;
     const Unfinished record = start.setup().record();
     const bool isAlone = record.value(u"alone"_s).toBool();
-    if (const Result<void> started = start.startClustd(config); !started)
+    OwnDaemonAccess daemon(config);
+    Result<void> served;
+    const Result<void> started = start.setup().start(config, daemon, [&] {
+        if (isAlone)
+            served = awaitServiceStart(config, daemon, printNote);
+        return served;
+    });
+    if (!served && served.error().code != ErrorCode::Timeout)
+        return undoAndReport(config, start, served.error().what, arguments);
+    if (!started)
         return report(started.error(), arguments);
-    QString trouble;
     Result<QList<Invitation>> invitations = QList<Invitation>();
     if (start.startsClustd()) {
-        trouble = isAlone ? awaitService(config) : QString();
         if (record.value(u"keepalived"_s).toBool())
             warnOfKeepalivedBackup(config);
         QList<QUrl> uris(config.cluster.machines.empty() ? 2 : 0);
         for (const config::Machine &machine : config.cluster.machines)
             uris += machine.uri;
-        OwnDaemonAccess daemon(config);
         invitations = invite(loaded, daemon, uris);
     }
     if (!invitations)
@@ -225,22 +248,8 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
             arguments);
     printNote(u"with three machines, this cluster "_s + tradeOffOf(config));
     printSuspensionObstacle(whyNotSuspended(config));
-    if (!trouble.isEmpty())
-        printNote(u"the service does NOT run: %1; see 'clustd%2 status'"_s.arg(
-            trouble, start.instanceOption()));
     if (arguments.isJson()) {
-        QJsonObject object = invitationsJson(*invitations);
-        object.insert(u"schema"_s, control::kSchema);
-        object.insert(u"ok"_s, trouble.isEmpty());
-        if (!trouble.isEmpty()) {
-            object.insert(u"code"_s, u"failed"_s);
-            object.insert(u"error"_s, u"the service does not run: "_s + trouble);
-        }
-        object.insert(u"changed"_s, true);
-        object.insert(u"id"_s, QString::fromStdString(config.cluster.id.value()));
-        object.insert(u"file"_s, loaded.file);
-        object.insert(u"started"_s, start.startsClustd());
-        printJson(object);
+        printJson(initReply(config, *invitations, start.startsClustd()));
     } else if (!start.startsClustd()) {
         printOut(
             u"Now start clustd here: %1\nThen 'clustd%2 invite' prints the join command to run "
@@ -249,15 +258,15 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
     } else {
         const QString service = record.value(u"service"_s).toString();
         const QString id = QString::fromStdString(config.cluster.id.value());
-        printOut(!isAlone || !trouble.isEmpty() ? u"clustd is running here."_s
-                : service.isEmpty()             ? u"%1 is master."_s.arg(id)
-                                                : u"%1 serves %2."_s.arg(id, service));
+        printOut(!isAlone           ? u"clustd is running here."_s
+                : service.isEmpty() ? u"%1 is master."_s.arg(id)
+                                    : u"%1 serves %2."_s.arg(id, service));
         printOut(
             u" No other machine can take over yet. Within an hour, run one join command on each "
             u"of the other machines (with --witness on a small host that only votes):\n\n"_s
             + invitationsText(*invitations));
     }
-    return trouble.isEmpty() ? ExitCode::Done : ExitCode::Failed;
+    return ExitCode::Done;
 }
 
 /// The options that say what to set up. An interrupted init resumes only if they are the same.
@@ -303,6 +312,10 @@ ExitCode resumeInit(const QString &file, FirstStart &start, const Arguments &arg
     if (!FirstStart::accept(loaded, arguments))
         return ExitCode::Config;
     const config::Config &config = *loaded.config;
+    if (const QString reason = reasonOfUnfinishedUndo(file); !reason.isEmpty()) {
+        const DeferredSignals deferred;
+        return undoAndReport(config, start, reason, arguments);
+    }
     // Another machine may have begun a cluster since the interruption.
     if (start.startsClustd() && config.cluster.machines.empty()) {
         for (const drivers::InterfaceAddress &one : floatingAddressesOf(config)) {
@@ -407,10 +420,14 @@ ExitCode executeInit(const Arguments &arguments)
             + changesFor(*cluster, *loaded.config, *isAlone, start.replacesKeepalived())))
         return giveUp(ExitCode::Failed);
 
+    const QJsonObject states = start.startsClustd()
+        ? captureServiceStates(*loaded.config, start.setup().record().value(u"states"_s).toObject())
+        : QJsonObject();
     const DeferredSignals deferred;
     start.setup().record().setLine(typedLine());
     Result<void> done = start.clearTheWay(loaded, optionsKey(arguments),
-        {{u"alone"_s, *isAlone}, {u"service"_s, serviceText(*cluster)}});
+        {{u"alone"_s, *isAlone}, {u"service"_s, serviceText(*cluster)}, {u"states"_s, states},
+            {u"failure"_s, QString()}});
     if (done)
         done = setUp(loaded, start, *isAlone, arguments);
     if (!done)

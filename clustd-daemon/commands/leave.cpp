@@ -99,7 +99,11 @@ ExitCode dissolveCluster(const config::Config &config, DaemonAccess &daemon,
     ClusterDissolution end(config, daemon, ask, options);
     if (const Result<void> checked = end.checkPreconditions(); !checked)
         return report(checked.error(), arguments);
-    if (!Questions(arguments).confirm(Departure::describeClusterDissolution(config)))
+    QStringList consequences = Departure::describeClusterDissolution(config);
+    if (!config.cluster.machines.empty())
+        consequences
+            += u"on the other machines, clustd and its services stop, except for enabled units with 'run_on: all'"_s;
+    if (!Questions(arguments).confirm(consequences))
         return ExitCode::Failed;
     const DeferredSignals deferred;
     return printLeaveOutcome(end.run(), config.file, arguments);

@@ -3,8 +3,10 @@
 #include "commands/control_session.h"
 #include "commands/own_daemon.h"
 #include "control/control_api.h"
+#include "drivers/contract/driver_type.h"
 #include "output.h"
 #include "process_tree.h"
+#include "provisioning/system_unit.h"
 #include "runner/daemon_process.h"
 #include "runner/protocol_version.h"
 #include "util/clock.h"
@@ -95,6 +97,24 @@ ExitCode reportDeferredUpgrade(const QString &id, const Arguments &arguments)
     return ExitCode::Done;
 }
 
+/// Replaces the drop-ins that an earlier `init` or `join` installed, which no package owns.
+void updateDropIns(const config::Config &config, const Arguments &arguments)
+{
+    const std::optional<config::Instance> instance = config::Instance::ofFile(config.file);
+    if (!instance)
+        return;
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        const auto dropIn = driver.type->provisioning().systemdDropIn();
+        if (!dropIn || !provisioning::isDropInOutdated(*instance, *dropIn))
+            continue;
+        if (const auto installed = provisioning::installDropIn(*instance, *dropIn); !installed)
+            printNote(installed.error().text());
+        else if (!arguments.isJson())
+            printOut(u"The drop-in for %1 was updated; it takes effect when %2 restarts\n"_s.arg(
+                driver.name, instance->systemdUnitName()));
+    }
+}
+
 ExitCode executeUpgrade(const Arguments &arguments)
 {
     if (arguments.isSet(u"all"_s))
@@ -110,6 +130,7 @@ ExitCode executeUpgrade(const Arguments &arguments)
     const std::optional<OwnDaemon> own = findOwnDaemon(arguments, Uses::State);
     if (!own)
         return ExitCode::Config;
+    updateDropIns(own->config, arguments);
     const QString id = QString::fromStdString(own->config.cluster.id.value());
     if (!own->guard)
         return report(

@@ -28,6 +28,7 @@ add_library(clustd_provisioning STATIC
     programs.cpp
     rollout.cpp
     service_ports.cpp
+    service_takeover.cpp
     ssh_command.cpp
     system_unit.cpp
     unfinished.cpp

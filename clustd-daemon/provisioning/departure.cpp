@@ -268,8 +268,10 @@ Result<Departure::Plan> Departure::planForEtcdOrNaiveElection()
 
 QStringList Departure::describeClusterDissolution(const config::Config &config)
 {
-    QStringList lines{
-        u"the cluster is dissolved; its services keep running here, without clustd"_s};
+    QStringList lines = describeServiceInterruptions(config);
+    lines.prepend(lines.isEmpty()
+            ? u"the cluster is dissolved; its services keep running here, without clustd"_s
+            : u"the cluster is dissolved; its services are handed back to this machine, with these interruptions:"_s);
     if (const QString text = decideKeepalivedRestart(config).explanation; !text.isEmpty())
         lines += text;
     return lines;
@@ -566,7 +568,12 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
     if (const Result<void> left = markAsLeftAndRemoveState(m_config); !left)
         return fail(m_progressFile.failure(left.error()));
     Outcome outcome{.wasLastMachine = isLast, .renamedConfigPath = m_config.file + u".left"_s};
-    if (isLast)
+    const Unfinished init(m_config.file, Unfinished::Kind::Init);
+    if (isLast && !init.value(u"failure"_s).toString().isEmpty())
+        outcome.doServicesWorkWithoutClustd
+            = restoreServiceStates(m_config, init.value(u"states"_s).toObject(),
+                init.value(u"units"_s).toVariant().toStringList(), m_options.reportProgress);
+    else if (isLast)
         outcome.doServicesWorkWithoutClustd
             = returnServicesToOs(m_config, m_options.reportProgress);
     else

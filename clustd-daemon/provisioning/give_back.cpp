@@ -4,17 +4,34 @@
 #include "provisioning/driver_hooks.h"
 #include "provisioning/keepalived.h"
 
+#include <algorithm>
+
 namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-bool returnServicesToOs(const config::Config &config, const ProgressCallback &report)
+namespace {
+
+drivers::HandBackContext handBackContextOf(const config::Config &config)
 {
     const std::vector<drivers::InterfaceAddress> virtualIps = floatingAddressesOf(config);
-    const drivers::HandBackContext context{.processScope = config::scopeOf(config),
+    return {.processScope = config::scopeOf(config),
         .serviceAddress = virtualIps.empty() ? config.server.remoteAddress.host()
                                              : virtualIps.front().address.section(u'/', 0, 0),
         .areVipsManagedByKeepalived = !addressOfKeepalived(config).isEmpty() && isKeepalivedOn()};
+}
+
+QString describeHandBack(const drivers::DriverConfig &driver, const Result<QString> &result)
+{
+    return driver.type->describe(driver)
+        + (result ? u' ' + *result : u" does NOT work: "_s + result.error().text());
+}
+
+} // namespace
+
+bool returnServicesToOs(const config::Config &config, const ProgressCallback &report)
+{
+    const drivers::HandBackContext context = handBackContextOf(config);
     std::vector<Result<QString>> results;
     const std::vector<drivers::DriverConfig> services = drivers::withoutChecks(config.drivers);
     results.reserve(services.size());
@@ -35,8 +52,60 @@ bool returnServicesToOs(const config::Config &config, const ProgressCallback &re
                 result = fail(verified.error());
         }
         haveAllSucceeded = haveAllSucceeded && result;
-        report(driver.type->describe(driver)
-            + (result ? u' ' + *result : u" does NOT work: "_s + result.error().text()));
+        report(describeHandBack(driver, result));
+    }
+    return haveAllSucceeded;
+}
+
+QStringList describeServiceInterruptions(const config::Config &config)
+{
+    QStringList lines;
+    for (const drivers::DriverConfig &driver : drivers::withoutChecks(config.drivers)) {
+        const QString effect = driver.runOn == drivers::RunOn::Others
+            ? u"will be STOPPED on all machines (run_on: others)"_s
+            : driver.type->provisioning().handBackEffect(driver);
+        if (!effect.isEmpty())
+            lines += u"%1 (%2) %3"_s.arg(driver.name, driver.type->describe(driver), effect);
+    }
+    return lines;
+}
+
+QJsonObject captureServiceStates(const config::Config &config, QJsonObject earlier)
+{
+    for (const drivers::DriverConfig &driver : drivers::withoutChecks(config.drivers)) {
+        const QString service = driver.type->describe(driver);
+        QJsonObject state = driver.type->provisioning().captureServiceState(driver);
+        const QJsonObject known = earlier.value(service).toObject();
+        for (auto it = known.begin(); it != known.end(); ++it)
+            state.insert(it.key(), it.value());
+        earlier.insert(service, state);
+    }
+    return earlier;
+}
+
+bool restoreServiceStates(const config::Config &config, const QJsonObject &states,
+    const QStringList &units, const ProgressCallback &report)
+{
+    const Result<QString> enabled
+        = units.isEmpty() ? QString() : systemctl(QStringList{u"enable"_s} + units);
+    if (!enabled)
+        report(enabled.error().text());
+    bool haveAllSucceeded = enabled.has_value();
+    const drivers::HandBackContext context = handBackContextOf(config);
+    std::vector<drivers::DriverConfig> services = drivers::withoutChecks(config.drivers);
+    // The virtual IPs come first, because any service may have been bound to one.
+    std::stable_partition(services.begin(), services.end(), [](const drivers::DriverConfig &one) {
+        return !one.type->provisioning().virtualIps(one).empty();
+    });
+    for (const drivers::DriverConfig &driver : services) {
+        const drivers::TypeProvisioning &hooks = driver.type->provisioning();
+        // The state is missing if the file was edited, or if an earlier release began the `init`.
+        const QJsonValue state = states.value(driver.type->describe(driver));
+        const Result<QString> result = state.isObject()
+            ? hooks.restoreServiceState(driver, state.toObject(), context)
+            : hooks.handServiceBackToOs(driver, context);
+        haveAllSucceeded = haveAllSucceeded && result;
+        report(describeHandBack(driver, result));
     }
     return haveAllSucceeded;
 }

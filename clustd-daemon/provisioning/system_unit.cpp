@@ -1,8 +1,10 @@
 #include "provisioning/system_unit.h"
 
 #include "provisioning/programs.h"
+#include "util/read_file.h"
 #include "util/replace_file.h"
 
+#include <QCryptographicHash>
 #include <QDir>
 #include <QFileInfo>
 
@@ -25,6 +27,12 @@ Result<void> runSystemctlForUnit(const QString &unit, const QStringList &argumen
         u"see 'journalctl -u %1 -n 20' for the reason"_s.arg(unit));
 }
 
+QString dropInPath(const config::Instance &instance, const drivers::SystemdDropIn &dropIn)
+{
+    return u"/etc/systemd/system/%1.d/%2"_s.arg(
+        instance.systemdUnitName(), QFileInfo(dropIn.pathInClustdRepository).fileName());
+}
+
 } // namespace
 
 bool hasSystemUnit(const config::Instance &instance)
@@ -34,6 +42,13 @@ bool hasSystemUnit(const config::Instance &instance)
         && systemctl({u"cat"_s, instance.systemdUnitName()}).has_value();
 }
 
+bool isDropInOutdated(const config::Instance &instance, const drivers::SystemdDropIn &dropIn)
+{
+    const QByteArray installed = readFileOrEmpty(dropInPath(instance, dropIn));
+    return dropIn.outdatedChecksums.contains(
+        QCryptographicHash::hash(installed, QCryptographicHash::Sha256).toHex());
+}
+
 Result<void> installDropIn(const config::Instance &instance, const drivers::SystemdDropIn &dropIn)
 {
     const QString unit = instance.systemdUnitName();
@@ -41,15 +56,14 @@ Result<void> installDropIn(const config::Instance &instance, const drivers::Syst
         = systemctl({u"show"_s, u"-P"_s, u"CapabilityBoundingSet"_s, unit}).value_or(QString());
     const auto isGranted
         = [&granted](const QString &capability) { return granted.contains(capability); };
-    if (!dropIn.requiredCapabilities.isEmpty()
+    const QString path = dropInPath(instance, dropIn);
+    const bool isMissing = dropIn.isAlwaysNeeded && !QFileInfo::exists(path);
+    if (!isMissing && !isDropInOutdated(instance, dropIn) && !dropIn.requiredCapabilities.isEmpty()
         && std::ranges::all_of(dropIn.requiredCapabilities, isGranted))
         return {};
-    const QString dropInDirectory = u"/etc/systemd/system/%1.d"_s.arg(unit);
-    const QString path
-        = dropInDirectory + u'/' + QFileInfo(dropIn.pathInClustdRepository).fileName();
     // If the drop-in is a symbolic link, replace the link instead of writing to its target.
     // Administrators disable a drop-in by linking it to /dev/null.
-    (void)QDir().mkpath(dropInDirectory);
+    (void)QDir().mkpath(QFileInfo(path).path());
     const Result<void> written
         = replaceFile(path, dropIn.content, {.mode = 0666, .inherit = Inherit::Mode});
     if (!written)

@@ -12,8 +12,11 @@ namespace clustd::provisioning {
 
 /// Whether systemd runs here, the unit of @p instance exists, and this process runs as root.
 [[nodiscard]] bool hasSystemUnit(const config::Instance &instance);
-/// Installs the systemd drop-in file @p dropIn for clustd's unit. Does nothing if the unit already
-/// has the Linux capabilities that the file grants. Errors: System.
+/// Whether the unit has an unedited copy of @p dropIn from an earlier release.
+[[nodiscard]] bool isDropInOutdated(
+    const config::Instance &instance, const drivers::SystemdDropIn &dropIn);
+/// Installs the systemd drop-in file @p dropIn for clustd's unit, unless the unit already has what
+/// the file grants (see SystemdDropIn). Errors: System.
 [[nodiscard]] Result<void> installDropIn(
     const config::Instance &instance, const drivers::SystemdDropIn &dropIn);
 enum class RestartIfRunning { No, Yes };

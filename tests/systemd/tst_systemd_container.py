@@ -13,7 +13,7 @@ import sys
 from rig import steps, three_hosts
 from rig.checks import check, until
 from rig.three_hosts import good, hosts, ip, run, status
-from rig.units import KILLS
+from rig.units import KILLS, UNITS
 
 DROP_IN = """\
 [Unit]
@@ -340,10 +340,28 @@ def begins_anew_with_further_files(first):
     check("another project runs", "sleep 4711" in good(hosts[1], "docker ps --no-trunc") and running(first) == [])
 
 
+def a_failed_init_hands_the_containers_back(first):
+    """Only `app` runs beforehand, and a unit cannot start."""
+    service = 'image: tiny, restart: always, stop_signal: SIGKILL, network_mode: none, volumes: ["/usr:/usr:ro"]'
+    first.write("exchange/compose.yml", f'version: "2.4"\nservices:\n  app: {{{service}, command: sleep 4711}}\n  idle: {{{service}, command: sleep 4712}}\n')
+    for box in hosts:
+        good(box, "systemctl stop clustd; rm -rf /etc/clustd /var/lib/clustd/*; docker ps -aq | xargs -r docker rm -f")
+    good(first, "mkdir /srv/half; cd /srv/half; cp /exchange/compose.yml docker-compose.yml; docker-compose up -d app")
+    first.write("exchange/broken.service", "[Unit]\nDefaultDependencies=no\n[Service]\nExecStartPre=/bin/false\nExecStart=/bin/sleep infinity\n")
+    for unit in ("dbus.socket", "dbus.service"):
+        first.write(f"units/{unit}", UNITS[unit])
+    good(first, "cp /exchange/broken.service /etc/systemd/system; systemctl daemon-reload; systemctl start dbus")
+    failed = run(first, "clustd init --service broken --compose /srv/half", timeout=180)
+    check(f"init: {failed.stderr}", failed.returncode == 1 and "init is undone" in failed.stderr)
+    check(f"running: {running(first)}", running(first) == ["half_app_1"])
+    check("the restart policy is lost", "always" in good(first, "docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' half_app_1"))
+
+
 STORY = [set_up, moves_by_order, one_that_crashes_is_started_again, is_replaced_by_hand, is_killed_whole, is_killed_whole_while_docker_hangs,
     is_killed_while_it_starts, is_cut_off, resumes_after_an_outage, is_killed_while_it_is_suspended,
     engine_comes_back, is_rebooted, cannot_be_started_elsewhere, is_cleaned_away,
-    engine_stays_stopped, is_started_where_it_must_not, is_known_by_its_name, begins_anew_with_further_files]
+    engine_stays_stopped, is_started_where_it_must_not, is_known_by_its_name, begins_anew_with_further_files,
+    a_failed_init_hands_the_containers_back]
 
 
 if __name__ == "__main__":

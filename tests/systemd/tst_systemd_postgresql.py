@@ -110,14 +110,13 @@ def a_drill_returns_to_the_first_primary(first):
 
 
 def names_a_folder_that_the_unit_forbids(first):
-    """As a tablespace on a disk of its own is one."""
     link = f"/var/lib/postgresql/{CLUSTER}/pg_tblspc/99999"
-    doctor = run(first, f"install -d -o postgres /srv/more; ln -s /srv/more {link}; clustd doctor; rm {link}")
-    check(f"no line for the unit: {doctor.stdout}{doctor.stderr}", "'ReadWritePaths=/srv/more'" in doctor.stdout)
+    doctor = run(first, f"install -d -o postgres /etc/more; ln -s /etc/more {link}; clustd doctor; rm {link}")
+    check(f"no line for the unit: {doctor.stdout}{doctor.stderr}", "'ReadWritePaths=/etc/more'" in doctor.stdout)
     settings = f"/etc/postgresql/{CLUSTER}/postgresql.conf"
-    doctor = run(first, f"install -d -o postgres /srv/backups; echo repo1-path=/srv/backups >/etc/pgbackrest.conf; "
+    doctor = run(first, f"install -d -o postgres /etc/backups; echo repo1-path=/etc/backups >/etc/pgbackrest.conf; "
                         f"echo \"archive_command = 'pgbackrest archive-push %p'\" >>{settings}; clustd doctor")
-    check(f"no line for pgBackRest: {doctor.stdout}{doctor.stderr}", "'ReadWritePaths=/srv/backups'" in doctor.stdout)
+    check(f"no line for pgBackRest: {doctor.stdout}{doctor.stderr}", "'ReadWritePaths=/etc/backups'" in doctor.stdout)
 
 
 def a_machine_that_joined_keeps_the_database(first):

@@ -469,6 +469,22 @@ QStringList detectComposeOptions(const QString &directory)
         [&docker](const auto &then) { docker.findComposeOptionsFromLabels(then); });
 }
 
+Result<QStringList> runningContainerNames(const DriverConfig &driver)
+{
+    Docker docker(driver.own.as<ContainerSettings>());
+    const auto found = waitForReply<Result<Containers>>(
+        [&docker](const auto &then) { docker.listContainers({}, then); });
+    if (!found)
+        return fail(found.error());
+    Containers running = runningContainersOf(withoutOneOffContainers(*found));
+    std::sort(running.begin(), running.end(),
+        [](const Container &a, const Container &b) { return a.startedAt < b.startedAt; });
+    QStringList names;
+    for (const Container &one : std::as_const(running))
+        names += one.name;
+    return names;
+}
+
 QList<Finding> runContainerPreflight(const DriverConfig &driver, const ProcessScope &scope)
 {
     QList<Finding> found;

@@ -3,6 +3,7 @@
 #include "drivers/contract/driver_config.h"
 #include "drivers/contract/finding.h"
 #include "drivers/contract/process_scope.h"
+#include "util/result.h"
 
 #include <QList>
 
@@ -17,5 +18,9 @@ namespace clustd::drivers {
 /// Returns the Compose command-line options that were used to start the project in a directory. The
 /// options are derived from the labels of the project's containers. The call blocks.
 [[nodiscard]] QStringList detectComposeOptions(const QString &directory);
+
+/// Returns the names of the driver's running containers, in the order in which they were started.
+/// The call blocks. Errors: those of Docker::listContainers().
+[[nodiscard]] Result<QStringList> runningContainerNames(const DriverConfig &driver);
 
 } // namespace clustd::drivers

@@ -7,12 +7,41 @@
 #include "drop_in.h"
 
 #include <QDir>
+#include <QJsonArray>
 
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
+
+/// Restores the restart policies that clustd has disabled and saved (OriginalRestartPolicies).
+/// Returns the IDs of the containers that Docker keeps running under these policies.
+Result<QStringList> restoreRestartPolicies(const DriverConfig &driver, const ProcessScope &scope)
+{
+    const DriverStateFile policies(scope, driver.name, u"containers"_s);
+    const QStringList lines
+        = QString::fromUtf8(policies.readAll()).split(u'\n', Qt::SkipEmptyParts);
+    QStringList permanent;
+    for (const QString &line : lines) {
+        const QString id = line.section(u' ', 0, 0);
+        const QString policy = line.section(u' ', 1, 1);
+        if (policy == u"no")
+            continue;
+        if (const auto done = runProgram({u"docker"_s, u"update"_s, u"--restart"_s, policy, id});
+            !done)
+            return fail(done.error());
+        if (policy != u"on-failure")
+            permanent += id;
+    }
+    return permanent;
+}
+
+Result<QString> runDockerOn(const QString &command, const QStringList &containers)
+{
+    return containers.isEmpty() ? QString()
+                                : runProgram(QStringList{u"docker"_s, command} + containers);
+}
 
 class ContainerProvisioning final : public TypeProvisioning
 {
@@ -61,27 +90,44 @@ public:
             QString::fromLatin1(kDropInSource), kDropInText, {u"cap_dac_read_search"_s}};
     }
 
-    /// Returns control of the containers to Docker by restoring their original restart policies.
-    /// clustd had disabled those policies and saved them in a file (OriginalRestartPolicies).
+    [[nodiscard]] QJsonObject captureServiceState(const DriverConfig &driver) const override
+    {
+        const Result<QStringList> names = runningContainerNames(driver);
+        if (!names)
+            return {{u"unknown"_s, true}};
+        return names->isEmpty() ? QJsonObject()
+                                : QJsonObject{{u"running"_s, QJsonArray::fromStringList(*names)}};
+    }
+
+    [[nodiscard]] Result<QString> restoreServiceState(const DriverConfig &driver,
+        const QJsonObject &state, const HandBackContext &context) const override
+    {
+        if (state.contains(u"unknown"_s))
+            return handServiceBackToOs(driver, context);
+        const QStringList before = state[u"running"_s].toVariant().toStringList();
+        QStringList added = runningContainerNames(driver).value_or(QStringList());
+        added.removeIf([&before](const QString &name) { return before.contains(name); });
+        const Result<QString> stopped = runDockerOn(u"stop"_s, added);
+        const Result<QString> started = runDockerOn(u"start"_s, before);
+        if (const auto restored = restoreRestartPolicies(driver, context.processScope); !restored)
+            return fail(restored.error());
+        if (!started)
+            return fail(started.error());
+        return stopped ? restoredServiceText(!before.isEmpty()) : stopped;
+    }
+
+    [[nodiscard]] QString handBackEffect(const DriverConfig & /*driver*/) const override
+    {
+        return {};
+    }
+
     [[nodiscard]] Result<QString> handServiceBackToOs(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
-        const DriverStateFile policies(context.processScope, driver.name, u"containers"_s);
-        const QStringList lines
-            = QString::fromUtf8(policies.readAll()).split(u'\n', Qt::SkipEmptyParts);
-        for (const QString &line : lines) {
-            const QString id = line.section(u' ', 0, 0);
-            const QString policy = line.section(u' ', 1, 1);
-            if (policy == u"no")
-                continue;
-            Result<QString> done
-                = runProgram({u"docker"_s, u"update"_s, u"--restart"_s, policy, id});
-            if (done && policy != u"on-failure")
-                done = runProgram({u"docker"_s, u"start"_s, id});
-            if (!done)
-                return done;
-        }
-        return u"keeps running, and Docker restarts it as its Compose file says"_s;
+        const Result<QStringList> permanent = restoreRestartPolicies(driver, context.processScope);
+        const Result<QString> done
+            = permanent ? runDockerOn(u"start"_s, *permanent) : fail(permanent.error());
+        return done ? u"keeps running, and Docker restarts it as its Compose file says"_s : done;
     }
 };
 

@@ -80,6 +80,22 @@ void TypeProvisioning::cleanUpAfterAdoptingService(const DriverConfig & /*driver
 {
 }
 
+QJsonObject TypeProvisioning::captureServiceState(const DriverConfig & /*driver*/) const
+{
+    return {};
+}
+
+Result<QString> TypeProvisioning::restoreServiceState(
+    const DriverConfig &driver, const QJsonObject & /*state*/, const HandBackContext &context) const
+{
+    return handServiceBackToOs(driver, context);
+}
+
+QString TypeProvisioning::handBackEffect(const DriverConfig & /*driver*/) const
+{
+    return u"will be STOPPED, because nothing but clustd starts it"_s;
+}
+
 Result<QString> TypeProvisioning::handServiceBackToOs(
     const DriverConfig & /*driver*/, const HandBackContext & /*context*/) const
 {
@@ -95,6 +111,12 @@ Result<void> TypeProvisioning::verifyServiceStillReachable(
 bool TypeProvisioning::tryRestartAfterLeavingCluster(const DriverConfig & /*driver*/) const
 {
     return false;
+}
+
+QString restoredServiceText(bool wasRunning)
+{
+    return wasRunning ? u"runs without clustd, as it did before"_s
+                      : u"is stopped, as it was before"_s;
 }
 
 QString yamlQuoted(const QString &value)

@@ -7,6 +7,8 @@
 #include "drivers/contract/process_scope.h"
 #include "util/result.h"
 
+#include <QJsonObject>
+
 #include <functional>
 #include <memory>
 #include <optional>
@@ -47,6 +49,11 @@ struct SystemdDropIn
     /// The drop-in is skipped if the unit has all of these capabilities, such as "cap_chown". If
     /// the list is empty, the drop-in is always installed.
     QStringList requiredCapabilities = {};
+    /// If true, a missing file is installed even if the unit has those capabilities.
+    bool isAlwaysNeeded = false;
+    /// The SHA-256 sums, in hexadecimal, of the contents that earlier releases installed. A file
+    /// with such a sum has not been edited, so it is replaced.
+    QByteArrayList outdatedChecksums = {};
 };
 
 /// The arguments for handing services back to the operating system, which happens when the last
@@ -129,6 +136,16 @@ public:
     /// Cleans up after clustd has taken the service over from the operating system. For example,
     /// the PostgreSQL hook clears the failed state of the distribution's systemd unit.
     virtual void cleanUpAfterAdoptingService(const DriverConfig &driver) const;
+    /// Returns whether and how the service runs before `clustd init` takes it over. The result is
+    /// stored on disk for restoreServiceState(). A type with initCommandOption() needs both hooks.
+    [[nodiscard]] virtual QJsonObject captureServiceState(const DriverConfig &driver) const;
+    /// Returns the service to the captured @p state after a failed `clustd init` has stopped
+    /// clustd. Returns a phrase like handServiceBackToOs(). Errors: System.
+    [[nodiscard]] virtual Result<QString> restoreServiceState(
+        const DriverConfig &driver, const QJsonObject &state, const HandBackContext &context) const;
+    /// Returns a phrase that announces how dissolving the cluster will interrupt the service, such
+    /// as "restarts once". Empty if the service keeps running.
+    [[nodiscard]] virtual QString handBackEffect(const DriverConfig &driver) const;
     /// Makes the operating system run the service, now and at boot, after the last machine has left
     /// the cluster. Returns a phrase for the user, which is printed after the service's name.
     /// Errors: System.
@@ -142,6 +159,9 @@ public:
     /// other machines. Returns false if the service stays stopped.
     [[nodiscard]] virtual bool tryRestartAfterLeavingCluster(const DriverConfig &driver) const;
 };
+
+/// Returns the usual result of TypeProvisioning::restoreServiceState().
+[[nodiscard]] QString restoredServiceText(bool wasRunning);
 
 /// Returns a YAML scalar that means exactly @p value.
 [[nodiscard]] QString yamlQuoted(const QString &value);

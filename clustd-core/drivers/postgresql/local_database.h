@@ -35,17 +35,6 @@ public:
     [[nodiscard]] QStringList missingAccessRules(const QStringList &rules) const override;
     [[nodiscard]] Result<void> addAccessRules(const QStringList &rules) const override;
 
-    /// Returns control of the PostgreSQL server from clustd to its systemd unit, and starts that
-    /// unit. The server runs as a standalone primary, on the same addresses and port as under
-    /// clustd. Errors: System.
-    [[nodiscard]] Result<void> returnControlToSystemd() const;
-    /// Waits until the server accepts connections at @p host. Errors: System.
-    [[nodiscard]] Result<void> waitUntilAcceptingConnections(const QString &host) const;
-    /// Waits up to 15 s for the distribution's PostgreSQL unit to stop, then runs `systemctl
-    /// reset-failed` on it. When clustd takes over a running server, it stops that server, which
-    /// can leave the unit marked as failed.
-    void resetFailedSystemdUnit() const;
-
 private:
     /// The account with whose privileges pg_hba.conf is read and written; std::nullopt means root.
     [[nodiscard]] std::optional<Account> accountForHbaFileAccess() const;
@@ -54,8 +43,6 @@ private:
     ProcessScope m_scope;
     QString m_driverName;
     PostgresqlSettings m_settings;
-    /// The distribution's systemd unit for this PostgreSQL server; empty if there is none.
-    QString m_systemdUnit;
 };
 
 } // namespace clustd::drivers

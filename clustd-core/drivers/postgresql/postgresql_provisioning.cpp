@@ -3,6 +3,7 @@
 #include "drivers/contract/system_programs.h"
 #include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/local_database.h"
+#include "drivers/postgresql/standalone_server.h"
 #include "drop_in.h"
 #include "reload_drop_in.h"
 #include "util/log_categories.h"
@@ -76,14 +77,38 @@ public:
 
     [[nodiscard]] std::optional<SystemdDropIn> systemdDropIn() const override
     {
-        return SystemdDropIn{QString::fromLatin1(kDropInSource), kDropInText,
-            {u"cap_dac_override"_s, u"cap_chown"_s}};
+        return SystemdDropIn{.pathInClustdRepository = QString::fromLatin1(kDropInSource),
+            .content = kDropInText,
+            .requiredCapabilities = {u"cap_dac_override"_s, u"cap_chown"_s},
+            .isAlwaysNeeded = true,
+            .outdatedChecksums
+            = {"ec1de3a839fa740f776078a599d24541a2d6fcb5552cbdb685172483c6c9feab",
+                "e92995baa2e710710bf4222bcab0e64c5f77fbae363c58cc1767c566724387a5",
+                "07f2f5b12e27ed67dffa680ab644f16366c66b26aa8857b73c70f7747765410b"}};
     }
 
     void cleanUpAfterAdoptingService(const DriverConfig &driver) const override
     {
-        LocalDatabase(driver).resetFailedSystemdUnit();
+        StandaloneServer(driver).resetFailedSystemdUnit();
         installReloadDropIn();
+    }
+
+    [[nodiscard]] QJsonObject captureServiceState(const DriverConfig &driver) const override
+    {
+        return StandaloneServer(driver).captureState();
+    }
+
+    [[nodiscard]] Result<QString> restoreServiceState(const DriverConfig &driver,
+        const QJsonObject &state, const HandBackContext & /*context*/) const override
+    {
+        return StandaloneServer(driver).restoreState(state);
+    }
+
+    [[nodiscard]] QString handBackEffect(const DriverConfig &driver) const override
+    {
+        return StandaloneServer(driver).hasSystemdUnit()
+            ? u"is stopped and started once, which ends all sessions"_s
+            : u"is stopped and then started with pg_ctl, which ends all sessions. It has no systemd unit, so it will NOT start at boot"_s;
     }
 
     [[nodiscard]] Result<QString> handServiceBackToOs(
@@ -93,15 +118,18 @@ public:
             driver.own.as<PostgresqlSettings>(), context.processScope, driver.name);
         if (const Result<void> checked = location.checkStartWithoutClustd(); !checked)
             return fail(checked.error());
-        if (const Result<void> done = LocalDatabase(driver).returnControlToSystemd(); !done)
+        const StandaloneServer server(driver);
+        if (const Result<void> done = server.startAsPrimary(); !done)
             return fail(done.error());
-        return u"runs as a primary, started by the system"_s;
+        return server.hasSystemdUnit()
+            ? u"runs as a primary, started by the system"_s
+            : u"runs as a primary until the next boot: give it a systemd unit"_s;
     }
 
     [[nodiscard]] Result<void> verifyServiceStillReachable(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
-        return LocalDatabase(driver).waitUntilAcceptingConnections(context.serviceAddress);
+        return StandaloneServer(driver).waitUntilAcceptingConnections(context.serviceAddress);
     }
 };
 

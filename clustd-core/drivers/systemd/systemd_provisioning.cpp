@@ -28,6 +28,35 @@ public:
 
     [[nodiscard]] bool mayServeHttp() const override { return true; }
 
+    [[nodiscard]] QJsonObject captureServiceState(const DriverConfig &driver) const override
+    {
+        const QString state = systemctl(
+            {u"show"_s, u"-P"_s, u"ActiveState"_s, driver.own.as<SystemdSettings>().unit})
+                                  .value_or(QString());
+        if (state == u"inactive" || state == u"failed" || state == u"deactivating")
+            return {};
+        return {{u"running"_s, true}};
+    }
+
+    [[nodiscard]] Result<QString> restoreServiceState(const DriverConfig &driver,
+        const QJsonObject &state, const HandBackContext & /*context*/) const override
+    {
+        const QString &unit = driver.own.as<SystemdSettings>().unit;
+        const bool wasRunning = state[u"running"_s].toBool();
+        // clustd's attempts may have exhausted the unit's start limit.
+        static_cast<void>(systemctl({u"reset-failed"_s, unit}));
+        Result<QString> done = systemctl({wasRunning ? u"start"_s : u"stop"_s, unit});
+        if (done && wasRunning)
+            done = systemctl({u"is-active"_s, unit});
+        return done ? restoredServiceText(wasRunning) : done;
+    }
+
+    [[nodiscard]] QString handBackEffect(const DriverConfig &driver) const override
+    {
+        return driver.own.as<SystemdSettings>().isOfUser ? TypeProvisioning::handBackEffect(driver)
+                                                         : QString();
+    }
+
     [[nodiscard]] Result<QString> handServiceBackToOs(
         const DriverConfig &driver, const HandBackContext &context) const override
     {

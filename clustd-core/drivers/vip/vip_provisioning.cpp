@@ -49,6 +49,15 @@ Result<void> addVipIfMissing(const InterfaceAddress &vip)
     return {};
 }
 
+Result<void> removeVipIfPresent(const InterfaceAddress &vip)
+{
+    if (!isAssignedOnThisHost(vip))
+        return {};
+    const Result<QString> removed
+        = runProgram({u"ip"_s, u"address"_s, u"del"_s, vip.address, u"dev"_s, vip.interface});
+    return removed ? Result<void>() : fail(removed.error());
+}
+
 /// Removes clustd's copy of the virtual IP if the interface has the address twice. This can happen
 /// when clustd hands the address back to keepalived, which may add it with another prefix length.
 /// keepalived removes only its own copy on a failover, so clustd's copy would stay on this machine.
@@ -58,8 +67,7 @@ void removeVipIfDuplicate(const InterfaceAddress &vip)
     const Result<QString> listing = runProgram(
         {u"ip"_s, u"-o"_s, u"address"_s, u"show"_s, u"dev"_s, vip.interface, u"to"_s, host});
     if (listing && listing->contains(u'\n'))
-        static_cast<void>(
-            runProgram({u"ip"_s, u"address"_s, u"del"_s, vip.address, u"dev"_s, vip.interface}));
+        static_cast<void>(removeVipIfPresent(vip));
 }
 
 /// Returns a driver's key with one value or a list. Without a value, the key is omitted.
@@ -128,6 +136,35 @@ public:
     {
         return SystemdDropIn{QString::fromLatin1(kDropInSource), kDropInText,
             {u"cap_net_admin"_s, u"cap_net_raw"_s}};
+    }
+
+    [[nodiscard]] QJsonObject captureServiceState(const DriverConfig &driver) const override
+    {
+        QJsonObject assigned;
+        for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
+            if (isAssignedOnThisHost(vip))
+                assigned[vip.address] = true;
+        }
+        return assigned;
+    }
+
+    [[nodiscard]] Result<QString> restoreServiceState(const DriverConfig &driver,
+        const QJsonObject &state, const HandBackContext &context) const override
+    {
+        if (context.areVipsManagedByKeepalived)
+            return handServiceBackToOs(driver, context);
+        for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
+            if (const Result<void> done
+                = state.contains(vip.address) ? addVipIfMissing(vip) : removeVipIfPresent(vip);
+                !done)
+                return fail(done.error());
+        }
+        return state.isEmpty() ? u"is not assigned, as before"_s : u"is assigned as before"_s;
+    }
+
+    [[nodiscard]] QString handBackEffect(const DriverConfig & /*driver*/) const override
+    {
+        return {};
     }
 
     [[nodiscard]] Result<QString> handServiceBackToOs(

@@ -7,6 +7,7 @@
 
 #include <QCborArray>
 #include <QElapsedTimer>
+#include <QJsonArray>
 
 using namespace clustd;
 using namespace clustd::provisioning;
@@ -329,6 +330,40 @@ private Q_SLOTS:
         QCOMPARE(errorOf(checked), ErrorCode::Refused);
         QCOMPARE(checked.error().what, u"b cannot be reached"_s);
         QCOMPARE(questions, 0);
+    }
+
+    void allIncludesAMachineThatHasLeftAndJoinedAgain()
+    {
+        Unfinished earlier(m_host->file(), Unfinished::Kind::LeaveAll);
+        QVERIFY(earlier.saveProgress({{u"gone"_s, QJsonArray{u"host-b"_s, u"host-c"_s}}}));
+        addOther(u"b"_s, u"voter"_s, u"up"_s);
+        addOther(u"c"_s, u"voter"_s, u"down"_s);
+        QStringList asked;
+        const auto ask = [&asked](const QString &host, const QJsonObject &) {
+            asked += host;
+            return Result<QJsonObject>();
+        };
+        const auto check = [&] {
+            return ClusterDissolution(m_host->config(), m_host->daemon, ask, {})
+                .checkPreconditions();
+        };
+        QVERIFY(check());
+        QCOMPARE(asked, QStringList{u"host-b"_s});
+        m_host->daemon.cluster.set.voters[u"c"_s] = u"voter"_s;
+        const Result<void> checked = check();
+        QVERIFY(!checked && checked.error().what.contains(u"c cannot be reached"_s));
+    }
+
+    void dissolvingAnnouncesWhatItStops()
+    {
+        QVERIFY(Departure::describeClusterDissolution(m_host->config())
+                    .join(u' ')
+                    .contains(u"keep running"_s));
+        const ScriptedHost host("drivers:\n  - {name: job, type: exec, run: [sleep, '9']}\n");
+        const QStringList lines = Departure::describeClusterDissolution(host.config());
+        QCOMPARE(lines.size(), 2);
+        QVERIFY(!lines[0].contains(u"keep running"_s));
+        QVERIFY(lines[1].startsWith(u"job "_s) && lines[1].contains(u"STOPPED"_s));
     }
 
     void allFinishesAMachineThatTheClusterHasForgotten()
