@@ -32,6 +32,7 @@ ELSEWHERE = {
     "clustd demo": "tst_demo",
     "./dev bench": "bench_link",
     "./dev application wordpress": "tst_wordpress",
+    "./dev application patroni": "tst_patroni",
     "clustd -i db init --prefer cm-1 --postgresql 15/main": "tst_systemd_instances",
     "clustd -i web init --prefer cm-2 --service nginx --vip 10.0.0.100/24": "tst_systemd_instances",
     "clustd -i db init": "tst_systemd_instances",
