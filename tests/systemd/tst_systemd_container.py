@@ -349,8 +349,8 @@ def a_failed_init_hands_the_containers_back(first):
     good(first, "mkdir /srv/half; cd /srv/half; cp /exchange/compose.yml docker-compose.yml; docker-compose up -d app")
     first.write("exchange/broken.service", "[Unit]\nDefaultDependencies=no\n[Service]\nExecStartPre=/bin/false\nExecStart=/bin/sleep infinity\n")
     for unit in ("dbus.socket", "dbus.service"):
-        first.write(f"units/{unit}", UNITS[unit])
-    good(first, "cp /exchange/broken.service /etc/systemd/system; systemctl daemon-reload; systemctl start dbus")
+        first.write(f"exchange/{unit}", UNITS[unit])
+    good(first, "cp /exchange/broken.service /exchange/dbus.s* /etc/systemd/system; systemctl daemon-reload; systemctl start dbus")
     failed = run(first, "clustd init --service broken --compose /srv/half", timeout=180)
     check(f"init: {failed.stderr}", failed.returncode == 1 and "init is undone" in failed.stderr)
     check(f"running: {running(first)}", running(first) == ["half_app_1"])
