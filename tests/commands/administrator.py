@@ -7,6 +7,7 @@ import plan
 from cluster import wait_until
 from faults import Faults, Loss
 from history import Outcome
+from lag_faults import LagFaults
 from observer import now
 from planned_moves import MoveWatch
 from rig.hosts import CLUSTER, CONFIG
@@ -23,6 +24,7 @@ class Administrator:
 
     def __init__(self, cluster):
         self.cluster, self.faults, self.spares = cluster, Faults(cluster), Spares(cluster)
+        self._lag_faults = LagFaults(cluster, self.faults)
         self._durations = {}  # How long the latest successful command of each kind took.
         self._busy = []  # The hosts of the current move.
         self._only = None  # The host on which the current move must be typed.
@@ -36,6 +38,9 @@ class Administrator:
 
     def play(self, move, rng):
         """Returns False if the move does not apply."""
+        if move.fault in plan.LAG_FAULTS:
+            self._lag_faults.inject(move.fault, rng)
+            return True
         if not move.commands:
             self.faults.inject(move.fault, rng)
             self._let_fault_last(rng)
@@ -94,8 +99,11 @@ class Administrator:
         has_witness = self._busy or cluster.unfinished or cluster.round.vacancies or any(map(cluster.is_witness, cluster.members()))
         if not cluster.lab.has_postgresql and rng.random() < 0.25:  # With PostgreSQL, `join` would notice the blocked port.
             self.faults.stall(host)
+        is_witness = not has_witness and rng.random() < (0.3 if len(cluster.members()) == 2 else 0.1)
+        if cluster.wants_witness is not None:
+            is_witness = cluster.wants_witness and not has_witness and len(cluster.members()) >= 2
         # Without --replace-data, a host with data must be refused.
-        return [self._join_job(rng, host, invitation, not has_witness and rng.random() < (0.3 if len(cluster.members()) == 2 else 0.1), replaces_data=rng.random() < 0.9)]
+        return [self._join_job(rng, host, invitation, is_witness, replaces_data=rng.random() < 0.9)]
 
     def join_namesake(self, rng):
         return self.join(rng, rng.choice(self.cluster.members()).name)
@@ -115,7 +123,7 @@ class Administrator:
         has_new_address = rng.random() < 0.25
         host = self.spares.take(rng, name=name, address=cluster.lab.new_address() if has_new_address else address)
         invitation = self._invite(rng, "--new " * has_new_address + name)
-        if [cluster.role(member) for member in cluster.members()] == ["voter", "voter"] and rng.random() < 0.3:
+        if [cluster.role(member) for member in cluster.members()] == ["voter", "voter"] and cluster.wants_witness is None and rng.random() < 0.3:
             is_witness = not is_witness
         return [self._join_job(rng, host, invitation, is_witness, replaces_data=True)] if invitation else []
 
@@ -152,7 +160,7 @@ class Administrator:
         [host] = rng.choices(members, [1 if cluster.role(one) == "voter" else 4 for one in members])
         others = [cluster.role(other) for other in members if other is not host]
         role = rng.choice([one for one in ("voter", "voter", "standby", "witness") if one != cluster.role(host)])
-        if "voter" not in others or (role == "witness" and role in others):
+        if "voter" not in others or (role == "witness" and (role in others or cluster.wants_witness is False)):
             return []
         this_round.has_new_role = True
         if "witness" in (role, cluster.role(host)):
@@ -231,7 +239,7 @@ class Administrator:
         return self._apply(rng, f"with work_mem {megabytes}MB", lambda text: config_text.with_parameter(text, megabytes))
 
     def synchronous(self, rng):
-        if not self.cluster.lab.has_postgresql:
+        if not self.cluster.lab.has_postgresql or self.cluster.is_asynchronous:
             return []
         is_on = not self.situation().wants_synchronous
         return self._apply(rng, f"with synchronous {'on' if is_on else 'off'}", lambda text: config_text.with_synchronous(text, is_on))

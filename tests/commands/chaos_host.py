@@ -53,6 +53,20 @@ class ChaosHost(Host):
         shutil.rmtree(self.disk / self.data_directory[1:], ignore_errors=True)
         self._needs_database = True
 
+    def unmount_data(self, keeps_directory):
+        """The host must be off. Its data directory becomes an empty mount point, or vanishes as a directory below one does."""
+        data = self.disk / DATA[1:]
+        (data / "postmaster.pid").unlink(missing_ok=True)  # A boot removes it too, because these hosts reuse their process IDs.
+        data.rename(self.disk / "volume")
+        if keeps_directory:
+            data.mkdir(0o700)
+            shutil.chown(data, "postgres", "postgres")
+
+    def mount_data(self):
+        """Like a mount, this hides whatever was written to the mount point."""
+        shutil.rmtree(self.disk / DATA[1:], ignore_errors=True)
+        (self.disk / "volume").rename(self.disk / DATA[1:])
+
     def set_stalled(self, is_stalled):
         if self.is_on and is_stalled != self.is_stalled:
             self.set_up(f"ip rule {'add' if is_stalled else 'delete'} {STALL_RULE}")

@@ -107,8 +107,12 @@ class Database(Connection):
     def rows(self):
         return frozenset(int(row[0]) for row in self.query("SELECT id FROM orders"))
 
-    def insert(self, row):
-        self.query(f"INSERT INTO orders VALUES ({row})")
+    def insert(self, row, padding):
+        """Commits the row with `padding` more bytes of WAL. Returns a WAL position before the commit record, and one after it."""
+        pad = f"SELECT pg_logical_emit_message(true, 'padding', repeat('x', {padding}));" if padding else ""
+        position = "pg_current_wal_insert_lsn() - '0/0'"
+        *_, [before], [after] = self.query(f"BEGIN; {pad} INSERT INTO orders VALUES ({row}) RETURNING {position}; COMMIT; SELECT {position}")
+        return int(before), int(after)
 
     def query(self, text):
         """Returns the rows as lists of strings. A warning is a failure, because a cancelled wait for replicas is only a warning."""
@@ -155,9 +159,10 @@ class Store(Connection):
     def rows(self):
         return frozenset(map(int, self._request("rows")))
 
-    def insert(self, row):
+    def insert(self, row, _):
         if self._request(f"insert {row}") != ["ok"]:
             raise ConnectionAbortedError("the server is a replica")
+        return 0, 0
 
     def _request(self, line):
         self._socket.sendall(line.encode() + b"\n")

@@ -14,6 +14,7 @@ from terminal import Attempt, Transcript
 
 WATCHED_FILES = (CONFIG, ENABLED, f"{SETTINGS}/start.conf", f"{SETTINGS}/pg_hba.conf")
 COMMAND_TIMEOUT = 300
+SMALL_MAX_LAG = 1 << 20  # This is one WAL segment of these hosts, as the default is of a usual server.
 # What the package's scripts do after `clustd leave --force`.
 REMOVE_PACKAGE = "systemctl disable --quiet --now clustd; find /etc/clustd -mindepth 1 -delete; rm -rf /var/lib/clustd"
 
@@ -37,6 +38,7 @@ class Round:
     was_synchronous: bool = False  # At `begin`.
     has_faults: bool = False
     has_stall: bool = False
+    has_old_lag: bool = False  # The impaired replicas have been more than `max_lag` behind for so long that they must not be promoted.
     has_blackout: bool = False
     has_loss: bool = False  # A machine has lost its data or its state, and is still a member.
     is_over: bool = False  # The latest move must be completed before the next.
@@ -52,10 +54,12 @@ class Round:
 
 
 class Cluster:
-    def __init__(self, lab, failover_within):
+    def __init__(self, lab, failover_within, is_asynchronous, wants_witness):
         self.lab, self.failover_within = lab, failover_within
+        self.is_asynchronous = is_asynchronous  # No move turns synchronous replication on.
+        self.wants_witness = wants_witness  # None leaves it to chance.
         self.bound = 60 + 15 * failover_within  # For anything that the cluster does by itself, also on a very busy host.
-        self.history = History()
+        self.history = History(max_lag=SMALL_MAX_LAG) if is_asynchronous else History()
         self._transcript = Transcript(lab)
         self.say = self._transcript.say
         self.round = Round(now())

@@ -81,6 +81,10 @@ def with_failover_within(text, seconds):
     return text.replace("\ncluster:\n", f"\ncluster:\n  failover_within: {round(seconds * 1000)}ms\n")
 
 
+def with_max_lag(text, size):
+    return text.replace(DRIVER, DRIVER + f"    max_lag: {size >> 20}MB\n")
+
+
 def settings(text):
     """Returns the lines that are not about machines, for comparing files."""
     return sorted(ENTRY.sub("", text or "").splitlines())

@@ -37,7 +37,7 @@ class Faults:
         if kind in DAMAGES or kind == "burn":
             return self._damage(kind, rng)
         if kind == "blackout":
-            return self._restore_power(rng, self._cut_all_power())
+            return self._restore_power(rng, self.cut_all_power())
         if kind in ("stall", "lag"):
             return self._leave_replica_behind(rng, "stall" if kind == "stall" else rng.choice(("power_cut", "partition", "stop")))
         if kind == "odd_file":
@@ -63,26 +63,26 @@ class Faults:
             self.take_away(master or victim, "power_cut")
             for host in away:
                 cluster.bring_back(host)
-            return self._allow_election()
+            return self.allow_election()
         return self.take_away(victim, kind, checks_claim=not attempts and rng.random() < 0.7)
 
     def interrupt(self, attempt, is_hangup=False):
         if attempt.interrupt(signal.SIGHUP if is_hangup else signal.SIGINT):
-            self._count("interrupt", f"{attempt.job.host}: {'the ssh connection is lost' if is_hangup else '^C'}")
+            self.count("interrupt", f"{attempt.job.host}: {'the ssh connection is lost' if is_hangup else '^C'}")
 
     def take_away(self, host, kind, checks_claim=False):
         cluster = self._cluster
         can_lose = self._claim() if checks_claim and not host.is_away else 0
         claim = f" (can lose {can_lose})" if can_lose else ""
         if kind == "partition":
-            self._count(kind, f"{host} is cut off{claim}")
+            self.count(kind, f"{host} is cut off{claim}")
             host.set_cut_off(True)
         elif kind == "stop":
-            self._count(kind, f"{host} goes on without clustd{claim}")
+            self.count(kind, f"{host} goes on without clustd{claim}")
             host.is_stopped = True
             cluster.systemctl(host, "stop")
         else:
-            self._count(kind, f"{host} loses power{claim}")
+            self.count(kind, f"{host} loses power{claim}")
             cluster.power_off(host)
         cluster.record_fault()
         if can_lose:
@@ -91,7 +91,7 @@ class Faults:
             cluster.history.removals.append(removal)
 
     def stall(self, host):
-        self._count("stall", f"{host} cannot replicate")
+        self.count("stall", f"{host} cannot replicate")
         self._cluster.round.has_stall = True
         host.set_stalled(True)
 
@@ -125,16 +125,18 @@ class Faults:
         return self._cluster.steady_master(self._cluster.last_fault)[0] not in (None, host)
 
     def _claim(self):
-        """Returns the master's `can lose`. A paused cluster promises nothing, and the master cannot know which ports a firewall blocks."""
+        """Returns the master's `can lose`. A paused cluster promises nothing, and the master notices a stall only by the lag that it causes."""
         cluster = self._cluster
-        if cluster.round.has_pause or cluster.round.has_stall:
+        if cluster.round.has_pause or (cluster.round.has_stall and not cluster.round.has_old_lag):
             return 0
         _, status = cluster.steady_master(cluster.last_event)
         return status["can_lose"] if status else 0
 
-    def _allow_election(self):
+    def allow_election(self):
+        """A replica that must not be promoted gets more time to show that it would be."""
         cluster, since = self._cluster, now()
-        wait_until(lambda: cluster.is_served(since), since + 2 * cluster.failover_within)
+        since += cluster.failover_within * cluster.round.has_old_lag  # A partitioned master commits until its lease ends.
+        wait_until(lambda: cluster.is_served(since), since + (3 if cluster.round.has_old_lag else 2) * cluster.failover_within)
 
     def _leave_replica_behind(self, rng, kind):
         cluster = self._cluster
@@ -165,11 +167,11 @@ class Faults:
         this_round.has_old_file = this_round.has_edits = True
         this_round.stale.add(host)
 
-    def _cut_all_power(self):
+    def cut_all_power(self):
         """Returns the host that was master, or None."""
         cluster = self._cluster
         master, _ = cluster.master()
-        self._count("blackout", "all machines lose power")
+        self.count("blackout", "all machines lose power")
         cluster.round.has_blackout = True
         cluster.lab.unplug_all()
         for host in cluster.lab.hosts:
@@ -183,7 +185,7 @@ class Faults:
         for host in rng.sample(cluster.lab.hosts, len(cluster.lab.hosts)):
             if host is not late:
                 cluster.bring_back(host)
-        self._allow_election()
+        self.allow_election()
 
     def _damage(self, kind, rng):
         """One machine loses data, usually while all are off. The most interesting victim is a replica that has every commit."""
@@ -198,7 +200,7 @@ class Faults:
             return
         is_blackout = kind == "burn" or rng.random() < 0.75
         if is_blackout:
-            self._cut_all_power()
+            self.cut_all_power()
         else:
             self.take_away(victim, "power_cut")
         cluster.faults[kind] += 1
@@ -214,7 +216,7 @@ class Faults:
             cluster.bring_back(victim)
 
     def _reboot(self, host, attempts):
-        self._count("reboot", f"{host} reboots")
+        self.count("reboot", f"{host} reboots")
         for attempt in attempts:
             if attempt.job.host is host:
                 attempt.interrupt(signal.SIGHUP)
@@ -222,7 +224,7 @@ class Faults:
         self._cluster.power_off(host)
         self._cluster.boot(host)
 
-    def _count(self, kind, text):
+    def count(self, kind, text):
         self._cluster.faults[kind] += 1
         self._cluster.round.has_faults = True
         self._cluster.say(text)

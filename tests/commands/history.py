@@ -44,6 +44,8 @@ class Write:
     host: str
     sent: float
     committed: float
+    wal_before: int = 0  # The commit record lies between these two WAL positions. Both are 0 for a service without WAL.
+    wal_after: int = 0
 
 
 @dataclasses.dataclass
@@ -113,6 +115,24 @@ class Blackout:
 
 
 @dataclasses.dataclass
+class Majority:
+    """After a blackout, a majority of the voters that includes the previous master was back with its data at `begin`."""
+
+    hosts: tuple
+    begin: float
+    deadline: float
+
+
+@dataclasses.dataclass
+class CatchUp:
+    """At `begin`, three or more voters were present and all replicas had caught up. Nothing else was done until `deadline`."""
+
+    begin: float
+    deadline: float
+    can_lose: int  # The highest that the master reported.
+
+
+@dataclasses.dataclass
 class Alarm:
     time: float
     machine: str
@@ -122,6 +142,7 @@ class Alarm:
 
 @dataclasses.dataclass
 class History:
+    max_lag: int = 16 << 20  # Bytes.
     primaries: list = dataclasses.field(default_factory=list)  # Spans in which a copy of the service's database was not in recovery.
     tenures: list = dataclasses.field(default_factory=list)
     writes: list = dataclasses.field(default_factory=list)
@@ -132,4 +153,6 @@ class History:
     recoveries: list = dataclasses.field(default_factory=list)
     moves: list = dataclasses.field(default_factory=list)
     blackouts: list = dataclasses.field(default_factory=list)
+    majorities: list = dataclasses.field(default_factory=list)
+    catch_ups: list = dataclasses.field(default_factory=list)
     alarms: list = dataclasses.field(default_factory=list)

@@ -1,11 +1,15 @@
 """The checks of a run. Each is a pure function of the history, and yields one sentence per violation."""
 
+import collections
+import itertools
 import math
 
 from history import Outcome
 
 # These alarms report that a guarantee was broken.
 FORBIDDEN_ALARMS = ("commits-missing", "two-masters")
+# `max_lag` bounds the loss of the commits that are this many seconds old when their master's tenure ends.
+PROTECTED_AGE = 5
 
 
 def one_service(history):
@@ -48,6 +52,41 @@ def no_lost_write(history):
             yield (f"{audit.host} lacks {len(lost)} synchronous writes at {audit.time:.1f} s; "
                    f"{lost[0].host} committed the first at {lost[0].committed:.2f} s, {lost[-1].host} the last at {lost[-1].committed:.2f} s")
             return
+
+
+def losses(history):
+    """Returns (audit, writes) for each series of consecutive writes of one host that was lost, with the first audit that lacked it."""
+    found = {}
+    for audit in history.audits:
+        earlier = (write for write in history.writes if write.committed < audit.time)
+        for (_, is_kept), group in itertools.groupby(earlier, lambda write: (write.host, write.row in audit.rows)):
+            if not is_kept:
+                lost = list(group)
+                found.setdefault((lost[0].row, lost[-1].row), (audit, lost))
+    return list(found.values())
+
+
+def wal_size(lost):
+    """Returns a lower bound of the bytes from the end of a history that lacks these writes to the last of them."""
+    return max(0, lost[-1].wal_before - lost[0].wal_after) if lost else 0
+
+
+def time_as_master(history, host, begin, end):
+    """Returns the longest time between `begin` and `end` for which the host was seen as the active master with one token."""
+    seconds = collections.Counter()
+    for tenure in history.tenures:
+        if tenure.host == host and tenure.end > begin:
+            seconds[tenure.cluster, tenure.token] += max(0, min(end, tenure.end) - max(begin, tenure.begin))
+    return max(seconds.values(), default=0)
+
+
+def loss_is_bounded(history):
+    """No primary's history ended more than `max_lag` before a commit that had the protected age when its master's tenure ended."""
+    for audit, lost in losses(history):
+        old = [write for write in lost if time_as_master(history, write.host, write.committed, lost[-1].committed) >= PROTECTED_AGE]
+        if wal_size(old) > history.max_lag:
+            yield (f"{audit.host} lacks {len(lost)} writes that {lost[0].host} committed from {lost[0].committed:.2f} to {lost[-1].committed:.2f} s; "
+                   f"those that were {PROTECTED_AGE} s old by then span {wal_size(old) >> 10} kB of WAL, but max_lag is {history.max_lag >> 10} kB")
 
 
 def attributable_refusals(history):
@@ -94,6 +133,21 @@ def can_lose_was_true(history):
                    f"nothing was committed from {removal.leases_end:.1f} to {removal.deadline:.1f} s")
 
 
+def majority_serves(history):
+    """The previous master and a majority needed no other machine, even if replicas lagged or data were mounted late."""
+    for majority in history.majorities:
+        if not is_served(history, majority.begin, majority.deadline):
+            yield (f"a majority with the previous master was back ({', '.join(majority.hosts)}), "
+                   f"but nothing was committed from {majority.begin:.1f} to {majority.deadline:.1f} s")
+
+
+def caught_up_replicas_count(history):
+    """Soon after the replicas had caught up, the cluster could lose a machine again."""
+    for catch_up in history.catch_ups:
+        if not catch_up.can_lose:
+            yield f"all replicas had caught up at {catch_up.begin:.1f} s, but the cluster could lose no machine until {catch_up.deadline:.1f} s"
+
+
 def service_returns(history):
     """Once all machines were back, the service was available in time, and repeating the unfinished commands completed them."""
     for recovery in history.recoveries:
@@ -134,8 +188,8 @@ def no_forbidden_alarm(history):
             yield f"{alarm.machine} raised {code} at {alarm.time:.1f} s: {alarm.text}"
 
 
-CHECKS = (one_service, rising_tokens, no_lost_write, refusals_change_nothing, can_lose_was_true, service_returns, planned_moves_are_safe,
-          mode_survives, no_forbidden_alarm)
+CHECKS = (one_service, rising_tokens, no_lost_write, loss_is_bounded, refusals_change_nothing, can_lose_was_true, majority_serves,
+          caught_up_replicas_count, service_returns, planned_moves_are_safe, mode_survives, no_forbidden_alarm)
 
 
 def violations(history):

@@ -17,6 +17,7 @@ from rig.hosts import CONFIG, enter_network
 POLL_INTERVAL = 0.1
 STATUS_INTERVAL = 0.25
 RECONNECT_INTERVAL = 0.3
+BULK_BYTES_PER_ROW = 64 << 10
 STARTED = time.monotonic()
 ROWS = itertools.count(1)
 
@@ -34,6 +35,7 @@ class Observer:
         self.status_asked = 0.0
         self.is_primary = False  # Of the service's database. A spare host's own database does not count.
         self.newest_row = 0
+        self.bulk_bytes_left = 0  # The client writes this much WAL without pausing.
         self.audit_wanted = threading.Event()
         self._host, self._label, self._pid, self._boot, self._history = host, str(host), host.box.init, host.boots, history
         self._has_synchronous_replica = False
@@ -131,6 +133,10 @@ class Observer:
         with self._connect(self._host.address, self._stopped) as database:
             while not self._stopped.is_set():
                 row, sent = next(ROWS), now()
-                database.insert(row)
-                self._history.writes.append(Write(row, self._label, sent, now()))
-                self._stopped.wait(POLL_INTERVAL)
+                padding = BULK_BYTES_PER_ROW if self.bulk_bytes_left > 0 else 0
+                positions = database.insert(row, padding)
+                self._history.writes.append(Write(row, self._label, sent, now(), *positions))
+                if padding:
+                    self.bulk_bytes_left -= padding
+                else:
+                    self._stopped.wait(POLL_INTERVAL)

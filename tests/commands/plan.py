@@ -7,6 +7,7 @@ MACHINES_MAX = 5
 # These commands may be typed while another one runs.
 CONCURRENT = ("join", "leave", "leave_all", "apply", "synchronous", "maintenance", "pause", "switchover", "rebuild")
 FAULTS = ("stall", "lag", "odd_file", "blackout", "swap", "bring_back", "restore_machine", "restore_data", "recreate_data", "burn")
+LAG_FAULTS = ("all_lag", "exceed_max_lag", "bulk_load", "wal_switches", "master_fails", "master_restarts", "master_returns", "catch_up", "late_mount")
 MOVES_AWAY = {"master_leaves": 4, "switchover": 3, "master_maintenance": 2, "drill": 0.5}
 # Independent draws rarely line up the three or four moves that endanger data. A round with a theme draws one move from each of the
 # theme's tables instead. An empty name skips the step.
@@ -16,7 +17,13 @@ THEMES = {
     "blackout": ({"odd_file": 3, "": 1}, {"lag": 1, "stall": 1, "": 2}, {"blackout": 1}),
     "new layout": ({"lag": 2, "stall": 1, "": 2}, {"synchronous": 1, "": 3}, {"role": 2, "readdress": 1}, {"swap": 2, "blackout": 1, "": 1}),
     "cancelled command": ({"leave": 3, "join": 2}, {"bring_back": 1}, {"cancel": 1}, {"without_daemon": 1, "": 2}),
+    "lagging replica": ({"all_lag": 5, "lag": 1, "stall": 1}, {"exceed_max_lag": 1}, {"master_restarts": 1, "": 4},
+                        {"blackout": 5, "swap": 2, "master_fails": 2, "master_returns": 2, "switchover": 0.5, "master_leaves": 0.5}),
+    "caught up": ({"all_lag": 1}, {"exceed_max_lag": 1}, {"catch_up": 1}, {"master_fails": 1}),
+    "late mount": ({"lag": 3, "": 1}, {"exceed_max_lag": 1}, {"late_mount": 1}),
+    "bulk load": ({"bulk_load": 2, "wal_switches": 1}, {"master_fails": 6, "blackout": 1, "switchover": 1}),
 }
+LAG_THEMES = {"lagging replica": 12, "caught up": 3, "late mount": 4, "bulk load": 6}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -52,9 +59,10 @@ def pause_after_fault(rng):
     return rng.choice((0, 0.3, 1, 2))
 
 
-def theme(rng):
+def theme(rng, is_asynchronous):
     """Returns the name of the round's theme, or an empty string for a round of independent moves."""
-    return pick(rng, {"": 9, "planned move": 3, "lost data": 3.5, "blackout": 1.5, "new layout": 2.5, "cancelled command": 1.5})
+    weights = {"": 8, "late mount": 1, "planned move": 3, "lost data": 3.5, "blackout": 1.5, "new layout": 2.5, "cancelled command": 1.5}
+    return pick(rng, weights | LAG_THEMES if is_asynchronous else weights)
 
 
 def themed_move(rng, situation, name, step):
@@ -62,7 +70,7 @@ def themed_move(rng, situation, name, step):
     move = pick(rng, THEMES[name][step])
     if name == "lost data" and step == 0 and "witness" in situation.roles and rng.random() < 0.8:
         return None  # If the only replica lags, nothing depends on its data (D4).
-    if not move or move in FAULTS:
+    if not move or move in FAULTS + LAG_FAULTS:
         return Move(fault=move) if move else None
     if name == "cancelled command" and step == 0:
         return Move((move,), pick(rng, {"interrupt": 1, "power_cut": 2}), None)

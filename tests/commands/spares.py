@@ -33,7 +33,9 @@ class Spares:
 
     @staticmethod
     def _start_database(host):
+        """With clustd's default for `wal_keep_size`, the bulk loads of a long run would fill the disks."""
         host.set_up(f"""{START_DATABASE}
+            {PSQL} "ALTER SYSTEM SET wal_keep_size = '64MB'"
             echo "listen_addresses = '*'" >>{SETTINGS}/postgresql.conf
             systemctl restart {DATABASE_UNIT}
             {PSQL} 'CREATE TABLE orders (id integer PRIMARY KEY)'""")

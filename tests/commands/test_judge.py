@@ -7,7 +7,7 @@ import unittest
 sys.dont_write_bytecode = True
 
 import judge  # noqa: E402
-from history import Alarm, Audit, Blackout, Command, History, Outcome, PlannedMove, Recovery, Removal, Snapshot, Span, Tenure, Write  # noqa: E402
+from history import Alarm, Audit, Blackout, CatchUp, Command, History, Majority, Outcome, PlannedMove, Recovery, Removal, Snapshot, Span, Tenure, Write  # noqa: E402
 
 FILE = ("a", "config.yml")
 
@@ -72,6 +72,50 @@ class Writes(unittest.TestCase):
         self.assertEqual(self.audited(Write(1, "a", 2, 3), time=2.5), [])
 
 
+class LossSize(unittest.TestCase):
+    """max_lag is 100 bytes. A write is given as (time, WAL position), its row is its time, and its commit record has 10 bytes."""
+
+    BULK = ((1, 0), (2, 20), (3, 500), (8, 520))
+
+    def audited(self, writes, rows=(1,), tenures=(Tenure("a", 0, 30),), times=(40,), others=()):
+        writes = [Write(time, "a", time, time, position, position + 10) for time, position in writes]
+        return failed(max_lag=100, writes=writes + list(others), tenures=list(tenures), audits=[Audit(time, "b", frozenset(rows)) for time in times])
+
+    def test_a_large_loss_of_old_commits_is_reported_once(self):
+        self.assertEqual(self.audited(self.BULK, times=(40, 50)), ["loss_is_bounded"])
+
+    def test_the_bulk_is_kept(self):
+        self.assertEqual(self.audited(self.BULK, rows=(1, 2, 3)), [])
+
+    def test_exactly_max_lag_may_be_lost(self):
+        self.assertEqual(self.audited([(2, 20), (3, 130), (8, 900)]), [])
+        self.assertEqual(self.audited([(2, 20), (3, 131), (8, 900)]), ["loss_is_bounded"])
+
+    def test_recent_commits_may_be_lost_whatever_their_size(self):
+        self.assertEqual(self.audited([(2, 20), (3.1, 500), (8, 520)]), [])
+
+    def test_commits_do_not_age_after_the_tenure(self):
+        self.assertEqual(self.audited(self.BULK, tenures=[Tenure("a", 0, 7)]), [])
+
+    def test_a_new_voter_set_does_not_end_the_tenure(self):
+        self.assertEqual(self.audited(self.BULK, tenures=[Tenure("a", 0, 5), Tenure("a", 5, 9)]), ["loss_is_bounded"])
+
+    def test_a_later_tenure_of_the_same_machine_protects_them_once_it_is_old_enough(self):
+        tenures = [Tenure("a", 0, 6), Tenure("a", 20, 30, token=2)]
+        self.assertEqual(self.audited([(2, 20), (3, 500), (24, 520)], tenures=tenures), [])
+        self.assertEqual(self.audited([(2, 20), (3, 500), (25, 520)], tenures=tenures), ["loss_is_bounded"])
+
+    def test_separate_losses_are_not_added(self):
+        self.assertEqual(self.audited([(2, 20), (3, 100), (10, 120), (11, 140), (12, 220), (20, 240)], rows=[10]), [])
+
+    def test_positions_of_different_primaries_are_not_compared(self):
+        others = [Write(time, "c", time, time, 900, 910) for time in (11, 19)]
+        self.assertEqual(self.audited([(2, 20), (8, 40)], tenures=[Tenure("a", 0, 9), Tenure("c", 10, 20, token=2)], others=others), [])
+
+    def test_an_audit_need_not_have_later_writes(self):
+        self.assertEqual(self.audited(self.BULK, times=[1.5]), [])
+
+
 class Refusals(unittest.TestCase):
     def with_file_changed_at_30(self, *commands, **records):
         snapshots = [Snapshot(0, {FILE: "old"}), Snapshot(12, {FILE: "old"}), Snapshot(30, {FILE: "new"})]
@@ -112,6 +156,16 @@ class Availability(unittest.TestCase):
 
     def test_only_the_machine_that_was_cut_off_commits(self):
         self.assertEqual(self.after_removal(Write(1, "a", 13, 14)), ["can_lose_was_true"])
+
+    def test_a_majority_serves(self):
+        self.assertEqual(failed(majorities=[Majority(("a", "b"), 10, 70)], writes=[Write(1, "a", 15, 16)]), [])
+
+    def test_a_majority_waits_for_the_last_machine(self):
+        self.assertEqual(failed(majorities=[Majority(("a", "b"), 10, 70)], writes=[Write(1, "a", 75, 76)]), ["majority_serves"])
+
+    def test_a_replica_that_has_caught_up_must_count_again(self):
+        self.assertEqual(failed(catch_ups=[CatchUp(10, 25, 1)]), [])
+        self.assertEqual(failed(catch_ups=[CatchUp(10, 25, 0)]), ["caught_up_replicas_count"])
 
     def test_the_service_returns(self):
         self.assertEqual(failed(recoveries=[Recovery(10, 70, 20)], writes=[Write(1, "a", 15, 16)]), [])
