@@ -56,7 +56,7 @@ def main() -> int:
     options = parser.parse_args()
     if not shutil.which("pgbouncer"):
         raise SystemExit("needs PgBouncer")
-    with open_cluster(options.build, is_synchronous=True, has_pooler=True) as cluster:
+    with open_cluster(options.build / "bin/clustd", is_synchronous=True, has_pooler=True) as cluster:
         return measure(cluster, cluster.folder, options.rounds, options.rate)
 
 

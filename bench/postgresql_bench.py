@@ -120,7 +120,7 @@ def main() -> int:
     group.add_argument("--pooler", action="store_true")
     group.add_argument("--patroni", choices=PATRONI, help="measure Patroni with these settings instead of clustd")
     options = parser.parse_args()
-    with open_cluster(options.build, options.synchronous, options.pooler, PATRONI.get(options.patroni, DatabaseCluster)) as cluster:
+    with open_cluster(options.build / "bin/clustd", options.synchronous, options.pooler, PATRONI.get(options.patroni, DatabaseCluster)) as cluster:
         client = Client(cluster.network, f"{POOLER} dbname=postgres" if options.pooler else f"host={ADDRESS} {WHERE}")
         client.start()
         try:

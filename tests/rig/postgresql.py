@@ -156,7 +156,7 @@ class Machine:
         """Its text, if this machine has it."""
         return next((one["text"] for one in self.status().get("alarms", []) if one["code"] == code and one["node"] == self.id), "")
 
-    def has_raised(self, code):
+    def has_raised(self, code: str) -> bool:
         """Whether the machine's event log mentions the alarm."""
         return any(f'"{code}"' in file.read_text(errors="replace") for file in self.folder.glob("state/events.jsonl*"))
 
