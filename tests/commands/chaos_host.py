@@ -64,8 +64,12 @@ class ChaosHost(Host):
 
     def mount_data(self):
         """Like a mount, this hides whatever was written to the mount point."""
-        shutil.rmtree(self.disk / DATA[1:], ignore_errors=True)
-        (self.disk / "volume").rename(self.disk / DATA[1:])
+        data, hidden = self.disk / DATA[1:], self.disk / f"hidden-{self.boots}"
+        with self.frozen():
+            if data.exists():
+                data.rename(hidden)
+            (self.disk / "volume").rename(data)
+        shutil.rmtree(hidden, ignore_errors=True)
 
     def set_stalled(self, is_stalled):
         if self.is_on and is_stalled != self.is_stalled:
