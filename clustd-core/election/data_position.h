@@ -23,6 +23,9 @@ struct DataPosition
 inline constexpr DataPosition kLossAccepted{
     Term{std::numeric_limits<std::int64_t>::max()}, std::numeric_limits<std::int64_t>::max()};
 
+/// The value of DataRules::candidateLagMax for a service that tolerates any lag.
+inline constexpr std::uint64_t kUnlimitedLag = std::numeric_limits<std::uint64_t>::max();
+
 /// The replication settings of a service with replicated data, such as PostgreSQL.
 struct DataRules
 {

@@ -74,6 +74,9 @@ struct View
     bool hasJustStarted = false; ///< V3: it votes for nobody yet
     bool isPaused = false;
     std::vector<NodeId> learners; ///< J3: this machine too, if it is one.
+    std::vector<NodeId> lagging; ///< D6, D12: the machines that are too far behind to be elected.
+    /// The voters in maintenance that refuse a candidate if their own data are newer (D1).
+    std::vector<NodeId> blockingVoters;
     std::vector<Notice> alarms; ///< Those that hold now
 };
 

@@ -181,7 +181,8 @@ void ElectionEngine::tick()
     // An answer may be lost with the process that was asked, a copy may still grow, and an empty
     // one is soon replaced by the master's.
     const bool isCopyInDoubt = m_machine.data
-        && (!m_dataRead || !m_dataRead->isWhole || m_dataRead->position.token == Term{});
+        && (!m_dataRead || !m_dataRead->isWhole || m_dataRead->position.token == Term{}
+            || isLocalReplicaBelowFloor());
     if (m_freeSince != kNever || m_heldRequest || isCopyInDoubt)
         m_effects.isDataWanted = true;
     const bool isRestartPlanned = m_restartDueSince != kNever || m_restartedAt != kNever;
@@ -197,6 +198,7 @@ void ElectionEngine::tick()
             command(ServiceCommand::Kind::Reassert, "machines are reachable again");
         }
         considerSetChange();
+        considerFloor();
         readBarrier();
         // J5: a set of two needs both members, so the master passes through it quickly.
         if (m_oldSet && (m_set->policy().isTransitional || m_oldSet->policy().isTransitional))

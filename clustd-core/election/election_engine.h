@@ -26,9 +26,10 @@ namespace clustd::election {
 /// engine_voter.cpp V1-V3, V5, V6, engine_recovery.cpp V4, engine_view.cpp V7,
 /// engine_candidate.cpp C1-C4, engine_master.cpp M1-M6, engine_sets.cpp S1-S4,
 /// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4,
-/// engine_catch_up.cpp J1, J2, engine_learners.cpp J3, engine_moves.cpp M7, M8,
-/// engine_approvals.cpp J4, engine_restarts.cpp J6, engine_suspension.cpp U1-U6; engine_memory.cpp
-/// what another process goes on with, engine_invariants.cpp what holds after each step.
+/// engine_catch_up.cpp J1, J2, engine_floor.cpp D12, engine_learners.cpp J3, engine_moves.cpp M7,
+/// M8, engine_approvals.cpp J4, engine_restarts.cpp J6, engine_suspension.cpp U1-U6;
+/// engine_memory.cpp what another process goes on with, engine_invariants.cpp what holds after each
+/// step.
 class ElectionEngine final : public Election
 {
 public:
@@ -133,6 +134,7 @@ private:
     [[nodiscard]] std::optional<DataPosition> claimedData() const;
     [[nodiscard]] bool isDataKnown() const { return !m_machine.data || m_machine.service.data; }
     [[nodiscard]] bool mayLack(const DataPosition &behind, const DataPosition &newest) const;
+    [[nodiscard]] std::vector<NodeId> blockingVoters() const;
     [[nodiscard]] bool isUnwritten(const DataPosition &position) const;
     [[nodiscard]] std::string firstStartRefusal() const;
     [[nodiscard]] bool isWitnessByFile(const NodeId &id) const;
@@ -154,6 +156,13 @@ private:
     [[nodiscard]] bool hasCaughtUp(const NodeId &id, Instant since = Instant::min());
     [[nodiscard]] bool hasReachedFirstBarrier(const NodeId &id);
     [[nodiscard]] std::string dataRefusalOfSet(const VoterSet &next);
+
+    // The limit on asynchronous loss: engine_floor.cpp
+    [[nodiscard]] bool isBelowFloor(const std::optional<DataPosition> &position) const;
+    [[nodiscard]] bool isLocalReplicaBelowFloor() const;
+    [[nodiscard]] bool limitsLag() const;
+    void considerFloor();
+    [[nodiscard]] std::vector<NodeId> laggingMachines() const;
 
     // Learners: engine_learners.cpp
     void trackDataGeneration(const DataRead &read);

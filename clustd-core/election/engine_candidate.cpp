@@ -50,6 +50,10 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
         return "its data are further behind than max_lag";
     if (m_machine.data && m_dataRead && !m_dataRead->isWhole)
         return areDataAbsent() ? "its data are missing" : "its replica is not consistent";
+    if (isLocalReplicaBelowFloor() && !isLossAccepted)
+        return m_dataRead->position.token == m_set->policy().floor.token
+            ? "its data are further behind than max_lag"
+            : "it has missed a change of master, so its data may be further behind than max_lag";
     // J3: without a master, D8 decides whether a learner stands.
     if (isLearner() && !m_machine.service.data && !isLossAccepted)
         return "it is new, and its data have not caught up yet";

@@ -61,9 +61,11 @@ void ElectionEngine::on(const DataRead &event)
     if (areDataAbsent())
         on(FenceNow{"the database on this machine is missing"});
     reportPosition();
-    if (isLeading() && event.isWhole && event.isReplicating
-        && event.position.token == m_mandate->token)
-        m_mandate->barriers.recordPrimaryPosition(event.position, event.askedAt);
+    if (isLeading() && event.position.token == m_mandate->token) {
+        m_mandate->lag.recordPrimary(event.position, m_now);
+        if (event.isWhole && event.isReplicating && m_mandate->barriers.areRequested(event.askedAt))
+            m_mandate->barriers.recordPrimaryPosition(event.position, event.askedAt);
+    }
     trackRestart(event);
     ServiceRecord &service = m_machine.service;
     const std::optional<DataPosition> counted = publishedPosition(event);
@@ -99,15 +101,10 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
     const bool isPromised = m_promise.holder() == asker && m_now < m_promise.until();
     if (isPromised || mutated(Mutation::DataIgnored))
         return std::nullopt;
-    if (refusesAsLearner(asker.machine, position))
+    if (refusesAsLearner(asker.machine, position) || isBelowFloor(position))
         return Refusal::OlderData;
-    // A witness has no position to compare, but it knows the floor (J1). The floor does not apply
-    // to a new database (D8).
-    if (!m_machine.data) {
-        const bool isBelowFloor = position && !isUnwritten(*position)
-            && *position < m_set->policy().floor && !mutated(Mutation::WitnessTakesNoData);
-        return isBelowFloor ? std::optional(Refusal::OlderData) : std::nullopt;
-    }
+    if (!m_machine.data)
+        return std::nullopt; // A witness has no position to compare.
     if (position == kLossAccepted)
         return std::nullopt;
     if (!m_dataRead || (m_dataRead->askedAt < since && !mutated(Mutation::OldReadingCounts)))
@@ -147,9 +144,27 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
 /// newer data. Only asynchronous replication allows this, and only for a lag of up to max_lag (D6).
 bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &newest) const
 {
-    const bool hasFloor = behind >= m_set->policy().floor || mutated(Mutation::NoFloor);
-    return !isSynchronous() && hasFloor && behind.token == newest.token
+    return !isSynchronous() && !isBelowFloor(behind) && behind.token == newest.token
         && newest.offset - behind.offset <= m_machine.data->candidateLagMax;
+}
+
+/// Returns the voters on which a failover cannot rely. A machine in maintenance does not campaign,
+/// but it may have the newest data when the master fails, and then refuses the other candidates.
+std::vector<NodeId> ElectionEngine::blockingVoters() const
+{
+    std::vector<NodeId> voters;
+    if (!m_set || (m_machine.data && !isSynchronous() && !limitsLag()))
+        return voters;
+    for (const Member &member : m_set->members()) {
+        const Peer *peer = m_peers.find(member.id);
+        const bool mayBlock = member.id == m_self.machine
+            ? m_machine.maintenance && m_machine.data && !m_mandate
+            : hears(member.id) && peer->isInMaintenance
+                && peer->membership.wantsSynchronous.has_value();
+        if (mayBlock)
+            voters.push_back(member.id);
+    }
+    return voters;
 }
 
 /// Returns true if no master of this cluster has written to the data at @p position (D8). That is

@@ -106,8 +106,7 @@ bool ElectionEngine::votesAsLearner(const std::optional<DataPosition> &candidate
 }
 
 /// Whether this machine, as a learner, must refuse to vote for @p candidate. It refuses if:
-/// - The candidate is behind the minimum data position that the voter set requires of a master.
-///   Comparing with the learner's own position is not enough, because its data may be incomplete.
+/// - The candidate has no data, although the voter set requires a minimum position of a master.
 /// - The candidate runs an earlier release, which would count a learner's vote as a full vote.
 bool ElectionEngine::refusesAsLearner(
     const NodeId &candidate, const std::optional<DataPosition> &candidateData) const
@@ -116,7 +115,7 @@ bool ElectionEngine::refusesAsLearner(
         return false;
     const Peer *peer = m_peers.find(candidate);
     return (peer && peer->isEarlierRelease)
-        || candidateData.value_or(DataPosition{}) < m_set->policy().floor;
+        || (!candidateData && m_set->policy().floor != DataPosition{});
 }
 
 /// Promotes this machine from learner to full voter once the master confirms that the local replica
@@ -141,6 +140,11 @@ void ElectionEngine::considerCaughtUp(const NodeId &master, const Heartbeat &hea
 /// that they cannot outrank this cluster's data.
 DataPosition ElectionEngine::countedPosition(const DataPosition &position) const
 {
+    // A crash can cut an unfinished record off the primary's log. That does not put the primary
+    // below its own floor (D12).
+    if (!m_recovery && !isLearner() && position.token == m_commitment.issuedFloor.token
+        && !mutated(Mutation::FloorBarsItsPrimary))
+        return std::max(position, m_commitment.issuedFloor);
     const bool isForeignData
         = !hasOwnData() && (m_recovery ? m_recovery->knowsOfMaster() : isLearner());
     return isForeignData && !mutated(Mutation::BroughtDataCompete)

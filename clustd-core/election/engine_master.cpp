@@ -35,6 +35,8 @@ void ElectionEngine::win()
     m_replication = {};
     endLearning("this machine was elected with its own data");
     const bool isLossAccepted = m_now < std::exchange(m_lossAcceptedUntil, Instant::min());
+    if (m_machine.service.data && !isLossAccepted)
+        m_mandate->lag.continueFrom(*m_machine.service.data);
     m_alarms.clear(ElectionAlarm::TimingMismatch, m_self.machine, term, m_effects.notices);
     notice(EventKind::MasterElected, m_self.machine, term,
         std::to_string(votes) + " votes for term " + number(term) + " -> master");
@@ -58,12 +60,16 @@ void ElectionEngine::sendHeartbeats()
 {
     const Heartbeat heartbeat{m_mandate->heartbeatTerm, ++m_seq, durableSet(), m_timing.promise};
     m_mandate->lease.noteSent(heartbeat.seq, heartbeat.term, m_now);
+    if (limitsLag())
+        m_mandate->lag.keepSampling(m_now);
+    const bool pollsLag = isLeading() && m_mandate->lag.startPollIfDue(m_now);
+    m_effects.isDataWanted = m_effects.isDataWanted || pollsLag;
     for (const Peer &peer : m_peers.all()) {
         Heartbeat own{heartbeat.term, heartbeat.seq, heartbeat.set, heartbeat.promise};
         own.isCaughtUp = peer.membership.isLearner && hasReachedFirstBarrier(peer.id);
         if (own.isCaughtUp)
             own.caughtUpGeneration = peer.membership.dataGeneration;
-        own.asksPosition = m_mandate->barriers.areRequested(m_now);
+        own.asksPosition = pollsLag || m_mandate->barriers.areRequested(m_now);
         own.mayRestart = m_mandate->restartTurn == peer.id;
         own.isResuming = isSuspended();
         // J3: a later incarnation may be yet another machine.
@@ -87,6 +93,8 @@ void ElectionEngine::onMessage(const Received &event, const HeartbeatAck &messag
         peer->held = message.set;
         peer->reached = message.data;
         peer->ackedAt = m_now;
+        if (message.data)
+            m_mandate->lag.recordReplica(peer->id, *message.data);
     }
     m_mandate->lease.count(
         event.from.machine, mutated(Mutation::LeaseFromReceipt) ? m_now : *sentAt);

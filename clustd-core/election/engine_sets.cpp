@@ -237,8 +237,8 @@ void ElectionEngine::considerSetChange()
     if (isAsynchronousDue)
         endSynchronous();
     else if (isSynchronousDue)
-        issueSet(m_set->members(), m_set->identity(), {Replication::Synchronous},
-            "replication is synchronous");
+        issueSet(m_set->members(), m_set->identity(),
+            {Replication::Synchronous, m_set->policy().floor}, "replication is synchronous");
     else if (!stepTowards(aim) && move.successor)
         startHandOver(asked, move.successor);
 }
@@ -290,6 +290,8 @@ void ElectionEngine::issueSet(
     std::vector<Member> members, Identity identity, SetPolicy policy, const std::string &what)
 {
     const Epoch epoch{m_mandate->heartbeatTerm, m_set->epoch().n + 1};
+    if (policy.floor != m_set->policy().floor && policy.floor.token == m_mandate->token)
+        m_commitment.issuedFloor = policy.floor;
     m_oldSet = m_set;
     m_set = std::make_shared<const VoterSet>(epoch, std::move(members), identity, policy);
     if (policy.isTransitional || m_oldSet->policy().isTransitional)

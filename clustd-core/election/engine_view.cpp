@@ -238,6 +238,8 @@ View ElectionEngine::view(Instant now) const
         if (peer.membership.isLearner)
             view.learners.push_back(peer.id);
     }
+    view.lagging = laggingMachines();
+    view.blockingVoters = blockingVoters();
     view.alarms = m_alarms.all();
     return view;
 }

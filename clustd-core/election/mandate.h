@@ -2,6 +2,7 @@
 
 #include "election/barriers.h"
 #include "election/effects.h"
+#include "election/lag_tracker.h"
 #include "election/lease.h"
 #include "election/planned_move.h"
 #include "election/vote_tally.h"
@@ -76,6 +77,7 @@ struct Mandate
     bool isReassertDue = false; ///< A machine is heard again: announce the service anew
     bool awaitsPartner = false; ///< J5: the next acknowledgement may allow a set of two.
     Barriers barriers;
+    LagTracker lag;
     /// J1: since when the master has wanted to end synchronous replication.
     Instant endsSynchronousSince = kNever;
 

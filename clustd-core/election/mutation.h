@@ -56,6 +56,10 @@ enum class Mutation {
     ReplayedTokenCounts, ///< D1: the token is that of what was replayed, not of what was received
     DataUnderMandate, ///< D9: a master promotes data that came in after its election
     EmptyCopyWins, ///< D8: nobody looks at what the others have before the first master
+    LagNotCommitted, ///< D12: the master never raises the floor
+    SilentReplicaKeepsUp, ///< D12: a replica that has not reported in this tenure is overlooked
+    StandbyMayLag, ///< D12: only voters are watched
+    FloorBarsItsPrimary, ///< D12: a primary that has lost the end of its log is not electable
     // Membership, J1-J6
     SynchronousFromFile, ///< J1: the master's own configuration decides whether commits wait
     LastByFile, ///< J1

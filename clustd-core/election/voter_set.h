@@ -102,8 +102,8 @@ enum class Replication {
 struct SetPolicy
 {
     Replication replication = Replication::Unspecified;
-    /// J1: the primary's position when synchronous replication ended. D6 never tolerates the loss
-    /// of writes up to here.
+    /// The lowest position with which a machine can be elected. It rises when synchronous
+    /// replication ends (J1), and when a replica exceeds max_lag (D12).
     DataPosition floor = {};
     /// J5: the set has two members only as a step between one and three.
     bool isTransitional = false;
@@ -167,6 +167,7 @@ struct Commitment
     std::uint64_t dataGeneration = 0; ///< J3: the last DataRead::generation.
     /// J3: DataRules::dataDirectoryHash when the machine was last no learner; 0 if unknown.
     std::uint64_t dataDirectoryHash = 0;
+    DataPosition issuedFloor = {}; ///< D12: the last floor that this machine set as master.
 
     friend bool operator==(const Commitment &, const Commitment &) = default;
 };

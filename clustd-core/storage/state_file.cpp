@@ -48,6 +48,12 @@ bool isName(const QByteArray &text)
     return crypto::isName(text.toStdString());
 }
 
+QByteArray positionText(const election::DataPosition &position)
+{
+    return QByteArray::number(qulonglong(position.token.value())) + ' '
+        + QByteArray::number(qulonglong(position.offset));
+}
+
 QByteArray policyLines(const election::SetPolicy &policy)
 {
     QByteArray text;
@@ -56,8 +62,7 @@ QByteArray policyLines(const election::SetPolicy &policy)
             ? "replication synchronous\n"
             : "replication asynchronous\n";
     if (policy.floor != election::DataPosition{})
-        text += "floor " + QByteArray::number(qulonglong(policy.floor.token.value())) + ' '
-            + QByteArray::number(qulonglong(policy.floor.offset)) + '\n';
+        text += "floor " + positionText(policy.floor) + '\n';
     if (policy.isTransitional)
         text += "transitional yes\n";
     return text;
@@ -189,6 +194,8 @@ QByteArray formatCommitment(const election::Commitment &commitment)
     if (commitment.dataDirectoryHash != 0)
         text += "data_directory " + QByteArray::number(qulonglong(commitment.dataDirectoryHash))
             + '\n';
+    if (commitment.issuedFloor != election::DataPosition{})
+        text += "issued_floor " + positionText(commitment.issuedFloor) + '\n';
     return text;
 }
 
@@ -213,6 +220,9 @@ election::Commitment parseCommitment(const QByteArray &text)
             commitment.dataGeneration = number(value).value_or(0);
         else if (line.startsWith("data_directory "))
             commitment.dataDirectoryHash = number(value).value_or(0);
+        else if (line.startsWith("issued_floor "))
+            commitment.issuedFloor = {Term{number(value.split(' ').value(0)).value_or(0)},
+                number(value.split(' ').value(1)).value_or(0)};
     }
     return commitment;
 }

@@ -252,7 +252,9 @@ election::SharedVoterSet Administrator::newestSet() const
 bool Administrator::isSettled() const
 {
     const election::SharedVoterSet set = newestSet();
-    const std::size_t voters = m_configuration.size() < 3 ? 1 : m_configuration.size();
+    const auto configured = std::size_t(std::ranges::count_if(
+        m_configuration, [](const auto &entry) { return entry.second != MachineRole::Standby; }));
+    const std::size_t voters = configured < 3 ? 1 : configured;
     const bool isSynchronous = m_rules && m_rules->isSynchronous && voters >= 3;
     if (!set || set->size() != voters || set->isSynchronous() != isSynchronous
         || !set->identity().isSettled)
@@ -260,7 +262,7 @@ bool Administrator::isSettled() const
     return std::ranges::all_of(m_configuration, [&](const auto &entry) {
         const auto &file = m_cluster.machine(*m_cluster.indexOf(entry.first)).file();
         const election::Member *member = set->find(entry.first);
-        const bool hasItsRole = voters == 1
+        const bool hasItsRole = voters == 1 || entry.second == MachineRole::Standby
             || (member && member->isWitness == (entry.second == MachineRole::Witness));
         return file && file->set->epoch() == set->epoch() && !file->commitment.isLearner
             && hasItsRole;

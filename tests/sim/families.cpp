@@ -72,8 +72,8 @@ Outcome runSeed(std::uint64_t seed, const std::function<void(const std::string &
 
 namespace {
 
-/// D1, D5, D8: whether a majority of @p set would vote for @p id with its data, all machines being
-/// up.
+/// D1, D5, D8, D12: whether a majority of @p set would vote for @p id with its data, all machines
+/// being up.
 bool isNewest(const SimCluster &cluster, const election::VoterSet &set, const NodeId &id,
     const std::function<bool(const NodeId &)> &hasFile)
 {
@@ -91,7 +91,7 @@ bool isNewest(const SimCluster &cluster, const election::VoterSet &set, const No
     };
     const auto &members = set.members();
     const bool isFirstCopy = isFirst || own.position.token == Term{};
-    return own.isWhole
+    return own.isWhole && (isFirstCopy || own.position >= set.policy().floor)
         && (!isFirstCopy
             || std::all_of(members.begin(), members.end(),
                 [&](const election::Member &member) { return yields(member.id); }))

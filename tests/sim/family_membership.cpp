@@ -183,6 +183,7 @@ void runRandomCommands(SimCluster &cluster)
 void runMembership(SimCluster &cluster)
 {
     constexpr std::uint64_t kSeedsPerStory = 4;
+    constexpr std::uint64_t kSeedsPerLagStory = 8;
     const std::uint64_t seed = cluster.plan().seed;
     constexpr std::uint64_t kSeedsPerAbsentDataStory = 16;
     if (seed % kSeedsPerAbsentDataStory == 15)
@@ -191,6 +192,8 @@ void runMembership(SimCluster &cluster)
         runMembershipStory(cluster, seed / kSeedsPerStory % membershipStoryCount());
     else if (seed % kSeedsPerStory == 2)
         runDataSafetyStory(cluster, seed / kSeedsPerStory);
+    else if (seed % kSeedsPerLagStory == 1)
+        runLagStory(cluster, seed / kSeedsPerLagStory);
     else
         runRandomCommands(cluster);
 }

@@ -103,6 +103,7 @@ void ReplicatedData::promote(std::size_t machine, Term token)
     own.isWaiting = true;
     own.wholeFrom = replica.log.size();
     own.whole.clear();
+    own.recentSizes.clear();
     own.reportedRule = {};
     tell(machine);
 }
@@ -247,13 +248,15 @@ void ReplicatedData::tick()
             || m_replicas[master].log.empty() || isDown(master))
             continue;
         Log &log = m_replicas[master].log;
-        log.push_back({log.back().token, ++m_count});
+        if (!m_isIdle)
+            log.push_back({log.back().token, ++m_count});
         for (std::size_t other = 0; other < m_cluster.size(); ++other) {
             if (isReached(master, other))
                 copyTo(other, m_replicas[master]);
         }
         considerCopies(master);
         confirm(master);
+        confirmAgedWrites(master);
     }
 }
 
@@ -316,6 +319,25 @@ void ReplicatedData::confirm(std::size_t master)
     const std::size_t far = acks < reached.size() ? reached[acks] : 0;
     if (far > m_confirmed.size() && log[far - 1].token == log.back().token)
         m_confirmed.assign(log.begin(), log.begin() + std::ptrdiff_t(far));
+}
+
+/// D12, with the time that the manual states.
+void ReplicatedData::confirmAgedWrites(std::size_t master)
+{
+    if (!m_lossMax)
+        return;
+    const election::Timing &timing = m_cluster.plan().timing;
+    const Log &log = m_replicas[master].log;
+    auto &sizes = m_confirmations[master].recentSizes;
+    // Writes do not age while the service is suspended.
+    if (!sizes.empty() && m_cluster.now() > sizes.back().first + timing.heartbeat)
+        sizes.clear();
+    sizes.emplace_back(m_cluster.now(), log.size());
+    const Duration age = std::chrono::seconds(3) + timing.failoverWithin;
+    for (; sizes.front().first + age <= m_cluster.now(); sizes.pop_front()) {
+        while (m_confirmed.size() + *m_lossMax < sizes.front().second)
+            m_confirmed.push_back(log[m_confirmed.size()]);
+    }
 }
 
 } // namespace clustd::sim

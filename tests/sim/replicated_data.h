@@ -5,6 +5,7 @@
 #include "util/strong_id.h"
 
 #include <cstddef>
+#include <deque>
 #include <functional>
 #include <optional>
 #include <vector>
@@ -68,6 +69,11 @@ public:
     void restart(std::size_t machine);
     /// From now on every commit must survive, whatever the master reports.
     void expectProtection() { m_isProtectionExpected = true; }
+    /// From now on a failover may lose at most @p lagMax of the writes that are old enough (D12).
+    void expectBoundedLoss(std::size_t lagMax) { m_lossMax = lagMax; }
+    void setIdle(bool isIdle) { m_isIdle = isIdle; } ///< Stops or resumes the clients' writes.
+    /// A crash has left the last write of the machine incomplete.
+    void dropLastWrite(std::size_t machine) { m_replicas[machine].log.pop_back(); }
     /// An administrator has destroyed data beyond what the guarantees assume.
     void forgetCommitted() { m_confirmed.clear(); }
     /// The machines that were restarted, in order.
@@ -111,6 +117,7 @@ private:
         election::CommitRule rule;
         election::CommitRule reportedRule;
         bool isProtected = false; ///< The master reports that commits are.
+        std::deque<std::pair<TrueTime, std::size_t>> recentSizes; ///< Of the log, in this tenure.
     };
 
     void tick();
@@ -122,6 +129,7 @@ private:
     void copyTo(std::size_t machine, const Replica &master);
     void replay(Replica &copy);
     void confirm(std::size_t master);
+    void confirmAgedWrites(std::size_t master);
     [[nodiscard]] static election::DataPosition positionOf(const Replica &copy);
     [[nodiscard]] static bool isPrefix(const Log &part, const Log &whole);
 
@@ -131,6 +139,8 @@ private:
     Log m_confirmed;
     std::uint64_t m_count = 0;
     bool m_isProtectionExpected;
+    std::optional<std::size_t> m_lossMax;
+    bool m_isIdle = false;
     std::vector<std::size_t> m_restarts;
 };
 
