@@ -1,5 +1,6 @@
 #include "node/replication_topology_sender.h"
 
+#include "election/lag_tracker.h"
 #include "node/cluster_plan.h"
 #include "node/node_text.h"
 
@@ -58,6 +59,8 @@ void ReplicationTopologySender::tell()
     }
     topology.fencingToken = situation.masterToken;
     topology.keyId = m_mesh.sharedKeyId();
+    topology.lossWindowMs = election::LagTracker::lossWindow(m_self.config.timing.failoverWithin)
+        / std::chrono::milliseconds(1);
     topology.reportApprovedForCommitAlone = situation.aloneSince;
     topology.didOperatorChooseMasterDatabase = m_hasSeenConflictingDatabases;
     if (view.set->identity().isSettled)

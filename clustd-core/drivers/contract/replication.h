@@ -38,12 +38,15 @@ struct Topology
     /// Names the secret from which the runner derives the password. During a rotation, that is the
     /// previous secret until all connected machines have the new one, so that any can take over.
     QByteArray keyId = {};
+    /// The age from which max_lag bounds the loss of an asynchronous commit (rule D12).
+    qint64 lossWindowMs = 0;
 
     /// The serialized fields. The password is omitted, because the runner already has it.
     [[nodiscard]] auto fields()
     {
         return std::tie(master, host, fencingToken, machines, reportApprovedForCommitAlone,
-            masterWritePosition, didOperatorChooseMasterDatabase, clusterNumber, keyId);
+            masterWritePosition, didOperatorChooseMasterDatabase, clusterNumber, keyId,
+            lossWindowMs);
     }
     friend bool operator==(const Topology &, const Topology &) = default;
 };

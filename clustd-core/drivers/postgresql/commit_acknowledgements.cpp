@@ -16,7 +16,7 @@ Query<CommitAcknowledgements> CommitAcknowledgements::query()
           u"coalesce(substring(n FROM '^ANY ([0-9]+) '), '0'), %1, array_to_string(ARRAY(SELECT "
           u"max(flush_lsn - '0/0') || ':' || coalesce(max(replay_lsn - '0/0'), 0) FROM "
           u"pg_stat_replication WHERE state = 'streaming' AND strpos(n, '\"' || application_name "
-          u"|| '\"') > 0 GROUP BY application_name), ' ') FROM "
+          u"|| '\"') > 0 GROUP BY application_name), ' '), md5(txid_current_snapshot()::text) FROM "
           u"current_setting('synchronous_standby_names') n;"_s.arg(kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) -> std::optional<CommitAcknowledgements> {
         RowReader row = RowReader::fromSingleRow(rows);
@@ -32,6 +32,7 @@ Query<CommitAcknowledgements> CommitAcknowledgements::query()
             if (!standby.isFullyParsed())
                 return std::nullopt;
         }
+        result.snapshotHash = row.readText();
         return result.walPageBytes > 0 ? row.valueIfFullyParsed(result) : std::nullopt;
     };
     return {sql, parse};

@@ -21,6 +21,7 @@ struct CommitAcknowledgements
     quint64 walPageBytes = 0;
     std::size_t requiredAckCount = 0; ///< 0 if commits do not wait for standbys.
     WriteHistory::Entry tenure = {}; ///< The primary's current tenure.
+    QString snapshotHash = {}; ///< Changes whenever a writing transaction ends.
 
     /// The query fails on a server that is not a primary.
     [[nodiscard]] static Query<CommitAcknowledgements> query();

@@ -6,6 +6,56 @@
 
 namespace clustd::drivers {
 
+namespace {
+
+QByteArray markedPositionText(quint64 position, const WriteHistory::Entry &tenure)
+{
+    WriteHistory history;
+    history.add(tenure);
+    return QByteArray::number(position) + ' ' + history.toText().toLatin1();
+}
+
+/// Returns how far the local data hold the WAL of @p tenure up to @p position. A restored backup or
+/// an accepted loss may have removed that tenure or its end.
+quint64 findHeldLsn(const DiscardInputs &data, const WriteHistory::Entry &tenure, quint64 position)
+{
+    return data.localHistory.findTenureEndLsn(
+        tenure, std::min(position, data.localEndLsn.value_or(position)));
+}
+
+/// Judges the loss of commits of @p tenure. The first master that was elected after them has lost
+/// them. Consent to any other election was given for another loss.
+DiscardVerdict judgeConsent(const WriteHistory::Entry &tenure, const WriteHistory &master)
+{
+    const auto successor = master.findFirstEntryAfter(tenure.masterTerm);
+    if (successor && successor->isLossAccepted)
+        return DiscardVerdict::LossAccepted;
+    return successor && successor->id == 0 ? DiscardVerdict::ConsentUnknown
+                                           : DiscardVerdict::CommitsMissing;
+}
+
+DiscardVerdict judgeSynchronousCommits(const CommitMark &mark, const DiscardInputs &data)
+{
+    const quint64 held = findHeldLsn(data, mark.tenure, mark.acknowledgedLsn);
+    if (held <= data.masterHistory.findTenureEndLsn(mark.tenure, held))
+        return DiscardVerdict::NoCommitLost;
+    return data.masterHistory.mayHaveDropped(mark.tenure.masterTerm)
+        ? DiscardVerdict::HistoryTooOld
+        : judgeConsent(mark.tenure, data.masterHistory);
+}
+
+DiscardVerdict judgeAsynchronousCommits(const CommitMark &mark, const DiscardInputs &data)
+{
+    const quint64 held = findHeldLsn(data, mark.agedTenure, mark.agedLsn);
+    const quint64 shared = data.localHistory.findDivergenceLsn(data.masterHistory, held);
+    const bool isExcessive = held > shared && held - shared > data.lagBytesMax;
+    return isExcessive && !data.masterHistory.mayHaveDropped(mark.agedTenure.masterTerm)
+        ? judgeConsent(mark.agedTenure, data.masterHistory)
+        : DiscardVerdict::NoCommitLost;
+}
+
+} // namespace
+
 std::optional<CommitMark> CommitMark::fromText(const QByteArray &text)
 {
     const QList<QByteArray> fields = text.trimmed().split(' ');
@@ -15,19 +65,22 @@ std::optional<CommitMark> CommitMark::fromText(const QByteArray &text)
         .systemId = QString::fromLatin1(fields.value(1)),
         .acknowledgedLsn = fields.value(2).toULongLong(&isPosition),
         .tenure = WriteHistory::fromText(QString::fromLatin1(fields.value(3))).lastEntry(),
-        .formerClusterNumber = fields.value(4).toULongLong()};
+        .formerClusterNumber = fields.value(4).toULongLong(),
+        .agedLsn = fields.value(5).toULongLong(),
+        .agedTenure = WriteHistory::fromText(QString::fromLatin1(fields.value(6))).lastEntry()};
     const bool isComplete = mark.acknowledgedLsn == 0 || mark.tenure.masterTerm != Term{};
     return isNumber && isPosition && isComplete ? std::optional(mark) : std::nullopt;
 }
 
 QByteArray CommitMark::toText() const
 {
-    WriteHistory history;
-    history.add(tenure);
-    return QByteArray::number(clusterNumber) + ' ' + systemId.toLatin1() + ' '
-        + QByteArray::number(acknowledgedLsn) + ' ' + history.toText().toLatin1()
-        + (formerClusterNumber == 0 ? QByteArray() : ' ' + QByteArray::number(formerClusterNumber))
-        + '\n';
+    QByteArray text = QByteArray::number(clusterNumber) + ' ' + systemId.toLatin1() + ' '
+        + markedPositionText(acknowledgedLsn, tenure);
+    if (formerClusterNumber != 0 || agedLsn != 0)
+        text += ' ' + QByteArray::number(formerClusterNumber);
+    if (agedLsn != 0)
+        text += ' ' + markedPositionText(agedLsn, agedTenure);
+    return text + '\n';
 }
 
 DiscardVerdict judgeDiscard(
@@ -40,24 +93,7 @@ DiscardVerdict judgeDiscard(
         return DiscardVerdict::OtherCluster;
     if (mark.formerClusterNumber != 0 && mark.formerClusterNumber == clusterNumber)
         return DiscardVerdict::OtherCluster;
-
-    // Only commits that are still in the local data count. A restored backup or an accepted loss
-    // may have removed the mark's tenure or its end.
-    const quint64 limit
-        = std::min(mark.acknowledgedLsn, data.localEndLsn.value_or(mark.acknowledgedLsn));
-    const quint64 held = data.localHistory.findTenureEndLsn(mark.tenure, limit);
-    if (held <= data.masterHistory.findTenureEndLsn(mark.tenure, limit))
-        return DiscardVerdict::NoCommitLost;
-    if (data.masterHistory.mayHaveDropped(mark.tenure.masterTerm))
-        return DiscardVerdict::HistoryTooOld;
-
-    // The first master that was elected after the commits has lost them. Consent to any other
-    // election was given for another loss.
-    const auto successor = data.masterHistory.findFirstEntryAfter(mark.tenure.masterTerm);
-    if (successor && successor->isLossAccepted)
-        return DiscardVerdict::LossAccepted;
-    return successor && successor->id == 0 ? DiscardVerdict::ConsentUnknown
-                                           : DiscardVerdict::CommitsMissing;
+    return std::max(judgeSynchronousCommits(mark, data), judgeAsynchronousCommits(mark, data));
 }
 
 } // namespace clustd::drivers

@@ -10,7 +10,7 @@
 namespace clustd::drivers {
 
 /// Records under which cluster the local database was written, and up to which WAL position its
-/// commits were acknowledged synchronously.
+/// commits must survive a failover.
 struct CommitMark
 {
     quint64 clusterNumber = 0; ///< The settled cluster number (S6); 0 if there was none.
@@ -21,6 +21,10 @@ struct CommitMark
     WriteHistory::Entry tenure = {}; ///< The tenure that wrote the record.
     /// The number of the cluster that the database has left, while its new cluster has none yet.
     quint64 formerClusterNumber = 0;
+    /// The end of the asynchronous commits that are old enough for max_lag to bound their loss; 0
+    /// if none is known. It too may lie beyond the end of a replica's WAL.
+    quint64 agedLsn = 0;
+    WriteHistory::Entry agedTenure = {}; ///< The tenure that wrote those commits.
 
     /// Parses the result of toText(). Returns nothing if @p text is malformed.
     [[nodiscard]] static std::optional<CommitMark> fromText(const QByteArray &text);
@@ -36,10 +40,12 @@ struct DiscardInputs
     WriteHistory localHistory;
     std::optional<quint64> localEndLsn; ///< The end of the local WAL, if it is known.
     WriteHistory masterHistory;
+    quint64 lagBytesMax = 0; ///< How much asynchronous WAL a failover may lose.
 };
 
+/// The verdicts are in ascending order of severity.
 enum class DiscardVerdict {
-    NoCommitLost, ///< The master has every local commit that the mark covers.
+    NoCommitLost, ///< The master has every local commit that it must have.
     LossAccepted, ///< An operator has accepted the loss with `--accept-loss`.
     /// Commits are lost, but a master of an earlier release could not have recorded consent.
     ConsentUnknown,

@@ -1,7 +1,9 @@
 #include "drivers/postgresql/commit_protection.h"
 
+#include "util/clock.h"
 #include "util/log_categories.h"
 
+#include <algorithm>
 #include <csignal>
 #include <system_error>
 #include <thread>
@@ -102,6 +104,7 @@ void CommitProtection::stopTracking()
     m_isCommittingAlone = nullptr;
     m_psqlToMaster.reset();
     m_receivedLsn = 0;
+    m_agedCommits = {};
     m_masterQueryRunner.cancel();
 }
 
@@ -111,7 +114,7 @@ void CommitProtection::poll()
     collectWriteResult(0ms);
     if (isWriteDue || (m_storedMark && m_storedMark->clusterNumber != m_mark.clusterNumber))
         startWriteIfChanged();
-    if (!m_trackedTenure || !m_isSynchronous)
+    if (!m_trackedTenure)
         return;
     if (!m_psqlToMaster)
         queryLocalPrimary();
@@ -122,9 +125,9 @@ void CommitProtection::poll()
 void CommitProtection::queryLocalPrimary()
 {
     m_localSession.runQuery(CommitAcknowledgements::query(), kMarkQueryTimeout,
-        [this](const Result<CommitAcknowledgements> &acknowledgements) {
+        [this, askedAt = clusterNow()](const Result<CommitAcknowledgements> &acknowledgements) {
             if (acknowledgements)
-                advanceMark(*acknowledgements);
+                advanceMark(*acknowledgements, askedAt);
         });
 }
 
@@ -135,26 +138,42 @@ void CommitProtection::queryRemotePrimary()
     const quint64 covered = m_mark.tenure.isSameTenure(*m_trackedTenure)
         ? m_mark.acknowledgedLsn
         : m_trackedTenure->startLsn;
-    if (m_receivedLsn <= covered || m_masterQueryRunner.isRunning())
+    const bool isMarkBehind
+        = m_isSynchronous ? m_receivedLsn > covered : m_agedCommits.needsSample(m_receivedLsn);
+    if (!isMarkBehind || m_masterQueryRunner.isRunning())
         return;
     const Query<CommitAcknowledgements> query = CommitAcknowledgements::query();
     m_masterQueryRunner.start(
         *m_psqlToMaster, u"psql"_s, kMarkQueryTimeout,
-        [this, parse = query.parse](const Result<QStringList> &lines) {
+        [this, parse = query.parse, askedAt = clusterNow()](const Result<QStringList> &lines) {
             // The server's warnings may precede the row.
             if (const auto acknowledgements
                 = lines && !lines->isEmpty() ? parse({lines->constLast()}) : std::nullopt) {
-                advanceMark(*acknowledgements);
+                advanceMark(*acknowledgements, askedAt);
                 startWriteIfChanged();
             }
         },
         query.sql.toUtf8());
 }
 
-void CommitProtection::advanceMark(const CommitAcknowledgements &acknowledgements)
+void CommitProtection::advanceMark(const CommitAcknowledgements &acknowledgements, Instant askedAt)
 {
     if (!m_trackedTenure || !m_trackedTenure->isSameTenure(acknowledgements.tenure))
         return;
+    if (!m_isSynchronous) {
+        // The end of a page may lie inside a record, or in the padding after a WAL switch.
+        if (acknowledgements.primaryFlushedLsn % acknowledgements.walPageBytes == 0)
+            return;
+        const quint64 aged
+            = m_agedCommits.record({acknowledgements.primaryFlushedLsn,
+                                       acknowledgements.snapshotHash, askedAt, clusterNow()},
+                std::chrono::milliseconds(m_topology.lossWindowMs));
+        if (aged != 0) {
+            m_mark.agedTenure = *m_trackedTenure;
+            m_mark.agedLsn = aged;
+        }
+        return;
+    }
     const quint64 end
         = acknowledgements.findAcknowledgedRecordEnd(m_isCommittingAlone && m_isCommittingAlone());
     if (end <= (m_mark.tenure.isSameTenure(*m_trackedTenure) ? m_mark.acknowledgedLsn : 0))
@@ -199,10 +218,10 @@ void CommitProtection::collectWriteResult(Duration timeout)
 bool CommitProtection::checkDiscard(const DiscardInputs &data)
 {
     stopTracking();
+    const Term lastTerm = std::max(m_mark.tenure.masterTerm, m_mark.agedTenure.masterTerm);
     const QString missing
         = u"the primary on %1 lacks commits that were acknowledged up to term %2, and %3 has them"_s
-              .arg(m_topology.master, QString::number(m_mark.tenure.masterTerm.value()),
-                  m_localMachine);
+              .arg(m_topology.master, QString::number(lastTerm.value()), m_localMachine);
     QString reason;
     switch (judgeDiscard(m_mark, data, m_topology.clusterNumber)) {
     case DiscardVerdict::NoCommitLost:

@@ -2,6 +2,7 @@
 
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/replication.h"
+#include "drivers/postgresql/aged_commits.h"
 #include "drivers/postgresql/alarm_source.h"
 #include "drivers/postgresql/commit_acknowledgements.h"
 #include "drivers/postgresql/commit_mark.h"
@@ -60,7 +61,7 @@ private:
     void poll();
     void queryLocalPrimary();
     void queryRemotePrimary();
-    void advanceMark(const CommitAcknowledgements &acknowledgements);
+    void advanceMark(const CommitAcknowledgements &acknowledgements, Instant askedAt);
     void startWriteIfChanged();
     void collectWriteResult(Duration timeout);
     void reportHold(const QString &reason);
@@ -79,6 +80,7 @@ private:
     std::function<bool()> m_isCommittingAlone; ///< Set on the primary.
     std::optional<ChildSpec> m_psqlToMaster; ///< Set on a replica.
     quint64 m_receivedLsn = 0;
+    AgedCommits m_agedCommits; ///< Of the tracked tenure.
     ToolRun m_masterQueryRunner;
     QTimer m_pollTimer;
     quint64 m_pollCount = 0;

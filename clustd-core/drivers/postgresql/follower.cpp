@@ -49,7 +49,7 @@ Follower::Follower(Driver &driver, ServerControl &control, ActionQueue &actions,
     , m_masterPort(server.settings().port)
     , m_pendingMasterStateQuery(this)
     , m_masterPollTimer(this)
-    , m_replicaLagMonitor(driver.scope(), server.driverName(), server.settings().maxLagBytes, this)
+    , m_replicaLagMonitor(server.machine(), server.settings().maxLagBytes, this)
     , m_blockingQueryTerminator(server.session(), this)
     , m_thirdPartySlotMonitor(server.slowSession(), driver.scope(), server.driverName(), this)
     , m_primarySettingsSync(
@@ -379,7 +379,8 @@ bool Follower::holdDataIfProtected(const std::optional<LocalDataPosition> &local
             .localHistory
             = local ? local->writeHistory : m_persistentState.writeHistoryForSystemId(localId),
             .localEndLsn = local ? std::optional(local->walEndLsn) : std::nullopt,
-            .masterHistory = m_masterWriteHistory}))
+            .masterHistory = m_masterWriteHistory,
+            .lagBytesMax = m_server.settings().maxLagBytes}))
         return false;
     if (!std::exchange(m_followedMasterConninfo, {}).isEmpty())
         m_server.execute(u"ALTER SYSTEM SET primary_conninfo = ''; SELECT pg_reload_conf();"_s);

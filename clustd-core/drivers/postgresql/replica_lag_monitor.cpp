@@ -18,13 +18,10 @@ constexpr qint64 kMiB = 1 << 20;
 
 } // namespace
 
-ReplicaLagMonitor::ReplicaLagMonitor(
-    const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent)
+ReplicaLagMonitor::ReplicaLagMonitor(QString localMachine, quint64 maxLag, QObject *parent)
     : AlarmSource(parent)
-    , m_maxLagExceededMarker(scope, driver, u"late"_s)
-    , m_localMachine(scope.node)
+    , m_localMachine(std::move(localMachine))
     , m_maxLagBytes(qint64(maxLag))
-    , m_isMaxLagExceeded(m_maxLagExceededMarker.exists())
 {
 }
 
@@ -52,13 +49,6 @@ void ReplicaLagMonitor::updateLag(const WalProgress &progress)
         ? std::nullopt
         : std::optional(roundDownToMiB(progress.receivedPosition));
     const bool isLate = progress.isReplica && end - m_localWalEnd > m_maxLagBytes;
-    // Record on disk whether the lag exceeds max_lag, which bars this machine from campaigning
-    // (rule D6). The record must survive a restart, because the lag cannot be measured again if the
-    // master is gone by then. A failed write is repeated at the next check.
-    if (isLate && !m_maxLagExceededMarker.exists())
-        m_maxLagExceededMarker.writeOrWarn();
-    else if (!isLate && m_isMaxLagExceeded)
-        m_maxLagExceededMarker.remove();
     const bool hasDelayChanged
         = std::exchange(m_hasApplyDelay, progress.hasApplyDelay) != progress.hasApplyDelay;
     if (lag == m_replayLagBytes && written == m_primaryWalPosition && isLate == m_isMaxLagExceeded

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "drivers/contract/driver_state_file.h"
 #include "drivers/contract/replication.h"
 #include "drivers/postgresql/alarm_source.h"
 #include "util/clock.h"
@@ -17,8 +16,7 @@ class ReplicaLagMonitor : public AlarmSource
     Q_OBJECT
 public:
     /// @param maxLag the most WAL, in bytes, that a failover may lose (rule D6)
-    ReplicaLagMonitor(
-        const ProcessScope &scope, const QString &driver, quint64 maxLag, QObject *parent);
+    ReplicaLagMonitor(QString localMachine, quint64 maxLag, QObject *parent);
 
     void setTopology(const Topology &topology) { m_topology = topology; }
 
@@ -50,7 +48,8 @@ public:
     /// The WAL position that the server has written, if it is a primary.
     [[nodiscard]] std::optional<qint64> primaryWalPosition() const { return m_primaryWalPosition; }
     /// Whether the replica was last known to lag behind the master by more than the configured
-    /// max_lag. The value is kept when the master becomes unreachable.
+    /// max_lag. The value is kept when the master becomes unreachable, but not across a restart,
+    /// which the floor covers (rule D12).
     [[nodiscard]] bool isMaxLagExceeded() const { return m_isMaxLagExceeded; }
     /// Whether the replica is configured to delay its replay.
     [[nodiscard]] bool hasApplyDelay() const { return m_hasApplyDelay; }
@@ -67,7 +66,6 @@ private:
     void updateLag(const WalProgress &progress);
     void updateReplayAlarm(const WalProgress &progress);
 
-    const DriverStateFile m_maxLagExceededMarker;
     const QString m_localMachine;
     const qint64 m_maxLagBytes;
     Topology m_topology;

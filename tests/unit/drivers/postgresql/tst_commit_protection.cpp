@@ -42,8 +42,8 @@ struct ProtectedMachine
                 esac
             done)"_s;
         ChildSpec spec;
-        spec.argv
-            = {u"/bin/sh"_s, u"-c"_s, script, u"9000|8192|1|%1|%2:0"_s.arg(history).arg(position)};
+        spec.argv = {
+            u"/bin/sh"_s, u"-c"_s, script, u"9000|8192|1|%1|%2:0|a"_s.arg(history).arg(position)};
         return spec;
     }
 
@@ -159,6 +159,54 @@ private Q_SLOTS:
         QCOMPARE(judgeDiscard(mark, data, 78), DiscardVerdict::NoCommitLost);
     }
 
+    void toleratesAnAsynchronousLossOfMaxLag()
+    {
+        const QString own = u"2@100,id-a,5@300,id-b"_s;
+        const auto judge = [&own](const QString &master, quint64 lagMax, quint64 end = 5000) {
+            return judgeDiscard({.systemId = u"42"_s, .agedLsn = 500, .agedTenure = kMarkedTenure},
+                {u"42"_s, WriteHistory::fromText(own), end, WriteHistory::fromText(master), lagMax},
+                77);
+        };
+        QCOMPARE(judge(own + u",7@400,id-c"_s, 100), DiscardVerdict::NoCommitLost);
+        QCOMPARE(judge(own + u",7@400,id-c"_s, 99), DiscardVerdict::CommitsMissing);
+        QCOMPARE(judge(own + u",7@400,id-c"_s, 99, 450), DiscardVerdict::NoCommitLost);
+        QCOMPARE(judge(own + u",7@400,id-c,loss-accepted"_s, 99), DiscardVerdict::LossAccepted);
+        // The master has missed the whole tenure.
+        QCOMPARE(judge(u"2@100,id-a,7@350,id-c"_s, 200), DiscardVerdict::NoCommitLost);
+        QCOMPARE(judge(u"2@100,id-a,7@350,id-c"_s, 199), DiscardVerdict::CommitsMissing);
+    }
+
+    void agesOnlyPositionsThatFollowACommit()
+    {
+        AgedCommits commits;
+        const auto record = [&commits](int second, quint64 position, const QString &snapshot) {
+            const Instant at{std::chrono::seconds(second)};
+            return commits.record({position, snapshot, at, at}, std::chrono::seconds(5));
+        };
+        QCOMPARE(record(0, 100, u"a"_s), 0U);
+        QCOMPARE(record(4, 9000, u"a"_s), 0U);
+        QCOMPARE(record(5, 9000, u"a"_s), 100U);
+        QCOMPARE(record(60, 9000, u"a"_s), 0U);
+        QVERIFY(!commits.needsSample(9000));
+        QCOMPARE(record(61, 9100, u"b"_s), 0U);
+        QVERIFY(commits.needsSample(9100));
+        QCOMPARE(record(66, 9200, u"c"_s), 9100U);
+    }
+
+    void anAsynchronousMarkKeepsTheSynchronousOne()
+    {
+        const QTemporaryDir directory;
+        ProtectedMachine machine(directory.path());
+        machine.becomePrimary(ProtectedMachine::psql(500));
+        QTRY_COMPARE(machine.stored().acknowledgedLsn, 500U);
+        machine.protection.setSynchronous(false);
+        QTRY_COMPARE(machine.file.readAll(), "77 42 500 5@300,id-b 0 9000 5@300,id-b\n");
+        QVERIFY(machine.stored() == machine.protection.mark());
+        machine.file.remove();
+        QVERIFY(machine.awaitPolls());
+        QVERIFY(!machine.file.exists());
+    }
+
     void marksOnlyAcknowledgedRecordEnds_data()
     {
         QTest::addColumn<QString>("row");
@@ -185,7 +233,7 @@ private Q_SLOTS:
         QFETCH(QString, row);
         QFETCH(bool, isAlone);
         QFETCH(int, end);
-        const auto parsed = CommitAcknowledgements::query().parse({row});
+        const auto parsed = CommitAcknowledgements::query().parse({row + u"|a"_s});
         QCOMPARE(parsed ? int(parsed->findAcknowledgedRecordEnd(isAlone)) : -1, end);
     }
 

@@ -34,8 +34,7 @@ private Q_SLOTS:
     void whatTheMasterHasWrittenOutweighsAReceiverThatStandsStill()
     {
         constexpr qint64 kMegabyte = 1 << 20;
-        ReplicaLagMonitor watch(
-            {u"c"_s, u"cm-2"_s, m_root.path()}, u"db"_s, 16 * kMegabyte, nullptr);
+        ReplicaLagMonitor watch(u"cm-2"_s, 16 * kMegabyte, nullptr);
         const ReplicaLagMonitor::WalProgress frozen{
             true, true, kMegabyte, kMegabyte, kMegabyte, {}, false};
         watch.recordProgress(frozen);
