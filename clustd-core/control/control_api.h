@@ -208,6 +208,9 @@ struct NodeRow
     std::optional<DelayRow> delays
         = {}; ///< Nothing: unreachable, no quorum election, or an earlier release
     bool learner = false; ///< J3: it is new, and its data have not caught up yet.
+    bool lagging = false; ///< D6, D12: its replica is too far behind to take over.
+    /// It is in maintenance, and would refuse the other candidates if it had the newest data.
+    bool mayBlockFailover = false;
     std::optional<ProbeRow> probe = {}; ///< Absent unless the machine probes a virtual IP.
     bool supportsChecks = false; ///< The machine's release knows `type: check`.
 
@@ -223,6 +226,8 @@ struct NodeRow
             Field("version", &NodeRow::version), Field("uptime_s", &NodeRow::uptimeS),
             Field("drivers", &NodeRow::drivers), Field("delays", &NodeRow::delays, Shown::IfSet),
             Field("learner", &NodeRow::learner, Shown::IfSet),
+            Field("lagging", &NodeRow::lagging, Shown::IfSet),
+            Field("may_block_failover", &NodeRow::mayBlockFailover, Shown::IfSet),
             Field("probe", &NodeRow::probe, Shown::IfSet),
             Field("supports_checks", &NodeRow::supportsChecks, Shown::ToMachines));
     }

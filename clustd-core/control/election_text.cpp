@@ -70,7 +70,7 @@ QString electionRemedy(const ClusterStatus &status)
             continue;
         if (!isMachineConnected(node))
             missing << (node.id.isEmpty() ? node.uri : node.id);
-        else if (node.maintenance)
+        else if (node.maintenance && !node.lagging)
             return u"'clustd maintenance off %1'"_s.arg(node.id);
         else if (!node.healthy || (status.outage && status.outage->failedOn == node.id))
             unhealthy << node.id;
@@ -85,7 +85,7 @@ QString electionRemedy(const ClusterStatus &status)
     if (!unhealthy.isEmpty())
         return u"repair the service on %1; 'clustd events' shows how it failed"_s.arg(
             unhealthy.join(u", "_s));
-    if (!joinLearnerIds(status).isEmpty())
+    if (!joinLearnerIds(status).isEmpty() || std::ranges::any_of(status.nodes, &NodeRow::lagging))
         return u"if no database is still starting, choose the machine with the newest data: 'clustd switchover --to ID --accept-loss'. Writes that it lacks are lost"_s;
     return u"run 'clustd explain' on each machine to see why it does not take over"_s;
 }

@@ -84,6 +84,14 @@ QString whyNoneMayBeLost(const ClusterStatus &status)
     if (!starting.isEmpty())
         return u"%1 %2 just started"_s.arg(
             starting.join(u", "_s), starting.size() == 1 ? u"has"_s : u"have"_s);
+    // If no other replica is left, the list below says more.
+    const auto blocking = std::ranges::find(status.nodes, true, &NodeRow::mayBlockFailover);
+    const bool hasOtherReplica = std::ranges::any_of(status.nodes, [](const NodeRow &node) {
+        return node.state == u"follower" && node.role != u"witness" && !node.lagging;
+    });
+    if (blocking != status.nodes.end() && hasOtherReplica)
+        return u"%1 is in maintenance, and blocks a failover if it has the newest data"_s.arg(
+            blocking->id);
     QStringList reasons;
     for (const NodeRow &node : status.nodes) {
         if (node.id == status.master)
@@ -94,6 +102,8 @@ QString whyNoneMayBeLost(const ClusterStatus &status)
             reasons << u"%1 is not connected"_s.arg(node.id.isEmpty() ? node.uri : node.id);
         else if (node.maintenance)
             reasons << u"%1 is in maintenance"_s.arg(node.id);
+        else if (node.lagging)
+            reasons << u"%1 is further behind than max_lag"_s.arg(node.id);
         else
             reasons << u"%1 cannot run the service"_s.arg(node.id);
     }

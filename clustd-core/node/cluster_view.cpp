@@ -364,16 +364,17 @@ void ClusterView::fillFailureTolerance(
             eligibleIds.append(text(one.id));
     }
     const std::ptrdiff_t eligibleCount = eligibleIds.size();
-    // Count the machines that can vote now. Exclude learners (rule J3) and machines that have just
-    // started (rule V3).
-    const auto voting
-        = std::count_if(view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
-              return !isDisconnected(id)
-                  && std::none_of(status.nodes.begin(), status.nodes.end(),
-                      [&id](const control::NodeRow &node) {
-                          return node.id == text(id) && (node.state == u"starting" || node.learner);
-                      });
-          });
+    // Count the machines that can vote now. Exclude learners (rule J3), machines that have just
+    // started (rule V3), and replicas in maintenance, which may refuse every candidate (rule D1).
+    const auto voting = std::count_if(
+        view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
+            return !isDisconnected(id)
+                && std::none_of(
+                    status.nodes.begin(), status.nodes.end(), [&id](const control::NodeRow &node) {
+                        return node.id == text(id)
+                            && (node.state == u"starting" || node.learner || node.mayBlockFailover);
+                    });
+        });
     // Compute how many votes the cluster can lose and still have a majority. This number caps
     // `canLose`. With etcd the machines do not vote, so the only cap is `eligibleCount`.
     const std::ptrdiff_t votes
@@ -381,7 +382,9 @@ void ClusterView::fillFailureTolerance(
     status.canLose = int(std::clamp<std::ptrdiff_t>(
         view.master ? eligibleCount : eligibleCount - 1, 0, std::max<std::ptrdiff_t>(votes, 0)));
     if (m_sources.lookout.isOfQuorum()) {
-        const Reach reach = m_sources.lookout.reach(view);
+        Reach reach = m_sources.lookout.reach(view);
+        for (const NodeId &id : view.blockingVoters)
+            reach.allVoterIds.remove(text(id));
         status.brokenLinks = reach.brokenLinks();
         if (status.master)
             eligibleIds.prepend(*status.master);
@@ -429,10 +432,16 @@ control::ClusterStatus ClusterView::status() const
         [](const control::NodeRow &a, const control::NodeRow &b) { return isBefore(a.id, b.id); });
 
     const QStringList learners = nodeIdsToStrings(view.learners);
+    const QStringList lagging = nodeIdsToStrings(view.lagging);
+    const QStringList blockingVoters = nodeIdsToStrings(view.blockingVoters);
     for (control::NodeRow &node : status.nodes) {
         node.learner = learners.contains(node.id);
         if (node.learner && node.detail.isEmpty())
             node.detail = u"learner: its vote counts once its data have caught up"_s;
+        node.lagging = lagging.contains(node.id);
+        if (node.lagging && node.detail.isEmpty())
+            node.detail = u"its replica is too far behind to take over (max_lag)"_s;
+        node.mayBlockFailover = blockingVoters.contains(node.id);
     }
     fillMasterFields(status, view);
     if (view.set) {

@@ -259,7 +259,21 @@ Explanations::WhatIf Explanations::whatIf(const QStringList &down) const
     const std::optional<NodeId> master = m_facts.election.situation().master;
     if (m_facts.settings.isPaused() && master && down.contains(text(*master)))
         return {{}, u"the cluster is paused, so nobody takes over until 'clustd resume' is run"_s};
-    return followerWithout(down);
+    WhatIf answer = followerWithout(down);
+    const election::View view = m_facts.election.view();
+    if (!answer.master || (master && answer.master == text(*master)))
+        return answer;
+    QStringList blocking;
+    for (const NodeId &id : view.blockingVoters) {
+        if (!down.contains(text(id)))
+            blocking << text(id);
+    }
+    if (blocking.isEmpty()
+        || m_facts.lookout.reach(view).hasMajority(*answer.master, down + blocking))
+        return answer;
+    return {{},
+        u"%1 takes over only if %2, which is in maintenance, has no newer data; otherwise run 'clustd maintenance off %2'"_s
+            .arg(*answer.master, blocking.first())};
 }
 
 Explanations::Follower Explanations::followerWithout(const QStringList &down) const

@@ -1,0 +1,99 @@
+#!/usr/bin/env python3
+"""Does max_lag bound the loss of an asynchronous failover, and does the status promise only failovers that can happen?
+
+tst_postgresql_lag.py CLUSTD    exit code 77: not without root, or without PostgreSQL"""
+
+import shutil
+
+from fixtures import TestPostgresql, main
+from rig.postgresql import until
+
+ROWS = "SELECT count(*) FROM large"
+MAX_LAG = 1 << 20
+
+
+def stored_floor(machine):
+    lines = (machine.folder / "state/vote").read_text().splitlines()
+    return max((int(line.split()[2]) for line in lines if line.startswith("floor ")), default=0)
+
+
+def aged_mark(machine):
+    fields = (machine.folder / "state/db.mark").read_text().split(" ")
+    return int(fields[5]) if len(fields) > 5 else 0
+
+
+class TestLagLimit(TestPostgresql):
+    keys = "    max_lag: 1MB\n"
+    has_witness = True
+
+    def setUp(self):
+        super().setUp()
+        self.writer.end()
+        self.first, self.replica, self.witness = self.machines
+        until("a replica that can take over", lambda: self.first.status().get("can_lose") == 1)
+        self.replica.cut_power()
+
+    def write_and_lose_power(self):
+        self.first.ask("CREATE TABLE large AS SELECT repeat('x', 1000) FROM generate_series(1, 5000)")
+        required = int(self.first.ask("SELECT pg_current_wal_flush_lsn() - '0/0'")) - MAX_LAG
+        until("the floor on the witness", lambda: stored_floor(self.witness) >= required)
+        until("the commit mark", lambda: aged_mark(self.first) >= required)
+        self.first.cut_power()
+        self.witness.cut_power()
+
+    def test_a_replica_that_was_off_takes_over_only_after_catching_up(self):
+        self.write_and_lose_power()
+        self.replica.start()
+        self.witness.start()
+        for machine in (self.replica, self.witness):
+            until("the reason and the remedy", lambda: all(text in machine.command("status").stdout for text in ("max_lag", "--accept-loss")))
+        self.assertIsNone(self.primary())
+
+        self.first.start()
+        until("all rows on the replica", lambda: self.replica.ask(ROWS) == "5000")
+        until("a replica that can take over", lambda: self.first.status().get("can_lose") == 1)
+        self.first.cut_power()
+        until("the failover", lambda: self.primary() is self.replica)
+        self.first.start()
+        self.await_replicas(1)
+        self.assertFalse(self.first.has_raised("commits-missing"))
+
+    def test_the_former_primary_keeps_its_commits_if_the_floor_was_lost(self):
+        vote, snapshot = self.witness.folder / "state/vote", self.folder / "vote"
+        shutil.copy(vote, snapshot)
+        self.write_and_lose_power()
+        shutil.copy(snapshot, vote)
+        self.replica.start()
+        self.witness.start()
+        until("the election of the stale replica", lambda: self.primary() is self.replica)
+
+        self.first.start()
+        until("the alarm", lambda: self.first.alarm("commits-missing"))
+        moved = self.first.command("switchover", "--to", self.first.id, "--accept-loss", "--wait", "50s")
+        self.assertEqual(moved.returncode, 0, moved.stderr)
+        until("all rows on the replica", lambda: self.replica.ask(ROWS) == "5000")
+
+
+class TestMaintenance(TestPostgresql):
+    keys = "    synchronous: true\n"
+
+    def test_a_failover_that_maintenance_can_block_is_not_promised(self):
+        primary, ahead, behind = self.machines
+        until("synchronous replication", lambda: (status := primary.status()).get("synchronous") and status["can_lose"] == 1)
+        self.assertEqual(ahead.command("maintenance", "on").returncode, 0)
+        for machine in self.machines:
+            until("the warning", lambda: f"no more machines: {ahead.id} is in maintenance, and blocks" in machine.command("status").stdout)
+        remedy = f"'clustd maintenance off {ahead.id}'"
+        self.assertIn(remedy, primary.command("whatif", primary.id).stdout)
+
+        primary.refuse(behind)
+        primary.ask("CREATE TABLE large AS SELECT repeat('x', 1000) FROM generate_series(1, 10000)")
+        primary.cut_power()
+        until("the remedy", lambda: remedy in behind.command("status").stdout)
+        self.assertEqual(behind.command("maintenance", "off", ahead.id).returncode, 0)
+        until("the failover", lambda: self.primary() is ahead)
+        self.assertEqual(ahead.ask(ROWS), "10000")
+
+
+if __name__ == "__main__":
+    main()
