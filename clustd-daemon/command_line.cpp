@@ -1,5 +1,6 @@
 #include "command_line.h"
 
+#include "util/build_commit.h"
 #include "util/escaped_text.h"
 #include "util/words.h"
 #include "version.h"
@@ -102,7 +103,7 @@ qsizetype commandIndex(const QStringList &words)
 
 QString version()
 {
-    return u"clustd " CLUSTD_VERSION "\n"_s;
+    return u"clustd " CLUSTD_VERSION " (%1)\n"_s.arg(QLatin1StringView(buildCommit()));
 }
 
 Answer wrongUsage(const QString &what, const QString &remedy)

@@ -32,7 +32,7 @@ add_subdirectory(views)
 # Without a widget, so that what writes the manual needs none.
 add_library(clustd_monitor_options STATIC options.cpp)
 target_include_directories(clustd_monitor_options PUBLIC ${CMAKE_CURRENT_SOURCE_DIR} PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
-target_link_libraries(clustd_monitor_options PUBLIC clustd_util Qt6::Core)
+target_link_libraries(clustd_monitor_options PUBLIC clustd_commit clustd_util Qt6::Core)
 clustd_qt_target(clustd_monitor_options WITHOUT_MOC)
 
 find_package(Qt6Keychain REQUIRED)

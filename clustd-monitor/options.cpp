@@ -1,5 +1,6 @@
 #include "options.h"
 
+#include "util/build_commit.h"
 #include "version.h"
 
 #include <QCommandLineParser>
@@ -74,7 +75,8 @@ Result<Options> parseOptions(const QStringList &arguments)
         return options;
     }
     if (parser.isSet(u"version"_s)) {
-        options.toPrint = QStringLiteral("clustd-monitor " CLUSTD_VERSION "\n");
+        options.toPrint = QStringLiteral("clustd-monitor " CLUSTD_VERSION " (%1)\n")
+                              .arg(QLatin1StringView(buildCommit()));
         return options;
     }
     options.uris = parser.values(u"connect"_s);

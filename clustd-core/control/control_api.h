@@ -203,6 +203,7 @@ struct NodeRow
     QStringList fencing;
     bool healthy = false; ///< No driver of it is unhealthy; false too while nothing was heard of it
     QString version;
+    QString commit; ///< See buildCommit(); empty for version 0.1.0.
     std::int64_t uptimeS = 0; ///< Seconds
     std::vector<DriverRow> drivers;
     std::optional<DelayRow> delays
@@ -223,8 +224,9 @@ struct NodeRow
             Field("term", &NodeRow::term), Field("maintenance", &NodeRow::maintenance),
             Field("maintenance_order", &NodeRow::maintenanceOrder),
             Field("fencing", &NodeRow::fencing), Field("healthy", &NodeRow::healthy),
-            Field("version", &NodeRow::version), Field("uptime_s", &NodeRow::uptimeS),
-            Field("drivers", &NodeRow::drivers), Field("delays", &NodeRow::delays, Shown::IfSet),
+            Field("commit", &NodeRow::commit, Shown::IfSet), Field("version", &NodeRow::version),
+            Field("uptime_s", &NodeRow::uptimeS), Field("drivers", &NodeRow::drivers),
+            Field("delays", &NodeRow::delays, Shown::IfSet),
             Field("learner", &NodeRow::learner, Shown::IfSet),
             Field("lagging", &NodeRow::lagging, Shown::IfSet),
             Field("may_block_failover", &NodeRow::mayBlockFailover, Shown::IfSet),

@@ -5,6 +5,7 @@
 #include "drivers/contract/driver_type.h"
 #include "mesh/roster.h"
 #include "node/node_text.h"
+#include "util/build_commit.h"
 #include "util/words.h"
 
 #include <QDateTime>
@@ -154,6 +155,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.maintenance = m_sources.settings.current().maintenance;
     detail.fencingMechanisms = activeFencingMechanisms(self);
     detail.version = self.version;
+    detail.commit = QString::fromLatin1(buildCommit());
     detail.uptimeSeconds = (self.clock.now() - self.startedAt) / std::chrono::seconds(1);
     detail.drivers = m_sources.services.drivers();
     if (m_sources.fleet)
@@ -199,6 +201,7 @@ control::NodeRow ClusterView::localNodeRow(const election::View &view) const
     fillMaintenance(row, detail);
     row.healthy = detail.isHealthy;
     row.version = detail.version;
+    row.commit = detail.commit;
     row.supportsChecks = detail.supportsChecks;
     row.uptimeS = detail.uptimeSeconds;
     row.drivers = detail.drivers;
@@ -235,6 +238,7 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
     fillMaintenance(row, peerState.detail);
     row.healthy = peerState.detail.isHealthy;
     row.version = peerState.detail.version;
+    row.commit = peerState.detail.commit;
     row.supportsChecks = peerState.detail.supportsChecks;
     if (peerState.detailReceivedAt)
         row.uptimeS = peerState.detail.uptimeSeconds

@@ -80,6 +80,7 @@ struct PeerDetail
     /// which they act.
     QStringList fencingMechanisms;
     QString version;
+    QString commit;
     std::int64_t uptimeSeconds = 0;
     std::vector<control::DriverRow> drivers;
     /// The sender's connections to other machines. In each row, `from` is the sender.
@@ -136,6 +137,7 @@ struct PeerDetail
             Field("healthy", &PeerDetail::isHealthy),
             Field("maintenance", &PeerDetail::isInMaintenance),
             Field("fencing", &PeerDetail::fencingMechanisms, Shown::IfSet),
+            Field("commit", &PeerDetail::commit, Shown::IfSet),
             Field("version", &PeerDetail::version), Field("uptime_s", &PeerDetail::uptimeSeconds),
             Field("drivers", &PeerDetail::drivers), Field("alarms", &PeerDetail::alarms),
             Field("leaving", &PeerDetail::isShuttingDown, Shown::IfSet),

@@ -13,3 +13,11 @@ clustd_qt_target(clustd_util WITHOUT_MOC)
 add_library(clustd_socket_table STATIC socket_table.cpp)
 target_link_libraries(clustd_socket_table PUBLIC clustd_util Qt6::Network)
 clustd_qt_target(clustd_socket_table WITHOUT_MOC)
+
+# A separate target, so that a new commit recompiles a single line.
+set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cpp)
+add_custom_target(clustd_commit_source BYPRODUCTS ${commit_source} COMMENT "Reading the commit" VERBATIM
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${commit_source} -P ${CMAKE_SOURCE_DIR}/resources/cmake/WriteCommit.cmake)
+add_library(clustd_commit STATIC ${commit_source})
+add_dependencies(clustd_commit clustd_commit_source)
+target_include_directories(clustd_commit PUBLIC ${CMAKE_SOURCE_DIR}/clustd-core)

@@ -5,7 +5,7 @@ clustd:
     cm-2: {ansible_host: 10.0.0.2}
     cm-3: {ansible_host: 10.0.0.3, clustd_role: witness}
   vars:
-    clustd_deb: /srv/packages/clustd_0.1.0+debian12_amd64.deb
+    clustd_deb: /srv/packages/clustd_0.9.0+20261228120000+debian12_amd64.deb
     clustd_first: cm-1
     clustd_init_options: --vip 10.0.0.100/24 --service nginx --everywhere
     clustd_settings:
