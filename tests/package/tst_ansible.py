@@ -210,6 +210,15 @@ def adds_a_machine(cluster):
     cluster.site.expect_members("cm-1", "cm-2", "cm-3", "cm-4")
 
 
+def refuses_another_build_of_the_same_version(cluster):
+    site = cluster.site
+    version = site.machines["cm-1"].enter("dpkg-query", "-W", "-f", "${Version}", "clustd").stdout
+    installed = site.variables["clustd_deb"]
+    site.variables["clustd_deb"] = repacked(cluster.package, version, cluster.folder, [("usr/bin/clustd", "/bin/true")])
+    site.apply("another build of the same version", fails_with="has the same version")
+    site.variables["clustd_deb"] = installed
+
+
 def upgrades_the_master_last(cluster):
     site = cluster.site
     site.variables["clustd_deb"] = repacked(cluster.package, "99.1", cluster.folder)
@@ -350,7 +359,8 @@ def sql(machine, statement):
 
 
 STORIES = {
-    "web": ([takes_over_a_web_server, changes_nothing, takes_drivers_and_settings, rotates_the_secret, adds_a_machine, upgrades_the_master_last,
+    "web": ([takes_over_a_web_server, changes_nothing, takes_drivers_and_settings, rotates_the_secret, adds_a_machine,
+        refuses_another_build_of_the_same_version, upgrades_the_master_last,
         clustd_leaves_the_files_alone, replaces_the_master, restarts_for_a_setting, waits_for_redundancy, removes_a_dead_machine], "postgresql.service", 4),
     "database": ([takes_over_a_database, changes_nothing, keeps_manual_settings, upgrades_under_the_database,
         waits_for_the_restart_of_the_primary], "nginx.service", 3),

@@ -21,6 +21,27 @@
       changed_when: false
       failed_when: false
 
+    # apt would skip such a package and report success. Some systems do not install the files of /usr/share.
+    - name: Compare the contents of a package that has the installed version
+      ansible.builtin.shell:
+        executable: /bin/bash
+        cmd: |
+          set -e -o pipefail
+          dpkg-deb --info {{ clustd_cached_deb }} md5sums | cmp - <(dpkg-query --control-show clustd md5sums)
+          dpkg-deb --fsys-tarfile {{ clustd_cached_deb }} |
+            tar -x --exclude=./etc --exclude=./usr/share --to-command='cmp - "/$TAR_FILENAME"'
+      register: clustd_contents
+      changed_when: false
+      failed_when: false
+      when: not ansible_check_mode and clustd_compared.rc == 0
+
+    - name: Refuse another build with the installed version
+      ansible.builtin.fail:
+        msg: >-
+          {{ clustd_deb }} has the same version as the package on {{ inventory_hostname }}, but the installed files differ.
+          Build it again with a higher version: './dev package --version VERSION'.
+      when: clustd_contents.rc | default(0) != 0
+
     - name: Show the machines that would be upgraded
       ansible.builtin.debug:
         msg: >-
