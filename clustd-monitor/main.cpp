@@ -130,9 +130,9 @@ std::optional<int> openNamed(MainWindow &window, const Options &options)
         const QString file
             = QFileInfo(options.tokenFiles.at(std::min(i, options.tokenFiles.size() - 1)))
                   .absoluteFilePath();
+        const QString cluster = QString::fromStdString(token->cluster);
         window.known()->open(
-            {{}, QString::fromStdString(token->cluster), {options.uris.at(i)}, file},
-            {{*uri}, std::move(*token)});
+            {{}, cluster, {options.uris.at(i)}, file}, {{*uri}, std::move(*token)});
     }
     for (const QString &path : options.journals) {
         const Result<JournalFile> journal = readJournal(path);

@@ -123,8 +123,6 @@ void LanesWidget::paintKept()
     if (m_kept.size() != pixels)
         m_kept = QPixmap(pixels);
     m_kept.setDevicePixelRatio(devicePixelRatioF());
-    for (std::size_t i = 0; i < m_barColors.size(); ++i)
-        m_barColors[i] = brightColor(static_cast<LaneState>(i), palette());
     m_kept.fill(toneColor(Tone::Surface, palette()));
     m_shownMarks = m_cluster ? m_marks.merged(scale(), markSizes()) : std::vector<MergedMark>();
     QPainter painter(&m_kept);
@@ -147,11 +145,6 @@ void LanesWidget::paintKept()
     }
     painter.restore();
     paintMarks(painter);
-}
-
-QColor LanesWidget::barColor(LaneState state) const
-{
-    return m_barColors[static_cast<std::size_t>(state)];
 }
 
 void LanesWidget::paintEmpty(QPainter &painter) const
@@ -221,7 +214,7 @@ void LanesWidget::paintSegment(
             QPointF(std::fmod(bar.left(), height), 0));
         return;
     }
-    const QColor color = barColor(segment.state);
+    const QColor color = brightColor(segment.state, palette());
     const double radius
         = std::min({height / 2, bar.width() / 2, segment.state == LaneState::Active ? 2.5 : 2.0});
     if (isRound && bar.width() >= 5) {
@@ -245,7 +238,7 @@ void LanesWidget::paintTermLabel(
     const double room = bar.width() - metrics.height();
     if (bar.height() < metrics.ascent() || metrics.horizontalAdvance(text) > room)
         return;
-    const QColor under = barColor(LaneState::Active);
+    const QColor under = brightColor(LaneState::Active, palette());
     painter.setFont(small);
     painter.setPen(under.lightness() > 100 ? QColor(0x2a, 0x1e, 0x00) : QColor(Qt::white));
     painter.drawText(bar.adjusted(metrics.height() / 2.0, 0, 0, 0),

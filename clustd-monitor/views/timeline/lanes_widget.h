@@ -13,7 +13,6 @@
 #include <QTimer>
 #include <QWidget>
 
-#include <array>
 #include <optional>
 #include <vector>
 
@@ -114,7 +113,6 @@ protected:
     void focusOutEvent(QFocusEvent *event) override;
 
 private:
-    static constexpr std::size_t kLaneStates = static_cast<std::size_t>(LaneState::Maintenance) + 1;
     static constexpr qint64 kHour = 3'600'000;
     enum class Drag { None, Pending, Pan, Scrub };
 
@@ -154,7 +152,6 @@ private:
 
     // lanes_painting.cpp
     void paintKept();
-    [[nodiscard]] QColor barColor(LaneState state) const;
     void paintLane(QPainter &painter, const QString &machine, const QRect &row) const;
     void paintSegment(
         QPainter &painter, const LaneSegment &segment, const QRect &row, bool isRound) const;
@@ -194,7 +191,6 @@ private:
     // What is painted
     QPixmap m_kept;
     bool m_isKept = false; ///< Otherwise it is to be made again
-    std::array<QColor, kLaneStates> m_barColors;
     std::vector<QRectF> m_tickLabels; ///< Where they are written
     mutable QHash<QString, QPixmap> m_hatches;
     int m_paintCount = 0;
