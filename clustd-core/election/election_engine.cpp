@@ -59,6 +59,16 @@ const std::optional<ReleasedIncarnation> &relayedOf(const Message &message)
         message);
 }
 
+std::optional<Nomination> nominationOf(const Message &message)
+{
+    if (const auto *status = std::get_if<NodeStatus>(&message))
+        return status->nomination;
+    if (const auto *preVote = std::get_if<PreVote>(&message))
+        return preVote->nomination;
+    const auto *request = std::get_if<RequestVote>(&message);
+    return request ? request->nomination : std::nullopt;
+}
+
 bool isReply(const Message &message)
 {
     return std::holds_alternative<HeartbeatAck>(message)
@@ -297,7 +307,7 @@ void ElectionEngine::on(const Received &event)
     }
     // V6: what was released comes before the rest of the message.
     if (const auto &relayed = relayedOf(event.message))
-        takeIn(*relayed, std::nullopt, true);
+        handleRelease(*relayed, nominationOf(event.message), true);
     // S1: so does a newer set.
     meetSet(setOf(event.message), event.from.machine);
     std::visit([&](const auto &message) { onMessage(event, message); }, event.message);

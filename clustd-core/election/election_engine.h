@@ -123,6 +123,9 @@ private:
     void loseMaster(EventKind how);
     void takeIn(const ReleasedIncarnation &released, const std::optional<NodeId> &successor,
         bool isRelayed);
+    void handleRelease(const ReleasedIncarnation &released,
+        const std::optional<Nomination> &nomination, bool isRelayed);
+    [[nodiscard]] std::optional<Nomination> nominationToRelay() const;
     void setTerm(
         Term term, std::optional<NodeIncarnation> votedFor, bool isVote, const std::string &why);
 

@@ -163,7 +163,8 @@ void ElectionEngine::ask()
     if (isVoter())
         m_question->grant(m_self.machine, votesAsLearner(claimedData()));
     trace([&] { return "election timeout (rank " + std::to_string(rank()) + ") -> pre-vote"; });
-    sendToVoters(PreVote{m_question->nonce(), m_released.last(), m_set, claimedData()});
+    sendToVoters(
+        PreVote{m_question->nonce(), m_released.last(), m_set, claimedData(), nominationToRelay()});
     considerAnswers();
 }
 
@@ -249,8 +250,8 @@ void ElectionEngine::sendRequests()
 {
     m_candidacy->askedAt = m_now;
     trace([&] { return "own vote stored -> requesting votes for term " + number(m_term); });
-    sendToVoters(
-        RequestVote{m_candidacy->term, m_released.last(), m_set, claimedData(), m_timing.promise});
+    sendToVoters(RequestVote{m_candidacy->term, m_released.last(), m_set, claimedData(),
+        m_timing.promise, nominationToRelay()});
     if (m_candidacy->tally.isWon())
         win();
 }

@@ -218,7 +218,8 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
         m_calledUntil = m_now + m_timing.failoverWithin;
     const std::optional<HandOver> &handOver = m_mandate->handOver;
     const bool acceptsLoss = successor && handOver->acceptsLoss && handOver->to == successor;
-    m_namedSuccessor = {successor.value_or(NodeId{}), acceptsLoss, m_now + m_timing.promise};
+    m_namedSuccessor
+        = {successor.value_or(NodeId{}), acceptsLoss, m_now + m_timing.promise, {m_self, m_term}};
     dropMandate();
     notice(EventKind::Released, m_self.machine, token,
         why + " -> stepped down in term " + number(m_term)

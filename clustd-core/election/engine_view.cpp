@@ -15,6 +15,8 @@ NodeStatus ElectionEngine::ownStatus() const
     // M6: repeated, so that a lost Released costs one heartbeat interval.
     if (!m_mandate && !m_candidacy)
         status.released = m_released.last();
+    if (status.released)
+        status.nomination = nominationToRelay();
     status.eligible = standingRefusal().empty();
     status.wanted = m_wanted.complete ? m_wanted.wanted : WantedMembers{};
     status.priority = m_machine.priority;

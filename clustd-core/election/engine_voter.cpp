@@ -336,7 +336,7 @@ void ElectionEngine::takeIn(
         loseMaster(released.upTo == kForEver ? EventKind::MasterDied : EventKind::MasterReleased);
     if (m_lastMaster == released.node && m_masterTerm <= released.upTo)
         m_lastMaster.reset();
-    // M6: a relay may be quicker than the machine itself, and it names no successor.
+    // M6: a relay may be quicker than the machine itself. That of version 0.1.0 names no successor.
     const bool isSuccessorNews = successor && (isNews || isPromiseMatched || m_freedBy == released);
     if (isPromiseMatched)
         m_freedBy = released;
@@ -368,15 +368,42 @@ void ElectionEngine::takeIn(
 
 void ElectionEngine::onMessage(const Received &event, const Released &message)
 {
-    takeIn({{event.from.machine, message.incarnation}, message.upTo}, message.successor, false);
-    if (message.successor && message.upTo >= m_term)
-        m_namedSuccessor = {*message.successor, message.acceptsLoss, m_now + m_timing.promise};
+    handleRelease({{event.from.machine, message.incarnation}, message.upTo},
+        message.successor ? std::optional(Nomination{*message.successor, message.acceptsLoss})
+                          : std::nullopt,
+        false);
+}
+
+void ElectionEngine::handleRelease(const ReleasedIncarnation &released,
+    const std::optional<Nomination> &nomination, bool isRelayed)
+{
+    // A nomination takes effect once, however often it is relayed, and ends with the next election.
+    const bool isNew
+        = nomination && released.upTo >= m_term && released != m_namedSuccessor.release;
+    const bool namesSuccessor = isNew || (nomination && !isRelayed);
+    takeIn(
+        released, namesSuccessor ? std::optional(nomination->successor) : std::nullopt, isRelayed);
+    if (!isNew)
+        return;
+    m_namedSuccessor
+        = {nomination->successor, nomination->acceptsLoss, m_now + m_timing.promise, released};
     // M7: the operator's consent covers only the election that follows this release.
-    if (message.acceptsLoss && message.successor == m_self.machine && message.upTo >= m_term
-        && !m_master && !m_candidacy) {
+    if (nomination->acceptsLoss && nomination->successor == m_self.machine && !m_master
+        && !m_candidacy) {
         m_lossAcceptedUntil = m_calledUntil;
-        m_lossAcceptedInTerm = message.upTo;
+        m_lossAcceptedInTerm = released.upTo;
     }
+}
+
+/// Returns the successor of the last release, for as long as that machine is awaited (M6). A relay
+/// can overtake the release itself, and would otherwise let the first machine in the ranking win.
+std::optional<Nomination> ElectionEngine::nominationToRelay() const
+{
+    const NamedSuccessor &named = m_namedSuccessor;
+    if (m_master || m_now >= named.awaitedUntil || named.id == NodeId{}
+        || m_released.last() != named.release || mutated(Mutation::RelayNamesNoSuccessor))
+        return std::nullopt;
+    return Nomination{named.id, named.acceptsLoss};
 }
 
 void ElectionEngine::setTerm(

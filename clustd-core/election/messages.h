@@ -33,6 +33,15 @@ struct ReleasedIncarnation
     friend bool operator==(const ReleasedIncarnation &, const ReleasedIncarnation &) = default;
 };
 
+/// M6: the successor that a release names. It travels with each relay of that release.
+struct Nomination
+{
+    NodeId successor;
+    bool acceptsLoss = false; ///< M7: an operator chose it with `--accept-loss`.
+
+    friend bool operator==(const Nomination &, const Nomination &) = default;
+};
+
 /// Why a question was answered with no. The wire texts are in protocol.
 enum class Refusal {
     Promised, ///< V1: promised to another incarnation
@@ -83,6 +92,7 @@ struct PreVote
     std::optional<ReleasedIncarnation> released;
     SharedVoterSet set;
     std::optional<DataPosition> data = {}; ///< Of the asker (D1)
+    std::optional<Nomination> nomination = {}; ///< Of `released`.
 };
 
 struct PreVoteReply
@@ -104,6 +114,7 @@ struct RequestVote
     SharedVoterSet set;
     std::optional<DataPosition> data = {}; ///< Of the asker (D1)
     Duration promise{}; ///< T3: as in a Heartbeat
+    std::optional<Nomination> nomination = {}; ///< Of `released`.
 };
 
 struct VoteReply
@@ -199,6 +210,7 @@ struct NodeStatus
     std::optional<Duration> quiet = {};
     std::optional<Pace> pace = {}; ///< T3; nothing: the sender does not say
     std::optional<Membership> membership = {}; ///< Earlier releases do not send it.
+    std::optional<Nomination> nomination = {}; ///< Of `released`.
 
     friend bool operator==(const NodeStatus &, const NodeStatus &) = default;
 };

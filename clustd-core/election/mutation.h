@@ -82,6 +82,7 @@ enum class Mutation {
     LearnerMayLag, ///< J3: max_lag applies to a learner's barrier
     WitnessTakesNoData, ///< J2: a voter becomes a witness whoever has the data
     // Planned moves, M7 and M8
+    RelayNamesNoSuccessor, ///< M6
     MoveDuringQuietStart, ///< M7: the service stops before the successor may campaign
     MoveWithoutBarrier, ///< M7: the service stops although the successor is behind
     MoveToUnlistedVoter, ///< M7: the successor is a machine that the replicas would not follow

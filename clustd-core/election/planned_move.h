@@ -40,6 +40,7 @@ struct NamedSuccessor
     NodeId id;
     bool acceptsLoss = false;
     Instant awaitedUntil = Instant::min();
+    ReleasedIncarnation release = {}; ///< The release that has named it.
 };
 
 } // namespace clustd::election

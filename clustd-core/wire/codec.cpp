@@ -121,6 +121,14 @@ void add(std::vector<CborBytes::Entry> &entries, const std::optional<DataPositio
         entries.emplace_back("data", cbor(*data));
 }
 
+void add(std::vector<CborBytes::Entry> &entries, const std::optional<Nomination> &nomination)
+{
+    if (!nomination)
+        return;
+    entries.emplace_back("successor", nomination->successor.value());
+    addFlag(entries, "accept_loss", nomination->acceptsLoss);
+}
+
 /// T3. Left out by machines of an earlier release.
 void addPromise(std::vector<CborBytes::Entry> &entries, Duration promise)
 {
@@ -153,6 +161,7 @@ CborBytes toMap(const PreVote &m)
     std::vector<CborBytes::Entry> entries{{"msg", "pre-vote"}, {"nonce", u(m.nonce)},
         {"released", cbor(m.released)}, {"set", cbor(m.set)}};
     add(entries, m.data);
+    add(entries, m.nomination);
     return CborBytes::map(std::move(entries));
 }
 CborBytes toMap(const PreVoteReply &m)
@@ -168,6 +177,7 @@ CborBytes toMap(const RequestVote &m)
     std::vector<CborBytes::Entry> entries{{"msg", "request-vote"}, {"term", cbor(m.term)},
         {"released", cbor(m.released)}, {"set", cbor(m.set)}};
     add(entries, m.data);
+    add(entries, m.nomination);
     addPromise(entries, m.promise);
     return CborBytes::map(std::move(entries));
 }
@@ -223,6 +233,7 @@ CborBytes toMap(const NodeStatusMessage &message)
     if (service.wasUnhealthyLately)
         entries.emplace_back("unhealthy_lately", true);
     add(entries, service.data);
+    add(entries, m.nomination);
     if (service.origin != 0) // May use all 64 bits
         entries.emplace_back("origin", std::int64_t(service.origin));
     if (m.quiet)
@@ -373,6 +384,12 @@ public:
             ++index;
         });
         return released;
+    }
+    std::optional<Nomination> nomination()
+    {
+        if (!has("successor"))
+            return std::nullopt;
+        return Nomination{asId(t("successor")), flag("accept_loss")};
     }
     std::vector<Member> members(const CborItem &item)
     {
@@ -528,12 +545,12 @@ std::optional<Content> message(std::string_view name, Fields &f)
     if (name == "heartbeat-ack")
         return HeartbeatAck{f.term(), f.u("seq"), f.b("ok"), f.set(), f.data()};
     if (name == "pre-vote")
-        return PreVote{f.u("nonce"), f.released(), f.set(), f.data()};
+        return PreVote{f.u("nonce"), f.released(), f.set(), f.data(), f.nomination()};
     if (name == "pre-vote-reply")
         return PreVoteReply{f.u("nonce"), f.term(), f.b("granted"), f.why(), f.micros("free_in_us"),
             f.set(), f.flag("learner")};
     if (name == "request-vote")
-        return RequestVote{f.term(), f.released(), f.set(), f.data(), f.promise()};
+        return RequestVote{f.term(), f.released(), f.set(), f.data(), f.promise(), f.nomination()};
     if (name == "vote-reply")
         return VoteReply{f.term(), f.b("granted"), f.why(), f.set(), f.flag("learner")};
     if (name == "released")
@@ -583,7 +600,7 @@ std::optional<Content> readMessage(PeerRole sender, Fields &f)
         m.status = NodeStatus{f.term(), f.released(), f.b("eligible"), f.wanted(), f.i("priority"),
             std::string(f.t("state")), f.id("master"), f.b("paused"), f.set(), serviceRecord(f),
             f.has("quiet_us") ? std::optional(f.micros("quiet_us")) : std::nullopt, f.pace(),
-            f.membership()};
+            f.membership(), f.nomination()};
         if (f.has("detail"))
             m.detail = f.map("detail");
         f.check(sender == PeerRole::Node);

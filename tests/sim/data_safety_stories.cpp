@@ -168,12 +168,12 @@ void masterBecomesWitness(SimCluster &cluster)
 void switchoverAfterARestart(SimCluster &cluster)
 {
     GrownCluster grown(cluster, 3, std::nullopt);
-    grown.powerOff({1});
-    grown.powerOn({1});
-    grown.expect([&] { return grown[1].view().isEligible; }, "an eligible successor");
+    grown.powerOff({2});
+    grown.powerOn({2});
+    grown.expect([&] { return grown[2].view().isEligible; }, "an eligible successor");
     cluster.runFor(cluster.random().upTo(cluster.plan().timing.heartbeat));
-    grown[0].handOver(grown[1].id(), HandOverReason::Switchover);
-    grown.expect([&] { return cluster.master() == 1U; }, "the switchover");
+    grown[0].handOver(grown[2].id(), HandOverReason::Switchover);
+    grown.expect([&] { return cluster.master() == 2U; }, "the switchover");
 }
 
 /// M7: replication has stalled. Every planned move is refused, unless the loss is accepted.
@@ -208,8 +208,7 @@ void movesToAnUnlistedVoter(SimCluster &cluster)
     grown.administrator.applyAll();
     grown.wait(1);
     grown[0].handOver(grown[1].id(), HandOverReason::Switchover);
-    grown.expect(
-        [&] { return cluster.master().value_or(0) != 0; }, "a switchover after the correction");
+    grown.expect([&] { return cluster.master() == 1U; }, "a switchover after the correction");
 }
 
 /// M8: replication stalls just when the service begins to stop.

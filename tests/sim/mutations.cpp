@@ -153,6 +153,8 @@ constexpr std::array kMutations = {
         "max_lag applies to a learner's barrier (J3)", 6, Family::Membership},
     MutationCase{Mutation::WitnessTakesNoData, "witness-takes-no-data",
         "a voter becomes a witness whoever has the data (J2)", 6, Family::Membership, 122},
+    MutationCase{Mutation::RelayNamesNoSuccessor, "relay-names-no-successor",
+        "a relayed release names no successor (M6)", 3, Family::Membership},
     MutationCase{Mutation::MoveDuringQuietStart, "move-during-quiet-start",
         "the service stops before the successor may campaign (M7)", 3, Family::Membership, 322},
     MutationCase{Mutation::MoveWithoutBarrier, "move-without-barrier",
