@@ -5,10 +5,10 @@ import re
 import subprocess
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-EMPTY_TREE = "4b825dc642cb6eb9a060e54bf8d69288fbee4904"
 # Files that existed at this commit predate the linters, so only their changed lines are checked.
 BASELINE = "67abef9b"
-WORKING_DAY_SECONDS = 6 * 3600
+# Names the last commit at which all newer files were found clean.
+BASE_FILE = ROOT / ".dev/linting/base"
 
 Lines = list[tuple[int, int]]  # The first and the last line of each range
 WHOLE_FILE: Lines = [(1, 10**6)]
@@ -18,15 +18,6 @@ STRINGS_AND_COMMENTS = re.compile(r"""('(?:\\.|[^'\\])')|u?"(?:\\.|[^"\\\n])*"|/
 def git(*arguments: str) -> list[str]:
     """Returns the lines that git prints, or none if it fails."""
     return subprocess.run(["git", *arguments], cwd=ROOT, capture_output=True, text=True, errors="replace").stdout.splitlines()
-
-
-def start_of_branch() -> str:
-    """Returns the commit at which the branch left main. On main itself, as in CI, it goes back one working day."""
-    fork = git("merge-base", "HEAD", "origin/main") or git("merge-base", "HEAD", "main")
-    if fork == git("rev-parse", "HEAD"):
-        newest = int(git("show", "-s", "--format=%ct", "HEAD")[0])
-        fork = git("rev-list", "-1", f"--before={newest - WORKING_DAY_SECONDS}", "HEAD")
-    return fork[0] if fork else EMPTY_TREE
 
 
 def added_since(revision: str) -> set[str]:

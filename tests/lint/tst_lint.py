@@ -8,6 +8,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+import unittest.mock
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = """cmake_minimum_required(VERSION 3.25)
@@ -27,9 +28,12 @@ class TestLint(unittest.TestCase):
             shutil.copy(TOP / name, self.top)
         (self.top / "CMakeLists.txt").write_text(PROJECT)
         (self.top / "clustd-core").mkdir()
+        self.base = self.top / ".dev/linting/base"
+        self.base.write_text("start\n")
         self.git("init")
         self.commit({})
         self.git("tag", "start")
+        self.git("tag", "67abef9b")
 
     def git(self, *arguments):
         options = ["-c", "user.name=test", "-c", "user.email=test@example.org", "-c", "commit.gpgsign=false"]
@@ -41,8 +45,8 @@ class TestLint(unittest.TestCase):
         self.git("add", "--all")
         self.git("commit", "--message", "Add files")
 
-    def assert_lint(self, exit_code, pattern):
-        done = subprocess.run([self.top / ".dev/lint", "--since", "start"], capture_output=True, text=True,
+    def assert_lint(self, exit_code, pattern, *options):
+        done = subprocess.run([self.top / ".dev/lint", *options], capture_output=True, text=True,
                               env={**os.environ, "XDG_CACHE_HOME": str(self.top / ".cache")})
         self.assertEqual(done.returncode, exit_code, done.stdout + done.stderr)
         self.assertRegex(done.stdout, pattern)
@@ -54,6 +58,20 @@ class TestLint(unittest.TestCase):
         self.assert_lint(1, r"checking 1 sources.*\nclustd-core/oldest.cpp:1: .*Bad_Name")
         self.commit({"oldest.cpp": "void goodName();\n"})
         self.assert_lint(0, "nothing found")
+
+    def test_an_error_does_not_expire(self):
+        self.commit({"old.py": "undefined_name\n", "old.sh": "#!/bin/sh\nif true\n"})
+        with unittest.mock.patch.dict(os.environ, GIT_COMMITTER_DATE="2090-01-01T00:00:00"):
+            self.commit({"later.txt": ""})
+        self.assert_lint(1, r"(?s)old.py:1.*undefined_name.*old.sh:2")
+
+    def test_the_base_moves_only_after_a_clean_run(self):
+        self.commit({"a.sh": "#!/bin/sh\nif true\n"})
+        self.assert_lint(1, "a.sh:2", "--move-base")
+        self.assertEqual(self.base.read_text(), "start\n")
+        self.commit({"a.sh": "#!/bin/sh\ntrue\n"})
+        self.assert_lint(0, "1 shell", "--move-base")
+        self.assert_lint(0, "0 shell")
 
     def test_a_changed_header_is_checked_again(self):
         self.commit({"a.h": "void goodName();\n", "a.cpp": '#include "a.h"\n'})
@@ -71,6 +89,6 @@ class TestLint(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not all(map(shutil.which, ("clang-format", "clang-tidy", "clazy-standalone"))):
+    if not all(map(shutil.which, ("clang-format", "clang-tidy", "clazy-standalone", "shellcheck"))):
         sys.exit(77)
     unittest.main()
