@@ -1,2 +1,5 @@
 add_test(NAME tst_lint COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_lint.py)
 set_tests_properties(tst_lint PROPERTIES LABELS integration TIMEOUT 300 SKIP_RETURN_CODE 77)
+add_test(NAME tst_build_scripts COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_build_scripts.py)
+set_tests_properties(tst_build_scripts PROPERTIES LABELS unit TIMEOUT 60)
+clustd_everyday(TESTS tst_build_scripts)
