@@ -1,15 +1,25 @@
 set(CMAKE_UNITY_BUILD OFF)
 add_custom_target(everyday) # See clustd_everyday().
+# System tests run clustd as a whole. `./dev test --packaged` gives them the program of the Debian package.
+set(CLUSTD_PACKAGES "" CACHE PATH "The output directory of ./dev package, if the system tests are to use it")
+set(system_test_program $<TARGET_FILE:clustd>)
+if(CLUSTD_PACKAGES)
+    set(system_test_program ${CLUSTD_PACKAGES}/unpacked/usr/bin/clustd)
+endif()
+set(system_areas manual browser postgresql systemd services chaos commands package)
 # The tests of each of these folders are one program, so that what they share is compiled once.
 set(joined unit/mesh unit/runner unit/node unit/util unit/election unit/etcd unit/guard unit/crypto unit/config unit/wire unit/link unit/drivers unit/storage unit/serving unit/notify
     unit/mastership unit/control unit/http unit/daemon unit/provisioning)
-foreach(area unit/util unit/election unit/etcd unit/guard unit/crypto unit/config unit/wire unit/link unit/drivers unit/mesh unit/storage unit/serving unit/notify unit/mastership unit/runner unit/node unit/control unit/http unit/daemon unit/provisioning manual sim scenarios integration browser postgresql systemd services chaos commands model fuzz gui lint)
+foreach(area unit/util unit/election unit/etcd unit/guard unit/crypto unit/config unit/wire unit/link unit/drivers unit/mesh unit/storage unit/serving unit/notify unit/mastership unit/runner unit/node unit/control unit/http unit/daemon unit/provisioning manual sim scenarios integration browser postgresql systemd services chaos commands model fuzz gui lint package)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${area}/CMakeLists.txt)
         set(CLUSTD_TEST_PROGRAM)
         if(area IN_LIST joined)
             string(REPLACE / _ CLUSTD_TEST_PROGRAM ${area})
         endif()
         add_subdirectory(${area})
+        if(area IN_LIST system_areas)
+            set_property(DIRECTORY ${area} PROPERTY LABELS system)
+        endif()
     endif()
 endforeach()
 

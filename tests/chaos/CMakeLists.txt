@@ -8,6 +8,6 @@ set(chaos_options --seed 1570 --minutes 1 --machines 5)
 if(CLUSTD_SANITIZER)
     list(APPEND chaos_options --failover-within 6000 --slack 3000 --min-faults 8)
 endif()
-add_test(NAME chaos COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/chaos --program $<TARGET_FILE:clustd> --service $<TARGET_FILE:stamp_service>
+add_test(NAME chaos COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/chaos --program ${system_test_program} --service $<TARGET_FILE:stamp_service>
     ${chaos_options})
 set_tests_properties(chaos PROPERTIES LABELS chaos TIMEOUT 300 PROCESSORS 7 COST 2000 SKIP_RETURN_CODE 77) # First, beside the simulator and little else

@@ -2,7 +2,7 @@
 function(clustd_postgresql_test program) # CLASS...; they mostly wait, so each runs beside the others.
     foreach(class ${ARGN})
         set(name ${program}_${class})
-        add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${program}.py $<TARGET_FILE:clustd> ${class})
+        add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${program}.py ${system_test_program} ${class})
         set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77 COST 700) # The longest go first
     endforeach()
 endfunction()

@@ -27,21 +27,18 @@ add_test(NAME sim_short_suspension COMMAND clustd-sim --suspension --seeds 100 -
 set_tests_properties(sim_short sim_short_membership sim_short_suspension PROPERTIES LABELS sim TIMEOUT 300)
 clustd_everyday(TESTS sim_short sim_short_membership sim_short_suspension TARGETS clustd-sim)
 
-# A bounded part of what `./dev sim` does; the sanitizers make it some ten times slower. Other tests wait most of the time: it
+# A bounded part of what `./dev release-check` runs. Other tests wait most of the time: it
 # takes what they leave of the processors, and nothing that they want.
-set(sim_seeds 3000)
-if(CLUSTD_SANITIZER)
-    set(sim_seeds 300)
-endif()
+set(sim_seeds 500)
 add_test(NAME sim_seeds COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --seeds ${sim_seeds})
 set_tests_properties(sim_seeds PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 add_test(NAME sim_register COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --register --seeds ${sim_seeds})
 set_tests_properties(sim_register PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
-add_test(NAME sim_data COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --data --seeds 1000)
+add_test(NAME sim_data COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --data --seeds 300)
 set_tests_properties(sim_data PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 add_test(NAME sim_membership COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --membership --seeds 500)
 set_tests_properties(sim_membership PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
-add_test(NAME sim_suspension COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --suspension --seeds 1000)
+add_test(NAME sim_suspension COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --suspension --seeds 300)
 set_tests_properties(sim_suspension PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 # Seeds that once broke a promise.
 foreach(seed 3000002676 3000013425 3000014017)

@@ -1,0 +1,24 @@
+"""Prepares the root in which `./dev on RELEASE run` runs tests: python3 -m rig.runtime_root RELEASE PROGRAM DIRECTORY"""
+
+import pathlib
+import shutil
+import sys
+
+from . import debian
+
+PACKAGES = ("ca-certificates curl e2fsprogs kmod libqt6dbus6 libqt6websockets6 mmdebstrap nftables nginx openssl pgbackrest pgbouncer postgresql procps psmisc "
+            "python3 python3-pymysql redis-server").split()
+
+
+def prepare(release, program, root):
+    if not root.exists():
+        partial = root.with_name("partial")
+        shutil.rmtree(partial, ignore_errors=True)
+        root.parent.mkdir(parents=True, exist_ok=True)
+        debian.unpack_base(release, [*PACKAGES, "libmicrohttpd12" if release == "bookworm" else "libmicrohttpd12t64"], partial)
+        partial.rename(root)
+    debian.add_libraries(program, root)
+
+
+if __name__ == "__main__":
+    prepare(sys.argv[1], sys.argv[2], pathlib.Path(sys.argv[3]))
