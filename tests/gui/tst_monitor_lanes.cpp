@@ -102,6 +102,15 @@ private Q_SLOTS:
         QVERIFY(red > width / 5 && red < width);
     }
 
+    void aSuspensionHasTheToneOfAWarning()
+    {
+        JournalByHand journal;
+        journal.begin(0, {a, b}).elect(1000, 1, a, {b});
+        journal.tell(4000, a, u"service-suspended"_s, 1).tell(9000, a, u"service-resumed"_s, 1);
+        Fixture f(journal);
+        QCOMPARE(f.colorAt(a, 8000), toneColor(Tone::Warning, f.view.palette()));
+    }
+
     void lanesFollowThePalette()
     {
         Fixture f;

@@ -50,6 +50,19 @@ private Q_SLOTS:
         QVERIFY(transmitted(VoteReply{Term{2}, true, {}, set, true}).isLearner);
     }
 
+    void aRelayedReleaseNamesItsSuccessor()
+    {
+        for (const auto &nomination :
+            {std::optional<Nomination>(), std::optional(Nomination{NodeId{"n3"}, true})}) {
+            wire::NodeStatusMessage message;
+            message.status.nomination = nomination;
+            QVERIFY(transmitted(message).status.nomination == nomination);
+            QVERIFY(transmitted(PreVote{1, {}, {}, {}, nomination}).nomination == nomination);
+            QVERIFY(transmitted(RequestVote{Term{2}, {}, {}, {}, {}, nomination}).nomination
+                == nomination);
+        }
+    }
+
     void anEarlierReleaseIsKnownByItsStatus()
     {
         wire::NodeStatusMessage message;
