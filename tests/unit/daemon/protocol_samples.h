@@ -144,7 +144,7 @@ inline void addVote(Samples &samples)
     samples["content/asynchronous-vote"]
         = sample(true, {election::Replication::Asynchronous, {Term{7}, 8}, true});
     const election::Commitment commitment{
-        std::chrono::microseconds(6), "naive", {NodeId{"cm-3"}}, true, true, 9, 10};
+        std::chrono::microseconds(6), "naive", {NodeId{"cm-3"}}, true, true, 9, 10, {Term{11}, 12}};
     samples["content/commitment"] = storage::formatCommitment(commitment).toHex();
 }
 

@@ -112,7 +112,7 @@ private Q_SLOTS:
         QCOMPARE(memberCount<IncarnationMemory>(), 8U);
         QCOMPARE(memberCount<IncarnationMemory::Mastership>(), 5U);
         QCOMPARE(memberCount<DurableState>(), 4U);
-        QCOMPARE(memberCount<Commitment>(), 7U);
+        QCOMPARE(memberCount<Commitment>(), 8U);
         QCOMPARE(memberCount<SetPolicy>(), 3U);
         QCOMPARE(memberCount<Member>(), 2U);
         QCOMPARE(memberCount<Identity>(), 2U);
