@@ -48,6 +48,17 @@ private Q_SLOTS:
         QVERIFY(store.load().value().value().set->policy() == expected);
     }
 
+    void opensTheFloorOfAnAsynchronousPrimary()
+    {
+        const QTemporaryDir folder;
+        copyTo(folder, u"4e44c478"_s);
+        VoteStore store(folder.path(), {"pg-2040", NodeId{"cm-1"}});
+        QVERIFY(store.open());
+        const election::DurableState state = store.load().value().value();
+        const election::DataPosition floor{Term{1}, 55'310'952};
+        QVERIFY(state.set->policy().floor == floor && state.commitment.issuedFloor == floor);
+    }
+
     void keepsTheReplicationModeThroughARename()
     {
         const QTemporaryDir folder;
@@ -79,8 +90,9 @@ private Q_SLOTS:
         QTest::newRow("55baaf5") << true;
         QTest::newRow("d189b20a") << true;
         QTest::newRow("0742cd26") << true;
-        // tst_released_membership opens five more, and the functions above three.
-        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 6 + 5 + 3);
+        QTest::newRow("e89682c4") << true;
+        // tst_released_membership opens five more, and the functions above four.
+        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 7 + 5 + 4);
     }
 
     void opens()

@@ -237,6 +237,16 @@ private Q_SLOTS:
         QCOMPARE(parsed ? int(parsed->findAcknowledgedRecordEnd(isAlone)) : -1, end);
     }
 
+    void opensAReleasedAsynchronousMark()
+    {
+        QFile file(
+            QStringLiteral(CLUSTD_SOURCE_DIR "/tests/unit/storage/released/4e44c478/db.mark"));
+        QVERIFY(file.open(QIODevice::ReadOnly));
+        const CommitMark mark = CommitMark::fromText(file.readAll()).value();
+        QCOMPARE(mark.agedLsn, 55'835'240U);
+        QCOMPARE(mark.agedTenure.startLsn, 22'154'568U);
+    }
+
     void readsWhatItHasStored()
     {
         const CommitMark mark{77, u"42"_s, 500, kMarkedTenure};
