@@ -22,8 +22,9 @@ Result<void> PasswordFile::write(const QByteArray &password)
     remove();
     const ScopedFileSystemUser fsUser(m_owner);
     Result<void> written;
-    // The second directory keeps replication working while /tmp is full.
-    for (const QString &directory : {u"/tmp"_s, u"/dev/shm"_s}) {
+    // Only the unit's drop-in provides the first directory. The last one keeps replication working
+    // while /tmp is full.
+    for (const QString &directory : {u"/run/clustd-private"_s, u"/tmp"_s, u"/dev/shm"_s}) {
         const QString path
             = u"%1/clustd-%2.passfile"_s.arg(directory, QUuid::createUuid().toString(QUuid::Id128));
         written = replaceFile(path, text);

@@ -11,7 +11,7 @@ namespace clustd::drivers {
 /// The temporary file from which the local replica reads its replication password.
 ///
 /// The password must not be in the data directory, because a restored backup could then connect
-/// under this machine's name and acknowledge commits. The file is in /tmp, which is private to
+/// under this machine's name and acknowledge commits. The file is in a directory that is private to
 /// clustd's systemd unit, so even a backup that is restored on the same host cannot read it. Unlike
 /// the server's environment, a file can follow a rotation of the secret without a restart.
 ///
