@@ -98,16 +98,15 @@ bool Notifications::test(const control::ClusterStatus &status, Handler handler)
 {
     if (!m_sender || m_underWay)
         return false;
-    send({}, status);
-    m_underWay->handler = std::move(handler);
+    send({}, status, std::move(handler));
     return true;
 }
 
-void Notifications::send(const News &news, const control::ClusterStatus &status)
+void Notifications::send(const News &news, const control::ClusterStatus &status, Handler handler)
 {
     const Notification notification
         = compose(news, status, m_journal.entries(), QDateTime::currentDateTimeUtc());
-    m_underWay = UnderWay{news, notification.subject, {}};
+    m_underWay = UnderWay{news, notification.subject, std::move(handler)};
     m_sender->send(notification);
     Q_EMIT readinessChanged();
 }

@@ -54,7 +54,7 @@ Q_SIGNALS:
 
 private:
     void learn();
-    void send(const News &news, const control::ClusterStatus &status);
+    void send(const News &news, const control::ClusterStatus &status, Handler handler = {});
     void onDelivered(const QList<Delivery> &deliveries);
 
     const storage::Journal &m_journal;

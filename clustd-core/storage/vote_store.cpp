@@ -334,6 +334,8 @@ void VoteStore::probe()
 
 void VoteStore::drain()
 {
+    if (!m_place)
+        return; // The destructor also runs for a store that could not be opened.
     std::optional<election::DurableWrite> write;
     std::map<QString, QByteArray> files;
     {
