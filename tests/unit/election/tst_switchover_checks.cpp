@@ -109,9 +109,9 @@ private Q_SLOTS:
         QVERIFY(requestSwitchover(cluster).accepted);
         unlistN2(cluster);
         cluster.runFor(50ms);
-        Effects effects = cluster.hand.step(ServiceStopped{kToken});
-        ElectionByHand::add(effects, cluster.runFor(400ms));
-        QCOMPARE(sentTo<Released>("n3", effects).successor, NodeId{"n3"});
+        cluster.hand.step(ServiceStopped{kToken});
+        cluster.hand.persisted(); // The machine that has never connected raises the floor (D12).
+        QCOMPARE(sentTo<Released>("n3", cluster.runFor(400ms)).successor, NodeId{"n3"});
     }
 
     void theSwitchoverIsCancelledIfOnlyAnUnlistedVoterRemains()
