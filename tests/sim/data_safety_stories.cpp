@@ -176,6 +176,15 @@ void switchoverAfterARestart(SimCluster &cluster)
     grown.expect([&] { return cluster.master() == 2U; }, "the switchover");
 }
 
+/// M6: the release is lost, and names the machine that ranks last.
+void releaseIsOnlyRelayed(SimCluster &cluster)
+{
+    GrownCluster grown(cluster, 3, kAnyLag);
+    cluster.network().losesReleases = true;
+    grown[0].handOver(grown[2].id(), HandOverReason::Switchover);
+    grown.expect([&] { return cluster.master() == 2U; }, "the named successor");
+}
+
 /// M7: replication has stalled. Every planned move is refused, unless the loss is accepted.
 void movesToStalledReplicas(SimCluster &cluster)
 {
@@ -230,7 +239,7 @@ void replicationStallsDuringTheStop(SimCluster &cluster)
 constexpr std::array kDataSafetyStories{powerFailsEverywhere, standbyTakesTheVotersAddress,
     replicaIsRestored, primaryLosesItsVote, majorUpgrade, newReplicasStandStill,
     replicaBecomesWitness, masterBecomesWitness, switchoverAfterARestart, movesToStalledReplicas,
-    replicationStallsDuringTheStop, movesToAnUnlistedVoter};
+    replicationStallsDuringTheStop, movesToAnUnlistedVoter, releaseIsOnlyRelayed};
 
 } // namespace
 

@@ -192,7 +192,7 @@ void runMembership(SimCluster &cluster)
         runMembershipStory(cluster, seed / kSeedsPerStory % membershipStoryCount());
     else if (seed % kSeedsPerStory == 2)
         runDataSafetyStory(cluster, seed / kSeedsPerStory);
-    else if (seed % kSeedsPerLagStory == 1)
+    else if (seed % kSeedsPerLagStory == 5)
         runLagStory(cluster, seed / kSeedsPerLagStory);
     else
         runRandomCommands(cluster);

@@ -19,6 +19,8 @@ Network::Network(std::size_t machines, Scheduler &scheduler, Random &random, con
 void Network::send(std::size_t from, const election::NodeIncarnation &sender, std::size_t to,
     Incarnation toIncarnation, election::Message &&message)
 {
+    if (losesReleases && std::holds_alternative<election::Released>(message))
+        return;
     const Incarnation linked = m_linked[from * m_count + to];
     if (linked == Incarnation{} || (toIncarnation != Incarnation{} && toIncarnation != linked))
         return;

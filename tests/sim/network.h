@@ -39,6 +39,7 @@ public:
     }
 
     Weather weather;
+    bool losesReleases = false; ///< Machines then learn of a release only through its relays.
 
     /// A link of these two incarnations came up: both are to be told.
     std::function<void(std::size_t machine, Incarnation incarnation, std::size_t peer,
