@@ -2,6 +2,7 @@
 
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/system_programs.h"
+#include "drivers/contract/type_provisioning.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/processes/scoped_file_system_user.h"
