@@ -209,7 +209,7 @@ constexpr std::array kMutations = {
         "to have been unhealthy lately outweighs where it fails now (R3)", 5, Family::Failing, 104},
     MutationCase{Mutation::LackingOverlooked, "lacking-overlooked",
         "a machine that lacks what the service needs comes before one that does not (R3)", 5,
-        Family::Failing, 3813},
+        Family::Failing},
     MutationCase{Mutation::OldFailuresCount, "old-failures-count",
         "failures count that were before it worked elsewhere (R3)", 5, Family::Failing},
     MutationCase{Mutation::NeverSettles, "never-settles",

@@ -113,9 +113,15 @@ private:
         m_cluster.machine(lacking).setLacking(true);
         m_cluster.machine(lacking).setAble(false);
         m_cluster.runFor(1s);
-        master().handOver({}, election::HandOverReason::Switchover);
-        if (expectSoon(
-                [this] { return isServedElsewhere(); }, longestTry(m_cluster), "nobody takes over")
+        // A switchover names its successor, so only a failover depends on the ranking alone.
+        const bool isFailover = m_random.chance(1, 2);
+        if (isFailover)
+            master().powerOff();
+        else
+            master().handOver({}, election::HandOverReason::Switchover);
+        const Duration detection = isFailover ? m_cluster.plan().timing.failoverWithin : Duration();
+        if (expectSoon([this] { return isServedElsewhere(); }, longestTry(m_cluster) + detection,
+                "nobody takes over")
             && m_cluster.machine(lacking).serviceRecord().lastRun != election::LastRun::Good)
             m_cluster.judge().report(5, m_cluster.now(),
                 "n" + std::to_string(lacking + 1) + " had the role, though it lacks something");
