@@ -11,7 +11,7 @@ import struct
 import tempfile
 from collections.abc import Iterator
 
-from . import ROOT, debian, debian_host, steps
+from . import debian, debian_host, steps
 from .checks import run
 from .hosts import Lab
 from .sandbox import skip_without_sandboxes
@@ -103,7 +103,7 @@ def data_lab(program: str) -> Iterator[Lab]:
         root = pathlib.Path(directory) / "root"
         debian.unpack_base(debian.host_release(), PACKAGES, root)
         debian_host.install_clustd(program, root)
-        shutil.copytree(ROOT / "resources/examples", root / "usr/share/doc/clustd/examples")
+        debian.add_examples(root)
         (root / "etc/systemd/system/early-mounts.service").write_text(EARLY_MOUNTS)
         run("chroot", root, "systemctl", "enable", "early-mounts")
         run("chroot", root, "systemctl", "disable", "apache2", "garb", "keepalived", "mariadb", "e2scrub_reap")

@@ -8,11 +8,13 @@ import re
 import shutil
 import time
 
+from . import ROOT
 from .checks import run
 
 ALWAYS = ["systemd", "dbus", "iproute2"]
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "clustd-roots"
 CACHE_SECONDS = 7 * 24 * 3600
+EXAMPLES = ROOT / "resources/examples"
 
 
 def host_release():
@@ -35,6 +37,11 @@ def unpack_base(release, packages, directory):
         partial.rename(archive)
     os.mkdir(directory)
     run("tar", "-C", directory, "--numeric-owner", "--exclude=./dev/*", "-xf", archive)
+
+
+def add_examples(root):
+    """Copies the examples to where clustd's package installs them."""
+    shutil.copytree(EXAMPLES, root / "usr/share/doc/clustd/examples")
 
 
 def add_libraries(program, root):
