@@ -21,6 +21,6 @@ drivers:
   - name: galera-size           # all three members, including an arbitrator, form one cluster
     type: check
     user: nobody
-    check: mariadb -u nobody -Nse "SHOW STATUS LIKE 'wsrep_cluster_size'" | awk '{print} END {exit $2 < 3}'
+    check: mariadb -u nobody -Nse "SHOW STATUS LIKE 'wsrep_cluster_size'" | awk '{print} END {if (!NR) print "if no server runs, see Bootstrap in MARIADB.md"; exit $2 < 3}'
     redundancy: true
     on_failure: ignore

@@ -77,6 +77,54 @@ class Story:
 
         self.survive(restart)
 
+    def rolling_upgrade(self):
+        """Restarts the engine as its package does."""
+        def upgrade():
+            for host in self.engine.machines:
+                expect(host, "clustd status --wait 100s")
+                restart = f"systemctl restart {self.engine.unit_of(host)}"
+                expect(host, restart if host is self.engine.witness else f"clustd maintenance on; {restart}; clustd maintenance off")
+
+        self.survive(upgrade)
+
+    def await_complete_copies(self):
+        self.engine.await_redundancy()
+        self.engine.audit_copies()
+
+    def machine_is_replaced(self):
+        with self.engine.writing():
+            self.engine.replace_machine(self.engine.witness or self.engine.master())
+            self.await_complete_copies()
+
+    def disk_is_replaced(self):
+        with self.engine.writing():
+            self.engine.replace_disk(self.engine.master())
+            self.await_complete_copies()
+
+    def full_brick_is_named(self):
+        full = self.engine.servers[1]
+        expect(full, "fallocate --length $(($(stat -f -c '(%a - %b / 200) * %S' /srv/brick))) /srv/brick/filler")
+        until("an alarm names the cause", lambda: "the brick is full" in run(full, "clustd status").stdout)
+        expect(full, "rm /srv/brick/filler")
+
+    def abandoned_sessions_end(self):
+        master, sessions = self.engine.master(), self.engine.open_sessions(20)
+        count = "mariadb -Nse \"SELECT COUNT(*) FROM information_schema.processlist WHERE user = 'app'\""
+        before = int(expect(master, count))
+        expect(master, "clustd switchover")
+        until("the previous master drops the sessions", lambda: int(expect(master, count)) <= before - len(sessions), patience=60, interval=1)
+
+    def bootstrap_without_a_dead_server(self):
+        dead, *others = self.engine.machines
+        self.engine.lab.switches[0].detach(*(host.port for host in self.engine.machines))
+        on_each(self.engine.machines, lambda host: host.power_off())
+        on_each(others, lambda host: host.boot())
+        until("an alarm names the remedy", lambda: "Bootstrap in MARIADB.md" in run(others[0], "clustd status").stdout)
+        self.engine.start_after_shutdown()
+        with self.engine.writing():
+            self.engine.replace_machine(dead)
+            self.await_complete_copies()
+
     def can_lose_one_is_true(self):
         """Breaks and repairs one copy, and cuts another machine's power as soon as the status allows it."""
         engine = self.engine
@@ -104,20 +152,25 @@ class Story:
                 expect(master, "clustd status --exit-code")
             check("a false alarm", expect(master, alarms).count("redundancy-lost") <= before)
 
-    STEPS = [set_up, switchover, partition, network_outages, all_lose_power, all_shut_down, can_lose_one_is_true, steady_writing_raises_no_alarm]
+    STEPS = [set_up, switchover, partition, network_outages, all_lose_power, all_shut_down, rolling_upgrade, machine_is_replaced, can_lose_one_is_true,
+             steady_writing_raises_no_alarm]
+    STEPS_OF_ENGINE = {"galera": [abandoned_sessions_end, bootstrap_without_a_dead_server], "glusterfs": [disk_is_replaced, full_brick_is_named]}
 
 
 def main():
-    parser = steps.parser(__doc__, Story.STEPS)
+    parser = steps.parser(__doc__, sum(Story.STEPS_OF_ENGINE.values(), Story.STEPS))
     parser.add_argument("engine", choices=ENGINES)
     parser.add_argument("--program", required=True)
     parser.add_argument("--witness", action="store_true", help="the third machine is an arbitrator and clustd's witness")
     parser.add_argument("--rounds", type=int, default=6, help="repairs that are followed by a power cut (default: %(default)s)")
     parser.add_argument("--minutes", type=float, default=1, help="of steady writing (default: %(default)s)")
     options = parser.parse_args()
+    engine_steps = Story.STEPS + Story.STEPS_OF_ENGINE[options.engine]
+    if foreign := set(options.step or options.through or []) - {step.__name__ for step in engine_steps}:
+        parser.error(f"{options.engine} has no step {', '.join(sorted(foreign))}")
     with data_lab(options.program) as lab:
         story = Story(ENGINES[options.engine](lab, options.witness), options)
-        if code := steps.run(Story.STEPS, options, story, story.judge):
+        if code := steps.run(engine_steps, options, story, story.judge):
             for host in story.engine.machines:
                 if host.is_on:
                     print(f"---- {host} ----\n{run(host, 'clustd status').stdout}\n{host.journal(60)}")

@@ -48,6 +48,18 @@ class Engine(abc.ABC):
         """Runs the commands of the manual."""
 
     @abc.abstractmethod
+    def install_replacement(self, host):
+        """Runs the manual's commands for a new machine that has the address of a lost one."""
+
+    @abc.abstractmethod
+    def unit_of(self, host):
+        """Returns the systemd unit that runs the engine on this machine."""
+
+    @abc.abstractmethod
+    def read_copy(self, host):
+        """Returns the numbers of the intact records in this server's own copy."""
+
+    @abc.abstractmethod
     def write(self, number):
         """Stores a record through the virtual IP, or raises an exception."""
 
@@ -73,6 +85,17 @@ class Engine(abc.ABC):
             expect(host, invite(first) + " --witness" * (host is self.witness))
         self.flush_disks()
         self.await_redundancy()
+
+    def replace_machine(self, old: Host) -> None:
+        self.lab.remove_host(old)
+        new = self.lab.add_host(old.name, old.address)
+        self.machines, self.servers = ([new if host is old else host for host in hosts] for hosts in (self.machines, self.servers))
+        if old is self.witness:
+            self.witness = new
+        new.boot()
+        self.install_replacement(new)
+        expect(new, invite(self.master(), new.name))
+        self.flush_disks()
 
     def flush_disks(self) -> None:
         on_each(self.machines, lambda host: expect(host, "sync --file-system / /srv/brick 2>/dev/null || true"))
@@ -119,6 +142,13 @@ class Engine(abc.ABC):
         action()
         self.await_writes()
         return max(later - earlier for earlier, later in itertools.pairwise(sorted(end for _, _, end in self._acknowledged[before:])))
+
+    def audit_copies(self) -> None:
+        """Checks that each server has every acknowledged write. Call it before audit(), whose reads can repair a copy."""
+        expected = {number for number, _, _ in self._acknowledged}
+        for host in self.servers:
+            missing = expected - self.read_copy(host)
+            check(f"{host} lacks {len(missing)} of {len(expected)} acknowledged writes: {sorted(missing)[:10]}", not missing)
 
     def audit(self) -> int:
         """Checks that every acknowledged write can be read, and returns their count."""

@@ -5,14 +5,18 @@ import re
 
 import pymysql
 
-from .engine import VIP, WRITE_TIMEOUT, Engine, commands_under, on_each
+from .engine import VIP, WRITE_TIMEOUT, Engine, commands_under
 from .shell import expect, run, until
 
 SCHEMA = "CREATE DATABASE app; CREATE TABLE app.records (id INT PRIMARY KEY); CREATE USER app IDENTIFIED BY 'app'; GRANT ALL ON app.* TO app"
 
 
+def connect(timeout):
+    return pymysql.connect(host=VIP, user="app", password="app", autocommit=True, connect_timeout=timeout, read_timeout=timeout)
+
+
 def query(statement, timeout):
-    with pymysql.connect(host=VIP, user="app", password="app", autocommit=True, connect_timeout=timeout, read_timeout=timeout) as connection:
+    with connect(timeout) as connection:
         cursor = connection.cursor()
         cursor.execute(statement)
         return cursor.fetchall()
@@ -22,16 +26,26 @@ class Galera(Engine):
     EXAMPLE = "mariadb.yml"
     WRITE_INTERVAL = 0.05
 
-    def _unit(self, host):
+    def unit_of(self, host):
         return "garb" if host is self.witness else "mariadb"
 
     def install(self):
-        configure, bootstrap, join = commands_under("MARIADB.md", "Set up Galera")
-        on_each(self.machines, lambda host: host.set_up(f"systemctl enable {self._unit(host)}"))  # As the packages do.
-        on_each(self.servers, lambda host: host.set_up(configure))
-        self.servers[0].set_up(f'{bootstrap}mariadb -e "{SCHEMA}"')
+        configure, bootstrap, _ = commands_under("MARIADB.md", "Set up Galera")
+        self.servers[0].set_up(f'systemctl enable mariadb\n{configure}{bootstrap}mariadb -e "{SCHEMA}"')
         for host in self.machines[1:]:
-            host.set_up(commands_under("MARIADB.md", "Use a witness")[0] if host is self.witness else join)
+            self.install_replacement(host)
+
+    def install_replacement(self, host):
+        configure, _, join = commands_under("MARIADB.md", "Set up Galera")
+        host.set_up(f"systemctl enable {self.unit_of(host)}")  # As the packages do.
+        host.set_up(commands_under("MARIADB.md", "Use a witness")[0] if host is self.witness else configure + join)
+
+    def open_sessions(self, count):
+        with self._client_threads() as pool:
+            return list(pool.map(connect, [60] * count))
+
+    def read_copy(self, host):
+        return set(map(int, expect(host, "mariadb -Nse 'SELECT id FROM app.records'").split()))
 
     def write(self, number):
         query(f"INSERT INTO app.records VALUES ({number})", WRITE_TIMEOUT)
@@ -46,13 +60,14 @@ class Galera(Engine):
 
     @contextlib.contextmanager
     def broken_copy(self, host):
-        expect(host, f"systemctl kill --signal=KILL {self._unit(host)}; systemctl stop {self._unit(host)}")
+        expect(host, f"systemctl kill --signal=KILL {self.unit_of(host)}; systemctl stop {self.unit_of(host)}")
         yield
-        expect(host, f"systemctl start --no-block {self._unit(host)}")
+        expect(host, f"systemctl start --no-block {self.unit_of(host)}")
 
     def start_after_shutdown(self):
         print_position, bootstrap = commands_under("MARIADB.md", "Bootstrap after a full shutdown")
-        newest = max(self.servers, key=lambda host: int(re.search(r"start_position=\S+?:(-?\d+)", host.set_up(print_position))[1]))
+        newest = max((host for host in self.servers if host.is_on), key=lambda host: int(re.search(r"start_position=\S+?:(-?\d+)", host.set_up(print_position))[1]))
         newest.set_up(bootstrap)
         for host in self.machines:
-            host.set_up("systemctl restart garb" if host is self.witness else "systemctl start mariadb")
+            if host.is_on:
+                host.set_up("systemctl restart garb" if host is self.witness else "systemctl start mariadb")

@@ -3,13 +3,14 @@
 import contextlib
 import http.client
 import json
+import pathlib
 import shutil
 import zlib
 
 from . import ROOT
 from .checks import check
 from .engine import VIP, WRITE_TIMEOUT, Engine, commands_under, on_each
-from .shell import expect, until
+from .shell import expect, run, until
 
 INSTALL_APP = "printf '[Service]\\nExecStart=python3 -S /programs/upload_server.py\\n' >/etc/systemd/system/app.service\n"
 
@@ -26,19 +27,57 @@ def request(method, path, body, timeout):
         return reply.read()
 
 
+def prepare_machine(host):
+    prepare, start, _, _ = commands_under("UPLOADS.md", "Set up GlusterFS")
+    shutil.copy(ROOT / "tests/rig/upload_server.py", host.box.path("programs"))
+    host.set_up(INSTALL_APP + prepare + start)
+
+
+def await_peers(host):
+    until("the peers have joined", lambda: expect(host, "gluster peer status").count("Peer in Cluster (Connected)") == 2)
+
+
 class GlusterFs(Engine):
     EXAMPLE = "uploads.yml"
     WRITE_INTERVAL = 0.2
 
+    def unit_of(self, host):
+        return "glusterd"
+
     def install(self):
-        prepare, start, probe, create = commands_under("UPLOADS.md", "Set up GlusterFS")
-        for host in self.machines:
-            shutil.copy(ROOT / "tests/rig/upload_server.py", host.box.path("programs"))
-        on_each(self.machines, lambda host: host.set_up(INSTALL_APP + prepare + start))
+        _, _, probe, create = commands_under("UPLOADS.md", "Set up GlusterFS")
+        on_each(self.machines, prepare_machine)
         first = self.machines[0]
         first.set_up(probe)
-        until("the peers have joined", lambda: expect(first, "gluster peer status").count("Peer in Cluster") == 2)
+        await_peers(first)
         first.set_up(create.replace("replica 3", "replica 3 arbiter 1") if self.witness else create)
+
+    @contextlib.contextmanager
+    def _resetting_brick(self, host):
+        """Yields the manual's commands for a new disk and for a new machine, and runs the steps around them."""
+        working = next(other for other in self.machines if other is not host)
+        stop, new_disk, new_machine, start = commands_under("UPLOADS.md", "Replace a disk or a machine")
+        working.set_up(stop.replace("10.0.0.3", host.address))
+        self.await_writes(20)
+        yield new_disk, new_machine.replace("10.0.0.1", working.address)
+        expect(host, "/usr/local/sbin/check-copies", 1, "Replace a disk or a machine")
+        await_peers(working)
+        working.set_up(start.replace("10.0.0.3", host.address))
+
+    def replace_disk(self, host):
+        with self._resetting_brick(host) as (new_disk, _):
+            until("the brick releases its disk", lambda: run(host, "umount /srv/brick").returncode == 0)
+            host.set_up(f"wipefs --all /dev/vdb\n{new_disk}")
+
+    def install_replacement(self, host):
+        until("GlusterFS notices the loss", lambda: all("Disconnected" in expect(other, "gluster peer status") for other in self.machines if other is not host), interval=1)
+        with self._resetting_brick(host) as (_, new_machine):
+            prepare_machine(host)
+            host.set_up(new_machine)
+
+    def read_copy(self, host):
+        files = pathlib.Path(f"/proc/{host.box.init}/root/srv/brick/files").glob("[0-9]*/*[0-9]")
+        return {int(file.name) for file in files if file.read_bytes() == content_of(int(file.name))}
 
     def write(self, number):
         request("PUT", f"/{number // 100}/{number}", content_of(number), WRITE_TIMEOUT)
