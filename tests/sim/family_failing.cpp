@@ -52,9 +52,19 @@ void settleAndRepair(SimCluster &cluster)
     Random &random = cluster.random();
     cluster.runFor(longestSearch(cluster));
     const std::size_t before = cluster.judge().activations();
+    std::vector<std::size_t> hadStarted;
+    for (std::size_t machine = 0; machine < cluster.size(); ++machine) {
+        if (cluster.machine(machine).serviceRecord().lastRun == election::LastRun::Died)
+            hadStarted.push_back(machine);
+    }
     cluster.runFor(1min);
     // One machine may just have its turn (R4), and give it back where the service at least started.
-    if (cluster.judge().activations() > before + 2)
+    // The way back can lead once over each machine on which it started last time, but no longer
+    // does (R3).
+    const auto detours = std::ranges::count_if(hadStarted, [&cluster](std::size_t machine) {
+        return cluster.machine(machine).serviceRecord().lastRun == election::LastRun::DidNotStart;
+    });
+    if (cluster.judge().activations() > before + 2 + std::size_t(detours))
         cluster.judge().report(5, cluster.now(),
             "the service can run nowhere, and the role still goes round: "
                 + std::to_string(cluster.judge().activations() - before)
