@@ -21,9 +21,13 @@ add_executable(clustd-sim main.cpp)
 clustd_qt_target(clustd-sim WITHOUT_MOC)
 target_link_libraries(clustd-sim PRIVATE clustd_sim Qt6::Core)
 
-add_test(NAME sim_short COMMAND clustd-sim --seeds 100 --jobs 1)
-add_test(NAME sim_short_membership COMMAND clustd-sim --membership --seeds 100 --jobs 1)
-add_test(NAME sim_short_suspension COMMAND clustd-sim --suspension --seeds 100 --jobs 1)
+set(short_seeds 100)
+if(CLUSTD_SANITIZER) # The simulator is then more than ten times slower.
+    set(short_seeds 10)
+endif()
+add_test(NAME sim_short COMMAND clustd-sim --seeds ${short_seeds} --jobs 1)
+add_test(NAME sim_short_membership COMMAND clustd-sim --membership --seeds ${short_seeds} --jobs 1)
+add_test(NAME sim_short_suspension COMMAND clustd-sim --suspension --seeds ${short_seeds} --jobs 1)
 set_tests_properties(sim_short sim_short_membership sim_short_suspension PROPERTIES LABELS sim TIMEOUT 300)
 clustd_everyday(TESTS sim_short sim_short_membership sim_short_suspension TARGETS clustd-sim)
 
