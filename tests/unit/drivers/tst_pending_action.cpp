@@ -76,18 +76,18 @@ private Q_SLOTS:
     void goesAlongToAnotherThread()
     {
         QThread thread;
-        auto *owner = new QObject;
-        PendingAction action(owner);
-        owner->moveToThread(&thread);
+        QObject owner;
+        PendingAction action(&owner);
+        owner.moveToThread(&thread);
         thread.start();
         std::atomic<QThread *> answeredIn = nullptr;
-        QMetaObject::invokeMethod(owner, [&] {
+        QMetaObject::invokeMethod(&owner, [&] {
             action.begin([&](const Outcome &) { answeredIn = QThread::currentThread(); });
             action.answerLater(Outcome::ok());
         });
         QTRY_COMPARE(answeredIn.load(), &thread);
         QMetaObject::invokeMethod(
-            owner, [&] { owner->moveToThread(QCoreApplication::instance()->thread()); },
+            &owner, [&] { owner.moveToThread(QCoreApplication::instance()->thread()); },
             Qt::BlockingQueuedConnection);
         thread.quit();
         QVERIFY(thread.wait(10'000));

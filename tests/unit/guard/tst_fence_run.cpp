@@ -272,7 +272,8 @@ private Q_SLOTS:
             QVERIFY(file.store(owner, m_plan));
         }
         std::vector<Incarnation> former;
-        QCOMPARE(carryOutLeftOverPlan(plans, 500ms, &former), isStopped);
+        // A plan that fails is retried until the timeout; one that works returns at once.
+        QCOMPARE(carryOutLeftOverPlan(plans, isStopped ? 20s : 500ms, &former), isStopped);
         QCOMPARE(former.size(), isStopped ? std::size_t(1) : std::size_t(0));
         PlanFile after;
         // A command that was killed on its way to its program lets go of the lock as it dies.

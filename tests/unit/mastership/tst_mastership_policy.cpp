@@ -660,12 +660,15 @@ private Q_SLOTS:
         m.step(checkFailed(1s));
         int steps = 0;
         for (const Instant end = m.now + 10min; m.now < end && steps < 1000; ++steps) {
-            if (m.isRestarted())
+            if (m.isRestarted()) {
                 m.doesNotStart();
-            else if (m.isHandedOver())
+            } else if (m.isHandedOver()) {
                 m.step(HandOverAnswered{HandOverReason::Unhealthy, {}, false, "nobody is left"});
-            m.now = m.last.wakeAt;
-            m.step(TimePassed{});
+            } else {
+                QVERIFY(m.last.wakeAt != kNever);
+                m.now = m.last.wakeAt;
+                m.step(TimePassed{});
+            }
         }
         QVERIFY2(steps < 100, qPrintable(QString::number(steps)));
     }
