@@ -163,7 +163,8 @@ def takes_over_a_web_server(cluster):
     nginx = functools.partial(site.machines["cm-2"].systemctl, "show", "-P", "MainPID", "nginx")
     before = nginx().stdout
     site.machines["cm-3"].systemctl("mask", "--now", "nginx")
-    site.apply("set-up that fails on cm-3", fails_with="nginx")
+    # A starting clustd has no lease, so the virtual IP is absent until the first election has ended.
+    site.apply("set-up that fails on cm-3", fails_with="nginx", downtime_max=2)
     site.machines["cm-3"].systemctl("unmask", "nginx")
     site.apply("the same run again")
     site.expect_members("cm-1", "cm-2", "cm-3")
