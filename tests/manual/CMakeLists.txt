@@ -13,7 +13,8 @@ if(Python3_FOUND)
     if(NOT CLUSTD_SANITIZER)
         add_test(NAME tst_documented_commands COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_documented_commands.py
             --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
-        set_tests_properties(tst_documented_commands PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS 2 COST 500)
+        set_tests_properties(tst_documented_commands PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS 2 COST 500
+            ENVIRONMENT CLUSTD_BUILD_DIR=${CMAKE_BINARY_DIR})
         add_test(NAME tst_tutorials COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_tutorials.py
             --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
         set_tests_properties(tst_tutorials PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 500)

@@ -432,7 +432,9 @@ def installs_the_library(_):
     command = "cmake --install build --component app"
     check(f"stands on no page: {command}", command in PAGES)
     with tempfile.TemporaryDirectory(dir=quiet_disk()) as folder:
-        os.symlink(os.path.abspath(os.path.join(os.path.dirname(program()), "..")), os.path.join(folder, "build"))
+        # A packaged program is outside the build directory.
+        build = os.environ.get("CLUSTD_BUILD_DIR") or os.path.join(os.path.dirname(program()), "..")
+        os.symlink(os.path.abspath(build), os.path.join(folder, "build"))
         done = subprocess.run(command.split(), cwd=folder, env=os.environ | {"DESTDIR": folder}, stdin=subprocess.DEVNULL,
             capture_output=True, text=True, timeout=60, check=False)
         check(f"{command}: {done.stdout}{done.stderr}", done.returncode == 0)
