@@ -150,7 +150,7 @@ private Q_SLOTS:
     void replacesNothingThroughAnotherUsersLink()
     {
         QVERIFY(QFile::link(path(u"victim"_s), path(u"a/link"_s)));
-        if (::lchown(raw(u"a/link"_s).constData(), kNobody, kNobody) != 0)
+        if (::geteuid() != 0 || ::lchown(raw(u"a/link"_s).constData(), kNobody, kNobody) != 0)
             QSKIP("only root can give a link away");
         QVERIFY(!replaceTrustedFile(path(u"a/link"_s), "other"));
         QCOMPARE(contents(path(u"victim"_s)), "precious");
