@@ -85,6 +85,8 @@ std::optional<Error> FirstStart::conflict() const
 
 QString FirstStart::startCommand() const
 {
+    if (m_file.instance() && hasSystemUnit(m_instance))
+        return u"systemctl enable --now "_s + m_instance.systemdUnitName();
     return m_file.instance() ? u"clustd%1 run"_s.arg(m_instance.option())
                              : u"clustd run --config "_s + m_file.path();
 }

@@ -34,7 +34,7 @@ public:
 
     /// False: that is left to the user, by --no-start or as there is no unit for the file.
     [[nodiscard]] bool startsClustd() const { return m_startsClustd; }
-    /// "clustd run --config FILE", for where it is left to the user.
+    /// The command with which the user starts clustd: through its unit, if it has one.
     [[nodiscard]] QString startCommand() const;
     /// " -i db"
     [[nodiscard]] QString instanceOption() const { return m_instance.option(); }

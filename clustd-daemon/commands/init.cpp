@@ -252,8 +252,8 @@ ExitCode startFirst(const config::Loaded &loaded, FirstStart &start, const Argum
         printJson(initReply(config, *invitations, start.startsClustd()));
     } else if (!start.startsClustd()) {
         printOut(
-            u"Now start clustd here: %1\nThen 'clustd%2 invite' prints the join command to run "
-            u"on each of the other machines.\n"_s.arg(
+            u"When the configuration is complete, start clustd here: %1\nThen 'clustd%2 invite' "
+            u"prints the join command to run on each of the other machines.\n"_s.arg(
                 start.startCommand(), start.instanceOption()));
     } else {
         const QString service = record.value(u"service"_s).toString();

@@ -49,6 +49,7 @@ def becomes_a_database(first):
     for box, line in zip(hosts[1:], (lines[0], f"{lines[1]} --replace-data --no-start")):
         joined = run(box, line)
         check(f"join: {joined.stdout}{joined.stderr}", joined.returncode == 0)
+    check(f"--no-start does not name the unit: {joined.stdout}", "systemctl enable --now clustd.service" in joined.stdout)
     started = run(hosts[2], f"systemctl stop {UNIT} && mkdir -p /etc/systemd/system/clustd.service.d && "
                             "cp /exchange/postgresql.conf /etc/systemd/system/clustd.service.d && systemctl daemon-reload && systemctl start clustd")
     check(f"clustd does not start: {started.stderr}", started.returncode == 0)
