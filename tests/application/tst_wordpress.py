@@ -11,6 +11,8 @@ Exit codes: 0 passed, 1 failed, 77 not possible here (not root, not Debian, no m
 
 import functools
 import itertools
+import os
+import statistics
 import sys
 import time
 
@@ -71,12 +73,15 @@ def repeated(fault):
     """Turns a fault and its repair into a step that must lose nothing."""
     @functools.wraps(fault)
     def step(site):
+        downtimes = []
         for _ in range(site.options.repeat):
             writes = write_during(site, fault)
             site.audit(writes)
             uploads = sorted(write.acknowledged_at for write in writes if write.path)
             downtime = max(later - earlier for earlier, later in itertools.pairwise(uploads))
             print(f"  {len(writes) - len(uploads)} posts, {len(uploads)} uploads, at most {downtime:.1f} s between two uploads", flush=True)
+            downtimes.append(downtime)
+        print(f"  median {statistics.median(downtimes):.2f} s, at a load of {os.getloadavg()[0]:.1f}")
 
     return step
 
