@@ -42,9 +42,8 @@ void RepeatedCheck::run(Driver *driver)
         }
         m_state.recordRun(outcome.isOk, config.retries, startedAt, clusterNow());
         Q_EMIT ran({config.name, m_state, outcome.why, outcome.output});
-        const Duration interval = m_state.isPassing()
-            ? config.checkInterval
-            : std::min(config.checkInterval, kRecheckInterval);
+        const Duration interval = outcome.isOk ? config.checkInterval
+                                               : std::min(config.checkInterval, kRecheckInterval);
         QTimer::singleShot(
             timerSpan(interval), Qt::PreciseTimer, this, [this, driver] { run(driver); });
     });
