@@ -119,6 +119,7 @@ enum class Mutation {
     FailedCheckOverlooked, ///< R8
     OldPassMovesRole, ///< R8
     BriefPassMovesRole, ///< R8
+    CheckMovesNeverBackOff, ///< R8
     OldPassIsRedundant, ///< R9
     IgnoredLeftLying, ///< on_failure: ignore
     PauseUnheeded, ///< C4: what has stopped during a pause is started again

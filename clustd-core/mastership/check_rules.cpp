@@ -44,6 +44,10 @@ ChecksJudged judgeChecks(
         };
         if (judged.hasFailed && std::ranges::all_of(deciding, passesThere))
             judged.betterMachines.push_back(machine.id);
+        if (std::ranges::any_of(deciding, [&machine](const CheckReport &check) {
+                return stateOfCheck(machine, check.name).hasFailed();
+            }))
+            judged.failedMachines.push_back(machine.id);
     }
     return judged;
 }

@@ -348,16 +348,24 @@ void MastershipPolicy::considerGuardAndStorage()
 /// R8
 void MastershipPolicy::considerChecks()
 {
+    m_checkBackOff.update(m_outlook->situation.master, m_checks.failedMachines, m_now);
     if (m_checks.betterMachines.empty() || m_isLeaving || m_settings.isPaused || !isLeading()
         || m_now < m_askAgainAt)
         return;
     m_askAgainAt = m_now + kAskAgainAfter;
     const auto better
         = std::ranges::find_if(m_outlook->successors, [this](const election::Successor &one) {
-              return one.isSuitable() && std::ranges::count(m_checks.betterMachines, one.id) > 0;
+              return one.isSuitable() && std::ranges::count(m_checks.betterMachines, one.id) > 0
+                  && m_checkBackOff.allowsMoveTo(one.id, m_now);
           });
-    if (better != m_outlook->successors.end() && !isUnconfirmed())
-        handOver(HandOverReason::FailedCheck, better->id);
+    if (better == m_outlook->successors.end() || isUnconfirmed())
+        return;
+    handOver(HandOverReason::FailedCheck, better->id);
+    // Failback would keep returning the service to this machine, so it backs off too (R6).
+    const election::Situation &situation = m_outlook->situation;
+    if (m_settings.failback && situation.master && m_checkBackOff.wasTried(*situation.master)
+        && std::exchange(m_failbackDelayedIn, situation.token) != situation.token)
+        m_actions.isUnhealthy = true;
 }
 
 /// D9: a mandate covers the data with which it was won, so others come in while there is none.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "mastership/check_back_off.h"
 #include "mastership/failback.h"
 #include "mastership/service_watch.h"
 
@@ -89,6 +90,8 @@ private:
 
     ServiceWatch m_service;
     ChecksJudged m_checks;
+    CheckBackOff m_checkBackOff;
+    Term m_failbackDelayedIn; ///< The last tenure in which a failed check has delayed the failback.
     Failback m_failback;
     GrowingPause m_stopPause;
     Instant m_restartFrom = Instant::min(); ///< After the end of a pause

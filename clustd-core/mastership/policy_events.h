@@ -100,6 +100,7 @@ struct ChecksJudged
     bool arePassing = true;
     bool hasFailed = false; ///< Both are false while a check has no verdict yet.
     std::vector<NodeId> betterMachines = {}; ///< After a failure, those that keep passing.
+    std::vector<NodeId> failedMachines = {}; ///< All machines on which such a check has failed.
 
     friend bool operator==(const ChecksJudged &, const ChecksJudged &) = default;
 };

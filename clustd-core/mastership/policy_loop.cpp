@@ -82,11 +82,13 @@ void PolicyLoop::tell(PolicyEvent event)
     m_isStepping = false;
 }
 
-/// The policy is asked when the mandate enters another phase, not at every heartbeat.
+/// The policy is asked when the tenure's phase or the master changes, not at every heartbeat.
 void PolicyLoop::onStepped()
 {
-    const election::Phase phase = m_election.situation().phase;
-    if (std::exchange(m_lastPhase, phase) != phase)
+    const election::Situation situation = m_election.situation();
+    const bool isNewMaster
+        = situation.master && std::exchange(m_lastMaster, *situation.master) != *situation.master;
+    if (std::exchange(m_lastPhase, situation.phase) != situation.phase || isNewMaster)
         tell(TimePassed{});
 }
 

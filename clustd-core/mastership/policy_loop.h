@@ -69,6 +69,7 @@ private:
     bool m_isAutomaticMovePending = false;
     bool m_isStepping = false;
     election::Phase m_lastPhase = election::Phase::None;
+    NodeId m_lastMaster;
     QTimer m_wake;
     std::vector<std::function<void()>> m_whenReady; ///< Until the services are ready to stop
     QTimer m_patience; ///< With them

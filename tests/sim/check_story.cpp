@@ -1,6 +1,7 @@
 // Do the `type: check` drivers move the master only where that helps (R8), and does a redundancy
 // check confirm only data that are redundant (R9)?
 
+#include "mastership/check_back_off.h"
 #include "mastership/check_rules.h"
 #include "sim/families.h"
 
@@ -34,7 +35,10 @@ public:
             return;
         healingIsNotRedundant(other);
         theMasterHandsOverToTheMachineThatPasses(other);
-        aFailingMachineStillCampaigns();
+        if (m_cluster.random().chance(1, 2))
+            aFailingMachineStillCampaigns();
+        else
+            overloadMovesTheServiceRarely();
     }
 
 private:
@@ -87,6 +91,24 @@ private:
         m_cluster.machine(m_master).powerOff();
         expectMaster(
             m_cluster, longestSearch(m_cluster), "the loss of the only machine that passed");
+    }
+
+    /// The check fails on whichever machine has the clients.
+    void overloadMovesTheServiceRarely()
+    {
+        const std::size_t before = m_cluster.judge().activations();
+        for (Duration passed{}; passed < 1min; passed += kStep) {
+            for (std::size_t machine = 0; machine < m_cluster.size(); ++machine)
+                m_works[machine] = m_cluster.master() != machine;
+            runFor(kStep);
+        }
+        // Each other machine is tried at once, and at most three of the delays fit into a minute.
+        expect(m_cluster.judge().activations() - before <= m_cluster.size() - 1 + 3,
+            "the moves for a failed check do not back off");
+        m_works.assign(m_works.size(), false);
+        m_works[m_master] = true;
+        runFor(mastership::CheckBackOff::kDelayMax + kSteady + longestTry(m_cluster));
+        expect(m_cluster.master() == m_master, "the back-off keeps a failing master for too long");
     }
 
     void runFor(Duration span)

@@ -238,6 +238,8 @@ constexpr std::array kMutations = {
         152},
     MutationCase{Mutation::BriefPassMovesRole, "brief-pass-moves-role",
         "the first machine to recover takes over (R8)", 5, Family::Failing},
+    MutationCase{Mutation::CheckMovesNeverBackOff, "check-moves-never-back-off",
+        "a check that fails on every master keeps moving the service (R8)", 5, Family::Failing, 93},
     MutationCase{Mutation::OldPassIsRedundant, "old-pass-is-redundant",
         "a pass from before a repair confirms redundancy (R9)", 5, Family::Failing},
     MutationCase{Mutation::IgnoredLeftLying, "ignored-left-lying",

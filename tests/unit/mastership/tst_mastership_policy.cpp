@@ -114,6 +114,22 @@ private Q_SLOTS:
         QVERIFY(policy.step(CleanUpEnded{true, {}}, {}, now + 11s).self->barred.empty());
     }
 
+    void aCheckThatFailsAgainAfterAFailbackDelaysTheNextOne()
+    {
+        RoleSettings settings;
+        settings.failback = 5s;
+        Machine m(settings);
+        const ChecksJudged failed{false, true, {NodeId{"n2"}}, {NodeId{"n1"}}};
+        m.outlook.situation.master = NodeId{"n1"};
+        QVERIFY(!m.step(failed).isUnhealthy && m.isHandedOver(HandOverReason::FailedCheck));
+        m.outlook.situation.master = NodeId{"n2"};
+        m.step(ChecksJudged());
+        m.now += 5s;
+        m.outlook.situation.master = NodeId{"n1"};
+        QVERIFY(m.step(failed).isUnhealthy && m.isHandedOver(HandOverReason::FailedCheck));
+        QVERIFY(!m.after(1s).isUnhealthy);
+    }
+
     void aStopThatIsKnownNotToWorkIsAnAlarm()
     {
         Machine m;
