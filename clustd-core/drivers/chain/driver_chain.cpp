@@ -73,6 +73,10 @@ void DriverChain::advance()
 void DriverChain::advanceUp()
 {
     const std::vector<ManagedDriver *> all = drivers();
+    if (std::ranges::any_of(all, [](const ManagedDriver *driver) {
+            return driver->isVital() && driver->isTried() && driver->isCheckOverdue();
+        }))
+        return;
     // In the order of the file, but for one that has just failed and that nothing rests on: its
     // start may hang, and the service does not wait for it.
     auto next = std::find_if(all.begin(), all.end(), [](const ManagedDriver *driver) {
@@ -81,6 +85,17 @@ void DriverChain::advanceUp()
     if (next == all.end())
         next = std::find_if(
             all.begin(), all.end(), [](const ManagedDriver *driver) { return !driver->isTried(); });
+    // A service that failed only its check is restarted only if it stays here (R4). Its clients
+    // then need the addresses, even if those come later in the file.
+    if (next != all.end() && (*next)->isCheckOverdue()) {
+        const auto address = std::find_if(next, all.end(), [this](const ManagedDriver *driver) {
+            return !driver->isTried() && !driver->isFailureTold()
+                && !driver->driver().restsOnOthers() && driver->config().waitFor.empty()
+                && m_list.areMountsUsableFor(*driver);
+        });
+        if (address != all.end())
+            next = address;
+    }
     const bool isServing = std::all_of(all.begin(), all.end(),
         [](const ManagedDriver *driver) { return driver->isTried() || !driver->isVital(); });
     m_isHeldByMount = next != all.end() && !m_list.areMountsUsableFor(**next);
@@ -146,7 +161,7 @@ void DriverChain::onStarted(ManagedDriver &driver, const Outcome &outcome)
     driver.noteNotStarted(outcome);
     if (driver.isLeaving())
         return; // exchange() stops what it may have left behind.
-    m_isHalted = driver.isVital();
+    m_isHalted = driver.isVital() && !driver.isCheckOverdue();
     Q_EMIT startFailed(m_up->token, driver.name(), outcome.why);
     // It may have left something behind.
     if (m_isHalted && !m_descent)

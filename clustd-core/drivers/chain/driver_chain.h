@@ -47,7 +47,8 @@ public:
     [[nodiscard]] const Activation &activation() const { return m_up ? *m_up : m_last; }
 
     /// Starts all. Answer: started(token); or startFailed(token, ...), after which what was started
-    /// before stays, and the chain waits for restart() or stop().
+    /// before stays, and the chain waits for restart() or stop(). A service that has failed only
+    /// its check stays too, and the start continues if that check passes (R4).
     void activate(const Activation &activation);
     /// Stops @p names and what was started after them, and starts it again; of drivers with
     /// on_failure: ignore nothing hangs, so only they are restarted. Answer, for each: recovered(),

@@ -34,10 +34,16 @@ void HealthCheck::begin(const Activation &activation)
     m_isUnhealthy = false;
     m_isDecisive = false;
     m_failures = 0;
-    m_hasPassed = false;
+    m_hasPassed = m_hasStartFailed = false;
     const Duration interval = m_driver.config().checkInterval;
     m_isFirstLook = interval > kFirstLookAfter;
     m_timer.start(timerSpan(std::min(interval, kFirstLookAfter)));
+}
+
+void HealthCheck::beginAfterFailedStart(const Activation &activation)
+{
+    begin(activation);
+    m_hasStartFailed = true;
 }
 
 void HealthCheck::end()
@@ -102,6 +108,10 @@ void HealthCheck::onChecked(const Outcome &outcome)
             Q_EMIT passed();
         if (std::exchange(m_isUnhealthy, false))
             Q_EMIT turnedHealthy();
+        return;
+    }
+    if (m_hasStartFailed && !m_hasPassed) {
+        m_timer.start(timerSpan(std::min(m_driver.config().checkInterval, kFirstLookAfter)));
         return;
     }
     if (wasFirstLook && !wasDecisive)

@@ -23,6 +23,9 @@ public:
 
     /// A first look comes soon, to know that it works; its failure says nothing yet.
     void begin(const Activation &activation);
+    /// Begins for a service whose start has timed out on this check. Until the first pass, the
+    /// check runs at least every second, and its failures are not reported again.
+    void beginAfterFailedStart(const Activation &activation);
     /// No verdict comes after this. A running check is ended by the driver's cutShort().
     void end();
     /// Stops the clock for a suspension, and discards a running check. Earlier failures still count
@@ -54,6 +57,7 @@ private:
     PendingAction m_check;
     bool m_isUnhealthy = false;
     bool m_hasPassed = false;
+    bool m_hasStartFailed = false;
     bool m_isFirstLook = false;
     bool m_isDecisive = false; ///< The check under way
     int m_failures = 0; ///< In a row

@@ -87,6 +87,7 @@ void MachineDrivers::connectDriver(ManagedDriver &driver)
     connect(&driver, &ManagedDriver::revived, this,
         [&driver, chainOf] { chainOf().onRevived(driver); });
     connect(&driver, &ManagedDriver::passed, this, [chainOf] { chainOf().sayChecked(); });
+    connect(&driver, &ManagedDriver::passedLate, this, [chainOf] { chainOf().advance(); });
     connect(&driver, &ManagedDriver::unhealthy, this, &MachineDrivers::sayFailure);
     connect(&driver, &ManagedDriver::recovered, this,
         [this](const QString &name) { say(DriverRecovered{name.toStdString()}); });

@@ -1,5 +1,6 @@
 #include "drivers/chain/managed_driver.h"
 
+#include "drivers/contract/checked_start.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/contract/timer_limits.h"
@@ -99,8 +100,13 @@ void ManagedDriver::createOrRemoveHealthCheck()
         m_hasPassedCheckSinceStart = true;
         if (config().runOn == RunOn::All)
             Q_EMIT changed();
+        const bool isLate = std::exchange(m_isCheckOverdue, false);
+        if (isLate)
+            reportEvent(u"driver-started"_s, Action::Check, {});
         if (!m_isHealthy)
             setHealth(true);
+        if (isLate)
+            Q_EMIT passedLate();
         Q_EMIT passed();
     });
     connect(m_healthCheck.get(), &HealthCheck::faltered, this,
@@ -345,6 +351,8 @@ void ManagedDriver::applyConfigWithoutRestart(const DriverConfig &config)
     }
     Q_EMIT changed();
     createOrRemoveHealthCheck();
+    if (!m_healthCheck && std::exchange(m_isCheckOverdue, false) && m_phase == Phase::Started)
+        setHealth(true);
     if (m_phase == Phase::Started && m_wasStartAttempted)
         m_mountWatch.begin();
     if (m_healthCheck && m_phase == Phase::Started && m_wasStartAttempted && !m_healthCheck->isOn())
@@ -410,6 +418,7 @@ void ManagedDriver::stopHealthChecks(bool isAboutToStop)
 
 void ManagedDriver::noteStarted()
 {
+    m_isCheckOverdue = false;
     m_hasPassedCheckSinceStart = m_driver->isCheckedByStart();
     setPhase(Phase::Started);
     reportEvent(u"driver-started"_s, Action::Start, {});
@@ -423,7 +432,12 @@ void ManagedDriver::noteStarted()
 
 void ManagedDriver::noteNotStarted(const Outcome &outcome)
 {
-    setPhase(Phase::Failed, outcome.why, outcome.output);
+    auto *checked = dynamic_cast<CheckedStart *>(m_driver.get());
+    m_isCheckOverdue = m_healthCheck && !m_isRemovedByReload && checked != nullptr
+        && checked->keepRunningAfterFailedStart();
+    if (m_isCheckOverdue)
+        m_healthCheck->beginAfterFailedStart(m_activation);
+    setPhase(m_isCheckOverdue ? Phase::Started : Phase::Failed, outcome.why, outcome.output);
     reportEvent(u"driver-failed"_s, Action::Start, outcome.why, outcome.output);
     if (m_isRemovedByReload)
         return;
@@ -454,6 +468,7 @@ void ManagedDriver::recordStopped(bool isRestart)
     // runs the command again.
     m_isServiceStateUnknown = !m_lastStopAttemptError.isEmpty();
     m_wasStartAttempted = false;
+    m_isCheckOverdue = m_isCheckOverdue && isRestart;
     if (!isRestart)
         m_checkHistory.recordStop();
     setPhase(Phase::Stopped, isRestart ? m_statusDetail : QString(),
@@ -503,6 +518,7 @@ void ManagedDriver::recordStartBlockedByFailedStop()
 
 void ManagedDriver::clearStartFailure()
 {
+    m_isCheckOverdue = false;
     if (!m_isActive)
         m_checkHistory.recordStop();
     if (!m_isActive && m_isFailureReported)

@@ -58,6 +58,9 @@ public:
     /// is reset by a successful stop, and when the driver moves to another chain.
     [[nodiscard]] bool isTried() const { return m_wasStartAttempted; }
     [[nodiscard]] bool isFailureTold() const { return m_isFailureReported; }
+    /// Returns true if the last finished start left the service running without a pass of its
+    /// check, and the check has not passed since (R4). The flag stays set during a restart.
+    [[nodiscard]] bool isCheckOverdue() const { return m_isCheckOverdue; }
     [[nodiscard]] bool hasHealthCheck() const { return m_healthCheck != nullptr; }
     /// True if the driver is started and healthy, and its check (if any) has passed since the
     /// start.
@@ -162,6 +165,8 @@ Q_SIGNALS:
     void revived();
     /// Emitted when the driver's health check has passed.
     void passed();
+    /// Emitted when a pass has ended isCheckOverdue(), so that later drivers may start.
+    void passedLate();
     /// Emitted when a started service fails: its process exited, or its check failed more often in
     /// a row than the retries allow. Not emitted again until recovered() or the next start.
     /// @param hasWorked false if the service has not passed its check since its last start
@@ -207,6 +212,7 @@ private:
     bool m_shouldLeaveServiceRunning = false;
     bool m_wasStartAttempted = false;
     bool m_hasPassedCheckSinceStart = false; ///< The health check has passed since the last start.
+    bool m_isCheckOverdue = false;
     bool m_isHealthy = true;
     bool m_isFailureReported = false;
     bool m_isRemovedByReload = false;

@@ -87,6 +87,7 @@ void ContainerDriver::beginStartOrStop(Step step, Done done)
     dropPendingCallbacks();
     m_docker.cancelPendingCalls();
     m_step = step;
+    m_isOnlyCheckLate = false;
     m_pendingStartOrStop.begin(std::move(done));
 }
 
@@ -121,6 +122,7 @@ void ContainerDriver::setActionTimeout(Duration within)
 void ContainerDriver::onActionTimeout()
 {
     if (m_step != Step::Stopping) {
+        m_isOnlyCheckLate = m_step == Step::AwaitingHealthCheck && !isStartOrRestartInFlight();
         const QString what = m_step == Step::AwaitingHealthCheck ? m_startupCheckFailure
             : m_step == Step::AwaitingGuard ? u"the guard has not confirmed the fence plan"_s
                                             : u"Docker has not finished"_s;
@@ -420,6 +422,16 @@ void ContainerDriver::probeUntilHealthy()
             QTimer::singleShot(kStartPollInterval, this,
                 m_pendingCallbacks.whileOn([this] { probeUntilHealthy(); }));
         })));
+}
+
+bool ContainerDriver::keepRunningAfterFailedStart()
+{
+    if (!m_isOnlyCheckLate)
+        return false;
+    m_healthProbe.cutShort();
+    m_step = Step::Up;
+    refreshContainers();
+    return true;
 }
 
 // ---- polling, aborting and fencing

@@ -7,6 +7,7 @@
 #include "drivers/container/docker.h"
 #include "drivers/container/docker_events.h"
 #include "drivers/container/original_restart_policies.h"
+#include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/systemd/systemd_bus.h"
 
@@ -33,7 +34,7 @@ namespace clustd::drivers {
 /// intruderStopped(). If an operator stops a container on the master with a Docker command, the
 /// driver waits briefly before it treats that as a failure. The operator may be running
 /// `docker compose up`, which stops a container in order to replace it.
-class ContainerDriver final : public Driver
+class ContainerDriver final : public Driver, public CheckedStart
 {
     Q_OBJECT
 public:
@@ -43,6 +44,7 @@ public:
     ~ContainerDriver() override;
 
     void start(const Activation &activation, Done done) override;
+    [[nodiscard]] bool keepRunningAfterFailedStart() override;
     void stop(const Activation &activation, Done done) override;
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
@@ -172,6 +174,7 @@ private:
     /// The reason why the most recent health check failed while the containers were starting.
     QString m_startupCheckFailure;
     QString m_startupCheckOutput;
+    bool m_isOnlyCheckLate = false; ///< The start has timed out while the containers were running.
     /// How long the containers may take to exit after SIGKILL before the stop counts as failed.
     Duration m_killTimeout{};
     bool m_wasSigkillSent = false;

@@ -101,6 +101,12 @@ void ExecDriver::start(const Activation &activation, Done done)
     startService(activation);
 }
 
+bool ExecDriver::keepRunningAfterFailedStart()
+{
+    // A promotable service that has not confirmed its role must not keep running.
+    return m_service && isProbed() && config().runOn != RunOn::Promotable;
+}
+
 std::chrono::milliseconds ExecDriver::probeInterval() const
 {
     return kProbeInterval;

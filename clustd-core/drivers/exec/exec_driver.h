@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/checks/service_probe.h"
+#include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/exec/exec_settings.h"
@@ -45,7 +46,7 @@ namespace clustd::drivers {
 /// and `env:`.
 /// A check runs outside the cgroup (G11).
 /// What it prints goes to the log line by line; what a check prints only into its failure.
-class ExecDriver : public Driver
+class ExecDriver : public Driver, public CheckedStart
 {
     Q_OBJECT
 public:
@@ -55,6 +56,7 @@ public:
     ~ExecDriver() override;
 
     void start(const Activation &activation, Done done) override;
+    [[nodiscard]] bool keepRunningAfterFailedStart() override;
     void stop(const Activation &activation, Done done) override;
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;

@@ -4,6 +4,7 @@
 #include "drivers/chain/machine_examination.h"
 #include "drivers/container/compose_project.h"
 #include "drivers/container/docker_command.h"
+#include "drivers/contract/checked_start.h"
 #include "drivers/processes/process_table.h"
 #include "unit/drivers/driver_by_hand.h"
 
@@ -608,9 +609,25 @@ private Q_SLOTS:
                 Qt::QueuedConnection);
         });
         QVERIFY(m_hand->start().contains(u"took longer than"));
+        QVERIFY(!dynamic_cast<CheckedStart &>(*m_hand->driver).keepRunningAfterFailedStart());
         QVERIFY(m_hand->fence(200ms).contains(u"may still start a container"));
         QVERIFY(QFile::remove(path(u"hangs"_s)));
         QCOMPARE(m_hand->fence(5s), u"ok"_s);
+    }
+
+    void aContainerThatFailsOnlyItsCheckStaysSupervised()
+    {
+        makeBot("always",
+            ", timeouts: {start: 4s}, check: 'test -e " + path(u"backend"_s).toUtf8() + "'");
+        QVERIFY(m_hand->start().contains(u"check exited with code 1"));
+        const pid_t first = pidOf(u"bot"_s);
+        QVERIFY(dynamic_cast<CheckedStart &>(*m_hand->driver).keepRunningAfterFailedStart());
+        write(u"backend"_s);
+        QCOMPARE(m_hand->check(), u"ok"_s);
+        QVERIFY(isRunning(u"bot"_s) && first > 0 && pidOf(u"bot"_s) == first);
+        QCOMPARE(::kill(first, SIGKILL), 0);
+        QTRY_VERIFY_WITH_TIMEOUT(pidOf(u"bot"_s) != first && isRunning(u"bot"_s), 20'000);
+        QCOMPARE(m_hand->stop(), u"ok"_s);
     }
 
     void saysWhyItCannotStart()
