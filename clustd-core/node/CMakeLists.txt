@@ -2,6 +2,7 @@
 add_library(clustd_node STATIC
     address_probe.cpp
     alarms.cpp
+    port_probe.cpp
     probe_schedule.cpp
     membership_approvals.cpp
     membership_requests.cpp

@@ -62,6 +62,11 @@ bool shouldBeReachableFromHere(
 
 } // namespace
 
+bool canProbe(const QHostAddress &address, const QList<QNetworkInterface> &interfaces)
+{
+    return shouldBeReachableFromHere(address, interfaces) && hasRouteTo(address);
+}
+
 AddressProbe::AddressProbe(const OwnMachine &self, const Peers &peers,
     const mastership::ElectionLoop &election, Alarms &alarms)
     : m_self(self)

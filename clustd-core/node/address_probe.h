@@ -9,9 +9,14 @@
 
 #include <deque>
 
+class QNetworkInterface;
 class QTcpSocket;
 
 namespace clustd::node {
+
+/// Returns whether this machine is placed so that it should reach the virtual IP @p address.
+[[nodiscard]] bool canProbe(
+    const QHostAddress &address, const QList<QNetworkInterface> &interfaces);
 
 /// Checks that the master's virtual IPs can be reached from this machine, and raises the alarm
 /// `address-unreachable` if one cannot. The result does not affect elections or failover.

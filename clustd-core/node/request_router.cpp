@@ -16,6 +16,8 @@ namespace {
 
 using Collaborators = RequestRouter::Collaborators;
 
+constexpr QLatin1StringView kProbePortsRequest("probe_ports");
+
 void handleRebuildRequest(const Collaborators &parts, const std::optional<QString> &master,
     const serving::Asker &asker, const serving::Reply &reply)
 {
@@ -54,12 +56,14 @@ const QHash<QString, decltype(&handleRebuildRequest)> &localRequestHandlers()
 
 bool RequestRouter::takesOrder(const QString &name) const
 {
-    return localRequestHandlers().contains(name);
+    return name == kProbePortsRequest || localRequestHandlers().contains(name);
 }
 
 void RequestRouter::order(
     const QString &name, const serving::Asker &asker, const serving::Reply &reply)
 {
+    if (name == kProbePortsRequest)
+        return m_portProbe.handleRequest(m_collaborators.viewSources.self.config.drivers, reply);
     localRequestHandlers().value(name)(m_collaborators, status().master, asker, reply);
 }
 

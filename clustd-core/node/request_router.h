@@ -5,6 +5,7 @@
 #include "node/join_coordinator.h"
 #include "node/membership_requests.h"
 #include "node/pause_orders.h"
+#include "node/port_probe.h"
 #include "node/role_requests.h"
 
 namespace clustd::node {
@@ -114,6 +115,7 @@ public:
 
 private:
     Collaborators m_collaborators;
+    PortProbe m_portProbe;
 };
 
 } // namespace clustd::node

@@ -14,6 +14,7 @@ target_sources(clustd_daemon PRIVATE
     commands/doctor_timing.cpp
     commands/stall_tolerance.cpp
     commands/drill.cpp
+    commands/drill_ports.cpp
     commands/driver.cpp
     commands/driver_texts.cpp
     commands/event_choice.cpp

@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/drill_ports.h"
 #include "commands/ignore_redundancy.h"
 #include "commands/measured_switchover.h"
 #include "commands/text_table.h"
@@ -186,11 +187,18 @@ public:
             say(u"  the virtual IP did not answer the other machines for %1 ms"_s.arg(
                 *probed.downtimeMs, 0, 'f', 0));
     }
+    void addNotes(const QStringList &notes)
+    {
+        for (const QString &note : notes) {
+            m_notes += note;
+            say(u"note: "_s + note);
+        }
+    }
     ExitCode passed()
     {
         if (m_isJson)
             printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"moves"_s, m_moves},
-                {u"error"_s, QString()}});
+                {u"notes"_s, m_notes}, {u"error"_s, QString()}});
         else
             say(u"passed: the master role moved there and back"_s);
         return ExitCode::Done;
@@ -199,7 +207,7 @@ public:
     {
         if (m_isJson)
             printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, false}, {u"code"_s, why.code},
-                {u"error"_s, why.message}, {u"moves"_s, m_moves}});
+                {u"error"_s, why.message}, {u"moves"_s, m_moves}, {u"notes"_s, m_notes}});
         else
             say(u"FAILED: "_s + why.message);
         return exitCodeOf(control::toError(why, where).code);
@@ -214,6 +222,7 @@ private:
 
     const bool m_isJson;
     QJsonArray m_moves;
+    QJsonArray m_notes;
 };
 
 ExitCode executeDrill(const Arguments &arguments)
@@ -244,12 +253,16 @@ ExitCode executeDrill(const Arguments &arguments)
     QCborMap there{{u"reason"_s, u"drill"_s}};
     if (arguments.isSet(u"to"_s))
         there[u"to"_s] = arguments.value(u"to"_s);
+    DrillPorts ports(**session);
+    ports.begin(*status, there);
     const auto gone = moveMeasured(**session, there, wait);
     if (!gone)
         return report.failed(gone.error(), where);
     const Probed away = awaitProbes(**session);
     report.moved(*gone, away);
     const QString closedAway = awaitPorts(**session, gone->to, *status, wait);
+    if (away.trouble.isEmpty() && closedAway.isEmpty())
+        ports.probeUnder(gone->to);
     if (!waitEligible(**session, gone->from, std::ranges::any_of(status->nodes, reportsLag), wait))
         return report.failed(
             {u"failed"_s,
@@ -267,6 +280,10 @@ ExitCode executeDrill(const Arguments &arguments)
         if (!trouble.isEmpty())
             return report.failed({u"failed"_s, trouble, {}}, where);
     }
+    ports.probeUnder(back->to);
+    report.addNotes(ports.notes());
+    if (const QString trouble = ports.trouble(); !trouble.isEmpty())
+        return report.failed({u"failed"_s, trouble, {}}, where);
     return report.passed();
 }
 
@@ -276,11 +293,13 @@ Command drillCommand()
 {
     return {.name = u"drill"_s,
         .summary = u"Switch over and back as a test, and measure the downtime"_s,
-        .details = u"A drill consists of two switchovers. Each one stops and starts the service, "
-                   u"which causes a short downtime. The command refuses to run if an alarm other "
-                   u"than naive-election is raised, or if the cluster cannot lose another machine. "
-                   u"The exit code is 1 if a switchover failed, the virtual IP did not answer or "
-                   u"the service did not listen on its ports. It is 7 if a switchover timed out."_s,
+        .details
+        = u"A drill consists of two switchovers. Each one stops and starts the service, "
+          u"which causes a short downtime. The command refuses to run if an alarm other "
+          u"than naive-election is raised, or if the cluster cannot lose another machine. "
+          u"The exit code is 1 if a switchover failed, the virtual IP did not answer, "
+          u"the service did not listen on its ports, or a TCP port answered under only one "
+          u"of the masters. It is 7 if a switchover timed out."_s,
         .options
         = {{u"to"_s, u"Switch over to this machine (default: the next candidate)."_s, u"ID"_s},
             {u"wait"_s, u"Timeout for each switchover (default: 30s, at most 10m)."_s, u"TIME"_s},

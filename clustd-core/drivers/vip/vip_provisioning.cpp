@@ -203,6 +203,19 @@ QList<VirtualIp> configuredVirtualIps(const DriverConfig &driver)
     return vips;
 }
 
+QList<ServicePort> configuredTcpEndpoints(const DriverConfig &driver)
+{
+    QList<ServicePort> endpoints;
+    for (const VirtualIp &vip : configuredVirtualIps(driver)) {
+        const QString address = QHostAddress(vip.address.section(u'/', 0, 0)).toString();
+        for (const ServicePort &port : driver.own.as<VipSettings>().ports) {
+            if (!port.isUdp && (port.address.isEmpty() || port.address == address))
+                endpoints += ServicePort{port.number, false, address};
+        }
+    }
+    return endpoints;
+}
+
 QString vipDriverYaml(const QString &name, const QList<VirtualIp> &vips)
 {
     constexpr qsizetype kWrittenPortsMax = 64;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/contract/type_provisioning.h"
+#include "drivers/vip/service_port.h"
 
 #include <QHostAddress>
 #include <QStringList>
@@ -23,6 +24,9 @@ struct VirtualIp
 
     [[nodiscard]] QHostAddress host() const { return QHostAddress(address.section(u'/', 0, 0)); }
 };
+
+/// Returns the TCP `ports` of @p driver at each of its addresses. Other driver types have none.
+[[nodiscard]] QList<ServicePort> configuredTcpEndpoints(const DriverConfig &driver);
 
 /// Returns the virtual IPs of @p driver, without their ports. Other driver types have none.
 [[nodiscard]] QList<VirtualIp> configuredVirtualIps(const DriverConfig &driver);

@@ -4,8 +4,11 @@
 #include "support/daemon_cluster.h"
 #include "support/test_network.h"
 
+#include <QDir>
 #include <QScopeGuard>
 #include <QTest>
+
+#include <algorithm>
 
 using namespace Qt::Literals::StringLiterals;
 using clustd::test::DaemonCluster;
@@ -181,6 +184,62 @@ private Q_SLOTS:
         QCOMPARE(drill.code, 1);
         QCOMPARE(cluster.activeMaster(0), u"cm-1"_s);
         QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(0).contains(u"port-not-listening"_s), kWait);
+    }
+
+    void aFirewallOnOneMasterFailsTheDrill()
+    {
+        DaemonCluster::Options serving = options();
+        serving.drivers = [](int i) {
+            return vipDriver(i)
+                + u"    ports: 80\n  - {name: web, type: exec, run_on: all, check: "
+                  u"'tcp://127.0.0.1:80',\n"
+                  u"     run: 'python3 -m http.server -b :: -d FOLDER 80'}\n"_s;
+        };
+        DaemonCluster cluster(serving);
+        QCOMPARE(cluster.startOnFirst(), QString());
+        const auto heal = qScopeGuard([this] { QVERIFY(m_network->heal()); });
+        const auto block = [this](int i, const QString &family) {
+            return outputOf(
+                u"ip netns exec %1 nft add rule inet cut input iif eth0 meta nfproto %2 tcp dport 80 drop"_s
+                    .arg(m_network->name(i), family));
+        };
+        const QStringList drill{u"drill"_s, u"--to"_s, u"cm-2"_s};
+        QVERIFY(block(0, u"ipv6"_s) && block(1, u"ipv6"_s));
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"can_lose"].toInt(), 1, kWait);
+        const auto noted = cluster.command(0, drill, 4 * kWait);
+        QVERIFY2(noted.code == 0
+                && noted.out.contains("note: cm-3 could not connect to [fd00:99::100]:80 under"),
+            noted.out + noted.err);
+
+        QVERIFY(block(1, u"ipv4"_s));
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.status(0)[u"can_lose"].toInt(), 1, kWait);
+        const auto failed = cluster.command(1, drill, 4 * kWait);
+        QVERIFY2(failed.code == 1
+                && failed.out.contains(
+                    "cm-3 cannot connect to 10.99.1.100:80 while cm-2 is master"),
+            failed.out + failed.err);
+        QCOMPARE(cluster.activeMaster(0), u"cm-1"_s);
+    }
+
+    void aServiceThatFailsItsCheckEverywhereGetsTheAddress()
+    {
+        DaemonCluster::Options failing = options();
+        failing.drivers = [](int i) {
+            return vipDriver(i).replace(u"drivers:\n"_s,
+                u"drivers:\n  - {name: proxy, type: exec, run: sleep 1000, timeouts: {start: "
+                u"500ms},\n"
+                u"     check: 'test -d FOLDER/backend'}\n"_s);
+        };
+        DaemonCluster cluster(failing);
+        cluster.startAll();
+        const auto holders = [this] {
+            return std::ranges::count_if(
+                QList{0, 1, 2}, [this](int i) { return m_network->hasAddress(i, kFloating4); });
+        };
+        QTRY_VERIFY_WITH_TIMEOUT(
+            holders() == 1 && cluster.alarms(0).contains(u"service-unhealthy"_s), kWait);
+        QVERIFY(QDir(cluster.folder()).mkdir(u"backend"_s));
+        QTRY_VERIFY_WITH_TIMEOUT(!cluster.activeMaster(0).isEmpty() && holders() == 1, kWait);
     }
 
     void aMachineWithoutARouteDoesNotProbe()
