@@ -69,6 +69,8 @@ Result<void> Daemon::start()
     node.httpPorts = std::move(m_setup.httpPorts);
     node.advise = m_setup.advise;
     node.version = QStringLiteral(CLUSTD_VERSION);
+    node.missedDeadline = begin.missedDeadline;
+    node.missedDeadlineAt = begin.missedDeadlineAt;
     node.configTrouble = begin.configTrouble;
     if (!begin.memory.isEmpty()) {
         node.resumed = election::IncarnationMemory::decode(std::as_bytes(std::span(begin.memory)));

@@ -519,6 +519,12 @@ QList<AlarmText> electionAlarms()
             u"Run `clustd events --event two-masters` to see when it happened, and check the "
             u"service's data for that period. Look for a state file that was restored from a "
             u"snapshot or backup, or for a virtual machine that was suspended."_s},
+        {u"fence-late"_s,
+            u"The machine had not stopped everything when its lease ended, so **a split brain may "
+            u"have occurred**. The alarm names what was late. It is raised once that has stopped, "
+            u"and clears after an hour, or when you restart clustd on the machine."_s,
+            u"Check the service's data. `journalctl -u clustd` on the machine shows how late the "
+            u"stop was. Make the stop faster, or raise `failover_within`."_s},
         {u"invalid-term"_s,
             u"A machine sent an election number (term) that is impossibly high, so its state "
             u"file or its memory is corrupt. clustd drops these messages."_s,

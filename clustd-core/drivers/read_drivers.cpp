@@ -269,7 +269,7 @@ void checkFenceTime(
     QStringList names;
     for (const DriverConfig &driver : drivers) {
         const bool isFenced = driver.runOn == RunOn::Master || driver.runOn == RunOn::Promotable;
-        const Duration own = isFenced ? driver.type->fenceTime() : Duration::zero();
+        const Duration own = isFenced ? driver.type->fenceTime(driver.own) : Duration::zero();
         needed += own;
         if (own > Duration::zero())
             names += driver.name;

@@ -1,6 +1,7 @@
 # Std and POSIX only: the guard must stay small, and no Qt code runs in it.
 add_library(clustd_guard STATIC
     addresses.cpp
+    cgroup_kill.cpp
     runner_child.cpp
     fence_plan.cpp
     fence_run.cpp
@@ -21,5 +22,6 @@ add_library(clustd_guard STATIC
     plan_file.cpp
     process_scan.cpp
     realtime.cpp
+    unit_batch.cpp
     watchdog.cpp)
 target_link_libraries(clustd_guard PUBLIC clustd_std PRIVATE clustd_warnings)

@@ -62,6 +62,24 @@ bool isInterfaceWithAddresses(std::string_view text)
     return true;
 }
 
+bool isCgroupPath(std::string_view directory)
+{
+    return directory.starts_with('/') && directory != "/";
+}
+
+bool fitsUnitStep(std::size_t count)
+{
+    return count > 0 && count <= FencePlan::kMaxUnitsPerStep;
+}
+
+bool isSoundUnitStep(const FencePlan &plan, const FencePlan::Step &step)
+{
+    std::array<const char *, FencePlan::kMaxWords + 1> words{};
+    return fitsUnitStep(step.argc) && fitsUnitStep(step.envc) && step.pid >= 0 && step.isRequired
+        && plan.words(step, words) == 1U + step.argc + step.envc
+        && std::ranges::all_of(std::span(words).subspan(1U + step.argc, step.envc), isCgroupPath);
+}
+
 } // namespace
 
 bool FencePlan::append(Step step, std::span<const std::string_view> words)
@@ -121,7 +139,7 @@ bool FencePlan::killProcess(pid_t pid, std::uint64_t start)
 
 bool FencePlan::killCgroup(std::string_view directory)
 {
-    if (!directory.starts_with('/') || directory == "/")
+    if (!isCgroupPath(directory))
         return false;
     Step step;
     step.kind = StepKind::KillCgroup;
@@ -135,6 +153,23 @@ bool FencePlan::removeAddress(std::string_view interface, std::string_view addre
     Step step;
     step.kind = StepKind::RemoveAddress;
     const std::array words{interface, address};
+    return append(step, words);
+}
+
+bool FencePlan::stopUnits(const FenceUnits &units)
+{
+    if (!fitsUnitStep(units.units.size()) || !fitsUnitStep(units.cgroups.size())
+        || !std::ranges::all_of(units.cgroups, isCgroupPath))
+        return false;
+    std::vector<std::string_view> words{units.name};
+    words.insert(words.end(), units.units.begin(), units.units.end());
+    words.insert(words.end(), units.cgroups.begin(), units.cgroups.end());
+    Step step;
+    step.kind = units.isOfUser ? StepKind::StopUserUnits : StepKind::StopUnits;
+    step.argc = static_cast<std::uint16_t>(units.units.size());
+    step.envc = static_cast<std::uint16_t>(units.cgroups.size());
+    step.number = units.cleanUpSince;
+    step.pid = units.mainProcess;
     return append(step, words);
 }
 
@@ -215,7 +250,7 @@ bool FencePlan::decode(std::span<const std::byte> bytes, FencePlan &plan)
         step.pid = static_cast<std::int32_t>(in.number<std::uint32_t>());
         step.textAt = textAt;
         textAt += step.textSize;
-        if (!in.isValid() || kind < 1 || kind > 6 || required > 1 || textAt > textSize)
+        if (!in.isValid() || kind < 1 || kind > 8 || required > 1 || textAt > textSize)
             return false;
     }
     const std::span<const std::byte> text = in.raw(textSize);
@@ -250,6 +285,10 @@ bool FencePlan::decode(std::span<const std::byte> bytes, FencePlan &plan)
             isSound = isSound && words == 2 && arguments == 0 && !step.isRequired && *begin != '\0'
                 && *(std::find(begin, end, '\0') + 1) != '\0' && step.number >= 1
                 && step.number <= std::numeric_limits<std::uint16_t>::max() && step.pid == 0;
+            break;
+        case StepKind::StopUnits:
+        case StepKind::StopUserUnits:
+            isSound = isSound && isSoundUnitStep(plan, step);
             break;
         case StepKind::Run:
             isSound = isSound && step.argc > 0 && arguments <= kMaxWords && words == arguments + 1

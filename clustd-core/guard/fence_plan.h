@@ -31,12 +31,26 @@ struct FenceCommand
         = true; ///< The command's failure (any exit but 0) fails the fence, which is then repeated
 };
 
+/// The systemd units of one driver, which end when their processes are killed (see UnitBatch).
+struct FenceUnits
+{
+    std::string_view name; ///< The driver's name, for the log.
+    std::span<const std::string> units;
+    std::span<const std::string> cgroups; ///< The directories that hold the units' processes.
+    bool isOfUser = false;
+    /// The earliest time, in clock ticks, at which ExecStopPost= can have begun; 0 if there is
+    /// none.
+    std::uint64_t cleanUpSince = 0;
+    /// ExecStopPost= has not begun while this process lives. It is older than cleanUpSince.
+    pid_t mainProcess = 0;
+};
+
 /// The fence plan of one activation (G1). Whatever it says, the guard first kills the runner and
 /// all its descendants, wherever they have moved (double-forked, in a new session), so a process
 /// that the runner started needs no entry for that. Entries are for what outlives the guard as well
 /// (killed with the runner) or was started by someone else.
 ///
-/// Order: groups, processes and cgroups are killed first, then the commands run one by
+/// Order: groups, processes, cgroups and units are killed first, then the commands run one by
 /// one in the order in which they were added: the reverse of the start order. Drivers that are
 /// already stopped must bear their command once more.
 ///
@@ -47,6 +61,7 @@ public:
     static constexpr std::size_t kMaxSteps = 64;
     static constexpr std::size_t kMaxTextBytes = std::size_t{16} * 1024;
     static constexpr std::size_t kMaxWords = 256; ///< Of argv and env of one command together
+    static constexpr std::size_t kMaxUnitsPerStep = 4; ///< Also the limit for their cgroups
     static constexpr std::size_t kMaxEncodedBytes = 16 + kMaxSteps * 24 + kMaxTextBytes;
 
     /// SIGKILL to a process group whose leader runs now. Its start time is noted, so that another
@@ -61,6 +76,7 @@ public:
     /// Takes an address from an interface, see removeAddress(). False also for what is no
     /// "192.0.2.10/24".
     bool removeAddress(std::string_view interface, std::string_view address);
+    bool stopUnits(const FenceUnits &units);
     bool run(const FenceCommand &command);
 
     [[nodiscard]] bool isEmpty() const { return m_stepCount == 0; }
@@ -71,7 +87,9 @@ public:
         Run = 3,
         RemoveAddress = 4,
         KillProcess = 5,
-        Tell = 6 ///< Of releases that told other machines; nothing is to be done
+        Tell = 6, ///< Of releases that told other machines; nothing is to be done
+        StopUnits = 7, ///< The name, argc units and envc cgroups; the number is cleanUpSince
+        StopUserUnits = 8
     };
     struct Step
     {

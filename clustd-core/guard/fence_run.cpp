@@ -1,9 +1,11 @@
 #include "guard/fence_run.h"
 
 #include "guard/addresses.h"
+#include "guard/cgroup_kill.h"
 #include "guard/guard_log.h"
 #include "guard/plan_file.h"
 #include "guard/process_scan.h"
+#include "util/priority.h"
 #include "util/process_start.h"
 
 #include <algorithm>
@@ -23,10 +25,12 @@ using namespace std::chrono_literals;
 
 constexpr Duration kPauseMin = 1ms;
 constexpr Duration kPauseMax = 16ms;
+constexpr Duration kUnitPollInterval = 4ms;
 /// SIGKILL works at once unless a process is stuck in the kernel; then the commands must not wait
 /// for it.
 constexpr Duration kKillMost = 1s;
 constexpr Duration kKillWaitMin = 20ms;
+constexpr Duration kHurriedReportTimeout = 500ms;
 constexpr Duration kCommandDefault = 5s; ///< For one without a timeout of its own
 constexpr Duration kCommandMost = 1h;
 
@@ -136,7 +140,12 @@ void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant dead
     m_plan = &plan;
     m_orphans = orphans;
     m_deadline = deadline;
-    m_earlyRemovalAt = kNever;
+    m_units[0].begin(plan, FencePlan::StepKind::StopUnits, deadline, now);
+    m_units[1].begin(plan, FencePlan::StepKind::StopUserUnits, deadline, now);
+    // Addresses do not wait for systemd, but the killed processes may still reset their
+    // connections.
+    m_earlyRemovalAt = areUnitsStopping() ? now + kKillWaitMin : kNever;
+    m_areAddressesGone = false;
     m_state = State::Running;
     m_step = 0;
     m_running = nullptr;
@@ -149,7 +158,9 @@ void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant dead
 void FenceRun::hurryFrom(Instant time)
 {
     m_killUntil = std::min(m_killUntil, time);
-    m_earlyRemovalAt = time;
+    m_earlyRemovalAt = std::min(m_earlyRemovalAt, time);
+    for (UnitBatch &batch : m_units)
+        batch.awaitReportUntil(time + kHurriedReportTimeout);
 }
 
 void FenceRun::abandon()
@@ -158,12 +169,19 @@ void FenceRun::abandon()
         kill(-m_command, SIGKILL);
         kill(m_command, SIGKILL);
     }
+    if (m_earlyRemoval != 0)
+        kill(m_earlyRemoval, SIGKILL);
+    for (UnitBatch &batch : m_units)
+        batch.abandon();
     m_state = State::Idle;
 }
 
 void FenceRun::enterKilling(Phase phase, Instant now)
 {
     m_phase = phase;
+    m_areProcessesGone = false;
+    // A removal that is still running must not outlive the fence.
+    m_earlyRemoval = 0;
     m_pause = kPauseMin;
     m_nextStep = now;
     // What is left of the lease is for the commands too, if there are any.
@@ -181,24 +199,39 @@ void FenceRun::fail(std::string_view culprit, const char *how)
     m_hasFailed = true;
 }
 
-bool FenceRun::hasCommands() const
+bool FenceRun::areUnitsStopping() const
 {
-    return std::ranges::any_of(m_plan->steps(),
-        [](const FencePlan::Step &step) { return step.kind == FencePlan::StepKind::Run; });
+    return std::ranges::any_of(m_units, &UnitBatch::isRunning);
 }
 
-bool FenceRun::killOnce(bool isChildless, Instant now)
+std::string_view FenceRun::obstacle() const
 {
-    bool isDone = isChildless || (killDescendantsOnce() == 0 && areAllChildrenHungChecks());
-    if (m_orphans.runner != 0)
-        isDone = killProcessOnce(m_orphans.runner, m_orphans.start) && isDone;
+    for (const UnitBatch &batch : m_units) {
+        if (const char *driver = batch.pendingDriver())
+            return driver;
+    }
+    if (m_hasFailed)
+        return m_culprit;
+    if (m_command == 0)
+        return "a process";
+    std::array<const char *, 1> name{"a virtual IP"};
+    if (m_running->kind == FencePlan::StepKind::Run)
+        m_plan->words(*m_running, name);
+    return name[0];
+}
+
+bool FenceRun::killOnce(bool isChildless) const
+{
+    const std::array own{m_units[0].command(), m_units[1].command(), m_earlyRemoval};
+    bool isDone
+        = isChildless || (killDescendantsOnce(0, own) == 0 && areAllChildrenHungChecks(own));
     if (m_orphans.guard != 0) {
         const std::optional<ProcessStat> guard = readProcessStat(m_orphans.guard);
         if (guard && guard->start == m_orphans.guardStart && !guard->isDead())
             isDone = killDescendantsOnce(m_orphans.guard) == 0 && isDone;
     }
     if (!m_orphans.mark.empty())
-        isDone = killMarkedOnce(m_orphans.mark, m_orphans.start) == 0 && isDone;
+        isDone = killMarkedOnce(m_orphans.mark, m_orphans.start, own) == 0 && isDone;
     for (const FencePlan::Step &step : m_plan->steps()) {
         if (step.kind == FencePlan::StepKind::KillGroup) {
             isDone = killGroupOnce(step.pid, step.number) && isDone;
@@ -207,14 +240,7 @@ bool FenceRun::killOnce(bool isChildless, Instant now)
         } else if (step.kind == FencePlan::StepKind::KillCgroup) {
             std::array<const char *, 1> directory{};
             m_plan->words(step, directory);
-            // G9: a suspended service has no lease, so systemd must not restart it even for a
-            // moment. It stays frozen until the commands have told systemd to stop it.
-            const bool isKilledLast = (m_phase == Phase::KillFirst || m_hasFailed) && hasCommands()
-                && thawAroundFrozenChild(directory[0]);
-            // The frozen unit may be a FUSE client, without whose end the others cannot die.
-            if (isKilledLast)
-                m_killUntil = std::min(m_killUntil, now + kKillWaitMin);
-            isDone = (isKilledLast || killCgroupOnce(directory[0])) && isDone;
+            isDone = killCgroupOnce(directory[0]) && isDone;
         }
     }
     return isDone;
@@ -232,7 +258,7 @@ Duration FenceRun::shareOf(const FencePlan::Step &first, Instant now) const
         [](const FencePlan::Step &step) { return step.kind == Kind::Run; });
     const bool hasAddresses = std::any_of(steps.begin(), steps.end(),
         [](const FencePlan::Step &step) { return step.kind == Kind::RemoveAddress; });
-    return (m_deadline - now) / (commands + (hasAddresses ? 1 : 0));
+    return (m_deadline - now) / (commands + (hasAddresses && !m_areAddressesGone ? 1 : 0));
 }
 
 void FenceRun::startCommand(const FencePlan::Step &step, Instant now)
@@ -278,6 +304,8 @@ void FenceRun::startChild(Duration allowed, Instant now)
         return;
     }
     setpgid(pid, pid);
+    if (m_running->kind == FencePlan::StepKind::RemoveAddress)
+        raisePriorityOf(pid);
     m_command = pid;
 }
 
@@ -301,6 +329,12 @@ void FenceRun::commandFailed(const char *how)
 
 void FenceRun::childReaped(pid_t pid, int status)
 {
+    for (UnitBatch &batch : m_units)
+        batch.childReaped(pid, status);
+    if (pid == m_earlyRemoval) {
+        m_earlyRemoval = 0;
+        m_areAddressesGone = status == 0;
+    }
     if (m_state != State::Running || pid != m_command)
         return;
     std::array<char, 64> how{};
@@ -340,15 +374,21 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
     if (m_state != State::Running)
         return m_state;
 
-    if (m_phase == Phase::Commands && now >= m_earlyRemovalAt) {
-        m_earlyRemovalAt = kNever;
-        // The removal after the commands still decides whether the addresses are gone.
-        if (fork() == 0) {
-            closeInheritedDescriptors();
-            becomeRemoval(*m_plan);
-        }
-    }
-    if (m_phase == Phase::Commands || m_phase == Phase::Addresses) {
+    const bool isKilling = m_phase == Phase::KillFirst || m_phase == Phase::KillLast;
+    // The runner is killed first, so that it cannot start a unit after the stop job.
+    const bool isRunnerGone
+        = m_orphans.runner == 0 || killProcessOnce(m_orphans.runner, m_orphans.start);
+    for (UnitBatch &batch : m_units)
+        batch.advance(now);
+    if (isKilling && !m_areProcessesGone)
+        m_areProcessesGone = killOnce(isChildless) && isRunnerGone;
+    if (now >= m_earlyRemovalAt && m_phase <= Phase::Commands)
+        removeAddressesEarly();
+
+    if (isKilling) {
+        advanceKilling(now);
+    } else {
+        m_nextStep = m_commandUntil;
         if (m_command != 0 && now >= m_commandUntil) {
             kill(-m_command, SIGKILL);
             kill(m_command, SIGKILL);
@@ -356,35 +396,62 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
         }
         if (m_command == 0)
             goOn(now);
-        return m_state;
     }
+    if (areUnitsStopping())
+        m_nextStep = std::min(m_nextStep, now + kUnitPollInterval);
+    return m_state;
+}
 
-    const bool isDone = killOnce(isChildless, now);
-    if (!isDone && now < m_killUntil) {
+/// The removal after the commands still decides whether the addresses are gone.
+void FenceRun::removeAddressesEarly()
+{
+    m_earlyRemovalAt = kNever;
+    const pid_t pid = fork();
+    if (pid == 0) {
+        closeInheritedDescriptors();
+        becomeRemoval(*m_plan);
+    }
+    if (pid > 0) {
+        setpgid(pid, pid);
+        raisePriorityOf(pid);
+        m_earlyRemoval = pid;
+    }
+}
+
+void FenceRun::advanceKilling(Instant now)
+{
+    const bool waitsForUnits
+        = areUnitsStopping() && (m_phase == Phase::KillLast || now < m_killUntil);
+    if (waitsForUnits || (!m_areProcessesGone && now < m_killUntil)) {
         m_nextStep = now + m_pause;
         m_pause = std::min(m_pause * 2, kPauseMax);
-        return m_state;
+        return;
     }
+    const bool isDone
+        = m_areProcessesGone && std::ranges::none_of(m_units, &UnitBatch::hasProcesses);
     if (m_phase == Phase::KillFirst || (isDone && m_wasStuck)) {
         // What is stuck now may be gone by KillLast, which decides.
-        m_wasStuck = !isDone;
-        m_isQuiet = isDone;
+        m_wasStuck = !m_areProcessesGone || std::ranges::any_of(m_units, &UnitBatch::hasSurvivors);
+        m_isQuiet = isDone && !areUnitsStopping();
         m_phase = Phase::Commands;
         m_step = 0;
         m_hasFailed = false;
         m_culprit = {};
         m_nextStep = now;
         goOn(now);
-        return m_state;
+        return;
     }
-    if (!isDone)
+    if (!m_areProcessesGone)
         fail("a process that survives SIGKILL");
     finish();
-    return m_state;
 }
 
 void FenceRun::finish()
 {
+    for (const UnitBatch &batch : m_units) {
+        if (const char *driver = batch.pendingDriver())
+            fail(driver, batch.failure());
+    }
     m_nextStep = kNever;
     m_state = m_hasFailed ? State::Failed : State::Stopped;
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "guard/fence_plan.h"
+#include "guard/unit_batch.h"
 #include "util/instant.h"
 
 #include <array>
@@ -27,7 +28,7 @@ struct Orphans
 /// process and what the plan says is to be killed; then runs the plan's commands one by one; then
 /// takes away its addresses that are still there; then kills what those have left. What bore the
 /// first SIGKILL for a while may have undone what the commands did, so they run again once it is
-/// gone.
+/// gone. The plan's units are stopped beside all this, from the first pass on (UnitBatch).
 ///
 /// A state machine that never blocks, so that the guard goes on looking at its deadline meanwhile.
 /// Allocates nothing. Whoever drives it reaps the children of this process and tells it.
@@ -69,13 +70,17 @@ public:
     [[nodiscard]] std::string_view culprit() const { return m_culprit; }
     /// How a command ended: "ended with exit code 1". Empty for other steps.
     [[nodiscard]] const char *how() const { return m_how.data(); }
+    /// The driver, process or address that keeps the attempt from succeeding at present.
+    [[nodiscard]] std::string_view obstacle() const;
 
 private:
     enum class Phase { KillFirst, Commands, Addresses, KillLast };
 
     void enterKilling(Phase phase, Instant now);
-    [[nodiscard]] bool hasCommands() const;
-    bool killOnce(bool isChildless, Instant now);
+    [[nodiscard]] bool killOnce(bool isChildless) const;
+    void advanceKilling(Instant now);
+    void removeAddressesEarly();
+    [[nodiscard]] bool areUnitsStopping() const;
     void startCommand(const FencePlan::Step &step, Instant now);
     void commandFailed(const char *how);
     bool nextCommand(Instant now);
@@ -88,12 +93,16 @@ private:
 
     const FencePlan *m_plan = nullptr;
     Orphans m_orphans;
+    std::array<UnitBatch, 2> m_units; ///< Of the system's instance of systemd, and of the user's
     Instant m_deadline = kNever;
     State m_state = State::Idle;
     Phase m_phase = Phase::KillFirst;
     Instant m_nextStep = kNever;
     Instant m_killUntil{};
     Instant m_earlyRemovalAt = kNever;
+    pid_t m_earlyRemoval = 0; ///< Running now, 0 if none
+    bool m_areAddressesGone = false;
+    bool m_areProcessesGone = false; ///< In this phase, and apart from those of the units
     Duration m_pause{};
     std::size_t m_step = 0; ///< The next of the plan to look at for a command
     const FencePlan::Step *m_running = nullptr;

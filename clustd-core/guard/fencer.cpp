@@ -16,6 +16,7 @@
 #include <cstdio>
 #include <cstring>
 #include <new>
+#include <utility>
 
 #include <errno.h>
 #include <poll.h>
@@ -152,7 +153,7 @@ private:
         orphans.guard = seen.isGuardAlive ? m_guard : 0;
         orphans.guardStart = m_guardStart;
 
-        bool isResortTaken = false;
+        m_isResortTaken = m_isDeadlineMissed = false;
         const Instant end = clusterNow() + kTryMost;
         m_page.takeFenceOver(FenceWorker::Fencer);
         Instant lastLook = seen.lastLook;
@@ -194,10 +195,6 @@ private:
                 m_isGivenUp = true;
                 return;
             }
-            if (seen.active && clusterNow() >= seen.deadline && !isResortTaken) {
-                isResortTaken = true;
-                m_lastResort.take("fencer: ", *seen.active);
-            }
             const timespec pause = toTimespec(
                 std::min(kAgainMin * (1U << std::min(attempts - 1, 5U)), Duration(kAgainMax)));
             lastLook = m_page.lastLook();
@@ -213,6 +210,9 @@ private:
     {
         const OrdinaryScheduling ordinary;
         m_run.begin(plan, orphans, deadline, clusterNow());
+        // The fencer begins so late that a working attempt may outlast the lease. Before a reset,
+        // the attempt gets as much time as the guard's would have had.
+        const Instant patientUntil = clusterNow() + m_page.fence() / 2;
         for (;;) {
             readPipe();
             m_page.fencerLooked(clusterNow());
@@ -221,6 +221,13 @@ private:
                 return FenceRun::State::Idle;
             }
             const FenceRun::State state = m_run.advance(m_run.reapChildren(), clusterNow());
+            if (state != FenceRun::State::Stopped && clusterNow() >= deadline) {
+                if ((state == FenceRun::State::Failed || clusterNow() >= patientUntil)
+                    && !std::exchange(m_isResortTaken, true))
+                    m_lastResort.take("fencer: ", m_held.owner.token);
+                if (!std::exchange(m_isDeadlineMissed, true))
+                    m_plans.noteMissedDeadline(m_held.owner.token, m_run.obstacle());
+            }
             if (state != FenceRun::State::Running)
                 return state;
             const timespec pause = toTimespec(
@@ -246,6 +253,8 @@ private:
     int m_timer = -1;
     FencerRules m_rules;
     bool m_isGivenUp = false;
+    bool m_isResortTaken = false;
+    bool m_isDeadlineMissed = false;
     FenceRun m_run;
     LeasePage::Held m_held{}; ///< What is being stopped, or was
     const LeasePage::Held m_nothingHeld{};

@@ -44,8 +44,11 @@ void GuardLoop::perform(GuardAction action, const char *why)
         break;
     case GuardAction::LastResort:
         // A guard that was stopped finds the lease over, but runner or fencer have been at work.
-        if (!m_page->isFenced(*m_rules.token()) && !m_page->isStopped(*m_rules.token()))
+        if (!m_page->isFenced(*m_rules.token()) && !m_page->isStopped(*m_rules.token())) {
             m_lastResort.take("", *m_rules.token());
+            if (!m_isWaitingForFencer)
+                m_plans.noteMissedDeadline(*m_rules.token(), m_fence.obstacle());
+        }
         [[fallthrough]];
     case GuardAction::FenceAgain:
         if (m_fence.state() != FenceRun::State::Running && m_fenceAgainAt == kNever)

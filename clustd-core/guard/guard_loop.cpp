@@ -124,6 +124,10 @@ bool GuardLoop::startChild()
     m_muteUntil = kNever;
     m_incarnation = Incarnation{};
     m_isLeaving = false;
+    if (const std::optional<PlanFile::Note> missed = m_plans.takeMissedDeadline()) {
+        m_missedDeadline = *missed;
+        m_missedDeadlineAt = clusterNow();
+    }
     if (!m_child.start([this](int pipe) { becomeChild(pipe); }, clusterNow()))
         return false;
     m_page->setRunner(m_child.pid(), m_child.startTicks());
@@ -174,6 +178,8 @@ void GuardLoop::becomeChild(int pipe)
         m_former.begin(), m_former.begin() + static_cast<std::ptrdiff_t>(m_formerCount));
     start.restarts = m_restarts;
     start.lastEnd = m_lastEnd.data();
+    start.missedDeadline = m_missedDeadline.data();
+    start.missedDeadlineAt = m_missedDeadlineAt;
     GuardClient client(pipe);
     client.setPage(m_page.get());
     std::exit(m_childMain(std::move(client), start));
@@ -206,6 +212,10 @@ int GuardLoop::run()
             m_muteUntil = kNever;
             perform(m_rules.step(ChildDied{}, now), "closed its pipe but did not exit");
         }
+        // A guard that wakes after the deadline raises no alarm for what has already ended. A reset
+        // does not wait for this pass, which could hang.
+        if (m_rules.isActive() && now >= m_rules.deadline() && m_options.lastResort.file.empty())
+            advanceFence(isChildless);
         perform(m_rules.step(Look{}, now), "has not renewed the lease");
         advanceFence(isChildless);
         if (!m_endWith && now >= m_restartAt) {

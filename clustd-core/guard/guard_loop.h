@@ -110,6 +110,8 @@ private:
     std::array<Incarnation, 4> m_former{};
     std::size_t m_formerCount = 0;
     std::array<char, 64> m_lastEnd{};
+    PlanFile::Note m_missedDeadline{};
+    Instant m_missedDeadlineAt{};
 
     int m_asked = 0; ///< SIGTERM or SIGINT that asked for the end
     int m_lastCode = 0;

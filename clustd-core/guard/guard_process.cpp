@@ -70,6 +70,9 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
 
     FenceRun run;
     const Instant end = clusterNow() + limit;
+    // The lease was last renewed before this process began.
+    const std::optional<Duration> lease = plans.leaseDuration();
+    Instant lateAt = lease ? clusterNow() + *lease : kNever;
     long failures = 0;
     bool isLateAttempt = false;
     std::string_view culprit = "a process or a command that has not ended";
@@ -88,6 +91,14 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
             if (former && owner.incarnation.value() != 0)
                 former->push_back(owner.incarnation);
             return true;
+        }
+        if (now >= lateAt) {
+            lateAt = kNever;
+            logLine(LogLevel::Critical,
+                "lease of term %llu has ended, but not everything has stopped -> still trying; two "
+                "machines may be active",
+                number(owner.token));
+            plans.noteMissedDeadline(owner.token, run.obstacle());
         }
         if (state == FenceRun::State::Failed) {
             // A late attempt has so little time that a working command may time out.
@@ -127,6 +138,7 @@ int runGuarded(const GuardOptions &options, const ChildMain &childMain)
         && (!plans.open(options.planDirectory, kLeftOverMost)
             || !carryOut(plans, kLeftOverMost, &former)))
         return 1;
+    plans.noteLeaseDuration(options.lease);
     Mark mark{};
     if (!makeMark(mark)) {
         logLine(LogLevel::Critical, "cannot get random numbers: %s -> not started",

@@ -24,6 +24,7 @@ struct GuardOptions
     /// file, and a plan does not outlive the guard.
     std::string planDirectory;
     Duration fence = std::chrono::milliseconds(500); ///< D, until the runner's Hello says its own
+    Duration lease{}; ///< L. If it is 0, the plan of a killed guard is never reported as late.
     Duration restartDelayMin = std::chrono::milliseconds(100); ///< Doubles with each death ...
     Duration restartDelayMax = std::chrono::seconds(5); ///< ... up to this ...
     Duration wellAfter
@@ -46,6 +47,8 @@ struct ChildStart
     std::vector<Incarnation> formerIncarnations;
     unsigned restarts = 0; ///< Times that this guard has restarted the runner
     std::string lastEnd; ///< "killed by signal 9", for the journal; empty at the first start
+    std::string missedDeadline; ///< G5: what the latest late fence had not stopped; empty: none
+    Instant missedDeadlineAt{}; ///< When that fence had finished
 };
 
 /// The runner itself. Runs in a fork of a process that has had no thread; its result is the exit

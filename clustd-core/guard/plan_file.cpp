@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstdarg>
 #include <cstdio>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -28,6 +29,8 @@ constexpr const char *kName = "plan";
 constexpr const char *kNewName = "plan.new";
 constexpr const char *kGuardFile = "guard";
 constexpr const char *kTroubleFile = "trouble";
+constexpr const char *kMissedDeadlineFile = "missed-deadline";
+constexpr const char *kLeaseFile = "lease-ms";
 constexpr std::size_t kTroubleBytes = 512;
 
 std::array<std::byte, kMaxFileBytes + 1> s_buffer; // one byte more, to see that a file is too long
@@ -174,7 +177,8 @@ void removeOldPlans(const TrustedFolder &above, const char *name)
         openat(above.descriptor(), name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     if (!old.isOpen())
         return;
-    for (const char *file : {kName, kNewName, kGuardFile, kTroubleFile})
+    for (const char *file :
+        {kName, kNewName, kGuardFile, kTroubleFile, kMissedDeadlineFile, kLeaseFile})
         unlinkat(old.get(), file, 0);
     unlinkat(above.descriptor(), name, AT_REMOVEDIR);
 }
@@ -252,18 +256,60 @@ void PlanFile::remove()
 
 void PlanFile::noteTrouble(const char *format, ...) const
 {
-    if (!m_directory)
-        return;
     std::array<char, kTroubleBytes> text{};
     va_list arguments;
     va_start(arguments, format);
-    const int wanted = std::vsnprintf(text.data(), text.size(), format, arguments);
+    std::vsnprintf(text.data(), text.size(), format, arguments);
     va_end(arguments);
-    const Descriptor file = m_directory->createFile(kTroubleFile, 0644);
-    if (file.isOpen() && wanted > 0) {
-        const auto size = std::min(static_cast<std::size_t>(wanted), text.size() - 1);
-        [[maybe_unused]] const ssize_t written = write(file.get(), text.data(), size);
+    writeNote(kTroubleFile, text.data());
+}
+
+void PlanFile::writeNote(const char *name, const char *text) const
+{
+    const Descriptor file = m_directory ? m_directory->createFile(name, 0644) : Descriptor();
+    if (file.isOpen()) {
+        [[maybe_unused]] const ssize_t written = write(file.get(), text, std::strlen(text));
     }
+}
+
+std::optional<PlanFile::Note> PlanFile::readNote(const char *name) const
+{
+    const Descriptor file(
+        m_directory ? openat(descriptor(), name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC) : -1);
+    Note note{};
+    if (!file.isOpen() || read(file.get(), note.data(), note.size() - 1) <= 0)
+        return std::nullopt;
+    return note;
+}
+
+void PlanFile::noteMissedDeadline(Term token, std::string_view obstacle) const
+{
+    Note note{};
+    std::snprintf(note.data(), note.size(),
+        "%.*s had not stopped when the lease of term %llu ended", static_cast<int>(obstacle.size()),
+        obstacle.data(), number(token));
+    writeNote(kMissedDeadlineFile, note.data());
+}
+
+std::optional<PlanFile::Note> PlanFile::takeMissedDeadline() const
+{
+    const std::optional<Note> note = readNote(kMissedDeadlineFile);
+    if (note)
+        m_directory->remove(kMissedDeadlineFile);
+    return note;
+}
+
+void PlanFile::noteLeaseDuration(Duration lease) const
+{
+    Note note{};
+    std::snprintf(note.data(), note.size(), "%lld\n", milliseconds(lease));
+    writeNote(kLeaseFile, note.data());
+}
+
+std::optional<Duration> PlanFile::leaseDuration() const
+{
+    const long count = std::strtol(readNote(kLeaseFile).value_or(Note{}).data(), nullptr, 10);
+    return count > 0 ? std::optional<Duration>(std::chrono::milliseconds(count)) : std::nullopt;
 }
 
 void PlanFile::forgetTrouble() const

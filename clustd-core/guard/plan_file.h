@@ -98,6 +98,15 @@ public:
     [[gnu::format(printf, 2, 3)]] void noteTrouble(const char *format, ...) const;
     void forgetTrouble() const;
 
+    /// G5: records for the next runner that @p obstacle had not stopped when a lease ended.
+    void noteMissedDeadline(Term token, std::string_view obstacle) const;
+    using Note = std::array<char, 256>; ///< Ends with a NUL.
+    /// Returns and deletes what noteMissedDeadline() has recorded.
+    [[nodiscard]] std::optional<Note> takeMissedDeadline() const;
+    /// Records L for `clustd fence`, which reads no configuration.
+    void noteLeaseDuration(Duration lease) const;
+    [[nodiscard]] std::optional<Duration> leaseDuration() const;
+
     enum class Left {
         Nothing,
         Plan,
@@ -110,6 +119,8 @@ public:
 private:
     [[nodiscard]] bool lock(Duration waitMost) const;
     void nameGuard() const;
+    void writeNote(const char *name, const char *text) const;
+    [[nodiscard]] std::optional<Note> readNote(const char *name) const;
 
     std::optional<TrustedFolder> m_directory;
     std::array<char, 36> m_boot{}; ///< Text of /proc/sys/kernel/random/boot_id

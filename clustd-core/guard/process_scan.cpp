@@ -1,5 +1,6 @@
 #include "guard/process_scan.h"
 
+#include "guard/directory_entries.h"
 #include "util/descriptor.h"
 
 #include <algorithm>
@@ -7,8 +8,8 @@
 #include <charconv>
 #include <cstdio>
 #include <cstring>
+#include <ctime>
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -38,38 +39,18 @@ bool isUnknown(int error)
 /// @return all were named
 template <typename Visit> bool forEachProcess(Visit visit)
 {
-    struct Entry // linux_dirent64 of getdents64(2)
-    {
-        std::uint64_t inode;
-        std::int64_t offset;
-        std::uint16_t length;
-        std::uint8_t type;
-        char name[1];
-    };
-    static constexpr std::size_t kNameAt = 19;
-    alignas(Entry) static std::array<char, std::size_t{32} * 1024> buffer;
+    const Descriptor proc(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    return proc.isOpen() && forEachEntry(proc.get(), [&visit](const char *name, int) {
+        pid_t pid = 0;
+        const auto [end, error] = std::from_chars(name, name + std::strlen(name), pid);
+        if (error == std::errc{} && *end == '\0' && pid > 0)
+            visit(pid);
+    });
+}
 
-    const int proc = ::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    if (proc < 0)
-        return false;
-    long size = 0;
-    for (;;) {
-        size = syscall(SYS_getdents64, proc, buffer.data(), buffer.size());
-        if (size <= 0)
-            break;
-        for (std::size_t at = 0; at < static_cast<std::size_t>(size);) {
-            std::uint16_t length = 0;
-            std::memcpy(&length, buffer.data() + at + 16, sizeof length);
-            const char *name = buffer.data() + at + kNameAt;
-            pid_t pid = 0;
-            const auto [end, error] = std::from_chars(name, name + std::strlen(name), pid);
-            if (error == std::errc{} && *end == '\0' && pid > 0)
-                visit(pid);
-            at += length;
-        }
-    }
-    close(proc);
-    return size == 0;
+bool isInGroups(const ProcessStat &stat, SparedGroups groups)
+{
+    return stat.group != 0 && std::ranges::find(groups, stat.group) != groups.end();
 }
 
 /// SIGKILL to the very process that @p stat describes, even if its number is given to another in
@@ -101,40 +82,6 @@ ssize_t readUntilEnd(int file, std::span<char> buffer)
 }
 
 using PathBuffer = std::array<char, 4160>;
-
-/// False when it is too long.
-bool join(PathBuffer &path, std::string_view directory, const char *name)
-{
-    const int size = std::snprintf(path.data(), path.size(), "%.*s/%s",
-        static_cast<int>(directory.size()), directory.data(), name);
-    return size > 0 && static_cast<std::size_t>(size) < path.size();
-}
-
-/// The processes that a cgroup.procs file names. @return how many; 1 where that is not known
-std::size_t killListed(const char *path)
-{
-    static std::array<char, std::size_t{16} * 1024>
-        list; // further ones are listed when these are gone
-    const ssize_t size = readWhole(path, list);
-    if (size < 0)
-        return isGone(errno) || errno == ENODEV ? 0 : 1; // ENODEV: removed while it was open
-    std::size_t found = 0;
-    const char *at = list.data();
-    const char *const end = list.data() + size;
-    while (at < end) {
-        pid_t pid = 0;
-        const auto [next, error] = std::from_chars(at, end, pid);
-        // A number that ends with the buffer may have been cut off.
-        if (error != std::errc{} || next == end)
-            break;
-        if (pid > 0 && pid != getpid()) {
-            ++found;
-            kill(pid, SIGKILL);
-        }
-        at = next + 1;
-    }
-    return found;
-}
 
 } // namespace
 
@@ -172,21 +119,31 @@ std::optional<ProcessStat> readProcessStat(pid_t pid)
     unsigned long long pending = 0;
     unsigned flags = 0;
     const int fields = std::sscanf(at, // NOLINT(cert-err34-c): the kernel writes these numbers
-        ") %c %d %d %*d %*d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %d %*d %llu "
+        ") %c %d %d %d %*d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %d %*d %llu "
         "%*s %*s %llu %*s %*s %*s %*s %*s %llu",
-        &stat.state, &stat.parent, &stat.group, &flags, &stat.threads, &start, &rssLimit, &pending);
-    if (fields != 8)
+        &stat.state, &stat.parent, &stat.group, &stat.session, &flags, &stat.threads, &start,
+        &rssLimit, &pending);
+    if (fields != 9)
         return {};
     stat.start = start;
     stat.checkTag = isCheckTag(rssLimit) ? static_cast<CheckTag>(rssLimit) : 0;
     constexpr unsigned kExiting = 0x4; // PF_EXITING
     constexpr unsigned kSignaled = 0x400; // PF_SIGNALED
-    stat.isEnding = (pending & (1ULL << unsigned(SIGKILL - 1))) != 0 || (flags & kSignaled) != 0
-        || ((flags & kExiting) != 0 && stat.threads <= 1);
+    stat.isKilled = (pending & (1ULL << unsigned(SIGKILL - 1))) != 0 || (flags & kSignaled) != 0;
+    stat.isEnding = stat.isKilled || ((flags & kExiting) != 0 && stat.threads <= 1);
     return stat;
 }
 
-std::size_t killDescendantsOnce(pid_t root)
+std::uint64_t clockTicksNow()
+{
+    timespec now{};
+    clock_gettime(CLOCK_BOOTTIME, &now);
+    const auto perSecond = std::uint64_t(sysconf(_SC_CLK_TCK));
+    return std::uint64_t(now.tv_sec) * perSecond
+        + std::uint64_t(now.tv_nsec) * perSecond / 1'000'000'000;
+}
+
+std::size_t killDescendantsOnce(pid_t root, SparedGroups spared)
 {
     // A child has mostly a higher number than its parent, so one pass in /proc's order finds nearly
     // all; numbers that have wrapped round are found by the next one. What does not fit is found
@@ -205,7 +162,7 @@ std::size_t killDescendantsOnce(pid_t root)
         const bool isOurs = stat
             && (stat->parent == root
                 || std::find(known.begin(), known.end(), stat->parent) != known.end());
-        if (!isOurs || stat->isDead())
+        if (!isOurs || stat->isDead() || isInGroups(*stat, spared))
             return;
         if (count < found.size())
             found[count++] = pid;
@@ -216,14 +173,15 @@ std::size_t killDescendantsOnce(pid_t root)
     return alive + unknown + (areAllNamed ? 0 : 1);
 }
 
-bool areAllChildrenHungChecks()
+bool areAllChildrenHungChecks(SparedGroups spared)
 {
     bool hasHung = false;
     bool hasOther = false;
     const bool areAllNamed = forEachProcess([&, self = getpid()](pid_t pid) {
         const std::optional<ProcessStat> stat = readProcessStat(pid);
         if (stat ? stat->parent == self : isUnknown(errno))
-            (stat && stat->isHungCheck() ? hasHung : hasOther) = true;
+            (stat && (stat->isHungCheck() || isInGroups(*stat, spared)) ? hasHung : hasOther)
+                = true;
     });
     return areAllNamed && hasHung && !hasOther;
 }
@@ -275,73 +233,6 @@ bool killGroupOnce(pid_t leader, std::uint64_t start)
     return stat->isDead() || stat->isHungCheck();
 }
 
-static bool killMembersOnce(std::string_view directory)
-{
-    static PathBuffer path;
-    if (!join(path, directory, "cgroup.kill"))
-        return false;
-    const int file = ::open(path.data(), O_WRONLY | O_CLOEXEC);
-    const bool isKilled = file >= 0 && write(file, "1", 1) == 1;
-    if (file >= 0)
-        close(file);
-    if (isKilled && join(path, directory, "cgroup.events")) {
-        std::array<char, 256> events{};
-        if (readWhole(path.data(), std::span(events).first(events.size() - 1)) > 0)
-            return std::strstr(events.data(), "populated 0") != nullptr;
-    }
-    if (!join(path, directory, "cgroup.procs"))
-        return false;
-    if (access(path.data(), F_OK) != 0)
-        return errno == ENOENT;
-    return killListed(path.data()) == 0;
-}
-
-static void thawCgroup(std::string_view directory)
-{
-    static PathBuffer path;
-    const int file
-        = join(path, directory, "cgroup.freeze") ? ::open(path.data(), O_WRONLY | O_CLOEXEC) : -1;
-    if (file >= 0) {
-        [[maybe_unused]] const ssize_t written = write(file, "0", 1);
-        close(file);
-    }
-}
-
-bool killCgroupOnce(std::string_view directory)
-{
-    static PathBuffer child;
-    const bool isChildEmpty
-        = join(child, directory, kFrozenChildCgroup) && killMembersOnce(child.data());
-    if (!killMembersOnce(directory) || !isChildEmpty)
-        return false;
-    rmdir(child.data());
-    // The next process to start in the cgroup of a suspended service would be frozen at once.
-    thawCgroup(directory);
-    return true;
-}
-
-bool thawAroundFrozenChild(std::string_view directory)
-{
-    static PathBuffer child;
-    static PathBuffer path;
-    // The child's own freezer must be set. It also appears frozen while only its parent is.
-    std::array<char, 4> freezer{};
-    if (!join(child, directory, kFrozenChildCgroup) || !join(path, child.data(), "cgroup.freeze")
-        || readWhole(path.data(), freezer) <= 0 || freezer[0] != '1')
-        return false;
-    thawCgroup(directory);
-    return true;
-}
-
-bool isCgroupFrozen(std::string_view directory)
-{
-    PathBuffer path;
-    std::array<char, 256> events{};
-    return join(path, directory, "cgroup.events")
-        && readWhole(path.data(), std::span(events).first(events.size() - 1)) > 0
-        && std::strstr(events.data(), "frozen 1") != nullptr;
-}
-
 int openOfProcess(pid_t pid, const char *name, int flags)
 {
     PathBuffer path;
@@ -372,7 +263,7 @@ int openOfProcess(pid_t pid, const char *name, int flags)
     return asOwner;
 }
 
-std::size_t killMarkedOnce(std::string_view entry, std::uint64_t since)
+std::size_t killMarkedOnce(std::string_view entry, std::uint64_t since, SparedGroups spared)
 {
     static std::array<char, std::size_t{64} * 1024> environment;
     // Killed only when all are known: a parent that is dead no longer tells whose its children are.
@@ -405,7 +296,8 @@ std::size_t killMarkedOnce(std::string_view entry, std::uint64_t since)
             ++unknown;
         // Reading the environment of a process that is stuck may get this one stuck too, so only
         // those are read that can have the mark.
-        if (!stat || stat->isDead() || stat->isHungCheck() || stat->start < since)
+        if (!stat || stat->isDead() || stat->isHungCheck() || stat->start < since
+            || isInGroups(*stat, spared))
             return;
         const auto known = std::span(found).first(count);
         const bool isChild = std::any_of(known.begin(), known.end(),

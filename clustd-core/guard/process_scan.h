@@ -19,11 +19,13 @@ struct ProcessStat
     pid_t pid = 0;
     pid_t parent = 0;
     pid_t group = 0;
+    pid_t session = 0;
     char state = '?'; ///< Of the main thread
     int threads = 0; ///< Not yet ended; 0 or 1 of a dead process that waits to be reaped
     std::uint64_t start
         = 0; ///< Clock ticks after the boot; with the pid it names one process for ever
     CheckTag checkTag = 0; ///< 0 unless the process belongs to a health check.
+    bool isKilled = false; ///< The process has received a fatal signal.
     bool isEnding = false; ///< The process was killed or is exiting, and runs no more of its code.
 
     /// A process whose main thread has ended alone (pthread_exit) shows 'Z' and goes on.
@@ -43,11 +45,17 @@ struct ProcessStat
 /// (any other errno).
 [[nodiscard]] std::optional<ProcessStat> readProcessStat(pid_t pid);
 
+/// The present time in the unit of ProcessStat::start.
+[[nodiscard]] std::uint64_t clockTicksNow();
+
 /// Reads as much of a file as fits. @return bytes read, -1 with errno if it cannot be read
 ssize_t readWhole(const char *path, std::span<char> buffer);
 
 // What cannot be looked at, as where a process has too many open files, is unknown and not gone: to
 // the functions below it counts as alive. A hung check counts as gone.
+
+/// The process groups of the fence's own commands, which are left alone and count as gone.
+using SparedGroups = std::span<const pid_t>;
 
 /// One pass over /proc that sends SIGKILL to every living descendant of a process. Those below a
 /// process that is dying are found by a later pass, when they have come up to @p root (which must
@@ -55,11 +63,11 @@ ssize_t readWhole(const char *path, std::span<char> buffer);
 /// @param root 0: this process
 /// @return how many were signalled; none left of this process is known only from waitpid() saying
 /// ECHILD
-std::size_t killDescendantsOnce(pid_t root = 0);
+std::size_t killDescendantsOnce(pid_t root = 0, SparedGroups spared = {});
 
-/// Returns true if every child of this process is a hung check. A child that is not reaped yet
-/// counts as another child, so that a process cannot escape the scan by forking.
-[[nodiscard]] bool areAllChildrenHungChecks();
+/// Returns true if every child of this process is a hung check or spared. A child that is not
+/// reaped yet counts as another child, so that a process cannot escape the scan by forking.
+[[nodiscard]] bool areAllChildrenHungChecks(SparedGroups spared = {});
 
 /// Moves hung checks out of this process's systemd service, if permitted. systemd would otherwise
 /// report them as left over, or wait for them if the unit lacks KillMode=process. A move takes
@@ -69,22 +77,6 @@ void moveHungChecksOutOfUnit();
 /// SIGKILL to the group of @p leader, if the leader is still the process that started at @p start.
 /// @return true when that process is gone or dead
 bool killGroupOnce(pid_t leader, std::uint64_t start);
-
-/// SIGKILL to everything in a cgroup: cgroup.kill for the whole tree, or where the kernel lacks it
-/// (before 5.14, or version 1) the processes of that directory and of kFrozenChildCgroup. An empty
-/// cgroup is thawed.
-/// @return true when nothing is left in it, or there is no such directory
-bool killCgroupOnce(std::string_view directory);
-
-/// G10: the child of a unit's cgroup in which its processes wait while it is suspended.
-inline constexpr const char *kFrozenChildCgroup = "clustd-frozen";
-
-/// If the processes of a cgroup wait in kFrozenChildCgroup, thaws the cgroup itself and returns
-/// true. systemd can then run a stop command there, while the processes stay frozen.
-bool thawAroundFrozenChild(std::string_view directory);
-
-/// Whether the kernel reports all processes of the cgroup as frozen.
-[[nodiscard]] bool isCgroupFrozen(std::string_view directory);
 
 /// Opens a file of a process that is for its user alone (proc(5)): "environ", or "root/var/lib", a
 /// path as the process sees it. Others need the right to trace any process, which clustd's unit
@@ -97,7 +89,7 @@ bool thawAroundFrozenChild(std::string_view directory);
 /// exec, and to the descendants of these: what writes over its environment, or does not let it be
 /// read, is found by its parent.
 /// @return how many were found alive
-std::size_t killMarkedOnce(std::string_view entry, std::uint64_t since);
+std::size_t killMarkedOnce(std::string_view entry, std::uint64_t since, SparedGroups spared = {});
 
 /// SIGKILL to @p pid if it is still the process that started at @p start. @return true when it is
 /// gone or dead

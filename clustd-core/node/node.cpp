@@ -88,6 +88,7 @@ Result<void> Node::start()
     m_awaitsElection = !m_setup.resumed;
     p.services->tell(drivers::AwaitElection{m_awaitsElection});
     p.checks.update();
+    updateMissedDeadlineAlarm();
     p.policy.tell(mastership::TimePassed{});
     for (const Incarnation &dead : m_setup.deadIncarnations)
         p.election.feed(election::FormerIncarnationDead{dead});
@@ -116,6 +117,7 @@ void Node::tick()
     p.probe.updateTargets();
     const QString nearMiss = p.nearMiss.alarmText(m_clock.now());
     p.alarms.set(!nearMiss.isEmpty(), u"near-miss"_s, p.self.id(), nearMiss);
+    updateMissedDeadlineAlarm();
     p.peers.look();
     p.failures.tell(p.peers, p.election.situation().master, p.suitability.priority(), p.alarms);
     p.http.look();
@@ -126,6 +128,16 @@ void Node::tick()
     p.membership.updateAlarms();
     p.membershipChangeApprovals.updateReservations();
     notifyPeople();
+}
+
+void Node::updateMissedDeadlineAlarm()
+{
+    m_parts->alarms.set(
+        !m_setup.missedDeadline.isEmpty() && m_clock.now() < m_setup.missedDeadlineAt + 1h,
+        u"fence-late"_s, m_parts->self.id(),
+        m_setup.missedDeadline
+            + u", so two machines may have been active; check the service's data, then restart "
+              u"clustd on this machine to clear the alarm"_s);
 }
 
 void Node::onStep()

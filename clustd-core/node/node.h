@@ -87,6 +87,7 @@ private:
     /// Drivers that have waited come into force.
     void rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due);
     void tick();
+    void updateMissedDeadlineAlarm();
     void notifyPeople();
     void continueLeaving();
 

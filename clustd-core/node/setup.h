@@ -54,6 +54,9 @@ struct Setup
     std::optional<election::IncarnationMemory> resumed;
     /// Describes how the previous daemon process ended, if this process takes over from it.
     QString lastEnd;
+    /// What the latest late fence had not stopped in time (rule G5), and when it had finished.
+    QString missedDeadline;
+    Instant missedDeadlineAt{};
     /// A callback that synchronously saves the election state, so that a replacement process can
     /// take over if this daemon dies. May be null.
     std::function<void(const election::IncarnationMemory &)> remember;

@@ -189,7 +189,9 @@ std::optional<News> NotificationPolicy::ofAlarms(Instant now) const
     news.occasion = Occasion::Alarm;
     for (const auto &[key, alarm] : m_alarms) {
         const Duration standing = now - alarm.since;
-        if (alarm.isTold || alarm.seen != m_lookedAt || standing < m_patience.alarm)
+        // A late fence has already happened, so waiting cannot make it harmless.
+        const bool isDue = standing >= m_patience.alarm || alarm.row.code == u"fence-late";
+        if (alarm.isTold || alarm.seen != m_lookedAt || !isDue)
             continue;
         news.alarms.push_back(alarm.row);
         news.standing = std::max(news.standing, standing);

@@ -1,6 +1,7 @@
 #include "notify/sender.h"
 
 #include "drivers/network/web_call.h"
+#include "drivers/processes/check_processes.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/driver_processes.h"
@@ -91,6 +92,7 @@ void DirectSender::run(const QString &way, const QStringList &argv, const QByteA
         drivers::inheritedEnvironment(), environmentOf(notification, m_scope));
     spec.folder = QFile::encodeName(m_scope.folder);
     spec.input = file->descriptor();
+    spec.checkTag = drivers::checkTagOf(spec); // G11: no fence waits for a notification.
     auto *run = new CommandRun(this);
     run->start(spec, way == u"mail" ? u"sendmail"_s : way,
         {m_within, drivers::kTerminateGrace, drivers::kKillWithin},

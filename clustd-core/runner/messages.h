@@ -189,10 +189,13 @@ struct Begin
     QByteArray settings; ///< storage::kSettingsName
     bool hasManager = false; ///< There is a service manager
     bool isFirst = false; ///< Nothing was up yet: a start that fails is for a person to see
+    QString missedDeadline; ///< See guard::ChildStart
+    Instant missedDeadlineAt{};
     [[nodiscard]] auto fields()
     {
         return std::tie(incarnation, deadIncarnations, lastEnd, configTrouble, memory, active,
-            config, watchdog, vote, commitment, settings, hasManager, isFirst);
+            config, watchdog, vote, commitment, settings, hasManager, isFirst, missedDeadline,
+            missedDeadlineAt);
     }
 };
 struct VoteStored

@@ -8,6 +8,6 @@ namespace clustd::runner {
 ///
 /// Raise the version whenever the encoding or the meaning of a message changes. tst_runner_protocol
 /// detects only changes of the encoding. CONTRIBUTING.md describes the steps.
-inline constexpr const char *kProtocolVersion = "9";
+inline constexpr const char *kProtocolVersion = "10";
 
 } // namespace clustd::runner

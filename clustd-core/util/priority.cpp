@@ -16,9 +16,14 @@ namespace clustd {
 
 void raiseThreadPriority()
 {
+    raisePriorityOf(0);
+}
+
+void raisePriorityOf(pid_t thread)
+{
     const sched_param ordinary{};
-    if (sched_setscheduler(0, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary) == 0)
-        setpriority(PRIO_PROCESS, 0, PRIO_MIN);
+    if (sched_setscheduler(thread, SCHED_OTHER | SCHED_RESET_ON_FORK, &ordinary) == 0)
+        setpriority(PRIO_PROCESS, static_cast<id_t>(thread), PRIO_MIN);
 }
 
 void raiseSessionPriority()

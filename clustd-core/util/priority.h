@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/types.h>
+
 /// These functions keep the processes that renew the lease responsive when the host is short of CPU
 /// time or memory. Each function silently skips the steps for which it lacks privileges. `clustd
 /// doctor` reports the result.
@@ -8,6 +10,8 @@ namespace clustd {
 /// Gives the calling thread the highest priority short of real time. Threads and processes that it
 /// starts get ordinary priority. Async-signal-safe.
 void raiseThreadPriority();
+/// Does the same for another thread or a new process.
+void raisePriorityOf(pid_t thread);
 
 /// Raises the scheduling priority of this process's whole session, if this process is the session
 /// leader. This is needed because with Linux autogroup scheduling, a nice level has an effect only

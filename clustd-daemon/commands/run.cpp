@@ -206,6 +206,8 @@ ExitCode executeRun(const Arguments &arguments)
     guard::GuardOptions options;
     options.planDirectory = QFile::encodeName(planDirectory(*config)).toStdString();
     options.fence = config->timing.fence;
+    if (config->cluster.election != config::ElectionMode::Naive)
+        options.lease = config->timing.lease;
     options.beginAnew = Renewal::kBeginAnew;
     if (config->lastResort == config::LastResort::Reset)
         options.lastResort = {"/proc/sysrq-trigger", "b"};

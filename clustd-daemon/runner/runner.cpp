@@ -387,6 +387,8 @@ Result<void> Runner::startDaemon(const QString &lastEnd)
     begin.incarnation = m_incarnation;
     begin.deadIncarnations = m_setup.start.formerIncarnations;
     begin.lastEnd = lastEnd;
+    begin.missedDeadline = QString::fromStdString(m_setup.start.missedDeadline);
+    begin.missedDeadlineAt = m_setup.start.missedDeadlineAt;
     begin.configTrouble = m_setup.configTrouble;
     begin.isFirst = m_isFirst;
     begin.config = m_setup.kept->content();

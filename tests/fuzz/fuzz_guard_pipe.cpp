@@ -69,8 +69,11 @@ void checkPlan(const FencePlan &plan)
             const auto begin = words.begin() + 1;
             const std::vector<std::string> argv(begin, begin + step.argc);
             const std::vector<std::string> env(begin + step.argc, begin + step.argc + step.envc);
-            FUZZ_PROMISE(again.run({words[0], argv, env,
-                Duration(static_cast<Duration::rep>(step.number)), step.isRequired}));
+            const bool isOfUser = step.kind == FencePlan::StepKind::StopUserUnits;
+            FUZZ_PROMISE(step.kind != FencePlan::StepKind::Run
+                    ? again.stopUnits({words[0], argv, env, isOfUser, step.number, step.pid})
+                    : again.run({words[0], argv, env,
+                        Duration(static_cast<Duration::rep>(step.number)), step.isRequired}));
         }
     }
     if (hasGroup || hasSharedStep)

@@ -87,6 +87,16 @@ class Story:
         self.await_end("tail")
         self.start()
 
+    def a_hung_notification_is_no_missed_deadline(self):
+        self.configure()
+        expect(self.host, f"sed -i '/^drivers:/i notify: {{command: stat -f /srv/files}}' {hosts.CONFIG}; clustd reload; touch /exchange/hang")
+        run(self.host, "timeout 2 clustd notify test")
+        self.hang("stat")
+        log = Log(self.host)
+        expect(self.host, f"sed -i /^notify:/d {hosts.CONFIG}; {KILLS['runner']}")
+        log.expect("everything has stopped -> restart")
+        log.check_fenced_in_time()
+
     def a_hung_service_does_not_keep_the_others_running(self):
         self.configure("name: reader, type: exec, run: 'while sleep 0.1; do stat -f /srv/files >/dev/null; done'")
         self.hang("stat")
@@ -154,7 +164,8 @@ class Story:
         check(f"doctor does not warn of exactly the path on the mount: {warnings}", ["/srv/files/data" in line for line in warnings] == [True])
         self.crash(KILLS["guard"])
 
-    STEPS = [set_up, a_check_that_has_not_timed_out, a_check_that_hangs_while_it_exits, a_hung_service_does_not_keep_the_others_running,
+    STEPS = [set_up, a_check_that_has_not_timed_out, a_check_that_hangs_while_it_exits, a_hung_notification_is_no_missed_deadline,
+             a_hung_service_does_not_keep_the_others_running,
              the_last_retry_does_not_blame_a_working_command, a_check_program_on_the_hung_mount, a_drop_in_that_replaces_the_fence_command,
              a_stop_program_on_the_hung_mount, the_address_does_not_wait_for_a_slow_stop_command,
              a_fence_command_while_clustd_runs_kills_nothing, a_sandbox_that_cannot_be_set_up]

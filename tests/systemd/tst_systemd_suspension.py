@@ -29,13 +29,6 @@ UNITS = {
 PREPARE_NGINX = "mkdir -p /etc/nginx /var/log/nginx /var/lib/nginx; echo 'pid /run/nginx.pid; events {} http { server { return 200; } }' >/etc/nginx/nginx.conf"
 SIGNAL_ONLY = "ExecStop=/bin/kill -TERM $MAINPID\n"
 VARIANTS = ["", SIGNAL_ONLY + "Restart=always\n", SIGNAL_ONLY, "Restart=always\n"]
-# Preloaded into clustd, this library imitates Linux before 5.14.
-HIDE_CGROUP_KILL = """
-#include <string.h>
-int openat(int, const char *, int, ...);
-int open(const char *path, int flags, int mode) { return openat(-100, strstr(path, "/cgroup.kill") ? "" : path, flags, mode); }
-int open64(const char *, int, int) __attribute__((alias("open")));
-"""
 VIP = f"{hosts.NETWORK}.100"
 TIMER = "  - {name: job, type: systemd, unit: job.timer}\n"
 # With PartOf=, the timer's stop always waits for the job's. Without it, that depends on when systemd runs its queue.
@@ -113,9 +106,6 @@ class Story:
             for name, text in UNITS.items():
                 host.write(f"/etc/systemd/system/{name}", f"{units.NO_EARLY_UNITS}StartLimitIntervalSec=0\n{text}")
             host.set_up("systemctl daemon-reload")
-        # The last machine runs on an old kernel.
-        subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", host.box.path("programs/old.so")], input=HIDE_CGROUP_KILL, text=True, check=True)
-        host.set_up("printf '[Service]\\nEnvironment=LD_PRELOAD=/programs/old.so\\n' >/etc/systemd/system/clustd.service.d/old.conf; systemctl daemon-reload")
         self.create_cluster("--service web")
 
     def commands_name_the_obstacle(self):
@@ -143,10 +133,8 @@ class Story:
         self.end_suspension("systemctl reload web; systemctl stop web")
         self.end_suspension("timeout 15 systemctl restart clustd", "Restart=always\n")
 
-    def an_old_kernel_thaws_nothing(self):
-        for command in ("", KILLS["runner"]):
-            expect(self.await_master(), f"clustd switchover --if-needed --to {self.hosts[2].name}")
-            self.end_suspension(command, VARIANTS[1])
+    def a_healed_partition_thaws_nothing(self):
+        self.end_suspension("", VARIANTS[1])
 
     def kills_thaw_nothing(self):
         for number, victim in zip(range(self.options.kills), itertools.cycle(KILLS)):
@@ -209,7 +197,7 @@ class Story:
         self.replace(master)
         until("the kill", lambda: "the limit for a database without a virtual IP" in master.box.read("exchange/log"))
 
-    STEPS = [set_up, commands_name_the_obstacle, a_unit_that_has_changed_is_stopped, routine_commands_thaw_nothing, an_old_kernel_thaws_nothing,
+    STEPS = [set_up, commands_name_the_obstacle, a_unit_that_has_changed_is_stopped, routine_commands_thaw_nothing, a_healed_partition_thaws_nothing,
              kills_thaw_nothing, an_upgrade_follows_the_suspension, an_application_survives_outages, a_database_without_a_virtual_ip_is_killed_soon]
 
 

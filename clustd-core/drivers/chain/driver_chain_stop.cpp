@@ -112,6 +112,10 @@ void DriverChain::fence(Term token, const QString &reason, Duration within)
     m_killTimer.start(timerSpan(within / 4));
     qCWarning(lcDrivers).noquote()
         << u"%1 -> force-stop all drivers within %2"_s.arg(reason, spanText(within / 4));
+    std::vector<ManagedDriver *> all = drivers();
+    std::ranges::reverse(all);
+    for (const ManagedDriver *driver : all)
+        driver->driver().beginFence(std::max(forcedSlice() / 2, within / 16));
     interrupt();
 }
 

@@ -3,7 +3,7 @@
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/driver_cgroup.h"
-#include "guard/process_scan.h"
+#include "guard/cgroup_kill.h"
 #include "util/clock.h"
 #include "util/find_by.h"
 #include "util/mount_table.h"
@@ -46,9 +46,8 @@ QList<ExclusiveResource> ownedByMaster(const std::vector<DriverConfig> &drivers)
 
 bool areCgroupsFrozen(const QList<QByteArray> &cgroups)
 {
-    return std::all_of(cgroups.begin(), cgroups.end(), [](const QByteArray &directory) {
-        return guard::isCgroupFrozen({directory.constData(), std::size_t(directory.size())});
-    });
+    return std::all_of(cgroups.begin(), cgroups.end(),
+        [](const QByteArray &directory) { return guard::isCgroupFrozen(directory.constData()); });
 }
 
 /// A signal makes the kernel report a frozen cgroup as running for a moment, although no process
@@ -143,10 +142,15 @@ std::optional<Suspension::End> Suspension::waitForEndRequest(std::chrono::millis
 Result<Suspension::End> Suspension::run(const Service &service)
 {
     Result<End> end = freezeAndWait(service);
+    const bool isKilled = !end || *end == End::Kill;
+    if (isKilled) {
+        for (ManagedDriver *driver : service.drivers)
+            driver->driver().prepareKill();
+    }
     // The cgroups are thawed last. A service that resumes then finds its addresses in place. One
     // that does not has received SIGKILL, which works on frozen processes, and never runs again.
     for (ManagedDriver *driver : service.drivers) {
-        if (!end || *end == End::Kill)
+        if (isKilled)
             driver->driver().killNow();
         else
             driver->driver().resume();

@@ -86,6 +86,10 @@ public:
         const Activation &activation, Duration within, Duration killWithin, Done done)
         = 0;
 
+    /// G14: a forced stop of all drivers begins. A service that a kill ends may begin to stop
+    /// before its turn, and is killed after @p killAfter. fence() is still called.
+    virtual void beginFence(Duration /*killAfter*/) { }
+
     /// Takes away what is left of this driver on the machine, from this run of the daemon or a
     /// previous one, without running any command of the file.
     virtual void sweep(Duration killWithin, Done done) = 0;
@@ -137,6 +141,9 @@ public:
     [[nodiscard]] virtual Outcome suspend() { return Outcome::ok(); }
     /// The lease is back. The cgroups are thawed after all drivers have returned from this call.
     virtual void resume() { }
+    /// The service will not resume. killNow() follows after all drivers have returned from this
+    /// call.
+    virtual void prepareKill() { }
 
     /// False: it goes on while what comes before it in the file is restarted.
     [[nodiscard]] virtual bool restsOnOthers() const { return true; }

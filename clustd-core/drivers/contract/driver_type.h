@@ -80,7 +80,7 @@ public:
     /// Once it is started, files may be there that were not: on what it mounts.
     [[nodiscard]] virtual bool mayBringFiles(const Settings & /*own*/) const { return false; }
     /// What its commands in the guard's plan take on an ordinary machine; 0: hardly anything.
-    [[nodiscard]] virtual Duration fenceTime() const { return {}; }
+    [[nodiscard]] virtual Duration fenceTime(const Settings & /*own*/) const { return {}; }
     /// U1: why a driver with these settings cannot be suspended; empty if it can.
     [[nodiscard]] virtual QString suspensionObstacle(const Settings &own) const;
     /// G10: the same for the service as it is installed on this machine. The call blocks.

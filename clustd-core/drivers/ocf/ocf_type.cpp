@@ -47,7 +47,10 @@ public:
     }
 
     /// Shell scripts that read libraries of their own first.
-    [[nodiscard]] Duration fenceTime() const override { return std::chrono::milliseconds(300); }
+    [[nodiscard]] Duration fenceTime(const Settings & /*own*/) const override
+    {
+        return std::chrono::milliseconds(300);
+    }
 
     [[nodiscard]] bool isPromotable(const Settings &own) const override
     {

@@ -1,5 +1,6 @@
 #include "drivers/processes/control_group.h"
 
+#include "guard/cgroup_kill.h"
 #include "util/mount_table.h"
 #include "util/read_file.h"
 
@@ -7,9 +8,6 @@
 #include <QFile>
 
 #include <csignal>
-
-#include <fcntl.h>
-#include <unistd.h>
 
 namespace clustd::drivers {
 namespace {
@@ -36,11 +34,7 @@ QByteArray controlGroupDirectory(const QString &controlGroup)
 
 void killControlGroup(const QByteArray &directory)
 {
-    const int fd = ::open(QByteArray(directory + "/cgroup.kill").constData(), O_WRONLY | O_CLOEXEC);
-    if (fd < 0)
-        return signalControlGroup(directory, SIGKILL);
-    [[maybe_unused]] const ssize_t written = ::write(fd, "1", 1);
-    ::close(fd);
+    guard::killCgroupOnce(directory.constData());
 }
 
 void signalControlGroup(const QByteArray &directory, int signal)

@@ -12,7 +12,7 @@ namespace clustd::drivers {
 /// The directory of "/system.slice/nginx.service"; empty where the machine has no such tree.
 [[nodiscard]] QByteArray controlGroupDirectory(const QString &controlGroup);
 
-/// SIGKILL to all of its processes in one step, or one by one before Linux 5.14. Does not wait.
+/// SIGKILL to all of its processes, and of those below it. Does not wait.
 void killControlGroup(const QByteArray &directory);
 
 /// To each of its processes, and of those below it, that lives now.

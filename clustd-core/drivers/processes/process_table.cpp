@@ -109,11 +109,7 @@ QByteArray controlGroupOf(pid_t pid)
 
 quint64 ticksNow()
 {
-    timespec now{};
-    ::clock_gettime(CLOCK_BOOTTIME, &now);
-    const auto perSecond = quint64(::sysconf(_SC_CLK_TCK));
-    constexpr quint64 kNanoseconds = 1'000'000'000;
-    return quint64(now.tv_sec) * perSecond + quint64(now.tv_nsec) * perSecond / kNanoseconds;
+    return guard::clockTicksNow();
 }
 
 } // namespace clustd::drivers

@@ -2,7 +2,7 @@
 
 #include "drivers/processes/control_group.h"
 #include "drivers/processes/driver_cgroup.h"
-#include "guard/process_scan.h"
+#include "guard/cgroup_kill.h"
 
 #include <QDir>
 #include <QFile>
@@ -43,10 +43,14 @@ Result<void> FrozenUnit::hold()
     if (!QDir(QFile::decodeName(m_unitGroup)).isEmpty(QDir::Dirs | QDir::NoDotAndDotDot))
         return fail(ErrorCode::System, {}, u"the unit has nested control groups"_s);
     // The child's own freezer is set last, because it tells the guard that no process is outside.
+    errno = 0;
     if (::mkdir(m_childGroup.constData(), 0755) != 0 || !moveAllProcesses(m_unitGroup, m_childGroup)
-        || !setCgroupFrozen(m_childGroup, true))
-        return fail(ErrorCode::System, {},
-            errnoText(u"cannot move the processes to "_s + QFile::decodeName(m_childGroup), errno));
+        || !setCgroupFrozen(m_childGroup, true)) {
+        // The kernel reports no error when it leaves a main thread behind that has ended.
+        const int error = errno;
+        const QString what = u"cannot move the processes to "_s + QFile::decodeName(m_childGroup);
+        return fail(ErrorCode::System, {}, error == 0 ? what : errnoText(what, error));
+    }
     m_processCount = controlGroupMembers(m_childGroup).size();
     return {};
 }
@@ -70,9 +74,10 @@ void FrozenUnit::release() const
 
 void FrozenUnit::kill() const
 {
+    // This also thaws the child. If it stayed frozen, the guard would take the unit's next run for
+    // a suspended one.
+    killControlGroup(m_childGroup);
     killControlGroup(m_unitGroup);
-    // If the child outlived its processes, the guard would take the next run for a suspended one.
-    setCgroupFrozen(m_childGroup, false);
 }
 
 void FrozenUnit::admitCommands() const

@@ -19,11 +19,8 @@ UnitsToStop unitsToStop(const QString &unit, bool isOfUser)
 
 Command stopCommand(const UnitsToStop &units)
 {
-    const bool isKillEnough = units.endsBy == EndsBy::Kill && !units.groups.isEmpty();
     // 5: it is not loaded, so nothing of it runs.
-    QString text = isKillEnough
-        ? uR"sh(ctl --no-block stop "$@" || [ $? = 5 ])sh"_s
-        : uR"sh(ctl --no-block --job-mode=ignore-dependencies stop '%1' 2>/dev/null &
+    QString text = uR"sh(ctl --no-block --job-mode=ignore-dependencies stop '%1' 2>/dev/null &
 ctl stop "$@" || [ $? = 5 ] || exit
 )sh"_s.arg(units.orderingSlice);
     // As UnitState::hasFailedToStop(). A mount that has failed is none any more.
@@ -42,8 +39,18 @@ done)sh"_s;
 
 bool addUnitFence(guard::FencePlan &plan, const DriverConfig &driver, const UnitsToStop &units)
 {
-    for (const QByteArray &group : units.groups) {
-        if (units.endsBy != EndsBy::ItsStop && !plan.killCgroup(group.toStdString()))
+    std::vector<std::string> names;
+    for (const QString &unit : units.units)
+        names.push_back(unit.toStdString());
+    std::vector<std::string> groups;
+    for (const QByteArray &group : units.groups)
+        groups.push_back(group.toStdString());
+    if (units.endsBy == EndsBy::Kill
+        && plan.stopUnits({driver.name.toStdString(), names, groups, units.isOfUser,
+            units.cleanUpSince, units.mainProcess}))
+        return true;
+    for (const std::string &group : groups) {
+        if (units.endsBy != EndsBy::ItsStop && !plan.killCgroup(group))
             return false;
     }
     std::vector<std::string> argv;

@@ -26,19 +26,20 @@ struct UnitsToStop
     bool isOfUser = false;
     QList<QByteArray> groups = {}; ///< Directories of their processes; empty: not known
     EndsBy endsBy = EndsBy::Either;
+    quint64 cleanUpSince = 0; ///< See guard::FenceUnits
+    pid_t mainProcess = 0; ///< Known only for a unit with ExecStopPost=
 
     friend bool operator==(const UnitsToStop &, const UnitsToStop &) = default;
 };
 /// What the name in the file tells: enough while nothing of it runs.
 [[nodiscard]] UnitsToStop unitsToStop(const QString &unit, bool isOfUser);
 
-/// Stops them and, unless it is enough to kill their processes besides, waits until systemd says
-/// that they have stopped. Succeeds also where there is no such unit.
+/// Stops them, and waits until systemd says that they have stopped. Succeeds also where there is no
+/// such unit.
 [[nodiscard]] Command stopCommand(const UnitsToStop &units);
 
-/// Adds what the guard does: SIGKILL to the processes of @p units, the job to stop them, so that
-/// neither Restart= nor a start that is under way brings them back, and SIGKILL again. What ends by
-/// its own stop is awaited. False if it does not fit.
+/// Adds @p units to the guard's batch if a kill ends them, and otherwise their stopCommand(). False
+/// if it does not fit.
 [[nodiscard]] bool addUnitFence(
     guard::FencePlan &plan, const DriverConfig &driver, const UnitsToStop &units);
 

@@ -5,6 +5,7 @@
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/shutdown_order.h"
 #include "drivers/systemd/unit_names.h"
+#include "guard/cgroup_kill.h"
 #include "util/clock.h"
 
 #include <QMetaMethod>
@@ -85,8 +86,6 @@ SystemdDriver::~SystemdDriver()
 void SystemdDriver::setStep(Step step)
 {
     m_step = step;
-    if (step != Step::Stopping && step != Step::Unknown)
-        m_processesBeforeStop.clear();
     m_inStep.forget();
     m_isUnmountRetryDue = false;
     const bool isInAction = step != Step::Up && step != Step::Down && step != Step::Ended;
@@ -166,6 +165,8 @@ void SystemdDriver::onTimeout()
                 Q_EMIT output(u"%1 has not stopped yet -> SIGKILL"_s.arg(own().unit));
             killNow();
             limitStep(m_killWithin);
+            if (sparesCleanUp())
+                look();
             return;
         }
         finish(Outcome::failed(m_areLeft
@@ -268,6 +269,12 @@ bool SystemdDriver::learn(const QList<UnitState> &units)
         const QByteArray group = unit.controlGroup(own().isOfUser);
         if (!group.isEmpty() && !m_units.groups.contains(group))
             m_units.groups += group;
+        // ExecStopPost= begins only after the main process has ended.
+        if (!unit.list(u"ExecStopPost"_s).isEmpty()) {
+            m_units.mainProcess = unit.properties().value(u"MainPID"_s).toInt();
+            m_units.cleanUpSince = std::max(
+                m_units.cleanUpSince, DriverProcesses::startTicks(m_units.mainProcess) + 1);
+        }
     }
     // What had failed before this process began was fenced: nobody asks how it ended.
     const UnitState &unit = units.first();
@@ -384,11 +391,24 @@ void SystemdDriver::stop(const Activation &activation, Done done)
     beginStop(stopWithin(), kKillWithin, std::move(done));
 }
 
+void SystemdDriver::beginFence(Duration killAfter)
+{
+    if (m_step != Step::Up || m_units.endsBy != EndsBy::Kill)
+        return;
+    beginStop(std::min(killAfter, kForceAfterMost), 3 * killAfter, {});
+    m_isStoppingEarly = true;
+}
+
 void SystemdDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {
     m_activation = activation;
     m_isIntruder = false;
+    const bool hasBegun = std::exchange(m_isStoppingEarly, false);
+    if (hasBegun && m_step == Step::Stopping)
+        return m_action.begin(std::move(done));
+    if (hasBegun && m_step == Step::Down)
+        return reportLater(done);
     const Duration killAfter = std::min(within / 2, kForceAfterMost);
     beginStop(killAfter, within - killAfter + killWithin, std::move(done));
 }
@@ -405,10 +425,7 @@ void SystemdDriver::beginStop(Duration killAfter, Duration killWithin, Done done
     m_timerWatch.stop();
     if (!isAwaited())
         m_timerWatch.setAddedDuringTenure(false);
-    // Without the privilege to kill the processes itself, the driver depends on KillUnit.
-    if (m_step == Step::Up && !m_last.list(u"ExecStopPost"_s).isEmpty()
-        && (::geteuid() == 0 || own().isOfUser))
-        m_processesBeforeStop = controlGroupMembers(m_last.controlGroup(own().isOfUser));
+    m_isStoppingEarly = false;
     m_killWithin = killWithin;
     m_isKilling = false;
     m_areLeft = false;
@@ -450,9 +467,7 @@ void SystemdDriver::askToStop()
 /// systemctl of root talks to systemd itself, so it works while the message bus does not.
 void SystemdDriver::stopByCommand()
 {
-    UnitsToStop awaited = m_units;
-    awaited.groups.clear();
-    m_command = run(stopCommand(awaited).argv, "stop", config().timeouts.stop + m_killWithin,
+    m_command = run(stopCommand(m_units).argv, "stop", config().timeouts.stop + m_killWithin,
         m_inStep.whileOn([this](const Outcome &outcome) {
             if (outcome.isOk)
                 onDown();
@@ -519,20 +534,18 @@ void SystemdDriver::killProcesses()
 {
     if (m_units.endsBy == EndsBy::ItsStop && !m_areLeft)
         return;
-    for (const QByteArray &group : std::as_const(m_units.groups)) {
-        // ExecStopPost= begins only after the processes from before the stop have ended.
-        const auto isFromBeforeStop
-            = [this](pid_t pid) { return m_processesBeforeStop.contains(pid); };
-        if (!sparesCleanUp() || std::ranges::any_of(controlGroupMembers(group), isFromBeforeStop))
-            killControlGroup(group);
-    }
+    const quint64 sparedSince
+        = sparesCleanUp() ? std::max(m_units.cleanUpSince, m_noCleanUpBefore) : 0;
+    for (const QByteArray &group : std::as_const(m_units.groups))
+        guard::killCgroupOnce(group.constData(), sparedSince);
 }
 
 /// Whether SIGKILL must not reach the unit's ExecStopPost=, which may remove what the next master
-/// needs. If that command outlasts the lease, the guard still kills it.
+/// needs. Without the privilege to kill the processes itself, the driver depends on KillUnit.
 bool SystemdDriver::sparesCleanUp() const
 {
-    return !m_processesBeforeStop.isEmpty() && !m_areLeft;
+    return m_units.cleanUpSince != 0 && !m_areLeft && !m_units.groups.isEmpty()
+        && (::geteuid() == 0 || own().isOfUser);
 }
 
 bool SystemdDriver::areProcessesLeft() const

@@ -54,6 +54,7 @@ public:
     void stop(const Activation &activation, Done done) override;
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
+    void beginFence(Duration killAfter) override;
     void sweep(Duration killWithin, Done done) override;
     [[nodiscard]] bool hasCheck() const override { return !own().check.isEmpty(); }
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
@@ -67,6 +68,7 @@ public:
         const QList<ExclusiveResource> &suspended) const override;
     [[nodiscard]] Outcome suspend() override;
     void resume() override;
+    void prepareKill() override;
     void leaveRunning() override { m_isLeft = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
@@ -160,7 +162,8 @@ private:
     UnitState m_last; ///< That of the file, when it was last looked at
     Duration m_killWithin{}; ///< From SIGKILL until the stop has failed
     bool m_isKilling = false;
-    QList<pid_t> m_processesBeforeStop; ///< Recorded only for a unit with ExecStopPost=.
+    bool m_isStoppingEarly = false; ///< The latest stop was begun by beginFence().
+    quint64 m_noCleanUpBefore = 0; ///< No process older than this clock tick runs ExecStopPost=.
     QList<FoundProcess> m_mountClients; ///< The processes that serve a FUSE mount unit.
     bool m_isUnmountRetryDue = false;
     bool m_areLeft = false; ///< The unit has stopped, and processes of it have not

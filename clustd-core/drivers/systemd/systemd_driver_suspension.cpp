@@ -126,7 +126,7 @@ Outcome SystemdDriver::stopTimerAndJob()
             const QString phase = unit->text(u"SubState"_s);
             if (isJob && clusterNow() >= begin + kJobKillDelay && phase != u"stop"
                 && phase != u"stop-post")
-                killProcesses();
+                std::ranges::for_each(std::as_const(m_units.groups), killControlGroup);
         }
     }
     return Outcome::ok();
@@ -148,11 +148,17 @@ void SystemdDriver::resume()
     look();
 }
 
+/// The stop job of another unit can run this unit's ExecStop=.
+void SystemdDriver::prepareKill()
+{
+    if (m_frozen)
+        m_frozen->admitCommands();
+}
+
 /// The processes stay frozen until systemd has a stop job, because Restart= would otherwise start
 /// the unit again without a lease. The chain repeats the call until the unit has stopped.
 void SystemdDriver::killFrozenProcesses()
 {
-    m_frozen->admitCommands();
     if (queueStopJobs())
         std::exchange(m_frozen, std::nullopt)->kill();
 }

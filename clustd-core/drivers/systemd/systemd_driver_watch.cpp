@@ -1,5 +1,6 @@
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/command_environment.h"
+#include "drivers/processes/process_table.h"
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/systemd_driver.h"
 #include "drivers/systemd/unit_names.h"
@@ -35,9 +36,12 @@ void SystemdDriver::look()
     // Query the state of the units. The reply is discarded if the driver's own state changes first,
     // for example because a stop begins.
     askUnits(m_bus, m_units.units, true, kAnswerWithin,
-        [this, step = m_inStep.lifetimeToken()](const std::optional<QList<UnitState>> &units) {
+        [this, step = m_inStep.lifetimeToken(), askedAt = ticksNow()](
+            const std::optional<QList<UnitState>> &units) {
             m_isLooking = false;
             const bool isOld = step.expired();
+            if (units && std::ranges::none_of(*units, &UnitState::isCleaningUp))
+                m_noCleanUpBefore = askedAt;
             if (units && !isOld)
                 onLooked(*units);
             if (std::exchange(m_looksAgain, false) || isOld)
@@ -95,6 +99,8 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
         }
         return;
     case Step::Stopping: {
+        if (m_isKilling && !m_frozen)
+            killProcesses();
         const bool isDown = std::all_of(units.begin(), units.end(),
             [](const UnitState &one) { return one.isDown() && one.job().isEmpty(); });
         const bool hasFailed = m_units.endsBy == EndsBy::ItsStop && !isMountUnit(unit.unit())

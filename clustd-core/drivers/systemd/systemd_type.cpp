@@ -73,8 +73,12 @@ public:
         return mountPointOfUnit(own.as<SystemdSettings>().unit);
     }
 
-    /// systemd confirms one unit after the other, each in 30 ms on an idle machine.
-    [[nodiscard]] Duration fenceTime() const override { return std::chrono::milliseconds(70); }
+    /// Mounts stop one after the other, each in 30 ms on an idle machine. Other units stop
+    /// together.
+    [[nodiscard]] Duration fenceTime(const Settings &own) const override
+    {
+        return std::chrono::milliseconds(isMountUnit(own.as<SystemdSettings>().unit) ? 70 : 0);
+    }
     [[nodiscard]] bool mayBringFiles(const Settings & /*own*/) const override { return true; }
 
     [[nodiscard]] QString suspensionObstacle(const Settings &settings) const override

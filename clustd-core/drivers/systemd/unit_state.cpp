@@ -98,7 +98,7 @@ QStringList UnitState::list(const QString &property) const
 bool UnitState::isUp() const
 {
     const QString state = text(u"ActiveState"_s);
-    return state == u"active" || state == u"reloading";
+    return state == u"active" || state == u"reloading" || state == u"refreshing";
 }
 
 bool UnitState::isDown() const
@@ -110,6 +110,11 @@ bool UnitState::isDown() const
 bool UnitState::isToBeRestarted() const
 {
     return text(u"SubState"_s) == u"auto-restart";
+}
+
+bool UnitState::isCleaningUp() const
+{
+    return text(u"SubState"_s) == u"stop-post";
 }
 
 QString UnitState::phase() const

@@ -39,6 +39,8 @@ public:
     [[nodiscard]] bool isDown() const;
     /// The unit's process has ended and systemd is about to start another (Restart=).
     [[nodiscard]] bool isToBeRestarted() const;
+    /// The unit's ExecStopPost= is running.
+    [[nodiscard]] bool isCleaningUp() const;
     /// "activating (auto-restart)".
     [[nodiscard]] QString phase() const;
 

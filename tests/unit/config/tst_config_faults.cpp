@@ -518,11 +518,12 @@ private Q_SLOTS:
         QVERIFY(!loaded.findings.warnings[0].what.contains(u"abc"_s));
     }
 
-    void warnsOfMoreUnitsThanAFenceCanStop()
+    void warnsOfMoreMountsThanAFenceCanStop()
     {
         QByteArray file = kSample + "drivers:\n";
         for (const QByteArray name : {"a", "b", "c", "d"}) {
             file += "  - {name: " + name + ", type: systemd, unit: " + name + "}\n";
+            file += "  - {name: m" + name + ", type: systemd, unit: " + name + ".mount}\n";
             QCOMPARE(has(parsed(file).findings.warnings, 10, u"drivers"_s, u"needs about"_s),
                 name == "d");
         }

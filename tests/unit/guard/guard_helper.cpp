@@ -193,6 +193,7 @@ int firstIncarnation(GuardClient &client, const std::string &story)
     const std::string plans = s_directory + "/plan";
     const auto deletePlans = [&plans] {
         unlink((plans + "/guard").c_str());
+        unlink((plans + "/lease-ms").c_str());
         unlink((plans + "/plan").c_str());
         rmdir(plans.c_str());
     };

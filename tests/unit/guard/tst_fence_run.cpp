@@ -189,7 +189,7 @@ private Q_SLOTS:
             QFile file(cgroup + u'/' + name);
             return file.open(QIODevice::WriteOnly) && file.write(text) == text.size();
         };
-        QVERIFY(write(u"cgroup.kill"_s, "") && write(u"cgroup.events"_s, "populated 1\n"));
+        QVERIFY(write(u"cgroup.events"_s, "populated 1\n"));
         QVERIFY(m_plan.killCgroup(cgroup.toStdString()));
         const QByteArray mounted = path(u"mounted"_s).toLocal8Bit();
         const QByteArray events = (cgroup + u"/cgroup.events"_s).toLocal8Bit();

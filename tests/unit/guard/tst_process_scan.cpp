@@ -1,5 +1,6 @@
 // Does the guard kill the right processes, all of them, and no other?
 
+#include "guard/cgroup_kill.h"
 #include "guard/process_scan.h"
 
 #include <QDir>
@@ -247,7 +248,7 @@ private Q_SLOTS:
         QVERIFY(killCgroupOnce("/sys/fs/cgroup/no/such/group"));
     }
 
-    void listedProcessesAreKilled() // as where the kernel has no cgroup.kill
+    void listedProcessesAreKilled()
     {
         const QTemporaryDir directory;
         QFile list(directory.filePath(u"cgroup.procs"_s));
@@ -257,11 +258,11 @@ private Q_SLOTS:
         list.write(
             QByteArray::number(first.pid()) + '\n' + QByteArray::number(second.pid()) + '\n');
         list.close();
-        QVERIFY(!killCgroupOnce(directory.path().toStdString()));
+        QVERIFY(!killCgroupOnce(qPrintable(directory.path())));
         QTRY_VERIFY(!first.isAlive());
         QTRY_VERIFY(!second.isAlive());
         QVERIFY(list.resize(0));
-        QVERIFY(killCgroupOnce(directory.path().toStdString()));
+        QVERIFY(killCgroupOnce(qPrintable(directory.path())));
     }
 
     void cgroupIsKilledWithAllBelow()
@@ -277,10 +278,10 @@ private Q_SLOTS:
             QVERIFY(procs.open(QIODevice::WriteOnly | QIODevice::Unbuffered));
             QVERIFY(procs.write(QByteArray::number(sleeper.pid())) > 0);
             procs.close();
-            killCgroupOnce(group.toStdString());
+            killCgroupOnce(qPrintable(group));
             QTRY_VERIFY(!sleeper.isAlive());
         }
-        QTRY_VERIFY(killCgroupOnce(group.toStdString()));
+        QTRY_VERIFY(killCgroupOnce(qPrintable(group)));
         // The kernel frees a cgroup a moment after its last process. QTRY asks once more after a
         // success.
         QTRY_VERIFY(!QDir(group + u"/below"_s).exists() || QDir().rmdir(group + u"/below"_s));

@@ -223,6 +223,15 @@ private Q_SLOTS:
                 u"cm-2: new-master cm-2"_s}));
     }
 
+    void aLateFenceIsReportedAtOnce()
+    {
+        Cluster cluster;
+        cluster.pass(5s);
+        cluster.status.alarms = {{u"fence-late"_s, u"cm-3"_s, u"web had not stopped"_s, {}}};
+        cluster.pass(2s);
+        QCOMPARE(cluster.told, QStringList{u"cm-1: alarm fence-late"_s});
+    }
+
     void anAlarmIsToldAfterAMinuteAndNotAgainWhenItFlickers()
     {
         Cluster cluster;

@@ -538,8 +538,8 @@ private Q_SLOTS:
         QVERIFY(m_driver->addFence(plan, Activation()));
         std::array<const char *, guard::FencePlan::kMaxWords + 1> words{};
         plan.words(plan.steps().front(), words);
-        QCOMPARE(plan.steps().front().kind, guard::FencePlan::StepKind::KillCgroup);
-        QVERIFY2(QString::fromUtf8(words[0]).endsWith(u"/system.slice/"_s + m_unit), words[0]);
+        QCOMPARE(plan.steps().front().kind, guard::FencePlan::StepKind::StopUnits);
+        QVERIFY2(QString::fromUtf8(words[2]).endsWith(u"/system.slice/"_s + m_unit), words[2]);
 
         m_systemd->become(m_unit, u"failed"_s, u"failed"_s, u"oom-kill"_s);
         QTRY_COMPARE_WITH_TIMEOUT(m_ended.size(), 1, 10000);

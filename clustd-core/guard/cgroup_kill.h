@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstdint>
+
+/// Kills and thaws cgroups (v2) without allocating memory. Thread: any.
+namespace clustd::guard {
+
+/// G10: the child of a unit's cgroup in which its processes wait while it is suspended.
+inline constexpr const char *kFrozenChildCgroup = "clustd-frozen";
+
+/// G13: sends SIGKILL to each process in a cgroup and in the cgroups below it, and then thaws it.
+///
+/// The file cgroup.kill is used only for processes that the caller may not signal. Since Linux
+/// 5.14, it misses a process whose main thread has ended. From 6.12.16 to 6.12.113, it also kills
+/// every process that is later started in the cgroup.
+///
+/// @param sparedSince spares the sessions that began at or after this time, in clock ticks since
+/// the boot. systemd starts each command in a new session. 0 spares nothing.
+/// @return true if the cgroup is empty or does not exist
+bool killCgroupOnce(const char *directory, std::uint64_t sparedSince = 0);
+
+/// If the processes of a cgroup wait in kFrozenChildCgroup, thaws the cgroup itself and returns
+/// true. systemd can then run a stop command there, while the processes stay frozen.
+bool thawAroundFrozenChild(const char *directory);
+
+/// Whether the kernel reports all processes of the cgroup as frozen.
+[[nodiscard]] bool isCgroupFrozen(const char *directory);
+
+} // namespace clustd::guard
