@@ -88,6 +88,8 @@ void SystemdDriver::setStep(Step step)
     m_step = step;
     m_inStep.forget();
     m_isUnmountRetryDue = false;
+    if (step == Step::Examining || step == Step::Stopping)
+        m_isOnlyCheckLate = false;
     const bool isInAction = step != Step::Up && step != Step::Down && step != Step::Ended;
     if (step == Step::Unknown)
         m_pulse.stop();
@@ -140,6 +142,7 @@ void SystemdDriver::onTimeout()
     case Step::Starting:
     case Step::Probing: {
         interruptCheck();
+        m_isOnlyCheckLate = m_step == Step::Probing;
         // It must not go on starting when nobody waits for it any more.
         if (m_step == Step::Starting)
             m_bus.callManager(u"StopUnit"_s, {m_units.units.first(), u"replace"_s}, kAnswerWithin);
@@ -380,6 +383,15 @@ void SystemdDriver::failStart(const QString &why)
     askLastWords(m_inStep.whileOn([this](const QString &words) {
         finish(Outcome::failed(u"start: "_s + m_trouble, words.isEmpty() ? m_output : words));
     }));
+}
+
+bool SystemdDriver::keepRunningAfterFailedStart()
+{
+    if (!m_isOnlyCheckLate)
+        return false;
+    setStep(Step::Up);
+    look();
+    return true;
 }
 
 // ---- stop

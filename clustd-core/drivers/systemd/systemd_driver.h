@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/checks/service_probe.h"
+#include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/driver_processes.h"
@@ -41,7 +42,7 @@ namespace clustd::drivers {
 ///
 /// Where systemd cannot be asked, the control group tells whether it lives, and systemctl(1), which
 /// needs no message bus, stops it.
-class SystemdDriver : public Driver
+class SystemdDriver : public Driver, public CheckedStart
 {
     Q_OBJECT
 public:
@@ -51,6 +52,7 @@ public:
     ~SystemdDriver() override;
 
     void start(const Activation &activation, Done done) override;
+    [[nodiscard]] bool keepRunningAfterFailedStart() override;
     void stop(const Activation &activation, Done done) override;
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
@@ -172,6 +174,7 @@ private:
     bool m_hadProcesses = false; ///< When it came up: then an empty control group is its end
     qulonglong m_restarts = 0; ///< NRestarts of systemd when it was last seen up
     QList<Instant> m_restartedAt; ///< By systemd, within restarts.within
+    bool m_isOnlyCheckLate = false; ///< The start has timed out while the unit was active.
     bool m_isWorking = false; ///< The last check has succeeded, or it has none
     bool m_isLeft = false;
 

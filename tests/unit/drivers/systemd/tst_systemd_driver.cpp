@@ -299,6 +299,21 @@ private Q_SLOTS:
                 && started.why.contains(u"activating (start-pre)"),
             qPrintable(started.why));
         QVERIFY(m_systemd->calls.contains(u"StopUnit "_s + m_unit));
+        QVERIFY(!m_driver->keepRunningAfterFailedStart());
+    }
+
+    void aUnitThatFailsOnlyItsCheckStaysSupervised()
+    {
+        make([](DriverConfig &config, SystemdSettings &own) {
+            config.timeouts.start = 2s;
+            own.check.command.argv = {u"false"_s};
+        });
+        QVERIFY(start().why.contains(u"check exited with code 1"));
+        QVERIFY(m_driver->keepRunningAfterFailedStart());
+        QVERIFY(!m_systemd->calls.contains(u"StopUnit "_s + m_unit));
+        m_systemd->become(m_unit, u"failed"_s, u"failed"_s, u"oom-kill"_s);
+        QTRY_COMPARE(m_ended.size(), 1);
+        QVERIFY(stop().isOk && !m_driver->keepRunningAfterFailedStart());
     }
 
     void theEndIsKnownWithoutACheck_data()
