@@ -316,8 +316,6 @@ private Q_SLOTS:
             cluster.replaceInConfig(
                 i, u"drivers:"_s, u"timing: {heartbeat: %1ms}\ndrivers:"_s.arg(2400 * kPatience));
         QCOMPARE(cluster.startOnFirst(), QString());
-        for (const int i : {1, 2})
-            cluster.signalChild(i, SIGSTOP);
         const auto said = [&] {
             return cluster.command(0, {u"events"_s, u"--json"_s})
                 .out.count("a majority must confirm it");
@@ -326,6 +324,9 @@ private Q_SLOTS:
         QElapsedTimer stall;
         stall.start();
         QTRY_VERIFY_WITH_TIMEOUT(stall.hasExpired(5000 * kPatience), kWait); // Two heartbeats
+        // The others stop only now, so that the stall does not use up those three intervals.
+        for (const int i : {1, 2})
+            cluster.signalChild(i, SIGSTOP);
         cluster.signalChild(0, SIGCONT);
         QTRY_VERIFY_WITH_TIMEOUT(said() > 0, kWait);
         const auto refused = cluster.command(0, {u"switchover"_s, u"--to"_s, u"cm-2"_s});
