@@ -26,6 +26,7 @@ enum class Mutation {
     NoGuard, ///< G3
     GuardLate, ///< G3
     NoLastResort, ///< G5, with a stop that overruns
+    RunningServiceExcused, ///< G14
     VotesNotDurable, ///< V2
     NoRecovery, ///< V4
     RecoveryFromMajority, ///< V4

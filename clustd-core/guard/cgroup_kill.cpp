@@ -110,13 +110,9 @@ struct CgroupKillPass
     }
 };
 
-} // namespace
-
-bool killCgroupOnce(const char *directory, std::uint64_t sparedSince)
+UnitKillResult killAndThaw(const Descriptor &cgroup, std::uint64_t sparedSince)
 {
-    const Descriptor cgroup = openCgroup(AT_FDCWD, directory);
-    if (!cgroup.isOpen())
-        return errno == ENOENT;
+    bool hadMembers = false;
     bool isFrozenHere = false;
     CgroupKillPass pass;
     for (int count = 0; count < kCgroupPassesMax; ++count) {
@@ -124,6 +120,7 @@ bool killCgroupOnce(const char *directory, std::uint64_t sparedSince)
             isFrozenHere = setCgroupFlag(cgroup, "cgroup.freeze", true);
         pass = {sparedSince};
         pass.killTree(cgroup.get(), ".", 0);
+        hadMembers = hadMembers || pass.hasMembers;
         if (!pass.mayHaveForked)
             break;
     }
@@ -135,19 +132,33 @@ bool killCgroupOnce(const char *directory, std::uint64_t sparedSince)
         setCgroupFlag(cgroup, "cgroup.freeze", false);
     if (pass.hasMembers || pass.isIncomplete
         || cgroupFileContains(cgroup, "cgroup.events", "populated 1"))
-        return false;
+        return {false, true};
     unlinkat(cgroup.get(), kFrozenChildCgroup, AT_REMOVEDIR);
-    return true;
+    return {true, hadMembers};
 }
 
-bool thawAroundFrozenChild(const char *directory)
+} // namespace
+
+bool killCgroupOnce(const char *directory, std::uint64_t sparedSince)
 {
     const Descriptor cgroup = openCgroup(AT_FDCWD, directory);
+    return cgroup.isOpen() ? killAndThaw(cgroup, sparedSince).isEmpty : errno == ENOENT;
+}
+
+UnitKillResult killUnitOnce(const char *directory, std::uint64_t sparedSince, bool sparesFrozen)
+{
+    const Descriptor cgroup = openCgroup(AT_FDCWD, directory);
+    if (!cgroup.isOpen())
+        return {errno == ENOENT, errno != ENOENT};
     // The child's own freezer must be set. It also appears frozen while only its parent is.
     if (!cgroupFileContains(openCgroup(cgroup.get(), kFrozenChildCgroup), "cgroup.freeze", "1"))
-        return false;
+        return killAndThaw(cgroup, sparedSince);
+    // A suspended unit has no other nested cgroups. systemd may have started a command beside it.
+    CgroupKillPass beside;
+    beside.killMembers(cgroup);
     setCgroupFlag(cgroup, "cgroup.freeze", false);
-    return true;
+    return {!sparesFrozen && killAndThaw(cgroup, sparedSince).isEmpty,
+        beside.hasMembers || beside.isIncomplete};
 }
 
 bool isCgroupFrozen(const char *directory)

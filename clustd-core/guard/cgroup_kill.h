@@ -19,9 +19,15 @@ inline constexpr const char *kFrozenChildCgroup = "clustd-frozen";
 /// @return true if the cgroup is empty or does not exist
 bool killCgroupOnce(const char *directory, std::uint64_t sparedSince = 0);
 
-/// If the processes of a cgroup wait in kFrozenChildCgroup, thaws the cgroup itself and returns
-/// true. systemd can then run a stop command there, while the processes stay frozen.
-bool thawAroundFrozenChild(const char *directory);
+struct UnitKillResult
+{
+    bool isEmpty = false;
+    bool wasRunning = false; ///< There was a process outside kFrozenChildCgroup.
+};
+
+/// Like killCgroupOnce(), for a unit that may be suspended.
+/// @param sparesFrozen leaves the processes in kFrozenChildCgroup alive and frozen
+UnitKillResult killUnitOnce(const char *directory, std::uint64_t sparedSince, bool sparesFrozen);
 
 /// Whether the kernel reports all processes of the cgroup as frozen.
 [[nodiscard]] bool isCgroupFrozen(const char *directory);

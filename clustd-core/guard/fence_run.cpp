@@ -25,7 +25,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration kPauseMin = 1ms;
 constexpr Duration kPauseMax = 16ms;
-constexpr Duration kUnitPollInterval = 4ms;
+constexpr Duration kUnitPollInterval = 2ms;
 /// SIGKILL works at once unless a process is stuck in the kernel; then the commands must not wait
 /// for it.
 constexpr Duration kKillMost = 1s;
@@ -202,6 +202,12 @@ void FenceRun::fail(std::string_view culprit, const char *how)
 bool FenceRun::areUnitsStopping() const
 {
     return std::ranges::any_of(m_units, &UnitBatch::isRunning);
+}
+
+bool FenceRun::awaitsOnlySystemd() const
+{
+    return m_state == State::Running && m_phase == Phase::KillLast && m_areProcessesGone
+        && !m_hasFailed && !m_wasStuck && std::ranges::all_of(m_units, &UnitBatch::isQuiet);
 }
 
 std::string_view FenceRun::obstacle() const
@@ -420,8 +426,15 @@ void FenceRun::removeAddressesEarly()
 
 void FenceRun::advanceKilling(Instant now)
 {
-    const bool waitsForUnits
-        = areUnitsStopping() && (m_phase == Phase::KillLast || now < m_killUntil);
+    const bool hasSurvivors
+        = !m_areProcessesGone || std::ranges::any_of(m_units, &UnitBatch::hasSurvivors);
+    const bool repeatsCommands = m_phase == Phase::KillLast && m_wasStuck && !hasSurvivors;
+    // Before the last phase, only commands have a reason to wait for systemd.
+    const bool hasCommands = std::ranges::any_of(m_plan->steps(),
+        [](const FencePlan::Step &step) { return step.kind == FencePlan::StepKind::Run; });
+    const bool waitsForUnits = areUnitsStopping()
+        && (m_phase == Phase::KillLast ? !repeatsCommands
+                                       : now < m_killUntil && (hasCommands || hasSurvivors));
     if (waitsForUnits || (!m_areProcessesGone && now < m_killUntil)) {
         m_nextStep = now + m_pause;
         m_pause = std::min(m_pause * 2, kPauseMax);
@@ -429,9 +442,9 @@ void FenceRun::advanceKilling(Instant now)
     }
     const bool isDone
         = m_areProcessesGone && std::ranges::none_of(m_units, &UnitBatch::hasProcesses);
-    if (m_phase == Phase::KillFirst || (isDone && m_wasStuck)) {
+    if (m_phase == Phase::KillFirst || repeatsCommands) {
         // What is stuck now may be gone by KillLast, which decides.
-        m_wasStuck = !m_areProcessesGone || std::ranges::any_of(m_units, &UnitBatch::hasSurvivors);
+        m_wasStuck = hasSurvivors;
         m_isQuiet = isDone && !areUnitsStopping();
         m_phase = Phase::Commands;
         m_step = 0;

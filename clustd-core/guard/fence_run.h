@@ -72,6 +72,8 @@ public:
     [[nodiscard]] const char *how() const { return m_how.data(); }
     /// The driver, process or address that keeps the attempt from succeeding at present.
     [[nodiscard]] std::string_view obstacle() const;
+    /// G14: the last advance() found nothing running, and only an answer from systemd is missing.
+    [[nodiscard]] bool awaitsOnlySystemd() const;
 
 private:
     enum class Phase { KillFirst, Commands, Addresses, KillLast };

@@ -212,7 +212,7 @@ private:
         m_run.begin(plan, orphans, deadline, clusterNow());
         // The fencer begins so late that a working attempt may outlast the lease. Before a reset,
         // the attempt gets as much time as the guard's would have had.
-        const Instant patientUntil = clusterNow() + m_page.fence() / 2;
+        Instant patientUntil = clusterNow() + m_page.fence() / 2;
         for (;;) {
             readPipe();
             m_page.fencerLooked(clusterNow());
@@ -221,7 +221,10 @@ private:
                 return FenceRun::State::Idle;
             }
             const FenceRun::State state = m_run.advance(m_run.reapChildren(), clusterNow());
-            if (state != FenceRun::State::Stopped && clusterNow() >= deadline) {
+            if (m_run.awaitsOnlySystemd())
+                patientUntil = deadline;
+            if (state != FenceRun::State::Stopped && clusterNow() >= deadline
+                && !m_run.awaitsOnlySystemd()) {
                 if ((state == FenceRun::State::Failed || clusterNow() >= patientUntil)
                     && !std::exchange(m_isResortTaken, true))
                     m_lastResort.take("fencer: ", m_held.owner.token);

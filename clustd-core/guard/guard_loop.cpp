@@ -214,10 +214,13 @@ int GuardLoop::run()
         }
         // A guard that wakes after the deadline raises no alarm for what has already ended. A reset
         // does not wait for this pass, which could hang.
-        if (m_rules.isActive() && now >= m_rules.deadline() && m_options.lastResort.file.empty())
+        const bool advancesFirst = m_fence.state() == FenceRun::State::Running
+            && now >= m_rules.deadline() && m_options.lastResort.file.empty();
+        if (advancesFirst)
             advanceFence(isChildless);
-        perform(m_rules.step(Look{}, now), "has not renewed the lease");
-        advanceFence(isChildless);
+        perform(m_rules.step(Look{m_fence.awaitsOnlySystemd()}, now), "has not renewed the lease");
+        if (!advancesFirst)
+            advanceFence(isChildless);
         if (!m_endWith && now >= m_restartAt) {
             m_restartAt = kNever;
             ++m_restarts;

@@ -59,6 +59,7 @@ GuardAction GuardRules::takePlan(const PlanGiven &given, Instant now)
 GuardAction GuardRules::step(const GuardEvent &event, Instant now)
 {
     noteStall(now);
+    m_awaitsOnlySystemd = false;
     const auto act = [this] {
         m_acting = true;
         m_lastResortTaken = false;
@@ -108,8 +109,11 @@ GuardAction GuardRules::step(const GuardEvent &event, Instant now)
                               m_token.reset();
                               return GuardAction::RestartChild;
                           },
-                          [&](const Look &) {
-                              return m_acting && isOverdue() ? lastResort() : GuardAction::None;
+                          [&](const Look &look) {
+                              m_awaitsOnlySystemd = look.awaitsOnlySystemd;
+                              return m_acting && isOverdue() && !m_awaitsOnlySystemd
+                                  ? lastResort()
+                                  : GuardAction::None;
                           },
                       },
         event);
@@ -127,7 +131,9 @@ Instant GuardRules::nextLook(Instant now) const
             return first;
         return now < m_graceUntil ? std::min(regular, m_graceUntil) : regular;
     }
-    return m_token && !m_lastResortTaken ? std::max(now, std::min(regular, m_deadline)) : regular;
+    return m_token && !m_lastResortTaken && !m_awaitsOnlySystemd
+        ? std::max(now, std::min(regular, m_deadline))
+        : regular;
 }
 
 } // namespace clustd::guard

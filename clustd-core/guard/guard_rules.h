@@ -50,6 +50,8 @@ struct FenceEnded
 /// (G4).
 struct Look
 {
+    /// G14: nothing runs any more, and the fence lacks only an answer from systemd.
+    bool awaitsOnlySystemd = false;
 };
 using GuardEvent = std::variant<PlanGiven, DeadlineGiven, SuspendedSaid, StoppedSaid, ChildDied,
     FenceEnded, Look>;
@@ -97,6 +99,7 @@ private:
     Instant m_deadline{};
     bool m_acting = false; ///< From the decision to fence until the child is restarted
     bool m_lastResortTaken = false;
+    bool m_awaitsOnlySystemd = false;
     bool m_isSuspendable = false;
     bool m_isSuspended = false;
     Instant m_steppedAt{};

@@ -90,9 +90,15 @@ bool UnitBatch::hasProcesses() const
 
 bool UnitBatch::hasSurvivors() const
 {
-    return m_areJobsQueued
-        && std::ranges::any_of(std::span(m_entries).first(m_count),
-            [](const Entry &entry) { return entry.hasProcesses && entry.sparedSince == 0; });
+    return std::ranges::any_of(std::span(m_entries).first(m_count),
+        [](const Entry &entry) { return entry.wasRunning && entry.sparedSince == 0; });
+}
+
+bool UnitBatch::isQuiet() const
+{
+    return !m_failure && !hasSurvivors()
+        && std::ranges::all_of(std::span(m_entries).first(m_count),
+            [](const Entry &entry) { return entry.sparedSince == 0; });
 }
 
 const char *UnitBatch::pendingDriver() const
@@ -134,12 +140,12 @@ void UnitBatch::killProcesses(Entry &entry, bool isOverdue) const
     // Only a process that is known to belong to ExecStopPost= may outlast the lease.
     const std::uint64_t sparedSince
         = (isOverdue || m_failure) && !entry.isCleaningUp ? 0 : entry.sparedSince;
-    entry.hasProcesses = false;
+    entry.hasProcesses = entry.wasRunning = false;
     for (const char *cgroup : entry.cgroups) {
         // G10: a suspended unit has no lease, so systemd must not restart it even for a moment.
-        const bool staysFrozen = !m_areJobsQueued && thawAroundFrozenChild(cgroup);
-        if (staysFrozen || !killCgroupOnce(cgroup, sparedSince))
-            entry.hasProcesses = true;
+        const UnitKillResult result = killUnitOnce(cgroup, sparedSince, !m_areJobsQueued);
+        entry.wasRunning = entry.wasRunning || result.wasRunning;
+        entry.hasProcesses = entry.hasProcesses || entry.wasRunning || !result.isEmpty;
     }
 }
 

@@ -40,8 +40,10 @@ public:
     [[nodiscard]] bool isRunning() const { return !failure() && pendingDriver(); }
     /// Whether the last advance() found a process in one of the units.
     [[nodiscard]] bool hasProcesses() const;
-    /// The same, but not counting units that are still frozen or may run ExecStopPost=.
+    /// The same, but not counting suspended processes, or units that may run ExecStopPost=.
     [[nodiscard]] bool hasSurvivors() const;
+    /// Whether no process of the units can run at present, and no ExecStopPost= is outstanding.
+    [[nodiscard]] bool isQuiet() const;
     /// The name of a driver whose units are not known to have stopped, or null.
     [[nodiscard]] const char *pendingDriver() const;
     /// Why the batch has given up, or null.
@@ -58,6 +60,7 @@ private:
         std::span<const char *const> cgroups;
         std::uint64_t sparedSince = 0; ///< See killCgroupOnce().
         bool hasProcesses = true;
+        bool wasRunning = true; ///< The last pass found a process that was not suspended.
         bool needsReport = false; ///< systemd has yet to report the units as stopped.
         bool isCleaningUp = false; ///< In systemd's last report, ExecStopPost= was running.
     };

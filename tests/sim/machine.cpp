@@ -116,6 +116,7 @@ void Machine::startGuard()
     ++m_guardIncarnation;
     m_lookAt = kNoTime;
     m_fenceEndsAt = kNoTime;
+    m_awaitsSystemd = false;
     m_timing = m_timingOfFile;
     m_usesRegister = m_fileNamesRegister;
     m_guard.emplace(m_timing.fence);

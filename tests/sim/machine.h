@@ -276,6 +276,7 @@ private:
     std::uint64_t m_guardIncarnation = 0;
     TrueTime m_lookAt = kNoTime;
     TrueTime m_fenceEndsAt = kNoTime; ///< Of the fence under way
+    bool m_awaitsSystemd = false; ///< The fence has ended the service, but lacks a confirmation.
 
     // The daemon's incarnation, which may go on when its process has died
     election::NodeIncarnation m_node;

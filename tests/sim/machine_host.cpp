@@ -243,7 +243,8 @@ void Machine::scheduleLook()
     m_lookAt = at;
     callGuard(at - m_cluster.now(), [this] {
         m_lookAt = kNoTime;
-        tellGuard(guard::Look{});
+        tellGuard(guard::Look{
+            m_guard->isActing() && (m_awaitsSystemd || mutated(Mutation::RunningServiceExcused))});
     });
 }
 
@@ -299,11 +300,18 @@ void Machine::beginGuardFence()
     const Duration span
         = m_service ? fenceSpan(m_timing.fence * 48 / 100) : m_cluster.random().upTo(1ms);
     m_fenceEndsAt = m_cluster.now() + span;
-    callGuard(span, [this] {
+    callGuard(span, [this, span] {
         m_nextFence = {};
         m_fenceEndsAt = kNoTime;
         endService();
-        tellGuard(guard::FenceEnded{true});
+        // G14: now and then, systemd answers only after the deadline.
+        m_awaitsSystemd = m_guard->isActive() && span.count() % 16 == 1;
+        if (!m_awaitsSystemd)
+            return tellGuard(guard::FenceEnded{true});
+        callGuard(m_timing.fence, [this] {
+            m_awaitsSystemd = false;
+            tellGuard(guard::FenceEnded{true});
+        });
     });
 }
 

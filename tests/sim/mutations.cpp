@@ -45,6 +45,8 @@ constexpr std::array kMutations = {
         Mutation::GuardLate, "guard-late", "the guard acts late (G3)", 1, Family::Chaos, 14},
     MutationCase{Mutation::NoLastResort, "no-last-resort",
         "no last resort with a stop that overruns (G5)", 1, Family::Chaos},
+    MutationCase{Mutation::RunningServiceExcused, "running-service-excused",
+        "the last resort waits for systemd while the service runs (G14)", 1, Family::Chaos},
     MutationCase{
         Mutation::VotesNotDurable, "votes-not-durable", "votes not durable (V2)", 2, Family::Chaos},
     MutationCase{Mutation::NoRecovery, "no-recovery", "no recovery (V4)", 2, Family::Chaos, 73},

@@ -9,6 +9,7 @@ Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no n
 import contextlib
 import os
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -132,6 +133,21 @@ class Story:
                     with self.lost_master():
                         self.check_no_deadline_was_missed()
 
+    def a_slow_systemd_is_no_missed_deadline(self):
+        self.configure()
+        old = self.await_master()
+        other = next(host for host in self.hosts if host is not old)
+        # A unit that systemd restarted before it read the request would rightly count as late.
+        expect(old, "sed -i s/Restart=always/Restart=no/ /etc/systemd/system/part?.service; systemctl daemon-reload")
+        os.kill(old.box.init, signal.SIGSTOP)
+        old.set_cut_off(True)
+        until("another master", lambda: status(other).get("master") not in (None, "", old.name))
+        os.kill(old.box.init, signal.SIGCONT)
+        until("all units have stopped", lambda: has_stopped(old))
+        self.check_no_deadline_was_missed()
+        expect(old, "sed -i s/Restart=no/Restart=always/ /etc/systemd/system/part?.service; systemctl daemon-reload")
+        old.set_cut_off(False)
+
     def an_evasive_service_is_killed_and_cleaned_up(self):
         for host in self.hosts:
             expect(host, "mkfifo /run/evade")
@@ -156,7 +172,8 @@ class Story:
             until("the notification", lambda: any(f"fence-late on {old.name}" in run(host, "cat /run/clustd/told").stdout for host in self.hosts))
             expect(old, "systemctl restart clustd; clustd status --wait 60s")
 
-    STEPS = [set_up, eight_units_stop_in_time, an_evasive_service_is_killed_and_cleaned_up, a_slow_command_revives_no_unit_and_raises_an_alarm]
+    STEPS = [set_up, eight_units_stop_in_time, a_slow_systemd_is_no_missed_deadline, an_evasive_service_is_killed_and_cleaned_up,
+             a_slow_command_revives_no_unit_and_raises_an_alarm]
 
 
 def main():

@@ -24,15 +24,14 @@ private Q_SLOTS:
         QVERIFY(isCgroupFrozen(cgroup.path().c_str()));
     }
 
-    void theParentIsThawedOnlyIfTheChildIsFrozenItself()
+    void onlyAChildThatIsFrozenItselfIsSpared()
     {
         const ScratchDirectory cgroup;
-        cgroup.write("cgroup.freeze", "1");
         cgroup.write("clustd-frozen/cgroup.freeze", "0");
-        QVERIFY(!thawAroundFrozenChild(cgroup.path().c_str()));
-        QCOMPARE(cgroup.read("cgroup.freeze"), "1");
+        QVERIFY(killUnitOnce(cgroup.path().c_str(), 0, true).isEmpty);
+        cgroup.write("cgroup.freeze", "1");
         cgroup.write("clustd-frozen/cgroup.freeze", "1");
-        QVERIFY(thawAroundFrozenChild(cgroup.path().c_str()));
+        QVERIFY(!killUnitOnce(cgroup.path().c_str(), 0, true).isEmpty);
         QCOMPARE(cgroup.read("cgroup.freeze"), "0");
         QCOMPARE(cgroup.read("clustd-frozen/cgroup.freeze"), "1");
     }

@@ -205,6 +205,15 @@ private Q_SLOTS:
         QCOMPARE(rules.step(FenceEnded{true}, at(1100ms)), GuardAction::RestartChild);
     }
 
+    void lastResortWaitsWhileOnlySystemdIsLate()
+    {
+        GuardRules rules = activeRules();
+        QCOMPARE(rules.step(Look{}, at(760ms)), GuardAction::KillChildAndFence);
+        QCOMPARE(rules.step(Look{true}, at(1000ms)), GuardAction::None);
+        QVERIFY(rules.nextLook(at(1000ms)) > at(1000ms));
+        QCOMPARE(rules.step(Look{false}, at(1002ms)), GuardAction::LastResort);
+    }
+
     void failedFenceAtTheDeadlineIsTheLastResortToo()
     {
         GuardRules rules = activeRules();

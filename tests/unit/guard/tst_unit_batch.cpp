@@ -141,6 +141,20 @@ private Q_SLOTS:
         QTRY_VERIFY(isMemberKilled());
     }
 
+    void isQuietOnlyWhileNothingRunsOrMustRun()
+    {
+        addDriver({"web.service"});
+        begin();
+        QVERIFY(m_batch.isQuiet() && m_batch.isRunning());
+        startMember("web.service");
+        m_batch.advance(kDeadline);
+        QVERIFY(!m_batch.isQuiet());
+        m_plan.clear();
+        addDriver({"tidy.service"}, clockTicksNow());
+        begin();
+        QVERIFY(!m_batch.isQuiet());
+    }
+
     void aMissingUnitHidesNoOtherFailure()
     {
         addDriver({"gone.service"});
@@ -169,6 +183,18 @@ private Q_SLOTS:
         m_files->write("code", "0");
         begin();
         finishCommand();
+        QTRY_VERIFY(isMemberKilled());
+    }
+
+    void aProcessBesideAFrozenUnitIsKilledAtOnce()
+    {
+        addDriver({"web.service"});
+        m_files->write("web.service/clustd-frozen/cgroup.freeze", "1");
+        begin();
+        QVERIFY(m_batch.isQuiet());
+        startMember("web.service");
+        m_batch.advance(kBegin);
+        QVERIFY(!m_batch.isQuiet());
         QTRY_VERIFY(isMemberKilled());
     }
 
