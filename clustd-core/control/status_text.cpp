@@ -97,17 +97,24 @@ QString verdictText(Verdict verdict)
     return {};
 }
 
+/// What a silent machine last reported may no longer be true.
+bool isSilent(const NodeRow &node)
+{
+    return node.link == u"suspect";
+}
+
 QString machineTable(const ClusterStatus &status)
 {
     std::vector<QStringList> rows{{u"MACHINE"_s, u"ROLE"_s, u"STATE"_s, u"HEALTH"_s, u"LINK"_s,
         u"RTT"_s, u"TERM"_s, u"PRIORITY"_s, u"UPTIME"_s, u"ADDRESS"_s, {}}};
     for (const NodeRow &node : status.nodes) {
-        const bool isKnown = !node.version.isEmpty() && node.state != u"unreachable";
+        const QString state = isSilent(node) ? u"unreachable"_s : node.state;
+        const bool isKnown = !node.version.isEmpty() && state != u"unreachable";
         const QString id = node.id.isEmpty() ? u"(not seen yet)"_s : node.id;
         rows.push_back(
-            {node.id == status.self ? id + u" (this)"_s : id, committedRole(node, status),
-                node.state, isKnown ? (node.healthy ? u"healthy"_s : u"unhealthy"_s) : u"-"_s,
-                node.link, rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
+            {node.id == status.self ? id + u" (this)"_s : id, committedRole(node, status), state,
+                isKnown ? (node.healthy ? u"healthy"_s : u"unhealthy"_s) : u"-"_s, node.link,
+                rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
                 isKnown ? QString::number(node.priority) : u"-"_s,
                 isKnown ? spanText(node.uptimeS) : u"-"_s, node.uri, node.detail});
     }
@@ -120,6 +127,8 @@ QString driverTable(const ClusterStatus &status)
     std::vector<QStringList> rows{
         {u"DRIVER"_s, u"MACHINE"_s, u"TYPE"_s, u"STATE"_s, u"HEALTH"_s, {}}};
     for (const NodeRow &node : status.nodes) {
+        if (isSilent(node))
+            continue;
         for (const DriverRow &driver : node.drivers) {
             const bool isQuiet = driver.state == u"stopped" && driver.healthy;
             if (isQuiet && node.id != status.master && driver.detail.isEmpty())

@@ -17,6 +17,16 @@ class TestVerdict : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void theTablesOmitWhatASilentMachineLastReported()
+    {
+        ClusterStatus status = sampleStatus();
+        status.nodes[1].link = u"suspect"_s;
+        status.nodes[1].drivers[0].state = u"started"_s;
+        const QString text = statusText(status, {}).simplified();
+        QVERIFY2(text.contains(u"cm-2 voter unreachable - suspect"), qPrintable(text));
+        QCOMPARE(text.count(u"exec started"), 1);
+    }
+
     void theWorstIsSaid_data()
     {
         using Change = std::function<void(ClusterStatus &)>;
