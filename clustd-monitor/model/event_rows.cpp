@@ -111,7 +111,8 @@ bool EventModel::isUnfolded(const Story &story) const
             [this](std::uint32_t event) { return m_unfolded.contains(m_seen.key(event)); });
 }
 
-/// The rows of the events from @p first on. No story may hold one of them and one before.
+/// The rows of the events from @p first on. A story that begins earlier must be closed, and keeps
+/// the rows that it has.
 std::vector<EventModel::Row> EventModel::rowsFrom(std::size_t first)
 {
     const EventSieve sieve(*m_store, m_filter);
@@ -135,7 +136,7 @@ std::vector<EventModel::Row> EventModel::rowsFrom(std::size_t first)
         const Story *story = storyOf(event);
         if (!story) {
             rows.push_back({event, event, Place::Alone});
-        } else if (!hasStory[story->events.front() - first]) {
+        } else if (story->events.front() >= first && !hasStory[story->events.front() - first]) {
             hasStory[story->events.front() - first] = true;
             addStory(*story);
         }

@@ -53,6 +53,23 @@ private Q_SLOTS:
         QCOMPARE(f.view.model().rowCount(), all);
     }
 
+    void aClosedStoryMayOverlapAnOpenOne()
+    {
+        JournalByHand journal;
+        journal.tell(0, a, u"paused"_s, 1)
+            .tell(1000, a, u"resumed"_s, 1)
+            .tell(2000, b, u"paused"_s, 1);
+        for (const int time : {20'000, 40'000, 41'000})
+            journal.tell(time, b, u"resumed"_s, 1);
+        EventStore store;
+        EventModel model;
+        model.setGrouped(true);
+        model.setStore(&store);
+        for (const control::EventEntry &entry : journal.entries())
+            store.add({entry});
+        QCOMPARE(model.rowCount(), 2);
+    }
+
     void timeInViewMayBeTheFilter()
     {
         Fixture f;
