@@ -149,7 +149,7 @@ UnitKillResult killUnitOnce(const char *directory, std::uint64_t sparedSince, bo
 {
     const Descriptor cgroup = openCgroup(AT_FDCWD, directory);
     if (!cgroup.isOpen())
-        return {errno == ENOENT, errno != ENOENT};
+        return {errno == ENOENT, errno != ENOENT, errno == ENOENT};
     // The child's own freezer must be set. It also appears frozen while only its parent is.
     if (!cgroupFileContains(openCgroup(cgroup.get(), kFrozenChildCgroup), "cgroup.freeze", "1"))
         return killAndThaw(cgroup, sparedSince);

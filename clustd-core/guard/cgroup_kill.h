@@ -23,6 +23,7 @@ struct UnitKillResult
 {
     bool isEmpty = false;
     bool wasRunning = false; ///< There was a process outside kFrozenChildCgroup.
+    bool isRemoved = false; ///< systemd removes a unit's cgroup only after its ExecStopPost=.
 };
 
 /// Like killCgroupOnce(), for a unit that may be suspended.

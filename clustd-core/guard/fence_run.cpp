@@ -213,7 +213,7 @@ bool FenceRun::awaitsOnlySystemd() const
 std::string_view FenceRun::obstacle() const
 {
     for (const UnitBatch &batch : m_units) {
-        if (const char *driver = batch.pendingDriver())
+        if (const char *driver = batch.pendingDriver(); driver && !batch.isQuiet())
             return driver;
     }
     if (m_hasFailed)

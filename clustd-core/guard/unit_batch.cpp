@@ -96,18 +96,16 @@ bool UnitBatch::hasSurvivors() const
 
 bool UnitBatch::isQuiet() const
 {
-    return !m_failure && !hasSurvivors()
-        && std::ranges::all_of(std::span(m_entries).first(m_count),
-            [](const Entry &entry) { return entry.sparedSince == 0; });
+    return !m_failure && std::ranges::none_of(std::span(m_entries).first(m_count), &Entry::isBusy);
 }
 
 const char *UnitBatch::pendingDriver() const
 {
     const char *pending = nullptr;
     for (const Entry &entry : std::span(m_entries).first(m_count)) {
-        if (entry.hasProcesses)
+        if (entry.isBusy())
             return entry.words[0];
-        if (!pending && (entry.needsReport || !m_areJobsQueued))
+        if (!pending && (entry.hasProcesses || entry.needsReport || !m_areJobsQueued))
             pending = entry.words[0];
     }
     return pending;
@@ -140,10 +138,11 @@ void UnitBatch::killProcesses(Entry &entry, bool isOverdue) const
     // Only a process that is known to belong to ExecStopPost= may outlast the lease.
     const std::uint64_t sparedSince
         = (isOverdue || m_failure) && !entry.isCleaningUp ? 0 : entry.sparedSince;
-    entry.hasProcesses = entry.wasRunning = false;
+    entry.hasProcesses = entry.wasRunning = entry.hasCgroup = false;
     for (const char *cgroup : entry.cgroups) {
         // G10: a suspended unit has no lease, so systemd must not restart it even for a moment.
         const UnitKillResult result = killUnitOnce(cgroup, sparedSince, !m_areJobsQueued);
+        entry.hasCgroup = entry.hasCgroup || !result.isRemoved;
         entry.wasRunning = entry.wasRunning || result.wasRunning;
         entry.hasProcesses = entry.hasProcesses || entry.wasRunning || !result.isEmpty;
     }

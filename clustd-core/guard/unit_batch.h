@@ -59,10 +59,14 @@ private:
         std::span<const char *const> units;
         std::span<const char *const> cgroups;
         std::uint64_t sparedSince = 0; ///< See killCgroupOnce().
+        bool hasCgroup = true;
         bool hasProcesses = true;
         bool wasRunning = true; ///< The last pass found a process that was not suspended.
         bool needsReport = false; ///< systemd has yet to report the units as stopped.
         bool isCleaningUp = false; ///< In systemd's last report, ExecStopPost= was running.
+
+        /// Whether a process runs, or ExecStopPost= may have yet to run.
+        [[nodiscard]] bool isBusy() const { return wasRunning || (sparedSince != 0 && hasCgroup); }
     };
 
     [[nodiscard]] std::span<Entry> entries() { return std::span(m_entries).first(m_count); }

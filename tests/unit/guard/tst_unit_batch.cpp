@@ -7,6 +7,7 @@
 
 #include <QProcess>
 
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
@@ -150,9 +151,15 @@ private Q_SLOTS:
         m_batch.advance(kDeadline);
         QVERIFY(!m_batch.isQuiet());
         m_plan.clear();
+        addDriver({"job.timer", "job.service"});
         addDriver({"tidy.service"}, clockTicksNow());
+        m_files->write("tidy.service/cgroup.procs", "");
         begin();
         QVERIFY(!m_batch.isQuiet());
+        QCOMPARE(m_batch.pendingDriver(), "tidy.service");
+        std::filesystem::remove_all(m_files->path("tidy.service"));
+        m_batch.advance(kBegin);
+        QVERIFY(m_batch.isQuiet());
     }
 
     void aMissingUnitHidesNoOtherFailure()
