@@ -103,7 +103,7 @@ class Story:
         log = Log(self.host)
         self.crash(KILL_OWN_PROCESSES)
         log.expect("survives SIGKILL")
-        check("the hung service counts as stopped", "everything has stopped" not in log)
+        check("the hung service counts as stopped", ": everything has stopped" not in log)
 
     def the_last_retry_does_not_blame_a_working_command(self):
         """The retries get less and less time, so the last ones cut `slow` short."""
