@@ -95,7 +95,7 @@ private:
 
     const FencePlan *m_plan = nullptr;
     Orphans m_orphans;
-    std::array<UnitBatch, 2> m_units; ///< Of the system's instance of systemd, and of the user's
+    std::array<UnitBatch, 2> m_units; ///< One batch stops system units, the other user units.
     Instant m_deadline = kNever;
     State m_state = State::Idle;
     Phase m_phase = Phase::KillFirst;
