@@ -127,6 +127,7 @@ std::vector<Clue> cluesOf(const TimelineEvent &event)
             return {};
         return {{.wanted = kinds(event.kind), .node = by}};
     case K::Notified:
+    case K::VerdictChanged:
         return {{.wanted = kLosses | kinds(K::Active, K::QuorumLost, K::Alarm)}};
     case K::Started:
     case K::DaemonReplaced:

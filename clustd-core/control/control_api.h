@@ -61,7 +61,7 @@ struct DriverRow
 {
     QString name;
     QString type; ///< "exec"
-    QString state; ///< stopped, starting, started, promoted, stopping, failed
+    QString state; ///< stopped, starting, started, promoted, suspended, stopping, failed
     bool healthy = true;
     QString detail; ///< Empty while all is as it should be
     Output output = QString(); ///< Of what `detail` tells
@@ -214,6 +214,14 @@ struct NodeRow
     bool mayBlockFailover = false;
     std::optional<ProbeRow> probe = {}; ///< Absent unless the machine probes a virtual IP.
     bool supportsChecks = false; ///< The machine's release knows `type: check`.
+    QString dataRole = {}; ///< "primary" or "replica"; empty if no replicated service runs there.
+    QString downSince = {}; ///< ISO time of its last message; empty if reachable or unknown.
+
+    [[nodiscard]] const QString &name() const { return id.isEmpty() ? uri : id; }
+    [[nodiscard]] bool isReachable() const
+    {
+        return (link == u"self" || link == u"up") && state != u"unreachable";
+    }
 
     [[nodiscard]] static constexpr auto fields()
     {
@@ -231,7 +239,9 @@ struct NodeRow
             Field("lagging", &NodeRow::lagging, Shown::IfSet),
             Field("may_block_failover", &NodeRow::mayBlockFailover, Shown::IfSet),
             Field("probe", &NodeRow::probe, Shown::IfSet),
-            Field("supports_checks", &NodeRow::supportsChecks, Shown::ToMachines));
+            Field("supports_checks", &NodeRow::supportsChecks, Shown::ToMachines),
+            Field("data_role", &NodeRow::dataRole, Shown::IfSet),
+            Field("down_since", &NodeRow::downSince, Shown::IfSet));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };
@@ -341,6 +351,10 @@ struct ClusterStatus
     bool reloading = false; ///< The drivers of `self` have not yet taken the latest reload.
     /// R9: why the data may not survive the loss of a machine. If this is set, `canLose` is 0.
     QString redundancyGap = {};
+    /// Tells clusters with the same name apart. It is equal on all members, and is not secret.
+    QString clusterId = {};
+    QStringList virtualIps = {};
+    QString replication = {}; ///< "synchronous" or "asynchronous"; empty if none or unknown.
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -372,7 +386,10 @@ struct ClusterStatus
             Field("tolerated_stall_ms", &ClusterStatus::toleratedStallMs, Shown::IfSet),
             Field("keeps_data", &ClusterStatus::keepsData, Shown::IfSet),
             Field("reloading", &ClusterStatus::reloading, Shown::IfSet),
-            Field("redundancy_gap", &ClusterStatus::redundancyGap, Shown::IfSet));
+            Field("redundancy_gap", &ClusterStatus::redundancyGap, Shown::IfSet),
+            Field("cluster_id", &ClusterStatus::clusterId, Shown::IfSet),
+            Field("virtual_ips", &ClusterStatus::virtualIps, Shown::IfSet),
+            Field("replication", &ClusterStatus::replication, Shown::IfSet));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };
@@ -404,7 +421,7 @@ struct EventEntry
 [[nodiscard]] Result<LinkRow> linkFromCbor(const QCborMap &map);
 [[nodiscard]] Result<EventEntry> eventFromCbor(const QCborMap &map);
 
-/// What `clustd status --json` prints, `schema` included.
+/// What `clustd status --json` prints, with `schema` and the diagnosis.
 [[nodiscard]] QJsonObject toJson(const ClusterStatus &status);
 [[nodiscard]] QJsonObject toJson(const LinkRow &row);
 /// One line of `clustd events --json` and of the journal file, without `schema`.

@@ -9,8 +9,7 @@ namespace clustd::control {
 /// @param refusal why a voter last refused this machine; may be empty
 [[nodiscard]] QString electionStateText(const ClusterStatus &status, const QString &refusal);
 
-/// Says what an operator can do to get a master. Empty if there is a master, a pause or no quorum,
-/// and while an ordinary election may still succeed.
-[[nodiscard]] QString electionRemedy(const ClusterStatus &status);
+/// Whether an ordinary election would have ended by now.
+[[nodiscard]] bool isElectionOverdue(const ClusterStatus &status);
 
 } // namespace clustd::control

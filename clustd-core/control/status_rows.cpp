@@ -1,6 +1,8 @@
 #include "control/control_api.h"
+#include "control/diagnosis.h"
 #include "control/event_names.h"
 #include "control/row_codec.h"
+#include "control/service_facts.h"
 
 namespace clustd::control {
 
@@ -40,7 +42,10 @@ QCborMap toCbor(const ClusterStatus &status)
 
 Result<ClusterStatus> statusFromCbor(const QCborMap &map)
 {
-    return parseRowStrictly<ClusterStatus>(map);
+    Result<ClusterStatus> status = parseRowStrictly<ClusterStatus>(map);
+    if (status)
+        *status = normalized(std::move(*status));
+    return status;
 }
 
 Result<LinkRow> linkFromCbor(const QCborMap &map)
@@ -57,6 +62,12 @@ QJsonObject toJson(const ClusterStatus &status)
 {
     QJsonObject object = jsonOf(status);
     object.insert(u"schema"_s, kSchema);
+    const Diagnosis diagnosis = diagnose(status);
+    QJsonArray problems;
+    for (const Problem &problem : diagnosis.problems)
+        problems.append(toCbor(problem).toJsonObject());
+    object.insert(u"verdict"_s, diagnosis.word);
+    object.insert(u"problems"_s, problems);
     return object;
 }
 

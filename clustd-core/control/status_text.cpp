@@ -1,8 +1,9 @@
 #include "control/status_text.h"
 
-#include "control/election_text.h"
+#include "control/diagnosis.h"
 #include "control/event_text.h"
 #include "control/printable.h"
+#include "control/service_facts.h"
 #include "control/text_table.h"
 #include "control/timing_advice.h"
 #include "control/verdict.h"
@@ -30,77 +31,76 @@ QString sinceText(const QString &time, const QDateTime &now)
     return now.isValid() ? text + u" (%1)"_s.arg(spanText(since.secsTo(now))) : text;
 }
 
-QString toleranceText(const ClusterStatus &status)
+/// The part of the first line that says who is master.
+QString masterText(const ClusterStatus &status, Verdict verdict, const QDateTime &now)
 {
-    if (status.paused && status.master)
-        return u"paused: nothing is started or moved until 'clustd resume'"_s;
-    if (status.election == u"naive" && status.redundancyGap.isEmpty())
-        return u"naive election: if the two machines lose contact, both become active"_s;
-    // Before the first set is in force a majority of it means nothing.
-    if (!status.waitingFor.isEmpty())
-        return u"waiting for %1"_s.arg(status.waitingFor.join(u", "_s));
-    if (!hasQuorum(status) && status.election == u"etcd")
-        return u"etcd does not answer"_s;
-    if (!hasQuorum(status))
-        return u"%1 of %2 voters reachable, %3 %4 needed"_s.arg(status.quorum.reachable)
-            .arg(status.quorum.voters)
-            .arg(status.quorum.needed)
-            .arg(status.quorum.needed == 1 ? u"is"_s : u"are"_s);
-    if (const QString why = whyNoneMayBeLost(status); !why.isEmpty())
-        return u"can lose no more machines: "_s + why;
-    if (status.canLose == 0)
-        return u"can lose no more machines"_s;
-    return status.canLose == 1 ? u"can lose 1 more machine"_s
-                               : u"can lose %1 more machines"_s.arg(status.canLose);
+    const QString term = QString::number(status.term);
+    if (verdict == Verdict::NotServed && status.outage && !isSuspended(status))
+        return u"the service of %1 has been down%2; %3 is master"_s.arg(status.cluster,
+            sinceText(status.outage->since, now),
+            status.hearsay ? status.hearsay->master : status.master.value_or(QString()));
+    if (status.hearsay)
+        return u"%1 is master of %2, according to %3"_s.arg(
+            status.hearsay->master, status.cluster, status.hearsay->saidBy);
+    if (isCutOff(status))
+        return u"%1 has seen no master of %2%3, and cannot tell whether the others have one"_s.arg(
+            status.self, status.cluster, sinceText(status.since, now));
+    if (!status.master)
+        return u"%1 has no master%2"_s.arg(status.cluster, sinceText(status.since, now));
+    if (isMasterLost(status))
+        return u"%1 was master of %2, term %3, but cannot be reached"_s.arg(
+            *status.master, status.cluster, term);
+    return u"%1 is master of %2%3, term %4"_s.arg(
+        *status.master, status.cluster, sinceText(status.since, now), term);
 }
 
-/// "web failed on cm-3, starting on cm-1"
-QString outageText(const ClusterStatus &status)
+/// The part of the first line that names the worst problem, and says what can still fail.
+QStringList problemParts(const ClusterStatus &status, const Diagnosis &diagnosis)
 {
-    const OutageRow &outage = *status.outage;
-    const QString master = status.hearsay ? status.hearsay->master : *status.master;
+    // These problems are the reason why no further machine may fail.
+    static const QStringList reasons{u"link-broken"_s, u"redundancy-unconfirmed"_s,
+        u"replica-missing"_s, u"machine-starting"_s, u"failover-blocked"_s, u"no-successor"_s,
+        u"too-few-voters"_s};
+    const Problem *worst = diagnosis.worst();
     QStringList parts;
-    if (!outage.failedOn.isEmpty())
-        parts << u"%1 failed on %2"_s.arg(
-            outage.driver.isEmpty() ? u"the service"_s : outage.driver, outage.failedOn);
-    if (outage.failedOn != master)
-        parts << u"starting on "_s + master;
-    return parts.join(u", "_s);
-}
-
-/// An unreachable one is known to be so only after some heartbeats; its link says it sooner.
-bool isMasterHeard(const ClusterStatus &status)
-{
-    return std::any_of(status.nodes.begin(), status.nodes.end(), [&status](const NodeRow &node) {
-        return node.id == status.master && (node.link == u"up" || node.link == u"self");
-    });
-}
-
-QString verdictText(Verdict verdict)
-{
-    switch (verdict) {
-    case Verdict::Ok:
-        return u"OK"_s;
-    case Verdict::Degraded:
-        return u"DEGRADED"_s;
-    case Verdict::Paused:
-        return u"PAUSED"_s;
-    case Verdict::Starting:
-        return u"STARTING"_s;
-    case Verdict::NotServed:
-        return u"NOT SERVED"_s;
-    case Verdict::NoQuorum:
-        return u"NO QUORUM"_s;
-    case Verdict::NoMaster:
-        return u"NO MASTER"_s;
+    if (worst)
+        parts << worst->cause;
+    if (diagnosis.verdict > Verdict::Degraded || status.paused) {
+        if (status.paused && worst && !worst->code.startsWith(u"paused"))
+            parts << u"paused"_s;
+    } else if (status.canLose > 0) {
+        parts << u"can lose %1 more %2"_s.arg(status.canLose)
+                     .arg(status.canLose == 1 ? u"machine"_s : u"machines"_s);
+    } else if (worst && reasons.contains(worst->code)) {
+        parts.last().prepend(u"can lose no more machines: "_s);
+    } else if (status.election != u"naive") {
+        parts << u"can lose no more machines"_s;
     }
-    return {};
+    return parts;
 }
 
-/// What a silent machine last reported may no longer be true.
-bool isSilent(const NodeRow &node)
+/// Lists the problems with their remedies. Alarms have a table of their own.
+QString problemLines(const ClusterStatus &status)
 {
-    return node.link == u"suspect";
+    QString text;
+    for (const Problem &problem : diagnose(status).problems) {
+        if (!problem.isAlarm)
+            text += u"problem %1\nremedy  %2\n"_s.arg(
+                printable(withOutput(problem.cause, problem.output)), printable(problem.remedy));
+    }
+    return text;
+}
+
+QString joinNotes(QStringList notes)
+{
+    notes.removeAll(QString());
+    return notes.join(u"; "_s);
+}
+
+/// Nothing checks a suspended service, so its health is unknown.
+QString healthText(bool isHealthy, const QString &state)
+{
+    return state == u"suspended" ? u"-"_s : isHealthy ? u"healthy"_s : u"unhealthy"_s;
 }
 
 QString machineTable(const ClusterStatus &status)
@@ -108,15 +108,17 @@ QString machineTable(const ClusterStatus &status)
     std::vector<QStringList> rows{{u"MACHINE"_s, u"ROLE"_s, u"STATE"_s, u"HEALTH"_s, u"LINK"_s,
         u"RTT"_s, u"TERM"_s, u"PRIORITY"_s, u"UPTIME"_s, u"ADDRESS"_s, {}}};
     for (const NodeRow &node : status.nodes) {
-        const QString state = isSilent(node) ? u"unreachable"_s : node.state;
-        const bool isKnown = !node.version.isEmpty() && state != u"unreachable";
+        const bool isKnown = !node.version.isEmpty() && node.state != u"unreachable";
         const QString id = node.id.isEmpty() ? u"(not seen yet)"_s : node.id;
-        rows.push_back(
-            {node.id == status.self ? id + u" (this)"_s : id, committedRole(node, status), state,
-                isKnown ? (node.healthy ? u"healthy"_s : u"unhealthy"_s) : u"-"_s, node.link,
-                rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
-                isKnown ? QString::number(node.priority) : u"-"_s,
-                isKnown ? spanText(node.uptimeS) : u"-"_s, node.uri, node.detail});
+        rows.push_back({node.id == status.self ? id + u" (this)"_s : id,
+            committedRole(node, status), node.state,
+            isKnown ? healthText(node.healthy, node.state) : u"-"_s, node.link, rttText(node.rttUs),
+            isKnown ? QString::number(node.term) : u"-"_s,
+            isKnown ? QString::number(node.priority) : u"-"_s,
+            isKnown ? spanText(node.uptimeS) : u"-"_s, node.uri,
+            joinNotes(
+                {node.downSince.isEmpty() ? QString() : u"down"_s + sinceText(node.downSince, {}),
+                    node.detail})});
     }
     return textTable(rows);
 }
@@ -127,18 +129,17 @@ QString driverTable(const ClusterStatus &status)
     std::vector<QStringList> rows{
         {u"DRIVER"_s, u"MACHINE"_s, u"TYPE"_s, u"STATE"_s, u"HEALTH"_s, {}}};
     for (const NodeRow &node : status.nodes) {
-        if (isSilent(node))
-            continue;
         for (const DriverRow &driver : node.drivers) {
             const bool isQuiet = driver.state == u"stopped" && driver.healthy;
             if (isQuiet && node.id != status.master && driver.detail.isEmpty())
                 continue;
+            const bool isUnknown = driver.healthy && (driver.isPending || isQuiet);
+            const bool showsRole = &driver == replicatedDriver(node) && !driver.copy;
             rows.push_back({driver.name, node.id, driver.type, driver.state,
-                !driver.healthy                                                 ? u"unhealthy"_s
-                    : driver.isPending || (isQuiet && !driver.detail.isEmpty()) ? u"-"_s
-                                                                                : u"healthy"_s,
-                driver.detail.isEmpty() ? lagText(driver)
-                                        : withOutput(driver.detail, driver.output)});
+                isUnknown ? u"-"_s : healthText(driver.healthy, driver.state),
+                joinNotes({showsRole ? dataRoleText(node) : lagText(driver),
+                    driver.detail.isEmpty() ? QString()
+                                            : withOutput(driver.detail, driver.output)})});
         }
     }
     return textTable(rows);
@@ -195,27 +196,6 @@ QString lagText(const DriverRow &driver)
     return bytes > 0 ? u"%1 MB behind"_s.arg(bytes / (1 << 20)) : QString();
 }
 
-QString quorumRemedy(const ClusterStatus &status)
-{
-    if (hasQuorum(status) || !status.waitingFor.isEmpty())
-        return {};
-    if (status.election == u"etcd")
-        return u"restore etcd's quorum, or this machine's connection to etcd; see the alarm for "
-               u"details"_s;
-    QStringList missing;
-    for (const NodeRow &node : status.nodes) {
-        if (node.link != u"self" && node.link != u"up")
-            missing << (node.id.isEmpty() ? node.uri : node.id);
-    }
-    if (missing.isEmpty())
-        return {};
-    return u"restore or reconnect at least %1 of: %2; if they are permanently lost, see "
-           u"'Recover from lost quorum' in /usr/share/doc/clustd/TROUBLESHOOTING.md"_s
-               .arg(std::min<qsizetype>(
-                   status.quorum.needed - status.quorum.reachable, missing.size()))
-               .arg(missing.join(u", "_s));
-}
-
 QString committedRole(const NodeRow &node, const ClusterStatus &status)
 {
     if (status.election != u"quorum" || status.set.voters.empty() || node.id.isEmpty())
@@ -240,7 +220,9 @@ QString orderText(const OrderRow &order)
 
 QString statusDetails(const ClusterStatus &status)
 {
-    QString text;
+    QString text = problemLines(status);
+    if (const QString service = serviceText(status); !service.isEmpty())
+        text += u"service "_s + printable(service) + u'\n';
     if (const QString order = status.pause ? orderText(*status.pause) : QString(); !order.isEmpty())
         text += u"paused  "_s + order + u'\n';
     for (const NodeRow &node : status.nodes) {
@@ -261,15 +243,8 @@ QString statusDetails(const ClusterStatus &status)
                                           : u"alarm only, no reboot (last_resort: alarm)"_s,
             status.watchdog.isEmpty() ? u"no watchdog"_s
                                       : u"watchdog %1"_s.arg(printable(status.watchdog)));
-    if (!status.brokenLinks.empty())
-        text += u"links   %1; see 'clustd links'\n"_s.arg(
-            printable(brokenLinksText(status.brokenLinks)));
-    if (const QString remedy = quorumRemedy(status) + electionRemedy(status); !remedy.isEmpty())
-        text += u"remedy  "_s + printable(remedy) + u'\n';
-    if (!status.waitingFor.isEmpty())
-        text += u"no local state; waiting for %1. If they are permanently lost, run 'clustd "
-                u"adopt'\n"_s.arg(printable(status.waitingFor.join(u", "_s)));
-    for (const QString &table : {machineTable(status), driverTable(status)}) {
+    const ClusterStatus current = normalized(status);
+    for (const QString &table : {machineTable(current), driverTable(current)}) {
         if (!table.isEmpty())
             text += u'\n' + table;
     }
@@ -278,51 +253,15 @@ QString statusDetails(const ClusterStatus &status)
 
 QString verdictWord(const ClusterStatus &status)
 {
-    const Verdict verdict = verdictOf(status);
-    return verdict == Verdict::Starting && isStopping(status) ? u"STOPPING"_s
-                                                              : verdictText(verdict);
+    return diagnose(status).word;
 }
 
 QString statusLine(const ClusterStatus &status, const QDateTime &now)
 {
-    const Verdict verdict = verdictOf(status);
-    const bool isEnding = verdict == Verdict::Starting && isStopping(status);
-    QString line = verdictWord(status) + u": "_s;
-    if (isSuspended(status)) {
-        line += u"%1 is master of %2, term %3, but has suspended the service; %4"_s.arg(
-            *status.master, status.cluster, QString::number(status.term), toleranceText(status));
-    } else if (verdict == Verdict::NotServed && status.outage) {
-        line += u"the service of %1 has been down%2: %3"_s.arg(
-            status.cluster, sinceText(status.outage->since, now), outageText(status));
-        if (status.paused)
-            line += u"; "_s + toleranceText(status);
-    } else if (status.hearsay) {
-        line += u"%1 is master of %2, according to %3; %4"_s.arg(
-            status.hearsay->master, status.cluster, status.hearsay->saidBy, toleranceText(status));
-    } else if (isCutOff(status)) {
-        line += u"%1 has seen no master of %2%3, and cannot tell whether the others have one; %4"_s
-                    .arg(status.self, status.cluster, sinceText(status.since, now),
-                        toleranceText(status));
-    } else if (!status.master) {
-        line += u"%1 has no master%2; %3"_s.arg(
-            status.cluster, sinceText(status.since, now), toleranceText(status));
-    } else if (isMasterLost(status) || (verdict == Verdict::NoQuorum && !isMasterHeard(status))) {
-        line += u"%1 was master of %2, term %3, but cannot be reached; %4"_s.arg(
-            *status.master, status.cluster, QString::number(status.term), toleranceText(status));
-    } else {
-        line += u"%1 is master of %2%3, term %4%5; %6"_s.arg(*status.master, status.cluster,
-            sinceText(status.since, now), QString::number(status.term),
-            verdict == Verdict::NotServed ? u", but the service is failing"_s
-                : status.active           ? QString()
-                : isEnding                ? u", stopping"_s
-                                          : u", not active yet"_s,
-            toleranceText(status));
-    }
-    if (const QString pending = pendingDriverOfMaster(status);
-        verdict == Verdict::Degraded && !pending.isEmpty())
-        line += u"; %1 is not ready on the master"_s.arg(pending);
-    if (status.paused && !status.master)
-        line += u"; paused: no machine takes over until 'clustd resume'"_s;
+    const Diagnosis diagnosis = diagnose(status);
+    QStringList parts = problemParts(status, diagnosis);
+    parts.prepend(masterText(normalized(status), diagnosis.verdict, now));
+    QString line = diagnosis.word + u": "_s + parts.join(u"; "_s);
     if (!status.alarms.empty())
         line += status.alarms.size() == 1 ? u"; 1 alarm"_s
                                           : u"; %1 alarms"_s.arg(status.alarms.size());

@@ -8,8 +8,8 @@
 /// A status and events in words for people: at a terminal, in a mail. Thread: any.
 namespace clustd::control {
 
-/// The line to read at 3 a.m.: how it stands, who is master, since when, what can still fail.
-/// Without a line feed.
+/// The line to read at 3 a.m.: how it stands, who is master, since when, the worst problem, and
+/// what can still fail. Without a line feed.
 /// @param now for the span since then; invalid: without it, for a line that changes only with the
 /// cluster.
 [[nodiscard]] QString statusLine(const ClusterStatus &status, const QDateTime &now = {});
@@ -35,9 +35,6 @@ namespace clustd::control {
 /// The role of @p node in the committed voter set, whereas NodeRow::role is its configured role.
 /// Outside the set, a configured voter is a standby (S7), and a witness is still called a witness.
 [[nodiscard]] QString committedRole(const NodeRow &node, const ClusterStatus &status);
-
-/// What a person can do where there is no majority; empty elsewhere.
-[[nodiscard]] QString quorumRemedy(const ClusterStatus &status);
 
 /// "2026-01-01 12:00:00Z"; empty where @p time (ISO 8601) is none.
 [[nodiscard]] QString momentText(const QString &time);

@@ -245,6 +245,7 @@ std::uint32_t StoryBuilder::placeOf(const TimelineEvent &event)
     case EventKind::Joined:
     case EventKind::Alarm:
     case EventKind::AlarmCleared:
+    case EventKind::VerdictChanged:
     case EventKind::Other:
         break;
     }

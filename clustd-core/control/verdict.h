@@ -16,15 +16,13 @@ enum class Verdict {
     NoMaster ///< Or it cannot be reached from here
 };
 
+/// The verdict of diagnose().
 /// Degraded and NotServed may rest on ClusterStatus::hearsay, without a `master`. Thread: any.
 [[nodiscard]] Verdict verdictOf(const ClusterStatus &status);
 /// The cluster's master stops what it served, in order or by force; false where there is none.
 [[nodiscard]] bool isStopping(const ClusterStatus &status);
 /// Whoever says so cannot reach the master that it knows: it is gone, or only the way to it is.
 [[nodiscard]] bool isMasterLost(const ClusterStatus &status);
-/// Why no further machine may be lost though enough voters are there: "nobody can take over: cm-2
-/// is in maintenance". Empty where that is not so.
-[[nodiscard]] QString whyNoneMayBeLost(const ClusterStatus &status);
 /// The machine that says so is master, its drivers have started, and its lease holds now.
 [[nodiscard]] bool isActiveMaster(const ClusterStatus &status);
 /// The machine that says so knows no master, but those that it does not reach may have one.
@@ -34,9 +32,6 @@ enum class Verdict {
 /// Always true in a naive election, which needs none.
 [[nodiscard]] bool hasQuorum(const ClusterStatus &status);
 
-/// Returns the name of a driver that runs on all machines, but does not work on the master yet.
-/// Returns an empty string if there is none.
-[[nodiscard]] QString pendingDriverOfMaster(const ClusterStatus &status);
 /// R9: returns why a command must not take a machine away now, with the remedy, or an empty string.
 [[nodiscard]] QString redundancyRefusal(const ClusterStatus &status);
 

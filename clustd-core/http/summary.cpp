@@ -46,7 +46,7 @@ std::string summaryText(const control::ClusterStatus &status, const QJsonArray &
 {
     const QJsonObject summary{{u"schema"_s, control::kSchema},
         {u"line"_s, control::statusLine(status, QDateTime::currentDateTimeUtc())},
-        {u"tone"_s, statusSeverityName(status)}, {u"remedy"_s, control::quorumRemedy(status)},
+        {u"tone"_s, statusSeverityName(status)}, {u"remedy"_s, QString()},
         {u"stories"_s, incidents},
         {u"cluster"_s, control::toJson(control::withholdOutput(status))}};
     return QJsonDocument(summary).toJson(QJsonDocument::Compact).toStdString();

@@ -12,6 +12,8 @@ add_library(clustd_node STATIC
     heartbeat_delay_statistics.cpp
     availability_tracker.cpp
     reach.cpp
+    takeover.cpp
+    verdict_recorder.cpp
     disk_health.cpp
     driver_rollout.cpp
     etcd_fleet.cpp

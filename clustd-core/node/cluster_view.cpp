@@ -1,10 +1,15 @@
 #include "node/cluster_view.h"
 
 #include "config/config_text.h"
+#include "control/diagnosis.h"
+#include "control/event_names.h"
+#include "control/printable.h"
+#include "control/service_facts.h"
 #include "control/verdict.h"
 #include "drivers/contract/driver_type.h"
 #include "mesh/roster.h"
 #include "node/node_text.h"
+#include "node/takeover.h"
 #include "util/build_commit.h"
 #include "util/words.h"
 
@@ -98,17 +103,30 @@ QStringList activeFencingMechanisms(const OwnMachine &self)
     return chain;
 }
 
-/// Returns whether @p node is still starting a driver that a master cannot do without.
-bool isVitalDriverPending(const control::NodeRow *node, const config::Config &config)
+/// Shows how each driver has failed during the current outage. A machine that has handed over
+/// reports its drivers only as stopped.
+void addLastFailures(control::ClusterStatus &status, const storage::Journal &journal)
 {
-    return node != nullptr
-        && std::ranges::any_of(node->drivers, [&config](const control::DriverRow &row) {
-               const auto driver
-                   = std::ranges::find(config.drivers, row.name, &drivers::DriverConfig::name);
-               return row.isPending
-                   && (driver == config.drivers.end()
-                       || driver->onFailure == drivers::OnFailure::Handover);
-           });
+    if (!status.outage || status.outage->failedOn.isEmpty())
+        return;
+    // The first failure precedes the outage by a moment.
+    const QString since
+        = toIsoUtcText(QDateTime::fromString(status.outage->since, Qt::ISODateWithMs).addSecs(-1));
+    const auto &entries = journal.entries();
+    const auto end = entries.rbegin() + std::min<std::ptrdiff_t>(std::ssize(entries), 400);
+    for (auto event = entries.rbegin(); event != end; ++event) {
+        const auto node = std::ranges::find(status.nodes, event->node, &control::NodeRow::id);
+        if (event->time < since || node == status.nodes.end()
+            || control::kindOf(*event) != EventKind::DriverFailed)
+            continue;
+        for (control::DriverRow &driver : node->drivers) {
+            if (driver.name != event->detail[u"driver"_s] || !driver.healthy || driver.isUp())
+                continue;
+            driver.healthy = node->healthy = false;
+            driver.detail = event->detail[u"why"_s].toString();
+            driver.output = control::outputOf(event->detail);
+        }
+    }
 }
 
 } // namespace
@@ -210,7 +228,23 @@ control::NodeRow ClusterView::localNodeRow(const election::View &view) const
     return row;
 }
 
-control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
+/// Whether a machine has stopped answering although its connection is still open. The election
+/// misses a voter sooner than the link does, but a master may be late for longer.
+bool ClusterView::isSilent(
+    const mesh::PeerView &peer, const HeardPeer &heard, const election::View &view) const
+{
+    const Duration silence
+        = m_sources.self.clock.now() - std::max(heard.statusReceivedAt, heard.heartbeatAt);
+    const Duration heartbeat = heard.status.pace ? heard.status.pace->heartbeat : Duration();
+    const bool isFollowingVoter = m_sources.lookout.isOfQuorum() && view.set
+        && view.set->contains(peer.id) && !(view.master && view.master->machine == peer.id);
+    if (isFollowingVoter)
+        return std::ranges::count(view.heardVoters, peer.id) == 0;
+    return peer.state == mesh::LinkState::Suspect && silence > 6 * heartbeat;
+}
+
+control::NodeRow ClusterView::peerNodeRow(
+    const mesh::PeerView &peer, const election::View &view) const
 {
     control::NodeRow row;
     row.id = text(peer.id);
@@ -248,14 +282,13 @@ control::NodeRow ClusterView::peerNodeRow(const mesh::PeerView &peer) const
     row.probe = peerState.detail.virtualIpDowntimeReport;
     if (!peerState.detail.role.isEmpty())
         row.role = peerState.detail.role;
-    if (row.state == u"unreachable") {
-        // Discard the health, drivers and statistics that the peer last reported. They may have
-        // changed since it became unreachable.
-        row.healthy = false;
-        row.drivers.clear();
-        row.delays.reset();
-        row.probe.reset();
+    if (isLinked) {
+        row.link = isSilent(peer, peerState, view) ? u"suspect"_s : u"up"_s;
+        if (row.link == u"up")
+            row.detail.clear();
     }
+    if (!row.isReachable())
+        row.downSince = toIsoUtcText(peerState.lastSeenAt);
     return row;
 }
 
@@ -317,95 +350,20 @@ void ClusterView::fillOutageFields(control::ClusterStatus &status) const
         status.outage.reset();
 }
 
-/// Returns how many more replicas of the driver's data may fail before commits block. A commit
-/// normally needs a majority (rule D3). If only two machines store data, the survivor may commit
-/// alone (rule D4).
-static std::ptrdiff_t spareReplicaCount(
-    const control::ClusterStatus &status, const election::VoterSet &set, const QString &driver)
-{
-    std::ptrdiff_t machines = 0;
-    std::ptrdiff_t usableReplicas = 0;
-    for (const control::NodeRow &node : status.nodes) {
-        const election::Member *member = set.find(NodeId{node.id.toStdString()});
-        // A voter that is still catching up is listed as a witness. It is no usable replica, but
-        // its presence keeps the master from committing alone.
-        machines += member && (!member->isWitness || node.role == u"voter") ? 1 : 0;
-        if (!member || member->isWitness)
-            continue;
-        const bool isUp = std::any_of(node.drivers.begin(), node.drivers.end(),
-            [&driver](const control::DriverRow &one) { return one.name == driver && one.isUp(); });
-        const bool isReplicating = std::none_of(
-            status.alarms.begin(), status.alarms.end(), [&node](const control::AlarmRow &alarm) {
-                return alarm.node == node.id
-                    && (alarm.code == u"replica-not-whole" || alarm.code == u"replica-not-streaming"
-                        || alarm.code == u"replay-held-up" || alarm.code == u"commits-missing"
-                        || alarm.code == u"unlisted-master");
-            });
-        usableReplicas += isUp && isReplicating && !node.learner ? 1 : 0;
-    }
-    return machines > 2 ? usableReplicas - machines / 2 - 1 : machines;
-}
-
 /// Fills in how many more machines the cluster can lose without an outage. A majority of the voters
 /// must remain, and so must one machine that can run the service.
 void ClusterView::fillFailureTolerance(
     control::ClusterStatus &status, const election::View &view) const
 {
-    const std::vector<election::Successor> succession = m_sources.election.succession();
-    QStringList eligibleIds;
-    for (const election::Successor &one : succession) {
-        // Check whether the machine's replica has stopped replaying its log. Such a replica could
-        // become master, but only after an unknown delay. One with `commits-missing` or
-        // `unlisted-master` replicates nothing, and one with `mount-slow` cannot reach its files.
-        const bool isReplayBlocked = std::any_of(
-            status.alarms.begin(), status.alarms.end(), [&one](const control::AlarmRow &alarm) {
-                return (alarm.code == u"replay-held-up" || alarm.code == u"commits-missing"
-                           || alarm.code == u"unlisted-master" || alarm.code == u"mount-slow")
-                    && alarm.node == text(one.id);
-            });
-        if (one.isSuitable() && !isReplayBlocked && !isDisconnected(one.id)
-            && !isVitalDriverPending(status.find(text(one.id)), m_sources.self.config))
-            eligibleIds.append(text(one.id));
-    }
-    const std::ptrdiff_t eligibleCount = eligibleIds.size();
-    // Count the machines that can vote now. Exclude learners (rule J3), machines that have just
-    // started (rule V3), and replicas in maintenance, which may refuse every candidate (rule D1).
-    const auto voting = std::count_if(
-        view.heardVoters.begin(), view.heardVoters.end(), [&](const NodeId &id) {
-            return !isDisconnected(id)
-                && std::none_of(
-                    status.nodes.begin(), status.nodes.end(), [&id](const control::NodeRow &node) {
-                        return node.id == text(id)
-                            && (node.state == u"starting" || node.learner || node.mayBlockFailover);
-                    });
-        });
-    // Compute how many votes the cluster can lose and still have a majority. This number caps
-    // `canLose`. With etcd the machines do not vote, so the only cap is `eligibleCount`.
-    const std::ptrdiff_t votes
-        = m_sources.fleet ? eligibleCount : voting - std::ptrdiff_t(view.set->majority());
-    status.canLose = int(std::clamp<std::ptrdiff_t>(
-        view.master ? eligibleCount : eligibleCount - 1, 0, std::max<std::ptrdiff_t>(votes, 0)));
-    if (m_sources.lookout.isOfQuorum()) {
-        Reach reach = m_sources.lookout.reach(view);
-        for (const NodeId &id : view.blockingVoters)
-            reach.allVoterIds.remove(text(id));
-        status.brokenLinks = reach.brokenLinks();
-        if (status.master)
-            eligibleIds.prepend(*status.master);
-        if (!status.brokenLinks.empty())
-            status.canLose = reach.toleratedFailureCount(eligibleIds, status.canLose);
-    }
-    const drivers::DriverConfig *data = m_sources.self.dataDriver();
-    if (data && m_sources.election.situation().commitRule && status.master) {
-        const int spare
-            = int(std::max<std::ptrdiff_t>(spareReplicaCount(status, *view.set, data->name), 0));
-        status.needsCopies = spare < status.canLose;
-        status.canLose = std::min(status.canLose, spare);
-        // An unlisted voter wins a failover if it has the newest data, and commits then wait (J1).
-        if (std::ranges::any_of(succession, &election::Successor::isUnlisted)) {
-            status.needsCopies = true;
-            status.canLose = 0;
-        }
+    if (m_sources.lookout.isOfQuorum())
+        status.brokenLinks = m_sources.lookout.reach(view).brokenLinks();
+    if (!status.redundancyGap.isEmpty())
+        return;
+    const Takeover takeover(m_sources, view, status);
+    status.canLose = takeover.toleratedFailures();
+    if (const std::optional<int> spare = takeover.spareReplicas({})) {
+        status.needsCopies = std::max(*spare, 0) < status.canLose;
+        status.canLose = std::clamp(*spare, 0, status.canLose);
     }
 }
 
@@ -431,7 +389,7 @@ control::ClusterStatus ClusterView::status() const
                 toIsoUtcText(m_sources.settings.current().pause.until)};
     status.nodes.push_back(localNodeRow(view));
     for (const mesh::PeerView &peer : m_sources.peers.machinesWithLinkState())
-        status.nodes.push_back(peerNodeRow(peer));
+        status.nodes.push_back(peerNodeRow(peer, view));
     std::sort(status.nodes.begin(), status.nodes.end(),
         [](const control::NodeRow &a, const control::NodeRow &b) { return isBefore(a.id, b.id); });
 
@@ -447,7 +405,15 @@ control::ClusterStatus ClusterView::status() const
             node.detail = u"its replica is too far behind to take over (max_lag)"_s;
         node.mayBlockFailover = blockingVoters.contains(node.id);
     }
+    status = control::normalized(std::move(status));
     fillMasterFields(status, view);
+    for (const drivers::DriverConfig &driver : m_sources.self.config.drivers)
+        status.virtualIps += driver.type->virtualIps(driver.own);
+    if (status.keepsData) {
+        const bool isSynchronous = status.synchronous || m_sources.election.situation().commitRule
+            || (view.set && view.set->isSynchronous());
+        status.replication = isSynchronous ? u"synchronous"_s : u"asynchronous"_s;
+    }
     if (view.set) {
         status.quorum.voters = int(view.set->size());
         status.quorum.needed = int(view.set->majority());
@@ -476,6 +442,7 @@ control::ClusterStatus ClusterView::status() const
     status.quorum.reachable = int(std::count_if(view.heardVoters.begin(), view.heardVoters.end(),
         [this](const NodeId &id) { return !isDisconnected(id); }));
     fillOutageFields(status);
+    addLastFailures(status, m_sources.journal);
     const election::Timing &timing = m_sources.self.config.timing;
     status.leaseMs = timing.lease / std::chrono::milliseconds(1);
     status.fenceMs = timing.fence / std::chrono::milliseconds(1);
@@ -514,7 +481,7 @@ control::ClusterStatus ClusterView::status() const
         }
     }
     status.redundancyGap = m_sources.checks.redundancyGap();
-    if (view.set && status.redundancyGap.isEmpty())
+    if (view.set)
         fillFailureTolerance(status, view);
     status.why = m_explanations.why(view, status);
     return status;
@@ -536,6 +503,9 @@ QString ClusterView::line() const
                 .arg(now.canLose);
     if (!now.alarms.empty())
         line += u"; %1 alarms"_s.arg(now.alarms.size());
+    const control::Diagnosis diagnosis = control::diagnose(now);
+    if (const control::Problem *worst = diagnosis.worst())
+        line.prepend(u"%1: %2; "_s.arg(diagnosis.word, control::printable(worst->cause)));
     return line;
 }
 

@@ -34,7 +34,10 @@ private:
     [[nodiscard]] QString localStateText(const election::View &view) const;
     [[nodiscard]] std::vector<control::AlarmRow> localAlarms(const election::View &view) const;
     [[nodiscard]] control::NodeRow localNodeRow(const election::View &view) const;
-    [[nodiscard]] control::NodeRow peerNodeRow(const mesh::PeerView &peer) const;
+    [[nodiscard]] bool isSilent(
+        const mesh::PeerView &peer, const HeardPeer &heard, const election::View &view) const;
+    [[nodiscard]] control::NodeRow peerNodeRow(
+        const mesh::PeerView &peer, const election::View &view) const;
     void fillMasterFields(control::ClusterStatus &status, const election::View &view) const;
     [[nodiscard]] bool isDisconnected(const NodeId &id) const;
     void fillOutageFields(control::ClusterStatus &status) const;

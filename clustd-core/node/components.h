@@ -11,6 +11,7 @@
 #include "node/request_router.h"
 #include "node/setup.h"
 #include "node/status_sender.h"
+#include "node/verdict_recorder.h"
 #include "serving/local_clients.h"
 
 namespace clustd::node {
@@ -60,6 +61,7 @@ struct Components
     ReplicationTopologySender topology;
     DiskHealth disk;
     NearMissDetector nearMiss;
+    VerdictRecorder verdicts;
     PauseOrders pause;
     ConfigReloader file;
     RoleRequests role;

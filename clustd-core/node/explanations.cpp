@@ -8,12 +8,12 @@
 #include "control/story_builder.h"
 #include "control/verdict.h"
 #include "node/node_text.h"
+#include "node/takeover.h"
 #include "storage/journal.h"
 
 #include <QDateTime>
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 
 namespace clustd::node {
@@ -79,25 +79,7 @@ QStringList explainEvent(const storage::Journal &journal, quint64 seq)
     return lines;
 }
 
-constexpr std::size_t kDecisionsKept = 32;
-
-/// What a person wants to know of who was master before, and why.
-bool isOfMastership(EventKind kind)
-{
-    using K = EventKind;
-    constexpr std::array kKinds{K::MasterElected, K::MasterLost, K::MasterReleased, K::MasterDied,
-        K::Fencing, K::Released, K::CandidacyLost, K::Active, K::Inactive};
-    return std::find(kKinds.begin(), kKinds.end(), kind) != kKinds.end();
-}
-
 } // namespace
-
-void Explanations::noteDecision(const election::Notice &notice)
-{
-    m_decisions.push_back(notice);
-    if (m_decisions.size() > kDecisionsKept)
-        m_decisions.erase(m_decisions.begin());
-}
 
 QString Explanations::why(const election::View &view, const control::ClusterStatus &status) const
 {
@@ -195,9 +177,9 @@ QString Explanations::noHandOver(const std::string &why, const std::optional<Nod
         }
         if (!status.eligible && known.isEmpty())
             known << u"run 'clustd explain' there for the reason"_s;
-    } else if (const Follower after = followerWithout({m_facts.self.id()});
-               after.isForWantOfMeans) {
-        known << after.why;
+    } else if (const QString missing = missingPrerequisites({m_facts.self.id()});
+               !missing.isEmpty()) {
+        known << missing;
     }
     const QString said = QString::fromStdString(why);
     return known.isEmpty() ? said : u"%1 (%2)"_s.arg(said, known.join(u", "_s));
@@ -247,96 +229,84 @@ QStringList Explanations::explain(
                      .arg(text(view.promisedTo->machine))
                      .arg((view.promiseUntil - m_facts.self.clock.now())
                          / std::chrono::milliseconds(1));
-    for (const election::Notice &notice : m_decisions) {
-        if (isOfMastership(notice.kind))
-            lines << u"earlier: %1"_s.arg(QString::fromStdString(notice.text));
-    }
     return lines;
 }
 
-Explanations::WhatIf Explanations::whatIf(const QStringList &down) const
+Explanations::WhatIf Explanations::whatIf(
+    const QStringList &down, const control::ClusterStatus &status) const
 {
-    const std::optional<NodeId> master = m_facts.election.situation().master;
-    if (m_facts.settings.isPaused() && master && down.contains(text(*master)))
-        return {{}, u"the cluster is paused, so nobody takes over until 'clustd resume' is run"_s};
-    WhatIf answer = followerWithout(down);
     const election::View view = m_facts.election.view();
-    if (!answer.master || (master && answer.master == text(*master)))
-        return answer;
-    QStringList blocking;
-    for (const NodeId &id : view.blockingVoters) {
-        if (!down.contains(text(id)))
-            blocking << text(id);
-    }
-    if (blocking.isEmpty()
-        || m_facts.lookout.reach(view).hasMajority(*answer.master, down + blocking))
-        return answer;
-    return {{},
-        u"%1 takes over only if %2, which is in maintenance, has no newer data; otherwise run 'clustd maintenance off %2'"_s
-            .arg(*answer.master, blocking.first())};
-}
-
-Explanations::Follower Explanations::followerWithout(const QStringList &down) const
-{
-    Follower answer;
-    const election::View view = m_facts.election.view();
-    if (!view.set) {
-        answer.why = u"this machine does not know yet which machines vote"_s;
-        return answer;
-    }
-    const auto isGone = [&](const NodeId &id) { return down.contains(text(id)); };
+    if (!view.set)
+        return {{}, u"this machine does not know yet which machines vote"_s};
     const std::optional<Reach> reach
         = m_facts.lookout.isOfQuorum() ? std::optional(m_facts.lookout.reach(view)) : std::nullopt;
-    const auto canLead = [&](const QString &id) {
-        return reach ? reach->hasMajority(id, down) : !down.contains(id);
-    };
-    const int left = reach ? reach->votersLeft(down) : 0;
-    // N2: in naive mode whoever is left is active, alone too.
-    const config::ElectionMode mode = m_facts.self.config.cluster.election;
-    if (mode == config::ElectionMode::Quorum && left < int(view.set->majority())) {
-        answer.why = u"%1 of %2 voters would be left, %3 %4 needed"_s.arg(left)
-                         .arg(view.set->size())
-                         .arg(view.set->majority())
-                         .arg(view.set->majority() == 1 ? u"is"_s : u"are"_s);
-        return answer;
+    if (reach && reach->votersLeft(down) < reach->quorumSize)
+        return {{},
+            u"%1 of %2 voters would be left, %3 %4 needed"_s.arg(reach->votersLeft(down))
+                .arg(view.set->size())
+                .arg(reach->quorumSize)
+                .arg(reach->quorumSize == 1 ? u"is"_s : u"are"_s)};
+    if (m_facts.fleet && !control::hasQuorum(status))
+        return {{}, u"etcd does not answer"_s};
+    const Takeover takeover(m_facts, view, status);
+    const QString caveat = takeover.spareReplicas(down).value_or(0) < 0
+        ? u"; but commits would wait for a missing replica"_s
+        : QString();
+    const std::optional<QString> master = status.hearsay ? status.hearsay->master : status.master;
+    if (master && !control::isMasterLost(status)
+        && (reach ? reach->hasMajority(*master, down) : !down.contains(*master)))
+        return {master,
+            (reach ? u"it is master now and still reaches a majority"_s : u"it is master now"_s)
+                + caveat};
+    if (status.paused)
+        return {{}, u"the cluster is paused, so nobody takes over until 'clustd resume' is run"_s};
+    if (const std::optional<QString> successor = takeover.successor(down))
+        return {
+            successor, u"first in election order among the remaining eligible machines"_s + caveat};
+    return {{}, whyNoSuccessor(down, takeover.candidates(), status)};
+}
+
+QString Explanations::whyNoSuccessor(const QStringList &down, const QStringList &candidates,
+    const control::ClusterStatus &status) const
+{
+    const auto candidate = std::ranges::find_if(
+        candidates, [&down](const QString &id) { return !down.contains(id); });
+    if (candidate == candidates.end()) {
+        const QString missing = missingPrerequisites(down);
+        return missing.isEmpty()
+            ? u"none of the remaining machines is eligible; 'clustd status' says why"_s
+            : missing;
     }
-    const QString master = view.master
-        ? text(view.master->machine)
-        : m_facts.lookout.hearsay().value_or(control::HearsayRow()).master;
-    if (!master.isEmpty() && canLead(master)) {
-        answer.master = master;
-        answer.why = mode != config::ElectionMode::Quorum
-            ? u"it is master now"_s
-            : u"it is master now and still reaches a majority"_s;
-        return answer;
+    for (const control::NodeRow &node : status.nodes) {
+        if (node.mayBlockFailover && !down.contains(node.id))
+            return u"%1 takes over only if %2, which is in maintenance, has no newer data; otherwise run 'clustd maintenance off %2'"_s
+                .arg(*candidate, node.id);
     }
+    return u"no eligible machine would reach a majority: "_s
+        + (status.brokenLinks.empty()
+                ? u"a voter has just started, or its data have not caught up"_s
+                : control::brokenLinksText(status.brokenLinks));
+}
+
+QString Explanations::missingPrerequisites(const QStringList &down) const
+{
+    const auto isGone = [&](const NodeId &id) { return down.contains(text(id)); };
     const std::vector<election::Successor> succession = m_facts.election.succession();
-    const auto best = std::find_if(succession.begin(), succession.end(),
-        [&](const election::Successor &successor) { return canLead(text(successor.id)); });
-    if (best != succession.end() && best->lastRun == election::LastRun::CannotStart) {
-        QStringList reasons;
-        for (const auto &[id, heard] : m_facts.peers.all()) {
-            if (m_facts.peers.isUp(id) && !isGone(id)
-                && heard.status.service.lastRun == election::LastRun::CannotStart)
-                reasons.append(unable(id, heard));
-        }
-        const QString *own = m_facts.alarms.find(unableCode(), m_facts.self.id());
-        if (own && !isGone(m_facts.self.nodeId()))
-            reasons.append(m_facts.self.id() + u' ' + *own);
-        if (!m_facts.checks.arePassing() && !isGone(m_facts.self.nodeId()))
-            reasons.append(m_facts.self.id() + u" does not pass a check"_s);
-        answer.why = reasons.join(u"; "_s);
-        answer.isForWantOfMeans = true;
-    } else if (best != succession.end()) {
-        answer.master = text(best->id);
-        answer.why = u"first in election order among the remaining eligible machines"_s;
-    } else if (reach && !reach->broken.empty()) {
-        answer.why = u"no eligible machine would reach a majority: "_s
-            + control::brokenLinksText(reach->brokenLinks());
-    } else {
-        answer.why = u"none of the remaining machines is eligible"_s;
+    const auto best = std::ranges::find_if_not(succession, isGone, &election::Successor::id);
+    if (best == succession.end() || best->lastRun != election::LastRun::CannotStart)
+        return {};
+    QStringList reasons;
+    for (const auto &[id, heard] : m_facts.peers.all()) {
+        if (m_facts.peers.isUp(id) && !isGone(id)
+            && heard.status.service.lastRun == election::LastRun::CannotStart)
+            reasons.append(unable(id, heard));
     }
-    return answer;
+    const QString *own = m_facts.alarms.find(unableCode(), m_facts.self.id());
+    if (own && !isGone(m_facts.self.nodeId()))
+        reasons.append(m_facts.self.id() + u' ' + *own);
+    if (!m_facts.checks.arePassing() && !isGone(m_facts.self.nodeId()))
+        reasons.append(m_facts.self.id() + u" does not pass a check"_s);
+    return reasons.join(u"; "_s);
 }
 
 } // namespace clustd::node

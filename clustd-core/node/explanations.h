@@ -3,8 +3,6 @@
 #include "node/view_sources.h"
 #include "serving/control_backend.h"
 
-#include <vector>
-
 namespace clustd::node {
 
 /// Produces explanations for users: why a machine is master, what led to an event, and which
@@ -20,10 +18,6 @@ public:
     {
     }
 
-    /// Records a decision of the election, so that explain() can describe it later. Only the most
-    /// recent few decisions are kept.
-    void noteDecision(const election::Notice &notice);
-
     /// Returns one line that explains why the current master was elected, or why there is none.
     [[nodiscard]] QString why(
         const election::View &view, const control::ClusterStatus &status) const;
@@ -32,7 +26,8 @@ public:
     [[nodiscard]] QStringList explain(
         std::optional<quint64> seq, const control::ClusterStatus &status) const;
     /// Predicts which machine would be master if the given machines were down.
-    [[nodiscard]] WhatIf whatIf(const QStringList &down) const;
+    [[nodiscard]] WhatIf whatIf(
+        const QStringList &down, const control::ClusterStatus &status) const;
     /// Returns the error message for a refused switchover: @p why, followed by details such as the
     /// target's alarms. If the target cannot start the service, returns only why it cannot.
     /// @param why the reason for the refusal
@@ -41,14 +36,12 @@ public:
         const std::string &why, const std::optional<NodeId> &to = {}) const;
 
 private:
-    struct Follower : WhatIf
-    {
-        /// True if the prediction is "no master" because no remaining machine can run the service.
-        bool isForWantOfMeans = false;
-    };
-    /// Predicts which machine would be master if the machines in @p down failed. Unlike whatIf(),
-    /// it ignores whether the cluster is paused, so its result also applies to a switchover.
-    [[nodiscard]] Follower followerWithout(const QStringList &down) const;
+    /// Explains why no machine would be elected although a majority of the voters remains.
+    [[nodiscard]] QString whyNoSuccessor(const QStringList &down, const QStringList &candidates,
+        const control::ClusterStatus &status) const;
+    /// Lists what each remaining machine lacks, if even the first in election order cannot start
+    /// the service. Otherwise returns an empty string.
+    [[nodiscard]] QString missingPrerequisites(const QStringList &down) const;
     /// Returns why @p machine cannot be master, such as "cm-2 cannot run the service: there is no
     /// interface eth0 ...".
     [[nodiscard]] QString unable(const NodeId &machine, const HeardPeer &peerState) const;
@@ -64,7 +57,6 @@ private:
     };
 
     const ViewSources &m_facts;
-    std::vector<election::Notice> m_decisions;
     mutable CachedMasterChangeCause m_cause;
 };
 

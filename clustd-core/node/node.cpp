@@ -127,7 +127,18 @@ void Node::tick()
     p.joining.tell(p.election.view(), p.alarms);
     p.membership.updateAlarms();
     p.membershipChangeApprovals.updateReservations();
+    recordVerdict();
     notifyPeople();
+}
+
+void Node::recordVerdict()
+{
+    Components &p = *m_parts;
+    const std::optional<NodeId> master = p.election.situation().master;
+    if (m_isLeaving || (master && master != p.self.nodeId()))
+        p.verdicts.reset();
+    else if (const std::optional<QCborMap> detail = p.verdicts.update(p.clusterView.status()))
+        p.events.record(EventKind::VerdictChanged, *detail);
 }
 
 void Node::updateMissedDeadlineAlarm()

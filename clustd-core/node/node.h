@@ -89,6 +89,7 @@ private:
     void tick();
     void updateMissedDeadlineAlarm();
     void notifyPeople();
+    void recordVerdict();
     void continueLeaving();
 
     Setup m_setup; ///< Until start()

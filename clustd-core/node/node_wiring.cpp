@@ -203,7 +203,6 @@ void Node::onNotice(const election::Notice &notice)
     }
     if (notice.kind == EventKind::QuorumRegained)
         p.policy.tell(mastership::QuorumRegained{});
-    p.explanations.noteDecision(notice);
 
     QCborMap detail = notice.kind == EventKind::Active ? p.change.detail() : QCborMap();
     detail[u"text"_s] = what;
@@ -360,6 +359,14 @@ void Node::connectPeople()
     connect(&p.events, &EventLog::recorded, this,
         [&p] { p.http.count(p.events.journal().entries().back()); });
     connect(this, &Node::changed, &p.control, &serving::ControlServer::noteChanged);
+    // The delay lets related changes settle, and keeps this work out of a failover.
+    auto *verdictDelay = new QTimer(this);
+    verdictDelay->setSingleShot(true);
+    connect(verdictDelay, &QTimer::timeout, this, &Node::recordVerdict);
+    connect(this, &Node::changed, verdictDelay, [verdictDelay] {
+        if (!verdictDelay->isActive())
+            verdictDelay->start(200ms);
+    });
     connect(&p.pause, &PauseOrders::changed, this, [this, &p](bool isOn) {
         renewDetail();
         p.services->tell(drivers::Pause{isOn});

@@ -184,6 +184,7 @@ struct HeardPeer
     Incarnation incarnation;
     std::optional<Instant> expiredAt; ///< When the peer's entry in etcd expired, if it has.
     PeerClockOffset clock;
+    QDateTime lastSeenAt; ///< When its last status arrived, or when its entry in etcd expired.
 };
 
 } // namespace clustd::node

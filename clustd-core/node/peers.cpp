@@ -121,6 +121,7 @@ void Peers::take(const election::NodeIncarnation &machine, const wire::NodeStatu
     peer.status = message.status;
     peer.statusReceivedAt = m_self.clock.now();
     peer.incarnation = machine.incarnation;
+    peer.lastSeenAt = wall;
     peer.expiredAt.reset();
     if (message.detail) {
         const QDateTime sentAt = writtenAt.isValid() && writtenAt < wall ? writtenAt : wall;
@@ -142,6 +143,7 @@ void Peers::expire(const NodeId &machine)
     const auto known = m_statusByMachine.find(machine);
     if (known == m_statusByMachine.end())
         return;
+    known->second.lastSeenAt = QDateTime::currentDateTimeUtc();
     // R9: a machine that holds data is missed while it reboots, but not after `clustd leave`.
     const PeerDetail &detail = known->second.detail;
     const bool isMissed = std::ranges::any_of(detail.checks, &CheckReportRow::isRedundancy)

@@ -59,7 +59,7 @@ public:
     }
     [[nodiscard]] WhatIf whatIf(const QStringList &down) const override
     {
-        return m_collaborators.explanations.whatIf(down);
+        return m_collaborators.explanations.whatIf(down, status());
     }
     bool askElsewhere(const QString &machine, const wire::Request &request,
         const serving::Asker &asker, std::chrono::milliseconds timeout,

@@ -1,5 +1,6 @@
 #include "notify/notification.h"
 
+#include "control/diagnosis.h"
 #include "control/event_filter.h"
 #include "control/output.h"
 #include "control/printable.h"
@@ -15,7 +16,6 @@ namespace clustd::notify {
 
 using namespace Qt::Literals::StringLiterals;
 using control::ClusterStatus;
-using control::NodeRow;
 
 namespace {
 
@@ -31,25 +31,13 @@ QString cut(const QString &text, qsizetype most)
     return text.left(text[end - 1].isHighSurrogate() ? end - 1 : end) + u"..."_s;
 }
 
-/// Machines that are missing or do not work.
-QStringList inTrouble(const ClusterStatus &status)
-{
-    QStringList ids;
-    for (const NodeRow &node : status.nodes) {
-        // A silent one is only suspect yet when another has taken over.
-        if (node.link == u"down" || node.link == u"suspect" || node.link == u"refused"
-            || !node.healthy)
-            ids += node.id.isEmpty() ? node.uri : node.id;
-    }
-    return ids;
-}
-
+/// Returns the worst problem and its remedy.
 QString remedy(const ClusterStatus &status)
 {
-    const QStringList ids = inTrouble(status);
-    if (!ids.isEmpty())
-        return u"check "_s + ids.join(u" and "_s);
-    return status.alarms.empty() ? u"nothing to do"_s : u"see the alarms below"_s;
+    const control::Diagnosis diagnosis = control::diagnose(status);
+    const control::Problem *worst = diagnosis.worst();
+    return worst ? worst->cause + u"; "_s + worst->remedy.section(u"; if "_s, 0, 0)
+                 : u"nothing to do"_s;
 }
 
 QString newMasterText(const News &news, const ClusterStatus &status)
@@ -67,25 +55,8 @@ QString newMasterText(const News &news, const ClusterStatus &status)
 
 QString noMasterText(const ClusterStatus &status, const QString &since)
 {
-    const QString todo = control::quorumRemedy(status).section(u"; "_s, 0, 0);
-    if (todo.isEmpty())
-        return u"no master since %1: %2; run 'clustd status' on a machine"_s.arg(since, status.why);
     const QString doubt = control::isCutOff(status) ? u", unless the others have one"_s : QString();
-    return u"no master since %1: %2 reaches %3 of %4 voters; %5"_s.arg(since + doubt, status.self)
-        .arg(status.quorum.reachable)
-        .arg(status.quorum.voters)
-        .arg(todo);
-}
-
-QString protectionLostText(const ClusterStatus &status, const QString &since)
-{
-    QString why = control::whyNoneMayBeLost(status);
-    if (why.isEmpty())
-        why = u"%1 of %2 voters reachable, %3 needed"_s.arg(status.quorum.reachable)
-                  .arg(status.quorum.voters)
-                  .arg(status.quorum.needed);
-    return u"can lose no more machines since %1: %2; %3 before another machine fails"_s.arg(
-        since, why, inTrouble(status).isEmpty() ? u"run 'clustd status'"_s : remedy(status));
+    return u"no master since %1: %2"_s.arg(since + doubt, remedy(status));
 }
 
 QString alarmText(const News &news)
@@ -111,7 +82,7 @@ QString subjectOf(const News &news, const ClusterStatus &status, const QDateTime
     case Occasion::NoMaster:
         return noMasterText(status, since);
     case Occasion::ProtectionLost:
-        return protectionLostText(status, since);
+        return u"can lose no more machines since %1: %2"_s.arg(since, remedy(status));
     case Occasion::ProtectionRegained:
         return u"redundancy restored at %3: can lose %1 more %2; %4"_s.arg(status.canLose)
             .arg(status.canLose == 1 ? u"machine"_s : u"machines"_s, since, remedy(status));

@@ -43,6 +43,8 @@ void NotificationPolicy::learn(const control::EventEntry &entry)
     const std::optional<News> news = newsOf(entry);
     if (!news)
         return;
+    for (const control::AlarmRow &row : news->alarms)
+        m_alarms[{row.code, row.node}].isTold = true;
     switch (news->occasion) {
     case Occasion::NewMaster:
     case Occasion::NoMaster:
@@ -62,9 +64,6 @@ void NotificationPolicy::learn(const control::EventEntry &entry)
         m_toldProtected = news->occasion == Occasion::ProtectionRegained;
         return;
     case Occasion::Alarm:
-        for (const control::AlarmRow &row : news->alarms)
-            m_alarms[{row.code, row.node}].isTold = true;
-        return;
     case Occasion::Test:
         return;
     }
@@ -178,6 +177,11 @@ std::optional<News> NotificationPolicy::ofProtection(Instant now) const
     if (!m_isProtected || !m_toldProtected || *m_isProtected == *m_toldProtected)
         return std::nullopt;
     news.occasion = *m_isProtected ? Occasion::ProtectionRegained : Occasion::ProtectionLost;
+    // This alarm reports the same loss, so it gets no notification of its own.
+    for (const auto &[key, alarm] : m_alarms) {
+        if (!*m_isProtected && alarm.seen == m_lookedAt && alarm.row.code == u"redundancy-lost")
+            news.alarms.push_back(alarm.row);
+    }
     const Duration patience
         = *m_isProtected ? m_patience.protectionRegained : m_patience.protectionLost;
     return news.standing < patience ? std::nullopt : std::optional(news);

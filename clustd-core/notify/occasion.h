@@ -24,7 +24,7 @@ struct News
     QString master = {}; ///< Of NewMaster
     QStringList former
         = {}; ///< Of NewMaster: who was master since people heard of one; may be empty
-    std::vector<control::AlarmRow> alarms = {}; ///< Of Alarm
+    std::vector<control::AlarmRow> alarms = {}; ///< Of Alarm and ProtectionLost
     Duration standing{}; ///< For how long it has been so, where that was waited for
 };
 

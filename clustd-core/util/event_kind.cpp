@@ -57,6 +57,7 @@ constexpr std::array kRows{
     Row{K::Alarm, {"alarm", ""}, S::Warning},
     Row{K::AlarmCleared, {"alarm-cleared", ""}, S::Info},
     Row{K::Notified, {"notified", ""}, S::Info},
+    Row{K::VerdictChanged, {"verdict-changed", ""}, S::Info},
     Row{K::Other, {"", ""}, S::Info},
 };
 static_assert(isIndexedByKind(kRows));

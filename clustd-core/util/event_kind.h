@@ -47,6 +47,7 @@ enum class EventKind : std::uint8_t {
     Alarm,
     AlarmCleared,
     Notified, ///< People were told by mail or the like
+    VerdictChanged,
     Other ///< Of a newer release
 };
 

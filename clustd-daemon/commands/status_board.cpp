@@ -6,7 +6,6 @@ namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
 using control::ClusterStatus;
-using control::hasQuorum;
 using control::Verdict;
 
 Ink verdictInk(const ClusterStatus &status)
@@ -42,9 +41,7 @@ std::vector<Line> statusBoard(const ClusterStatus &status, const QDateTime &now)
 
 ExitCode exitCodeFor(const ClusterStatus &status)
 {
-    const bool isServed = (status.hearsay || (status.master && hasQuorum(status)))
-        && control::verdictOf(status) != Verdict::NotServed;
-    return isServed ? ExitCode::Done : ExitCode::NoMaster;
+    return control::verdictOf(status) < Verdict::NotServed ? ExitCode::Done : ExitCode::NoMaster;
 }
 
 ExitCode exactExitCodeFor(const ClusterStatus &status)

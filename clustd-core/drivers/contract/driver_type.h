@@ -110,6 +110,8 @@ public:
     {
         return {};
     }
+    /// Returns the virtual IPs that the status shows. Unlike owned(), it never touches a disk.
+    [[nodiscard]] virtual QStringList virtualIps(const Settings & /*own*/) const { return {}; }
     /// What its keys say together with the rest of the file.
     virtual void check(
         const DriverConfig &driver, const Site &site, const yaml::KeyReport &report) const;

@@ -74,6 +74,15 @@ public:
         return things;
     }
 
+    [[nodiscard]] QStringList virtualIps(const Settings &own) const override
+    {
+        for (const auto &[variable, value] : own.as<OcfSettings>().parameters) {
+            if (variable.section(u'_', 2) == u"ip")
+                return {value};
+        }
+        return {};
+    }
+
     [[nodiscard]] QString mountPoint(const Settings &settings) const override
     {
         const auto &own = settings.as<OcfSettings>();

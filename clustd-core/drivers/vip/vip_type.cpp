@@ -298,6 +298,14 @@ public:
         return ownedAddresses(own.as<VipSettings>().addresses, u"address"_s);
     }
 
+    [[nodiscard]] QStringList virtualIps(const Settings &own) const override
+    {
+        QStringList addresses;
+        for (const ExclusiveResource &address : owned(own))
+            addresses << address.name;
+        return addresses;
+    }
+
     [[nodiscard]] QList<ExclusiveResource> clientAddresses(const Settings &own) const override
     {
         return own.as<VipSettings>().isProbed ? owned(own) : QList<ExclusiveResource>();

@@ -1,0 +1,244 @@
+// The rules about machines, links, redundancy and alarms.
+
+#include "control/alarm_table.h"
+#include "control/problem_finder.h"
+#include "util/find_by.h"
+
+#include <QUrl>
+
+#include <algorithm>
+#include <tuple>
+
+namespace clustd::control {
+
+using namespace Qt::Literals::StringLiterals;
+using Level = Problem::Level;
+
+namespace {
+
+/// An alarm's text states a fact and then its remedy. This function separates the two.
+std::pair<QString, QString> splitAlarmText(const QString &text)
+{
+    int depth = 0;
+    for (qsizetype i = 0; i < text.size(); ++i) {
+        depth += int(text[i] == u'(') - int(text[i] == u')');
+        for (const QLatin1StringView separator : {" -> "_L1, "; "_L1, ". "_L1}) {
+            if (depth <= 0 && QStringView(text).sliced(i).startsWith(separator))
+                return {text.first(i), text.sliced(i + separator.size())};
+        }
+    }
+    return {text, {}};
+}
+
+bool hasSpareVoter(const ClusterStatus &status)
+{
+    return status.election == u"etcd" || status.quorum.reachable > status.quorum.needed;
+}
+
+} // namespace
+
+ProblemFinder::AlarmRank ProblemFinder::rankOf(const AlarmRow &alarm)
+{
+    // With these alarms, clients are probably not served or data are at risk.
+    static const QStringList urgent{u"address-conflict"_s, u"address-unreachable"_s,
+        u"both-active"_s, u"commits-missing"_s, u"data-damaged"_s, u"disk-hangs"_s, u"fence-late"_s,
+        u"no-synchronous-standby"_s, u"port-not-listening"_s, u"second-primary"_s};
+    if (alarm.code == u"stop-failed" || alarm.code == u"two-masters")
+        return AlarmRank::Critical;
+    if (urgent.contains(alarm.code))
+        return AlarmRank::Urgent;
+    return isAdvisory(alarm) ? AlarmRank::Advice : AlarmRank::Ordinary;
+}
+
+void ProblemFinder::addAlarms(AlarmRank rank)
+{
+    // Each machine lists its own alarms first. Sorting gives all machines the same ranking.
+    std::vector<AlarmRow> alarms = m_status.alarms;
+    std::erase_if(alarms, [rank](const AlarmRow &alarm) { return rankOf(alarm) != rank; });
+    std::ranges::sort(
+        alarms, {}, [](const AlarmRow &alarm) { return std::tie(alarm.code, alarm.node); });
+    const Level level = rank == AlarmRank::Critical ? Level::Critical
+        : rank == AlarmRank::Advice                 ? Level::Advice
+                                                    : Level::Warning;
+    for (const AlarmRow &alarm : alarms) {
+        auto [cause, remedy] = splitAlarmText(alarm.text);
+        if (!cause.contains(alarm.node))
+            cause.prepend(alarm.node + u": "_s);
+        if (remedy.isEmpty()) {
+            const AlarmText *known = findBy(alarmTable(), &AlarmText::code, alarm.code);
+            remedy = known ? QString(known->remedy).remove(u"**"_s).replace(u'`', u'\'')
+                           : tr("see 'man clustd-alarms'");
+        }
+        m_problems.push_back(
+            {alarm.code, level, alarm.node.isEmpty() ? QStringList() : QStringList{alarm.node},
+                cause, remedy, alarm.output, true});
+    }
+}
+
+void ProblemFinder::addUnreachableMachines()
+{
+    for (const NodeRow &node : m_status.nodes) {
+        // If another machine hears this one, only a link is broken.
+        const bool isAlive = findBy(m_status.brokenLinks, &LinkRow::from, node.id)
+            || findBy(m_status.brokenLinks, &LinkRow::to, node.id);
+        if (node.link == u"refused") {
+            add(Level::Warning, u"machine-refused"_s, {node.name()},
+                tr("the connection to %1 is refused (%2)").arg(node.name(), node.detail),
+                tr("run 'clustd check --peers'"));
+        } else if (!node.isReachable() && !isAlive) {
+            const QString host = QUrl(node.uri).host();
+            add(Level::Warning, u"machine-unreachable"_s, {node.name()},
+                tr("%1 is unreachable").arg(node.name()),
+                node.detail.contains(u"Connection refused")
+                    ? tr("start clustd on %1: 'systemctl start clustd'").arg(node.name())
+                    : tr("check that %1 is running, and check the network path to %2")
+                          .arg(node.name(), host.isEmpty() ? node.name() : host));
+        }
+    }
+}
+
+void ProblemFinder::addBrokenLinks()
+{
+    std::vector<LinkRow> links = m_status.brokenLinks;
+    if (links.empty() && m_status.hearsay)
+        links.push_back({m_status.hearsay->master, m_status.self, {}});
+    for (const LinkRow &link : links)
+        add(Level::Warning, u"link-broken"_s, {link.from, link.to},
+            tr("%1 and %2 cannot reach each other").arg(link.from, link.to),
+            tr("check the network between them; see 'clustd links'"));
+}
+
+void ProblemFinder::addUnhealthyMachines()
+{
+    for (const NodeRow &node : m_status.nodes) {
+        const bool isExplained = node.id == m_status.master
+            || (m_status.outage && m_status.outage->failedOn == node.id);
+        if (node.healthy || !node.isReachable() || isExplained)
+            continue;
+        const DriverRow *driver = findBy(node.drivers, &DriverRow::healthy, false);
+        add(Level::Warning, u"machine-unhealthy"_s, {node.id},
+            driver ? tr("%1 failed on %2").arg(driver->name, node.id)
+                   : tr("%1 is unhealthy").arg(node.id),
+            tr("repair the service on %1; 'clustd events' shows how it failed").arg(node.id));
+    }
+}
+
+QString ProblemFinder::obstacleOf(const NodeRow &node)
+{
+    if (node.role == u"witness")
+        return tr("%1 is a witness").arg(node.name());
+    if (!node.isReachable())
+        return tr("%1 is unreachable").arg(node.name());
+    if (node.maintenance)
+        return tr("%1 is in maintenance").arg(node.id);
+    if (node.lagging)
+        return tr("%1 is further behind than max_lag").arg(node.id);
+    return {};
+}
+
+void ProblemFinder::addLostRedundancy()
+{
+    if (!m_status.redundancyGap.isEmpty()) {
+        // The text ends with the name of the machine.
+        add(Level::Warning, u"redundancy-unconfirmed"_s, {m_status.redundancyGap.section(u' ', -1)},
+            m_status.redundancyGap,
+            tr("keep all machines running until the check passes; if it keeps failing, repair "
+               "what it tests"));
+        return;
+    }
+    if (m_status.canLose > 0 || m_status.election == u"naive" || m_status.hearsay
+        || !m_status.brokenLinks.empty() || !hasSpareVoter(m_status))
+        return;
+    const QStringList starting
+        = machinesWhere([](const NodeRow &node) { return node.state == u"starting"; });
+    const NodeRow *blocking = findBy(m_status.nodes, &NodeRow::mayBlockFailover, true);
+    const bool hasOtherReplica = std::ranges::any_of(m_status.nodes, [](const NodeRow &node) {
+        return node.state == u"follower" && obstacleOf(node).isEmpty();
+    });
+    if (m_status.needsCopies) {
+        add(Level::Warning, u"replica-missing"_s, machinesWhere([this](const NodeRow &node) {
+            return node.id != m_status.master && node.role != u"witness"
+                && (node.dataRole.isEmpty() || node.learner
+                    || findBy(m_status.alarms, &AlarmRow::node, node.id));
+        }),
+            tr("commits would wait for a missing replica"),
+            tr("wait for the replica to catch up, or repair it as its alarm says"));
+    } else if (!starting.isEmpty()) {
+        add(Level::Warning, u"machine-starting"_s, starting,
+            (starting.size() == 1 ? tr("%1 has just started") : tr("%1 have just started"))
+                .arg(starting.join(u", "_s)),
+            tr("wait a few seconds"));
+    } else if (blocking != nullptr && hasOtherReplica) {
+        add(Level::Warning, u"failover-blocked"_s, {blocking->id},
+            tr("%1 is in maintenance, and blocks a failover if it has the newest data")
+                .arg(blocking->id),
+            tr("run 'clustd maintenance off %1'").arg(blocking->id));
+    } else {
+        addMissingSuccessor();
+    }
+}
+
+void ProblemFinder::addMissingSuccessor()
+{
+    const QStringList learners = machinesWhere([](const NodeRow &node) { return node.learner; });
+    if (!learners.isEmpty()) {
+        add(Level::Warning, u"replica-missing"_s, learners,
+            tr("the data on %1 have not caught up yet").arg(learners.join(u", "_s)),
+            tr("wait for the replica to catch up, or repair it as its alarm says"));
+        return;
+    }
+    QStringList machines;
+    QStringList obstacles;
+    QStringList remedies;
+    for (const NodeRow &node : m_status.nodes) {
+        if (node.id == m_status.master)
+            continue;
+        const QString obstacle = obstacleOf(node);
+        obstacles << (obstacle.isEmpty() ? tr("%1 cannot run the service").arg(node.id) : obstacle);
+        if (node.role == u"witness")
+            continue;
+        machines << node.name();
+        if (!node.isReachable())
+            remedies << tr("start or reconnect %1").arg(node.name());
+        else if (node.maintenance) // This is the quickest remedy.
+            remedies.prepend(tr("run 'clustd maintenance off %1'").arg(node.id));
+        else if (node.lagging)
+            remedies << tr(
+                "let the replicas catch up: write less, or check their disks and network");
+        else
+            remedies << tr("run 'clustd explain' on %1").arg(node.id);
+    }
+    const QString cause = tr("no other machine can take over");
+    add(Level::Warning, u"no-successor"_s, machines,
+        obstacles.isEmpty() ? cause : u"%1 (%2)"_s.arg(cause, obstacles.join(u", "_s)),
+        remedies.value(0, tr("add a machine with 'clustd invite'")));
+}
+
+void ProblemFinder::addRemainingWeaknesses(bool isServed)
+{
+    if (!isServed)
+        return;
+    if (const NodeRow *master = findBy(m_status.nodes, &NodeRow::id, m_status.master)) {
+        if (const DriverRow *pending = findBy(master->drivers, &DriverRow::isPending, true))
+            add(Level::Warning, u"driver-pending"_s, {master->id},
+                tr("%1 is not ready on the master").arg(pending->name),
+                tr("wait; if it lasts, run 'journalctl -u clustd' on %1").arg(master->id));
+    }
+    const Quorum &quorum = m_status.quorum;
+    if (m_status.canLose == 0 && m_status.election != u"naive" && !hasSpareVoter(m_status)) {
+        if (quorum.voters <= quorum.needed)
+            add(Level::Warning, u"too-few-voters"_s, {}, tr("a failover needs three voters"),
+                tr("add a machine with 'clustd invite'"));
+        else if (m_problems.empty())
+            add(Level::Warning, u"machine-unreachable"_s, {}, tr("a voter does not answer"),
+                tr("run 'clustd check --peers'"));
+    }
+    for (const NodeRow &node : m_status.nodes) {
+        if (node.lagging && node.isReachable() && m_status.canLose > 0)
+            add(Level::Advice, u"replica-lagging"_s, {node.id},
+                tr("%1 is further behind than max_lag").arg(node.id),
+                tr("let the replicas catch up: write less, or check their disks and network"));
+    }
+}
+
+} // namespace clustd::control

@@ -1,0 +1,179 @@
+// The rules that explain why the service is down, or why clustd would not move it.
+
+#include "control/election_text.h"
+#include "control/problem_finder.h"
+#include "util/find_by.h"
+
+#include <algorithm>
+
+namespace clustd::control {
+
+using namespace Qt::Literals::StringLiterals;
+using Level = Problem::Level;
+
+namespace {
+
+QString knownMaster(const ClusterStatus &status)
+{
+    return status.hearsay ? status.hearsay->master : status.master.value_or(QString());
+}
+
+/// Returns the machine on which the service has failed last, if it has not recovered since.
+QString failedMachine(const ClusterStatus &status)
+{
+    if (status.outage && !status.outage->failedOn.isEmpty())
+        return status.outage->failedOn;
+    const NodeRow *master = findBy(status.nodes, &NodeRow::id, status.master);
+    return master != nullptr && master->isReachable() && !master->healthy ? master->id : QString();
+}
+
+} // namespace
+
+void ProblemFinder::addOutage(Verdict availability)
+{
+    const bool lacksMaster = availability >= Verdict::NoQuorum;
+    if (lacksMaster && !m_status.waitingFor.isEmpty()) {
+        add(Level::Critical, u"waiting-for-machines"_s, m_status.waitingFor,
+            tr("waiting for %1").arg(m_status.waitingFor.join(u", "_s)),
+            tr("start clustd there; if these machines are permanently lost, run 'clustd adopt'"));
+    } else if (isSuspended(m_status)) {
+        add(Level::Critical, u"service-suspended"_s, {knownMaster(m_status)},
+            tr("%1 has suspended the service").arg(knownMaster(m_status)),
+            tr("restore the network; the service resumes when a majority of the voters answers"));
+        if (lacksMaster)
+            addLostQuorum();
+    } else if (lacksMaster && !hasQuorum(m_status)) {
+        addLostQuorum();
+    } else if (lacksMaster && m_status.paused) {
+        add(Level::Critical, u"paused-without-master"_s, {},
+            tr("no machine takes over while the cluster is paused"), tr("run 'clustd resume'"));
+        return;
+    } else if (lacksMaster) {
+        addMissingMaster();
+    } else if (!failedMachine(m_status).isEmpty()) {
+        addFailedService();
+    } else if (availability >= Verdict::Starting) {
+        addTransition(availability == Verdict::Starting ? Level::Warning : Level::Critical);
+    }
+    if (m_status.paused)
+        add(Level::Warning, u"paused"_s, {}, tr("paused: nothing is started or moved"),
+            tr("run 'clustd resume'"));
+}
+
+void ProblemFinder::addLostQuorum()
+{
+    if (m_status.election == u"etcd") {
+        add(Level::Critical, u"no-quorum"_s, {m_status.self}, tr("etcd does not answer"),
+            tr("restore etcd's quorum, or the connection from %1 to etcd").arg(m_status.self));
+        return;
+    }
+    const Quorum &quorum = m_status.quorum;
+    const QStringList missing = machinesWhere([this](const NodeRow &node) {
+        const auto &voters = m_status.set.voters;
+        return !node.isReachable()
+            && (voters.empty() || node.id.isEmpty() || voters.contains(node.id));
+    });
+    const QString action = missing.isEmpty()
+        ? tr("restore or reconnect the other voters")
+        : tr("restore or reconnect at least %1 of: %2")
+              .arg(std::min<qsizetype>(quorum.needed - quorum.reachable, missing.size()))
+              .arg(missing.join(u", "_s));
+    add(Level::Critical, u"no-quorum"_s, missing,
+        (quorum.needed == 1 ? tr("%1 of %2 voters reachable, %3 is needed")
+                            : tr("%1 of %2 voters reachable, %3 are needed"))
+            .arg(quorum.reachable)
+            .arg(quorum.voters)
+            .arg(quorum.needed),
+        tr("%1; if they are permanently lost, see 'Recover from lost quorum' in "
+           "/usr/share/doc/clustd/TROUBLESHOOTING.md")
+            .arg(action));
+}
+
+void ProblemFinder::addMissingMaster()
+{
+    QStringList obstacles;
+    for (const NodeRow &node : m_status.nodes)
+        obstacles << obstacleOf(node);
+    const QStringList blocked
+        = machinesWhere([](const NodeRow &node) { return !obstacleOf(node).isEmpty(); });
+    const bool hasCandidate = obstacles.removeAll(QString()) > 0;
+    if (!hasCandidate) {
+        add(Level::Critical, u"no-candidate"_s, blocked,
+            tr("no machine can take over (%1)").arg(obstacles.join(u", "_s)), electionRemedy());
+    } else if (!failedMachine(m_status).isEmpty()) {
+        addFailedService();
+        if (isElectionOverdue(m_status))
+            m_problems.back().remedy = electionRemedy();
+    } else if (isElectionOverdue(m_status)) {
+        const QString cause = tr("no machine has won an election");
+        add(Level::Critical, u"election-failed"_s, blocked,
+            obstacles.isEmpty() ? cause : u"%1 (%2)"_s.arg(cause, obstacles.join(u", "_s)),
+            electionRemedy());
+    } else {
+        add(Level::Critical, u"electing"_s, {}, tr("a new master is being elected"),
+            tr("wait a few seconds"));
+    }
+}
+
+QString ProblemFinder::electionRemedy() const
+{
+    QStringList missing;
+    QStringList unhealthy;
+    bool mayLackWrites = false;
+    for (const NodeRow &node : m_status.nodes) {
+        if (node.role == u"witness")
+            continue;
+        mayLackWrites = mayLackWrites || node.learner || node.lagging;
+        if (!node.isReachable())
+            missing << node.name();
+        else if (node.maintenance && !node.lagging)
+            return tr("run 'clustd maintenance off %1'").arg(node.id);
+        else if (!node.healthy || node.id == failedMachine(m_status))
+            unhealthy << node.id;
+    }
+    if (!missing.isEmpty())
+        return (m_status.keepsData ? tr("start or reconnect %1; if the newest data are lost, run "
+                                        "'clustd switchover --to ID --accept-loss'")
+                                   : tr("start or reconnect %1"))
+            .arg(missing.join(u", "_s));
+    if (!unhealthy.isEmpty())
+        return tr("repair the service on %1; 'clustd events' shows how it failed")
+            .arg(unhealthy.join(u", "_s));
+    if (mayLackWrites)
+        return tr("if no database is still starting, choose the machine with the newest data: "
+                  "'clustd switchover --to ID --accept-loss'. Writes that it lacks are lost");
+    return tr("run 'clustd explain' on each machine to see why it does not take over");
+}
+
+void ProblemFinder::addFailedService()
+{
+    const QString machine = failedMachine(m_status);
+    QString name = m_status.outage ? m_status.outage->driver : QString();
+    const DriverRow *driver = nullptr;
+    if (const NodeRow *node = m_status.find(machine))
+        driver = name.isEmpty() ? findBy(node->drivers, &DriverRow::healthy, false)
+                                : findBy(node->drivers, &DriverRow::name, name);
+    if (driver != nullptr)
+        name = driver->name;
+    QString cause = name.isEmpty() ? tr("the service failed on %1").arg(machine)
+                                   : tr("%1 failed on %2").arg(name, machine);
+    const bool hasDetail = driver != nullptr && !driver->healthy && !driver->detail.isEmpty();
+    if (hasDetail)
+        cause += u" (%1)"_s.arg(driver->detail);
+    add(Level::Critical, u"service-failed"_s, {machine}, cause,
+        tr("repair the service on %1; 'clustd events' shows how it failed").arg(machine));
+    if (hasDetail)
+        m_problems.back().output = driver->output;
+}
+
+void ProblemFinder::addTransition(Level level)
+{
+    const QString master = knownMaster(m_status);
+    const QString remedy = tr("wait; if it lasts, run 'journalctl -u clustd' on %1").arg(master);
+    if (isStopping(m_status))
+        add(level, u"service-stopping"_s, {master}, tr("stopping on %1").arg(master), remedy);
+    else
+        add(level, u"service-starting"_s, {master}, tr("starting on %1").arg(master), remedy);
+}
+
+} // namespace clustd::control

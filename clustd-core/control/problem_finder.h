@@ -1,0 +1,63 @@
+#pragma once
+
+#include "control/diagnosis.h"
+
+#include <QCoreApplication>
+
+namespace clustd::control {
+
+/// The rules behind diagnose(). outage_problems.cpp explains why the service is down, and
+/// machine_problems.cpp has the other rules.
+class ProblemFinder
+{
+    Q_DECLARE_TR_FUNCTIONS(clustd::control::ProblemFinder)
+public:
+    /// Returns all problems, the worst first.
+    /// @param availability the verdict on the service alone, which is never Degraded
+    [[nodiscard]] static std::vector<Problem> find(
+        const ClusterStatus &status, Verdict availability);
+
+private:
+    enum class AlarmRank { Critical, Urgent, Ordinary, Advice };
+
+    explicit ProblemFinder(const ClusterStatus &status)
+        : m_status(status)
+    {
+    }
+    void add(Problem::Level level, const QString &code, const QStringList &machines,
+        const QString &cause, const QString &remedy);
+
+    void addOutage(Verdict availability);
+    void addLostQuorum();
+    void addMissingMaster();
+    void addFailedService();
+    void addTransition(Problem::Level level);
+    [[nodiscard]] QString electionRemedy() const;
+
+    [[nodiscard]] static AlarmRank rankOf(const AlarmRow &alarm);
+    void addAlarms(AlarmRank rank);
+    void addUnreachableMachines();
+    void addBrokenLinks();
+    void addUnhealthyMachines();
+    void addLostRedundancy();
+    void addMissingSuccessor();
+    void addRemainingWeaknesses(bool isServed);
+    /// Returns why @p node cannot become master, or an empty string if its row shows no reason.
+    [[nodiscard]] static QString obstacleOf(const NodeRow &node);
+
+    /// Returns the names of the machines that pass @p test.
+    template <typename Test> [[nodiscard]] QStringList machinesWhere(Test test) const
+    {
+        QStringList names;
+        for (const NodeRow &node : m_status.nodes) {
+            if (test(node))
+                names << node.name();
+        }
+        return names;
+    }
+
+    const ClusterStatus &m_status;
+    std::vector<Problem> m_problems;
+};
+
+} // namespace clustd::control

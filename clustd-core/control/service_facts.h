@@ -1,0 +1,22 @@
+#pragma once
+
+#include "control/control_api.h"
+
+/// Facts about the service that all views derive from a status in the same way. Thread: any.
+namespace clustd::control {
+
+/// Corrects the reports that a status may have outlived: a silent machine is unreachable, and a
+/// suspended service is not healthy. Also fills in NodeRow::dataRole. The daemon applies this to
+/// its own status, and statusFromCbor() applies it for the sake of earlier releases.
+[[nodiscard]] ClusterStatus normalized(ClusterStatus status);
+
+/// Returns the driver that makes @p node a primary or a replica, or null.
+[[nodiscard]] const DriverRow *replicatedDriver(const NodeRow &node);
+
+/// Returns "primary" or "replica, 56 MB behind", or an empty string if @p node is neither.
+[[nodiscard]] QString dataRoleText(const NodeRow &node);
+
+/// Returns "virtual IP 10.0.0.100 on cm-1; asynchronous replication", or as much as applies.
+[[nodiscard]] QString serviceText(const ClusterStatus &status);
+
+} // namespace clustd::control

@@ -1,0 +1,113 @@
+#include "node/takeover.h"
+
+#include "node/node_text.h"
+#include "util/find_by.h"
+
+#include <algorithm>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+bool hasAnyAlarm(const control::ClusterStatus &status, const QString &id, const QStringList &codes)
+{
+    return std::ranges::any_of(status.alarms, [&](const control::AlarmRow &alarm) {
+        return alarm.node == id && codes.contains(alarm.code);
+    });
+}
+
+/// Returns whether @p node is still starting a driver that a master cannot do without.
+bool isVitalDriverPending(const control::NodeRow &node, const config::Config &config)
+{
+    return std::ranges::any_of(node.drivers, [&config](const control::DriverRow &row) {
+        const auto *driver = findBy(config.drivers, &drivers::DriverConfig::name, row.name);
+        return row.isPending && (!driver || driver->onFailure == drivers::OnFailure::Handover);
+    });
+}
+
+} // namespace
+
+Takeover::Takeover(
+    const ViewSources &sources, const election::View &view, const control::ClusterStatus &status)
+    : m_sources(sources)
+    , m_view(view)
+    , m_status(status)
+{
+    // A replica with `replay-held-up` could become master, but only after an unknown delay. One
+    // with `commits-missing` or `unlisted-master` replicates nothing, and one with `mount-slow`
+    // cannot reach its files.
+    const QStringList obstacles{
+        u"replay-held-up"_s, u"commits-missing"_s, u"unlisted-master"_s, u"mount-slow"_s};
+    for (const election::Successor &one : sources.election.succession()) {
+        m_hasUnlistedVoter = m_hasUnlistedVoter || one.isUnlisted;
+        const control::NodeRow *node = status.find(text(one.id));
+        if (one.isSuitable() && node && node->isReachable()
+            && !hasAnyAlarm(status, node->id, obstacles)
+            && !isVitalDriverPending(*node, sources.self.config))
+            m_candidates << node->id;
+    }
+    if (!sources.lookout.isOfQuorum())
+        return;
+    // Learners (rule J3) and machines that have just started (rule V3) do not vote. A replica in
+    // maintenance may refuse every candidate (rule D1).
+    m_electorate = sources.lookout.reach(view);
+    for (const control::NodeRow &node : status.nodes) {
+        if (node.state == u"starting" || node.learner || node.mayBlockFailover)
+            m_electorate->allVoterIds.remove(node.id);
+    }
+}
+
+std::optional<QString> Takeover::successor(const QStringList &down) const
+{
+    for (const QString &id : m_candidates) {
+        if (m_electorate ? m_electorate->hasMajority(id, down) : !down.contains(id))
+            return id;
+    }
+    return std::nullopt;
+}
+
+int Takeover::toleratedFailures() const
+{
+    const int spareCandidates = std::max(int(m_candidates.size()) - (m_view.master ? 0 : 1), 0);
+    if (!m_electorate) // A naive election promises nothing.
+        return m_sources.fleet ? spareCandidates : 0;
+    const int limit
+        = std::clamp(m_electorate->votersLeft({}) - m_electorate->quorumSize, 0, spareCandidates);
+    if (m_electorate->broken.empty())
+        return limit;
+    QStringList masters = m_candidates;
+    if (m_status.master)
+        masters.prepend(*m_status.master);
+    return m_electorate->toleratedFailureCount(masters, limit);
+}
+
+/// A commit normally needs a majority (rule D3). If only two machines store data, the survivor may
+/// commit alone (rule D4).
+std::optional<int> Takeover::spareReplicas(const QStringList &down) const
+{
+    const drivers::DriverConfig *data = m_sources.self.dataDriver();
+    if (!data || !m_sources.election.situation().commitRule || !m_status.master)
+        return std::nullopt;
+    // An unlisted voter wins a failover if it has the newest data, and commits then wait (J1).
+    if (m_hasUnlistedVoter)
+        return -int(down.size());
+    const QStringList obstacles{u"replica-not-whole"_s, u"replica-not-streaming"_s,
+        u"replay-held-up"_s, u"commits-missing"_s, u"unlisted-master"_s};
+    int machines = 0;
+    int usable = 0;
+    for (const control::NodeRow &node : m_status.nodes) {
+        const election::Member *member = m_view.set->find(NodeId{node.id.toStdString()});
+        // A voter that is still catching up is listed as a witness. It is no usable replica, but
+        // its presence keeps the master from committing alone.
+        machines += member && (!member->isWitness || node.role == u"voter") ? 1 : 0;
+        const auto *driver = findBy(node.drivers, &control::DriverRow::name, data->name);
+        if (member && !member->isWitness && driver && driver->isUp() && !node.learner
+            && !down.contains(node.id) && !hasAnyAlarm(m_status, node.id, obstacles))
+            ++usable;
+    }
+    return machines > 2 ? usable - machines / 2 - 1 : machines;
+}
+
+} // namespace clustd::node

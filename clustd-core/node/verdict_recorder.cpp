@@ -1,0 +1,44 @@
+#include "node/verdict_recorder.h"
+
+#include "control/diagnosis.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+bool recordsVerdict(const control::ClusterStatus &status)
+{
+    if (status.hearsay || (status.master && !control::isMasterLost(status)))
+        return status.master == status.self;
+    // A daemon that has just started has not heard of the master yet.
+    const auto first = std::ranges::find_if(status.nodes, [](const control::NodeRow &node) {
+        return node.isReachable() && node.state != u"starting";
+    });
+    return first != status.nodes.end() && first->id == status.self;
+}
+
+} // namespace
+
+std::optional<QCborMap> VerdictRecorder::update(const control::ClusterStatus &status)
+{
+    if (!recordsVerdict(status)) {
+        reset();
+        return std::nullopt;
+    }
+    QCborMap detail = control::verdictEventDetail(status);
+    // The texts may contain figures that change all the time. Each tenure gets a verdict.
+    QCborMap essence = detail;
+    essence.remove(u"cause"_s);
+    essence.remove(u"remedy"_s);
+    essence[u"token"_s] = qint64(status.token);
+    if (std::exchange(m_recorded, essence) == essence)
+        return std::nullopt;
+    return detail;
+}
+
+} // namespace clustd::node
