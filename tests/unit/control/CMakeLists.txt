@@ -5,3 +5,4 @@ clustd_test(NAME tst_event_names LABEL unit SOURCES tst_event_names.cpp LIBS clu
 clustd_test(NAME tst_event_filter LABEL unit SOURCES tst_event_filter.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_link_pages LABEL unit SOURCES tst_link_pages.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_stories LABEL unit SOURCES tst_stories.cpp LIBS clustd_control_api)
+clustd_test(NAME tst_diagnosis LABEL unit SOURCES tst_diagnosis.cpp LIBS clustd_control_api)

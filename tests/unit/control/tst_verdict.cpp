@@ -154,7 +154,7 @@ private Q_SLOTS:
         QCOMPARE(electionStateText(status, {}), u"no machine has won an election"_s);
         status.outage->failedOn = u"cm-2"_s;
         QVERIFY(electionStateText(status, {}).startsWith(u"the service failed on cm-2"));
-        QVERIFY(electionRemedy(status).startsWith(u"repair the service on cm-2"));
+        QVERIFY(statusDetails(status).contains(u"remedy  repair the service on cm-2"));
     }
 
     void theFencingLabelIsSeparateFromItsText()
@@ -171,7 +171,7 @@ private Q_SLOTS:
         QVERIFY(electionStateText(status, {}).contains(u"cm-2, cm-3 are new or restored"));
         QVERIFY(statusDetails(status).contains(u"--accept-loss"));
         status.nodes[2].uptimeS = 1; // The election has only just become possible.
-        QCOMPARE(electionRemedy(status), QString());
+        QVERIFY(statusDetails(status).contains(u"remedy  wait"));
     }
 
     void withoutAMasterTheRemedyNamesTheMachine()
@@ -182,13 +182,13 @@ private Q_SLOTS:
         status.keepsData = true; // The driver is of type exec.
         status.nodes[2].link = u"down"_s;
         status.outage = OutageRow{status.since, 1000, {}, {}};
-        QVERIFY(!statusDetails(status).contains(u"remedy")); // An election may be under way.
+        QVERIFY(statusDetails(status).contains(u"remedy  wait")); // An election may be under way.
         status.outage->forMs = 5000;
         QVERIFY(statusDetails(status).contains(u"remedy  start or reconnect cm-3; if the newest"));
         status.keepsData = false;
         QVERIFY(!statusDetails(status).contains(u"--accept-loss"));
         status.nodes[1].maintenance = true;
-        QVERIFY(statusDetails(status).contains(u"remedy  'clustd maintenance off cm-2'"));
+        QVERIFY(statusDetails(status).contains(u"remedy  run 'clustd maintenance off cm-2'"));
     }
 };
 

@@ -107,6 +107,20 @@ private Q_SLOTS:
         QCOMPARE(cluster.told, QStringList());
     }
 
+    void aFailingRedundancyCheckSendsOneNotificationIfItLasts()
+    {
+        Cluster cluster;
+        for (const std::chrono::seconds span : {5s, 600s}) {
+            cluster.status = control::sampleStatus();
+            cluster.pass(120s);
+            QCOMPARE(cluster.told, QStringList());
+            cluster.status.canLose = 0;
+            cluster.status.alarms = {{u"redundancy-lost"_s, u"cm-2"_s, u"files"_s}};
+            cluster.pass(span);
+        }
+        QCOMPARE(cluster.told, QStringList{u"cm-1: protection-lost redundancy-lost"_s});
+    }
+
     void aNewMasterIsToldOnceByItself()
     {
         Cluster cluster;

@@ -1,0 +1,145 @@
+// Does the diagnosis rank the problems, and explain every verdict?
+
+#include "control/diagnosis.h"
+#include "control/service_facts.h"
+#include "control/status_text.h"
+#include "unit/control/sample_status.h"
+
+#include <QFile>
+#include <QJsonDocument>
+#include <QRandomGenerator>
+#include <QTest>
+
+#include <algorithm>
+#include <functional>
+
+using namespace clustd::control;
+using namespace Qt::Literals::StringLiterals;
+
+class TestDiagnosis : public QObject
+{
+    Q_OBJECT
+
+    static QString codesOf(const ClusterStatus &status)
+    {
+        QStringList codes;
+        for (const Problem &problem : diagnose(status).problems)
+            codes << problem.code;
+        return codes.join(u' ');
+    }
+
+    static ClusterStatus randomStatus(QRandomGenerator &random)
+    {
+        const auto rarely = [&random] { return random.bounded(9) == 0; };
+        ClusterStatus status = sampleStatus();
+        status.self = u"cm-3"_s;
+        for (NodeRow &node : status.nodes) {
+            node.link = rarely() ? u"suspect"_s : rarely() ? u"refused"_s : u"up"_s;
+            for (const QString &state : {u"starting"_s, u"suspended"_s, u"demoting"_s})
+                node.state = rarely() ? state : node.state;
+            for (bool *flag : {&node.maintenance, &node.lagging, &node.learner,
+                     &node.mayBlockFailover, &node.drivers[0].isPending})
+                *flag = rarely();
+            node.healthy = !rarely();
+            status.quorum.reachable -= int(rarely());
+        }
+        status.active = !rarely();
+        status.paused = rarely();
+        status.needsCopies = rarely();
+        status.canLose = random.bounded(2);
+        if (rarely())
+            status.master.reset();
+        if (!status.master && rarely())
+            status.hearsay = HearsayRow{u"cm-1"_s, u"cm-2"_s};
+        if (rarely())
+            status.outage = {{}, random.bounded(9000), rarely() ? u"cm-2"_s : QString(), {}};
+        if (rarely())
+            status.redundancyGap = u"the redundancy check files fails on cm-2"_s;
+        if (rarely())
+            status.waitingFor = {u"cm-2"_s};
+        if (rarely())
+            status.alarms = {{rarely() ? u"near-miss"_s : u"slow-disk"_s, u"cm-2"_s, u"slow"_s}};
+        return status;
+    }
+
+private Q_SLOTS:
+    void everyVerdictHasADocumentedProblemInTheFirstLine()
+    {
+        QFile page(QStringLiteral(CLUSTD_SOURCE_DIR "/docs/STATUS.md"));
+        QVERIFY(page.open(QIODevice::ReadOnly));
+        const QString manual = QString::fromUtf8(page.readAll());
+        QRandomGenerator random(1);
+        for (int i = 0; i < 3000; ++i) {
+            const ClusterStatus status = randomStatus(random);
+            const Diagnosis diagnosis = diagnose(status);
+            QVERIFY(diagnosis == diagnose(normalized(status)));
+            QVERIFY(std::ranges::is_sorted(diagnosis.problems, std::greater(), &Problem::level));
+            for (const Problem &problem : diagnosis.problems) {
+                QVERIFY(!problem.cause.isEmpty() && !problem.remedy.isEmpty());
+                QVERIFY2(problem.isAlarm || manual.contains(u"`%1`"_s.arg(problem.code)),
+                    qPrintable(problem.code));
+            }
+            if (diagnosis.verdict == Verdict::Ok) {
+                QVERIFY(status.canLose > 0);
+                continue;
+            }
+            QVERIFY(diagnosis.worst());
+            QVERIFY(statusLine(status).contains(diagnosis.worst()->cause));
+            QCOMPARE(diagnosis.worst()->level == Problem::Level::Critical,
+                diagnosis.verdict >= Verdict::NotServed);
+        }
+    }
+
+    void alarmsRankByTheirEffect()
+    {
+        ClusterStatus status = sampleStatus();
+        status.nodes[2].link = u"down"_s;
+        for (const QString &code : {u"near-miss"_s, u"slow-disk"_s, u"address-conflict"_s})
+            status.alarms.push_back({code, u"cm-2"_s, u"fact (a; b); remedy"_s});
+        QCOMPARE(codesOf(status), u"address-conflict machine-unreachable slow-disk near-miss"_s);
+        const Problem first = diagnose(status).problems.front();
+        QCOMPARE(first.cause, u"cm-2: fact (a; b)"_s);
+        QCOMPARE(first.remedy, u"remedy"_s);
+    }
+
+    void oneLaggingReplicaIsAdviceAndTwoAreAProblem()
+    {
+        ClusterStatus status = sampleStatus();
+        status.nodes[1].lagging = true;
+        QCOMPARE(codesOf(status), u"replica-lagging"_s);
+        QCOMPARE(diagnose(status).word, u"OK"_s);
+        status.nodes[2].lagging = true;
+        status.canLose = 0;
+        QCOMPARE(codesOf(status), u"no-successor"_s);
+    }
+
+    void aClientCorrectsTheStatusOfAnEarlierRelease()
+    {
+        ClusterStatus sent = sampleStatus();
+        sent.nodes[0].state = u"suspended"_s;
+        sent.nodes[0].drivers[0].state = u"promoted"_s;
+        sent.nodes[1].link = u"suspect"_s;
+        sent.nodes[2].drivers[0].state = u"started"_s;
+        sent.nodes[2].drivers[0].lagBytes = 56 << 20;
+        const ClusterStatus status = *statusFromCbor(toCbor(sent));
+        QCOMPARE(status.nodes[0].drivers[0].state, u"suspended"_s);
+        QVERIFY(!status.nodes[0].healthy && !status.nodes[1].healthy);
+        QCOMPARE(dataRoleText(status.nodes[0]), u"primary"_s);
+        QCOMPARE(dataRoleText(status.nodes[2]), u"replica, 56 MB behind"_s);
+    }
+
+    void outputReachesOnlyAdmins()
+    {
+        ClusterStatus status = sampleStatus();
+        status.nodes[0].healthy = false;
+        status.nodes[0].drivers[0]
+            = {u"web"_s, u"exec"_s, u"failed"_s, false, u"exit 1"_s, u"hunter2"_s};
+        QVERIFY(diagnose(status).problems.front().output == u"hunter2"_s);
+        QVERIFY(!QJsonDocument(toJson(withholdOutput(status))).toJson().contains("hunter2"));
+        QVERIFY(!verdictEventDetail(status).toCborValue().toCbor().contains("hunter2"));
+        QVERIFY(!statusLine(status).contains(u"hunter2"));
+    }
+};
+
+QTEST_APPLESS_MAIN(TestDiagnosis)
+#include "tst_diagnosis.moc"
