@@ -239,7 +239,7 @@ bool ClusterView::isSilent(
     const bool isFollowingVoter = m_sources.lookout.isOfQuorum() && view.set
         && view.set->contains(peer.id) && !(view.master && view.master->machine == peer.id);
     if (isFollowingVoter)
-        return std::ranges::count(view.heardVoters, peer.id) == 0;
+        return std::ranges::count(view.heardVoters, peer.id) == 0 && silence > 2 * heartbeat;
     return peer.state == mesh::LinkState::Suspect && silence > 6 * heartbeat;
 }
 
