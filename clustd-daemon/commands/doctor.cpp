@@ -7,6 +7,8 @@
 #include "commands/text_table.h"
 #include "config/config_text.h"
 #include "control/control_client.h"
+#include "control/diagnosis.h"
+#include "control/status_text.h"
 #include "output.h"
 #include "process_context.h"
 #include "provisioning/daemon_access.h"
@@ -16,6 +18,7 @@
 #include <QJsonArray>
 
 #include <algorithm>
+#include <optional>
 
 namespace clustd::daemon {
 namespace {
@@ -36,8 +39,33 @@ QString wordFor(Health health)
     return {};
 }
 
-/// The alarms of a running daemon, and whether it answers.
-std::pair<bool, QList<Finding>> askDaemon(const Arguments &arguments, const config::Config &config)
+/// Displays the diagnosis. Its problems are only warnings, because the exit code describes this
+/// host. The drivers' output is left out, because `clustd report` includes this text.
+QList<Finding> diagnosisFindings(const control::ClusterStatus &status)
+{
+    const control::Diagnosis diagnosis = control::diagnose(status);
+    QList<Finding> list{
+        {u"daemon"_s, diagnosis.verdict == control::Verdict::Ok ? Health::Ok : Health::Warning,
+            u"running; "_s + control::statusLine(status), {}}};
+    for (const control::Problem &problem : diagnosis.problems) {
+        if (problem.isAlarm)
+            list.push_back({u"alarm"_s, Health::Warning,
+                u"%1 (%2): %3"_s.arg(problem.code, problem.machines.value(0), problem.cause),
+                problem.remedy});
+        else
+            list.push_back({u"problem"_s, Health::Warning, problem.cause, problem.remedy});
+    }
+    return list;
+}
+
+struct DaemonExamination
+{
+    bool isUp = false;
+    QList<Finding> findings;
+    std::optional<control::ClusterStatus> status = std::nullopt;
+};
+
+DaemonExamination askDaemon(const Arguments &arguments, const config::Config &config)
 {
     const auto session = ControlSession::make(arguments);
     if (!session)
@@ -51,16 +79,7 @@ std::pair<bool, QList<Finding>> askDaemon(const Arguments &arguments, const conf
     const Result<control::ClusterStatus> status = control::statusFromCbor(*answer);
     if (!status)
         return {true, {{u"daemon"_s, Health::Fault, status.error().text(), {}}}};
-    QList<Finding> list{{u"daemon"_s, status->master ? Health::Ok : Health::Warning,
-        status->master
-            ? u"running; the master is "_s + *status->master
-            : (status->hearsay ? u"running; "_s : u"running; there is no master: "_s) + status->why,
-        {}}};
-    for (const control::AlarmRow &alarm : status->alarms)
-        list.push_back({u"alarm"_s, Health::Warning,
-            u"%1 (%2): %3"_s.arg(alarm.code, alarm.node, alarm.text), {}});
-    list += examineDelays(config, *status);
-    return {true, list};
+    return {true, {examineDelays(config, *status)}, *status};
 }
 
 QList<Finding> examineFile(const config::Loaded &loaded)
@@ -121,8 +140,8 @@ ExitCode executeDoctor(const Arguments &arguments)
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
     QList<Finding> list = examineFile(loaded);
     // From here: a relative path means nothing where the daemon stands.
-    const auto [isUp, told]
-        = loaded.config ? askDaemon(arguments, *loaded.config) : std::pair<bool, QList<Finding>>();
+    const auto [isUp, told, status]
+        = loaded.config ? askDaemon(arguments, *loaded.config) : DaemonExamination();
     if (loaded.config) {
         if (const std::optional<OwnDaemon> own = findOwnDaemon(arguments)) {
             if (isUp)
@@ -138,7 +157,8 @@ ExitCode executeDoctor(const Arguments &arguments)
             + examineCertificates(*loaded.config) + examineState(*loaded.config)
             + examineDrivers(*loaded.config) + examineMounts(*loaded.config)
             + provisioning::examineHeartbeatInterface(*loaded.config)
-            + examineNotify(*loaded.config) + examineTiming(*loaded.config);
+            + examineNotify(*loaded.config) + examineTiming(*loaded.config)
+            + (status ? diagnosisFindings(*status) : examineConfiguredQuorum(*loaded.config));
     }
     const bool hasFault = std::any_of(
         list.begin(), list.end(), [](const Finding &one) { return one.health == Health::Fault; });
@@ -147,7 +167,14 @@ ExitCode executeDoctor(const Arguments &arguments)
         for (const Finding &one : list)
             checks += QJsonObject{{u"subject"_s, one.subject}, {u"health"_s, wordFor(one.health)},
                 {u"what"_s, factOf(one)}, {u"remedy"_s, one.remedy}};
-        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, !hasFault}, {u"checks"_s, checks}});
+        QJsonObject reply{
+            {u"schema"_s, control::kSchema}, {u"ok"_s, !hasFault}, {u"checks"_s, checks}};
+        if (status) {
+            const QJsonObject cluster = control::toJson(*status);
+            for (const QString &key : {u"verdict"_s, u"problems"_s})
+                reply.insert(key, cluster.value(key));
+        }
+        printJson(reply);
     } else {
         for (const Finding &one : list) {
             const QString remedy = one.remedy.isEmpty() ? QString() : u"; "_s + one.remedy;
@@ -174,7 +201,8 @@ Command doctorCommand()
           u"problem. It starts and stops no service. The checks run in the environment of "
           u"the running daemon, so run the command as root or as the daemon's user. The "
           u"exit code is 1 if a check found an error, and 3 if the configuration is "
-          u"invalid."_s,
+          u"invalid. If the daemon answers, the output ends with the status of the cluster "
+          u"and its problems, which do not affect the exit code."_s,
         .options = {allOption()},
         .isLocal = true,
         .run = executeDoctor};

@@ -295,15 +295,19 @@ QList<Finding> examineTiming(const config::Config &config)
                 : u"%1; a network outage kills the service, because %2"_s.arg(tradeOff, why),
             {}});
     }
+    return list;
+}
+
+QList<Finding> examineConfiguredQuorum(const config::Config &config)
+{
     if (config.cluster.election != config::ElectionMode::Quorum)
-        return list;
+        return {};
     const config::Tolerance tolerance = config::toleranceOf(config.cluster);
-    list.push_back({u"quorum"_s, tolerance.mayFail > 0 ? Health::Ok : Health::Warning,
-        u"%1 of %2 voters are needed, %3 may fail"_s.arg(tolerance.needed)
+    return {{u"quorum"_s, tolerance.mayFail > 0 ? Health::Ok : Health::Warning,
+        u"as configured, %1 of %2 voters are needed, %3 may fail"_s.arg(tolerance.needed)
             .arg(tolerance.voters)
             .arg(tolerance.mayFail),
-        tolerance.mayFail > 0 ? QString() : u"add a machine; a witness is enough"_s});
-    return list;
+        tolerance.mayFail > 0 ? QString() : u"add a machine; a witness is enough"_s}};
 }
 
 } // namespace clustd::daemon

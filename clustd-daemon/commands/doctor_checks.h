@@ -38,6 +38,8 @@ using provisioning::factOf;
 /// The programs and secrets that `notify` needs.
 [[nodiscard]] QList<Finding> examineNotify(const config::Config &config);
 [[nodiscard]] QList<Finding> examineTiming(const config::Config &config);
+/// How many of the configured voters may fail. It says nothing about their present state.
+[[nodiscard]] QList<Finding> examineConfiguredQuorum(const config::Config &config);
 /// Whether a smaller `failover_within` would do, or a larger one is needed, by what the running
 /// daemons have seen.
 [[nodiscard]] Finding examineDelays(

@@ -111,6 +111,11 @@ private Q_SLOTS:
         m_cluster->cutPower(2);
         QTRY_COMPARE_WITH_TIMEOUT(exact(), 8, kWait);
         QCOMPARE(m_cluster->command(1, {u"status"_s}).code, 0);
+        const QByteArray examined = m_cluster->command(1, {u"doctor"_s, u"--json"_s}).out;
+        const QJsonDocument doctor = QJsonDocument::fromJson(examined);
+        QCOMPARE(doctor[u"verdict"].toString(), u"DEGRADED"_s);
+        QVERIFY2(doctor[u"problems"][0].isObject() && !examined.contains("may fail"),
+            examined.constData());
         // Who cannot be asked is told of by another one.
         const auto gone = m_cluster->command(2, {u"status"_s});
         QCOMPARE(gone.code, 4);
