@@ -8,6 +8,7 @@ add_library(clustd_node STATIC
     membership_requests.cpp
     clock_offset.cpp
     cluster_checks.cpp
+    cluster_identity.cpp
     cluster_plan.cpp
     heartbeat_delay_statistics.cpp
     availability_tracker.cpp

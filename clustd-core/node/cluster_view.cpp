@@ -373,6 +373,7 @@ control::ClusterStatus ClusterView::status() const
     const Instant now = m_sources.self.clock.now();
     control::ClusterStatus status;
     status.cluster = m_sources.self.config.cluster.name;
+    status.clusterId = m_identity.id(m_sources, view.set.get());
     status.self = m_sources.self.id();
     status.term = view.term.value();
     status.token = view.token.value();

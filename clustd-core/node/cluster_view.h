@@ -1,5 +1,6 @@
 #pragma once
 
+#include "node/cluster_identity.h"
 #include "node/explanations.h"
 #include "node/view_sources.h"
 
@@ -14,10 +15,12 @@ namespace clustd::node {
 class ClusterView
 {
 public:
-    /// Both arguments must outlive this object.
-    ClusterView(const ViewSources &sources, const Explanations &explanations)
+    /// All arguments must outlive this object.
+    ClusterView(const ViewSources &sources, const Explanations &explanations,
+        const ClusterIdentity &identity)
         : m_sources(sources)
         , m_explanations(explanations)
+        , m_identity(identity)
     {
     }
 
@@ -45,6 +48,7 @@ private:
 
     const ViewSources &m_sources;
     const Explanations &m_explanations;
+    const ClusterIdentity &m_identity;
 };
 
 } // namespace clustd::node

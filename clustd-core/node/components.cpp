@@ -70,6 +70,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , mesh(meshConfig(self), clock)
     , services(std::move(setup.services))
     , suitability(self, persistentSettings, *services)
+    , identity(stored)
     , election(createElection(*this, setup, std::move(stored)), clock,
           self.config.timing.uncappedHeartbeat)
     , policy(mastershipPolicyOptions(self, suitability), election, *services, clock)
@@ -89,7 +90,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
           suitability, history, lookout, alarms, notifications, events.journal(), fleet, probe,
           rollout, checks}
     , explanations(clusterViewSources)
-    , clusterView(clusterViewSources, explanations)
+    , clusterView(clusterViewSources, explanations, identity)
     , sender(self, mesh,
           [this] {
               PeerDetail detail = clusterView.ownDetail();

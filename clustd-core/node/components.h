@@ -3,6 +3,7 @@
 #include "link/refusal_reports.h"
 #include "mastership/policy_loop.h"
 #include "node/address_probe.h"
+#include "node/cluster_identity.h"
 #include "node/disk_health.h"
 #include "node/driver_rollout.h"
 #include "node/http_front.h"
@@ -39,6 +40,7 @@ struct Components
         {std::chrono::minutes(1), std::chrono::minutes(10), std::chrono::hours(1)}};
     std::unique_ptr<mastership::Services> services;
     MasterSuitability suitability;
+    ClusterIdentity identity;
     mastership::ElectionLoop election;
     mastership::PolicyLoop policy;
     Peers peers;

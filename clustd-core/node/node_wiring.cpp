@@ -144,6 +144,8 @@ void Node::connectElection()
     if (m_setup.remember)
         connect(&p.election, &ElectionLoop::remember, this, m_setup.remember);
     connect(&p.election, &ElectionLoop::persist, p.store.get(), &storage::StateStore::write);
+    connect(&p.election, &ElectionLoop::persist, this,
+        [&p](const election::DurableWrite &write) { p.identity.update(write.state); });
     connect(
         &p.election, &ElectionLoop::stateForeign, p.store.get(), &storage::StateStore::setAside);
     connect(p.store.get(), &storage::StateStore::written, this,
