@@ -230,6 +230,237 @@
         <source>The cluster was resumed</source>
         <translation>Der Cluster wurde fortgesetzt</translation>
     </message>
+    <message>
+        <source>Outage on %1</source>
+        <translation>Ausfall auf %1</translation>
+    </message>
+</context>
+<context>
+    <name>clustd::control::ProblemFinder</name>
+    <message>
+        <source>see &apos;man clustd-alarms&apos;</source>
+        <translation>siehe &apos;man clustd-alarms&apos;</translation>
+    </message>
+    <message>
+        <source>the connection to %1 is refused (%2)</source>
+        <translation>die Verbindung zu %1 wird abgelehnt (%2)</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd check --peers&apos;</source>
+        <translation>&apos;clustd check --peers&apos; ausführen</translation>
+    </message>
+    <message>
+        <source>%1 is unreachable</source>
+        <translation>%1 ist nicht erreichbar</translation>
+    </message>
+    <message>
+        <source>start clustd on %1: &apos;systemctl start clustd&apos;</source>
+        <translation>clustd auf %1 starten: &apos;systemctl start clustd&apos;</translation>
+    </message>
+    <message>
+        <source>check that %1 is running, and check the network path to %2</source>
+        <translation>prüfen, ob %1 läuft, und den Netzwerkpfad zu %2 prüfen</translation>
+    </message>
+    <message>
+        <source>%1 and %2 cannot reach each other</source>
+        <translation>%1 und %2 erreichen einander nicht</translation>
+    </message>
+    <message>
+        <source>check the network between them; see &apos;clustd links&apos;</source>
+        <translation>das Netzwerk zwischen ihnen prüfen; siehe &apos;clustd links&apos;</translation>
+    </message>
+    <message>
+        <source>%1 failed on %2</source>
+        <translation>%1 ist auf %2 ausgefallen</translation>
+    </message>
+    <message>
+        <source>%1 is unhealthy</source>
+        <translation>%1 ist gestört</translation>
+    </message>
+    <message>
+        <source>repair the service on %1; &apos;clustd events&apos; shows how it failed</source>
+        <translation>den Dienst auf %1 reparieren; &apos;clustd events&apos; zeigt den Fehler</translation>
+    </message>
+    <message>
+        <source>%1 is a witness</source>
+        <translation>%1 ist ein Zeuge</translation>
+    </message>
+    <message>
+        <source>%1 is in maintenance</source>
+        <translation>%1 ist in Wartung</translation>
+    </message>
+    <message>
+        <source>%1 is further behind than max_lag</source>
+        <translation>%1 liegt weiter zurück als max_lag</translation>
+    </message>
+    <message>
+        <source>keep all machines running until the check passes; if it keeps failing, repair what it tests</source>
+        <translation>alle Maschinen laufen lassen, bis die Prüfung gelingt; schlägt sie weiter fehl, die Ursache beheben</translation>
+    </message>
+    <message>
+        <source>commits would wait for a missing replica</source>
+        <translation>Commits würden auf ein fehlendes Replikat warten</translation>
+    </message>
+    <message>
+        <source>wait for the replica to catch up, or repair it as its alarm says</source>
+        <translation>warten, bis das Replikat aufgeholt hat, oder es gemäß seinem Alarm reparieren</translation>
+    </message>
+    <message>
+        <source>%1 has just started</source>
+        <translation>%1 wurde gerade gestartet</translation>
+    </message>
+    <message>
+        <source>%1 have just started</source>
+        <translation>%1 wurden gerade gestartet</translation>
+    </message>
+    <message>
+        <source>wait a few seconds</source>
+        <translation>einige Sekunden warten</translation>
+    </message>
+    <message>
+        <source>%1 is in maintenance, and blocks a failover if it has the newest data</source>
+        <translation>%1 ist in Wartung und verhindert ein Failover, falls dort die neuesten Daten liegen</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd maintenance off %1&apos;</source>
+        <translation>&apos;clustd maintenance off %1&apos; ausführen</translation>
+    </message>
+    <message>
+        <source>the data on %1 have not caught up yet</source>
+        <translation>die Daten auf %1 sind noch nicht aktuell</translation>
+    </message>
+    <message>
+        <source>%1 cannot run the service</source>
+        <translation>%1 kann den Dienst nicht ausführen</translation>
+    </message>
+    <message>
+        <source>start or reconnect %1</source>
+        <translation>%1 starten oder wieder verbinden</translation>
+    </message>
+    <message>
+        <source>let the replicas catch up: write less, or check their disks and network</source>
+        <translation>die Replikate aufholen lassen: weniger schreiben oder ihre Datenträger und ihr Netzwerk prüfen</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd explain&apos; on %1</source>
+        <translation>&apos;clustd explain&apos; auf %1 ausführen</translation>
+    </message>
+    <message>
+        <source>no other machine can take over</source>
+        <translation>keine andere Maschine kann übernehmen</translation>
+    </message>
+    <message>
+        <source>add a machine with &apos;clustd invite&apos;</source>
+        <translation>mit &apos;clustd invite&apos; eine Maschine hinzufügen</translation>
+    </message>
+    <message>
+        <source>%1 is not ready on the master</source>
+        <translation>%1 ist auf dem Master nicht bereit</translation>
+    </message>
+    <message>
+        <source>wait; if it lasts, run &apos;journalctl -u clustd&apos; on %1</source>
+        <translation>warten; falls es andauert, &apos;journalctl -u clustd&apos; auf %1 ausführen</translation>
+    </message>
+    <message>
+        <source>a failover needs three voters</source>
+        <translation>ein Failover braucht drei Wähler</translation>
+    </message>
+    <message>
+        <source>a voter does not answer</source>
+        <translation>ein Wähler antwortet nicht</translation>
+    </message>
+    <message>
+        <source>waiting for %1</source>
+        <translation>warte auf %1</translation>
+    </message>
+    <message>
+        <source>start clustd there; if these machines are permanently lost, run &apos;clustd adopt&apos;</source>
+        <translation>clustd dort starten; falls diese Maschinen dauerhaft verloren sind, &apos;clustd adopt&apos; ausführen</translation>
+    </message>
+    <message>
+        <source>%1 has suspended the service</source>
+        <translation>%1 hat den Dienst angehalten</translation>
+    </message>
+    <message>
+        <source>restore the network; the service resumes when a majority of the voters answers</source>
+        <translation>das Netzwerk wiederherstellen; der Dienst läuft weiter, sobald die Mehrheit der Wähler antwortet</translation>
+    </message>
+    <message>
+        <source>no machine takes over while the cluster is paused</source>
+        <translation>keine Maschine übernimmt, solange der Cluster pausiert ist</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd resume&apos;</source>
+        <translation>&apos;clustd resume&apos; ausführen</translation>
+    </message>
+    <message>
+        <source>paused: nothing is started or moved</source>
+        <translation>pausiert: nichts wird gestartet oder verschoben</translation>
+    </message>
+    <message>
+        <source>etcd does not answer</source>
+        <translation>etcd antwortet nicht</translation>
+    </message>
+    <message>
+        <source>restore etcd&apos;s quorum, or the connection from %1 to etcd</source>
+        <translation>das Quorum von etcd oder die Verbindung von %1 zu etcd wiederherstellen</translation>
+    </message>
+    <message>
+        <source>restore or reconnect the other voters</source>
+        <translation>die anderen Wähler wiederherstellen oder wieder verbinden</translation>
+    </message>
+    <message>
+        <source>restore or reconnect at least %1 of: %2</source>
+        <translation>mindestens %1 dieser Maschinen wiederherstellen oder wieder verbinden: %2</translation>
+    </message>
+    <message>
+        <source>%1 of %2 voters reachable, %3 is needed</source>
+        <translation>%1 von %2 Wählern erreichbar, %3 ist nötig</translation>
+    </message>
+    <message>
+        <source>%1 of %2 voters reachable, %3 are needed</source>
+        <translation>%1 von %2 Wählern erreichbar, %3 sind nötig</translation>
+    </message>
+    <message>
+        <source>%1; if they are permanently lost, see &apos;Recover from lost quorum&apos; in /usr/share/doc/clustd/TROUBLESHOOTING.md</source>
+        <translation>%1; falls sie dauerhaft verloren sind, siehe &apos;Recover from lost quorum&apos; in /usr/share/doc/clustd/TROUBLESHOOTING.md</translation>
+    </message>
+    <message>
+        <source>no machine can take over (%1)</source>
+        <translation>keine Maschine kann übernehmen (%1)</translation>
+    </message>
+    <message>
+        <source>no machine has won an election</source>
+        <translation>keine Maschine hat eine Wahl gewonnen</translation>
+    </message>
+    <message>
+        <source>a new master is being elected</source>
+        <translation>ein neuer Master wird gewählt</translation>
+    </message>
+    <message>
+        <source>start or reconnect %1; if the newest data are lost, run &apos;clustd switchover --to ID --accept-loss&apos;</source>
+        <translation>%1 starten oder wieder verbinden; falls die neuesten Daten verloren sind, &apos;clustd switchover --to ID --accept-loss&apos; ausführen</translation>
+    </message>
+    <message>
+        <source>if no database is still starting, choose the machine with the newest data: &apos;clustd switchover --to ID --accept-loss&apos;. Writes that it lacks are lost</source>
+        <translation>falls keine Datenbank mehr im Start begriffen ist, die Maschine mit den neuesten Daten wählen: &apos;clustd switchover --to ID --accept-loss&apos;. Schreibvorgänge, die ihr fehlen, gehen verloren</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd explain&apos; on each machine to see why it does not take over</source>
+        <translation>&apos;clustd explain&apos; auf jeder Maschine ausführen, um zu sehen, warum sie nicht übernimmt</translation>
+    </message>
+    <message>
+        <source>the service failed on %1</source>
+        <translation>der Dienst ist auf %1 ausgefallen</translation>
+    </message>
+    <message>
+        <source>stopping on %1</source>
+        <translation>stoppt auf %1</translation>
+    </message>
+    <message>
+        <source>starting on %1</source>
+        <translation>startet auf %1</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::ActionDialog</name>
@@ -400,6 +631,10 @@
     <message>
         <source>The cluster&apos;s state has changed. %1</source>
         <translation>Das hat sich inzwischen geändert. %1</translation>
+    </message>
+    <message>
+        <source>Not possible: %1, so any machine may hold the only good copy of some data. Try again when the check passes.</source>
+        <translation>Nicht möglich: %1. Jede Maschine könnte daher die einzige intakte Kopie mancher Daten haben. Versuchen Sie es erneut, wenn die Prüfung gelingt.</translation>
     </message>
 </context>
 <context>
@@ -894,10 +1129,6 @@
         <translation>%1 Wähler, %2 erreichbar, %3 nötig</translation>
     </message>
     <message>
-        <source>no majority: no master can be elected</source>
-        <translation>keine Mehrheit: niemand kann gewählt werden</translation>
-    </message>
-    <message>
         <source>failover within %1</source>
         <translation>Failover binnen %1</translation>
     </message>
@@ -908,14 +1139,6 @@
     <message>
         <source>in maintenance: %1</source>
         <translation>in Wartung: %1</translation>
-    </message>
-    <message>
-        <source>waiting for %1</source>
-        <translation>wartet auf %1</translation>
-    </message>
-    <message>
-        <source>Alarms</source>
-        <translation>Alarme</translation>
     </message>
     <message numerus="yes">
         <source>and %n more</source>
@@ -977,10 +1200,6 @@
         <translation>etcd antwortet nicht</translation>
     </message>
     <message>
-        <source>nobody can become master</source>
-        <translation>niemand kann Master werden</translation>
-    </message>
-    <message>
         <source>asking the other machines …</source>
         <translation>frage die anderen Maschinen …</translation>
     </message>
@@ -988,84 +1207,24 @@
         <source>1 voter</source>
         <translation>1 Wähler</translation>
     </message>
+    <message>
+        <source>What to do: %1</source>
+        <translation>Abhilfe: %1</translation>
+    </message>
+    <message>
+        <source>redundancy was not recorded</source>
+        <translation>Redundanz wurde nicht aufgezeichnet</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::Headline</name>
-    <message>
-        <source>No master</source>
-        <translation>Kein Master</translation>
-    </message>
-    <message>
-        <source>electing …</source>
-        <translation>Wahl läuft …</translation>
-    </message>
-    <message>
-        <source>no majority</source>
-        <translation>keine Mehrheit</translation>
-    </message>
-    <message>
-        <source>No quorum</source>
-        <translation>Kein Quorum</translation>
-    </message>
-    <message>
-        <source>Suspended</source>
-        <translation>Angehalten</translation>
-    </message>
-    <message>
-        <source>%1 waits for a majority</source>
-        <translation>%1 wartet auf eine Mehrheit</translation>
-    </message>
     <message>
         <source>%1 was master</source>
         <translation>%1 war Master</translation>
     </message>
     <message>
-        <source>Not served</source>
-        <translation>Dienst fällt aus</translation>
-    </message>
-    <message>
-        <source>%1 fails on %2</source>
-        <translation>%1 scheitert auf %2</translation>
-    </message>
-    <message>
-        <source>Stopping on %1</source>
-        <translation>Stoppt auf %1</translation>
-    </message>
-    <message>
-        <source>Starting on %1</source>
-        <translation>Startet auf %1</translation>
-    </message>
-    <message>
-        <source>Paused: nobody takes over</source>
-        <translation>Pausiert: niemand übernimmt</translation>
-    </message>
-    <message>
         <source>%1 is master</source>
         <translation>%1 ist Master</translation>
-    </message>
-    <message>
-        <source>%1 lost</source>
-        <translation>%1 verloren</translation>
-    </message>
-    <message>
-        <source>No master seen</source>
-        <translation>Kein Master zu sehen</translation>
-    </message>
-    <message>
-        <source>starting on %1</source>
-        <translation>startet auf %1</translation>
-    </message>
-    <message>
-        <source>the service</source>
-        <translation>der Dienst</translation>
-    </message>
-    <message>
-        <source>%1 failed on %2, starting on %3</source>
-        <translation>%1 ist auf %2 ausgefallen, startet auf %3</translation>
-    </message>
-    <message>
-        <source>according to %1</source>
-        <translation>laut %1</translation>
     </message>
     <message>
         <source>%1 was master %2 ago</source>
@@ -1074,6 +1233,10 @@
     <message>
         <source>No answer for %1</source>
         <translation>Seit %1 keine Antwort</translation>
+    </message>
+    <message>
+        <source>%1 is master according to %2</source>
+        <translation>%1 ist laut %2 Master</translation>
     </message>
 </context>
 <context>
@@ -1479,6 +1642,10 @@
         <source>master</source>
         <translation>Master</translation>
     </message>
+    <message>
+        <source>lagging</source>
+        <translation>im Rückstand</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::MachinesView</name>
@@ -1531,10 +1698,6 @@
     <message>
         <source>&amp;Machines</source>
         <translation>&amp;Maschinen</translation>
-    </message>
-    <message>
-        <source>Alarms of %1</source>
-        <translation>Alarme von %1</translation>
     </message>
     <message>
         <source>&amp;Cluster</source>
@@ -1760,6 +1923,10 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     <message>
         <source>live through %1 (%2)</source>
         <translation>live über %1 (%2)</translation>
+    </message>
+    <message>
+        <source>Problems of %1</source>
+        <translation>Probleme von %1</translation>
     </message>
 </context>
 <context>
@@ -2070,6 +2237,45 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     </message>
 </context>
 <context>
+    <name>clustd::monitor::ServiceWords</name>
+    <message>
+        <source>virtual IP %1 on %2</source>
+        <translation>virtuelle IP %1 auf %2</translation>
+    </message>
+    <message>
+        <source>virtual IP %1</source>
+        <translation>virtuelle IP %1</translation>
+    </message>
+    <message>
+        <source>asynchronous replication</source>
+        <translation>asynchrone Replikation</translation>
+    </message>
+    <message>
+        <source>synchronous replication (not in effect yet)</source>
+        <translation>synchrone Replikation (noch nicht wirksam)</translation>
+    </message>
+    <message>
+        <source>synchronous replication</source>
+        <translation>synchrone Replikation</translation>
+    </message>
+    <message>
+        <source>primary</source>
+        <translation>Primärserver</translation>
+    </message>
+    <message>
+        <source>replica, %1 MB behind</source>
+        <translation>Replikat, %1 MB Rückstand</translation>
+    </message>
+    <message>
+        <source>replica</source>
+        <translation>Replikat</translation>
+    </message>
+    <message>
+        <source>down since %1</source>
+        <translation>ausgefallen seit %1</translation>
+    </message>
+</context>
+<context>
     <name>clustd::monitor::Sidebar</name>
     <message>
         <source>CLUSTERS</source>
@@ -2132,34 +2338,6 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
 </context>
 <context>
     <name>clustd::monitor::Theme</name>
-    <message>
-        <source>Healthy</source>
-        <translation>Alles in Ordnung</translation>
-    </message>
-    <message>
-        <source>Degraded</source>
-        <translation>Beeinträchtigt</translation>
-    </message>
-    <message>
-        <source>Paused</source>
-        <translation>Pausiert</translation>
-    </message>
-    <message>
-        <source>Starting</source>
-        <translation>Startet</translation>
-    </message>
-    <message>
-        <source>Not served</source>
-        <translation>Dienst fällt aus</translation>
-    </message>
-    <message>
-        <source>No quorum</source>
-        <translation>Kein Quorum</translation>
-    </message>
-    <message>
-        <source>No master</source>
-        <translation>Kein Master</translation>
-    </message>
     <message>
         <source>starting</source>
         <translation>startet</translation>
@@ -2291,6 +2469,38 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     <message>
         <source>etcd decides</source>
         <translation>etcd entscheidet</translation>
+    </message>
+    <message>
+        <source>DEGRADED</source>
+        <translation>BEEINTRÄCHTIGT</translation>
+    </message>
+    <message>
+        <source>PAUSED</source>
+        <translation>PAUSIERT</translation>
+    </message>
+    <message>
+        <source>STARTING</source>
+        <translation>STARTET</translation>
+    </message>
+    <message>
+        <source>STOPPING</source>
+        <translation>STOPPT</translation>
+    </message>
+    <message>
+        <source>NOT SERVED</source>
+        <translation>DIENST AUSGEFALLEN</translation>
+    </message>
+    <message>
+        <source>NO QUORUM</source>
+        <translation>KEIN QUORUM</translation>
+    </message>
+    <message>
+        <source>NO MASTER</source>
+        <translation>KEIN MASTER</translation>
+    </message>
+    <message>
+        <source>not served</source>
+        <translation>Dienst ausgefallen</translation>
     </message>
 </context>
 <context>
@@ -2598,33 +2808,6 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     <message>
         <source>The monitor keeps running in the tray. Use its icon&apos;s menu to quit.</source>
         <translation>Der Monitor beobachtet im Systembereich weiter. Beenden lässt er sich im Menü seines Symbols.</translation>
-    </message>
-</context>
-<context>
-    <name>clustd::monitor::Troubles</name>
-    <message>
-        <source>%1 is unreachable</source>
-        <translation>%1 ist nicht erreichbar</translation>
-    </message>
-    <message>
-        <source>%1 is unreachable — check its power or the link to %2</source>
-        <translation>%1 ist nicht erreichbar — Stromversorgung oder Verbindung zu %2 prüfen</translation>
-    </message>
-    <message>
-        <source>%1 is refused — %2</source>
-        <translation>%1 wird abgewiesen — %2</translation>
-    </message>
-    <message>
-        <source>%1 is unhealthy — see its drivers</source>
-        <translation>%1 ist gestört — siehe Treiber</translation>
-    </message>
-    <message>
-        <source>%1 does not run clustd — start it there: systemctl start clustd</source>
-        <translation>Auf %1 läuft clustd nicht — dort starten: systemctl start clustd</translation>
-    </message>
-    <message>
-        <source>%1 and %2 do not hear each other — check the network between them</source>
-        <translation>%1 und %2 hören einander nicht — das Netz zwischen ihnen prüfen</translation>
     </message>
 </context>
 <context>

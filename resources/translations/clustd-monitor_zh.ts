@@ -230,6 +230,237 @@
         <source>The cluster was resumed</source>
         <translation>集群已恢复</translation>
     </message>
+    <message>
+        <source>Outage on %1</source>
+        <translation>%1 上的服务中断</translation>
+    </message>
+</context>
+<context>
+    <name>clustd::control::ProblemFinder</name>
+    <message>
+        <source>see &apos;man clustd-alarms&apos;</source>
+        <translation>参见 &apos;man clustd-alarms&apos;</translation>
+    </message>
+    <message>
+        <source>the connection to %1 is refused (%2)</source>
+        <translation>与 %1 的连接被拒绝（%2）</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd check --peers&apos;</source>
+        <translation>运行 &apos;clustd check --peers&apos;</translation>
+    </message>
+    <message>
+        <source>%1 is unreachable</source>
+        <translation>%1 不可达</translation>
+    </message>
+    <message>
+        <source>start clustd on %1: &apos;systemctl start clustd&apos;</source>
+        <translation>在 %1 上启动 clustd：&apos;systemctl start clustd&apos;</translation>
+    </message>
+    <message>
+        <source>check that %1 is running, and check the network path to %2</source>
+        <translation>检查 %1 是否在运行，并检查到 %2 的网络路径</translation>
+    </message>
+    <message>
+        <source>%1 and %2 cannot reach each other</source>
+        <translation>%1 与 %2 无法互相访问</translation>
+    </message>
+    <message>
+        <source>check the network between them; see &apos;clustd links&apos;</source>
+        <translation>检查两者之间的网络；参见 &apos;clustd links&apos;</translation>
+    </message>
+    <message>
+        <source>%1 failed on %2</source>
+        <translation>%1 在 %2 上失败</translation>
+    </message>
+    <message>
+        <source>%1 is unhealthy</source>
+        <translation>%1 不健康</translation>
+    </message>
+    <message>
+        <source>repair the service on %1; &apos;clustd events&apos; shows how it failed</source>
+        <translation>修复 %1 上的服务；&apos;clustd events&apos; 会显示失败详情</translation>
+    </message>
+    <message>
+        <source>%1 is a witness</source>
+        <translation>%1 是见证者</translation>
+    </message>
+    <message>
+        <source>%1 is in maintenance</source>
+        <translation>%1 正在维护</translation>
+    </message>
+    <message>
+        <source>%1 is further behind than max_lag</source>
+        <translation>%1 的延迟超过 max_lag</translation>
+    </message>
+    <message>
+        <source>keep all machines running until the check passes; if it keeps failing, repair what it tests</source>
+        <translation>检查通过前请保持所有机器运行；若持续失败，请修复被检查的对象</translation>
+    </message>
+    <message>
+        <source>commits would wait for a missing replica</source>
+        <translation>提交将等待缺失的副本</translation>
+    </message>
+    <message>
+        <source>wait for the replica to catch up, or repair it as its alarm says</source>
+        <translation>等待副本追上，或按其告警提示修复</translation>
+    </message>
+    <message>
+        <source>%1 has just started</source>
+        <translation>%1 刚刚启动</translation>
+    </message>
+    <message>
+        <source>%1 have just started</source>
+        <translation>%1 刚刚启动</translation>
+    </message>
+    <message>
+        <source>wait a few seconds</source>
+        <translation>等待几秒钟</translation>
+    </message>
+    <message>
+        <source>%1 is in maintenance, and blocks a failover if it has the newest data</source>
+        <translation>%1 正在维护，若其数据最新则会阻止故障转移</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd maintenance off %1&apos;</source>
+        <translation>运行 &apos;clustd maintenance off %1&apos;</translation>
+    </message>
+    <message>
+        <source>the data on %1 have not caught up yet</source>
+        <translation>%1 上的数据尚未追上</translation>
+    </message>
+    <message>
+        <source>%1 cannot run the service</source>
+        <translation>%1 无法运行服务</translation>
+    </message>
+    <message>
+        <source>start or reconnect %1</source>
+        <translation>启动或重新连接 %1</translation>
+    </message>
+    <message>
+        <source>let the replicas catch up: write less, or check their disks and network</source>
+        <translation>让副本追上：减少写入，或检查其磁盘和网络</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd explain&apos; on %1</source>
+        <translation>在 %1 上运行 &apos;clustd explain&apos;</translation>
+    </message>
+    <message>
+        <source>no other machine can take over</source>
+        <translation>没有其他机器可以接管</translation>
+    </message>
+    <message>
+        <source>add a machine with &apos;clustd invite&apos;</source>
+        <translation>用 &apos;clustd invite&apos; 添加一台机器</translation>
+    </message>
+    <message>
+        <source>%1 is not ready on the master</source>
+        <translation>%1 在主机上尚未就绪</translation>
+    </message>
+    <message>
+        <source>wait; if it lasts, run &apos;journalctl -u clustd&apos; on %1</source>
+        <translation>请等待；若持续如此，在 %1 上运行 &apos;journalctl -u clustd&apos;</translation>
+    </message>
+    <message>
+        <source>a failover needs three voters</source>
+        <translation>故障转移需要三个投票者</translation>
+    </message>
+    <message>
+        <source>a voter does not answer</source>
+        <translation>一个投票者没有响应</translation>
+    </message>
+    <message>
+        <source>waiting for %1</source>
+        <translation>正在等待 %1</translation>
+    </message>
+    <message>
+        <source>start clustd there; if these machines are permanently lost, run &apos;clustd adopt&apos;</source>
+        <translation>在这些机器上启动 clustd；若它们已永久丢失，运行 &apos;clustd adopt&apos;</translation>
+    </message>
+    <message>
+        <source>%1 has suspended the service</source>
+        <translation>%1 已挂起服务</translation>
+    </message>
+    <message>
+        <source>restore the network; the service resumes when a majority of the voters answers</source>
+        <translation>恢复网络；多数投票者响应后服务即恢复</translation>
+    </message>
+    <message>
+        <source>no machine takes over while the cluster is paused</source>
+        <translation>集群暂停期间没有机器接管</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd resume&apos;</source>
+        <translation>运行 &apos;clustd resume&apos;</translation>
+    </message>
+    <message>
+        <source>paused: nothing is started or moved</source>
+        <translation>已暂停：不会启动或迁移任何服务</translation>
+    </message>
+    <message>
+        <source>etcd does not answer</source>
+        <translation>etcd 没有响应</translation>
+    </message>
+    <message>
+        <source>restore etcd&apos;s quorum, or the connection from %1 to etcd</source>
+        <translation>恢复 etcd 的法定多数，或 %1 到 etcd 的连接</translation>
+    </message>
+    <message>
+        <source>restore or reconnect the other voters</source>
+        <translation>恢复或重新连接其他投票者</translation>
+    </message>
+    <message>
+        <source>restore or reconnect at least %1 of: %2</source>
+        <translation>恢复或重新连接以下机器中的至少 %1 台：%2</translation>
+    </message>
+    <message>
+        <source>%1 of %2 voters reachable, %3 is needed</source>
+        <translation>%2 个投票者中 %1 个可达，需要 %3 个</translation>
+    </message>
+    <message>
+        <source>%1 of %2 voters reachable, %3 are needed</source>
+        <translation>%2 个投票者中 %1 个可达，需要 %3 个</translation>
+    </message>
+    <message>
+        <source>%1; if they are permanently lost, see &apos;Recover from lost quorum&apos; in /usr/share/doc/clustd/TROUBLESHOOTING.md</source>
+        <translation>%1；若它们已永久丢失，参见 /usr/share/doc/clustd/TROUBLESHOOTING.md 中的 &apos;Recover from lost quorum&apos;</translation>
+    </message>
+    <message>
+        <source>no machine can take over (%1)</source>
+        <translation>没有机器可以接管（%1）</translation>
+    </message>
+    <message>
+        <source>no machine has won an election</source>
+        <translation>没有机器赢得选举</translation>
+    </message>
+    <message>
+        <source>a new master is being elected</source>
+        <translation>正在选举新的主机</translation>
+    </message>
+    <message>
+        <source>start or reconnect %1; if the newest data are lost, run &apos;clustd switchover --to ID --accept-loss&apos;</source>
+        <translation>启动或重新连接 %1；若最新数据已丢失，运行 &apos;clustd switchover --to ID --accept-loss&apos;</translation>
+    </message>
+    <message>
+        <source>if no database is still starting, choose the machine with the newest data: &apos;clustd switchover --to ID --accept-loss&apos;. Writes that it lacks are lost</source>
+        <translation>若没有数据库仍在启动，请选择数据最新的机器：&apos;clustd switchover --to ID --accept-loss&apos;。它缺少的写入将会丢失</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd explain&apos; on each machine to see why it does not take over</source>
+        <translation>在每台机器上运行 &apos;clustd explain&apos;，查看其不接管的原因</translation>
+    </message>
+    <message>
+        <source>the service failed on %1</source>
+        <translation>服务在 %1 上失败</translation>
+    </message>
+    <message>
+        <source>stopping on %1</source>
+        <translation>正在 %1 上停止</translation>
+    </message>
+    <message>
+        <source>starting on %1</source>
+        <translation>正在 %1 上启动</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::ActionDialog</name>
@@ -400,6 +631,10 @@
     <message>
         <source>The cluster&apos;s state has changed. %1</source>
         <translation>情况已经改变。%1</translation>
+    </message>
+    <message>
+        <source>Not possible: %1, so any machine may hold the only good copy of some data. Try again when the check passes.</source>
+        <translation>无法执行：%1，因此任何机器都可能持有某些数据的唯一完好副本。请在检查通过后重试。</translation>
     </message>
 </context>
 <context>
@@ -891,10 +1126,6 @@
         <translation>%1 个投票者，%2 个可达，需要 %3 个</translation>
     </message>
     <message>
-        <source>no majority: no master can be elected</source>
-        <translation>没有多数：无法选出主机</translation>
-    </message>
-    <message>
         <source>failover within %1</source>
         <translation>故障切换在 %1 内完成</translation>
     </message>
@@ -905,14 +1136,6 @@
     <message>
         <source>in maintenance: %1</source>
         <translation>维护中：%1</translation>
-    </message>
-    <message>
-        <source>waiting for %1</source>
-        <translation>正在等待 %1</translation>
-    </message>
-    <message>
-        <source>Alarms</source>
-        <translation>警报</translation>
     </message>
     <message numerus="yes">
         <source>and %n more</source>
@@ -973,10 +1196,6 @@
         <translation>etcd 没有响应</translation>
     </message>
     <message>
-        <source>nobody can become master</source>
-        <translation>没有机器能成为主机</translation>
-    </message>
-    <message>
         <source>asking the other machines …</source>
         <translation>正在询问其他机器…</translation>
     </message>
@@ -984,84 +1203,24 @@
         <source>1 voter</source>
         <translation>1 个投票者</translation>
     </message>
+    <message>
+        <source>What to do: %1</source>
+        <translation>处理方法：%1</translation>
+    </message>
+    <message>
+        <source>redundancy was not recorded</source>
+        <translation>未记录冗余状态</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::Headline</name>
-    <message>
-        <source>No master</source>
-        <translation>无主机</translation>
-    </message>
-    <message>
-        <source>electing …</source>
-        <translation>正在选举 …</translation>
-    </message>
-    <message>
-        <source>no majority</source>
-        <translation>没有多数</translation>
-    </message>
-    <message>
-        <source>No quorum</source>
-        <translation>无法定多数</translation>
-    </message>
-    <message>
-        <source>Suspended</source>
-        <translation>已挂起</translation>
-    </message>
-    <message>
-        <source>%1 waits for a majority</source>
-        <translation>%1 正在等待多数派</translation>
-    </message>
     <message>
         <source>%1 was master</source>
         <translation>%1 曾是主机</translation>
     </message>
     <message>
-        <source>Not served</source>
-        <translation>服务不可用</translation>
-    </message>
-    <message>
-        <source>%1 fails on %2</source>
-        <translation>%1 在 %2 上失败</translation>
-    </message>
-    <message>
-        <source>Stopping on %1</source>
-        <translation>正在 %1 上停止</translation>
-    </message>
-    <message>
-        <source>Starting on %1</source>
-        <translation>正在 %1 上启动</translation>
-    </message>
-    <message>
-        <source>Paused: nobody takes over</source>
-        <translation>已暂停：不会自动接管</translation>
-    </message>
-    <message>
         <source>%1 is master</source>
         <translation>%1 是主机</translation>
-    </message>
-    <message>
-        <source>%1 lost</source>
-        <translation>%1 已丢失</translation>
-    </message>
-    <message>
-        <source>No master seen</source>
-        <translation>未看到主机</translation>
-    </message>
-    <message>
-        <source>starting on %1</source>
-        <translation>正在 %1 上启动</translation>
-    </message>
-    <message>
-        <source>the service</source>
-        <translation>服务</translation>
-    </message>
-    <message>
-        <source>%1 failed on %2, starting on %3</source>
-        <translation>%1 在 %2 上失败，正在 %3 上启动</translation>
-    </message>
-    <message>
-        <source>according to %1</source>
-        <translation>据 %1 报告</translation>
     </message>
     <message>
         <source>%1 was master %2 ago</source>
@@ -1070,6 +1229,10 @@
     <message>
         <source>No answer for %1</source>
         <translation>已有 %1 无响应</translation>
+    </message>
+    <message>
+        <source>%1 is master according to %2</source>
+        <translation>据 %2 报告，%1 是主机</translation>
     </message>
 </context>
 <context>
@@ -1468,6 +1631,10 @@
         <source>master</source>
         <translation>主机</translation>
     </message>
+    <message>
+        <source>lagging</source>
+        <translation>滞后</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::MachinesView</name>
@@ -1519,10 +1686,6 @@
     <message>
         <source>&amp;Machines</source>
         <translation>机器(&amp;M)</translation>
-    </message>
-    <message>
-        <source>Alarms of %1</source>
-        <translation>%1 的警报</translation>
     </message>
     <message>
         <source>&amp;Cluster</source>
@@ -1747,6 +1910,10 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     <message>
         <source>live through %1 (%2)</source>
         <translation>实时，经由 %1（%2）</translation>
+    </message>
+    <message>
+        <source>Problems of %1</source>
+        <translation>%1 的问题</translation>
     </message>
 </context>
 <context>
@@ -2057,6 +2224,45 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     </message>
 </context>
 <context>
+    <name>clustd::monitor::ServiceWords</name>
+    <message>
+        <source>virtual IP %1 on %2</source>
+        <translation>虚拟 IP %1 位于 %2</translation>
+    </message>
+    <message>
+        <source>virtual IP %1</source>
+        <translation>虚拟 IP %1</translation>
+    </message>
+    <message>
+        <source>asynchronous replication</source>
+        <translation>异步复制</translation>
+    </message>
+    <message>
+        <source>synchronous replication (not in effect yet)</source>
+        <translation>同步复制（尚未生效）</translation>
+    </message>
+    <message>
+        <source>synchronous replication</source>
+        <translation>同步复制</translation>
+    </message>
+    <message>
+        <source>primary</source>
+        <translation>主库</translation>
+    </message>
+    <message>
+        <source>replica, %1 MB behind</source>
+        <translation>副本，落后 %1 MB</translation>
+    </message>
+    <message>
+        <source>replica</source>
+        <translation>副本</translation>
+    </message>
+    <message>
+        <source>down since %1</source>
+        <translation>自 %1 起离线</translation>
+    </message>
+</context>
+<context>
     <name>clustd::monitor::Sidebar</name>
     <message>
         <source>CLUSTERS</source>
@@ -2118,34 +2324,6 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
 </context>
 <context>
     <name>clustd::monitor::Theme</name>
-    <message>
-        <source>Healthy</source>
-        <translation>一切正常</translation>
-    </message>
-    <message>
-        <source>Degraded</source>
-        <translation>降级运行</translation>
-    </message>
-    <message>
-        <source>Paused</source>
-        <translation>已暂停</translation>
-    </message>
-    <message>
-        <source>Starting</source>
-        <translation>正在启动</translation>
-    </message>
-    <message>
-        <source>Not served</source>
-        <translation>服务不可用</translation>
-    </message>
-    <message>
-        <source>No quorum</source>
-        <translation>无法定多数</translation>
-    </message>
-    <message>
-        <source>No master</source>
-        <translation>无主机</translation>
-    </message>
     <message>
         <source>starting</source>
         <translation>正在启动</translation>
@@ -2277,6 +2455,38 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     <message>
         <source>etcd decides</source>
         <translation>由 etcd 决定</translation>
+    </message>
+    <message>
+        <source>DEGRADED</source>
+        <translation>降级运行</translation>
+    </message>
+    <message>
+        <source>PAUSED</source>
+        <translation>已暂停</translation>
+    </message>
+    <message>
+        <source>STARTING</source>
+        <translation>正在启动</translation>
+    </message>
+    <message>
+        <source>STOPPING</source>
+        <translation>正在停止</translation>
+    </message>
+    <message>
+        <source>NOT SERVED</source>
+        <translation>服务不可用</translation>
+    </message>
+    <message>
+        <source>NO QUORUM</source>
+        <translation>无法定多数</translation>
+    </message>
+    <message>
+        <source>NO MASTER</source>
+        <translation>无主机</translation>
+    </message>
+    <message>
+        <source>not served</source>
+        <translation>服务不可用</translation>
     </message>
 </context>
 <context>
@@ -2583,33 +2793,6 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     <message>
         <source>The monitor keeps running in the tray. Use its icon&apos;s menu to quit.</source>
         <translation>它将在托盘中继续监视。可在图标菜单中退出。</translation>
-    </message>
-</context>
-<context>
-    <name>clustd::monitor::Troubles</name>
-    <message>
-        <source>%1 is unreachable</source>
-        <translation>%1 不可达</translation>
-    </message>
-    <message>
-        <source>%1 is unreachable — check its power or the link to %2</source>
-        <translation>%1 不可达 — 请检查其电源或到 %2 的连接</translation>
-    </message>
-    <message>
-        <source>%1 is refused — %2</source>
-        <translation>%1 被拒绝 — %2</translation>
-    </message>
-    <message>
-        <source>%1 is unhealthy — see its drivers</source>
-        <translation>%1 异常 — 请查看其驱动</translation>
-    </message>
-    <message>
-        <source>%1 does not run clustd — start it there: systemctl start clustd</source>
-        <translation>%1 上未运行 clustd — 请在该机器上启动：systemctl start clustd</translation>
-    </message>
-    <message>
-        <source>%1 and %2 do not hear each other — check the network between them</source>
-        <translation>%1 与 %2 互相收不到消息 — 请检查两者之间的网络</translation>
     </message>
 </context>
 <context>

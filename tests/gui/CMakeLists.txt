@@ -22,6 +22,10 @@ clustd_test(NAME tst_monitor_events LABEL gui SOURCES tst_monitor_events.cpp LIB
 clustd_test(NAME tst_monitor_notices LABEL gui SOURCES tst_monitor_notices.cpp LIBS clustd_monitor_window Qt6::DBus)
 set_tests_properties(tst_monitor_notices PROPERTIES SKIP_RETURN_CODE 77)
 
+find_package(Qt6 6.4 REQUIRED COMPONENTS LinguistTools)
+add_test(NAME tst_translations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_translations.py $<TARGET_FILE:Qt6::lupdate>)
+set_tests_properties(tst_translations PROPERTIES LABELS gui TIMEOUT 120)
+
 # The same programs on a real X server, where there is one to start: focus, fonts and scaling are not
 # those of the offscreen platform.
 find_program(CLUSTD_XVFB_RUN xvfb-run)
