@@ -1,5 +1,6 @@
 #include "http/metrics.h"
 
+#include "control/diagnosis.h"
 #include "control/event_names.h"
 #include "control/verdict.h"
 
@@ -12,6 +13,7 @@
 #include <prometheus/histogram.h>
 #include <prometheus/registry.h>
 #include <prometheus/text_serializer.h>
+#include <set>
 #include <utility>
 
 namespace clustd::http {
@@ -149,6 +151,29 @@ void addStatus(const control::ClusterStatus &status, Snapshot &shot)
     }
 }
 
+void addDiagnosis(const control::Diagnosis &diagnosis, Snapshot &shot)
+{
+    shot.ofMachine("clustd_verdict", "Always 1; the label is the first word of the status", 1,
+        {{"verdict", diagnosis.word.toStdString()}});
+    std::set<QString> codes;
+    for (const control::Problem &problem : diagnosis.problems) {
+        if (codes.insert(problem.code).second)
+            shot.ofMachine("clustd_problem_rank", "Rank of each current problem; 1 is the worst",
+                double(codes.size()),
+                {{"code", problem.code.toStdString()},
+                    {"severity", control::toText(problem.level).toStdString()}});
+    }
+}
+
+void addIdentity(const control::ClusterStatus &status, Snapshot &shot)
+{
+    if (!status.clusterId.isEmpty())
+        shot.ofMachine("clustd_cluster_info", "Always 1; absent until the cluster has formed", 1,
+            {{"cluster_id", status.clusterId.toStdString()}});
+    shot.ofMachine(
+        "clustd_machines", "Known machines, reachable or not", double(status.nodes.size()));
+}
+
 void addLinks(const QString &self, const std::vector<control::LinkRow> &links, Snapshot &shot)
 {
     for (const control::LinkRow &link : links) {
@@ -272,6 +297,8 @@ std::string metricsText(const control::ClusterStatus &status,
     Snapshot shot(tally.cluster());
     shot.ofMachine(kUpName, kUpHelp, 1);
     addStatus(status, shot);
+    addDiagnosis(control::diagnose(status), shot);
+    addIdentity(status, shot);
     addLinks(status.self, links, shot);
     std::vector<prometheus::MetricFamily> all = shot.collect();
     std::vector<prometheus::MetricFamily> counted = tally.families().registry.Collect();

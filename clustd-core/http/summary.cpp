@@ -1,6 +1,8 @@
 #include "http/summary.h"
 
+#include "control/diagnosis.h"
 #include "control/printable.h"
+#include "control/service_facts.h"
 #include "control/status_text.h"
 #include "control/story_builder.h"
 #include "control/verdict.h"
@@ -15,9 +17,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-QString statusSeverityName(const control::ClusterStatus &status)
+QString statusSeverityName(control::Verdict verdict)
 {
-    const control::Verdict verdict = control::verdictOf(status);
     return verdict == control::Verdict::Ok      ? u"good"_s
         : verdict < control::Verdict::NotServed ? u"warning"_s
                                                 : u"bad"_s;
@@ -44,11 +45,20 @@ QJsonArray lastStories(std::vector<control::EventEntry> entries)
 
 std::string summaryText(const control::ClusterStatus &status, const QJsonArray &incidents)
 {
+    const control::ClusterStatus shown = control::withholdOutput(control::normalized(status));
+    const control::Diagnosis diagnosis = control::diagnose(shown);
+    const control::Problem *worst = diagnosis.worst();
+    QJsonObject roles;
+    for (const control::NodeRow &node : shown.nodes) {
+        if (const QString role = control::dataRoleText(node); !role.isEmpty())
+            roles.insert(node.id, role);
+    }
     const QJsonObject summary{{u"schema"_s, control::kSchema},
-        {u"line"_s, control::statusLine(status, QDateTime::currentDateTimeUtc())},
-        {u"tone"_s, statusSeverityName(status)}, {u"remedy"_s, QString()},
-        {u"stories"_s, incidents},
-        {u"cluster"_s, control::toJson(control::withholdOutput(status))}};
+        {u"line"_s, control::statusLine(shown, QDateTime::currentDateTimeUtc())},
+        {u"tone"_s, statusSeverityName(diagnosis.verdict)},
+        {u"remedy"_s, worst ? control::printable(worst->remedy) : QString()},
+        {u"service"_s, control::printable(control::serviceText(shown))}, {u"data_roles"_s, roles},
+        {u"stories"_s, incidents}, {u"cluster"_s, control::toJson(shown)}};
     return QJsonDocument(summary).toJson(QJsonDocument::Compact).toStdString();
 }
 

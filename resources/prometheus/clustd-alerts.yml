@@ -2,19 +2,68 @@
 groups:
   - name: clustd
     rules:
+      # These rules are evaluated in order, so keep them in one group.
+      # Maps each target to its cluster, and remembers that while the target is stalled or silent. The value is the size of the cluster.
+      # Earlier releases export no cluster_id, so they are grouped by name. The last line bridges a downtime of Prometheus.
+      - record: clustd:member_machines
+        expr: |
+          max by (job, instance, cluster, cluster_id) (
+            clustd_cluster_info * on (job, instance, cluster) group_left clustd_machines
+            or on (job, instance, cluster) (clustd:member_machines and on (job, instance, cluster) clustd_up)
+            or on (job, instance, cluster) 0 * (clustd_up or clustd_active)
+            or on (job, instance) (clustd:member_machines and on (job, instance) up == 0)
+            or on (job, instance) (topk by (job, instance) (1, last_over_time(clustd:member_machines[1d])) and on (job, instance) up == 0))
+      - record: clustd:member
+        expr: clustd:member_machines >= bool 0
+      - record: clustd:active
+        expr: clustd_active * on (job, instance, cluster) group_left (cluster_id) clustd:member
+      # The machine whose diagnosis counts: the active master, or else one that has a quorum. The value is 0 if there is neither.
+      - record: clustd:reporter
+        expr: |
+          topk by (cluster, cluster_id) (1,
+            (2 * clustd_active + on (job, instance, cluster) (clustd_quorum_margin >= bool 0))
+            * on (job, instance, cluster) group_left (cluster_id) clustd:member
+            and on (job, instance, cluster) clustd_verdict)
+      - record: clustd:verdict
+        expr: group by (cluster, cluster_id, verdict) (clustd_verdict * on (job, instance, cluster) group_left (cluster_id) clustd:reporter)
+      - record: clustd:first_problem
+        expr: group by (cluster, cluster_id, code) ((clustd_problem_rank == 1) * on (job, instance, cluster) group_left (cluster_id) clustd:reporter)
+      - record: clustd:served
+        expr: |
+          group by (cluster, cluster_id) (
+            clustd:verdict{verdict=~"OK|DEGRADED|PAUSED"} or (clustd:active == 1 unless on (job, instance, cluster) clustd_verdict))
+      # During an upgrade, a cluster has machines that export no cluster_id yet.
+      - record: clustd:unidentified_machines
+        expr: max by (cluster, cluster_id) (clustd:member_machines) - count by (cluster, cluster_id) (clustd:member) > 0
+      # The names for which these machines account for all targets without a cluster_id.
+      - record: clustd:upgrading
+        expr: sum by (cluster) (clustd:unidentified_machines) >= count by (cluster) (clustd:member{cluster_id=""})
+      # During an upgrade, the upgraded machines speak for the cluster, unless they lack a quorum and another machine serves.
+      - record: clustd:down
+        expr: |
+          group by (cluster, cluster_id) (clustd:member unless (clustd:member{cluster_id=""} and on (cluster) clustd:upgrading))
+          unless clustd:served
+          unless (clustd:unidentified_machines and on (cluster) clustd:served{cluster_id=""} unless on (cluster, cluster_id) clustd:reporter > 0)
+
+      # The verdict is not a label, because each change of it would restart the delay. The second line covers a job that has never answered.
       - alert: ClustdNoMaster
-        expr: sum by (cluster, group) (clustd_active) == 0
+        expr: |
+          clustd:down
+          or (max by (job) (up{job="clustd"}) == 0 unless on (job) clustd:member)
         for: 1m
-        labels: {severity: critical}
+        labels: {severity: critical, group: main}
         annotations:
-          summary: "No active master in {{ $labels.cluster }}"
+          summary: "No active master in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }}{{ $labels.job }}"
           description: "The service is down. 'clustd status' on any machine says why."
       - alert: ClustdTwoMasters
-        expr: sum by (cluster, group) (clustd_active) > 1
+        expr: |
+          sum by (cluster, cluster_id, group) (clustd:active{cluster_id!=""} or (clustd:active unless on (cluster) clustd:upgrading)) > 1
+          or sum by (cluster, group) (clustd:active{cluster_id=""} or (clustd:active and on (cluster, cluster_id) clustd:unidentified_machines))
+            > on (cluster) group_left () (count by (cluster) (clustd:unidentified_machines) and clustd:upgrading)
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} active masters in {{ $labels.cluster }}"
+          summary: "{{ $value }} active masters in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }}"
           description: "Stop the service by hand on all machines but one, then look for restored state files and paused virtual machines."
       - alert: ClustdDown
         expr: up{job="clustd"} == 0 or clustd_up == 0
@@ -23,31 +72,56 @@ groups:
         annotations:
           summary: "clustd is not responding on {{ $labels.instance }}"
           description: "The daemon is stopped or stalled, or the machine is unreachable."
+      # The part after "or" covers earlier releases, which export no verdict.
       - alert: ClustdNoRedundancy
-        expr: max by (cluster) (clustd_quorum_margin) <= 0 and max by (cluster) (clustd_voters_reachable) > 1
+        expr: |
+          group by (cluster, cluster_id) (
+            clustd:reporter and on (job, instance, cluster) clustd_verdict{verdict="DEGRADED"} and on (job, instance, cluster) clustd_can_lose == 0)
+          or (max by (cluster) (clustd_quorum_margin unless on (job, instance, cluster) clustd_verdict) <= 0
+            and max by (cluster) (clustd_voters_reachable unless on (job, instance, cluster) clustd_verdict) > 1)
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} cannot tolerate another failure"
+          summary: "{{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }} cannot tolerate another failure"
           description: "Bring back the missing machines or copies of the data: 'clustd status' names them."
+      - alert: ClustdDegraded
+        expr: |
+          group by (cluster, cluster_id) (clustd:verdict{verdict=~"DEGRADED|PAUSED"})
+          unless on (cluster, cluster_id) ALERTS{alertname="ClustdNoRedundancy", alertstate="firing"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }} is degraded or paused"
+          description: "'clustd status' shows the problem and what to do."
       - alert: ClustdAlarm
-        expr: max by (cluster, code) (clustd_alarms) > 0
+        expr: |
+          max by (cluster, cluster_id, code) (clustd_alarms * on (job, instance, cluster) group_left (cluster_id) clustd:member
+            and on (job, instance, cluster, code) clustd_problem_rank{severity="advice"}) > 0
+        for: 1m
+        labels: {severity: info}
+        annotations:
+          summary: "Alarm {{ $labels.code }} in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }}"
+          description: "'clustd status' shows the alarm and what to do."
+      - alert: ClustdAlarm
+        expr: |
+          max by (cluster, cluster_id, code) (clustd_alarms * on (job, instance, cluster) group_left (cluster_id) clustd:member
+            unless on (job, instance, cluster, code) clustd_problem_rank{severity="advice"}) > 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "Alarm {{ $labels.code }} in {{ $labels.cluster }}"
+          summary: "Alarm {{ $labels.code }} in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }}"
           description: "'clustd status' shows the alarm and what to do."
       - alert: ClustdFailover
-        expr: sum by (cluster, group) (increase(clustd_failovers_total{cause!="released"}[10m])) > 0
+        expr: sum by (cluster, cluster_id, group) (increase(clustd_failovers_total{cause!="released"}[10m]) * on (job, instance, cluster) group_left (cluster_id) clustd:member) > 0
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.cluster }} has failed over to another machine"
+          summary: "{{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }} has failed over to another machine"
           description: "'clustd explain' says why."
       - alert: ClustdFlapping
-        expr: sum by (cluster, group) (increase(clustd_failovers_total[1h])) > 4
+        expr: sum by (cluster, cluster_id, group) (increase(clustd_failovers_total[1h]) * on (job, instance, cluster) group_left (cluster_id) clustd:member) > 4
         labels: {severity: warning}
         annotations:
-          summary: "The master of {{ $labels.cluster }} keeps changing"
+          summary: "The master of {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }} keeps changing"
           description: "Likely causes: a service that fails on every machine, an unstable network, or a lack of CPU time."
       - alert: ClustdLinkDown
         expr: clustd_link_up == 0
@@ -63,9 +137,11 @@ groups:
           summary: "clustd keeps stalling on {{ $labels.instance }}"
           description: "The machine is short of CPU time or memory, or its hypervisor pauses it. A master may lose its lease."
       - alert: ClustdVersionsDiffer
-        expr: count by (cluster) (count by (cluster, version) (clustd_build_info)) > 1
+        expr: |
+          count by (cluster, cluster_id) (count by (cluster, cluster_id, version) (clustd_build_info * on (job, instance, cluster) group_left (cluster_id) clustd:member)) > 1
+          or clustd:upgrading
         for: 1d
         labels: {severity: info}
         annotations:
-          summary: "{{ $labels.cluster }} runs different versions of clustd"
+          summary: "{{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }} runs different versions of clustd"
           description: "Finish the upgrade."

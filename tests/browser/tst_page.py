@@ -99,7 +99,7 @@ drivers:
         self.fits("ok")
 
         (self.folder / "broken").touch()
-        self.says("✗ NOT SERVED", "web failed on", "service-unhealthy")
+        self.says("✗ NOT SERVED", "web failed on", "service-unhealthy", "service-failed", "repair the service on")
         self.assertNotIn("only-for-admins", browser.value("JSON.stringify(last)"))
         self.fits("not-served")
         (self.folder / "broken").unlink()
@@ -116,7 +116,7 @@ drivers:
         browser.wait(f"location.hostname === '{HOSTS[1]}'")
         self.says("TOKEN NEEDED")
         browser.enter(TOKEN)
-        self.says("from cm-2", "unreachable")
+        self.says("from cm-2", "cm-1 is unreachable", "down since")
 
 
 if __name__ == "__main__":

@@ -47,6 +47,7 @@ private:
 control::ClusterStatus status()
 {
     control::ClusterStatus status = control::sampleStatus();
+    status.clusterId = u"0123456789ab"_s;
     status.alarms = {{u"slow-disk"_s, u"cm-1"_s, {}}, {u"slow-disk"_s, u"cm-2"_s, {}}};
     for (control::NodeRow &node : status.nodes) {
         if (node.id == status.self)
@@ -105,6 +106,9 @@ private Q_SLOTS:
         auto now = series(tally);
         QCOMPARE(now[u"clustd_up"_s], 1);
         QCOMPARE(now[u"clustd_active"_s], 1);
+        QCOMPARE(now[u"clustd_verdict{verdict=\"DEGRADED\"}"_s], 1);
+        QCOMPARE(now[u"clustd_problem_rank{code=\"slow-disk\",severity=\"warning\"}"_s], 1);
+        QCOMPARE(now[u"clustd_cluster_info{cluster_id=\"0123456789ab\"}"_s], 1);
         QCOMPARE(now[u"clustd_term"_s], 7);
         QCOMPARE(now[u"clustd_lease_remaining_seconds"_s], 1.21);
         QCOMPARE(now[u"clustd_quorum_margin"_s], 1);
