@@ -21,6 +21,8 @@
 #include "provisioning/neighbours.h"
 #include "provisioning/programs.h"
 #include "provisioning/service_takeover.h"
+#include "runner/admissions.h"
+#include "storage/state_file.h"
 
 #include <QFileInfo>
 #include <QSet>
@@ -110,6 +112,19 @@ Result<bool> beginsAlone(const NewCluster &cluster, const config::Config &config
                 : u"run init only on the machine that has the address, then run the printed join "
                   u"command here; or choose a free address"_s);
     return true;
+}
+
+/// Returns an error if the stored vote, which setUp() would keep, belongs to another cluster name.
+/// The daemon would refuse to start with it.
+std::optional<Error> storedNameConflict(const config::Config &config)
+{
+    const auto owner = storage::ownerOf(runner::readStateFile(config.stateDir, "vote") + '\n');
+    if (!owner || storedVoters(config).size() == 1
+        || owner->cluster == config.cluster.name.toStdString())
+        return std::nullopt;
+    const QString name = QString::fromStdString(owner->cluster);
+    return Error{ErrorCode::Refused, config.stateDir, u"holds the state of the cluster "_s + name,
+        u"give --name %1, or leave that cluster first"_s.arg(name)};
 }
 
 /// "nginx at 10.0.0.100"; empty: nothing is to run yet.
@@ -281,6 +296,8 @@ QString optionsKey(const Arguments &arguments)
         words += arguments.values(name).join(u',');
     if (arguments.isSet(u"everywhere"_s))
         words += u"everywhere"_s;
+    if (arguments.isSet(u"name"_s))
+        words += u"name="_s + arguments.value(u"name"_s);
     return (words + arguments.values(u"check"_s)).join(u' ');
 }
 
@@ -391,7 +408,7 @@ ExitCode executeInit(const Arguments &arguments)
     if (instance)
         cluster->stateDir = instance->stateFolder();
     if (instance && !instance->isUsual())
-        cluster->name = instance->name();
+        cluster->instance = instance->name();
 
     config::Loaded loaded = config::parseConfig(configTextOf(*cluster), file->path());
     // No such file exists yet, so a line number would lead nowhere.
@@ -404,6 +421,8 @@ ExitCode executeInit(const Arguments &arguments)
     const Result<bool> isAlone = beginsAlone(*cluster, *loaded.config, start, arguments);
     if (!isAlone)
         return giveUp(report(isAlone.error(), arguments));
+    if (const auto conflict = *isAlone ? std::nullopt : storedNameConflict(*loaded.config))
+        return giveUp(report(*conflict, arguments));
     if (*isAlone && !start.startsClustd() && OwnDaemonAccess(*loaded.config).isRunning())
         return giveUp(report({ErrorCode::Refused, file->path(), u"is in use by a running clustd"_s,
                                  u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
@@ -456,6 +475,10 @@ Command initCommand()
           u"NAME, it sets up an additional clustd instance on the next free port. Exit "
           u"code 7 means that the command did not finish; run it again to complete it."_s;
     command.options = QList<QCommandLineOption>{
+        {u"name"_s,
+            u"The name of the cluster in the status, the monitor and alerts (default: the "
+            u"name of the instance, or clustd)."_s,
+            u"NAME"_s},
         {u"vip"_s, u"A virtual IP that follows the master, e.g. 10.0.0.100/24. May be repeated."_s,
             u"ADDRESS"_s},
         {u"service"_s, u"A systemd unit to manage, e.g. nginx or backup.timer. May be repeated."_s,

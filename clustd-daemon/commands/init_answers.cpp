@@ -214,6 +214,11 @@ Result<Member> readRequestedMember(const Arguments &arguments, int port)
 Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
 {
     NewCluster cluster;
+    cluster.name = arguments.value(u"name"_s);
+    if (arguments.isSet(u"name"_s) && !isName(cluster.name))
+        return fail(ErrorCode::Usage, u"--name"_s,
+            quoted(cluster.name) + u" is not a valid name for a cluster"_s,
+            u"use 1 to 64 characters from A-Z a-z 0-9 . _ -"_s);
     for (const QString &text : arguments.values(u"machine"_s)) {
         const Result<Member> member = readMember(text, port);
         if (!member)

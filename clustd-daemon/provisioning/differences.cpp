@@ -114,6 +114,8 @@ QStringList differencesFrom(const Member &self, const config::Config &config)
 QStringList differencesFrom(const NewCluster &cluster, const config::Config &config)
 {
     QStringList differences = differencesFrom(cluster.self, config);
+    if (!cluster.name.isEmpty() && cluster.name != config.cluster.name)
+        differences += u"the cluster is named %1, not %2"_s.arg(config.cluster.name, cluster.name);
     for (const drivers::VirtualIp &vip : cluster.vips)
         differences += describeVirtualIpDifference(vip, config);
     for (const QString &unit : cluster.services)

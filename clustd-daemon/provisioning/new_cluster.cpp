@@ -44,8 +44,9 @@ QString machineEntryYaml(const Member &member)
 /// the name is already in @p taken.
 QString uniqueDriverNameForUnit(const QString &unit, const QStringList &taken)
 {
-    static const QRegularExpression plain(u"^[A-Za-z][A-Za-z0-9_-]{0,47}"_s);
-    const QString begin = plain.match(unit).captured();
+    static const QRegularExpression plain(u"^[A-Za-z][A-Za-z0-9._-]{0,47}"_s);
+    const bool hasSuffix = unit.endsWith(u".service") || !isServiceUnit(unit);
+    const QString begin = plain.match(hasSuffix ? unit.section(u'.', 0, -2) : unit).captured();
     const QString base = begin.isEmpty() || meansNone(begin) ? u"service"_s : begin;
     QString name = base;
     for (int number = 2; taken.contains(name, Qt::CaseInsensitive); ++number)
@@ -189,11 +190,13 @@ QString driverEntriesOf(const NewCluster &cluster, QStringList takenNames)
 
 QByteArray configTextOf(const NewCluster &cluster)
 {
-    QString text
-        = kConfigHeaderComment.arg(cluster.name.isEmpty() ? QString() : u" -i "_s + cluster.name);
+    QString text = kConfigHeaderComment.arg(
+        cluster.instance.isEmpty() ? QString() : u" -i "_s + cluster.instance);
     text += u"cluster:\n"_s;
     if (!cluster.name.isEmpty())
-        text += u"  name: %1\n"_s.arg(cluster.name);
+        text += u"  name: %1\n"_s.arg(yamlQuoted(cluster.name));
+    else if (!cluster.instance.isEmpty())
+        text += u"  name: %1\n"_s.arg(cluster.instance);
     text += u"  secret: %1\n  machines:\n"_s.arg(yamlQuoted(QString::fromLatin1(cluster.secret)));
     for (const Member &member : QList<Member>{cluster.self} + cluster.others)
         text += u"    - %1\n"_s.arg(machineEntryYaml(member));

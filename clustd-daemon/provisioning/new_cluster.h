@@ -30,7 +30,8 @@ struct Member
 
 struct NewCluster
 {
-    QString name; ///< The instance name (`clustd -i NAME`); empty for the default instance.
+    QString name; ///< The cluster's name. If empty, the instance name or the default applies.
+    QString instance; ///< The instance name (`clustd -i NAME`); empty for the default instance.
     Member self;
     QList<Member> others;
     QList<drivers::VirtualIp> vips;

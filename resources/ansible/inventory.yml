@@ -7,6 +7,6 @@ clustd:
   vars:
     clustd_deb: /srv/packages/clustd_0.9.0+20261228120000+debian12_amd64.deb
     clustd_first: cm-1
-    clustd_init_options: --vip 10.0.0.100/24 --service nginx --everywhere
+    clustd_init_options: --name web --vip 10.0.0.100/24 --service nginx --everywhere
     clustd_settings:
       http: {bind: "127.0.0.1:3080"}

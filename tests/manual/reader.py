@@ -13,14 +13,14 @@ from rig.checks import Failure, check, until
 from rig.hosts import VERSION
 from rig.three_hosts import run
 
-TOKEN = re.compile(r"clustd2:clustd:joiner:\S+")
-SHORT_TOKEN = "clustd2:clustd:joiner:..."
+TOKEN = re.compile(r"clustd2:[\w.-]+:joiner:\S+")
 PASSWORD = "change-me"
 NO_ANSWER = "no answer"
 # What differs from run to run. Either cm-2 or cm-3 may succeed cm-1.
 VARYING = (
     (r"(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d(\.\d+)?Z?", "TIME"),
     (r"\b\d+(\.\d+)? ?(ms|s|min)\b", "DURATION"),
+    (r"\b\d+ MB behind", "N MB behind"),
     (r"\bterm \d+", "term N"),
     (r"(?<=  )\d+(?=  )", "N"),
     (r"\b(cm-|10\.0\.0\.)[23]\b", r"\1N"),
@@ -69,16 +69,16 @@ class Reader:
     def type(self, name, command):
         """Returns the exit code and the output, with join tokens shortened."""
         line = self.substitutes.get(command) or re.sub(r"\b15/main\b", f"{VERSION}/main", command)
-        if SHORT_TOKEN in line:
+        if shown := TOKEN.search(line):
             check("clustd init printed too few join commands", self.tokens)
-            line = line.replace(SHORT_TOKEN, self.tokens.pop(0))
+            line = line.replace(shown[0], self.tokens.pop(0))
         if command.startswith(("clustd init", "clustd join")):  # They ask for confirmation only on a terminal.
             line = f"echo | script --echo never -qec {shlex.quote(line)} /dev/null"
         else:  # Without a terminal, the PostgreSQL programs read the password from their input.
             line = f"printf '%s\\n' {PASSWORD} {PASSWORD} | setsid --wait sh -ec {shlex.quote(line)}"
         done = run(self.boxes[name], f"{self.exports[name]}{line} 2>&1", timeout=120)
         self.tokens += TOKEN.findall(done.stdout)
-        lines = TOKEN.sub(SHORT_TOKEN, done.stdout).replace("[Y/n]: ", "[Y/n]:\n").rstrip().splitlines()
+        lines = TOKEN.sub(lambda token: token[0].partition(":joiner:")[0] + ":joiner:...", done.stdout).replace("[Y/n]: ", "[Y/n]:\n").rstrip().splitlines()
         return done.returncode, "".join(line.rstrip() + "\n" for line in lines)
 
     def succeed(self, name, command):

@@ -141,7 +141,7 @@ private Q_SLOTS:
     void aPreferredMachineGetsItsServiceBack()
     {
         NewCluster cluster = sample();
-        cluster.name = u"db"_s;
+        cluster.instance = u"db"_s;
         cluster.preferred = {u"db"_s, u"web-1"_s};
         const config::Loaded loaded = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));
         QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
@@ -150,16 +150,32 @@ private Q_SLOTS:
         QVERIFY(loaded.config->cluster.failback.has_value());
     }
 
+    void aGivenNameOverridesThatOfTheInstance()
+    {
+        NewCluster cluster = sample();
+        cluster.instance = u"db"_s;
+        for (const QString &name : {u"shop"_s, u"null"_s, u"-"_s, u"1.10"_s}) {
+            cluster.name = name;
+            const config::Loaded loaded = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));
+            QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
+            QCOMPARE(loaded.config->cluster.name, name);
+            QVERIFY(configTextOf(cluster).contains("'clustd -i db apply'"));
+        }
+    }
+
     void driversAreNamedAfterTheirUnits()
     {
         NewCluster cluster = sample();
-        cluster.services = {u"worker"_s, u"backup.timer"_s, u"worker@2.service"_s, u"db"_s};
+        cluster.services = {u"worker"_s, u"backup.timer"_s, u"worker@2.service"_s, u"db"_s,
+            u"php8.2-fpm"_s, u"php8.3-fpm.service"_s};
         const config::Loaded loaded = readOn(u"db"_s, u"10.0.0.2"_s, configTextOf(cluster));
         QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
         QStringList names;
         for (const drivers::DriverConfig &driver : loaded.config->drivers)
             names += driver.name;
-        QCOMPARE(names, (QStringList{u"worker"_s, u"backup"_s, u"worker-2"_s, u"db-2"_s}));
+        QCOMPARE(names,
+            (QStringList{u"worker"_s, u"backup"_s, u"worker-2"_s, u"db-2"_s, u"php8.2-fpm"_s,
+                u"php8.3-fpm"_s}));
     }
 
     void aDatabaseStartsBeforeItsAddress()

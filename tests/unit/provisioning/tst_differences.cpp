@@ -39,6 +39,8 @@ private Q_SLOTS:
         QCOMPARE(differencesFrom(made, *loaded.config), QStringList());
         QCOMPARE(differencesFrom(NewCluster(), *loaded.config), QStringList());
         QCOMPARE(after(&NewCluster::services, QStringList{u"nginx.service"_s}), QString());
+        QCOMPARE(after(&NewCluster::name, u"clustd"_s), QString());
+        QCOMPARE(after(&NewCluster::name, u"web"_s), u"the cluster is named clustd, not web"_s);
         QCOMPARE(withOption(u"compose"_s, u"/srv/web/"_s), QString());
         QCOMPARE(
             after(&NewCluster::vips, made.vips + QList{drivers::VirtualIp{u"10.0.0.100/16"_s}}),
