@@ -10,6 +10,7 @@
 #include <QDBusVariant>
 
 #include <algorithm>
+#include <csignal>
 #include <memory>
 #include <utility>
 
@@ -20,6 +21,24 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
+
+namespace {
+
+/// Clears the state "failed" that a forced stop leaves. A unit that has failed in another way keeps
+/// that state for the operator.
+/// @param hasDriverKilled false if only the guard may have killed the units
+void resetKilledUnits(
+    SystemdBus &bus, const QList<UnitState> &units, bool hasDriverKilled, Duration timeout)
+{
+    for (const UnitState &unit : units) {
+        const bool wasKilled = unit.text(u"Result"_s) == u"signal"
+            && unit.properties().value(u"ExecMainStatus"_s).toInt() == SIGKILL;
+        if (unit.text(u"ActiveState"_s) == u"failed" && (hasDriverKilled || wasKilled))
+            bus.callManager(u"ResetFailedUnit"_s, {unit.unit()}, timeout);
+    }
+}
+
+} // namespace
 
 // ---- supervision
 
@@ -106,6 +125,8 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
         const bool hasFailed = m_units.endsBy == EndsBy::ItsStop && !isMountUnit(unit.unit())
             && std::any_of(units.begin(), units.end(),
                 [](const UnitState &one) { return one.hasFailedToStop(); });
+        if (isDown && m_units.endsBy == EndsBy::Kill)
+            resetKilledUnits(m_bus, units, m_isKilling, kAnswerWithin);
         if (isDown && hasFailed)
             finish(Outcome::failed(
                 u"%1 has not stopped: its ExecStop= failed, so its resources may remain; remedy: "

@@ -119,10 +119,12 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             u"on every machine, replace OnBootSec=, OnUnitActiveSec= and the like with a calendar "
             u"time, such as 'OnCalendar=daily' or 'OnCalendar=*:0/15' (every 15 minutes)"_s};
     const QString restart = examined.units.last().text(u"Restart"_s);
-    if (!restart.isEmpty() && restart != u"no")
+    const bool restartsAfterKill = !restart.isEmpty() && restart != u"no"
+        && restart != u"on-success" && restart != u"on-watchdog";
+    if (driver.runOn == RunOn::Master && restartsAfterKill)
         list += {subject, Health::Warning,
-            u"%1: systemd restarts %2 by itself (Restart=%3), which conflicts with clustd"_s.arg(
-                name, examined.units.last().unit(), restart),
+            u"%1: if clustd crashes and its guard kills %2, Restart=%3 can bring the unit "
+            u"back for a moment"_s.arg(name, examined.units.last().unit(), restart),
             u"run 'systemctl edit %1' and add the lines '[Service]' and 'Restart=no', on every "
             u"machine"_s.arg(examined.units.last().unit())};
     else

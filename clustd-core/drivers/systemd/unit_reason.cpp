@@ -126,9 +126,6 @@ QString unitReason(const UnitState &unit, const QString &jobResult)
     if (isRefusedBy(unit, u"Condition"_s))
         return u"%1 was skipped because of its %2"_s.arg(
             name, unmetIn(unit.properties().value(u"Conditions"_s)));
-    const QString phase = unit.text(u"ActiveState"_s);
-    if (phase == u"deactivating")
-        return name + u" is being stopped by somebody else"_s;
     return name + u' ' + endingOf(unit, !jobResult.isEmpty());
 }
 

@@ -326,6 +326,8 @@ private Q_SLOTS:
         // clustd counts restarts itself; its stop cancels this one.
         QTest::newRow("systemd is to restart it")
             << u"activating"_s << u"auto-restart"_s << QString() << u"memory"_s;
+        QTest::newRow("systemd cleans up after a crash")
+            << u"deactivating"_s << u"stop-sigterm"_s << QString() << u"memory"_s;
         QTest::newRow("somebody stops it")
             << u"deactivating"_s << u"stop-sigterm"_s << u"stop"_s << u"stopped by somebody"_s;
     }
@@ -339,7 +341,7 @@ private Q_SLOTS:
         QVERIFY(start().isOk);
         if (!job.isEmpty())
             m_systemd->setJob(m_unit, job);
-        m_systemd->become(m_unit, active, sub, u"oom-kill"_s);
+        m_systemd->become(m_unit, active, sub, job.isEmpty() ? u"oom-kill"_s : u"success"_s);
         QTRY_COMPARE(m_ended.size(), 1);
         QVERIFY2(m_ended[0].contains(why), qPrintable(m_ended[0]));
         m_systemd->tell(m_unit);
@@ -393,6 +395,7 @@ private Q_SLOTS:
         };
         QVERIFY(stop().isOk);
         QVERIFY(m_systemd->calls.contains(u"KillUnit "_s + m_unit));
+        QTRY_COMPARE(m_systemd->calls.last(), u"ResetFailedUnit "_s + m_unit);
     }
 
     /// KillMode=process and SendSIGKILL=no: for systemd the unit has stopped then.
@@ -483,6 +486,15 @@ private Q_SLOTS:
         QCOMPARE(examined.size(), 2);
         QCOMPARE(examined[0].remedy, u"set last_resort: reset"_s);
         QVERIFY(examined[0].isForLastResort);
+    }
+
+    void doctorWarnsOfRestartOnlyIfTheUnitIsFenced()
+    {
+        m_systemd->unit(m_unit) = {{u"Restart"_s, u"on-failure"_s}};
+        DriverConfig config = m_driver->config();
+        QCOMPARE(systemdType()->examine(config, m_driver->scope()).last().health, Health::Warning);
+        config.runOn = RunOn::All;
+        QCOMPARE(systemdType()->examine(config, m_driver->scope()).last().health, Health::Ok);
     }
 
     void doctorFindsAContainerThatPodmanKeepsElsewhere()
