@@ -26,6 +26,17 @@ QString doneText(const QString &from, const QString &to, std::optional<double> g
         : u"%1 has taken over from %2\n"_s.arg(to, from);
 }
 
+/// Prints what a working primary says about itself, such as a slot that the switchover will lose.
+void printPrimaryWarnings(const control::ClusterStatus &status)
+{
+    for (const control::NodeRow &node : status.nodes) {
+        for (const control::DriverRow &driver : node.drivers) {
+            if (driver.state == u"promoted" && driver.healthy && !driver.detail.isEmpty())
+                printNote(u"warning: %1: %2"_s.arg(driver.name, driver.detail));
+        }
+    }
+}
+
 /// The status once a master is active, or else after @p wait.
 Result<control::ClusterStatus> settledStatus(
     ControlSession &session, std::chrono::milliseconds wait)
@@ -84,6 +95,8 @@ ExitCode moveIfNeeded(ControlSession &session, const QCborMap &params,
         code = status ? reportIfMaster(status, arguments) : report(status.error(), arguments);
         if (code)
             return true;
+        if (moved) // No attempt has failed yet, so this is the first one.
+            printPrimaryWarnings(*status);
         moved = moveMeasured(session, params, wait);
         return moved || (moved.error().code != u"busy" && moved.error().code != u"no-master");
     };
@@ -123,6 +136,11 @@ ExitCode executeSwitchover(const Arguments &arguments)
         return session.error();
     if (isIfNeeded)
         return moveIfNeeded(**session, params, waits, arguments);
+    const ControlSession::Answer cluster = (*session)->request(u"get_cluster"_s);
+    if (!cluster)
+        return reportRefusal(arguments, cluster.error(), (*session)->where());
+    if (const Result<control::ClusterStatus> status = control::statusFromCbor(*cluster))
+        printPrimaryWarnings(*status);
     return reportMove(moveMeasured(**session, params, waits), **session, arguments);
 }
 

@@ -63,6 +63,8 @@ Follower::Follower(Driver &driver, ServerControl &control, ActionQueue &actions,
     connect(&m_masterPollTimer, &QTimer::timeout, this, &Follower::pollMaster);
     connect(&m_replicaLagMonitor, &ReplicaLagMonitor::lagChanged, &driver, &Driver::rowChanged);
     connect(&m_repair, &ReplicaRepair::ended, this, &Follower::onRepairFinished);
+    connect(&m_thirdPartySlotMonitor, &ThirdPartySlotMonitor::slotsAtRiskChanged, &driver,
+        &Driver::rowChanged);
     connect(&m_repair, &ReplicaRepair::progressChanged, &driver, &Driver::rowChanged);
     connect(&m_repair, &ReplicaRepair::problemOccurred, this, &Follower::reportRepairProblem);
 }
@@ -299,8 +301,9 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
     switch (step) {
     case FollowStep::CloneOnRequest:
         m_commitProtection.recordConsent();
-        return takeBaseBackup(
-            u"an operator has asked to replace the local data with a base backup"_s,
+        return takeBaseBackup(m_isRebuildRequested
+                ? u"an operator has asked to replace the local data with a base backup"_s
+                : u"this machine has joined the cluster, and needs a base backup"_s,
             ExistingData::Diverged);
     case FollowStep::CloneBecauseNoUsableData:
         return takeBaseBackup(u"this machine has no usable data, and needs a base backup"_s,

@@ -47,6 +47,10 @@ public:
     void chooseSlotName();
     [[nodiscard]] bool usesSlot() const { return !m_replicationSlotName.isEmpty(); }
     [[nodiscard]] ThirdPartySlotMonitor &thirdPartySlots() { return m_thirdPartySlotMonitor; }
+    [[nodiscard]] const ThirdPartySlotMonitor &thirdPartySlots() const
+    {
+        return m_thirdPartySlotMonitor;
+    }
     void syncSlotsAndSettingsFromPrimary();
     void verifyReplicationSettings();
 

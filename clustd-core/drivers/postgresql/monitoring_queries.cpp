@@ -157,6 +157,13 @@ Query<QList<ReplicationSlot>> thirdPartySlots()
     return {u"SELECT %1 %2;"_s.arg(kSlotColumns, kThirdPartySlotsFromClause), parseSlots};
 }
 
+Query<QList<ReplicationSlot>> logicalSlotsWithoutFailover()
+{
+    return {u"SELECT %1 %2 AND slot_type = 'logical' AND to_jsonb(s) ->> 'failover' IS DISTINCT "
+            u"FROM 'true' ORDER BY slot_name;"_s.arg(kSlotColumns, kThirdPartySlotsFromClause),
+        parseSlots};
+}
+
 /// On a replica, the query skips `synced` slots, because they are only copies of the primary's
 /// slots. On a primary it includes them, because a slot stays marked `synced` after a promotion.
 Query<QList<ReplicationSlot>> inactiveThirdPartySlots()

@@ -68,6 +68,8 @@ struct ReplicationSlot
 };
 /// The permanent replication slots that belong neither to clustd nor to PostgreSQL itself.
 [[nodiscard]] Query<QList<ReplicationSlot>> thirdPartySlots();
+/// The logical ones among them that lack the failover option of PostgreSQL 17.
+[[nodiscard]] Query<QList<ReplicationSlot>> logicalSlotsWithoutFailover();
 /// Lists the inactive third-party replication slots that need an alarm:
 /// - slots whose retained WAL exceeds the larger of wal_keep_size and max_wal_size;
 /// - logical slots on a replica.

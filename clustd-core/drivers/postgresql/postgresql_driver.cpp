@@ -183,6 +183,10 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
         row.healthy = false;
         row.detail = u"its data have diverged from the primary's"_s;
     }
+    const QStringList &atRisk = m_follower.thirdPartySlots().slotsAtRisk();
+    if (m_actions.step() == Step::RunningAsPrimary && !atRisk.isEmpty() && row.healthy
+        && row.detail.isEmpty())
+        row.detail = u"a change of master loses the logical slot "_s + atRisk.join(u", "_s);
     if (m_actions.step() == Step::StoppedUntilMasterKnown && row.isUp() && row.detail.isEmpty()) {
         row.state = toText(Phase::Stopped);
         row.detail = m_topology.master.isEmpty()

@@ -1,5 +1,6 @@
 #include "drivers/postgresql/third_party_slot_monitor.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace clustd::drivers {
@@ -136,6 +137,22 @@ void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
             if (unused)
                 reportUnusedSlots(*unused, isLocalPrimary);
         });
+    if (!isLocalPrimary || std::ranges::all_of(rows, &queries::ReplicationSlot::isPhysical))
+        return recordSlotsAtRisk({});
+    m_localSession.runQuery(queries::logicalSlotsWithoutFailover(), 5s,
+        [this](const Result<QList<queries::ReplicationSlot>> &atRisk) {
+            if (atRisk)
+                recordSlotsAtRisk(*atRisk);
+        });
+}
+
+void ThirdPartySlotMonitor::recordSlotsAtRisk(const QList<queries::ReplicationSlot> &rows)
+{
+    QStringList names;
+    for (const queries::ReplicationSlot &slot : rows)
+        names += slot.name;
+    if (std::exchange(m_slotsAtRisk, names) != names)
+        Q_EMIT slotsAtRiskChanged();
 }
 
 void ThirdPartySlotMonitor::reportUnusedSlots(

@@ -8,6 +8,7 @@
 
 #include <QMap>
 #include <QSet>
+#include <QStringList>
 
 namespace clustd::drivers {
 
@@ -34,8 +35,14 @@ public:
     /// catches slots that were created after the last poll.
     void recordLocalPrimarySlots(const QStringList &names);
     void clearAlarms();
+    /// The slots of the local primary that a change of master would lose, as of the last poll.
+    [[nodiscard]] const QStringList &slotsAtRisk() const { return m_slotsAtRisk; }
+
+Q_SIGNALS:
+    void slotsAtRiskChanged();
 
 private:
+    void recordSlotsAtRisk(const QList<queries::ReplicationSlot> &rows);
     void mirrorSlotsAndUpdateAlarms(
         const QString &master, const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
     void reportUnusedSlots(const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary);
@@ -48,6 +55,7 @@ private:
     QString m_masterAtLastPoll;
     /// The names of other programs' replication slots on the master, as of the last poll.
     QSet<QString> m_primarySlotNames;
+    QStringList m_slotsAtRisk;
     QMap<QString, Instant> m_slotLossTimes; ///< When each lost slot was found missing.
 };
 
