@@ -357,6 +357,11 @@ void Mesh::Private::onLost(Link *link, const link::Disconnection &ending)
             const election::NodeIncarnation node = peer.node;
             const QString reason = ending.text();
             peer.lastEnding = reason;
+            // If the peer had dialled this link, the error of an older attempt is still stored.
+            for (std::size_t i = 0; i < targets.size(); ++i) {
+                if (roster.roster().machines[i].id == node.machine)
+                    targets[i]->lastEnding.reset();
+            }
             if (clock.now() - link->upSince() >= link::kRedialSettled)
                 settleDialers(node.machine);
             updateDialers();

@@ -18,6 +18,7 @@ class TestMesh : public QObject
 private Q_SLOTS:
     void machinesThatKnowEachOtherTalk();
     void oneSideThatCanDialIsEnough();
+    void aLinkOutdatesTheErrorOfAnEarlierDial();
     void simultaneousDialsEndWithOneLink();
     void contentArrivesInOrderWhileTheSecondLinkGoes();
     void nothingIsLostWithTheSecondLink();
@@ -73,6 +74,25 @@ void TestMesh::oneSideThatCanDialIsEnough()
     QTRY_VERIFY(a.mesh->roster().complete);
     QVERIFY(a.mesh->send(b.config.self, heartbeat(1)));
     QTRY_COMPARE(b.heard.size(), 1U);
+}
+
+void TestMesh::aLinkOutdatesTheErrorOfAnEarlierDial()
+{
+    QString detail;
+    MeshMachine a("n1"), b("n2");
+    QCOMPARE(a.listen(), QString());
+    QCOMPARE(b.listen(), QString());
+    a.knows(freePort(), "n2");
+    b.knows(a.port());
+    a.mesh->start();
+    QTRY_VERIFY(a.viewOf(b).detail.contains(u"refused"));
+    b.mesh->start();
+    QTRY_VERIFY(a.isUp(b) && b.isUp(a));
+
+    connect(a.mesh.get(), &mesh::Mesh::peerDown, &b, [&] { detail = a.viewOf(b).detail; });
+    b.mesh.reset();
+    QTRY_VERIFY(!detail.isEmpty());
+    QCOMPARE(detail, a.downReasons.last());
 }
 
 void TestMesh::simultaneousDialsEndWithOneLink()
