@@ -109,7 +109,8 @@ QString version()
 Answer wrongUsage(const QString &what, const QString &remedy)
 {
     // Words of the command line stand in it as they were typed.
-    return {visible(u"clustd: "_s + what + u"; "_s + remedy) + u'\n', ExitCode::Usage};
+    return {visible(u"clustd: "_s + what + u"; "_s + remedy) + u'\n', ExitCode::Usage,
+        Error{ErrorCode::Usage, {}, what, remedy}};
 }
 
 /// @p text in lines of at most 78 letters, as the parser breaks those of the options.
@@ -215,9 +216,12 @@ std::optional<Answer> misuse(const Command &command, const QCommandLineParser &p
         return wrongUsage(u"%1: an argument is missing"_s.arg(command.name),
             u"use clustd %1 %2"_s.arg(command.name, command.argumentsSyntax));
     if (given.size() > command.argumentsMax) {
-        const QString extra = quoted(given.at(command.argumentsMax));
-        return wrongUsage(u"%1: unexpected argument %2"_s.arg(command.name, extra),
-            u"use clustd %1 %2"_s.arg(command.name, command.argumentsSyntax).trimmed());
+        const QString &extra = given.at(command.argumentsMax);
+        // Never advise dropping the argument: without it, the command may act on another machine.
+        const bool isTarget = optionNames(command.options).contains(u"to"_s)
+            && !parser.isSet(u"to"_s) && isName(extra);
+        return wrongUsage(u"%1: unexpected argument %2"_s.arg(command.name, quoted(extra)),
+            isTarget ? u"did you mean --to %1?"_s.arg(extra) : help);
     }
     return std::nullopt;
 }

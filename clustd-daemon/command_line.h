@@ -2,6 +2,7 @@
 
 #include "arguments.h"
 
+#include <optional>
 #include <variant>
 
 namespace clustd::daemon {
@@ -11,6 +12,7 @@ struct Answer
 {
     QString text;
     ExitCode exitCode = ExitCode::Done; ///< Usage: the text belongs on standard error
+    std::optional<Error> error = std::nullopt; ///< The usage error that the text describes.
 };
 
 /// What an exit code says, in a few words; scripts rely on the numbers.

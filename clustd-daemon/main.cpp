@@ -33,6 +33,16 @@ void useBundledPlugins()
         QCoreApplication::setLibraryPaths({folder});
 }
 
+/// Looks for --json in a command line that the parser has refused.
+bool asksForJson(int argc, char **argv)
+{
+    for (int i = 1; i < argc && qstrcmp(argv[i], "--") != 0; ++i) {
+        if (qstrcmp(argv[i], "--json") == 0)
+            return true;
+    }
+    return false;
+}
+
 } // namespace
 
 // Only memory that ran out can throw here, and then ending is right.
@@ -51,6 +61,8 @@ int main(int argc, char **argv) // NOLINT(bugprone-exception-escape)
     if (const auto *answer = std::get_if<Answer>(&parsed)) {
         std::FILE *stream = answer->exitCode == ExitCode::Done ? stdout : stderr;
         std::fputs(qPrintable(answer->text), stream);
+        if (answer->error && asksForJson(argc, argv))
+            printJsonError(*answer->error);
         return static_cast<int>(answer->exitCode);
     }
 
@@ -64,10 +76,11 @@ int main(int argc, char **argv) // NOLINT(bugprone-exception-escape)
     // Machines reach each other directly, whatever the environment says of the way out.
     QNetworkProxyFactory::setUseSystemConfiguration(false);
     if (arguments.command().runsBeforeApplication)
-        return static_cast<int>(afterOutput(arguments.command().run(arguments)));
+        return static_cast<int>(
+            afterOutput(arguments.command().run(arguments), arguments.isJson()));
 
     QCoreApplication application(argc, argv);
     QCoreApplication::setApplicationName(QStringLiteral("clustd"));
     QCoreApplication::setApplicationVersion(QStringLiteral(CLUSTD_VERSION));
-    return static_cast<int>(afterOutput(arguments.command().run(arguments)));
+    return static_cast<int>(afterOutput(arguments.command().run(arguments), arguments.isJson()));
 }

@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <optional>
 #include <utility>
 
 #include <unistd.h>
@@ -21,6 +22,8 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 bool s_hasFailed = false;
+bool s_hasPrinted = false;
+std::optional<Error> s_lastError;
 
 /// As daemons say it, where they do.
 QString codeText(ErrorCode code)
@@ -55,6 +58,7 @@ QString codeText(ErrorCode code)
 
 void printOut(const QString &text)
 {
+    s_hasPrinted = true;
     const QByteArray bytes = visibleLines(text).toLocal8Bit();
     std::fwrite(bytes.constData(), 1, static_cast<std::size_t>(bytes.size()), stdout);
     if (std::fflush(stdout) == 0)
@@ -68,8 +72,10 @@ void printOut(const QString &text)
     printNote(u"standard output: "_s + QString::fromLocal8Bit(std::strerror(number)));
 }
 
-ExitCode afterOutput(ExitCode code)
+ExitCode afterOutput(ExitCode code, bool isJson)
 {
+    if (isJson && code != ExitCode::Done && !s_hasPrinted && s_lastError)
+        printJsonError(*s_lastError);
     return s_hasFailed && code == ExitCode::Done ? ExitCode::Failed : code;
 }
 
@@ -80,6 +86,17 @@ void printJson(const QJsonObject &object)
         return;
     }
     printOut(QString::fromUtf8(QJsonDocument(object).toJson(QJsonDocument::Compact)) + u'\n');
+}
+
+void printJsonError(const Error &error)
+{
+    printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, false}, {u"code"_s, codeText(error.code)},
+        {u"error"_s, error.text()}});
+}
+
+QString pluginText(QString text)
+{
+    return text.replace(u'|', u'/');
 }
 
 void printError(const QString &text)
@@ -95,6 +112,7 @@ void printNote(const QString &text)
 
 ExitCode report(const Error &error)
 {
+    s_lastError = error;
     printNote(error.text());
     return exitCodeOf(error.code);
 }
@@ -102,8 +120,7 @@ ExitCode report(const Error &error)
 ExitCode report(const Error &error, const Arguments &arguments)
 {
     if (arguments.isJson())
-        printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, false},
-            {u"code"_s, codeText(error.code)}, {u"error"_s, error.text()}});
+        printJsonError(error);
     return report(error);
 }
 

@@ -16,6 +16,12 @@ void printOut(const QString &text);
 /// One JSON object on one line, or indented for a person at a terminal.
 void printJson(const QJsonObject &object);
 
+/// Prints {schema, ok: false, code, error}.
+void printJsonError(const Error &error);
+
+/// Replaces each '|' in @p text, because Nagios takes whatever follows it for performance data.
+[[nodiscard]] QString pluginText(QString text);
+
 /// @p text and a line feed on standard error.
 void printError(const QString &text);
 
@@ -25,12 +31,12 @@ void printNote(const QString &text);
 /// Says what went wrong on standard error and which exit code that is.
 [[nodiscard]] ExitCode report(const Error &error);
 
-/// The same, and with --json {schema, ok: false, code, error} on standard output. Not for wrong
-/// usage, which no program mends.
+/// The same, and with --json it also calls printJsonError().
 [[nodiscard]] ExitCode report(const Error &error, const Arguments &arguments);
 
 /// What a command ends with that has done its work: Failed when standard output did not take it.
-[[nodiscard]] ExitCode afterOutput(ExitCode code);
+/// With @p isJson, a command that has failed without any output gets its last error printed.
+[[nodiscard]] ExitCode afterOutput(ExitCode code, bool isJson = false);
 
 [[nodiscard]] ExitCode exitCodeOf(ErrorCode code);
 

@@ -109,14 +109,15 @@ QString eventText(const EventEntry &entry)
         const QString why = value(u"why"_s); // Often begins with the action: "check exited ..."
         const QString verb = value(u"action"_s);
         // What ends by itself counts as a check, although none has run.
-        const bool isVerbLeftOut
-            = why.startsWith(verb + u' ') || (verb == u"check" && !why.isEmpty());
+        const bool isVerbLeftOut = why.startsWith(verb + u' ') || why.startsWith(verb + u':')
+            || (verb == u"check" && !why.isEmpty());
         for (const QString &part : {isVerbLeftOut ? QString() : verb, why})
             action += part.isEmpty() ? QString() : u' ' + part;
         if (action.endsWith(u':'))
             action.chop(1);
         if (entry.detail.contains(u"duration_ms"_s))
-            action += u" after %1 ms"_s.arg(value(u"duration_ms"_s));
+            action += (why.isEmpty() ? u" after %1 ms"_s : u" (took %1 ms)"_s)
+                          .arg(value(u"duration_ms"_s));
         details << action;
         said << u"driver"_s << u"action"_s << u"why"_s << u"duration_ms"_s << u"type"_s;
     }

@@ -71,7 +71,7 @@ std::vector<InstanceResult> runForEachInstance(
     return results;
 }
 
-void printInstanceResults(const std::vector<InstanceResult> &results, Extent extent)
+void printInstanceResults(const std::vector<InstanceResult> &results, Extent extent, bool isPlugin)
 {
     qsizetype width = 0;
     for (const InstanceResult &result : results)
@@ -84,8 +84,9 @@ void printInstanceResults(const std::vector<InstanceResult> &results, Extent ext
             continue;
         }
         const QByteArray &text = result.output.isEmpty() ? result.errorOutput : result.output;
-        printOut(result.name.leftJustified(width) + u"  "_s
-            + QString::fromUtf8(text.left(text.indexOf('\n'))) + u'\n');
+        const QString line = result.name.leftJustified(width) + u"  "_s
+            + QString::fromUtf8(text.left(text.indexOf('\n'))) + u'\n';
+        printOut(isPlugin ? pluginText(line) : line);
     }
 }
 
@@ -124,7 +125,7 @@ ExitCode runForAll(const Arguments &arguments, Extent extent)
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, exitCode == ExitCode::Done},
             {u"instances"_s, all}});
     } else {
-        printInstanceResults(results, extent);
+        printInstanceResults(results, extent, hasExitCodeOption && arguments.isSet(u"nagios"_s));
     }
     return exitCode;
 }

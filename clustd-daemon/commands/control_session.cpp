@@ -153,6 +153,16 @@ tl::expected<std::unique_ptr<ControlSession>, ExitCode> ControlSession::make(
         if (const std::optional<Error> refusal
             = hasToken ? std::nullopt : whyUserMayNotAsk(arguments))
             return tl::unexpected(report(*refusal, arguments));
+        if (hasUri && arguments.config().isEmpty()) {
+            if (const Result<QString> file = config::findConfigFile({});
+                !file && file.error().where.isEmpty())
+                return tl::unexpected(report(
+                    {ErrorCode::Config, u"--connect"_s,
+                        u"needs a token, because this machine has no configuration"_s,
+                        u"create one with 'clustd token' on a member of the cluster, and pass it "
+                        u"with --token-file FILE"_s},
+                    arguments));
+        }
         const std::optional<OwnDaemon> own = findOwnDaemon(arguments);
         if (!own)
             return tl::unexpected(ExitCode::Config);

@@ -61,7 +61,7 @@ QJsonArray noteUnfinished(const Arguments &arguments, const control::ClusterStat
 ExitCode showForPlugin(const Arguments &arguments)
 {
     const auto say = [](const QString &line, ExitCode code) {
-        printOut(control::printable(line) + u'\n');
+        printOut(pluginText(control::printable(line)) + u'\n');
         return code;
     };
     const auto session = ControlSession::make(arguments);

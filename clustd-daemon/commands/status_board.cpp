@@ -1,5 +1,7 @@
 #include "commands/status_board.h"
 
+#include "control/event_text.h"
+#include "control/printable.h"
 #include "control/verdict.h"
 
 namespace clustd::daemon {
@@ -7,6 +9,24 @@ namespace clustd::daemon {
 using namespace Qt::Literals::StringLiterals;
 using control::ClusterStatus;
 using control::Verdict;
+
+namespace {
+
+/// Breaks @p text into rows of at most @p columns, at blanks if possible, with a hanging indent.
+QStringList wrapToScreen(QString text, int columns)
+{
+    constexpr int kIndent = 8;
+    QStringList rows;
+    while (columns > 2 * kIndent && text.size() > columns) {
+        const qsizetype blank = text.lastIndexOf(u' ', columns);
+        const qsizetype end = blank > kIndent ? blank : columns;
+        rows += text.first(end);
+        text = QString(kIndent, u' ') + text.sliced(end).trimmed();
+    }
+    return rows << text;
+}
+
+} // namespace
 
 Ink verdictInk(const ClusterStatus &status)
 {
@@ -25,18 +45,38 @@ Ink verdictInk(const ClusterStatus &status)
     return Ink::Plain;
 }
 
-std::vector<Line> statusBoard(const ClusterStatus &status, const QDateTime &now)
+std::vector<Line> statusBoard(const ClusterStatus &status, const QDateTime &now, int columns)
 {
+    std::vector<Line> lines;
+    const auto addWrapped = [&](const QString &text, Ink ink) {
+        for (const QString &row : wrapToScreen(text, columns))
+            lines.emplace_back(row, ink);
+    };
+    addWrapped(statusLine(status, now), Ink::Strong);
     const QString word = verdictWord(status);
-    std::vector<Line> lines{Line(word, verdictInk(status))};
-    lines.front().add(statusLine(status, now).mid(word.size()), Ink::Strong);
+    lines.front()
+        = Line(word, verdictInk(status)).add(lines.front().plain().mid(word.size()), Ink::Strong);
     const QStringList details = control::statusDetails(status).split(u'\n');
-    for (const QString &line : details)
-        lines.emplace_back(line);
+    for (const QString &line : details) {
+        if (line.startsWith(u"problem ") || line.startsWith(u"remedy "))
+            addWrapped(line, Ink::Plain);
+        else
+            lines.emplace_back(line);
+    }
     const QStringList alarms = control::alarmTable(status).split(u'\n', Qt::SkipEmptyParts);
     for (const QString &line : alarms)
-        lines.emplace_back(line, &line == &alarms.front() ? Ink::Warn : Ink::Plain);
+        addWrapped(line, &line == &alarms.front() ? Ink::Warn : Ink::Plain);
     return lines;
+}
+
+QStringList eventRows(const control::EventEntry &entry, int columns)
+{
+    constexpr int kWideScreenColumns = 140;
+    if (columns >= kWideScreenColumns)
+        return wrapToScreen(eventLine(entry), columns);
+    const QString line = u"%1 %2Z %3 %4  %5"_s.arg(QString::number(entry.seq),
+        entry.time.section(u'T', 1).left(8), entry.node, entry.event, control::eventText(entry));
+    return wrapToScreen(control::printable(line), columns);
 }
 
 ExitCode exitCodeFor(const ClusterStatus &status)

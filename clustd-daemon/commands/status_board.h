@@ -6,6 +6,7 @@
 
 #include <QDateTime>
 #include <QString>
+#include <QStringList>
 
 #include <vector>
 
@@ -17,9 +18,11 @@ using control::statusLine;
 using control::statusText;
 using control::verdictWord;
 
-/// statusText() for a screen.
+/// statusText() for a screen. The diagnosis is wrapped at @p columns; the tables are not.
 [[nodiscard]] std::vector<Line> statusBoard(
-    const control::ClusterStatus &status, const QDateTime &now);
+    const control::ClusterStatus &status, const QDateTime &now, int columns);
+/// Returns @p entry wrapped at @p columns. A narrow screen omits the date and the term.
+[[nodiscard]] QStringList eventRows(const control::EventEntry &entry, int columns);
 [[nodiscard]] Ink verdictInk(const control::ClusterStatus &status);
 
 /// Done; NoMaster where there is no master or no quorum, or where the service fails.

@@ -13,8 +13,8 @@
 #include <QJsonDocument>
 
 #include <algorithm>
-#include <iterator>
 #include <map>
+#include <utility>
 
 namespace clustd::daemon {
 namespace {
@@ -54,7 +54,7 @@ public:
     void remember(const std::vector<EventEntry> &entries)
     {
         for (const EventEntry &entry : entries)
-            m_events[entry.seq] = eventLine(entry);
+            m_events[entry.seq] = entry;
         while (m_events.size() > kEventsKept)
             m_events.erase(m_events.begin());
     }
@@ -77,19 +77,26 @@ public:
             m_lastLine = line;
             return;
         }
+        const ScreenSize size = screenSize();
         std::vector<Line> lines;
         if (!m_trouble.isEmpty())
             lines.emplace_back(u"NOT CONNECTED: "_s + m_trouble, Ink::Bad);
         if (m_status) {
             const std::vector<Line> status
-                = statusBoard(*m_status, QDateTime::currentDateTimeUtc());
+                = statusBoard(*m_status, QDateTime::currentDateTimeUtc(), size.columns);
             lines.insert(lines.end(), status.begin(), status.end());
         }
-        const auto rows = std::size_t(screenSize().rows);
-        const std::size_t used = lines.size() + 1; // One for the keys
-        const std::size_t shown = std::min(m_events.size(), rows > used ? rows - used : 0);
-        for (auto it = std::prev(m_events.end(), std::ptrdiff_t(shown)); it != m_events.end(); ++it)
-            lines.emplace_back(it->second, Ink::Dim);
+        const auto rows = std::size_t(size.rows);
+        const qsizetype room = size.rows - qsizetype(lines.size()) - 1; // One for the keys
+        QStringList events;
+        for (auto it = m_events.crbegin(); it != m_events.crend(); ++it) {
+            const QStringList older = eventRows(it->second, size.columns);
+            if (!events.isEmpty() && events.size() + older.size() > room)
+                break;
+            events = older + events;
+        }
+        for (const QString &row : std::as_const(events))
+            lines.emplace_back(row, Ink::Dim);
         lines.resize(std::max<std::size_t>(1, rows) - 1);
         lines.emplace_back(u"q quit"_s, Ink::Dim);
         m_screen.show(lines);
@@ -98,7 +105,7 @@ public:
 private:
     Screen &m_screen;
     std::optional<ClusterStatus> m_status;
-    std::map<quint64, QString> m_events; ///< By their numbers at the machine that is asked
+    std::map<quint64, EventEntry> m_events; ///< By their numbers at the machine that is asked
     QString m_trouble;
     QString m_lastLine;
 };

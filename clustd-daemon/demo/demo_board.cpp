@@ -2,6 +2,7 @@
 
 #include "commands/status_board.h"
 #include "commands/text_table.h"
+#include "control/diagnosis.h"
 #include "control/event_names.h"
 #include "control/event_text.h"
 
@@ -116,8 +117,8 @@ Line verdictLine(const BoardModel &model, const ClusterStatus *view, const Signs
     line.add(u"; %1 of %2 voters, can lose %3 more"_s.arg(view->quorum.reachable)
                  .arg(view->quorum.voters)
                  .arg(view->canLose));
-    if (!view->alarms.empty())
-        line.add(u"; "_s + view->alarms.front().code, Ink::Warn);
+    if (const control::Diagnosis diagnosis = control::diagnose(*view); diagnosis.worst())
+        line.add(u"; "_s + diagnosis.worst()->cause, Ink::Warn);
     return line;
 }
 

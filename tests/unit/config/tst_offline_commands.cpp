@@ -4,6 +4,7 @@
 #include "support/command_folder.h"
 #include "unit/config/sample_config.h"
 
+#include <QFile>
 #include <QJsonArray>
 #include <QTcpServer>
 #include <QTest>
@@ -232,6 +233,40 @@ private Q_SLOTS:
         QCOMPARE(token(u"observer"_s, u"alice"_s).exitCode, 3);
     }
 
+    void aUsageErrorIsJsonAndHasARemedy_data()
+    {
+        QTest::addColumn<QString>("line");
+        QTest::addColumn<QString>("remedy");
+        QTest::newRow("command") << u"--json stauts"_s << u"clustd status?"_s;
+        QTest::newRow("argument") << u"switchover cm-2 --json"_s << u"--to cm-2"_s;
+        QTest::newRow("value") << u"maintenance maybe --json"_s << u"on|off"_s;
+        QTest::newRow("name") << u"init -c new.yml --no-start --name a:b --json"_s << u"A-Z"_s;
+    }
+
+    void aUsageErrorIsJsonAndHasARemedy()
+    {
+        QFETCH(QString, line);
+        QFETCH(QString, remedy);
+        Folder folder;
+        const Outcome outcome = folder.clustd(line.split(u' '));
+        QCOMPARE(outcome.exitCode, 2);
+        QCOMPARE(json(outcome)[u"code"].toString(), u"usage"_s);
+        QVERIFY2(json(outcome)[u"error"].toString().contains(remedy), outcome.out);
+    }
+
+    void connectWithoutAConfigurationAsksForAToken()
+    {
+        if (QFile::exists(u"/etc/clustd/config.yml"_s))
+            QSKIP("this host has a configuration");
+        QTcpServer server;
+        QVERIFY(server.listen(QHostAddress::LocalHost));
+        Folder folder;
+        const Outcome outcome = folder.clustd(
+            {u"status"_s, u"--connect"_s, u"127.0.0.1:%1"_s.arg(server.serverPort())});
+        QCOMPARE(outcome.exitCode, 3);
+        QVERIFY2(outcome.err.contains("--token-file"), outcome.err);
+    }
+
     void doctorNamesWhatIsWrongHereAndHowToPutItRight()
     {
         Folder folder;
@@ -352,7 +387,7 @@ private Q_SLOTS:
         Folder folder;
         const Outcome outcome = folder.clustd({u"demo"_s, u"--json"_s});
         QCOMPARE(outcome.exitCode, 2);
-        QCOMPARE(outcome.out, QByteArray());
+        QCOMPARE(json(outcome)[u"code"].toString(), u"usage"_s);
         QVERIFY(outcome.err.contains("use --auto --json"));
     }
 

@@ -1,5 +1,7 @@
 // Does a board fit whatever terminal it is drawn on, and say nothing that a terminal would obey?
 
+#include "commands/status_board.h"
+#include "output.h"
 #include "terminal.h"
 
 #include <QTest>
@@ -13,6 +15,33 @@ class TestTerminal : public QObject
 
 private Q_SLOTS:
     void init() { QTest::failOnWarning(QRegularExpression(u".*"_s)); }
+
+    void anEventIsReadableAt80Columns()
+    {
+        clustd::control::EventEntry entry;
+        entry.seq = 42;
+        entry.time = u"2026-01-01T12:00:00.123Z"_s;
+        entry.node = u"cm-1"_s;
+        entry.event = u"driver-failed"_s;
+        entry.detail = {{u"driver"_s, u"web"_s}, {u"action"_s, u"start"_s},
+            {u"why"_s, u"start: the unit can start when the installation has finished"_s},
+            {u"duration_ms"_s, 1}};
+        QCOMPARE(eventRows(entry, 80),
+            (QStringList{
+                u"42 12:00:00Z cm-1 driver-failed  web: start: the unit can start when the"_s,
+                u"        installation has finished (took 1 ms)"_s}));
+
+        entry.detail[u"why"_s] = QString(200, u'x');
+        const QStringList rows = eventRows(entry, 80);
+        QCOMPARE(rows.join(u' ').count(u'x'), 200);
+        for (const QString &row : rows)
+            QVERIFY(row.size() <= 80);
+    }
+
+    void aCauseIsNotPerformanceData()
+    {
+        QCOMPARE(pluginText(u"ps | grep a=1"_s), u"ps / grep a=1"_s);
+    }
 
     void looksAtTheEnvironment_data()
     {
