@@ -53,6 +53,8 @@ ClusterStatus troubledStatus()
     status.nodes[1].drivers[0].output = std::nullopt;
     status.nodes[2].state = u"unreachable"_s;
     status.nodes[2].link = u"refused"_s;
+    status.nodes[2].healthy = false;
+    status.nodes[2].drivers.clear();
     status.nodes[2].detail = u"unknown-key"_s;
     return status;
 }
