@@ -102,6 +102,8 @@ void ClusterChecks::update()
             m_isAnyPeerWaiting = m_isAnyPeerWaiting || heard->detail.awaitsCheckResults;
         }
     }
+    // If a check fails on several machines, every machine must name the same one.
+    std::ranges::sort(machines, {}, [](const MachineChecks &one) { return one.id.value(); });
     const std::optional<RedundancyGap> gap = m_redundancy.update(expected, machines, now);
     m_ownGap = gap ? redundancyGapText(*gap) : QString();
     m_clusterGap = gap ? m_ownGap : announcedGap;

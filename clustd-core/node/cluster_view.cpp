@@ -193,6 +193,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.isSyncReplicationActive = m_sources.election.situation().areCommitsProtected;
     detail.isServiceSuspendable = m_sources.policy.policy().isSuspendable();
     detail.hasReplicatedData = self.dataDriver() != nullptr;
+    detail.isLagging = std::ranges::count(view.lagging, self.nodeId()) > 0;
     detail.virtualIpDowntimeReport = m_sources.virtualIpProbe.result();
     detail.accessHash = accessHash(self.config.revoked);
     detail.configRevision = self.currentConfigRevision();
@@ -287,6 +288,7 @@ control::NodeRow ClusterView::peerNodeRow(
         if (row.link == u"up")
             row.detail.clear();
     }
+    row.lagging = row.isReachable() && peerState.detail.isLagging;
     if (!row.isReachable())
         row.downSince = toIsoUtcText(peerState.lastSeenAt);
     return row;
@@ -401,7 +403,7 @@ control::ClusterStatus ClusterView::status() const
         node.learner = learners.contains(node.id);
         if (node.learner && node.detail.isEmpty())
             node.detail = u"learner: its vote counts once its data have caught up"_s;
-        node.lagging = lagging.contains(node.id);
+        node.lagging = node.lagging || lagging.contains(node.id);
         if (node.lagging && node.detail.isEmpty())
             node.detail = u"its replica is too far behind to take over (max_lag)"_s;
         node.mayBlockFailover = blockingVoters.contains(node.id);

@@ -126,6 +126,8 @@ struct PeerDetail
     /// The sender asks for the result of every run of a check, not only for changes.
     bool awaitsCheckResults = false;
     QString redundancyGap; ///< The gap that the sender itself sees (rule R9).
+    /// The sender's replica is beyond `max_lag`. Without a master, only the sender may know that.
+    bool isLagging = false;
 
     /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
     /// the other members explicitly.
@@ -156,6 +158,7 @@ struct PeerDetail
             Field("supports_checks", &PeerDetail::supportsChecks, Shown::IfSet),
             Field("checks", &PeerDetail::checks, Shown::IfSet),
             Field("awaits_checks", &PeerDetail::awaitsCheckResults, Shown::IfSet),
+            Field("lagging", &PeerDetail::isLagging, Shown::IfSet),
             Field("redundancy_gap", &PeerDetail::redundancyGap, Shown::IfSet));
     }
 };
