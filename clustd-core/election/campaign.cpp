@@ -1,29 +1,31 @@
 #include "election/campaign.h"
 
+#include "election/mutation.h"
 #include "election/quorum.h"
 
 namespace clustd::election {
 
-Question::Question(std::uint64_t nonce, Instant endAt, SharedVoterSet set)
+PreVoteRound::PreVoteRound(std::uint64_t nonce, Instant askedAt, Instant endAt, SharedVoterSet set)
     : m_nonce(nonce)
+    , m_askedAt(askedAt)
     , m_endAt(endAt)
     , m_set(std::move(set))
 {
 }
 
-void Question::grant(const NodeId &voter, bool isLearner)
+void PreVoteRound::grant(const NodeId &voter, bool isLearner, Instant now)
 {
     if (isLearner)
         m_learners.push_back(voter);
-    note(voter, Instant::min());
+    note(voter, Instant::min(), now);
 }
 
-void Question::refuse(const NodeId &voter, Instant freeAt)
+void PreVoteRound::refuse(const NodeId &voter, Instant freeAt, Instant now)
 {
-    note(voter, freeAt);
+    note(voter, freeAt, now);
 }
 
-void Question::note(const NodeId &voter, Instant freeAt)
+void PreVoteRound::note(const NodeId &voter, Instant freeAt, Instant now)
 {
     for (auto &[id, at] : m_freeAt) {
         if (id == voter) {
@@ -32,14 +34,15 @@ void Question::note(const NodeId &voter, Instant freeAt)
         }
     }
     m_freeAt.emplace_back(voter, freeAt);
+    m_roundTrip = now - m_askedAt;
 }
 
-bool Question::isGranted() const
+bool PreVoteRound::isGranted() const
 {
     return majorityFreeAt() == Instant::min();
 }
 
-Instant Question::majorityFreeAt() const
+Instant PreVoteRound::majorityFreeAt() const
 {
     const auto freeAt = [this](const NodeId &voter) {
         for (const auto &[id, at] : m_freeAt) {
@@ -57,6 +60,36 @@ Instant Question::majorityFreeAt() const
     for (const Member &member : m_set->members())
         allFreeAt = std::max(allFreeAt, freeAt(member.id));
     return std::min(withoutLearners, allFreeAt);
+}
+
+PreVoteRound &Question::open(PreVoteRound round, Instant repeatAt)
+{
+    std::erase_if(
+        m_rounds, [&](const PreVoteRound &old) { return old.endAt() <= round.askedAt(); });
+    m_next = Turn{repeatAt, 0, false};
+    return m_rounds.emplace_back(std::move(round));
+}
+
+PreVoteRound *Question::find(std::uint64_t nonce, Instant now)
+{
+    const auto round = std::ranges::find(m_rounds, nonce, &PreVoteRound::nonce);
+    return round != m_rounds.end() && now < round->endAt() ? &*round : nullptr;
+}
+
+void Question::scheduleBy(const PreVoteRound &round, Instant now)
+{
+    const Instant freeAt = round.majorityFreeAt();
+    if (freeAt == kNever || round.askedAt() < m_scheduledByRoundAt)
+        return;
+    m_scheduledByRoundAt = round.askedAt();
+    m_next = Turn{std::max(freeAt, now + Duration(1))};
+}
+
+bool CrossedPreVotes::decideToYield(const PreVoteRound &round)
+{
+    m_hasYielded = !m_hasYielded && m_grantedAt >= round.askedAt() - round.roundTrip()
+        && !mutated(Mutation::NobodyYields);
+    return m_hasYielded;
 }
 
 } // namespace clustd::election

@@ -177,6 +177,8 @@ void ElectionEngine::actOnDeadlines()
         tick();
         considerMoves(); // A move that waits may need the next heartbeat earlier than usual.
     }
+    if (isLeading() && m_now >= m_mandate->lease.extraHeartbeatAt())
+        sendHeartbeats();
     considerData();
     considerTurn();
 }
@@ -244,7 +246,7 @@ Instant ElectionEngine::nextDeadline() const
 {
     Instant next = m_tickAt;
     if (isLeading())
-        next = std::min(next, leaseDeadline());
+        next = std::min({next, leaseDeadline(), m_mandate->lease.extraHeartbeatAt()});
     if (isSuspended())
         next = std::min(next, m_mandate->suspension->probeAt);
     if (m_lastMaster && m_now < m_awaitMasterUntil)

@@ -220,8 +220,10 @@ private:
     void startTurn(unsigned extra);
     void endCampaign();
     void ask();
-    void considerAnswers();
-    void stand();
+    void considerAnswers(const PreVoteRound &round);
+    void makeWayFor(const NodeId &asker);
+    [[nodiscard]] bool isNamedSuccessor(const NodeId &id) const;
+    void stand(Instant preVoteAt);
     void sendRequests();
     void considerCandidacy();
     void giveUp(const char *why);
@@ -402,11 +404,11 @@ private:
     std::optional<Turn> m_turn;
     std::optional<Question> m_question;
     std::optional<Candidacy> m_candidacy;
-    Instant m_preVoteAt; ///< When the last pre-vote began.
+    CrossedPreVotes m_crossedPreVotes;
     Instant m_newestIncarnationAt
         = Instant::min(); ///< When another machine's incarnation was first heard, the latest
-    Instant m_standFrom
-        = Instant::min(); ///< After V4, when a master is heard and all know who may stand
+    Instant m_standFrom = Instant::min(); ///< After V4, when all know who may stand; after M6, when
+                                          ///< the successor has had its time
     unsigned m_extraTurns = 0; ///< To let pass before the next campaign (M3)
     Term m_highestAnswer; ///< Of all answers to questions and requests (C2)
     std::string m_heldUpBy; ///< D1, D2: who last refused this machine for its data, and why

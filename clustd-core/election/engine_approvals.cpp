@@ -60,9 +60,10 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
     std::optional<NodeId> heir = successor(std::nullopt);
     if (request.machine == m_self.machine && !isDeparting(request.machine)) {
         // The master itself wants to leave or enter maintenance, so it needs a successor. If it has
-        // just approved such a command for a peer, wait two heartbeat intervals. A delayed status
+        // just approved such a command for a peer, wait for at least a round trip. A delayed status
         // message could still show that peer as eligible, and the master might hand over to it.
-        if (m_now < m_mandate->reservedAt + 2 * m_timing.heartbeat)
+        if (m_now
+            < m_mandate->reservedAt + std::max(2 * m_timing.heartbeat, m_timing.roundTripMax()))
             return {Verdict::Pending, "a command for another machine is in progress"};
         // Any recent barrier will do here, because the handover itself is checked again (M7). For
         // a maintenance, which changes nothing before that check, the handover also does the

@@ -125,10 +125,6 @@ void ElectionEngine::considerTurn()
     if (m_question && m_now >= m_question->endAt()) {
         m_turn = m_question->next();
         m_question.reset();
-        // C2: fewer than a majority answered, or they named no time. At random, so that two do not
-        // go on meeting.
-        if (!m_turn)
-            m_turn = Turn{m_now + m_timing.stagger / 2 + m_random.upTo(m_timing.stagger), 0, false};
     }
     if (!m_turn && !m_question) {
         startTurn(0);
@@ -141,7 +137,7 @@ void ElectionEngine::considerTurn()
     const std::optional<Turn> &next = nextTurn();
     if (next && m_now >= next->dueAt(rank(), m_timing.stagger)) {
         if (mutated(Mutation::NoPreVote))
-            stand();
+            stand(m_now);
         else
             ask();
     }
@@ -157,15 +153,26 @@ void ElectionEngine::ask()
 {
     m_turn.reset();
     m_extraTurns = 0;
-    m_preVoteAt = m_now;
-    const Duration span = std::max(2 * m_timing.rtt, m_timing.heartbeat / 2);
-    m_question.emplace(m_random.next() >> 1U, m_now + span, m_set);
+    const Duration usual = std::max(2 * m_timing.rtt, m_timing.heartbeat / 2);
+    const Duration span
+        = mutated(Mutation::LateAnswersDropped) ? usual : std::max(usual, m_timing.campaign);
+    const std::uint64_t nonce = m_random.next() >> 1U;
+    // C2: fewer than a majority may answer, or they name no time. At random, so that two do not go
+    // on meeting.
+    const Instant repeatAt = m_now + usual + m_timing.stagger / 2 + m_random.upTo(m_timing.stagger);
+    if (!m_question)
+        m_question.emplace();
+    PreVoteRound &round = m_question->open(
+        {nonce, m_now, std::min(m_now + span, campaignEnd(m_now)), m_set}, repeatAt);
     if (isVoter())
-        m_question->grant(m_self.machine, votesAsLearner(claimedData()));
+        round.grant(m_self.machine, votesAsLearner(claimedData()), m_now);
     trace([&] { return "election timeout (rank " + std::to_string(rank()) + ") -> pre-vote"; });
-    sendToVoters(
-        PreVote{m_question->nonce(), m_released.last(), m_set, claimedData(), nominationToRelay()});
-    considerAnswers();
+    const PreVote preVote{nonce, m_released.last(), m_set, claimedData(), nominationToRelay()};
+    if (isNamedSuccessor(m_self.machine))
+        sendToAll(preVote); // M6: standbys must make way too.
+    else
+        sendToVoters(preVote);
+    considerAnswers(round);
 }
 
 void ElectionEngine::onMessage(const Received &event, const PreVoteReply &message)
@@ -175,7 +182,8 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
         m_lossAcceptedUntil = Instant::min();
     if (isSuspended())
         return onProbeAnswered(event.from.machine, message);
-    if (!m_question || message.nonce != m_question->nonce())
+    PreVoteRound *round = m_question ? m_question->find(message.nonce, m_now) : nullptr;
+    if (round == nullptr)
         return;
     const NodeId &voter = event.from.machine;
     if (message.why == Refusal::OlderData)
@@ -186,37 +194,58 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
         m_heldUpBy = voter.value()
             + " lacks its data or has not caught up, so its vote counts only if all voters agree";
     if (message.granted)
-        m_question->grant(voter, message.isLearner);
+        round->grant(voter, message.isLearner, m_now);
     else
         // Asked again too early it refuses once more; a far too long time would silence this
         // machine.
-        m_question->refuse(voter,
+        round->refuse(voter,
             message.freeIn > Duration::zero()
                 ? m_now + std::min(message.freeIn, 2 * m_timing.promise)
-                : kNever);
-    considerAnswers();
+                : kNever,
+            m_now);
+    considerAnswers(*round);
 }
 
-void ElectionEngine::considerAnswers()
+void ElectionEngine::considerAnswers(const PreVoteRound &round)
 {
-    if (m_question->isGranted()) {
-        m_question.reset();
-        m_heldUpBy.clear();
+    if (!round.isGranted())
+        return m_question->scheduleBy(round, m_now);
+    const bool isChosen = isNamedSuccessor(m_self.machine) || m_now < m_lossAcceptedUntil;
+    const bool yields = !isChosen && m_crossedPreVotes.decideToYield(round);
+    const Instant askedAt = round.askedAt();
+    const Duration roundTrip = round.roundTrip();
+    m_question.reset();
+    m_heldUpBy.clear();
+    if (yields) {
+        trace([] { return "a machine that ranks higher is campaigning too -> yield"; });
+        m_turn = Turn{m_now + roundTrip + m_timing.write, 0, false};
+    } else if (mayStand() || mutated(Mutation::OwnPromiseNotRechecked)) {
         // C2: it may have promised since, which ends the asking; asked again here all the same.
-        if (mayStand() || mutated(Mutation::OwnPromiseNotRechecked))
-            stand();
-        return;
+        stand(askedAt);
     }
-    const Instant freeAt = m_question->majorityFreeAt();
-    if (freeAt != kNever)
-        m_question->setNext(Turn{std::max(freeAt, m_now + Duration(1))});
 }
 
-void ElectionEngine::stand()
+/// Gives the machine whose pre-vote was just granted time to win over slow links (C5, M6).
+void ElectionEngine::makeWayFor(const NodeId &asker)
+{
+    const Peer *peer = m_peers.find(asker);
+    if (isNamedSuccessor(asker) && !mutated(Mutation::DistantSuccessorOvertaken))
+        m_standFrom = std::max(m_standFrom, m_now + m_timing.campaign);
+    else if (peer && peer->isEligible && m_peers.precedes(*peer, standing()))
+        m_crossedPreVotes.recordGrant(m_now);
+}
+
+bool ElectionEngine::isNamedSuccessor(const NodeId &id) const
+{
+    return id == m_namedSuccessor.id
+        && m_now < std::min(m_namedSuccessor.awaitedUntil, m_calledUntil);
+}
+
+void ElectionEngine::stand(Instant preVoteAt)
 {
     endCampaign();
     const Term term{std::max({m_term, m_highestAnswer, highestToken()}).value() + 1};
-    const Instant endsAt = mutated(Mutation::NoPreVote) ? kNever : campaignEnd(m_preVoteAt);
+    const Instant endsAt = mutated(Mutation::NoPreVote) ? kNever : campaignEnd(preVoteAt);
     setTerm(term, m_self, true, "a majority would vote for this machine");
     promiseTo(m_self, term, m_timing.promise);
     m_candidacy.emplace(term, m_set, m_now);
@@ -242,8 +271,12 @@ void ElectionEngine::considerCandidacy()
         else if (isWritten && m_now >= m_candidacy->begunAt + m_timing.promise)
             giveUp("reading the local replication position timed out");
     }
-    if (m_candidacy && m_candidacy->askedAt && m_now >= *m_candidacy->askedAt + campaignTime())
+    if (m_candidacy && m_candidacy->askedAt && m_now >= *m_candidacy->askedAt + campaignTime()) {
+        // C5: on slow links, the turns of C1 are too short to end a series of split votes.
+        if (!mutated(Mutation::SplitVotesRepeat))
+            m_standFrom = m_now + m_timing.campaign * Duration::rep(rank());
         giveUp("not enough votes in time");
+    }
 }
 
 void ElectionEngine::sendRequests()

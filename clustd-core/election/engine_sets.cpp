@@ -87,7 +87,8 @@ bool ElectionEngine::hasLeaseIn(const VoterSet &set) const
 
 bool ElectionEngine::isAnswering(const NodeId &id) const
 {
-    return id == m_self.machine || m_now <= m_mandate->lease.countedAt(id) + 3 * m_timing.heartbeat;
+    return id == m_self.machine
+        || m_now <= m_mandate->lease.countedAt(id) + m_timing.answerAgeMax();
 }
 
 /// S2, J2: whether @p member may enter the set, or stop being a witness in it.

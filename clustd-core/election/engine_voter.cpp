@@ -98,6 +98,8 @@ void ElectionEngine::answerQuestion(const NodeIncarnation &from, const PreVote &
     reply.why = refusal;
     if (refusal)
         reply.freeIn = freeIn(from, *refusal);
+    else
+        makeWayFor(from.machine);
     reply.set = m_set;
     reply.isLearner = !refusal && votesAsLearner(message.data);
     trace([&] {
@@ -141,6 +143,7 @@ void ElectionEngine::answerRequest(
     if (message.term > m_term)
         setTerm(message.term, from, true, "vote for " + from.machine.value());
     m_freedBy.reset();
+    m_crossedPreVotes = {};
     if (!mutated(Mutation::VoteMakesNoPromise))
         promiseTo(from, message.term, message.promise);
     if (beginsNewDatabase(message.data))
@@ -204,6 +207,7 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
         endCampaign();
     // M3's and M6's extra turns let the others go first, and one of them did.
     m_extraTurns = 0;
+    m_crossedPreVotes = {};
     m_freedBy.reset();
     m_calledUntil = Instant::min();
     m_standFrom = Instant::min(); // V4: what was waited for has come.

@@ -56,6 +56,8 @@ public:
     }
     /// q + L - D: without renewal, a service that allows it is suspended from here on (U1).
     [[nodiscard]] Instant suspendAt() const { return m_q + m_lease - m_fence; }
+    /// M9: when the next heartbeat is due while the majority is far away; otherwise kNever.
+    [[nodiscard]] Instant extraHeartbeatAt() const;
 
 private:
     struct Sent
@@ -68,6 +70,10 @@ private:
     NodeId m_self;
     Duration m_lease;
     Duration m_fence;
+    Duration m_heartbeat;
+    Instant m_lastSentAt;
+    Instant m_quicklyRenewedAt = Instant::min(); ///< M9: the last renewal that was not slow.
+    bool m_isMajorityDistant = false;
     /// By seq modulo its size. It spans a lease, what is older is useless.
     std::vector<Sent> m_sent;
     std::vector<std::pair<NodeId, Instant>> m_counted;

@@ -84,6 +84,11 @@ enum class Mutation {
     WitnessTakesNoData, ///< J2: a voter becomes a witness whoever has the data
     // Planned moves, M7 and M8
     RelayNamesNoSuccessor, ///< M6
+    DistantSuccessorOvertaken, ///< M6
+    LateAnswersDropped, ///< C2
+    NobodyYields, ///< C5
+    SplitVotesRepeat, ///< C5
+    NoExtraHeartbeats, ///< M9
     MoveDuringQuietStart, ///< M7: the service stops before the successor may campaign
     MoveWithoutBarrier, ///< M7: the service stops although the successor is behind
     MoveToUnlistedVoter, ///< M7: the successor is a machine that the replicas would not follow

@@ -56,19 +56,22 @@ const Peer *PeerTable::find(const NodeId &id) const
     return at != m_peers.end() && at->id == id ? &*at : nullptr;
 }
 
+bool PeerTable::precedes(const Peer &peer, const Standing &self) const
+{
+    ServiceRecord record = peer.service;
+    if (!record.data)
+        record.data = self.record.data;
+    // D1 comes before a failed check. With five voters, older data could otherwise win.
+    if (record.data != self.record.data
+        && (!peer.canServe() || self.record.lastRun == LastRun::CannotStart))
+        return record.data > self.record.data;
+    return comesBefore({peer.id, peer.priority, record}, self, m_workedIn);
+}
+
 std::size_t PeerTable::rankOf(const Standing &self, Duration span, Instant now) const
 {
     return std::size_t(std::count_if(m_peers.begin(), m_peers.end(), [&](const Peer &peer) {
-        if (!peer.isEligible || !peer.isHeardWithin(span, now))
-            return false;
-        ServiceRecord record = peer.service;
-        if (!record.data)
-            record.data = self.record.data;
-        // D1 comes before a failed check. With five voters, older data could otherwise win.
-        if (record.data != self.record.data
-            && (!peer.canServe() || self.record.lastRun == LastRun::CannotStart))
-            return record.data > self.record.data;
-        return comesBefore({peer.id, peer.priority, record}, self, m_workedIn);
+        return peer.isEligible && peer.isHeardWithin(span, now) && precedes(peer, self);
     }));
 }
 

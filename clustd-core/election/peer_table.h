@@ -88,6 +88,8 @@ public:
     /// said yet how far its data reach may have as much: if both took themselves for the first, the
     /// votes would be split.
     [[nodiscard]] std::size_t rankOf(const Standing &self, Duration span, Instant now) const;
+    /// Whether @p peer comes before @p self in that order.
+    [[nodiscard]] bool precedes(const Peer &peer, const Standing &self) const;
     /// C1: the first of them in that order; null if there is none.
     [[nodiscard]] const Peer *firstEligible(Duration span, Instant now) const;
     /// All of them, in that order.

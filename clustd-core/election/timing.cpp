@@ -73,7 +73,20 @@ Duration Timing::toleratedStall(bool isSuspendable) const
 
 Duration Timing::resumeRoundTripMax() const
 {
-    return std::min({lease / 4, heartbeat + rtt, (lease - fence) / 2});
+    return std::min(lease / 4, (lease - fence) / 2);
+}
+
+Duration Timing::roundTripMax() const
+{
+    // The first lease must cover the vote and the first heartbeat.
+    const Duration limit
+        = std::min({campaign - write, (lease - fence - write) / 2, resumeRoundTripMax()});
+    return std::max(rtt, limit * 7 / 8);
+}
+
+Duration Timing::answerAgeMax() const
+{
+    return std::max(3 * heartbeat, heartbeat * 3 / 2 + roundTripMax());
 }
 
 Duration Timing::worstCaseFailover() const

@@ -57,6 +57,11 @@ struct Timing
     [[nodiscard]] Duration toleratedStall(bool isSuspendable) const;
     /// U3: the longest round trip of a heartbeat that resumes a suspended service.
     [[nodiscard]] Duration resumeRoundTripMax() const;
+    /// The longest round trip over which a master is elected, holds its lease and resumes, with a
+    /// margin for jitter.
+    [[nodiscard]] Duration roundTripMax() const;
+    /// A machine counts as answering if it has acknowledged a heartbeat that is at most this old.
+    [[nodiscard]] Duration answerAgeMax() const;
 
     /// Left side of (I4): the latest that an election of rank 2 decided by its first campaign may
     /// end.

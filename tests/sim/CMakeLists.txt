@@ -1,6 +1,6 @@
 # The simulator: the election with the deviations of mutation.h switchable, in virtual time.
 add_library(clustd_sim STATIC administrator.cpp drifting_clock.h faults.cpp family_membership.cpp machine_membership.cpp membership_stories.cpp
-    check_story.cpp data_safety_stories.cpp machine_storage.cpp family_suspension.cpp machine_suspension.cpp
+    check_story.cpp data_safety_stories.cpp machine_storage.cpp family_sites.cpp family_suspension.cpp machine_suspension.cpp
     families.cpp family_sets.cpp family_failing.cpp family_register.cpp family_single.cpp going_on_stories.cpp judge.cpp lag_stories.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
     absent_data_stories.cpp network.cpp plan.cpp replicated_data.cpp runner.cpp scheduler.cpp service_stories.cpp sim_cluster.cpp sim_register.cpp stranger.cpp)
 set_target_properties(clustd_sim PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 40)
@@ -44,6 +44,8 @@ add_test(NAME sim_membership COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --m
 set_tests_properties(sim_membership PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 add_test(NAME sim_suspension COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --suspension --seeds 300)
 set_tests_properties(sim_suspension PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
+add_test(NAME sim_sites COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --sites --seeds 500)
+set_tests_properties(sim_sites PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 # Seeds that once broke a promise.
 foreach(seed 19069 3000002676 3000013425 3000014017)
     add_test(NAME sim_seed_${seed} COMMAND clustd-sim --seed ${seed})

@@ -16,6 +16,8 @@ Family familyOf(std::uint64_t seed)
     static constexpr std::array kWithSuspension{Family::Suspension, Family::Chaos,
         Family::Suspension, Family::Data, Family::Suspension, Family::Single, Family::Sets,
         Family::Data, Family::Flapping, Family::Membership, Family::Failing};
+    if (seed >= kSitesSeeds)
+        return Family::Sites;
     if (seed >= kSuspensionSeeds)
         return kWithSuspension[(seed - kSuspensionSeeds) % kWithSuspension.size()];
     return seed >= kMembershipSeeds ? Family::Membership
@@ -53,6 +55,9 @@ Outcome runSeed(std::uint64_t seed, const std::function<void(const std::string &
         break;
     case Family::Register:
         runRegister(cluster);
+        break;
+    case Family::Sites:
+        runSites(cluster);
         break;
     case Family::Suspension:
         runSuspension(cluster);

@@ -34,6 +34,7 @@ void runFailing(SimCluster &cluster);
 void runRegister(SimCluster &cluster);
 void runMembership(SimCluster &cluster);
 void runSuspension(SimCluster &cluster);
+void runSites(SimCluster &cluster);
 
 /// One rule for a service that fails, from a calm beginning: half of the failing family.
 void runServiceStory(SimCluster &cluster);

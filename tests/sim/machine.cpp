@@ -28,8 +28,7 @@ Machine::Machine(SimCluster &cluster, std::size_t index, const MachinePlan &plan
     m_settings.priority = plan.priority;
     m_fileNamesRegister
         = cluster.plan().family == Family::Register && !cluster.plan().beginsWithVotes;
-    if (cluster.plan().family == Family::Data && plan.role == election::MachineRole::Voter
-        && !plan.dataFrom)
+    if (cluster.plan().hasData() && plan.role == election::MachineRole::Voter && !plan.dataFrom)
         takeData();
 }
 

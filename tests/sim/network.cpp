@@ -32,9 +32,24 @@ void Network::send(std::size_t from, const election::NodeIncarnation &sender, st
     if (weather.lossPermille != 0 && m_random.chance(weather.lossPermille, 1000))
         return;
     if (weather.duplicatePermille != 0 && m_random.chance(weather.duplicatePermille, 1000))
-        m_scheduler.postMessage(m_scheduler.now() + delay(), to, InFlight{sender, linked, message});
-    m_scheduler.postMessage(
-        m_scheduler.now() + delay(), to, InFlight{sender, linked, std::move(message)});
+        m_scheduler.postMessage(arrival(from, to), to, InFlight{sender, linked, message});
+    m_scheduler.postMessage(arrival(from, to), to, InFlight{sender, linked, std::move(message)});
+}
+
+void Network::setLatency(std::size_t a, std::size_t b, Duration oneWay)
+{
+    m_paths.resize(m_cuts.size());
+    m_paths[a * m_count + b].latency = m_paths[b * m_count + a].latency = oneWay;
+}
+
+TrueTime Network::arrival(std::size_t from, std::size_t to)
+{
+    const TrueTime at = m_scheduler.now() + delay();
+    if (m_paths.empty())
+        return at;
+    Path &path = m_paths[from * m_count + to];
+    path.lastArrival = std::max(path.lastArrival, at + path.latency);
+    return path.lastArrival;
 }
 
 Duration Network::delay()
@@ -70,7 +85,7 @@ void Network::heal(std::size_t from, std::size_t to)
     if (!isCut(from, to))
         return;
     m_cuts[from * m_count + to] = Cut::None;
-    const TrueTime at = m_scheduler.now() + delay();
+    const TrueTime at = arrival(from, to);
     std::erase_if(m_held, [&](Held &held) {
         if (held.from != from || held.to != to)
             return false;

@@ -38,6 +38,10 @@ public:
         return m_linked[from * m_count + to] != Incarnation{};
     }
 
+    /// Adds @p oneWay to the delay of each message between two machines. As with TCP, their
+    /// messages then keep their order.
+    void setLatency(std::size_t a, std::size_t b, Duration oneWay);
+
     Weather weather;
     bool losesReleases = false; ///< Machines then learn of a release only through its relays.
 
@@ -49,6 +53,7 @@ public:
 private:
     void dial(std::size_t a, std::size_t b);
     [[nodiscard]] Duration delay();
+    [[nodiscard]] TrueTime arrival(std::size_t from, std::size_t to);
     void connect(
         std::size_t a, Incarnation incarnationOfA, std::size_t b, Incarnation incarnationOfB);
 
@@ -57,6 +62,12 @@ private:
     Random &m_random;
     Duration m_dialMax;
     std::vector<Cut> m_cuts; ///< [from * count + to]
+    struct Path
+    {
+        Duration latency{};
+        TrueTime lastArrival{};
+    };
+    std::vector<Path> m_paths; ///< Indexed as m_cuts; empty unless a latency was set.
     struct Held
     {
         std::size_t from;

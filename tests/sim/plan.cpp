@@ -26,6 +26,8 @@ const char *toText(Family family)
         return "membership";
     case Family::Suspension:
         return "suspension";
+    case Family::Sites:
+        return "sites";
     }
     return "?";
 }
@@ -131,6 +133,10 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
     plan.seed = seed;
     plan.isSuspendable = seed >= kSuspensionSeeds;
     plan.timing = plan.isSuspendable ? suspendableTiming(random) : randomTiming(random);
+    if (family == Family::Sites) {
+        plan.isSuspendable = random.chance(1, 3);
+        plan.timing = election::Timing::deriveForQuorum(random.chance(3, 4) ? 2s : 8s);
+    }
 
     std::size_t number = 1;
     const auto add = [&](std::size_t count, MachineRole role) {
@@ -139,8 +145,8 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
     };
     switch (family == Family::Sets         ? 8
             : family == Family::Membership ? 3
-            : family == Family::Data ? (random.chance(1, 3) ? 0 : 2 + random.below(4)) // D4, D3
-                                     : random.below(8)) {
+            : plan.hasData() ? (random.chance(1, 3) ? 0 : 2 + random.below(4)) // D4, D3
+                             : random.below(8)) {
     case 8: // some of five, the rest waits to be let in
         add(2 + random.below(3), MachineRole::Voter);
         add(6 - number, MachineRole::Standby);
@@ -171,7 +177,7 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
             machine.priority = 100 + std::int64_t(random.below(3)) * 50;
     }
     const bool isTimed = family == Family::Single || family == Family::Flapping
-        || family == Family::Membership || family == Family::Suspension
+        || family == Family::Membership || family == Family::Suspension || family == Family::Sites
         || family == Family::Failing; // What they ask is reckoned by one F.
     plan.hasMixedTimes = !isTimed && seed / kFamilies % 3 == 2;
     Random mixed(seed ^ 0x71ed71e5ULL);
@@ -184,7 +190,9 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
     plan.serviceStopMax = plan.timing.heartbeat * 3;
     plan.isFirstStart = random.chance(1, 5) || family == Family::Membership;
     plan.beginsWithVotes = family == Family::Register && seed % 8 == 5 && !plan.isFirstStart;
-    if (family == Family::Data)
+    if (family == Family::Sites)
+        plan.weather.delayMax = plan.timing.rtt / 20; // This is the jitter.
+    if (plan.hasData())
         giveData(plan, random);
     return plan;
 }

@@ -22,7 +22,8 @@ enum class Family {
     Register, ///< No mesh: a register decides (E1-E10). All of chaos and single
     Data, ///< Chaos, with a database: no confirmed write is lost (D1-D8)
     Membership, ///< Machines join, leave and are replaced among faults (J1-J6)
-    Suspension ///< Outages and stalls of every length, with a service that can be frozen (U1-U6)
+    Suspension, ///< Outages and stalls of every length, with a service that can be frozen (U1-U6)
+    Sites ///< Slow and uneven links: a master is elected and stays
 };
 /// Of those that share the seeds below kRegisterSeeds.
 inline constexpr int kFamilies = 5;
@@ -35,6 +36,8 @@ inline constexpr std::uint64_t kMembershipSeeds = 3'000'000'000;
 /// From here on the service can be suspended. The seeds run Family::Suspension and repeat the
 /// other families of the quorum election.
 inline constexpr std::uint64_t kSuspensionSeeds = 4'000'000'000;
+/// From here on all seeds are of Family::Sites.
+inline constexpr std::uint64_t kSitesSeeds = 5'000'000'000;
 [[nodiscard]] const char *toText(Family family);
 
 /// How network, disks and daemons behave. Delays are one way.
@@ -90,6 +93,11 @@ struct Plan
     bool isSuspendable = false;
     bool isTracing = false;
 
+    /// Whether the machines begin with a synchronous database.
+    [[nodiscard]] bool hasData() const
+    {
+        return family == Family::Data || (family == Family::Sites && seed % 4 == 0);
+    }
     [[nodiscard]] MachineFile file() const;
     /// The longest failover_within that a machine may have.
     [[nodiscard]] Duration longestWithin() const;

@@ -21,7 +21,7 @@ ReplicatedData::ReplicatedData(SimCluster &cluster)
     : m_cluster(cluster)
     , m_replicas(cluster.size())
     , m_confirmations(cluster.size())
-    , m_isProtectionExpected(cluster.plan().family == Family::Data)
+    , m_isProtectionExpected(cluster.plan().hasData())
 {
     constexpr std::uint64_t kMost = 1'000'000;
     std::uint64_t first = 0;
