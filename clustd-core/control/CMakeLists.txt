@@ -6,6 +6,6 @@ add_library(clustd_control_api STATIC alarm_table.cpp causes.cpp control_api.cpp
 target_link_libraries(clustd_control_api PUBLIC clustd_util Qt6::Core)
 clustd_qt_target(clustd_control_api WITHOUT_MOC)
 
-add_library(clustd_control STATIC access.cpp control_client.cpp majority_finder.cpp)
+add_library(clustd_control STATIC access.cpp control_client.cpp majority_finder.cpp slow_link.cpp)
 target_link_libraries(clustd_control PUBLIC clustd_control_api clustd_crypto clustd_wire clustd_link Qt6::Network)
 clustd_qt_target(clustd_control)
