@@ -15,7 +15,8 @@ import re
 import select
 import subprocess
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from typing import Self
 
 from .checks import Failure, run
 from .switch import Switch
@@ -69,7 +70,7 @@ class Network:
                 if os.stat(f"/proc/{pid}/ns/net").st_ino == inode:
                     yield int(pid)
 
-    def __enter__(self) -> "Network":
+    def __enter__(self) -> Self:
         try:
             self.create()
         except BaseException:
@@ -174,20 +175,20 @@ class Network:
 
 
 class Relay:
-    """The process of relay.py; answers within a bound or counts as broken."""
+    """The process of relay.py or wan_switch.py; answers within a bound or counts as broken."""
 
-    def __init__(self, bridge):
+    def __init__(self, bridge: str, script: str = "relay.py", arguments: Iterable[str] = ()) -> None:
         self._process = subprocess.Popen(
-            ["nsenter", f"--net=/run/netns/{bridge}", "--", sys.executable, str(HERE / "relay.py")],
+            ["nsenter", f"--net=/run/netns/{bridge}", "--", sys.executable, str(HERE / script), *arguments],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
 
     def on(self, machine, milliseconds, jitter, loss):
-        self._ask(f"on {machine} {milliseconds} {jitter} {loss}")
+        self.ask(f"on {machine} {milliseconds} {jitter} {loss}")
 
     def off(self, machine):
-        self._ask(f"off {machine}")
+        self.ask(f"off {machine}")
 
-    def _ask(self, line):
+    def ask(self, line: str) -> None:
         try:
             self._process.stdin.write(line + "\n")
             self._process.stdin.flush()
