@@ -181,7 +181,7 @@ void ConnectionRace::onUpgraded(Attempt &attempt)
         drop(*other);
     }
     m_winner = &attempt;
-    Q_EMIT won(socket, kHandshakeTime - (now - attempt.since));
+    Q_EMIT won(socket);
 }
 
 void ConnectionRace::onFailed(Attempt &attempt, const QString &why)

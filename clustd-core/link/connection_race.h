@@ -47,8 +47,8 @@ public:
 
 Q_SIGNALS:
     /// @p socket is a child of the race: the receiver takes it over at once, since its first
-    /// message may follow in the same turn. @p timeLeft of what a handshake may take.
-    void won(QWebSocket *socket, clustd::Duration timeLeft);
+    /// message may follow in the same turn.
+    void won(QWebSocket *socket);
     void lost(const clustd::link::Disconnection &ending);
 
 private:

@@ -51,7 +51,8 @@ inline constexpr quint64 kBytesBeforeProof = 2 * kMessageMaxBeforeUp;
 inline constexpr double kClientBytesPerSecond = 64 * 1024;
 inline constexpr double kClientBytesAtOnce = 2 * kMessageMaxFromClient;
 
-/// From the beginning of TCP until the link is up.
+/// The limit for each step of a handshake: the dialling side's upgrade, the peer's proof, and frame
+/// 0. The accepting side allows it only once for the upgrade and the proof together.
 inline constexpr Duration kHandshakeTime = std::chrono::seconds(3);
 // Of a name with several addresses (RFC 8305).
 /// A look-up may have to wait for the second of two name servers.

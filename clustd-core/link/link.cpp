@@ -240,7 +240,8 @@ void Link::takeIn(const wire::Content &content, Instant at)
         pong.t3 = nanoseconds(m_clock.now());
         send(pong);
     } else if (const auto *pong = std::get_if<wire::Pong>(&content)) {
-        m_meter.answered(*pong, at);
+        if (const std::optional<Duration> sample = m_meter.answered(*pong, at))
+            Q_EMIT roundTripMeasured(*sample, at);
     } else if (const auto *bye = std::get_if<wire::Bye>(&content)) {
         const auto reason = closeReasonFrom(bye->reason);
         m_ending

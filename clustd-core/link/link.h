@@ -138,6 +138,10 @@ public:
     /// "10.0.0.1:41234", or what is dialled: "db1:3001 (10.0.0.1)", the address once it answered.
     [[nodiscard]] QString address() const { return m_address; }
     [[nodiscard]] const PingMeter &meter() const { return m_meter; }
+    /// The round trip that TCP measured during the handshake. Set by watchProgress().
+    [[nodiscard]] Duration initialRoundTrip() const { return m_initialRoundTrip; }
+    /// The smoothed round trip, or initialRoundTrip() before the first pong.
+    [[nodiscard]] Duration roundTrip() const;
     [[nodiscard]] Instant upSince() const { return m_upSince; }
     /// When the last frame opened.
     [[nodiscard]] Instant lastOpened() const { return m_lastOpened; }
@@ -149,6 +153,7 @@ Q_SIGNALS:
     /// All but Ready, Bye, Ping and Pong, which are answered here. @p at was read after the read
     /// returned (T1).
     void received(const clustd::wire::Content &content, clustd::Instant at);
+    void roundTripMeasured(clustd::Duration roundTrip, clustd::Instant at);
     void stalled();
     void lost(const clustd::link::Disconnection &ending);
 
@@ -158,7 +163,7 @@ private:
     void prepareTimers();
     void adoptSocket(QWebSocket *socket);
     void connectToHost();
-    void onConnected(QWebSocket *socket, Duration timeLeft);
+    void onConnected(QWebSocket *socket);
     void endRace();
     void onMessage(const QByteArray &message);
     void onDisconnected();
@@ -208,6 +213,7 @@ private:
     QString m_address;
     Others m_otherAddresses;
     PingMeter m_meter;
+    Duration m_initialRoundTrip{};
     std::shared_ptr<LossMeter> m_loss; ///< Shared by the links to one machine; null for a client.
     TcpCounters m_counters; ///< At m_checkedAt.
     Instant m_checkedAt{};

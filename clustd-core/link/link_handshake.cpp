@@ -52,10 +52,10 @@ void Link::endRace()
     std::exchange(m_race, nullptr)->deleteLater();
 }
 
-void Link::onConnected(QWebSocket *socket, Duration timeLeft)
+void Link::onConnected(QWebSocket *socket)
 {
     adoptSocket(socket);
-    armDeadline(timeLeft);
+    armDeadline(kHandshakeTime);
     m_peerAddress = plainAddress(m_socket->peerAddress());
     if (QHostAddress(m_client->uri.host()).isNull()) {
         m_address += u" (%1)"_s.arg(m_peerAddress.toString());
@@ -108,6 +108,7 @@ void Link::readWelcome(const QByteArray &welcome)
 void Link::judge()
 {
     m_stage = Stage::Judging;
+    armDeadline(kHandshakeTime);
     Q_EMIT authenticated();
     if (m_stage != Stage::Judging)
         return;

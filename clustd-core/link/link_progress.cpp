@@ -19,7 +19,13 @@ qintptr Link::socketDescriptor() const
 void Link::watchProgress(std::shared_ptr<LossMeter> loss)
 {
     m_loss = std::move(loss);
+    m_initialRoundTrip = shortestTcpRoundTrip(socketDescriptor());
     setHighPacketPriority(socketDescriptor());
+}
+
+Duration Link::roundTrip() const
+{
+    return m_meter.rtt() > Duration::zero() ? m_meter.rtt() : m_initialRoundTrip;
 }
 
 /// Checks whether the network still delivers data to the peer. Link calls this before sending a
@@ -29,7 +35,7 @@ void Link::watchProgress(std::shared_ptr<LossMeter> loss)
 void Link::checkProgress()
 {
     const Instant now = m_clock.now();
-    if (now < m_checkedAt + std::max(kStallTimeMin, 4 * m_meter.rtt()))
+    if (now < m_checkedAt + std::max(kStallTimeMin, 4 * roundTrip()))
         return;
     m_checkedAt = now;
     const qintptr socket = socketDescriptor();

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstddef>
 #include <cstring>
 #include <net/if.h>
@@ -54,6 +55,17 @@ std::optional<TcpCounters> tcpCounters(qintptr socket)
         return std::nullopt;
     return TcpCounters{info.tcpi_bytes_acked, info.tcpi_data_segs_out,
         info.tcpi_total_retrans - std::min(info.tcpi_dsack_dups, info.tcpi_total_retrans)};
+}
+
+Duration shortestTcpRoundTrip(qintptr socket)
+{
+    constexpr quint32 kUnmeasured = ~0U;
+    tcp_info info = {};
+    socklen_t size = sizeof info;
+    if (getsockopt(static_cast<int>(socket), IPPROTO_TCP, TCP_INFO, &info, &size) != 0
+        || info.tcpi_min_rtt == kUnmeasured)
+        return {};
+    return std::chrono::microseconds(info.tcpi_min_rtt);
 }
 
 void setHighPacketPriority(qintptr socket)

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "util/instant.h"
+
 #include <QHostAddress>
 
 #include <optional>
@@ -35,6 +37,10 @@ struct TcpCounters
 };
 /// Returns nothing if the kernel does not report the counters (TCP_INFO, Linux 4.19). Thread: any.
 [[nodiscard]] std::optional<TcpCounters> tcpCounters(qintptr socket);
+
+/// The shortest round trip that the kernel has seen on a TCP connection, or 0 if it reports none.
+/// Thread: any.
+[[nodiscard]] Duration shortestTcpRoundTrip(qintptr socket);
 
 /// Marks the packets of @p socket as network control traffic, for the queues of this machine
 /// (SO_PRIORITY) and for those of switches and routers (DSCP CS6). Thread: any.

@@ -56,6 +56,7 @@ struct PeerView
     QString
         detail; ///< Why it is down or refused: "unknown-key: the other side holds another secret"
     Duration rtt{}; ///< Smoothed; 0 when not yet measured
+    Duration shortestRtt{}; ///< The minimum of the last seconds; 0 without a link.
     std::int64_t lossPpm = 0;
     Incarnation incarnation;
     bool usesPreviousSecret = false;
@@ -119,6 +120,8 @@ Q_SIGNALS:
     void peerRelinked(const clustd::election::NodeIncarnation &peer);
     /// A fresh link has taken the place of a stalled one. Urgent messages should be sent again.
     void peerRecovered(const clustd::election::NodeIncarnation &peer);
+    /// PeerView::shortestRtt of a newly connected machine may have changed considerably.
+    void distanceMeasured();
     /// Everything but Ready, Bye, Ping, Pong from a machine. @p at was read after the read returned
     /// (T1).
     void peerContent(const clustd::election::NodeIncarnation &peer,

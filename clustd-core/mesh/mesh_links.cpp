@@ -19,7 +19,11 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
+/// A slow link gets up to half as much again, which still fits into link::kHandshakeTime.
 constexpr Duration kAskOldIncarnationMax = 1s;
+constexpr Duration kPingIntervalMax = 2s;
+/// Every `failover_within` allows for this round trip.
+constexpr Duration kNearbyRoundTripMax = 25ms;
 constexpr std::chrono::milliseconds kLookAtTokens = 10min;
 
 /// "observer/alice"
@@ -74,7 +78,8 @@ bool Mesh::Private::hasEnded(const crypto::PeerIdentity &identity)
 
 link::Liveness Mesh::Private::machineLiveness() const
 {
-    return {10 * config.heartbeat, std::max<Duration>(2 * config.failoverWithin, 3s)};
+    return {std::min(10 * config.heartbeat, kPingIntervalMax),
+        std::max<Duration>(2 * config.failoverWithin, 3s)};
 }
 
 void Mesh::Private::judgeClient(Link &link, LinkNote &note)
@@ -159,8 +164,9 @@ void Mesh::Private::judge(Link &link)
 
     Duration rtt{};
     for (const Link *old : peer.links)
-        rtt = std::max(rtt, old->meter().rtt());
-    const Duration wait = std::min(std::max(config.heartbeat, 4 * rtt), kAskOldIncarnationMax);
+        rtt = std::max(rtt, old->roundTrip());
+    const Duration wait = std::min(std::max(config.heartbeat, 4 * rtt),
+        kAskOldIncarnationMax + std::min(rtt, kAskOldIncarnationMax) / 2);
     peer.waiting.push_back({&link, peer.node.incarnation, clock.now()});
     const std::vector<Link *> old = peer.links;
     for (Link *one : old)
@@ -244,6 +250,10 @@ void Mesh::Private::onMachineUp(Link *link)
     peer.ready = link->peerReady();
     peer.links.push_back(link);
     link->watchProgress(peer.loss);
+    if (isNewIncarnation)
+        peer.roundTrips = {};
+    connect(link, &Link::roundTripMeasured, this,
+        [this, link](Duration roundTrip, Instant at) { recordRoundTrip(*link, roundTrip, at); });
     connect(link, &Link::stalled, this, [this, link] { onStalled(*link); });
     if (link->side() == wire::Side::Server) {
         const QHostAddress now = link->peerAddress();
@@ -292,6 +302,20 @@ void Mesh::Private::onMachineUp(Link *link)
         Q_EMIT q.peerRelinked(node);
     if (wasStalled)
         Q_EMIT q.peerRecovered(node);
+}
+
+void Mesh::Private::recordRoundTrip(Link &link, Duration roundTrip, Instant at)
+{
+    const auto peer = machines.find(NodeId{link.peer().name});
+    if (peer == machines.end())
+        return;
+    link::RoundTripWindow &window = peer->second.roundTrips;
+    window.add(roundTrip, at);
+    if (window.isFull() || window.shortest().value_or(roundTrip) <= kNearbyRoundTripMax)
+        return;
+    // The status must soon know whether a new link is too slow.
+    link.pingNow();
+    Q_EMIT q.distanceMeasured();
 }
 
 bool Mesh::Private::decideDuplicates(Peer &peer)

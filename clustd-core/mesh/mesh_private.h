@@ -3,6 +3,7 @@
 #include "link/dialer.h"
 #include "link/listener.h"
 #include "link/refusal_reports.h"
+#include "link/round_trip_window.h"
 #include "mesh/client_limit.h"
 #include "mesh/mesh.h"
 #include "mesh/mesh_alarms.h"
@@ -60,6 +61,7 @@ public:
         std::optional<wire::Ready> ready;
         QString lastEnding;
         std::shared_ptr<link::LossMeter> loss = std::make_shared<link::LossMeter>();
+        link::RoundTripWindow roundTrips; ///< Outlasts the replacement of a stalled link.
         Duration rtt{}; ///< When a link last stalled.
         std::size_t keyIndex = 0; ///< In `keys`, of the link that last stalled.
     };
@@ -89,6 +91,7 @@ public:
     void watch(link::Link *link, Target *target);
     void onUp(link::Link *link);
     void onMachineUp(link::Link *link);
+    void recordRoundTrip(link::Link &link, Duration roundTrip, Instant at);
     void onClientUp(link::Link *link);
     void onLost(link::Link *link, const link::Disconnection &ending);
     void resolveWaiting(link::Link *link);

@@ -17,7 +17,7 @@ void Mesh::Private::onStalled(const Link &link)
     const auto peer = machines.find(machine);
     if (peer == machines.end() || writtenLink({machine, {}}) != &link)
         return;
-    peer->second.rtt = link.meter().rtt();
+    peer->second.rtt = link.roundTrip();
     peer->second.keyIndex = std::size_t(std::ranges::find_if(*keys, [&link](const auto &one) {
         return one.keyId() == link.peer().keyId;
     }) - keys->begin());

@@ -50,7 +50,9 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
     StatusWaitResult last;
     std::optional<ExitCode> failure;
     const auto isFinished = [&] {
-        if (!last.session || !last.answer) {
+        // Over a slow link, the handshake outlasts the first request, so a timeout keeps the
+        // session.
+        if (!last.session || (!last.answer && last.answer.error().code != u"timeout")) {
             // Wait for the daemon's Unix socket to appear if it is this user's only way to connect.
             // The other ways need a token file or read access to the cluster secret.
             if (arguments.tokenFile().isEmpty() && !end.hasExpired() && whyUserMayNotAsk(arguments))
