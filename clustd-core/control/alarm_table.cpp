@@ -301,6 +301,10 @@ QList<AlarmText> machineAlarms()
             u"The most recent write of the state file took longer than `timing.write`. A "
             u"failover may therefore take longer than `failover_within`."_s,
             u"Move `state_dir` to a faster disk, or increase `failover_within`."_s},
+        {u"link-slow"_s,
+            u"The round trip between two machines is too long to elect and keep a master. "
+            u"`can_lose` does not count on this link."_s,
+            u"Set `failover_within` to the value that `clustd status` suggests."_s},
         {u"near-miss"_s,
             u"Within the last hour, the master or the network stalled for more than half of "
             u"the time that clustd tolerates. No failover occurred, and the status remains OK, "

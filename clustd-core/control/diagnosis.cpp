@@ -70,6 +70,7 @@ std::vector<Problem> ProblemFinder::find(const ClusterStatus &status, Verdict av
     finder.addAlarms(AlarmRank::Urgent);
     finder.addUnreachableMachines();
     finder.addBrokenLinks();
+    finder.addSlowLinks();
     finder.addUnhealthyMachines();
     if (isServed)
         finder.addLostRedundancy();

@@ -47,6 +47,8 @@ ProblemFinder::AlarmRank ProblemFinder::rankOf(const AlarmRow &alarm)
         return AlarmRank::Critical;
     if (urgent.contains(alarm.code))
         return AlarmRank::Urgent;
+    if (alarm.code == u"link-slow")
+        return AlarmRank::Network;
     return isAdvisory(alarm) ? AlarmRank::Advice : AlarmRank::Ordinary;
 }
 
@@ -106,6 +108,21 @@ void ProblemFinder::addBrokenLinks()
         add(Level::Warning, u"link-broken"_s, {link.from, link.to},
             tr("%1 and %2 cannot reach each other").arg(link.from, link.to),
             tr("check the network between them; see 'clustd links'"));
+}
+
+/// Adds the alarms about slow links, and names such a link in an outage that it can explain.
+void ProblemFinder::addSlowLinks()
+{
+    addAlarms(AlarmRank::Network);
+    const Problem *slow = findBy(m_problems, &Problem::code, u"link-slow");
+    if (slow == nullptr)
+        return;
+    for (Problem &problem : m_problems) {
+        if (problem.code == u"election-failed" || problem.code == u"service-suspended") {
+            problem.cause += u": "_s + slow->cause;
+            problem.remedy.prepend(slow->remedy + u"; "_s);
+        }
+    }
 }
 
 void ProblemFinder::addUnhealthyMachines()
@@ -173,7 +190,7 @@ void ProblemFinder::addLostRedundancy()
             tr("%1 is in maintenance, and blocks a failover if it has the newest data")
                 .arg(blocking->id),
             tr("run 'clustd maintenance off %1'").arg(blocking->id));
-    } else {
+    } else if (!hasOtherReplica || !findBy(m_status.alarms, &AlarmRow::code, u"link-slow")) {
         addMissingSuccessor();
     }
 }

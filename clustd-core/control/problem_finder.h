@@ -18,7 +18,7 @@ public:
         const ClusterStatus &status, Verdict availability);
 
 private:
-    enum class AlarmRank { Critical, Urgent, Ordinary, Advice };
+    enum class AlarmRank { Critical, Urgent, Network, Ordinary, Advice };
 
     explicit ProblemFinder(const ClusterStatus &status)
         : m_status(status)
@@ -38,6 +38,7 @@ private:
     void addAlarms(AlarmRank rank);
     void addUnreachableMachines();
     void addBrokenLinks();
+    void addSlowLinks();
     void addUnhealthyMachines();
     void addLostRedundancy();
     void addMissingSuccessor();

@@ -58,7 +58,7 @@ QString masterText(const ClusterStatus &status, Verdict verdict, const QDateTime
 QStringList problemParts(const ClusterStatus &status, const Diagnosis &diagnosis)
 {
     // These problems are the reason why no further machine may fail.
-    static const QStringList reasons{u"link-broken"_s, u"redundancy-unconfirmed"_s,
+    static const QStringList reasons{u"link-broken"_s, u"link-slow"_s, u"redundancy-unconfirmed"_s,
         u"replica-missing"_s, u"machine-starting"_s, u"failover-blocked"_s, u"no-successor"_s,
         u"too-few-voters"_s};
     const Problem *worst = diagnosis.worst();

@@ -12,6 +12,8 @@ add_library(clustd_node STATIC
     cluster_plan.cpp
     heartbeat_delay_statistics.cpp
     availability_tracker.cpp
+    link_measurements.cpp
+    slow_links.cpp
     reach.cpp
     takeover.cpp
     verdict_recorder.cpp

@@ -1,5 +1,6 @@
 #include "node/availability_tracker.h"
 
+#include "node/link_measurements.h"
 #include "node/node_text.h"
 
 #include <algorithm>
@@ -279,6 +280,30 @@ std::optional<control::HearsayRow> AvailabilityTracker::hearsay() const
         m_peers.find(*other)->detail.connectivity->reachableMaster, text(*other)};
 }
 
+bool AvailabilityTracker::updateSlowLinks(Alarms &alarms)
+{
+    if (!isOfQuorum())
+        return false;
+    const bool hasChanged = m_slowLinks.update(
+        collectLinkMeasurements(m_self, m_peers, m_election.view()), m_self.clock.now());
+    Duration slowest{};
+    for (const control::LinkRow &link : slowLinksOfCluster())
+        slowest = std::max(slowest, reportedRoundTrip(link.rttUs));
+    const QString alarm = m_slowLinks.alarmText(m_self.config.timing, slowest);
+    alarms.set(!alarm.isEmpty(), u"link-slow"_s, m_self.id(), alarm);
+    return hasChanged;
+}
+
+std::vector<control::LinkRow> AvailabilityTracker::slowLinksOfCluster() const
+{
+    std::vector<control::LinkRow> links = m_slowLinks.rows();
+    for (const auto &[id, peer] : m_peers.all()) {
+        if (m_peers.isUp(id))
+            links.insert(links.end(), peer.detail.slowLinks.begin(), peer.detail.slowLinks.end());
+    }
+    return links;
+}
+
 Reach AvailabilityTracker::reach(const election::View &view) const
 {
     Reach reach;
@@ -315,6 +340,8 @@ Reach AvailabilityTracker::reach(const election::View &view) const
         for (const QString &other : missed)
             reach.markLinkBroken(machine, other);
     }
+    for (const control::LinkRow &link : slowLinksOfCluster())
+        reach.slow.emplace(link.from, link.to);
     return reach;
 }
 
@@ -325,6 +352,8 @@ void AvailabilityTracker::fillAvailabilityFields(
     if (!isOfQuorum())
         return;
     detail.connectivity = buildConnectivityReport(view);
+    detail.roundTripMaxUs = m_self.config.timing.roundTripMax() / 1us;
+    detail.slowLinks = m_slowLinks.rows();
     std::int64_t rttUs = 0;
     for (const control::LinkRow &link : detail.links)
         rttUs = std::max(rttUs, link.rttUs);

@@ -5,6 +5,7 @@
 #include "node/master_change_tracker.h"
 #include "node/peers.h"
 #include "node/reach.h"
+#include "node/slow_links.h"
 
 namespace clustd::node {
 
@@ -27,6 +28,9 @@ public:
     /// the peers should be sent a new status. Call it after each step of the election and after
     /// noteReport().
     [[nodiscard]] bool look();
+    /// Judges the links' round trips, and updates the alarm `link-slow`. Returns true if the peers
+    /// should be sent a new status. Call it about once a second, and when a link is new.
+    [[nodiscard]] bool updateSlowLinks(Alarms &alarms);
     /// Records a passed health check or a driver failure on this machine.
     void noteReport(const mastership::ServiceReport &report);
     /// Records the arrival of a heartbeat or an acknowledgement, for the delay statistics.
@@ -62,6 +66,7 @@ private:
     void recordMasterChangeAsOutage();
     void updateOutageFromOwnTenure(election::Phase phase);
     void updateOutageFromPeerReport(const HeardPeer &peer, bool isActive);
+    [[nodiscard]] std::vector<control::LinkRow> slowLinksOfCluster() const;
     [[nodiscard]] bool updateConnectivityReport();
     [[nodiscard]] ConnectivityReport buildConnectivityReport(const election::View &view) const;
     [[nodiscard]] election::Pace heartbeatTimingOf(const HeardPeer &peer) const;
@@ -74,6 +79,7 @@ private:
     const mastership::PolicyLoop &m_policy;
     MasterChangeTracker &m_masterChangeTracker;
     HeartbeatDelayStatistics m_delayStatistics;
+    SlowLinks m_slowLinks;
     std::optional<Outage> m_outage;
     std::optional<Outage> m_reportedOutage;
     election::Phase m_tenurePhase = election::Phase::None;

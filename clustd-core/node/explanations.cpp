@@ -263,6 +263,15 @@ Explanations::WhatIf Explanations::whatIf(
     if (const std::optional<QString> successor = takeover.successor(down))
         return {
             successor, u"first in election order among the remaining eligible machines"_s + caveat};
+    if (reach) {
+        for (const auto &[candidate, voter] : reach->slow) {
+            if ((candidate == master || takeover.candidates().contains(candidate))
+                && !down.contains(candidate) && !down.contains(voter))
+                return {{},
+                    u"the link between %1 and %2 is too slow to elect and keep a master"_s.arg(
+                        candidate, voter)};
+        }
+    }
     return {{}, whyNoSuccessor(down, takeover.candidates(), status)};
 }
 

@@ -13,10 +13,14 @@ using namespace std::chrono_literals;
 
 void NearMissDetector::recordRenewal(Term token, Instant deadline, bool isSuspendable, Instant now)
 {
-    const Instant previous = std::exchange(m_leaseDeadline, deadline);
-    if (std::exchange(m_fencingToken, token) != token)
+    if (std::exchange(m_fencingToken, token) != token) {
+        // Heartbeats begin only now, and the first answer takes as long as the votes did.
+        m_renewalDueAt = now + std::max(m_timing.heartbeat, now - (deadline - m_timing.lease));
         return;
-    const Duration stall = now - (previous - m_timing.lease) - m_timing.heartbeat;
+    }
+    // The tolerated stall also counts from H, even while heartbeats are more frequent (M9).
+    const Duration stall
+        = now - std::exchange(m_renewalDueAt, deadline - m_timing.lease + m_timing.heartbeat);
     // Ignore short stalls, which are harmless. Also ignore stalls that outlast the followers'
     // promise not to elect another master. Those are outages, not near misses.
     if (stall <= m_timing.toleratedStall(isSuspendable) / 2 || stall > m_timing.promise)

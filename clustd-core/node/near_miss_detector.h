@@ -32,7 +32,7 @@ public:
 private:
     const election::Timing m_timing;
     Term m_fencingToken;
-    Instant m_leaseDeadline;
+    Instant m_renewalDueAt;
     Duration m_worstStall{};
     bool m_isServiceSuspendable = false;
     Instant m_alarmExpiresAt = Instant::min();

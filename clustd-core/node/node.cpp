@@ -119,6 +119,7 @@ void Node::tick()
     p.alarms.set(!nearMiss.isEmpty(), u"near-miss"_s, p.self.id(), nearMiss);
     updateMissedDeadlineAlarm();
     p.peers.look();
+    updateSlowLinks();
     p.failures.tell(p.peers, p.election.situation().master, p.suitability.priority(), p.alarms);
     p.http.look();
     if (p.fleet)
@@ -195,6 +196,14 @@ void Node::onStep()
     p.http.publish();
     continueLeaving();
     Q_EMIT worked();
+}
+
+void Node::updateSlowLinks()
+{
+    if (!m_parts->lookout.updateSlowLinks(m_parts->alarms))
+        return;
+    renewDetail();
+    Q_EMIT changed();
 }
 
 void Node::renewDetail()

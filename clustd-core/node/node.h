@@ -82,6 +82,7 @@ private:
     void order(const election::ServiceCommand &command);
     /// What this machine says of itself has changed: the others are told with the next status.
     void renewDetail();
+    void updateSlowLinks();
     [[nodiscard]] bool takeFile(const config::Config &fresh, QStringList &lines);
     [[nodiscard]] Result<void> takeDrivers(const std::vector<drivers::DriverConfig> &fresh);
     /// Drivers that have waited come into force.

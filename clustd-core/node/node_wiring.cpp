@@ -24,12 +24,14 @@ void Node::connectMesh()
     Components &p = *m_parts;
     connect(&p.mesh, &mesh::Mesh::peerUp, this,
         [this, &p](const election::NodeIncarnation &peer, const wire::Ready &ready) {
+            updateSlowLinks();
             renewDetail(); // The others show who hears whom.
             if (p.peers.counts(peer))
                 p.events.record(EventKind::LinkUp,
                     {{u"peer"_s, text(peer.machine)}, {u"uri"_s, ready.uri.value_or(QString())}});
             p.election.feed(election::PeerUp{peer});
         });
+    connect(&p.mesh, &mesh::Mesh::distanceMeasured, this, &Node::updateSlowLinks);
     connect(&p.mesh, &mesh::Mesh::peerRecovered, this,
         [&p](const election::NodeIncarnation &peer) { p.election.feed(election::PeerUp{peer}); });
     connect(&p.mesh, &mesh::Mesh::peerDown, this,

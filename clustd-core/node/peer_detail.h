@@ -128,6 +128,9 @@ struct PeerDetail
     QString redundancyGap; ///< The gap that the sender itself sees (rule R9).
     /// The sender's replica is beyond `max_lag`. Without a master, only the sender may know that.
     bool isLagging = false;
+    /// The sender's election::Timing::roundTripMax(); 0 if it runs an earlier release.
+    std::int64_t roundTripMaxUs = 0;
+    std::vector<control::LinkRow> slowLinks; ///< See SlowLinks::rows().
 
     /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
     /// the other members explicitly.
@@ -158,6 +161,8 @@ struct PeerDetail
             Field("supports_checks", &PeerDetail::supportsChecks, Shown::IfSet),
             Field("checks", &PeerDetail::checks, Shown::IfSet),
             Field("awaits_checks", &PeerDetail::awaitsCheckResults, Shown::IfSet),
+            Field("rtt_max_us", &PeerDetail::roundTripMaxUs, Shown::IfSet),
+            Field("slow_links", &PeerDetail::slowLinks, Shown::IfSet),
             Field("lagging", &PeerDetail::isLagging, Shown::IfSet),
             Field("redundancy_gap", &PeerDetail::redundancyGap, Shown::IfSet));
     }

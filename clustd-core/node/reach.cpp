@@ -75,7 +75,8 @@ bool Reach::hasMajority(const QString &machine, const QStringList &down) const
         && std::count_if(allVoterIds.begin(), allVoterIds.end(),
                [&](const QString &one) {
                    return liveMachines.contains(one) && !down.contains(one)
-                       && !broken.contains(std::minmax(machine, one));
+                       && !broken.contains(std::minmax(machine, one))
+                       && !slow.contains({machine, one});
                })
         >= quorumSize;
 }

@@ -20,6 +20,8 @@ struct Reach
     /// The pairs of machines that are both up but cannot reach each other. In each pair, the
     /// smaller id is first.
     std::set<std::pair<QString, QString>> broken;
+    /// The pairs of a candidate and a voter whose answers would reach that candidate too late.
+    std::set<std::pair<QString, QString>> slow = {};
 
     /// Records that the link between two machines is broken. Does nothing unless both machines are
     /// listed in `liveMachines`.

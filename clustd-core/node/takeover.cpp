@@ -75,7 +75,7 @@ int Takeover::toleratedFailures() const
         return m_sources.fleet ? spareCandidates : 0;
     const int limit
         = std::clamp(m_electorate->votersLeft({}) - m_electorate->quorumSize, 0, spareCandidates);
-    if (m_electorate->broken.empty())
+    if (m_electorate->broken.empty() && m_electorate->slow.empty())
         return limit;
     QStringList masters = m_candidates;
     if (m_status.master)

@@ -2,6 +2,7 @@
 
 #include "commands/stall_tolerance.h"
 #include "config/config_checks.h"
+#include "control/slow_link.h"
 #include "guard/watchdog.h"
 #include "http/endpoint.h"
 #include "link/address.h"
@@ -41,7 +42,7 @@ constexpr quint32 kNfs = 0x6969;
 constexpr quint32 kCifs = 0xff534d42;
 constexpr quint32 kSmb2 = 0xfe534d42;
 
-constexpr int kReachMs = 1000;
+constexpr int kReachMs = 2000;
 constexpr int kWrites = 5;
 
 QString roundedUp(Duration span)
@@ -104,8 +105,10 @@ Finding limitOf(const QString &subject, int capability, int resource, quint64 en
 /// One line for each address of the machine's name: links take whichever answers first.
 /// @param what "machine" or "etcd"; @param program that listens there
 QList<Finding> examineServer(
-    const QString &what, const QString &program, const QUrl &uri, Duration rtt)
+    const QString &what, const QString &program, const QUrl &uri, const config::Config &config)
 {
+    const bool isQuorum = config.cluster.election == config::ElectionMode::Quorum;
+    const Duration rtt = isQuorum ? config.timing.roundTripMax() : config.timing.rtt;
     const QHostAddress literal(uri.host());
     const QHostInfo host = literal.isNull() ? QHostInfo::fromName(uri.host()) : QHostInfo();
     const QList<QHostAddress> addresses
@@ -133,9 +136,11 @@ QList<Finding> examineServer(
                     : u"make %1 listen there too, or remove this address from DNS"_s.arg(program)});
         else
             list.push_back({what, took <= rtt ? Health::Ok : Health::Warning,
-                u"%1 accepted a connection after %2; timing.rtt is %3"_s.arg(
+                u"%1 accepted a connection after %2; the timing allows %3"_s.arg(
                     where, roundedUp(took), roundedUp(rtt)),
-                took <= rtt ? QString() : u"increase failover_within"_s});
+                took <= rtt    ? QString()
+                    : isQuorum ? control::slowLinkAdvice(took)
+                               : u"increase failover_within"_s});
     }
     return list;
 }
@@ -271,11 +276,11 @@ QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp)
     if (config.http.agent && !isDaemonUp)
         list.push_back(examineHttp(u"http.agent"_s, *config.http.agent));
     for (const QUrl &endpoint : config.cluster.etcd.endpoints)
-        list += examineServer(u"etcd"_s, u"etcd"_s, endpoint, config.timing.rtt);
+        list += examineServer(u"etcd"_s, u"etcd"_s, endpoint, config);
     if (config.cluster.election == config::ElectionMode::Etcd)
         list += examineEtcd(config);
     for (const config::Machine &machine : config.cluster.machines)
-        list += examineServer(u"machine"_s, u"clustd"_s, machine.uri, config.timing.rtt);
+        list += examineServer(u"machine"_s, u"clustd"_s, machine.uri, config);
     return list;
 }
 

@@ -1,7 +1,10 @@
 #include "commands/doctor_checks.h"
+#include "control/slow_link.h"
 #include "control/story.h"
 #include "control/timing_advice.h"
 #include "util/duration_text.h"
+
+#include <algorithm>
 
 namespace clustd::daemon {
 
@@ -38,22 +41,26 @@ QString whyFailoverCannotBeFaster(const config::Config &config)
 std::optional<Finding> adviseLongerFailoverTimeout(const control::ClusterStatus &status)
 {
     std::chrono::microseconds worst{};
+    std::chrono::microseconds roundTrip{};
     QString where;
     for (const control::NodeRow &node : status.nodes) {
+        roundTrip = std::max(roundTrip, std::chrono::microseconds(node.rttUs));
         if (node.delays && node.delays->worstUs > worst.count()) {
             worst = std::chrono::microseconds(node.delays->worstUs);
             where = node.id;
         }
     }
     const std::chrono::milliseconds tolerated(status.toleratedStallMs);
-    if (status.toleratedStallMs == 0 || worst <= tolerated / 2)
+    // The delay includes a round trip, which is constant and needs no safety factor.
+    if (status.toleratedStallMs == 0 || worst <= (tolerated + roundTrip) / 2)
         return std::nullopt;
     return Finding{u"slower"_s, Health::Warning,
         u"heartbeats were up to %1 late on %2, and a stall of more than %3 can cause a failover"_s
             .arg(roundedDurationText(worst), where, roundedDurationText(tolerated)),
         u"set 'failover_within: %1' on every machine, and restart clustd on one machine at a time, "
         u"the master last"_s.arg(
-            durationText(election::comfortableFailoverWithin(worst, status.suspends)))};
+            durationText(std::max(election::comfortableFailoverWithin(worst, status.suspends),
+                control::failoverWithinFor(roundTrip))))};
 }
 
 } // namespace

@@ -102,6 +102,21 @@ private Q_SLOTS:
         QCOMPARE(first.remedy, u"remedy"_s);
     }
 
+    void aSlowLinkExplainsLostRedundancyAndAFailedElection()
+    {
+        ClusterStatus status = sampleStatus();
+        status.alarms = {{u"link-slow"_s, u"cm-2"_s, u"cm-2 is far away; allow more time"_s}};
+        status.canLose = 0;
+        QCOMPARE(codesOf(status), u"link-slow"_s);
+        status.master.reset();
+        for (NodeRow &node : status.nodes)
+            node.uptimeS = 3600;
+        const Problem first = diagnose(status).problems.front();
+        QCOMPARE(first.code, u"election-failed"_s);
+        QVERIFY(first.cause.endsWith(u"cm-2 is far away"));
+        QVERIFY(first.remedy.startsWith(u"allow more time"));
+    }
+
     void oneLaggingReplicaIsAdviceAndTwoAreAProblem()
     {
         ClusterStatus status = sampleStatus();

@@ -13,6 +13,19 @@ class TestNearMiss : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void aCalmDistantMajorityIsNoNearMiss()
+    {
+        const election::Timing timing = election::Timing::deriveForQuorum(2s);
+        const Duration roundTrip = 260ms;
+        NearMissDetector nearMiss(timing);
+        Instant now{1h};
+        for (const Duration interval : {Duration(), roundTrip, timing.heartbeat / 4}) {
+            now += interval;
+            nearMiss.recordRenewal(Term{3}, now - roundTrip + timing.lease, false, now);
+        }
+        QCOMPARE(nearMiss.alarmText(now), QString());
+    }
+
     void advisesTwiceTheStall_data()
     {
         QTest::addColumn<int>("stallMs");

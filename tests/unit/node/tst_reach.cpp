@@ -44,6 +44,17 @@ private Q_SLOTS:
         QCOMPARE(reach.toleratedFailureCount(serving, int(voting.size() / 2)), expected);
     }
 
+    void aSlowLinkCountsOnlyAgainstItsCandidate()
+    {
+        const QStringList all{u"a"_s, u"b"_s, u"c"_s};
+        Reach reach{all, {all.begin(), all.end()}, 2, {}};
+        reach.slow.emplace(u"b"_s, u"c"_s);
+        QVERIFY(!reach.hasMajority(u"b"_s, {u"a"_s}));
+        QCOMPARE(reach.toleratedFailureCount(all, 1), 1);
+        reach.slow.emplace(u"c"_s, u"b"_s);
+        QCOMPARE(reach.toleratedFailureCount(all, 1), 0);
+    }
+
     void aMachineThatIsGoneIsNoBrokenLink()
     {
         Reach reach{{u"a"_s, u"b"_s}, {u"a"_s, u"b"_s, u"c"_s}, 2, {}};

@@ -1,0 +1,56 @@
+#pragma once
+
+#include "control/control_api.h"
+#include "election/timing.h"
+#include "util/instant.h"
+
+#include <QString>
+
+#include <map>
+#include <utility>
+#include <vector>
+
+namespace clustd::node {
+
+/// Decides which links are too slow for a machine to be elected and hold its lease. The result only
+/// informs users, and never affects an election. Thread: any single thread.
+class SlowLinks
+{
+public:
+    struct Machine
+    {
+        QString id;
+        Duration roundTripMax{}; ///< See election::Timing::roundTripMax().
+        bool isWitness = false;
+        bool isVoter = true;
+        /// The machine's release gives up a pre-vote after half of `roundTripMax`.
+        bool hasShortPreVote = false;
+    };
+    struct Measurement
+    {
+        Machine one;
+        Machine other;
+        Duration roundTrip{}; ///< 0 if it is unknown.
+        bool isSmoothed = false; ///< The time is a mean, which stays high after a spike.
+    };
+
+    /// Judges @p links, and forgets all others. Returns whether a verdict has changed.
+    bool update(const std::vector<Measurement> &links, Instant now);
+    /// In each row, the candidate `from` cannot count on the voter `to`.
+    [[nodiscard]] std::vector<control::LinkRow> rows() const;
+    /// Returns the text of the alarm `link-slow`, or an empty string.
+    /// @param slowestInCluster the round trip that the advice must allow for as well
+    [[nodiscard]] QString alarmText(
+        const election::Timing &timing, Duration slowestInCluster) const;
+
+private:
+    struct Direction
+    {
+        Measurement link; ///< `one` is the candidate, and `other` is the voter.
+        Instant fastAt = Instant::min();
+        bool isSlow = false;
+    };
+    std::map<std::pair<QString, QString>, Direction> m_directions;
+};
+
+} // namespace clustd::node

@@ -1,0 +1,125 @@
+// Which round trips make a link too slow for a failover, and is the advice sufficient?
+
+#include "control/slow_link.h"
+#include "control/timing_advice.h"
+#include "link/round_trip_window.h"
+#include "node/slow_links.h"
+
+#include <QTest>
+
+using namespace std::chrono_literals;
+using namespace Qt::Literals::StringLiterals;
+
+namespace clustd::node {
+
+class TestSlowLinks : public QObject
+{
+    Q_OBJECT
+
+    const election::Timing m_timing = election::Timing::deriveForQuorum(2s);
+    const Instant m_start{1h};
+
+    [[nodiscard]] SlowLinks::Measurement linkOf(Duration roundTrip) const
+    {
+        return {{u"a"_s, m_timing.roundTripMax()}, {u"b"_s, m_timing.roundTripMax()}, roundTrip};
+    }
+
+private Q_SLOTS:
+    void onlyALastingDelayRaisesTheShortestRoundTrip()
+    {
+        link::RoundTripWindow window;
+        window.add(900ms, m_start);
+        QVERIFY(!window.shortest());
+        window.add(1ms, m_start + 2s);
+        for (Duration wait = 30s; wait > 0s;
+             wait -= 2s) // A stalled peer answers all pings at once.
+            window.add(wait, m_start + 34s);
+        for (const Duration at : {36s, 38s, 40s})
+            window.add(400ms, m_start + at);
+        QCOMPARE(window.shortest(), std::optional<Duration>(1ms));
+        window.add(400ms, m_start + 42s);
+        QCOMPARE(window.shortest(), std::optional<Duration>(400ms));
+    }
+
+    void theVerdictHasHysteresis()
+    {
+        SlowLinks links;
+        QVERIFY(!links.update({linkOf(260ms)}, m_start));
+        QVERIFY(links.update({linkOf(265ms)}, m_start));
+        QVERIFY(!links.update({linkOf(260ms)}, m_start));
+        QCOMPARE(links.rows().size(), 2U);
+        QVERIFY(links.update({linkOf(252ms)}, m_start));
+        QCOMPARE(links.alarmText(m_timing, {}), QString());
+    }
+
+    void theAlarmAllowsForTheSlowestLinkAndEndsWithItsLink()
+    {
+        SlowLinks links;
+        links.update({linkOf(400ms)}, m_start);
+        QVERIFY(links.alarmText(m_timing, {}).contains(u"'failover_within: 4s'"));
+        QVERIFY(links.alarmText(m_timing, 1s).contains(u"'failover_within: 10s'"));
+        QVERIFY(links.update({}, m_start));
+        QCOMPARE(links.alarmText(m_timing, 1s), QString());
+    }
+
+    void aLinkThatCarriesNoVoteMayBeSlow()
+    {
+        SlowLinks::Measurement witnesses = linkOf(1s);
+        witnesses.one.isWitness = witnesses.other.isWitness = true;
+        SlowLinks::Measurement standbys = linkOf(1s);
+        standbys.one.isVoter = standbys.other.isVoter = false;
+        QVERIFY(!SlowLinks().update({witnesses}, m_start));
+        QVERIFY(!SlowLinks().update({standbys}, m_start));
+    }
+
+    void anEarlierReleaseNeedsAFasterLink()
+    {
+        SlowLinks links;
+        SlowLinks::Measurement mixed = linkOf(160ms);
+        mixed.other.hasShortPreVote = true;
+        links.update({mixed}, m_start);
+        QCOMPARE(links.rows().size(), 1U);
+        QCOMPARE(links.rows().front().from, u"b"_s);
+        QCOMPARE(links.alarmText(m_timing, {}), QString());
+        mixed.one.isWitness = true;
+        links.update({mixed}, m_start);
+        QVERIFY(links.alarmText(m_timing, {}).endsWith(u"upgrade clustd on b"));
+    }
+
+    void aSmoothedTimeMustStayHigh()
+    {
+        SlowLinks links;
+        const auto changesVerdict = [&](Duration roundTrip, Duration at) {
+            SlowLinks::Measurement reported = linkOf(roundTrip);
+            reported.isSmoothed = true;
+            return links.update({reported}, m_start + at);
+        };
+        QVERIFY(!changesVerdict(0ms, 0s));
+        QVERIFY(changesVerdict(400ms, 1s)); // This link has never been fast.
+        QVERIFY(changesVerdict(1ms, 2s));
+        QVERIFY(!changesVerdict(400ms, 20s));
+        QVERIFY(changesVerdict(400ms, 40s));
+    }
+
+    void everyAdvisedValueAllowsForTheRoundTrip()
+    {
+        control::ClusterStatus status;
+        status.failoverWithinMs = 60'000;
+        status.nodes.resize(2);
+        for (Duration roundTrip = 1ms; roundTrip <= 1s; roundTrip += 1ms) {
+            for (control::NodeRow &node : status.nodes) {
+                node.state = u"follower"_s;
+                node.delays = control::DelayRow{roundTrip / 1us, 0, 500'000};
+            }
+            const Duration faster
+                = control::adviseTiming(status).recommendedFailoverWithinMs.value_or(0) * 1ms;
+            for (const Duration within : {faster, control::failoverWithinFor(roundTrip)})
+                QVERIFY(election::Timing::deriveForQuorum(within).roundTripMax() > roundTrip);
+        }
+    }
+};
+
+} // namespace clustd::node
+
+QTEST_APPLESS_MAIN(clustd::node::TestSlowLinks)
+#include "tst_slow_links.moc"
