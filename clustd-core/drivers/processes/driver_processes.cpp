@@ -72,14 +72,19 @@ DriverProcesses::DriverProcesses(
 
 void DriverProcesses::noteSession(pid_t leader)
 {
-    if (const std::optional<Process> process = readProcess(leader))
+    if (const std::optional<Process> process = readProcess(leader)) {
         m_sessions.insert(leader, process->startTicks);
+        // A child that has not run since the fork has no session, cgroup or mark of its own yet.
+        m_seen.insert(leader, process->startTicks);
+    }
 }
 
 void DriverProcesses::forgetSession(pid_t leader)
 {
-    if (leader > 0 && ::kill(-leader, 0) != 0 && errno == ESRCH)
+    if (leader > 0 && ::kill(-leader, 0) != 0 && errno == ESRCH) {
         m_sessions.remove(leader);
+        m_seen.remove(leader);
+    }
 }
 
 struct DriverProcesses::Snapshot

@@ -64,6 +64,7 @@ public:
     Marked(const Marked &) = delete;
     Marked &operator=(const Marked &) = delete;
 
+    [[nodiscard]] pid_t pid() const { return m_pid; }
     [[nodiscard]] bool isAlive() const { return ::waitpid(m_pid, nullptr, WNOHANG) == 0; }
 
 private:
@@ -123,6 +124,18 @@ private Q_SLOTS:
         const Marked one(scope.mark(u"web"_s), QFile::encodeName(place), Sees(sees));
         QVERIFY(one.isAlive());
         QCOMPARE(foundByAnother(scope), found);
+    }
+
+    void aCommandIsFoundBeforeItHasItsSession()
+    {
+        const ProcessScope scope{u"test"_s, u"n1"_s, {}};
+        const Marked child(scope.mark(u"other"_s), {}, Sees::Same);
+        DriverProcesses processes(scope, u"starting"_s, {});
+        QVERIFY(processes.find(DriverProcesses::Reach::Descendants).isEmpty());
+        processes.noteSession(child.pid());
+        QCOMPARE(processes.find(DriverProcesses::Reach::Machine).size(), 1);
+        processes.kill(DriverProcesses::Reach::Descendants);
+        QTRY_VERIFY(!child.isAlive());
     }
 
     void whatCannotBeLookedAtIsNotGone()
