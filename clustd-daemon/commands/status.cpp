@@ -68,9 +68,9 @@ ExitCode showForPlugin(const Arguments &arguments)
     if (!session)
         return say(u"UNKNOWN: cannot query clustd; run 'clustd status' as this user to see why"_s,
             session.error());
-    // A client with a token may be far away, and needs four round trips.
+    // Another machine may be far away, and its answer takes four round trips.
     const ControlSession::Answer data = (*session)->request(u"get_cluster"_s, {},
-        ControlSession::kElsewhere * (arguments.tokenFile().isEmpty() ? 1 : 3));
+        ControlSession::kElsewhere * (arguments.connectUri().isEmpty() ? 1 : 3));
     if (!data && data.error().code == u"forbidden")
         return say(u"UNKNOWN: "_s + data.error().message, ExitCode::Forbidden);
     const Result<control::ClusterStatus> own = control::statusFromCbor(data.value_or(QCborMap()));
