@@ -123,7 +123,7 @@ void JoinCoordinator::acceptOrRefuseJoin(const QString &invitation, const servin
     if (!why.isEmpty())
         return refuse(reply, u"refused"_s, why);
     const QCborMap data{{u"config"_s, QString::fromUtf8(handout.loadedConfig.yaml)},
-        {u"open"_s, isOpen},
+        {u"open"_s, isOpen}, {u"seen_address"_s, addresses.first()},
         {u"admissions"_s, QCborArray::fromStringList(handout.signedAdmissions)},
         {u"seal"_s, QString::fromLatin1(handout.joinKeyMac)},
         {u"has_master"_s, cluster.master.has_value()}, {u"reserves_role"_s, true},
@@ -162,7 +162,9 @@ void JoinCoordinator::sendConfig(const QString &invitation, const serving::Joine
             << id << "joins from" << address << "with a join token -> sending it the configuration";
         m_events.record(EventKind::Joined, {{u"peer"_s, id}, {u"address"_s, address}});
     }
-    probePortsAndReply(QUrl(u"//"_s + address).host(), joiner.ports, data, reply);
+    // Probe only the source of the request, so that a join token cannot be used to scan other
+    // hosts.
+    probePortsAndReply(data.value(u"seen_address"_s).toString(), joiner.ports, data, reply);
 }
 
 void JoinCoordinator::probePortsAndReply(const QString &host, const QList<quint16> &ports,
@@ -203,7 +205,8 @@ QString JoinCoordinator::configRefusalReason(const config::Loaded &loaded, bool 
         return {};
     if (loaded.asFarAsRead.cluster.isUnlisted)
         return u"this token is for a machine listed in cluster.machines, and %1 is not listed; "
-               u"'clustd invite --new' prints a join command for any machine"_s.arg(
+               u"'clustd invite --new' prints a join command for any machine. A listed "
+               u"machine behind NAT needs its host name as the id of its entry"_s.arg(
                    loaded.host.text());
     return loaded.config ? QString() : loaded.findings.faults.first().text(loaded.file);
 }

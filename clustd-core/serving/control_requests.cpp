@@ -457,6 +457,8 @@ void ControlServer::invite(const Call &call)
 void ControlServer::join(const Call &call)
 {
     constexpr qsizetype kPortsMost = 4;
+    // The approval by a distant master is followed by the port probes.
+    constexpr qint64 kJoinWaitMs = 2 * kUsualWaitMs;
     MapReader reader = call.parameters(
         {u"id"_s, u"host"_s, u"addresses"_s, u"name"_s, u"nonce"_s, u"ports"_s, u"witness"_s});
     const auto text
@@ -467,7 +469,7 @@ void ControlServer::join(const Call &call)
         joiner.ports += port.toUShort();
     joiner.isWitness = readWitness(reader, call.request);
     if (isWellFormed(call, reader))
-        m_backend.join(call.requester->name, joiner, replyTo(call, kUsualWaitMs));
+        m_backend.join(call.requester->name, joiner, replyTo(call, kJoinWaitMs));
 }
 
 } // namespace clustd::serving

@@ -19,6 +19,7 @@
 #include "provisioning/keepalived.h"
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
+#include "provisioning/own_address.h"
 #include "provisioning/programs.h"
 #include "provisioning/service_takeover.h"
 #include "runner/admissions.h"
@@ -125,6 +126,23 @@ std::optional<Error> storedNameConflict(const config::Config &config)
     const QString name = QString::fromStdString(owner->cluster);
     return Error{ErrorCode::Refused, config.stateDir, u"holds the state of the cluster "_s + name,
         u"give --name %1, or leave that cluster first"_s.arg(name)};
+}
+
+/// Verifies this machine's address, and prints what the user must know if it is behind NAT.
+Result<void> checkFirstAddress(const NewCluster &cluster, const config::Server &server)
+{
+    const Result<QString> note = verifyFirstAddress(server.remoteAddress, server.bindPort);
+    if (!note)
+        return fail(note.error());
+    if (note->isEmpty())
+        return {};
+    printNote(*note);
+    for (const Member &other : cluster.others) {
+        if (other.id.isEmpty())
+            printNote(u"warning: if %1 is behind NAT too, it can join only if its entry has its "
+                      u"host name as id: --machine NAME=%1"_s.arg(other.uri.authority()));
+    }
+    return {};
 }
 
 /// "nginx at 10.0.0.100"; empty: nothing is to run yet.
@@ -416,6 +434,8 @@ ExitCode executeInit(const Arguments &arguments)
         fault.line = 0;
     if (!FirstStart::accept(loaded, arguments))
         return giveUp(ExitCode::Config);
+    if (const Result<void> checked = checkFirstAddress(*cluster, loaded.config->server); !checked)
+        return giveUp(report(checked.error(), arguments));
     if (!start.look(*loaded.config, questions.isAnybodyThere()))
         return giveUp(start.reportNotReady());
     const Result<bool> isAlone = beginsAlone(*cluster, *loaded.config, start, arguments);
@@ -498,7 +518,7 @@ Command initCommand()
     const QList<QCommandLineOption> machineOptions{
         {u"address"_s,
             u"The address at which the other machines reach this one (default: its address "
-            u"in the subnet of the virtual IP, or its only address)."_s,
+            u"in the subnet of the virtual IP, or its only address). Behind NAT, give its public address."_s,
             u"ADDRESS"_s},
         {u"interface"_s,
             u"The network interface for the virtual IP (default: the one that has it now, or "

@@ -7,6 +7,7 @@
 #include "provisioning/keepalived.h"
 #include "provisioning/keepalived_migration.h"
 #include "provisioning/neighbours.h"
+#include "provisioning/own_address.h"
 #include "util/words.h"
 
 #include <QHostAddress>
@@ -186,12 +187,13 @@ Result<Member> readOwnMember(const QString &text, int port)
     if (!self)
         return failWithDefaultLocation(u"--address"_s, self.error());
     const config::Host host = config::Host::ofThisMachine();
-    const QHostAddress address(self->uri.host());
-    if (!address.isNull() && !address.isLoopback() && !host.hasAddress(self->uri.host()))
+    if (isForeignAddress(self->uri.host()) && !self->id.isEmpty() && host.id.isEmpty()
+        && !host.isCalled(self->id))
         return fail(ErrorCode::Usage, u"--address"_s,
-            u"%1 is not an address of this machine (%2)"_s.arg(self->uri.host(), host.text()),
-            u"use one of these addresses; behind NAT, use a host name that resolves to this "
-            u"machine"_s);
+            u"%1 is not an address of this machine (%2), and %3 is not its host name, so it would "
+            u"not find its entry in the configuration"_s.arg(
+                self->uri.host(), host.text(), self->id),
+            u"omit '%1=', or run 'hostnamectl set-hostname %1'"_s.arg(self->id));
     // Always give this machine an explicit id, which the configuration file lists with its address.
     // Host names alone cannot identify machines, because cloned hosts can share a name.
     if (self->id.isEmpty())

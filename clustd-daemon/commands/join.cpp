@@ -6,6 +6,7 @@
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
 #include "control/control_api.h"
+#include "control/slow_link.h"
 #include "output.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/departure.h"
@@ -15,15 +16,19 @@
 #include "provisioning/join_request.h"
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
+#include "provisioning/own_address.h"
 #include "provisioning/programs.h"
+#include "provisioning/round_trips.h"
 #include "provisioning/web_page.h"
 #include "runner/control_socket.h"
 
 #include <QFileInfo>
+#include <QHostAddress>
 #include <QTcpServer>
 #include <QTextStream>
 
 #include <algorithm>
+#include <chrono>
 #include <cstdio>
 #include <list>
 
@@ -82,17 +87,24 @@ QStringList databaseHosts(const config::Config &config, const QString &inviter)
 }
 
 /// Prints which ports are closed between the two machines. False: one that must be open.
-bool arePortsOpen(const JoinRequest &request, const config::Config &config)
+bool arePortsOpen(
+    const JoinRequest &request, const config::Config &config, const QHostAddress &seenAddress)
 {
     const QString there = request.inviter().host();
     const auto database = managedDataOf(config);
+    // The inviter probes only the address that it sees. NAT forwards that to the local address.
+    QString own = config.server.remoteAddress.host();
+    if (isForeignAddress(own))
+        own = QHostAddress(own) == seenAddress
+            ? addressTowards(request.inviter()).value_or(QString())
+            : QString();
     // Where a server holds the port already, for this machine alone, listen at the outer address.
     std::list<QTcpServer> listeners;
     QList<quint16> ports;
     for (const quint16 port : {config.server.bindPort, database ? database->port() : quint16()}) {
-        const QString own = config.server.remoteAddress.host();
         QTcpServer &listener = listeners.emplace_back();
-        if (port != 0 && (listener.listen(QHostAddress(own), port) || isListening(own, port)))
+        if (port != 0 && !own.isEmpty()
+            && (listener.listen(QHostAddress(own), port) || isListening(own, port)))
             ports += port;
     }
     const auto answer = request.ask(QString::fromStdString(config.cluster.id.value()), ports);
@@ -127,7 +139,7 @@ bool look(FirstStart &start, const JoinRequest &request, const JoinRequest::Answ
 {
     bool isReady = start.look(config, questions.isAnybodyThere());
     if (start.startsClustd())
-        isReady = arePortsOpen(request, config) && isReady;
+        isReady = arePortsOpen(request, config, answer.seenAddress) && isReady;
     const auto database = managedDataOf(config);
     // Before there is a master, the database here may be the one that is meant (D8).
     if (database && answer.hasMaster && database->hasUserData()
@@ -142,6 +154,24 @@ bool look(FirstStart &start, const JoinRequest &request, const JoinRequest::Answ
         return false;
     }
     return isReady;
+}
+
+/// Returns a warning if a member is too far away for the cluster's timing, or an empty string.
+QString slowLinkWarning(const config::Config &config)
+{
+    if (config.cluster.election != config::ElectionMode::Quorum)
+        return {};
+    QList<QUrl> members;
+    for (const config::Machine &machine : config.cluster.machines)
+        members += machine.uri;
+    const QMap<QUrl, Duration> slow = findSlowMachines(members, config.timing.roundTripMax());
+    const auto slowest = std::max_element(slow.begin(), slow.end());
+    if (slowest == slow.end())
+        return {};
+    return u"warning: the round trip to %1 takes %2 ms, but a failover over this link needs "
+           u"at most %3 ms; %4"_s.arg(slowest.key().host(), QString::number(*slowest / 1ms),
+               QString::number(config.timing.roundTripMax() / 1ms),
+               control::slowLinkAdvice(*slowest));
 }
 
 QStringList changesToDatabase(const config::Config &config, const JoinNotes &notes)
@@ -205,6 +235,12 @@ QString outlook(const config::Config &config, bool hasMaster)
     if (hasAlarm(now, u"differs-from-primary"_s))
         return u"A replica's settings differ from the primary's, so clients may be refused after a "
                u"failover; 'clustd%1 status' says what to change."_s;
+    // The status reports a slow link only once it has lasted for a while.
+    const bool isAnySlow = std::ranges::any_of(now.nodes, [&config](const control::NodeRow &row) {
+        return std::chrono::microseconds(row.rttUs) > config.timing.roundTripMax();
+    });
+    if (isThird && isAnySlow && !slowLinkWarning(config).isEmpty())
+        return u"A slow link may prevent a failover until you raise failover_within; see 'clustd%1 status'."_s;
     if (now.canLose > 0 && !hasAlarm(now, u"replica-not-whole"_s))
         return u"Automatic failover is available now. Test it: clustd%1 drill"_s;
     if (!isThird)
@@ -337,6 +373,37 @@ Result<Member> ownMember(const Arguments &arguments, const QUrl &inviter)
     return address ? readOwnMember(*address, inviter.port()) : fail(address.error());
 }
 
+/// Returns @p self with the address that the other machines can reach, which differs behind NAT.
+Result<Member> withReachableAddress(Member self, const JoinRequest &request,
+    const JoinRequest::Answer &answer, const QString &path, bool isWitness)
+{
+    const config::Config listed = config::parseConfig(answer.yaml, path).asFarAsRead;
+    if (!answer.isOpen || listed.cluster.election == config::ElectionMode::Etcd)
+        return self;
+    const Result<QUrl> uri = chooseJoinAddress(self.uri,
+        isWitness || defaultJoinRole(answer, self.id) == MachineRole::Witness,
+        addressProbesFor(self, quint16(self.uri.port()), request, answer));
+    if (!uri)
+        return fail(uri.error());
+    if (*uri != self.uri)
+        printNote(
+            u"this machine is behind NAT, and joins with its public address "_s + uri->host());
+    self.uri = *uri;
+    return self;
+}
+
+/// Verifies the value of --address, and prints what the user should know about it.
+Result<void> checkGivenAddress(const Member &self, const config::Config &config,
+    const JoinRequest &request, const JoinRequest::Answer &answer)
+{
+    const Result<QString> note
+        = verifyJoinAddress(self.uri, config.cluster.role == MachineRole::Witness,
+            addressProbesFor(self, config.server.bindPort, request, answer));
+    if (note && !note->isEmpty())
+        printNote(*note);
+    return note ? Result<void>() : fail(note.error());
+}
+
 Result<JoinRequest> readRequest(const Arguments &arguments, const QString &file)
 {
     // On standard input no other user of this machine sees it.
@@ -348,8 +415,9 @@ Result<JoinRequest> readRequest(const Arguments &arguments, const QString &file)
     }
     return JoinRequest::read(arguments.positional(0), token, file,
         [](crypto::Credentials credentials, const QUrl &inviter, const QCborMap &params) {
+            // The handshake, the approval and the port probes add up to seven round trips.
             return ControlSession::makeWith(std::move(credentials), inviter)
-                ->request(u"join"_s, params);
+                ->request(u"join"_s, params, 2 * ControlSession::kUsual);
         });
 }
 
@@ -418,12 +486,18 @@ ExitCode executeJoin(const Arguments &arguments)
     }
     if (const std::optional<Error> conflict = start.conflict())
         return report(*conflict, arguments);
-    const Result<Member> self = ownMember(arguments, request->inviter());
-    if (!self && arguments.isSet(u"address"_s))
+    const bool isAddressGiven = !arguments.value(u"address"_s).isEmpty();
+    Result<Member> self = ownMember(arguments, request->inviter());
+    if (!self && isAddressGiven)
         return report(self.error(), arguments);
     const auto answer = request->ask(self ? self->id : QString());
     if (!answer)
         return reportRefusal(arguments, answer.error(), request->inviter().toString());
+    if (self && !isAddressGiven) {
+        self = withReachableAddress(*self, *request, *answer, path, arguments.isSet(u"witness"_s));
+        if (!self)
+            return report(self.error(), arguments);
+    }
 
     Questions questions(arguments);
     for (bool isWitness = arguments.isSet(u"witness"_s);; isWitness = true) {
@@ -433,12 +507,15 @@ ExitCode executeJoin(const Arguments &arguments)
         if (!FirstStart::accept(own->loaded, arguments))
             return ExitCode::Config;
         const config::Config &config = *own->loaded.config;
+        if (const Result<void> checked
+            = isAddressGiven ? checkGivenAddress(*self, config, *request, *answer) : Result<void>();
+            !checked)
+            return report(checked.error(), arguments);
         if (look(start, *request, *answer, config, questions, arguments)) {
             QStringList notes = start.changes() + changesToDatabase(config, answer->notes);
-            if (const QString warning
-                = start.startsClustd() ? webPageWarningFor(config) : QString();
-                !warning.isEmpty())
-                notes += warning;
+            notes += start.startsClustd() ? webPageWarningFor(config) : QString();
+            notes += slowLinkWarning(config);
+            notes.removeAll(QString());
             if (!questions.confirm(notes))
                 break;
             return enter(config, self, isWitness, start, *request, *answer, arguments);
@@ -473,7 +550,7 @@ Command joinCommand()
                                         u"Join as a witness, which votes but runs no service."_s},
               {u"address"_s,
                   u"The address at which the other machines reach this one (default: the address "
-                  u"that it uses to reach ADDRESS)."_s,
+                  u"at which the inviting machine sees it)."_s,
                   u"ADDRESS"_s},
               {u"replace-data"_s,
                   u"Replace the database on this machine with a copy of the primary, even though "

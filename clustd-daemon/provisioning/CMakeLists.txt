@@ -25,8 +25,10 @@ add_library(clustd_provisioning STATIC
     neighbours.cpp
     new_cluster.cpp
     new_config_file.cpp
+    own_address.cpp
     programs.cpp
     rollout.cpp
+    round_trips.cpp
     service_ports.cpp
     service_takeover.cpp
     ssh_command.cpp

@@ -98,6 +98,10 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     answer.hasMaster = data->value(u"has_master"_s).toBool();
     answer.clusterNumber = quint64(data->value(u"cluster"_s).toInteger());
     answer.reservesRole = data->value(u"reserves_role"_s).toBool();
+    answer.seenAddress = QHostAddress(data->value(u"seen_address"_s).toString());
+    bool isIpv4 = false; // A dual-stack listener sees IPv4 addresses in their IPv6 form.
+    if (const quint32 ipv4 = answer.seenAddress.toIPv4Address(&isIpv4); isIpv4)
+        answer.seenAddress.setAddress(ipv4);
     for (const QCborValue port : data->value(u"closed"_s).toArray())
         answer.closed += quint16(port.toInteger());
     const QStringList lines = toStringListFromCbor(data->value(u"admissions"_s));

@@ -8,6 +8,8 @@
 #include "runner/admissions.h"
 #include "util/result.h"
 
+#include <QHostAddress>
+
 #include <optional>
 
 namespace clustd::provisioning {
@@ -57,6 +59,9 @@ public:
         /// releases refuse a request that sets it.
         bool reservesRole = false;
         QList<quint16> closed; ///< The requested ports that the inviter could not reach
+        /// The source address of the request, as the inviting machine saw it. `closed` refers to
+        /// this address. It is null if that machine runs an earlier release.
+        QHostAddress seenAddress = {};
     };
     /// Sends the join request and returns the reply. The first call binds the join token to this
     /// machine, which may then repeat the request. Errors: see docs/PROTOCOL.md, "Joining".

@@ -154,6 +154,13 @@ bool isOnlyAddressOnInterface(
     return entries.size() == 1 && entries.constFirst().ip() == host;
 }
 
+bool isInLocalSubnet(const QHostAddress &address)
+{
+    const QList<QNetworkAddressEntry> entries = externalAddressEntries();
+    return std::any_of(entries.begin(), entries.end(),
+        [&](const auto &entry) { return address.isInSubnet(entry.ip(), entry.prefixLength()); });
+}
+
 bool isListening(const QString &host, int port)
 {
     QTcpSocket socket;
@@ -172,12 +179,9 @@ bool isHostUp(const QString &host, int port)
 bool isTakenElsewhere(const QString &floating, int port)
 {
     const QHostAddress address = addressWithoutPrefixLength(floating);
-    const QList<QNetworkAddressEntry> entries = externalAddressEntries();
-    const bool isOnLink = std::any_of(entries.begin(), entries.end(),
-        [&](const auto &entry) { return address.isInSubnet(entry.ip(), entry.prefixLength()); });
     if (const QString interface = interfaceOf(address.toString()); !interface.isEmpty())
         return isAddressInUseByArpProbe(floating, interface);
-    if (!isOnLink)
+    if (!isInLocalSubnet(address))
         return false;
     if (isHostUp(address.toString(), port))
         return true;

@@ -29,6 +29,9 @@ namespace clustd::provisioning {
 [[nodiscard]] bool isOnlyAddressOnInterface(
     const QString &interface, const QString &floating, const QList<QHostAddress> &vips);
 
+/// Whether @p address is in the subnet of one of this machine's external interfaces.
+[[nodiscard]] bool isInLocalSubnet(const QHostAddress &address);
+
 /// Whether @p host accepts a TCP connection on @p port.
 [[nodiscard]] bool isListening(const QString &host, int port);
 

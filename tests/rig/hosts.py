@@ -85,6 +85,7 @@ class Host:
         self.lab, self.serial, self.name, self.address = lab, serial, name, address
         self.is_on = self.is_cut_off = False
         self._needs_database = lab.has_postgresql
+        self.gateway, self.public_addresses = None, []  # Both are set by Nat.
         self.boots = 0
         self.box = Sandbox(lab.program, folder=lab.memory / f"host-{serial}", copy=os.link)
         self.box.remove_config()
@@ -112,6 +113,8 @@ class Host:
         self.lab.switches[self.is_cut_off].connect(self.port, f"/proc/{self.box.init}/ns/net", self.address)
         self.is_on = True
         self.set_up(f"hostname {self.name}" + MOUNT_DISK.format(paths=self.PERSISTENT, boots=self.boots))
+        if self.gateway:
+            self.set_up(f"ip route add default via {self.gateway}")
         self.prepare_boot()
         if self._needs_database:
             self._needs_database = False
@@ -154,6 +157,9 @@ class Host:
         self.is_cut_off = is_cut_off
         if self.is_on:
             self.lab.switches[is_cut_off].attach(self.port)
+
+    def is_reached_at(self, address):
+        return address in self.public_addresses if self.gateway else address == self.address
 
     def set_address(self, address):
         self.address = address
@@ -207,7 +213,7 @@ class Host:
             if not request:
                 return
             address, line = request.decode().split(" ", 1)
-            target = next((host for host in self.lab.hosts if host.is_on and host.address == address and host.is_cut_off == self.is_cut_off), None)
+            target = next((host for host in self.lab.hosts if host.is_on and host.is_reached_at(address) and host.is_cut_off == self.is_cut_off), None)
             try:
                 if not target:
                     os.write(streams[2], f"ssh: connect to host {address} port 22: No route to host\n".encode())
