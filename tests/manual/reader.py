@@ -22,6 +22,7 @@ VARYING = (
     (r"\b\d+(\.\d+)? ?(ms|s|min)\b", "DURATION"),
     (r"\b\d+ MB behind", "N MB behind"),
     (r"\bterm \d+", "term N"),
+    (r"(?<=cm-\d\|)\d+", "TOKEN"),
     (r"(?<=  )\d+(?=  )", "N"),
     (r"\b(cm-|10\.0\.0\.)[23]\b", r"\1N"),
     (r" \(this\)", ""),
@@ -135,7 +136,7 @@ class Reader:
         elif step.command.startswith("clustd switchover"):  # A machine needs a moment to become eligible after a change.
             until("the machine is eligible", lambda: self.type(step.machines[0], f"{step.command} --dry-run")[0] == 0)
             return self.succeed(step.machines[0], step.command)
-        elif step.command.startswith("clustd status"):
+        elif step.command.startswith("clustd status") or step.command.endswith('"TABLE progress"'):
             return self.settled_status(step.machines[0], step.command, shown)
         else:
             return "".join(self.succeed(name, step.command) for name in step.machines)

@@ -6,16 +6,18 @@ on three machines with systemd and a client, all in namespaces of their own (see
 
 With --update, the test writes the real output into each page that is out of date, instead of failing.
 
-Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no nginx, no PostgreSQL).
+Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, or a missing program).
 """
 
 import os
+import shutil
 import sys
 
 import tutorial
 from reader import Reader, follow_page
 from rig import hosts, steps
 from rig.hosts import VERSION
+from rig.nat import Nat
 
 UPDATE = "--update" in sys.argv
 # The machines share /usr with this host, so the test only does the rest of what each package does.
@@ -47,12 +49,31 @@ def postgresql_tutorial(lab):
     follows(tutorial.PAGES[1], lab)
 
 
+def sites_tutorial(lab):
+    """Each machine is behind its own NAT, and nobody can connect to the witness. The client's host has the worker's database."""
+    nat, database = Nat(lab), lab.hosts[0]
+    nat.add(database, "192.0.2.50")
+    database.set_up(f"""
+        pg_createcluster -o listen_addresses='*' {VERSION} main -- --no-sync
+        echo 'host jobs root all trust' >>{hosts.SETTINGS}/pg_hba.conf
+        systemctl daemon-reload
+        systemctl start {hosts.DATABASE_UNIT}
+        {hosts.PSQL} 'CREATE USER root' -c 'CREATE DATABASE jobs OWNER root'""")
+    for name, local, public in zip(tutorial.MACHINES, ("10.1.0.1", "10.2.0.2", "192.168.1.3"), ("203.0.113.1", "198.51.100.2", "192.0.2.3")):
+        host = lab.add_host(name, local)
+        host.boot()
+        host.install("worker.service")
+        host.set_up("systemctl set-environment PATH=$PATH")  # The worker runs clustd, which is not in /usr here.
+        nat.add(host, public, is_forwarded=name != "cm-3")
+    follow_page(tutorial.PAGES[2], Reader(lab, {}, UPDATE))
+
+
 if __name__ == "__main__":
-    story = [connects_the_client, web_tutorial, postgresql_tutorial]
+    story = [connects_the_client, web_tutorial, postgresql_tutorial, sites_tutorial]
     parser = steps.parser(__doc__, story)
     parser.add_argument("--program", required=True, help="clustd")
     parser.add_argument("--service", help="ignored; the other tests of the manual take it")
     parser.add_argument("--update", action="store_true")
     options = parser.parse_args()
-    steps.skip_unless(VERSION and os.path.exists("/usr/sbin/nginx"), "nginx and PostgreSQL")
+    steps.skip_unless(VERSION and os.path.exists("/usr/sbin/nginx") and shutil.which("nft") and shutil.which("jq"), "nginx, PostgreSQL, nftables and jq")
     sys.exit(hosts.play(story, options))

@@ -10,10 +10,10 @@ import re
 
 import documented
 
-PAGES = ("docs/TUTORIAL-WEB.md", "docs/TUTORIAL-POSTGRESQL.md")
+PAGES = ("docs/TUTORIAL-WEB.md", "docs/TUTORIAL-POSTGRESQL.md", "docs/TUTORIAL-SITES.md")
 WORDPRESS = "docs/TUTORIAL-WORDPRESS.md"  # tests/application follows this page.
 MACHINES = ("cm-1", "cm-2", "cm-3")
-PLACES = {"all three machines": MACHINES, "cm-2 and cm-3": MACHINES[1:], "the client": ("client",), **{name: (name,) for name in MACHINES}}
+PLACES = {"all three machines": MACHINES, "cm-1 and cm-2": MACHINES[:2], "cm-2 and cm-3": MACHINES[1:], "the client": ("client",), **{name: (name,) for name in MACHINES}}
 POWER_OFF, POWER_ON, INTERRUPT = ACTIONS = ("Cut the power of cm-1", "Switch cm-1 on again", "Press Ctrl+C")
 PART = re.compile(r"^```(\w*)\n(.*?)^```$|\*\*(.+?)\.?\*\*", re.M | re.S)
 
