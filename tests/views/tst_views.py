@@ -92,8 +92,9 @@ def check_recording(name, options):
 
 def save_recording(name, status):
     """Writes one line per field or machine. The diagnosis is left out, because the test computes it again."""
+    status = json.loads(json.dumps(status), object_hook=lambda row: {key: value for key, value in row.items() if value not in (None, "", [], {})})
     nodes = [{key: value for key, value in node.items() if key not in ("commit", "delays", "fencing", "probe")} for node in status["nodes"]]
-    lines = [f' "{key}": {json.dumps(value)},\n' for key, value in status.items() if key not in ("nodes", "verdict", "problems") and value not in (None, [], {})]
+    lines = [f' "{key}": {json.dumps(value)},\n' for key, value in status.items() if key not in ("nodes", "verdict", "problems")]
     (RECORDED / f"{name}.json").write_text("{\n" + "".join(lines) + ' "nodes": [\n  ' + ",\n  ".join(map(json.dumps, nodes)) + "\n ]\n}\n")
 
 
@@ -131,7 +132,9 @@ def check_machine(cluster, machine, judge):
     judge.metrics(cluster.get(machine, "metrics"))
     if judge.state.is_steady:
         forecast = machine.command("whatif", "--down", status["master"] or "cm-1")
-        check(f"can_lose is {status['can_lose']}, but whatif says: {forecast.stdout}", (forecast.returncode == 0) == (status["can_lose"] > 0))
+        # During a pause, can_lose counts the machines that could take over after 'clustd resume'.
+        survives = status["can_lose"] > 0 and not status["paused"]
+        check(f"can_lose is {status['can_lose']}, but whatif says: {forecast.stdout}", (forecast.returncode == 0) == survives)
     await_view("the event", lambda: cluster.last_verdict_event(machine), judge.is_event)
 
 
