@@ -69,6 +69,9 @@ struct Story
     std::optional<std::int64_t> suspendedMs; ///< For so long, if it has resumed.
     std::int64_t stalledMs = 0; ///< The machine is known not to have run for so long
     std::int64_t awayMs = 0; ///< From the loss to being back; 0: not known
+    /// The master's verdict has been NOT SERVED since this time.
+    std::optional<std::int64_t> unservedSinceMs;
+    std::int64_t unservedMs = 0; ///< The total length of such periods that have ended.
 };
 
 /// "Failover cm-1 → cm-2, 1.2 s without service: cm-1 was lost". Other people's words: not made

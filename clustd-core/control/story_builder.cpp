@@ -1,5 +1,7 @@
 #include "control/story_builder.h"
 
+#include "control/diagnosis.h"
+
 #include <algorithm>
 
 namespace clustd::control {
@@ -16,6 +18,8 @@ constexpr std::size_t kEventsMax = 1000;
 constexpr std::size_t kMarkEvery = 64; ///< Events
 /// A machine that was away for a moment only may be missed when it is back already.
 constexpr std::int64_t kMissedLateMs = 2000;
+/// A verdict follows the event that caused it within this time.
+constexpr std::int64_t kVerdictDelayMaxMs = 5000;
 
 bool isOf(const Story &story, const QString &machine)
 {
@@ -64,6 +68,8 @@ void StoryBuilder::add(const TimelineEvent &event)
     if (event.kind == EventKind::Active) {
         m_state.term = event.term;
         m_state.restartedMaster.clear();
+        for (const std::uint32_t number : m_state.open)
+            endOutage(m_stories[number], event.timeMs);
     } else if (event.kind == EventKind::Started && event.node == m_state.gaps.serving()) {
         m_state.restartedMaster = event.node;
     }
@@ -74,6 +80,8 @@ void StoryBuilder::add(const TimelineEvent &event)
             m_state.backAt.insert(machine, event.timeMs);
         }
     }
+    if (event.kind == EventKind::VerdictChanged)
+        m_state.isVerdictAlone = story == kNone;
     m_storyOf.push_back(story);
 }
 
@@ -118,8 +126,10 @@ void StoryBuilder::closeQuiet(std::int64_t now)
     const auto isOver = [&](std::uint32_t number) {
         const Story &story = m_stories[number];
         const std::int64_t quietMs = isUnsettled(story) ? kQuietUnsettledMs : kQuietMs;
-        const bool isClosed = now - story.lastMs > quietMs || now - story.beginMs > kLengthMaxMs
-            || story.events.size() >= kEventsMax;
+        const bool isOld = now - story.lastMs > quietMs || now - story.beginMs > kLengthMaxMs;
+        // An outage may last for hours without an event.
+        const bool isClosed
+            = (isOld && !story.unservedSinceMs) || story.events.size() >= kEventsMax;
         if (isClosed && story.wentDown && !story.isBack && story.machines.size() == 1
             && m_state.backAt.value(story.machines.front()) < story.beginMs)
             m_state.downSince.insert(story.machines.front(), story.beginMs);
@@ -231,6 +241,8 @@ std::uint32_t StoryBuilder::placeOf(const TimelineEvent &event)
     case EventKind::ServiceUnhealthy:
     case EventKind::ServiceHealthy:
         return serviceStory(event);
+    case EventKind::VerdictChanged:
+        return verdictStory(event);
     case EventKind::Paused:
     case EventKind::Resumed: {
         const Kind kind = event.kind == EventKind::Paused ? Kind::Paused : Kind::Resumed;
@@ -245,7 +257,6 @@ std::uint32_t StoryBuilder::placeOf(const TimelineEvent &event)
     case EventKind::Joined:
     case EventKind::Alarm:
     case EventKind::AlarmCleared:
-    case EventKind::VerdictChanged:
     case EventKind::Other:
         break;
     }
@@ -326,6 +337,43 @@ std::uint32_t StoryBuilder::serviceStory(const TimelineEvent &event)
     const bool isFailure
         = event.kind == EventKind::DriverFailed || event.kind == EventKind::ServiceUnhealthy;
     return isFailure ? open(Kind::Service, {node}) : about(node);
+}
+
+std::uint32_t StoryBuilder::verdictStory(const TimelineEvent &event)
+{
+    const std::optional<VerdictChange> change = parseVerdictEvent(event.detail());
+    if (!change)
+        return kNone;
+    const QString &node = event.node;
+    const std::uint32_t ongoing = find([&node](const Story &story) {
+        return isRoleUnderWay(story) || (story.unservedSinceMs && isOf(story, node))
+            || (story.wasSuspended && isUnderWay(story));
+    });
+    if (ongoing != kNone)
+        return ongoing;
+    if (change->diagnosis.verdict == Verdict::NotServed) {
+        const std::uint32_t failure = find([&node](const Story &story) {
+            return story.kind == Kind::Service && isOf(story, node);
+        });
+        return failure == kNone ? open(Kind::Service, {node}) : failure;
+    }
+    const QString code = event.word("code"_L1);
+    // This verdict may be the first sign of a failover.
+    if (const QString master = m_state.gaps.serving();
+        code == u"electing" && !master.isEmpty() && master != node) {
+        const std::uint32_t loss = find(
+            [&master](const Story &story) { return isOf(story, master) && isUnderWay(story); });
+        return loss == kNone ? open(Kind::Connection, {master}) : loss;
+    }
+    // A story already implies these problems. Any other one is news, and gets its own line, as does
+    // its end.
+    static const QStringList implied{u"electing"_s, u"link-broken"_s, u"machine-starting"_s,
+        u"machine-unreachable"_s, u"no-quorum"_s, u"paused"_s, u"service-starting"_s,
+        u"service-stopping"_s, u"waiting-for-machines"_s};
+    if (code.isEmpty() ? m_state.isVerdictAlone : !implied.contains(code))
+        return kNone;
+    return find(
+        [&event](const Story &story) { return event.timeMs - story.lastMs <= kVerdictDelayMaxMs; });
 }
 
 } // namespace clustd::control

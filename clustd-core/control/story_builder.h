@@ -39,6 +39,7 @@ private:
     struct State
     {
         Downtime gaps;
+        bool isVerdictAlone = false; ///< The last verdict belongs to no story.
         std::uint64_t term = 0; ///< Of the newest change of role that is complete
         QHash<QString, std::int64_t> downSince; ///< Machines that a closed story left unreachable
         QHash<QString, std::int64_t> backAt; ///< When each machine last started or was connected
@@ -62,10 +63,13 @@ private:
     [[nodiscard]] std::uint32_t daemonStory(const TimelineEvent &event);
     [[nodiscard]] std::uint32_t linkStory(const TimelineEvent &event, const QString &peer);
     [[nodiscard]] std::uint32_t serviceStory(const TimelineEvent &event);
+    [[nodiscard]] std::uint32_t verdictStory(const TimelineEvent &event);
     template <typename Test> [[nodiscard]] std::uint32_t find(Test test) const;
     [[nodiscard]] std::uint32_t about(const QString &machine) const;
     std::uint32_t open(Story::Kind kind, const QStringList &machines);
     void learn(Story &story, const TimelineEvent &event, const std::optional<Gap> &gap);
+    static void learnVerdict(Story &story, const TimelineEvent &event);
+    static void endOutage(Story &story, std::int64_t timeMs);
     void learnUnserved(Story &story, const TimelineEvent &event);
     void learnCause(Story &story, const TimelineEvent &event);
 

@@ -1,6 +1,9 @@
 // What StoryBuilder learns from the events of a story.
 
+#include "control/diagnosis.h"
 #include "control/story_builder.h"
+
+#include <algorithm>
 
 namespace clustd::control {
 
@@ -40,9 +43,12 @@ void StoryBuilder::learn(Story &story, const TimelineEvent &event, const std::op
     const auto number = static_cast<std::uint32_t>(size());
     if (story.events.empty()) {
         story.beginMs = event.timeMs;
+        story.lastMs = event.timeMs;
         story.key = number;
     }
     story.events.push_back(number);
+    if (event.kind == K::VerdictChanged)
+        return learnVerdict(story, event);
     story.lastMs = event.timeMs;
     if (!story.told.contains(event.node))
         story.told.push_back(event.node);
@@ -104,6 +110,35 @@ void StoryBuilder::learn(Story &story, const TimelineEvent &event, const std::op
         story.isWell = false;
         story.key = number;
     }
+}
+
+void StoryBuilder::learnVerdict(Story &story, const TimelineEvent &event)
+{
+    const std::optional<VerdictChange> change = parseVerdictEvent(event.detail());
+    if (!change || !story.machines.contains(event.node))
+        return;
+    if (change->diagnosis.verdict <= Verdict::Paused) {
+        endOutage(story, event.timeMs);
+    } else if (change->diagnosis.verdict == Verdict::NotServed
+        && story.kind == Story::Kind::Service) {
+        story.unservedSinceMs = story.unservedSinceMs.value_or(event.timeMs);
+        story.isWell = false;
+        if (story.driver.isEmpty())
+            story.why = event.word("cause"_L1);
+    }
+}
+
+void StoryBuilder::endOutage(Story &story, std::int64_t timeMs)
+{
+    if (!story.unservedSinceMs)
+        return;
+    const std::int64_t lengthMs = timeMs - *story.unservedSinceMs;
+    story.unservedSinceMs.reset();
+    story.unservedMs += lengthMs;
+    story.lastMs = timeMs;
+    story.isWell = true;
+    if (story.kind == Story::Kind::Role)
+        story.gapMs = std::max(story.gapMs.value_or(0), lengthMs);
 }
 
 /// Who tries to serve, and in vain.

@@ -55,6 +55,7 @@ enum class Phrase : std::uint8_t {
     TwoAgain,
     ServiceRestarted,
     ServiceIsWell,
+    Outage,
     IsPaused,
     IsResumed
 };
@@ -99,6 +100,7 @@ constexpr std::array kStorySentences{
     "%1 and %2 are connected again",
     "%1 restarted its service %2",
     "%1 failed on %2 and works again",
+    "Outage on %1",
     "The cluster was paused",
     "The cluster was resumed",
 };
@@ -262,10 +264,13 @@ private:
 
     [[nodiscard]] QString service() const
     {
-        const QString text = m_story.hasRestarted
+        QString text = m_story.driver.isEmpty() ? said(Phrase::Outage, m_machine)
+            : m_story.hasRestarted
             ? said(Phrase::ServiceRestarted, m_machine, m_story.driver)
             : said(m_story.isWell ? Phrase::ServiceIsWell : Phrase::ServiceFailed, m_story.driver,
                 m_machine);
+        if (m_story.unservedMs > 0 && !m_story.unservedSinceMs)
+            text += u", "_s + said(Phrase::Gap, duration(m_story.unservedMs));
         return text + because(m_story.why);
     }
 

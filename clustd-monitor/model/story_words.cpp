@@ -50,6 +50,7 @@ constexpr std::array kTranslated{
     QT_TRANSLATE_NOOP("Story", "%1 and %2 are connected again"),
     QT_TRANSLATE_NOOP("Story", "%1 restarted its service %2"),
     QT_TRANSLATE_NOOP("Story", "%1 failed on %2 and works again"),
+    QT_TRANSLATE_NOOP("Story", "Outage on %1"),
     QT_TRANSLATE_NOOP("Story", "The cluster was paused"),
     QT_TRANSLATE_NOOP("Story", "The cluster was resumed"),
 };

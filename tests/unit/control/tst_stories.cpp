@@ -126,6 +126,43 @@ private Q_SLOTS:
         QCOMPARE(timeline.told().last(), u"cm-1 is reachable again"_s);
     }
 
+    void aLongOutageOfTheMasterIsOneStory()
+    {
+        Timeline timeline;
+        const QCborMap down{{u"verdict"_s, u"NOT SERVED"_s}, {u"code"_s, u"service-failed"_s},
+            {u"cause"_s, u"probe failed on cm-1"_s}};
+        timeline.at(1000, "cm-1", 1, EventKind::Active);
+        timeline.at(60'000, "cm-1", 1, EventKind::VerdictChanged, down);
+        timeline.at(3'660'000, "cm-1", 1, EventKind::VerdictChanged, {{u"verdict"_s, u"OK"_s}});
+        const QString hour = durationText(3'600'000);
+        QCOMPARE(timeline.told(),
+            QStringList{u"Outage on cm-1, %1 without service: probe failed on cm-1"_s.arg(hour)});
+        // A failover ends the second outage.
+        timeline.at(4'000'000, "cm-1", 1, EventKind::VerdictChanged, down);
+        timeline.at(7'599'000, "cm-1", 1, EventKind::Demoting);
+        timeline.at(7'600'000, "cm-2", 2, EventKind::Active);
+        QCOMPARE(timeline.told().last(), u"Failover cm-1 → cm-2, %1 without service"_s.arg(hour));
+    }
+
+    void verdictsBelongToTheirFailover()
+    {
+        StoryBuilder stories;
+        const auto add = [&stories](std::int64_t ms, EventKind kind, const QCborMap &detail) {
+            stories.add({kind, ms, 0, 2, u"cm-2"_s, [detail] { return detail; }});
+        };
+        stories.add({EventKind::Active, 1000, 0, 1, u"cm-1"_s, [] { return QCborMap(); }});
+        add(60'000, EventKind::VerdictChanged,
+            {{u"verdict"_s, u"NO MASTER"_s}, {u"code"_s, u"electing"_s}});
+        add(60'500, EventKind::MasterLost, {{u"node"_s, u"cm-1"_s}});
+        add(61'000, EventKind::Active, {});
+        for (const QString &code : {u"machine-unreachable"_s, u"no-successor"_s})
+            add(61'200, EventKind::VerdictChanged,
+                {{u"verdict"_s, u"DEGRADED"_s}, {u"code"_s, code}});
+        add(61'300, EventKind::VerdictChanged, {{u"verdict"_s, u"OK"_s}});
+        QVERIFY(stories.storyOf(1));
+        QCOMPARE(stories.storyOf(1)->events, (std::vector<std::uint32_t>{1, 2, 3, 4}));
+    }
+
     void aLossThatHadItsElectionCausesNoOther()
     {
         Timeline timeline;
