@@ -5,6 +5,7 @@ add_library(clustd_monitor_model STATIC
     cluster_connection.cpp
     cluster_fold.cpp
     cluster_fold_status.cpp
+    cluster_fold_verdict.cpp
     cluster_series.cpp
     cluster_model.cpp
     event_export.cpp

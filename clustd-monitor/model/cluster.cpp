@@ -1,5 +1,6 @@
 #include "model/cluster.h"
 
+#include "control/service_facts.h"
 #include "control/status_text.h"
 #include "model/story_words.h"
 
@@ -44,6 +45,8 @@ void Cluster::wire()
             [](const Event &event) { return groupOf(event.kind) == EventGroup::Mastership; });
         if (isOfMastership)
             readChanges();
+        if (m_cursor)
+            show();
         for (const Event &event : fresh) {
             if (m_connection && event.timeMs >= m_openedMs)
                 Q_EMIT happened(event);
@@ -63,14 +66,15 @@ void Cluster::wire()
         connection, &ClusterConnection::statusArrived, this, [this](const ClusterStatus &status) {
             const bool isOtherMaster = !m_live || m_live->master != status.master;
             m_live = status;
+            m_liveDiagnosis = control::diagnose(status);
             for (control::NodeRow &node : m_live->nodes)
                 node.role = control::committedRole(node, status);
             if (isOtherMaster && m_lease && status.master != m_lease->master) {
                 m_lease.reset();
                 Q_EMIT leaseChanged();
             }
-            if (!m_cursor)
-                show();
+            show();
+            Q_EMIT liveStatusChanged();
         });
     connect(connection, &ClusterConnection::linksArrived, this,
         [this](const std::vector<LinkRow> &links) {
@@ -153,36 +157,57 @@ std::optional<qint64> Cluster::lastGapMs() const
     return last == m_gaps.rend() ? std::nullopt : std::optional(last->gapMs);
 }
 
+ClusterStatus Cluster::pastStatus(const ClusterFold &fold) const
+{
+    ClusterStatus status = control::normalized(fold.status(m_events));
+    if (m_live) {
+        // Who is a voter and where it lives is not in the events; it rarely changes.
+        status.cluster = m_live->cluster;
+        status.election = m_live->election;
+        control::Quorum &quorum = status.quorum;
+        quorum = {};
+        for (control::NodeRow &node : status.nodes) {
+            if (const control::NodeRow *now = m_live->find(node.id)) {
+                node.uri = now->uri;
+                node.role = now->role;
+                node.priority = now->priority;
+            }
+            if (node.role == u"standby")
+                continue;
+            quorum.voters += 1;
+            quorum.reachable += node.state == u"unreachable" ? 0 : 1;
+        }
+        quorum.needed = quorum.voters / 2 + 1;
+        if (status.redundancyGap.isEmpty())
+            status.canLose = std::max(0, quorum.reachable - quorum.needed);
+    }
+    if (std::ranges::none_of(status.nodes, [](const control::NodeRow &node) {
+            return node.state == u"follower" && node.role != u"witness";
+        }))
+        status.canLose = 0;
+    return status;
+}
+
 void Cluster::show()
 {
     std::optional<ClusterStatus> shown = m_live;
     std::vector<LinkRow> links = m_liveLinks;
+    control::Diagnosis diagnosis = m_liveDiagnosis;
+    bool isKnown = true;
     if (m_cursor) {
-        shown = m_replay.statusAt(*m_cursor);
-        links = m_replay.linksAt(*m_cursor);
-        if (m_live) {
-            // Who is a voter and where it lives is not in the events; it rarely changes.
-            shown->cluster = m_live->cluster;
-            shown->election = m_live->election;
-            control::Quorum &quorum = shown->quorum;
-            quorum = {};
-            for (control::NodeRow &node : shown->nodes) {
-                if (const control::NodeRow *now = m_live->find(node.id)) {
-                    node.uri = now->uri;
-                    node.role = now->role;
-                    node.priority = now->priority;
-                }
-                if (node.role == u"standby")
-                    continue;
-                quorum.voters += 1;
-                quorum.reachable += node.state == u"unreachable" ? 0 : 1;
-            }
-            quorum.needed = quorum.voters / 2 + 1;
-            if (shown->redundancyGap.isEmpty())
-                shown->canLose = std::max(0, quorum.reachable - quorum.needed);
-        }
+        const ClusterFold fold = m_replay.foldAt(*m_cursor);
+        shown = pastStatus(fold);
+        links = fold.links(m_events);
+        const std::optional<control::VerdictChange> recorded = fold.verdict();
+        diagnosis = recorded ? recorded->diagnosis : control::diagnose(*shown);
+        isKnown = recorded.has_value();
+        if (recorded)
+            shown->canLose = recorded->canLose;
     }
-    const bool isOther = shown != m_shown;
+    const bool isOther
+        = shown != m_shown || diagnosis != m_diagnosis || isKnown != m_isRedundancyKnown;
+    m_diagnosis = std::move(diagnosis);
+    m_isRedundancyKnown = isKnown;
     const bool areOtherLinks = links != m_shownLinks;
     m_shown = std::move(shown);
     m_shownLinks = std::move(links);

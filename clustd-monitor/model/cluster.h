@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/verdict.h"
+#include "control/diagnosis.h"
 #include "model/cluster_connection.h"
 #include "model/cluster_series.h"
 #include "model/event_store.h"
@@ -47,6 +47,11 @@ public:
     [[nodiscard]] const std::vector<control::LinkRow> &links() const { return m_shownLinks; }
     /// The newest, whatever is shown.
     [[nodiscard]] const std::optional<control::ClusterStatus> &liveStatus() const { return m_live; }
+    /// The diagnosis of status(). In the past it is the recorded one, if there is any.
+    [[nodiscard]] const control::Diagnosis &diagnosis() const { return m_diagnosis; }
+    [[nodiscard]] const control::Diagnosis &liveDiagnosis() const { return m_liveDiagnosis; }
+    /// False in a past without a recorded verdict, where `canLose` is only an upper bound.
+    [[nodiscard]] bool isRedundancyKnown() const { return m_isRedundancyKnown; }
 
     [[nodiscard]] const EventStore &events() const { return m_events; }
     [[nodiscard]] const Replay &replay() const { return m_replay; }
@@ -79,6 +84,8 @@ Q_SIGNALS:
     void stateChanged();
     /// status() is another one.
     void statusChanged();
+    /// liveStatus() was renewed. This is also emitted while the past is shown.
+    void liveStatusChanged();
     void linksChanged();
     void leaseChanged();
     void seriesGrown();
@@ -91,6 +98,7 @@ private:
     void wire();
     void readChanges();
     void show();
+    [[nodiscard]] control::ClusterStatus pastStatus(const ClusterFold &fold) const;
 
     QString m_title;
     std::unique_ptr<ClusterConnection> m_connection;
@@ -101,6 +109,9 @@ private:
     std::vector<control::LinkRow> m_liveLinks;
     std::optional<control::ClusterStatus> m_shown;
     std::vector<control::LinkRow> m_shownLinks;
+    control::Diagnosis m_diagnosis;
+    control::Diagnosis m_liveDiagnosis;
+    bool m_isRedundancyKnown = true;
     std::optional<qint64> m_cursor;
     std::optional<Lease> m_lease;
     std::vector<Gap> m_gaps; ///< The oldest first

@@ -83,6 +83,7 @@ ClusterConnection::ClusterConnection(Setup setup, QObject *parent)
     connect(&m_links, &QTimer::timeout, this, &ClusterConnection::askLinks);
     connect(m_client.get(), &ControlClient::up, this, [this] {
         m_refusals = 0;
+        m_givenTrouble.clear();
         askLinks();
     });
     connect(m_client.get(), &ControlClient::down, this, [this](const Error &why) {
@@ -101,7 +102,13 @@ ClusterConnection::ClusterConnection(Setup setup, QObject *parent)
             setState(ConnectionState::Refused, why.text());
             return;
         }
-        setState(m_heardMs != 0 ? ConnectionState::Lost : ConnectionState::Connecting, why.text());
+        // Behind a tunnel, the addresses that the cluster reports were never reachable.
+        const QString trouble = why.text();
+        if (std::ranges::any_of(m_setup.uris,
+                [&trouble](const QUrl &given) { return trouble.contains(given.authority()); }))
+            m_givenTrouble = trouble;
+        setState(m_heardMs != 0 ? ConnectionState::Lost : ConnectionState::Connecting,
+            m_givenTrouble.isEmpty() ? trouble : m_givenTrouble);
     });
     connect(m_client.get(), &ControlClient::clusterChanged, this, &ClusterConnection::onStatus);
     connect(m_client.get(), &ControlClient::journalGrown, this,

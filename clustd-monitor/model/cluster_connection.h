@@ -106,6 +106,7 @@ private:
 
     ConnectionState m_state = ConnectionState::Connecting;
     QString m_trouble;
+    QString m_givenTrouble; ///< Why an address that the user gave has failed.
     qint64 m_heardMs = 0;
     QTimer m_ask;
     QTimer m_stale;

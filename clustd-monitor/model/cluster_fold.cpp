@@ -52,10 +52,14 @@ ClusterFold::Index ClusterFold::reporterOf(const EventStore &store, quint16 node
 
 LaneState ClusterFold::stateOf(const Machine &machine)
 {
-    if (machine.isLost)
+    if (machine.isLost || machine.isSuperseded)
         return LaneState::Down;
     if (!machine.isRunning)
         return machine.isStopping ? LaneState::Down : LaneState::Unknown;
+    if (machine.phase == LaneState::Active && machine.verdict
+        && machine.verdictTerm >= machine.phaseTerm
+        && machine.verdict->diagnosis.verdict == control::Verdict::NotServed)
+        return LaneState::NotServed;
     if (machine.phase != LaneState::Follower)
         return machine.phase;
     return machine.isMaintained ? LaneState::Maintenance : LaneState::Follower;
@@ -79,6 +83,7 @@ void ClusterFold::tell(Index index)
     if (state == machine.told || machine.storeNode == kNone)
         return;
     machine.told = state;
+    machine.downSinceMs = state == LaneState::Down ? m_nowMs : 0;
     m_changes.push_back({machine.storeNode, state, machine.term});
 }
 
@@ -87,6 +92,7 @@ void ClusterFold::tell(Index index)
 void ClusterFold::apply(const EventStore &store, const Event &event)
 {
     m_changes.clear();
+    m_nowMs = event.timeMs;
     m_term = std::max(m_term, event.term);
     const Index reporter = reporterOf(store, event.node);
     if (reporter == kNone)
@@ -96,6 +102,7 @@ void ClusterFold::apply(const EventStore &store, const Event &event)
         Machine &machine = m_machines[reporter];
         machine.term = std::max(machine.term, event.term);
         machine.isRunning = machine.isRunning || !machine.isStopping;
+        machine.isSuperseded = false;
     }
 
     switch (event.kind) {
@@ -120,9 +127,11 @@ void ClusterFold::apply(const EventStore &store, const Event &event)
         break;
     case EventKind::Promoting:
         setPhase(reporter, LaneState::Promoting, event);
+        endOlderTenures(store, event);
         break;
     case EventKind::Active:
         setPhase(reporter, LaneState::Active, event);
+        endOlderTenures(store, event);
         // Whoever had the role and is not heard has stopped by now: that is what the lease is for.
         for (Machine &machine : m_machines) {
             if (machine.isLost)
@@ -178,8 +187,13 @@ void ClusterFold::apply(const EventStore &store, const Event &event)
     case EventKind::TermChanged:
         m_machines[reporter].isStarting = false;
         break;
+    case EventKind::VerdictChanged:
+        noteVerdict(reporter, event);
+        break;
+    case EventKind::DaemonReplaced: // The new daemon may be too old to record a verdict.
+        m_machines[reporter].verdict.reset();
+        break;
     case EventKind::LinkRefused:
-    case EventKind::DaemonReplaced:
     case EventKind::Released:
     case EventKind::CandidacyLost:
     case EventKind::Stalled:
@@ -216,6 +230,7 @@ void ClusterFold::begin(Index index, const Event &event)
     machine.hasQuorum = true;
     machine.phase = LaneState::Follower;
     machine.follows = kNone;
+    machine.verdict.reset();
     machine.trouble.clear();
     machine.version = detailOf(event, u"version"_s);
     for (DriverRow &driver : machine.drivers) {
@@ -236,6 +251,14 @@ void ClusterFold::setPhase(Index index, LaneState phase, const Event &event)
 {
     Machine &machine = m_machines[index];
     machine.phase = phase;
+    machine.phaseTerm = event.term;
+    // Of the verdicts from before the service ran, only a failure may still hold.
+    if (phase == LaneState::Active && machine.verdict) {
+        const control::Problem *worst = machine.verdict->diagnosis.worst();
+        if (worst && worst->code != u"service-failed"
+            && machine.verdict->diagnosis.verdict >= control::Verdict::Starting)
+            machine.verdict.reset();
+    }
     machine.isStarting = false;
     // It says so itself, whoever hears it.
     machine.isLost = false;
@@ -254,6 +277,7 @@ void ClusterFold::noteLink(const EventStore &store, Index from, const Event &eve
     if (event.kind == EventKind::LinkUp) {
         m_links.set(from, to, LinkBits::Word::Up);
         peer.isLost = false;
+        peer.isSuperseded = false;
         peer.isRunning = true;
         peer.isStopping = false;
         peer.trouble.clear();
@@ -273,6 +297,8 @@ void ClusterFold::noteElected(const EventStore &store, Index reporter, const Eve
     const QString named = event.detail().value(u"node"_s).toString();
     const Index elected = named.isEmpty() ? reporter : indexOf(store, named);
     m_machines[reporter].follows = elected;
+    if (elected != reporter)
+        m_machines[reporter].verdict.reset();
     m_machines[reporter].isStarting = false;
     if (elected == kNone || event.term < m_masterTerm)
         return;
@@ -347,6 +373,8 @@ void ClusterFold::noteAlarm(Index reporter, const Event &event)
 
 void ClusterFold::setMaster(Index index, const Event &event)
 {
+    m_machines[index].isSuperseded = false;
+    tell(index);
     m_master = index;
     m_masterTerm = event.term;
     m_sinceMs = event.timeMs;

@@ -30,6 +30,7 @@ QString stateWordOf(LaneState state, bool isStarting)
     case LaneState::Promoting:
         return u"promoting"_s;
     case LaneState::Active:
+    case LaneState::NotServed:
         return u"active"_s;
     case LaneState::Demoting:
         return u"demoting"_s;
@@ -57,7 +58,7 @@ ClusterStatus ClusterFold::status(const EventStore &store) const
             = QDateTime::fromMSecsSinceEpoch(m_sinceMs, Qt::UTC).toString(Qt::ISODateWithMs);
     if (m_master != kNone) {
         status.master = m_names[m_master];
-        status.active = stateOf(m_machines[m_master]) == LaneState::Active;
+        status.active = isUp(m_master) && m_machines[m_master].phase == LaneState::Active;
         status.token = m_masterTerm;
     }
 
@@ -93,9 +94,13 @@ ClusterStatus ClusterFold::status(const EventStore &store) const
             row.healthy = isBeside
                 || std::all_of(row.drivers.begin(), row.drivers.end(),
                     [](const DriverRow &driver) { return driver.healthy; });
+            row.healthy = row.healthy && state != LaneState::NotServed;
             isAnyInQuorum = isAnyInQuorum || machine.hasQuorum;
         } else {
             row.detail = state == LaneState::Unknown ? u"not seen yet"_s : machine.trouble;
+            if (machine.downSinceMs != 0)
+                row.downSince = QDateTime::fromMSecsSinceEpoch(machine.downSinceMs, Qt::UTC)
+                                    .toString(Qt::ISODateWithMs);
         }
         if (isReporter) {
             ++status.quorum.voters;

@@ -16,7 +16,7 @@ using control::NodeRow;
 
 bool MachineRow::isKnown() const
 {
-    return node.state != u"unreachable" && !node.version.isEmpty();
+    return node.state != u"unreachable" && node.state != u"suspended" && !node.version.isEmpty();
 }
 
 QString MachineRow::trouble() const
@@ -140,12 +140,14 @@ bool ClusterModel::isOther(const MachineRow &a, const MachineRow &b, int column)
     case Role:
         return a.node.role != b.node.role;
     case State:
-        return a.node.state != b.node.state || a.node.detail != b.node.detail;
+        return a.node.state != b.node.state || a.node.healthy != b.node.healthy
+            || a.node.lagging != b.node.lagging || a.node.detail != b.node.detail;
     case Priority:
         return a.node.priority != b.node.priority;
     case Health:
         return a.isKnown() != b.isKnown() || a.node.healthy != b.node.healthy
-            || a.node.detail != b.node.detail || a.node.drivers != b.node.drivers;
+            || a.node.lagging != b.node.lagging || a.node.detail != b.node.detail
+            || a.node.drivers != b.node.drivers;
     case Link:
         return a.node.link != b.node.link || a.node.detail != b.node.detail;
     case Term:
@@ -159,7 +161,8 @@ bool ClusterModel::isOther(const MachineRow &a, const MachineRow &b, int column)
     case Uptime:
         return a.node.uptimeS != b.node.uptimeS;
     case Drivers:
-        return a.node.drivers != b.node.drivers;
+        return a.node.drivers != b.node.drivers || a.node.lagging != b.node.lagging
+            || a.node.downSince != b.node.downSince;
     default:
         return true;
     }

@@ -1,5 +1,6 @@
 #include "model/event_model.h"
 
+#include "control/diagnosis.h"
 #include "model/story_words.h"
 
 #include <QCborArray>
@@ -21,6 +22,20 @@ QString localTime(qint64 timeMs)
     const QDateTime time = QDateTime::fromMSecsSinceEpoch(timeMs);
     const bool isToday = time.date() == QDate::currentDate();
     return time.toString(isToday ? u"HH:mm:ss.zzz"_s : u"yyyy-MM-dd HH:mm:ss.zzz"_s);
+}
+
+/// A change of verdict is as serious as the new verdict.
+EventWeight displayedWeight(const Event &event)
+{
+    const auto change = event.kind == EventKind::VerdictChanged
+        ? control::parseVerdictEvent(event.detail())
+        : std::nullopt;
+    if (!change)
+        return weightOf(event.kind);
+    const control::Verdict verdict = change->diagnosis.verdict;
+    return verdict == control::Verdict::Ok      ? EventWeight::Good
+        : verdict < control::Verdict::NotServed ? EventWeight::Warning
+                                                : EventWeight::Grave;
 }
 
 } // namespace
@@ -244,7 +259,7 @@ QVariant EventModel::data(const QModelIndex &index, int role) const
     case KindRole:
         return static_cast<int>(told.kind);
     case WeightRole:
-        return static_cast<int>(weightOf(told.kind));
+        return static_cast<int>(displayedWeight(told));
     case PlaceRole:
         return static_cast<int>(row.place);
     default:

@@ -55,6 +55,7 @@ constexpr std::array kRows{
     Row{K::Alarm, W::Warning, G::Alarms},
     Row{K::AlarmCleared, W::Good, G::Alarms},
     Row{K::Notified, W::Quiet, G::Alarms},
+    Row{K::VerdictChanged, W::Notable, G::Alarms},
     Row{K::Other, W::Quiet, G::Daemon},
 };
 static_assert(isIndexedByKind(kRows));

@@ -34,6 +34,7 @@ ClusterCard OverviewModel::cardOf(const Cluster &cluster)
     }
     const ClusterConnection &connection = *cluster.connection();
     card.status = cluster.liveStatus();
+    card.diagnosis = cluster.liveDiagnosis();
     if (card.state != ConnectionState::Live) {
         card.heardMs = connection.heardMs();
         // One that was heard tries its machines in turn: why each of them fails would change the
@@ -45,8 +46,7 @@ ClusterCard OverviewModel::cardOf(const Cluster &cluster)
         card.status->self.clear();
         card.status->leaseMsLeft.reset();
         if (card.status->outage)
-            card.status->outage->forMs
-                = std::min<std::int64_t>(card.status->outage->forMs / 1000, 60) * 1000;
+            card.status->outage->forMs = 0;
         for (control::NodeRow &node : card.status->nodes) {
             node.rttUs = 0;
             node.term = 0;
@@ -65,7 +65,7 @@ void OverviewModel::add(Cluster *cluster)
     endInsertRows();
     const auto again = [this, cluster] { refresh(cluster); };
     connect(cluster, &Cluster::stateChanged, this, again);
-    connect(cluster, &Cluster::statusChanged, this, again);
+    connect(cluster, &Cluster::liveStatusChanged, this, again);
 }
 
 void OverviewModel::remove(Cluster *cluster)

@@ -23,6 +23,7 @@ struct ClusterCard
     qint64 heardMs = 0; ///< The last word, milliseconds since 1970 UTC; 0: live, or never heard
     QString trouble; ///< Why it was never heard, is refused, or waits
     std::optional<control::ClusterStatus> status; ///< The newest, without times, terms of machines
+    control::Diagnosis diagnosis; ///< Of the complete status
 
     friend bool operator==(const ClusterCard &, const ClusterCard &) = default;
 };

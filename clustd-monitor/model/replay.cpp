@@ -1,9 +1,12 @@
 #include "model/replay.h"
 
+#include "control/event_names.h"
+
 #include <algorithm>
 
 namespace clustd::monitor {
 
+using namespace Qt::Literals::StringLiterals;
 using control::ClusterStatus;
 using control::LinkRow;
 
@@ -25,7 +28,7 @@ void Replay::rebuild()
     const std::size_t kept
         = m_checkpoints.empty() ? 0 : std::min(same / kCheckpointEvents, m_checkpoints.size() - 1);
     if (kept == 0) {
-        m_last = ClusterFold();
+        m_last = ClusterFold(m_overlaps);
         m_lanes.clear();
     } else {
         m_last = m_checkpoints[kept].fold;
@@ -51,9 +54,28 @@ bool Replay::isLaneMissed() const
     return false;
 }
 
+/// Returns whether the events from @p first on report a new overlap, which changes the past.
+bool Replay::collectOverlaps(std::size_t first)
+{
+    const qsizetype known = m_overlaps.size();
+    for (std::size_t i = first; i < m_store.size(); ++i) {
+        const Event &event = m_store.events()[i];
+        if (event.kind != EventKind::Alarm)
+            continue;
+        const QString code = control::presentName(event.detail().value(u"code"_s).toString());
+        const bool isFromOlder = code == u"two-masters" || code == u"fence-late";
+        const OverlapReport report{
+            event.timeMs, isFromOlder ? std::optional(event.node) : std::nullopt};
+        if ((isFromOlder || code == u"both-active") && !m_overlaps.contains(report))
+            m_overlaps << report;
+    }
+    return m_overlaps.size() > known;
+}
+
 void Replay::advance(std::size_t first)
 {
-    if (isLaneMissed()) {
+    if (collectOverlaps(first) || isLaneMissed()) {
+        m_seen.clear();
         rebuild();
         return;
     }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/control_api.h"
+#include "control/diagnosis.h"
 #include "model/event_store.h"
 #include "model/link_bits.h"
 #include "model/seen_events.h"
@@ -25,7 +26,8 @@ enum class LaneState : quint8 {
     Demoting, ///< Its drivers are stopping in order
     Fencing, ///< Its drivers are being stopped by force
     Maintenance,
-    Suspended ///< It has lost its lease, and its service is frozen
+    Suspended, ///< It has lost its lease, and its service is frozen
+    NotServed ///< It is the active master, but its service does not work
 };
 
 /// It runs and somebody hears it.
@@ -43,6 +45,15 @@ struct LaneSpan
     friend bool operator==(const LaneSpan &, const LaneSpan &) = default;
 };
 
+/// An alarm which says that two machines were active at once, or may have been.
+struct OverlapReport
+{
+    qint64 timeMs = 0;
+    std::optional<quint16> node; ///< The older master's index in EventStore::nodes(), if known.
+
+    friend bool operator==(const OverlapReport &, const OverlapReport &) = default;
+};
+
 /// The state of a cluster as its events tell it, one event after the other. Events tell less than a
 /// machine's own status: what they do not say (addresses, round trips) stays empty.
 ///
@@ -54,6 +65,13 @@ public:
     /// No cluster has so many; what a damaged journal names beyond them is left out.
     static constexpr std::size_t kMachinesMax = 512;
 
+    ClusterFold() = default;
+    /// @param overlaps those of the whole log, because an overlap is only reported afterwards
+    explicit ClusterFold(QList<OverlapReport> overlaps)
+        : m_overlaps(std::move(overlaps))
+    {
+    }
+
     /// @param store gives the names of machines
     void apply(const EventStore &store, const Event &event);
 
@@ -61,6 +79,8 @@ public:
     /// events anywhere in @p store are taken for voters.
     [[nodiscard]] control::ClusterStatus status(const EventStore &store) const;
     [[nodiscard]] std::vector<control::LinkRow> links(const EventStore &store) const;
+    /// Returns the recorded verdict that holds after the last event, if there is one.
+    [[nodiscard]] std::optional<control::VerdictChange> verdict() const;
 
     struct Change
     {
@@ -90,9 +110,15 @@ private:
         bool isStarting = false; ///< Until it has met somebody
         bool isStopping = false;
         bool isLost = false;
+        bool isSuperseded = false; ///< It has been silent since the majority gave it up as master.
         bool isMaintained = false;
         bool hasQuorum = true;
         quint64 term = 0;
+        quint64 phaseTerm = 0;
+        qint64 downSinceMs = 0;
+        std::optional<control::VerdictChange> verdict; ///< The last one that it recorded.
+        quint64 verdictTerm = 0;
+        qint64 verdictMs = 0;
         QString version;
         QString trouble; ///< Why its link went
         QList<control::DriverRow> drivers;
@@ -114,6 +140,10 @@ private:
     void noteMasterLost(const EventStore &store, Index reporter, const Event &event);
     void noteDriver(Machine &machine, const Event &event) const;
     void noteAlarm(Index reporter, const Event &event);
+    void noteVerdict(Index reporter, const Event &event);
+    void endOlderTenures(const EventStore &store, const Event &takeover);
+    [[nodiscard]] bool isOverlapReported(
+        const EventStore &store, const Machine &older, qint64 timeMs) const;
     void setMaster(Index index, const Event &event);
     void clearMaster(const QString &why, qint64 timeMs);
     [[nodiscard]] bool isUnheard(Index index) const;
@@ -131,6 +161,8 @@ private:
     quint64 m_term = 0;
     QString m_why;
     qint64 m_sinceMs = 0;
+    qint64 m_nowMs = 0; ///< The time of the last event.
+    QList<OverlapReport> m_overlaps;
     bool m_isPaused = false;
     QMap<QString, RaisedAlarm> m_alarms; ///< By reporter, code and machine
     std::vector<Change> m_changes;
@@ -149,6 +181,7 @@ public:
     explicit Replay(const EventStore &store, QObject *parent = nullptr);
 
     /// After the last event at or before @p timeMs.
+    [[nodiscard]] ClusterFold foldAt(qint64 timeMs) const;
     [[nodiscard]] control::ClusterStatus statusAt(qint64 timeMs) const;
     [[nodiscard]] std::vector<control::LinkRow> linksAt(qint64 timeMs) const;
     /// Of EventStore::nodes()[node], the oldest first; each lasts until the next begins. Where
@@ -167,10 +200,11 @@ private:
     void rebuild();
     void advance(std::size_t first);
     [[nodiscard]] bool isLaneMissed() const;
-    [[nodiscard]] ClusterFold foldAt(qint64 timeMs) const;
+    [[nodiscard]] bool collectOverlaps(std::size_t first);
 
     const EventStore &m_store;
     SeenEvents m_seen;
+    QList<OverlapReport> m_overlaps;
     qsizetype m_nodesSeen = 0; ///< Of EventStore::nodes()
     ClusterFold m_last; ///< After all events
     std::vector<Checkpoint> m_checkpoints; ///< After every kCheckpointEvents-th event, from none on

@@ -1,5 +1,6 @@
 #include "model/topology_picture.h"
 
+#include "control/service_facts.h"
 #include "util/words.h"
 
 #include <algorithm>
@@ -47,6 +48,11 @@ MachinePicture machineOf(const NodeRow &node, const ClusterStatus &status)
     made.isActive = made.isMaster && status.active;
     made.isSelf = !node.id.isEmpty() && node.id == status.self;
     made.isMaintained = node.maintenance;
+    made.dataRole = node.dataRole;
+    made.downSince = node.downSince;
+    made.isLagging = node.lagging && node.isReachable();
+    if (const control::DriverRow *driver = control::replicatedDriver(node))
+        made.replicatedDriver = driver->name;
     const auto alarm = std::find_if(status.alarms.begin(), status.alarms.end(),
         [&made](const control::AlarmRow &one) { return one.node == made.id; });
     if (alarm != status.alarms.end())

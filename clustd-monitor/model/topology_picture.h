@@ -24,6 +24,10 @@ struct MachinePicture
     QString trouble; ///< Why its link is down, as the asked machine says
     std::vector<control::DriverRow>
         drivers; ///< Of the master, and elsewhere those not quietly stopped
+    QString dataRole; ///< See control::NodeRow, also for the next two members.
+    QString downSince;
+    bool isLagging = false;
+    QString replicatedDriver; ///< The name of the driver to which `dataRole` applies.
 
     friend bool operator==(const MachinePicture &, const MachinePicture &) = default;
 };

@@ -1,4 +1,4 @@
-clustd_monitor_library(clustd_monitor_common common/flat_header.cpp common/headline.cpp common/order_words.cpp common/row_copy.cpp common/theme.cpp common/time_ticks.cpp common/troubles.cpp ${PROJECT_SOURCE_DIR}/resources/icons/icons.qrc)
+clustd_monitor_library(clustd_monitor_common common/flat_header.cpp common/headline.cpp common/order_words.cpp common/row_copy.cpp common/service_words.cpp common/theme.cpp common/time_ticks.cpp ${PROJECT_SOURCE_DIR}/resources/icons/icons.qrc)
 set_target_properties(clustd_monitor_common PROPERTIES AUTORCC ON)
 target_link_libraries(clustd_monitor_common PUBLIC clustd_monitor_model)
 foreach(part overview topology timeline charts tables)

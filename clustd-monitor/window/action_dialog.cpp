@@ -129,6 +129,16 @@ bool ActionDialog::isEnding() const
     return node && node->maintenance;
 }
 
+ActionDialog::Plan ActionDialog::currentPlan() const
+{
+    if (!m_cluster || !m_cluster->liveStatus())
+        return {};
+    const control::ClusterStatus &status = *m_cluster->liveStatus();
+    const bool beginsMaintenance = m_action == Action::Maintenance && !isEnding();
+    return {status.master.value_or(QString()), {}, isEnding(),
+        beginsMaintenance ? status.redundancyGap : QString()};
+}
+
 QString ActionDialog::forecast() const
 {
     return m_forecast->text();
@@ -152,9 +162,8 @@ void ActionDialog::askForecast()
         return;
     ClusterConnection &connection = *m_cluster->connection();
     const auto isOld = [this, question] { return question != m_question || !m_cluster; };
-    const QString master
-        = m_cluster->liveStatus() ? m_cluster->liveStatus()->master.value_or(QString()) : QString();
-    m_plan = {master, {}, isEnding()};
+    m_plan = currentPlan();
+    const QString master = m_plan.from;
     const auto note = [this](const ControlClient::Answer &answer) {
         m_plan.from = answer->value(u"from"_s).toString();
         m_plan.to = answer->value(u"to"_s).toString();
@@ -191,6 +200,13 @@ void ActionDialog::askForecast()
         m_reason->setEnabled(!isEnding());
         if (isEnding()) {
             setForecast(tr("%1 can become master again. Nothing moves now.").arg(id), true);
+            return;
+        }
+        if (!m_plan.redundancyGap.isEmpty()) {
+            setForecast(tr("Not possible: %1, so any machine may hold the only good copy of some "
+                           "data. Try again when the check passes.")
+                            .arg(m_plan.redundancyGap),
+                false);
             return;
         }
         if (id != master) {
@@ -303,18 +319,21 @@ void ActionDialog::act()
             askForecast();
     };
     if (m_plan.to.isEmpty())
-        return goOn(m_plan.isEnding == isEnding());
+        return goOn(m_plan == currentPlan());
     QCborMap params{{u"dry_run"_s, true}};
     if (m_action == Action::Switchover && !m_machine->currentData().toString().isEmpty())
         params[u"to"_s] = m_plan.to;
     m_cluster->connection()->requestAs(m_admin, u"switchover"_s, params, ClusterConnection::kUsual,
         [guard = QPointer<ActionDialog>(this), this, question, goOn](
             const ControlClient::Answer &answer) {
-            if (guard && question == m_question)
-                goOn(answer
-                    && m_plan
-                        == Plan{answer->value(u"from"_s).toString(),
-                            answer->value(u"to"_s).toString(), isEnding()});
+            if (!guard || question != m_question)
+                return;
+            Plan plan = currentPlan();
+            if (answer) {
+                plan.from = answer->value(u"from"_s).toString();
+                plan.to = answer->value(u"to"_s).toString();
+            }
+            goOn(plan == m_plan);
         });
 }
 

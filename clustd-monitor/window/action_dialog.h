@@ -45,9 +45,12 @@ private:
         QString from; ///< The master
         QString to; ///< Who takes over; empty: nobody needs to
         bool isEnding = false; ///< Of a maintenance
+        QString redundancyGap; ///< Why no maintenance may begin; usually empty.
 
         friend bool operator==(const Plan &, const Plan &) = default;
     };
+    /// Returns the plan according to the latest status, without `to`.
+    [[nodiscard]] Plan currentPlan() const;
     void build();
     void askForecast();
     void setForecast(const QString &text, bool isPossible);

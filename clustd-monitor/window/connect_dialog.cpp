@@ -4,6 +4,7 @@
 
 #include <QCheckBox>
 #include <QDialogButtonBox>
+#include <QDir>
 #include <QFileDialog>
 #include <QFormLayout>
 #include <QHBoxLayout>
@@ -57,7 +58,7 @@ TokenFields::TokenFields(const QString &role, QWidget *parent)
     m_file = new QLineEdit;
     m_file->setObjectName(u"tokenFile"_s);
     m_file->setAccessibleName(tr("Token file"));
-    m_file->setPlaceholderText(tr("created by: clustd token %1 NAME").arg(role));
+    m_file->setPlaceholderText(u"~/alice.token"_s);
     row->addWidget(m_file, 1);
     auto *browse = new QPushButton(tr("Browse …"));
     browse->setAutoDefault(false);
@@ -71,6 +72,7 @@ TokenFields::TokenFields(const QString &role, QWidget *parent)
     m_typed->setAccessibleName(tr("Token"));
     m_typed->setPlaceholderText(u"clustd2:…"_s);
     form->addRow(tr("or the &token itself"), m_typed);
+    form->addRow(new QLabel(tr("created by: clustd token %1 NAME").arg(role)));
     connect(browse, &QPushButton::clicked, this, [this] {
         const QString path = QFileDialog::getOpenFileName(this, tr("Token file"));
         if (!path.isEmpty())
@@ -78,7 +80,6 @@ TokenFields::TokenFields(const QString &role, QWidget *parent)
     });
     connect(m_file, &QLineEdit::textChanged, this, &TokenFields::changed);
     connect(m_typed, &QLineEdit::textChanged, this, &TokenFields::changed);
-    setFocusProxy(m_typed);
     catchTokensIn(m_file);
 }
 
@@ -107,6 +108,11 @@ void TokenFields::setTyped(const QString &token)
     m_typed->selectAll();
 }
 
+void TokenFields::focusTyped()
+{
+    m_typed->setFocus();
+}
+
 bool TokenFields::isEmpty() const
 {
     return m_file->text().trimmed().isEmpty() && m_typed->text().trimmed().isEmpty();
@@ -114,7 +120,8 @@ bool TokenFields::isEmpty() const
 
 QString TokenFields::file() const
 {
-    return m_typed->text().trimmed().isEmpty() ? m_file->text().trimmed() : QString();
+    const QString path = typed().isEmpty() ? m_file->text().trimmed() : QString();
+    return path.startsWith(u"~/") ? QDir::homePath() + path.sliced(1) : path;
 }
 
 QByteArray TokenFields::typed() const
@@ -176,7 +183,7 @@ void ConnectDialog::setEntry(const ClusterEntry &entry, const QString &trouble)
     m_addresses->setText(entry.uris.join(u' '));
     m_token->setFile(entry.tokenFile);
     showFault(m_fault, trouble);
-    m_token->setFocus();
+    m_token->focusTyped();
 }
 
 void ConnectDialog::keepToken(const crypto::Credentials &token)
@@ -259,7 +266,7 @@ AdminDialog::AdminDialog(const QString &cluster, QWidget *parent)
     connect(buttons, &QDialogButtonBox::rejected, this, &AdminDialog::reject);
     column->addWidget(buttons);
     resize(fontMetrics().averageCharWidth() * 70, sizeHint().height());
-    m_token->setFocus();
+    m_token->focusTyped();
 }
 
 void AdminDialog::accept()

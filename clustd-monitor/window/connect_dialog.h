@@ -28,6 +28,7 @@ public:
     [[nodiscard]] QByteArray typed() const;
     void setFile(const QString &path);
     void setTyped(const QString &token);
+    void focusTyped();
     /// A token that lands in @p field is moved to where it cannot be read.
     void catchTokensIn(QLineEdit *field);
     [[nodiscard]] bool isEmpty() const;

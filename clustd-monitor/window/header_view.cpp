@@ -1,7 +1,8 @@
 #include "window/header_view.h"
 
+#include "common/headline.h"
 #include "common/theme.h"
-#include "common/troubles.h"
+#include "model/short_names.h"
 #include "views/common/theme.h"
 #include "window/header_words.h"
 #include "window/sidebar.h"
@@ -28,13 +29,26 @@ using control::Verdict;
 
 namespace {
 
-QString withBoldName(const Trouble &trouble)
+constexpr int kHeaderMargin = 16;
+constexpr int kProblemPadding = 10;
+
+QLabel *makeWrappingLabel(const QString &name)
 {
-    const QString &text = trouble.text;
-    if (!text.startsWith(trouble.who))
-        return wrappable(text).toHtmlEscaped();
-    return u"<b>%1</b>%2"_s.arg(wrappable(trouble.who).toHtmlEscaped(),
-        wrappable(text.mid(trouble.who.size())).toHtmlEscaped());
+    auto *label = new QLabel;
+    label->setObjectName(name);
+    label->setTextFormat(Qt::RichText);
+    label->setWordWrap(true);
+    label->setTextInteractionFlags(Qt::TextSelectableByMouse);
+    label->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Fixed);
+    return label;
+}
+
+/// Reserves the full height of the text, which a small window would otherwise squeeze.
+void setWrappedText(QLabel *label, const QString &html, int width)
+{
+    label->setText(html);
+    label->setMinimumHeight(0);
+    label->setFixedHeight(std::max(0, label->heightForWidth(width)));
 }
 
 } // namespace
@@ -47,7 +61,7 @@ HeaderView::HeaderView(QWidget *parent)
     rows->setSpacing(0);
 
     auto *row = new QHBoxLayout;
-    row->setContentsMargins(16, 12, 16, 12);
+    row->setContentsMargins(kHeaderMargin, 8, kHeaderMargin, 4);
     row->setSpacing(14);
     rows->addLayout(row);
 
@@ -65,7 +79,7 @@ HeaderView::HeaderView(QWidget *parent)
     m_subline = new QLabel;
     m_subline->setTextFormat(Qt::RichText);
     m_subline->setTextInteractionFlags(Qt::TextSelectableByMouse);
-    // Each has one line, so that nothing below moves when an alarm comes. Tool tips have the rest.
+    // Each has one line. Tool tips have the rest.
     for (QLabel *line : {m_headline, m_subline})
         line->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Fixed);
     texts->addWidget(m_headline);
@@ -74,22 +88,23 @@ HeaderView::HeaderView(QWidget *parent)
     m_alarms = new QWidget;
     m_alarms->setObjectName(u"alarms"_s);
     auto *alarmRow = new QHBoxLayout(m_alarms);
-    alarmRow->setContentsMargins(8, 2, 8, 2);
-    m_alarmText = new QLabel;
-    m_alarmText->setTextFormat(Qt::RichText);
-    m_alarmText->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Ignored);
-    m_alarmText->setTextInteractionFlags(Qt::TextSelectableByMouse);
+    alarmRow->setContentsMargins(kProblemPadding, 4, kProblemPadding, 4);
+    alarmRow->setSpacing(0);
+    m_alarmText = makeWrappingLabel(u"problem"_s);
     alarmRow->addWidget(m_alarmText, 1);
     m_alarmMore = new QToolButton;
     m_alarmMore->setAutoRaise(true);
     connect(m_alarmMore, &QToolButton::clicked, this, &HeaderView::alarmsAsked);
     alarmRow->addWidget(m_alarmMore);
-    QSizePolicy kept = m_alarms->sizePolicy();
-    kept.setRetainSizeWhenHidden(true);
-    m_alarms->setSizePolicy(kept);
-    m_alarms->setFixedHeight(fontMetrics().height() * 3 / 2);
-    texts->addWidget(m_alarms);
     row->addLayout(texts, 1);
+
+    auto *details = new QVBoxLayout;
+    details->setContentsMargins(kHeaderMargin, 0, kHeaderMargin, 6);
+    details->setSpacing(4);
+    details->addWidget(m_alarms);
+    m_service = makeWrappingLabel(u"service"_s);
+    details->addWidget(m_service);
+    rows->addLayout(details);
 
     const auto button = [this, row](const QString &name, auto asked) {
         auto *made = new QToolButton;
@@ -195,11 +210,11 @@ void HeaderView::refresh()
     Tone tone = Tone::Off;
     QString sign = u"clock"_s;
     if (hasStatus) {
-        const Verdict verdict = control::verdictOf(*m_cluster->status());
+        const Verdict verdict = m_cluster->diagnosis().verdict;
         tone = m_cluster->isStale() && !isPast ? Tone::Off : toneOf(verdict);
         sign = iconOf(verdict);
-        m_sign->setAccessibleName(verdictWord(verdict));
-        m_sign->setToolTip(verdictWord(verdict));
+        m_sign->setAccessibleName(verdictWord(m_cluster->diagnosis()));
+        m_sign->setToolTip(verdictWord(m_cluster->diagnosis()));
     }
     m_sign->setFixedSize(size, size);
     m_sign->setPixmap(signTile(sign, tone, colors, size, devicePixelRatioF()));
@@ -229,7 +244,8 @@ void HeaderView::refresh()
             : tr("This monitor is read-only. Click to enter an admin's token for actions."));
     fitButtons();
     layout()->activate();
-    showAlarms();
+    showProblem();
+    showService();
     showBanner();
     refreshTime();
     update(); // Its own colour follows the state too
@@ -263,7 +279,8 @@ void HeaderView::resizeEvent(QResizeEvent *event)
     QWidget::resizeEvent(event);
     fitButtons();
     layout()->activate(); // The texts are fitted to what the buttons leave.
-    showAlarms();
+    showProblem();
+    showService();
     refreshTime();
 }
 
@@ -301,39 +318,56 @@ void HeaderView::refreshTime()
         showBanner();
 }
 
-void HeaderView::showAlarms()
+void HeaderView::showProblem()
 {
-    const std::vector<Trouble> lines
-        = m_cluster && m_cluster->status() && !(m_cluster->isStale() && !m_cluster->cursor())
-        ? troublesOf(*m_cluster->status())
-        : std::vector<Trouble>();
-    m_alarms->setVisible(!lines.empty());
-    const int em = fontMetrics().height();
-    if (lines.empty())
-        return m_alarms->setFixedHeight(em * 3 / 2);
-    const QPalette colors = palette();
-    const Tone tone = lines.front().tone;
-    m_alarms->setStyleSheet(u"#alarms { background: %1; border-radius: %2px; }"_s.arg(
-        toneWash(tone, colors).name(), QString::number(fontMetrics().height() * 3 / 4)));
-    Trouble first = lines.front();
-    // The remedy comes last, so a long text gets a second line. Bold letters and wrapping cost
-    // room.
-    const int room = std::max(m_subline->width() - em * 8, 50);
-    const bool isLong = fontMetrics().horizontalAdvance(first.text) > room;
-    m_alarmText->setWordWrap(isLong);
-    m_alarms->setFixedHeight(em * (isLong ? 5 : 3) / 2);
-    first.text
-        = fontMetrics().elidedText(first.text, Qt::ElideRight, std::max(room, 2 * room - em * 5));
-    const bool isCut = first.text != lines.front().text;
-    m_alarmText->setText(inTone(withBoldName(first), tone, colors));
-    QStringList all;
-    for (const Trouble &line : lines)
-        all << u"<p>%1</p>"_s.arg(withBoldName(line));
-    m_alarms->setToolTip(all.join(QString()));
-    m_alarmText->setAccessibleName(tr("Alarms"));
-    m_alarmMore->setVisible(lines.size() > 1 || isCut);
-    m_alarmMore->setText(
-        lines.size() > 1 ? tr("and %n more", nullptr, int(lines.size()) - 1) : tr("show all"));
+    // These limits only affect texts that quote a driver at length.
+    constexpr qsizetype kCauseMax = 300;
+    constexpr qsizetype kRemedyMax = 500;
+    constexpr qsizetype kOutputMax = 160;
+    const bool isCurrent = m_cluster && m_cluster->status() && !isLiveStatusStale(*m_cluster);
+    const control::Diagnosis diagnosis = isCurrent ? m_cluster->diagnosis() : control::Diagnosis();
+    m_verdictText = verdictWord(diagnosis);
+    m_problemText.clear();
+    m_alarms->setVisible(!diagnosis.problems.empty());
+    if (diagnosis.problems.empty())
+        return;
+    const control::Problem &problem = diagnosis.problems.front();
+    // The remedy keeps the full names, because it may contain a command.
+    const QString cause = shortened(withShortNames(problem.cause, *m_cluster->status()), kCauseMax);
+    const QString remedy = tr("What to do: %1").arg(shortened(problem.remedy, kRemedyMax));
+    const QString output
+        = control::withOutput(problem.cause, problem.output).mid(problem.cause.size());
+    if (diagnosis.worst())
+        m_problemText = printable(cause) + u'\n' + printable(remedy);
+
+    const int others = int(diagnosis.problems.size()) - 1;
+    const bool hasMore = others > 0 || problem.cause.size() > kCauseMax
+        || problem.remedy.size() > kRemedyMax || output.size() > kOutputMax;
+    m_alarmMore->setVisible(hasMore);
+    m_alarmMore->setText(others > 0 ? tr("and %n more", nullptr, others) : tr("show all"));
+    const Tone tone = toneOf(problem.level);
+    m_alarms->setStyleSheet(
+        u"#alarms { background: %1; border: 1px solid %2; border-radius: 6px; }"_s.arg(
+            toneWash(tone, palette()).name(), toneColor(tone, palette()).name()));
+    // An invisible break in the remedy would spoil a command that is copied from it.
+    const QString html = inTone(wrappable(cause).toHtmlEscaped(), tone, palette(), true)
+        + wrappable(shortened(output, kOutputMax)).toHtmlEscaped() + u"<br>"_s
+        + printable(remedy).toHtmlEscaped();
+    setWrappedText(m_alarmText, inTone(html, Tone::Text, palette()),
+        width() - 2 * (kHeaderMargin + kProblemPadding)
+            - (hasMore ? m_alarmMore->sizeHint().width() : 0));
+    QString all;
+    for (const control::Problem &each : diagnosis.problems)
+        all += u"<p>%1</p>"_s.arg(wrappable(problemWords(each)).toHtmlEscaped());
+    m_alarms->setToolTip(all);
+}
+
+void HeaderView::showService()
+{
+    const bool isCurrent = m_cluster && m_cluster->status() && !isLiveStatusStale(*m_cluster);
+    const QString html = isCurrent ? serviceLine(*m_cluster->status(), palette()) : QString();
+    m_service->setVisible(!html.isEmpty());
+    setWrappedText(m_service, html, width() - 2 * kHeaderMargin);
 }
 
 void HeaderView::showBanner()
@@ -417,7 +451,7 @@ void HeaderView::paintEvent(QPaintEvent *)
     QPainter painter(this);
     Tone tone = Tone::Surface;
     if (m_cluster && m_cluster->status() && !m_cluster->isStale()) {
-        const Tone verdict = toneOf(control::verdictOf(*m_cluster->status()));
+        const Tone verdict = toneOf(m_cluster->diagnosis().verdict);
         if (verdict == Tone::Bad)
             tone = verdict;
     }

@@ -29,6 +29,10 @@ public:
     /// With what does not fit.
     [[nodiscard]] QString subline() const;
     [[nodiscard]] QString bannerText() const;
+    /// Returns the displayed verdict, such as "NOT SERVED", or an empty string.
+    [[nodiscard]] QString verdictText() const { return m_verdictText; }
+    /// Returns the displayed cause and remedy of the worst problem, or an empty string.
+    [[nodiscard]] QString problemText() const { return m_problemText; }
     [[nodiscard]] QSize minimumSizeHint() const override;
 
 Q_SIGNALS:
@@ -55,13 +59,15 @@ private:
     void refresh();
     void refreshTime();
     void fitButtons();
-    void showAlarms();
+    void showProblem();
+    void showService();
     void showBanner();
 
     QPointer<Cluster> m_cluster;
     QLabel *m_sign = nullptr;
     QLabel *m_headline = nullptr;
     QLabel *m_subline = nullptr;
+    QLabel *m_service = nullptr;
     QWidget *m_alarms = nullptr;
     QLabel *m_alarmText = nullptr;
     QToolButton *m_alarmMore = nullptr;
@@ -77,6 +83,8 @@ private:
     QTimer m_tick; ///< While the text holds a span that grows
     bool m_isUnlocked = false;
     QString m_identity;
+    QString m_verdictText;
+    QString m_problemText;
 };
 
 } // namespace clustd::monitor

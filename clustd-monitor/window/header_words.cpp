@@ -2,10 +2,14 @@
 
 #include "common/headline.h"
 #include "common/order_words.h"
+#include "common/service_words.h"
 #include "model/short_names.h"
+#include "util/words.h"
 #include "window/header_view.h"
 
 #include <QTextDocument>
+
+#include <algorithm>
 
 namespace clustd::monitor {
 
@@ -19,12 +23,12 @@ QString escapeForRichText(const QString &text)
     return printable(text).toHtmlEscaped();
 }
 
+} // namespace
+
 bool isLiveStatusStale(const Cluster &cluster)
 {
-    return cluster.isStale() && !cluster.cursor();
+    return cluster.isStale() && !cluster.cursor() && cluster.connection()->heardMs() != 0;
 }
-
-} // namespace
 
 QString inTone(const QString &html, Tone tone, const QPalette &palette, bool isBold)
 {
@@ -39,16 +43,13 @@ QStringList headlineParts(const Cluster &cluster, const QPalette &colors)
     const qint64 now = cluster.cursor().value_or(QDateTime::currentMSecsSinceEpoch());
     const Headline headline = isLiveStatusStale(cluster)
         ? Headline::ofOld(status, now - cluster.connection()->heardMs())
-        : Headline::of(status);
+        : Headline::of(status, cluster.diagnosis());
     const auto muted = [&colors](const QString &text) {
         return inTone(text.toHtmlEscaped(), Tone::Muted, colors);
     };
-    const QString headlineHtml = headline.news.toHtmlEscaped();
-    QStringList parts{headline.tone == Tone::Text
-            ? u"<b>%1</b>"_s.arg(headlineHtml)
-            : inTone(headlineHtml, headline.tone, colors, true)};
+    QStringList parts{inTone(headline.news.toHtmlEscaped(), headline.tone, colors, true)};
     if (!headline.more.isEmpty())
-        parts << muted(headline.more);
+        parts << headline.more.toHtmlEscaped();
     if (const QDateTime since = QDateTime::fromString(headline.since, Qt::ISODateWithMs);
         since.isValid()) {
         const QString span
@@ -75,15 +76,12 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
                                        .arg(quorum.voters)
                                        .arg(quorum.reachable)
                                        .arg(quorum.needed);
-        const Margin margin = Margin::of(status);
-        const QString words = !control::hasQuorum(status) ? inTone(status.election == u"etcd"
-                                      ? HeaderView::tr("nobody can become master")
-                                      : HeaderView::tr("no majority: no master can be elected"),
-                                  Tone::Bad, colors, true)
-            : margin.tone == Tone::Text ? u"<b>%1</b>"_s.arg(margin.text)
-                                        : inTone(margin.text, margin.tone, colors, true);
-        parts << (margin.text.isEmpty() && control::hasQuorum(status) ? counts
-                                                                      : counts + u": "_s + words);
+        Margin margin = Margin::of(status, cluster.diagnosis().verdict);
+        if (!margin.text.isEmpty() && status.canLose > 0 && !cluster.isRedundancyKnown())
+            margin = {Tone::Muted, HeaderView::tr("redundancy was not recorded")};
+        parts << (margin.text.isEmpty()
+                ? counts
+                : counts + u": "_s + inTone(margin.text, margin.tone, colors, true));
     }
     if (const QString details = status.pause ? orderWords(*status.pause, now) : QString();
         !details.isEmpty())
@@ -100,10 +98,6 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
     }
     if (!maintained.isEmpty())
         parts << HeaderView::tr("in maintenance: %1").arg(maintained.join(u", "_s));
-    if (!status.waitingFor.isEmpty())
-        parts << inTone(HeaderView::tr("waiting for %1")
-                            .arg(escapeForRichText(status.waitingFor.join(u", "_s))),
-            Tone::Warning, colors);
     if (status.election == u"naive")
         parts << inTone(electionWord(status.election), Tone::Warning, colors, true);
     if (cluster.lastGapMs())
@@ -112,13 +106,37 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
         parts << HeaderView::tr("failover within %1").arg(spanWords(status.failoverWithinMs));
     if (!status.election.isEmpty() && status.election != u"naive")
         parts << electionWord(status.election);
-    // Explain why there is no master only if the cluster has a quorum. Without a quorum, the
-    // voter counts in the header already show the reason.
-    if (!status.master && !status.why.isEmpty() && control::hasQuorum(status))
-        parts.prepend(escapeForRichText(status.why));
     for (QString &part : parts)
         part = withShortNames(part, status);
     return parts;
+}
+
+QString serviceLine(const control::ClusterStatus &status, const QPalette &colors)
+{
+    constexpr qsizetype kPartsMax = 9;
+    QStringList parts{ServiceWords::addresses(status).toHtmlEscaped(),
+        ServiceWords::replication(status).toHtmlEscaped()};
+    parts.removeAll(QString());
+    std::vector<control::NodeRow> nodes = status.nodes;
+    std::ranges::sort(
+        nodes, [](const auto &a, const auto &b) { return isBefore(a.name(), b.name()); });
+    // If the line is too long, it omits healthy followers first.
+    std::stable_partition(
+        nodes.begin(), nodes.end(), [](const auto &node) { return toneOf(node) != Tone::Good; });
+    for (const control::NodeRow &node : nodes) {
+        const QString words = ServiceWords::machine(node);
+        if (words.isEmpty())
+            continue;
+        // The line may only wrap between two machines.
+        const QString html = u"<nobr><b>%1</b> %2</nobr>"_s.arg(
+            escapeForRichText(node.name()), words.toHtmlEscaped());
+        parts << (node.lagging || !node.healthy ? inTone(html, toneOf(node), colors) : html);
+    }
+    if (parts.size() > kPartsMax) {
+        parts.resize(kPartsMax);
+        parts << u"…"_s;
+    }
+    return withShortNames(parts.join(u" · "_s), status);
 }
 
 QString fittedLine(QStringList parts, const QFont &font, int width)

@@ -11,10 +11,16 @@ namespace clustd::monitor {
 [[nodiscard]] QString inTone(
     const QString &html, Tone tone, const QPalette &palette, bool isBold = false);
 
+/// Whether the header shows the last status of a cluster that no longer answers.
+[[nodiscard]] bool isLiveStatusStale(const Cluster &cluster);
+
 /// Return the text fragments for the first and the second line of the window's header. The most
 /// important fragment comes first.
 [[nodiscard]] QStringList headlineParts(const Cluster &cluster, const QPalette &colors);
 [[nodiscard]] QStringList sublineParts(const Cluster &cluster, const QPalette &colors);
+
+/// Returns the virtual IP, the replication mode, and the machines that hold data or are down.
+[[nodiscard]] QString serviceLine(const control::ClusterStatus &status, const QPalette &colors);
 
 /// Joins text fragments into one line. If the line is wider than @p width pixels, it is cut off
 /// with an ellipsis. The first fragment is never shortened, even if it is too wide.

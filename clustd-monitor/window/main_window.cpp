@@ -3,7 +3,6 @@
 #include "charts/charts_view.h"
 #include "common/headline.h"
 #include "common/theme.h"
-#include "common/troubles.h"
 #include "overview/overview_header.h"
 #include "overview/overview_view.h"
 #include "tables/links_view.h"
@@ -157,12 +156,11 @@ MainWindow::MainWindow(QSettings *settings, QWidget *parent)
         const Cluster *cluster = m_book.current();
         if (!cluster || !cluster->status())
             return;
-        const std::vector<Trouble> troubles = troublesOf(*cluster->status());
         QStringList lines;
-        lines.reserve(qsizetype(troubles.size()));
-        for (const Trouble &trouble : troubles)
-            lines << trouble.text;
-        showText(tr("Alarms of %1").arg(printable(cluster->title())), lines.join(u"\n\n"_s));
+        lines.reserve(qsizetype(cluster->diagnosis().problems.size()));
+        for (const control::Problem &problem : cluster->diagnosis().problems)
+            lines << problemWords(problem);
+        showText(tr("Problems of %1").arg(printable(cluster->title())), lines.join(u"\n\n"_s));
     });
     connect(m_tray, &Tray::openAsked, this, &MainWindow::comeForward);
     connect(m_tray, &Tray::quitAsked, qApp, &QApplication::quit);
@@ -270,7 +268,7 @@ void MainWindow::showCluster(Cluster *cluster)
     m_timeline->setCluster(cluster);
     if (cluster) {
         connect(cluster, &Cluster::stateChanged, this, &MainWindow::refreshFooter);
-        connect(cluster, &Cluster::statusChanged, this, &MainWindow::refreshFooter);
+        connect(cluster, &Cluster::liveStatusChanged, this, &MainWindow::refreshFooter);
         connect(cluster, &Cluster::cursorChanged, this, &MainWindow::refreshFooter);
     }
     refreshPages();
@@ -319,9 +317,10 @@ void MainWindow::refreshFooter()
                             : tr("clustd monitor");
     // Seen in a list of windows, too.
     if (cluster && cluster->liveStatus() && cluster->state() == ConnectionState::Live) {
-        const Headline headline = Headline::of(*cluster->liveStatus());
-        if (headline.tone == Tone::Bad)
-            title = u"✗ %1 – %2"_s.arg(headline.news, title);
+        const control::Diagnosis &diagnosis = cluster->liveDiagnosis();
+        if (diagnosis.worst())
+            title = u"%1 %2 – %3"_s.arg(toneOf(diagnosis.verdict) == Tone::Bad ? u"✗"_s : u"⚠"_s,
+                shortened(Sidebar::summaryOf(*cluster), 80), title);
     }
     if (windowTitle() != title)
         setWindowTitle(title);

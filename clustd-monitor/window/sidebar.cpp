@@ -1,6 +1,5 @@
 #include "window/sidebar.h"
 
-#include "common/headline.h"
 #include "common/theme.h"
 #include "model/short_names.h"
 #include "views/common/theme.h"
@@ -13,6 +12,8 @@
 #include <QStyledItemDelegate>
 #include <QVBoxLayout>
 
+#include <algorithm>
+
 namespace clustd::monitor {
 
 using namespace Qt::Literals::StringLiterals;
@@ -22,17 +23,30 @@ namespace {
 
 enum ItemRole { ClusterRole = Qt::UserRole + 1, SummaryRole, ToneRole, SignRole };
 
-/// Sign, name and summary on two lines.
+/// A single cluster needs no overview. While it is shown anyway it must have a row, because a list
+/// without a current row selects its first one when it gets the focus.
+bool hidesOverview(const ClusterBook &book)
+{
+    const bool isAlone = book.count() + int(book.waiting().size()) < 2;
+    return isAlone && (book.current() || book.count() == 0);
+}
+
+/// Sign and name, with the wrapped summary below.
 class ClusterCells : public QStyledItemDelegate
 {
 public:
     using QStyledItemDelegate::QStyledItemDelegate;
 
     [[nodiscard]] QSize sizeHint(
-        const QStyleOptionViewItem &option, const QModelIndex &) const override
+        const QStyleOptionViewItem &option, const QModelIndex &index) const override
     {
-        return {
-            option.fontMetrics.averageCharWidth() * 16, option.fontMetrics.height() * 5 / 2 + 12};
+        const int em = option.fontMetrics.height();
+        const int width = static_cast<const QListWidget *>(parent())->viewport()->width();
+        // paint() uses the rest of the width for the margins and the sign.
+        const QRect room(0, 0, std::max(em, width - em - 30), 0);
+        const QRect summary = option.fontMetrics.boundingRect(
+            room, Qt::TextWordWrap, index.data(SummaryRole).toString());
+        return {em * 4, em * 3 / 2 + summary.height() + 12};
     }
 
     void paint(QPainter *painter, const QStyleOptionViewItem &option,
@@ -64,10 +78,8 @@ public:
                 index.data().toString(), Qt::ElideRight, int(name.width())));
         painter->setFont(option.font);
         painter->setPen(toneColor(tone == Tone::Good ? Tone::Muted : tone, colors));
-        const QRectF summary = name.translated(0, name.height());
-        painter->drawText(summary, Qt::AlignVCenter,
-            option.fontMetrics.elidedText(
-                index.data(SummaryRole).toString(), Qt::ElideRight, int(summary.width())));
+        const QRectF summary(name.bottomLeft(), QPointF(name.right(), card.bottom()));
+        painter->drawText(summary, Qt::TextWordWrap, index.data(SummaryRole).toString());
         painter->restore();
     }
 };
@@ -91,6 +103,8 @@ Sidebar::Sidebar(ClusterBook &book, QWidget *parent)
     m_list = new QListWidget;
     m_list->setAccessibleName(tr("Clusters"));
     m_list->setFrameShape(QFrame::NoFrame);
+    m_list->setWordWrap(true);
+    m_list->setResizeMode(QListView::Adjust);
     m_list->setItemDelegate(new ClusterCells(m_list));
     m_list->setContextMenuPolicy(Qt::CustomContextMenu);
     m_list->viewport()->setAutoFillBackground(false);
@@ -136,7 +150,7 @@ void Sidebar::add(Cluster *cluster)
     m_list->addItem(new QListWidgetItem);
     const auto again = [this, cluster] { refresh(cluster); };
     connect(cluster, &Cluster::stateChanged, this, again);
-    connect(cluster, &Cluster::statusChanged, this, again);
+    connect(cluster, &Cluster::liveStatusChanged, this, again);
     refresh(cluster);
 }
 
@@ -155,6 +169,7 @@ Cluster *Sidebar::clusterOf(const QListWidgetItem *item) const
 void Sidebar::showCurrent()
 {
     const QSignalBlocker quiet(m_list);
+    m_overview->setHidden(hidesOverview(m_book));
     QListWidgetItem *item = m_book.current() ? itemOf(m_book.current()) : m_overview;
     m_list->setCurrentItem(item && !item->isHidden() ? item : nullptr);
 }
@@ -163,16 +178,14 @@ void Sidebar::setOverview(const OverviewWords &words)
 {
     m_overview->setText(tr("Overview"));
     m_overview->setData(SummaryRole, words.brief);
+    m_list->doItemsLayout();
     m_overview->setData(ToneRole, int(words.tone));
     m_overview->setData(SignRole, u"cluster"_s);
     m_overview->setData(
         Qt::AccessibleTextRole, u"%1, %2"_s.arg(m_overview->text(), words.headline));
     m_overview->setToolTip(plainTip(words.subline));
-    const bool isAlone = m_book.count() + int(m_book.waiting().size()) < 2;
-    if (isAlone != m_overview->isHidden()) {
-        m_overview->setHidden(isAlone);
+    if (hidesOverview(m_book) != m_overview->isHidden())
         showCurrent();
-    }
 }
 
 QString Sidebar::summaryOf(const Cluster &cluster)
@@ -193,15 +206,13 @@ QString Sidebar::summaryOf(const Cluster &cluster)
     if (!cluster.liveStatus())
         return tr("connecting …");
     const control::ClusterStatus &status = *cluster.liveStatus();
-    const Headline headline = Headline::of(status);
-    if (headline.tone == Tone::Bad)
-        return headline.news;
-    const QString tail = status.election == u"naive" ? tr("naive")
-        : headline.tone == Tone::Warning             ? verdictWord(control::verdictOf(status))
-                                                     : tr("can lose %1").arg(status.canLose);
-    return u"%1 · %2"_s.arg(
-        printable(withShortNames(status.hearsay ? status.hearsay->master : *status.master, status)),
-        tail);
+    const control::Diagnosis &diagnosis = cluster.liveDiagnosis();
+    const control::Problem *worst = diagnosis.worst();
+    const QString detail = worst
+        ? worst->cause
+        : u"%1 · %2"_s.arg(status.master.value_or(QString()),
+            status.election == u"naive" ? tr("naive") : tr("can lose %1").arg(status.canLose));
+    return u"%1: %2"_s.arg(verdictWord(diagnosis), printable(withShortNames(detail, status)));
 }
 
 void Sidebar::refresh(Cluster *cluster)
@@ -213,7 +224,7 @@ void Sidebar::refresh(Cluster *cluster)
     QString sign = cluster->isJournal() ? u"folder"_s : u"ghost"_s;
     if (!cluster->isJournal() && cluster->state() == ConnectionState::Live
         && cluster->liveStatus()) {
-        const Verdict verdict = control::verdictOf(*cluster->liveStatus());
+        const Verdict verdict = cluster->liveDiagnosis().verdict;
         tone = toneOf(verdict);
         sign = iconOf(verdict);
     } else if (cluster->state() == ConnectionState::Lost
@@ -224,12 +235,18 @@ void Sidebar::refresh(Cluster *cluster)
     const QString name = printable(cluster->title());
     const QString summary = summaryOf(*cluster);
     item->setText(name);
-    item->setData(SummaryRole, summary);
+    // The header has the details in parentheses.
+    if (const QString brief = shortened(summary.section(u" ("_s, 0, 0), 70);
+        brief != item->data(SummaryRole).toString()) {
+        item->setData(SummaryRole, brief);
+        m_list->doItemsLayout();
+    }
     item->setData(ToneRole, int(tone));
     item->setData(SignRole, sign);
     item->setData(Qt::AccessibleTextRole, u"%1, %2"_s.arg(name, summary));
     item->setToolTip(
-        plainTip(cluster->connection() ? cluster->connection()->uri().toString() : QString()));
+        plainTip(cluster->connection() ? summary + u'\n' + cluster->connection()->uri().toString()
+                                       : QString()));
     if (m_book.current() == cluster && m_list->currentItem() != item)
         showCurrent();
 }

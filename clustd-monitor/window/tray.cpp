@@ -36,7 +36,7 @@ QString storyOfChange(const Cluster &cluster, const Event &active)
     const EventStore &store = cluster.events();
     QStringList parts{withShortNames(storyEndingWith(store, active), store.nodes())};
     if (const auto &status = cluster.liveStatus(); status && status->master == store.nodeOf(active))
-        parts << Margin::of(*status).text;
+        parts << Margin::of(*status, cluster.liveDiagnosis().verdict).text;
     parts.removeAll(QString());
     return parts.join(u"; "_s);
 }
@@ -133,6 +133,7 @@ Tray::Tray(ClusterBook &book, QObject *parent)
     connect(&m_book, &ClusterBook::removed, this, [this](Cluster *cluster) {
         cluster->disconnect(this);
         m_silences.erase(cluster);
+        m_problems.erase(cluster);
         QMetaObject::invokeMethod(this, &Tray::refresh, Qt::QueuedConnection);
     });
     m_showTimer.setSingleShot(true);
@@ -155,7 +156,10 @@ void Tray::show()
 void Tray::watch(Cluster *cluster)
 {
     connect(cluster, &Cluster::stateChanged, this, &Tray::refresh);
-    connect(cluster, &Cluster::statusChanged, this, &Tray::refresh);
+    connect(cluster, &Cluster::liveStatusChanged, this, [this, cluster] {
+        refresh();
+        noticeLastingProblem(cluster);
+    });
     connect(cluster, &Cluster::stateChanged, this, [this, cluster] { listen(cluster); });
     connect(cluster, &Cluster::happened, this,
         [this, cluster](const Event &event) { notice(cluster, event); });
@@ -239,6 +243,32 @@ void Tray::notice(Cluster *cluster, const Event &event)
     m_lastText = whole;
     m_lastAt.start();
     give(title, text, weightOf(event.kind) >= EventWeight::Warning);
+}
+
+/// A status arrives every second, so this needs no timer.
+void Tray::noticeLastingProblem(const Cluster *cluster)
+{
+    const control::Diagnosis &diagnosis = cluster->liveDiagnosis();
+    const control::Problem *worst = diagnosis.worst();
+    if (worst == nullptr || worst->isAlarm) { // An alarm's event has its own notice.
+        m_problems.erase(cluster);
+        return;
+    }
+    LastingProblem &problem = m_problems[cluster];
+    const QStringList identity = QStringList{diagnosis.word, worst->code} + worst->machines;
+    if (problem.identity != identity) {
+        problem = {identity, {}, false};
+        problem.since.start();
+    }
+    const NoticeRules::Kind kind = worst->code == u"no-quorum" ? NoticeRules::QuorumLost
+        : worst->code == u"service-failed"                     ? NoticeRules::Unhealthy
+                                                               : NoticeRules::Alarms;
+    if (problem.isTold || problem.since.elapsed() < m_unheardAfter.count()
+        || !m_rules.wants(kind, QTime::currentTime()))
+        return;
+    problem.isTold = true;
+    give(u"%1: %2"_s.arg(printable(cluster->title()), verdictWord(diagnosis)), problemWords(*worst),
+        true);
 }
 
 void Tray::give(const QString &title, const QString &text, bool isWarning)

@@ -61,7 +61,7 @@ public:
     /// The window was closed; said once.
     void tellStaying();
     /// How long a cluster must be silent to be told of: a change to another of its machines is
-    /// none. Ten seconds, if not set.
+    /// none. A problem must last equally long. Ten seconds, if not set.
     void setUnheardAfter(std::chrono::milliseconds span) { m_unheardAfter = span; }
 
     /// Title and text of the notification for @p event; empty: none.
@@ -81,9 +81,16 @@ private:
         QElapsedTimer since;
         bool isTold = false;
     };
+    struct LastingProblem
+    {
+        QStringList identity; ///< The verdict, the code and the machines.
+        QElapsedTimer since;
+        bool isTold = false;
+    };
     void watch(Cluster *cluster);
     void refresh();
     void notice(Cluster *cluster, const Event &event);
+    void noticeLastingProblem(const Cluster *cluster);
     void listen(Cluster *cluster);
     void tellUnheard(Cluster *cluster);
     void give(const QString &title, const QString &text, bool isWarning);
@@ -99,6 +106,7 @@ private:
     QString m_lastText;
     QElapsedTimer m_lastAt;
     std::map<const Cluster *, Silence> m_silences;
+    std::map<const Cluster *, LastingProblem> m_problems;
     std::chrono::milliseconds m_unheardAfter{10'000};
     QTimer m_showTimer; ///< The tray may come after this program
 };

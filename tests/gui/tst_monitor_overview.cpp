@@ -89,6 +89,7 @@ ClusterCard live(const ClusterStatus &status)
     card.title = u"web"_s;
     card.state = ConnectionState::Live;
     card.status = status;
+    card.diagnosis = control::diagnose(status);
     return card;
 }
 
@@ -131,8 +132,8 @@ private Q_SLOTS:
                   .toString(u"yyyy-MM-dd HH:mm"_s);
         QTest::newRow("healthy: the master, since when, the margin")
             << live(healthy()) << Tone::Good
-            << QStringList{u"Healthy"_s, u"a is master since "_s + since,
-                   u"can lose 1 more machine"_s, u"3 of 3 voters"_s};
+            << QStringList{u"OK"_s, u"a is master since "_s + since, u"can lose 1 more machine"_s,
+                   u"3 of 3 voters"_s};
         ClusterStatus weak = healthy();
         weak.nodes[2].state = u"unreachable"_s;
         weak.nodes[2].link = u"down"_s;
@@ -140,17 +141,17 @@ private Q_SLOTS:
         weak.canLose = 0;
         QTest::newRow("a machine is away: which, and none more may go")
             << live(weak) << Tone::Warning
-            << QStringList{u"Degraded"_s, u"c is unreachable"_s, u"can lose no more machines"_s};
+            << QStringList{u"DEGRADED"_s, u"c is unreachable"_s, u"can lose no more machines"_s};
         ClusterStatus alarmed = healthy();
         alarmed.alarms.push_back({u"disk"_s, u"b"_s, u"the disk is full"_s});
         QTest::newRow("an alarm is told with its text")
-            << live(alarmed) << Tone::Warning << QStringList{u"b — the disk is full"_s};
+            << live(alarmed) << Tone::Warning << QStringList{u"b: the disk is full — see"_s};
         ClusterStatus lost = weak;
         lost.master.reset();
         lost.active = false;
         lost.quorum.reachable = 1;
         QTest::newRow("no master and no majority")
-            << live(lost) << Tone::Bad << QStringList{u"No master"_s, u"no majority"_s};
+            << live(lost) << Tone::Bad << QStringList{u"NO MASTER"_s, u"no majority"_s};
         ClusterCard old = live(healthy());
         old.state = ConnectionState::Lost;
         old.heardMs = kNow;
@@ -194,7 +195,7 @@ private Q_SLOTS:
         QTest::addColumn<QString>("news");
         QTest::addColumn<QString>("more");
         QTest::addColumn<QString>("margin");
-        QTest::newRow("healthy") << healthy() << u"a is master"_s << QString()
+        QTest::newRow("healthy") << healthy() << u"OK"_s << u"a is master"_s
                                  << u"can lose 1 more machine"_s;
         ClusterStatus failing = healthy();
         failing.active = false;
@@ -205,37 +206,35 @@ private Q_SLOTS:
             {u"jobs"_s, u"exec"_s, u"stopped"_s, true, {}}};
         failing.alarms.push_back({u"service-unhealthy"_s, u"a"_s, u"web fails everywhere"_s});
         QTest::newRow("the service fails everywhere")
-            << failing << u"Not served"_s << u"web fails on a"_s << QString();
+            << failing << u"NOT SERVED"_s << u"a is master"_s << QString();
         ClusterStatus starting = healthy();
         starting.active = false;
         starting.nodes[0].state = u"promoting"_s;
-        QTest::newRow("it starts") << starting << u"Starting on a"_s << QString() << QString();
+        QTest::newRow("it starts") << starting << u"STARTING"_s << u"a is master"_s << QString();
         starting.nodes[0].state = u"demoting"_s;
-        QTest::newRow("it stops") << starting << u"Stopping on a"_s << QString() << QString();
+        QTest::newRow("it stops") << starting << u"STOPPING"_s << u"a is master"_s << QString();
         ClusterStatus paused = healthy();
         paused.paused = true;
-        QTest::newRow("paused") << paused << u"Paused: nobody takes over"_s << u"a is master"_s
-                                << QString();
+        QTest::newRow("paused") << paused << u"PAUSED"_s << u"a is master"_s << QString();
         ClusterStatus lost = healthy();
         lost.active = false;
         lost.self = u"b"_s;
         lost.nodes[0].state = u"unreachable"_s;
         QTest::newRow("the master cannot be reached")
-            << lost << u"a lost"_s << u"electing …"_s << QString();
+            << lost << u"NO MASTER"_s << u"a was master"_s << QString();
         lost.master.reset();
         lost.active = false;
-        QTest::newRow("just lost") << lost << u"No master"_s << u"electing …"_s << QString();
+        QTest::newRow("just lost") << lost << u"NO MASTER"_s << QString() << QString();
         lost.quorum.reachable = 1;
-        QTest::newRow("no majority")
-            << lost << u"No master seen"_s << u"no majority"_s << QString();
+        QTest::newRow("no majority") << lost << u"NO MASTER"_s << QString() << QString();
     }
     void theHeadlineSaysWhetherItIsServed()
     {
         QFETCH(ClusterStatus, status);
-        const Headline headline = Headline::of(status);
+        const Headline headline = Headline::of(status, control::diagnose(status));
         QTEST(headline.news, "news");
         QTEST(headline.more, "more");
-        QTEST(Margin::of(status).text, "margin");
+        QTEST(Margin::of(status, control::verdictOf(status)).text, "margin");
     }
 
     void modelFollowsTheBook()

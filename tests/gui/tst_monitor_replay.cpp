@@ -199,10 +199,67 @@ private Q_SLOTS:
         JournalByHand journal;
         journal.begin(0, {a, b}).elect(100, 1, a, {b});
         journal.down(500, a, b).down(500, b, a).elect(600, 2, b, {});
+        journal.tell(900, b, u"alarm"_s, 2, {{u"code"_s, u"both-active"_s}});
         const Told told(journal.entries());
         QCOMPARE(told.laneOf(a, 700), LaneState::Active);
         QCOMPARE(told.laneOf(b, 700), LaneState::Active);
         QCOMPARE(told.masterAt(700), b);
+    }
+
+    void aNewerMasterEndsTheOlderUnlessAnOverlapIsReported()
+    {
+        for (const QString &code : {u"fence-late"_s, u"two-masters"_s}) {
+            JournalByHand journal;
+            journal.begin(0, {a, b, c}).elect(100, 1, a, {b, c}).elect(1000, 2, b, {c});
+            journal.down(4000, b, a).down(4000, c, a).begin(5000, {a, b, c});
+            journal.elect(6000, 3, a, {b, c}).elect(7000, 4, b, {c});
+            Told told(journal.entries());
+            QCOMPARE(told.laneOf(a, 999), LaneState::Active);
+            QCOMPARE(told.stateOf(a, 1500), u"unreachable"_s);
+            QCOMPARE(told.laneOf(a, 7500), LaneState::Down);
+            told.store.add(journal.tell(8000, a, u"alarm"_s, 4, {{u"code"_s, code}}).entries());
+            QCOMPARE(told.laneOf(a, 1500), LaneState::Down);
+            QCOMPARE(told.laneOf(a, 7500), LaneState::Active);
+        }
+    }
+
+    void aMasterThatTheMajorityMissesIsNotActive()
+    {
+        JournalByHand journal;
+        journal.begin(0, {a, b, c}).elect(100, 1, a, {b, c});
+        journal.tell(500, b, u"master-lost"_s).tell(500, c, u"master-lost"_s);
+        journal.tell(700, b, u"verdict-changed"_s, 1, {{u"verdict"_s, u"NO MASTER"_s}});
+        journal.tell(900, b, u"master-elected"_s, 1, {{u"node"_s, a}});
+        const Told told(journal.entries());
+        QCOMPARE(told.laneOf(a, 700), LaneState::Down);
+        QCOMPARE(told.laneOf(a, 900), LaneState::Active);
+    }
+
+    void theMastersVerdictHoldsForItsTenure()
+    {
+        JournalByHand journal;
+        const auto record = [&journal](qint64 atMs, const QString &node, const QString &word) {
+            journal.tell(atMs, node, u"verdict-changed"_s, 1,
+                {{u"verdict"_s, word}, {u"cut_off"_s, node == c}});
+        };
+        journal.begin(0, {a, b, c}).elect(100, 1, a, {b, c});
+        record(200, a, u"NOT SERVED"_s);
+        record(300, a, u"DEGRADED"_s);
+        record(400, c, u"NO MASTER"_s);
+        journal.tell(500, a, u"inactive"_s).elect(600, 2, b, {a});
+        const Told told(journal.entries());
+        const auto wordAt = [&told](qint64 atMs) {
+            return told.replay.foldAt(kJournalBegin + atMs)
+                .verdict()
+                .value_or(control::VerdictChange())
+                .diagnosis.word;
+        };
+        QCOMPARE(wordAt(250), u"NOT SERVED"_s);
+        QCOMPARE(told.laneOf(a, 250), LaneState::NotServed);
+        QCOMPARE(told.laneOf(a, 300), LaneState::Active);
+        QCOMPARE(wordAt(450), u"DEGRADED"_s);
+        QCOMPARE(wordAt(550), u"NO MASTER"_s);
+        QCOMPARE(wordAt(700), QString());
     }
 
     void oneThatMissesTheMasterDoesNotEndIt()

@@ -2,21 +2,27 @@
 // clazy:excludeall=lambda-in-connect (each context object here ends before what the lambda writes)
 
 #include "common/headline.h"
-#include "common/troubles.h"
+#include "control/service_facts.h"
 #include "gui/timeline_fixture.h"
 #include "support/daemon_cluster.h"
 #include "tables/machines_view.h"
 #include "timeline/timeline_view.h"
+#include "topology/machine_words.h"
 #include "unit/control/sample_status.h"
+#include "window/action_dialog.h"
 #include "window/connect_dialog.h"
 #include "window/header_view.h"
 #include "window/header_words.h"
 #include "window/known_clusters.h"
 #include "window/main_window.h"
+#include "window/sidebar.h"
 #include "window/sole_monitor.h"
 
 #include <QClipboard>
+#include <QDir>
+#include <QLabel>
 #include <QLineEdit>
+#include <QListWidget>
 #include <QMessageBox>
 #include <QPushButton>
 #include <QSettings>
@@ -25,6 +31,7 @@
 #include <QTest>
 
 #include <csignal>
+#include <utility>
 
 using namespace clustd;
 using namespace clustd::monitor;
@@ -127,18 +134,114 @@ private Q_SLOTS:
         status.master = status.nodes[0].id;
         status.active = false;
         status.outage = {u"2026-01-01T13:00:00.000Z"_s, 31'000, status.nodes[2].id, u"web"_s};
-        const Headline headline = Headline::of(status);
+        const Headline headline = Headline::of(status, control::diagnose(status));
         QCOMPARE(headline.tone, Tone::Bad);
-        QCOMPARE(headline.more, u"web failed on cm-3, starting on cm-1"_s);
+        QCOMPARE(headline.more, u"cm-1 is master"_s);
         QCOMPARE(headline.since, status.outage->since);
     }
 
-    void aMachineThatRefusesHasPower()
+    void aSmallWindowShowsTheRemedyAndTheService()
     {
         control::ClusterStatus status = control::sampleStatus();
-        status.nodes[2].link = u"down"_s;
-        status.nodes[2].detail = u"lost: Connection refused"_s;
-        QVERIFY(troublesOf(status).at(0).text.endsWith(u"systemctl start clustd"));
+        status.canLose = 0;
+        status.virtualIps = {u"10.0.0.100"_s};
+        status.replication = u"asynchronous"_s;
+        status.nodes[0].drivers = {{u"db"_s, u"postgresql"_s, u"promoted"_s, true, {}}};
+        status.nodes[1].drivers = {{u"db"_s, u"postgresql"_s, u"started"_s, true, {}}};
+        status.nodes[1].drivers[0].lagBytes = 56 << 20;
+        status.nodes[1].lagging = true;
+        status.nodes[2].state = u"unreachable"_s;
+        status.nodes[2].downSince = u"2026-01-15T13:00:00.000Z"_s;
+        status = control::normalized(status);
+        MainWindow window(nullptr);
+        window.resize(800, 560);
+        window.show();
+        const Cluster *cluster = window.book().add({}, tests::nobody());
+        Q_EMIT cluster->connection()->statusArrived(status);
+        QCOMPARE(window.header()->verdictText(), u"DEGRADED"_s);
+        const auto *problem = window.header()->findChild<QLabel *>(u"problem"_s);
+        QVERIFY(problem->text().contains(u"What to do: check that cm-3 is running"));
+        const auto *service = window.header()->findChild<QLabel *>(u"service"_s);
+        for (const QString &fact : {u"10.0.0.100 on cm-1"_s, u"asynchronous"_s, u"primary"_s,
+                 u"replica, 56 MB behind"_s, u"down since 2026-01-1"_s})
+            QVERIFY2(service->text().contains(fact), qPrintable(service->text()));
+        for (const QLabel *label : {problem, service})
+            QTRY_VERIFY(
+                label->isVisible() && label->heightForWidth(label->width()) <= label->height());
+        QCOMPARE(
+            MachineWords::notes(pictureOf(status, {}, {}).machines.at(1)).at(0).icon, u"warning"_s);
+    }
+
+    void thePresentIsWatchedWhileThePastIsShown()
+    {
+        MainWindow window(nullptr);
+        window.tray()->setUnheardAfter({});
+        const QSignalSpy notices(window.tray(), &Tray::noticed);
+        Cluster *cluster = window.book().add({}, tests::nobody());
+        cluster->setCursor(tests::kJournalBegin + 2000);
+        Q_EMIT cluster->connection()->eventsArrived(tests::story().entries());
+        QCOMPARE(cluster->status()->master, tests::a);
+        QVERIFY(window.header()->subline().contains(u"redundancy was not recorded"));
+
+        control::ClusterStatus paused = control::sampleStatus();
+        paused.paused = true;
+        Q_EMIT cluster->connection()->statusArrived(paused);
+        Q_EMIT cluster->connection()->statusArrived(paused);
+        QCOMPARE(window.header()->verdictText(), u"OK"_s);
+        QCOMPARE(notices.size(), 1);
+        QVERIFY(notices.at(0).at(1).toString().endsWith(u"run 'clustd resume'"));
+    }
+
+    void theOverviewOfOneClusterCanBeLeft()
+    {
+        MainWindow window(nullptr);
+        Cluster *cluster = window.book().add({}, tests::nobody());
+        window.showOverview();
+        QCOMPARE(window.sidebar()->list()->currentRow(), 0);
+        window.showTab(0);
+        QCOMPARE(window.book().current(), cluster);
+        QVERIFY(window.sidebar()->list()->item(0)->isHidden());
+    }
+
+    void maintenanceIsConfirmedAgainAfterAChange()
+    {
+        Cluster cluster(u"web"_s, tests::nobody());
+        control::ClusterStatus status = control::sampleStatus();
+        Q_EMIT cluster.connection()->statusArrived(status);
+        cluster.select(u"cm-2"_s);
+        const ActionDialog dialog(
+            ActionDialog::Action::Maintenance, cluster, tests::nobody().credentials);
+        status.master = u"cm-3"_s;
+        Q_EMIT cluster.connection()->statusArrived(status);
+        dialog.doButton()->click();
+        QVERIFY(dialog.forecast().contains(u"cm-3 stays master"));
+        status.redundancyGap = u"ceph fails on cm-1"_s;
+        Q_EMIT cluster.connection()->statusArrived(status);
+        dialog.doButton()->click();
+        QVERIFY(dialog.forecast().contains(u"Not possible: ceph fails on cm-1"));
+        QVERIFY(!dialog.doButton()->isEnabled());
+    }
+
+    void aBrokenTunnelIsBlamedOnTheGivenAddress()
+    {
+        ClusterConnection::Setup setup = tests::nobody();
+        setup.known = {QUrl(u"ws://127.0.0.1:9"_s)};
+        ClusterConnection connection(std::move(setup));
+        const QSignalSpy changes(&connection, &ClusterConnection::stateChanged);
+        connection.open();
+        // It is back at the first address once both have failed.
+        QTRY_VERIFY_WITH_TIMEOUT(!changes.isEmpty() && connection.uri().port() == 1, kWait);
+        QVERIFY2(connection.trouble().contains(u"127.0.0.1:1"), qPrintable(connection.trouble()));
+    }
+
+    void theTokenFileCanBeTyped()
+    {
+        ConnectDialog dialog;
+        dialog.show();
+        dialog.askForAddress();
+        QTest::keyClick(dialog.focusWidget(), Qt::Key_Tab);
+        QTest::keyClicks(dialog.focusWidget(), u"~/a.token"_s);
+        QCOMPARE(dialog.findChild<TokenFields *>()->file(), QDir::home().filePath(u"a.token"_s));
     }
 
     void aLineThatIsCutSaysSo()

@@ -199,18 +199,22 @@ void TestMonitorWindow::headlineSaysWhetherItIsServed()
     QVERIFY(says(daemons.id(master) + u" is master"_s));
     QVERIFY(window.header()->subline().contains(u"can lose 1 more machine"_s));
     QCOMPARE(daemons.command(master, {u"pause"_s}).code, 0);
-    QVERIFY(says(u"Paused: nobody takes over"_s));
+    QVERIFY(says(u"PAUSED"_s));
     QCOMPARE(daemons.command(master, {u"resume"_s}).code, 0);
 
     QFile broken(daemons.folder() + u"/broken"_s);
     QVERIFY(broken.open(QIODevice::WriteOnly));
     // While the role still moves, another reason is shown.
-    QVERIFY2(says(u"web fails on "_s), qPrintable(window.header()->headline()));
-    QVERIFY(window.header()->headline().contains(u"Not served"_s));
+    QVERIFY(QTest::qWaitFor(
+        [&] {
+            return window.header()->headline().contains(u"NOT SERVED")
+                && window.header()->problemText().startsWith(u"web failed on ");
+        },
+        kPatienceMs));
     QVERIFY(!window.header()->subline().contains(u"can lose"_s));
-    QVERIFY(window.windowTitle().startsWith(u"✗ Not served"_s));
+    QVERIFY(window.windowTitle().startsWith(u"✗ NOT SERVED: web failed"_s));
     QVERIFY(broken.remove());
-    QVERIFY(says(u" is master"_s));
+    QTRY_VERIFY_WITH_TIMEOUT(window.header()->subline().contains(u"can lose"_s), kPatienceMs);
 }
 
 void TestMonitorWindow::saysThatItIsOutOfDate()

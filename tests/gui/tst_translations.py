@@ -13,7 +13,7 @@ UPDATE = "-silent -locations none -no-obsolete -I clustd-core -I clustd-monitor 
 
 
 def literals(text):
-    return set(re.findall(r"%\d|'(?:clustd|systemctl|journalctl|man) [^']*'", text))
+    return set(re.findall(r"%\d|(?<=['„“])(?:clustd|systemctl|journalctl|man) [^'“”]*", text))
 
 
 def find_faults(lupdate):

@@ -126,6 +126,21 @@ Tone toneOf(Verdict verdict)
     return Tone::Muted;
 }
 
+Tone toneOf(control::Problem::Level level)
+{
+    using Level = control::Problem::Level;
+    return level == Level::Critical ? Tone::Bad
+        : level == Level::Warning   ? Tone::Warning
+                                    : Tone::Accent;
+}
+
+Tone toneOf(const control::NodeRow &node)
+{
+    if (!node.healthy && !node.version.isEmpty())
+        return Tone::Bad;
+    return node.lagging && node.state == u"follower" ? Tone::Warning : toneOfState(node.state);
+}
+
 Tone toneOf(EventWeight weight)
 {
     switch (weight) {
@@ -159,6 +174,7 @@ Tone toneOf(LaneState state)
     case LaneState::Suspended:
         return Tone::Warning;
     case LaneState::Fencing:
+    case LaneState::NotServed:
         return Tone::Bad;
     case LaneState::Maintenance:
         return Tone::Off;
@@ -186,25 +202,19 @@ Tone toneOfLink(const QString &state)
     return state == u"suspect" ? Tone::Warning : Tone::Bad;
 }
 
-QString verdictWord(Verdict verdict)
+QString verdictWord(const control::Diagnosis &diagnosis)
 {
-    switch (verdict) {
-    case Verdict::Ok:
-        return Theme::tr("Healthy");
-    case Verdict::Degraded:
-        return Theme::tr("Degraded");
-    case Verdict::Paused:
-        return Theme::tr("Paused");
-    case Verdict::Starting:
-        return Theme::tr("Starting");
-    case Verdict::NotServed:
-        return Theme::tr("Not served");
-    case Verdict::NoQuorum:
-        return Theme::tr("No quorum");
-    case Verdict::NoMaster:
-        return Theme::tr("No master");
+    for (const char *word : {QT_TRANSLATE_NOOP("clustd::monitor::Theme", "DEGRADED"),
+             QT_TRANSLATE_NOOP("clustd::monitor::Theme", "PAUSED"),
+             QT_TRANSLATE_NOOP("clustd::monitor::Theme", "STARTING"),
+             QT_TRANSLATE_NOOP("clustd::monitor::Theme", "STOPPING"),
+             QT_TRANSLATE_NOOP("clustd::monitor::Theme", "NOT SERVED"),
+             QT_TRANSLATE_NOOP("clustd::monitor::Theme", "NO QUORUM"),
+             QT_TRANSLATE_NOOP("clustd::monitor::Theme", "NO MASTER")}) {
+        if (diagnosis.word == QLatin1StringView(word))
+            return Theme::tr(word);
     }
-    return {};
+    return diagnosis.word;
 }
 
 QString stateWord(const QString &state)
@@ -265,6 +275,8 @@ QString laneWord(LaneState state)
         return Theme::tr("fencing");
     case LaneState::Suspended:
         return Theme::tr("suspended");
+    case LaneState::NotServed:
+        return Theme::tr("not served");
     case LaneState::Maintenance:
         return Theme::tr("maintenance");
     }
@@ -278,6 +290,7 @@ QString driverWord(const QString &state)
         {u"starting"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "starting")},
         {u"started"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "started")},
         {u"promoted"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "promoted")},
+        {u"suspended"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "suspended")},
         {u"stopping"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "stopping")},
         {u"failed"_s, QT_TRANSLATE_NOOP("clustd::monitor::Theme", "failed")}};
     const char *word = words.value(state, nullptr);
@@ -396,6 +409,11 @@ QString iconOfState(const QString &state)
     return u"clock"_s;
 }
 
+QString iconOf(const control::NodeRow &node)
+{
+    return toneOf(node) == toneOfState(node.state) ? iconOfState(node.state) : u"warning"_s;
+}
+
 QString iconOf(EventKind kind)
 {
     switch (kind) {
@@ -445,6 +463,8 @@ QString iconOf(EventKind kind)
     case EventKind::ConfigReloaded:
     case EventKind::Joined:
         return u"check"_s;
+    case EventKind::VerdictChanged:
+        return u"cluster"_s;
     case EventKind::Notified:
         return u"bell"_s;
     case EventKind::Stopping:

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/verdict.h"
+#include "control/diagnosis.h"
 #include "model/event_weight.h"
 #include "model/replay.h"
 
@@ -49,15 +49,18 @@ inline constexpr std::int64_t kLossShownPpm = 1000;
 void paintCellHighlight(QPainter *painter, const QStyleOptionViewItem &option);
 
 [[nodiscard]] Tone toneOf(control::Verdict verdict);
+[[nodiscard]] Tone toneOf(control::Problem::Level level);
 [[nodiscard]] Tone toneOf(EventWeight weight);
 [[nodiscard]] Tone toneOf(LaneState state);
 /// `state` of a machine, as in the status.
 [[nodiscard]] Tone toneOfState(const QString &state);
+/// The same, but a follower that is unhealthy or lags is not shown as good.
+[[nodiscard]] Tone toneOf(const control::NodeRow &node);
 /// `state` of a link.
 [[nodiscard]] Tone toneOfLink(const QString &state);
 
 /// Translated words.
-[[nodiscard]] QString verdictWord(control::Verdict verdict);
+[[nodiscard]] QString verdictWord(const control::Diagnosis &diagnosis);
 [[nodiscard]] QString stateWord(const QString &state);
 [[nodiscard]] QString roleWord(const QString &role);
 [[nodiscard]] QString linkWord(const QString &state);
@@ -81,6 +84,7 @@ void setTextColor(QWidget *widget, const QColor &color);
 [[nodiscard]] QIcon buttonIcon(const QString &name, const QPalette &palette);
 [[nodiscard]] QString iconOf(control::Verdict verdict);
 [[nodiscard]] QString iconOfState(const QString &state);
+[[nodiscard]] QString iconOf(const control::NodeRow &node);
 [[nodiscard]] QString iconOf(EventKind kind);
 
 /// Other people's words, printable, which may break within a long one.

@@ -15,7 +15,7 @@ namespace {
 constexpr int kMargin = 8; ///< Around a card, pixels
 constexpr int kPadding = 14; ///< Within it
 constexpr int kStripe = 4; ///< The band of the verdict's colour
-constexpr int kTroubleLines = 2;
+constexpr int kTroubleLines = 5;
 constexpr int kSignsMax = 24; ///< Machines; of more only their number is told
 
 /// @p text in at most @p lines lines from the top of @p box, the last cut short with an ellipsis.
@@ -55,12 +55,9 @@ double drawMachines(QPainter &painter, const QPalette &colors, const control::Cl
     const double begin = x;
     for (int i = 0; i < count; ++i, x += step) {
         const control::NodeRow &node = status.nodes[static_cast<std::size_t>(i)];
-        const bool isUnhealthy
-            = !node.healthy && !node.version.isEmpty() && node.state != u"unreachable";
-        const QString sign = isUnhealthy                           ? u"warning"_s
-            : node.role == u"witness" && node.state == u"follower" ? u"witness"_s
-                                                                   : iconOfState(node.state);
-        const Tone tone = isOld ? Tone::Off : isUnhealthy ? Tone::Bad : toneOfState(node.state);
+        const QString sign
+            = node.role == u"witness" && toneOf(node) == Tone::Good ? u"witness"_s : iconOf(node);
+        const Tone tone = isOld ? Tone::Off : toneOf(node);
         painter.drawPixmap(QPointF(x, right.y() - size / 2.0),
             icon(sign, tone, colors, size, painter.device()->devicePixelRatioF()));
     }
@@ -163,7 +160,7 @@ void CardCells::paint(
     }
 
     const Trouble &first = words.troubles.front();
-    const Tone tone = words.isOld && !first.who.isEmpty() ? Tone::Muted : first.tone;
+    const Tone tone = first.tone;
     painter->drawPixmap(QPointF(inner.left(), y + line * 0.05),
         icon(tone == Tone::Bad ? u"cross"_s : u"warning"_s, tone, colors, line, ratio));
     const double textLeft = inner.left() + line * 1.4;

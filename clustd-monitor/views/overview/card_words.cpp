@@ -29,13 +29,11 @@ QString momentWords(qint64 timeMs, qint64 nowMs)
     return time.toString(isToday ? u"HH:mm:ss"_s : u"yyyy-MM-dd HH:mm"_s);
 }
 
-QString masterWords(const ClusterStatus &status, qint64 nowMs)
+QString masterWords(const ClusterStatus &status, const control::Diagnosis &diagnosis, qint64 nowMs)
 {
-    if (status.hearsay || control::verdictOf(status) == control::Verdict::NotServed) {
-        const Headline headline = Headline::of(status);
-        return headline.tone == Tone::Bad ? headline.more
-                                          : u"%1, %2"_s.arg(headline.news, headline.more);
-    }
+    if (const Headline headline = Headline::of(status, diagnosis);
+        !headline.more.isEmpty() && !headline.isOfMore)
+        return headline.more;
     const QDateTime since = QDateTime::fromString(status.since, Qt::ISODateWithMs);
     const QString moment
         = since.isValid() ? momentWords(since.toMSecsSinceEpoch(), nowMs) : QString();
@@ -48,7 +46,7 @@ QString masterWords(const ClusterStatus &status, qint64 nowMs)
 }
 
 /// The quorum margin of @p status into @p words.
-void tellMargin(const ClusterStatus &status, CardWords &words)
+void tellMargin(const ClusterStatus &status, control::Verdict verdict, CardWords &words)
 {
     if (status.election == u"naive") {
         words.margin = electionWord(status.election);
@@ -59,7 +57,7 @@ void tellMargin(const ClusterStatus &status, CardWords &words)
         words.margin = Overview::tr("no majority");
         words.marginTone = Tone::Bad;
     } else {
-        const Margin margin = Margin::of(status);
+        const Margin margin = Margin::of(status, verdict);
         words.margin = margin.text;
         if (margin.tone != Tone::Text)
             words.marginTone = margin.tone;
@@ -114,7 +112,7 @@ QString groupWord(const ClusterCard &card)
     case ConnectionState::Live:
         break;
     }
-    return card.status ? verdictWord(control::verdictOf(*card.status)) : Overview::tr("connecting");
+    return card.status ? verdictWord(card.diagnosis) : Overview::tr("connecting");
 }
 
 } // namespace
@@ -144,23 +142,25 @@ CardWords wordsOf(const ClusterCard &card, qint64 nowMs)
                       .arg(momentWords(card.firstMs, nowMs), momentWords(card.lastMs, nowMs));
     } else if (!tellConnection(card, nowMs, words)) {
         if (card.status) {
-            const control::Verdict verdict = control::verdictOf(*card.status);
+            const control::Verdict verdict = card.diagnosis.verdict;
             words.tone = toneOf(verdict);
             words.sign = iconOf(verdict);
-            words.verdict = verdictWord(verdict);
+            words.verdict = verdictWord(card.diagnosis);
         } else {
             words.sign = u"ghost"_s;
             words.verdict = Overview::tr("connecting …");
         }
     }
     if (card.status) {
-        words.master = masterWords(*card.status, nowMs);
-        tellMargin(*card.status, words);
-        words.troubles = troublesOf(*card.status);
+        words.master = masterWords(*card.status, card.diagnosis, nowMs);
+        tellMargin(*card.status, card.diagnosis.verdict, words);
+        for (const control::Problem &problem : card.diagnosis.problems)
+            words.troubles.push_back(
+                {words.isOld ? Tone::Muted : toneOf(problem.level), problemWords(problem)});
     }
     // Why nobody is heard comes before what was wrong when somebody was.
     if (!card.trouble.isEmpty())
-        words.troubles.insert(words.troubles.begin(), {words.tone, {}, printable(card.trouble)});
+        words.troubles.insert(words.troubles.begin(), {words.tone, printable(card.trouble)});
     return words;
 }
 
@@ -189,7 +189,7 @@ int severityOf(const ClusterCard &card)
         return 2;
     if (card.state == ConnectionState::Connecting || !card.status)
         return 1;
-    const Tone tone = toneOf(control::verdictOf(*card.status));
+    const Tone tone = toneOf(card.diagnosis.verdict);
     return tone == Tone::Bad ? 3 : tone == Tone::Warning ? 2 : 0;
 }
 

@@ -1,18 +1,27 @@
 #pragma once
 
-#include "common/troubles.h"
+#include "common/theme.h"
 #include "model/overview_model.h"
 
 #include <QString>
 
+#include <vector>
+
 namespace clustd::monitor {
+
+/// A problem of the cluster or of the connection to it.
+struct Trouble
+{
+    Tone tone = Tone::Warning;
+    QString text;
+};
 
 /// What a card says: sign, colour and words, made apart from the painting. All printable.
 struct CardWords
 {
     Tone tone = Tone::Off;
     QString sign; ///< Name of an icon
-    QString verdict; ///< "All is well", "Out of date since 14:27:03"
+    QString verdict; ///< "DEGRADED", "Out of date since 14:27:03"
     QString master; ///< "cm-1 is master since 14:27:03"; empty: not known
     QString margin; ///< "can lose 1 more machine · 3 of 3 voters reachable"
     Tone marginTone = Tone::Muted;

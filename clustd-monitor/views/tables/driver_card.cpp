@@ -31,6 +31,8 @@ DriverLook lookOf(const DriverRow &row, bool isCalm)
         return {Tone::Bad, u"cross"_s};
     if (!row.healthy)
         return {Tone::Bad, u"warning"_s};
+    if (row.isLate)
+        return {Tone::Warning, u"warning"_s};
     if (row.isUp())
         return {Tone::Good, u"check"_s};
     if (row.state == u"stopped")
@@ -105,7 +107,8 @@ void DriverCard::refresh()
     m_name->setToolTip(plainTip(u"%1 (%2)"_s.arg(printable(m_row.name), printable(m_row.type))));
     m_sign->setPixmap(icon(look.sign, look.tone, palette(), em * 9 / 10, ratio));
     const QString state = printable(driverWord(m_row.state));
-    m_state->setText(m_row.healthy ? state : tr("%1, unhealthy").arg(state));
+    m_state->setText(
+        m_row.healthy || m_row.state == u"suspended" ? state : tr("%1, unhealthy").arg(state));
     setTextColor(m_state, toneColor(look.tone, palette()));
     const QString detail = m_row.detail.isEmpty() ? control::lagText(m_row)
                                                   : control::withOutput(m_row.detail, m_row.output);

@@ -40,10 +40,12 @@ CellLook lookOf(const MachineRow &row, int column)
             return {u"standby"_s, Tone::Muted, isAway ? Tone::Muted : Tone::Text, true};
         return {{}, Tone::Text, node.id.isEmpty() ? Tone::Muted : Tone::Text, !node.id.isEmpty()};
     case ClusterModel::State:
-        return {iconOfState(node.state), toneOfState(node.state), toneOfState(node.state), false};
+        return {iconOf(node), toneOf(node), toneOf(node), false};
     case ClusterModel::Health:
         if (!row.isKnown())
             return {{}, Tone::Muted, Tone::Muted, false};
+        if (node.healthy && node.lagging)
+            return {u"warning"_s, Tone::Warning, Tone::Warning, false};
         return node.healthy ? CellLook{u"check"_s, Tone::Good, Tone::Text, false}
                             : CellLook{u"warning"_s, Tone::Bad, Tone::Bad, true};
     case ClusterModel::Link: {
@@ -61,6 +63,8 @@ CellLook lookOf(const MachineRow &row, int column)
             [](const auto &driver) { return driver.state == u"failed" || !driver.healthy; });
         if (isBroken)
             return {u"warning"_s, Tone::Bad, Tone::Bad, false};
+        if (node.lagging && !isAway)
+            return {u"warning"_s, Tone::Warning, Tone::Warning, false};
         if (row.startedCount() > 0)
             return {u"check"_s, Tone::Good, Tone::Text, false};
         return {{}, Tone::Muted, Tone::Muted, false};

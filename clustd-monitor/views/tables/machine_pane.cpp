@@ -1,7 +1,9 @@
 #include "tables/machine_pane.h"
 
 #include "common/order_words.h"
+#include "common/service_words.h"
 #include "common/theme.h"
+#include "control/service_facts.h"
 #include "model/short_names.h"
 #include "tables/machine_rows.h"
 #include "views/common/theme.h"
@@ -279,7 +281,10 @@ QString MachinePane::stateText(const ClusterStatus &status, const NodeRow &node)
                 .arg(text, seconds(lease->leftMs), seconds(lease->leaseMs));
         return text;
     }
-    const bool isKnown = node.state != u"unreachable" && !node.version.isEmpty();
+    if (const QString since = ServiceWords::downSince(node.downSince); !since.isEmpty())
+        text += u", "_s + since;
+    const bool isKnown
+        = node.state != u"unreachable" && node.state != u"suspended" && !node.version.isEmpty();
     if (node.maintenance && node.state != u"maintenance")
         text = tr("%1, in maintenance").arg(text);
     return isKnown && !node.healthy ? tr("%1, unhealthy").arg(text) : text;
@@ -289,9 +294,9 @@ void MachinePane::refreshFacts(const ClusterStatus &status, const NodeRow &node)
 {
     const int em = fontMetrics().height();
     const bool isMaster = isMasterShown();
-    const QString sign = isMaster ? u"crown"_s : iconOfState(node.state);
-    m_sign->setPixmap(icon(sign, isMaster ? Tone::Master : toneOfState(node.state), palette(),
-        em * 13 / 10, devicePixelRatioF()));
+    const QString sign = isMaster ? u"crown"_s : iconOf(node);
+    m_sign->setPixmap(icon(sign, isMaster ? Tone::Master : toneOf(node), palette(), em * 13 / 10,
+        devicePixelRatioF()));
     m_name->setText(wrappable(withoutScheme(m_machine)));
     const QString address
         = node.id.isEmpty() ? tr("(not seen yet)") : wrappable(withoutScheme(node.uri));
@@ -299,7 +304,7 @@ void MachinePane::refreshFacts(const ClusterStatus &status, const NodeRow &node)
     m_address->setHidden(address.isEmpty());
     setAccessibleDescription(u"%1, %2"_s.arg(m_name->text(), stateWord(node.state)));
 
-    setRow(State, stateText(status, node), toneOfState(node.state), true);
+    setRow(State, stateText(status, node), toneOf(node), true);
     const qint64 now = m_cluster->cursor().value_or(QDateTime::currentMSecsSinceEpoch());
     setRow(Maintenance,
         node.maintenance && node.maintenanceOrder
@@ -336,8 +341,11 @@ void MachinePane::refreshDrivers(const ClusterStatus &status, const NodeRow &nod
     const bool isCalm = status.master != node.id || !status.active;
     for (std::size_t i = 0; i < m_cards.size(); ++i) {
         m_cards[i]->setHidden(i >= node.drivers.size());
-        if (i < node.drivers.size())
-            m_cards[i]->setDriver(static_cast<int>(i) + 1, node.drivers[i], isCalm);
+        if (i >= node.drivers.size())
+            continue;
+        control::DriverRow driver = node.drivers[i];
+        driver.isLate = node.lagging && &node.drivers[i] == control::replicatedDriver(node);
+        m_cards[i]->setDriver(static_cast<int>(i) + 1, driver, isCalm);
     }
     m_driversTitle->setHidden(node.drivers.empty());
 }
@@ -379,7 +387,7 @@ void MachinePane::refreshFigures()
     if (!node)
         return;
     m_figures.start();
-    setRow(State, stateText(*m_cluster->status(), *node), toneOfState(node->state), true);
+    setRow(State, stateText(*m_cluster->status(), *node), toneOf(*node), true);
     // What was measured belongs to the present.
     const bool isPresent = !m_cluster->cursor();
     const bool hasPeers = isPresent && !m_peers->isEmpty();

@@ -1,5 +1,6 @@
 #include "tables/machine_rows.h"
 
+#include "common/service_words.h"
 #include "common/theme.h"
 #include "model/event_store.h"
 
@@ -75,8 +76,9 @@ QString cellWords(const MachineRow &row, int column)
         return QString::number(node.priority);
     case ClusterModel::Health:
         return !row.isKnown() ? kNothing
-            : node.healthy    ? Machines::tr("healthy")
-                              : Machines::tr("unhealthy");
+            : !node.healthy   ? Machines::tr("unhealthy")
+            : node.lagging    ? Machines::tr("lagging")
+                              : Machines::tr("healthy");
     case ClusterModel::Link:
         return orNothing(linkWord(node.link));
     case ClusterModel::Term:
@@ -93,12 +95,15 @@ QString cellWords(const MachineRow &row, int column)
         return node.uptimeS > 0 ? spanWords(node.uptimeS * 1000) : kNothing;
     case ClusterModel::Drivers: {
         const auto started = static_cast<std::size_t>(row.startedCount());
+        QString service = ServiceWords::machine(node);
         if (node.drivers.empty())
-            return kNothing;
+            return orNothing(service);
         const auto failed = std::find_if(node.drivers.begin(), node.drivers.end(),
             [](const DriverRow &driver) { return driver.state == u"failed" || !driver.healthy; });
         if (failed != node.drivers.end())
             return u"%1: %2"_s.arg(printable(failed->name), driverWord(failed->state));
+        if (!service.isEmpty())
+            return service;
         if (started == 0)
             return Machines::tr("%1 stopped").arg(node.drivers.size());
         return started == node.drivers.size()

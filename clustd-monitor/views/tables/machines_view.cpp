@@ -242,8 +242,8 @@ void MachinesView::resetColumns()
     };
     // What matters most comes first; whoever asks how links fare has a view for it.
     const std::array<Usual, ClusterModel::kColumns> usual{{{ClusterModel::Machine, 8},
-        {ClusterModel::State, 8}, {ClusterModel::Health, 6}, {ClusterModel::Drivers, 9},
-        {ClusterModel::RoundTrip, 11}, {ClusterModel::Role, 5.5}, {ClusterModel::Address, 9},
+        {ClusterModel::State, 8}, {ClusterModel::Health, 6}, {ClusterModel::Drivers, 12},
+        {ClusterModel::RoundTrip, 9}, {ClusterModel::Role, 5.5}, {ClusterModel::Address, 9},
         {ClusterModel::Uptime, 6}, {ClusterModel::Version, 4.5}, {ClusterModel::Priority, 4.5},
         {ClusterModel::Term, 4}, {ClusterModel::Link, 6, false}, {ClusterModel::Loss, 5, false}}};
     int visual = 0;

@@ -26,6 +26,7 @@ int importance(LaneState state)
         return 6;
     case LaneState::Fencing:
     case LaneState::Suspended:
+    case LaneState::NotServed:
         return 7;
     }
     return 0;

@@ -24,6 +24,7 @@ double thickness(LaneState state)
 {
     switch (state) {
     case LaneState::Active:
+    case LaneState::NotServed:
         return 0.66;
     case LaneState::Promoting:
     case LaneState::Demoting:
@@ -62,6 +63,7 @@ QColor brightColor(LaneState state, const QPalette &palette)
     case LaneState::Fencing:
     case LaneState::Suspended:
     case LaneState::Maintenance:
+    case LaneState::NotServed:
         return toneColor(toneOf(state), palette);
     }
     return gold;
@@ -80,6 +82,7 @@ double widthMin(LaneState state)
     case LaneState::Suspended:
     case LaneState::Down:
     case LaneState::Active:
+    case LaneState::NotServed:
         return 3;
     case LaneState::Promoting:
     case LaneState::Demoting:
@@ -224,7 +227,7 @@ void LanesWidget::paintSegment(
     } else {
         painter.fillRect(bar, color);
     }
-    if (segment.state == LaneState::Active)
+    if (segment.state == LaneState::Active || segment.state == LaneState::NotServed)
         paintTermLabel(painter, segment, bar);
 }
 
@@ -234,13 +237,14 @@ void LanesWidget::paintTermLabel(
     QFont small = scaledFont(smallFont(), 0.92);
     small.setWeight(QFont::DemiBold);
     const QFontMetrics metrics(small);
-    const QString text = tr("term %1").arg(segment.term);
+    const bool isServed = segment.state == LaneState::Active;
+    const QString text = isServed ? tr("term %1").arg(segment.term) : laneWord(segment.state);
     const double room = bar.width() - metrics.height();
     if (bar.height() < metrics.ascent() || metrics.horizontalAdvance(text) > room)
         return;
-    const QColor under = brightColor(LaneState::Active, palette());
+    const QColor under = brightColor(segment.state, palette());
     painter.setFont(small);
-    painter.setPen(under.lightness() > 100 ? QColor(0x2a, 0x1e, 0x00) : QColor(Qt::white));
+    painter.setPen(qGray(under.rgb()) > 110 ? QColor(0x2a, 0x1e, 0x00) : QColor(Qt::white));
     painter.drawText(bar.adjusted(metrics.height() / 2.0, 0, 0, 0),
         Qt::AlignVCenter | Qt::AlignLeft | Qt::TextSingleLine, text);
 }

@@ -64,6 +64,7 @@ private:
     [[nodiscard]] QPainterPath outline(double radius) const;
     [[nodiscard]] QRectF crownRect() const;
     [[nodiscard]] Tone tone() const;
+    [[nodiscard]] QString stateIcon() const;
     void paintLease(QPainter &painter) const;
     void paintFrame(QPainter &painter) const;
     void paintInside(QPainter &painter, double ratio) const;

@@ -17,7 +17,15 @@ using namespace Qt::Literals::StringLiterals;
 Tone MachineItem::tone() const
 {
     const Tone own = m_picture.isUnhealthy ? Tone::Bad : toneOfState(m_picture.state);
-    return own == Tone::Good && !m_picture.alarm.isEmpty() ? Tone::Warning : own;
+    return own == Tone::Good && (m_picture.isLagging || !m_picture.alarm.isEmpty()) ? Tone::Warning
+                                                                                    : own;
+}
+
+QString MachineItem::stateIcon() const
+{
+    return m_picture.isUnhealthy ? u"cross"_s
+        : m_picture.isLagging    ? u"warning"_s
+                                 : iconOfState(m_picture.state);
 }
 
 void MachineItem::paint(QPainter *painter, const QStyleOptionGraphicsItem *, QWidget *)
@@ -31,7 +39,8 @@ void MachineItem::paint(QPainter *painter, const QStyleOptionGraphicsItem *, QWi
         painter->setBrush(toneWash(Tone::Accent, m_palette));
         painter->drawPath(outline(m_radius * (m_picture.isMaster ? 1.3 : 1.12) + 4));
     }
-    if (m_picture.isMaster)
+    // An unknown lease gets no ring, because an empty ring means that it has expired.
+    if (m_picture.isMaster && m_lease >= 0)
         paintLease(*painter);
     paintFrame(*painter);
     paintInside(*painter, ratio);
@@ -85,7 +94,7 @@ void MachineItem::paintInside(QPainter &painter, double ratio) const
         if (m_picture.isMaster && !m_picture.isUnhealthy)
             draw(u"crown"_s, crownTone, middle);
         else if (sign >= 7)
-            draw(m_picture.isUnhealthy ? u"cross"_s : iconOfState(m_picture.state), tone(), middle);
+            draw(stateIcon(), tone(), middle);
         return;
     }
     const QFontMetricsF name(m_nameFont);
@@ -100,8 +109,7 @@ void MachineItem::paintInside(QPainter &painter, double ratio) const
         = word.elidedText(stateWord(m_picture.state), Qt::ElideRight, inner - sign * 1.25);
     const double width = word.horizontalAdvance(state) + sign * 1.25;
     const double top = name.height() * 0.08;
-    draw(m_picture.isUnhealthy ? u"cross"_s : iconOfState(m_picture.state), tone(),
-        {-width / 2, top + (word.height() - sign) / 2, sign, sign});
+    draw(stateIcon(), tone(), {-width / 2, top + (word.height() - sign) / 2, sign, sign});
     painter.setFont(m_wordFont);
     painter.setPen(toneColor(tone(), m_palette));
     painter.drawText(

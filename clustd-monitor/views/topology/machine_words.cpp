@@ -1,5 +1,7 @@
 #include "topology/machine_words.h"
 
+#include "common/service_words.h"
+
 #include <QFontInfo>
 
 #include <algorithm>
@@ -21,7 +23,9 @@ MachineLine driverLine(const control::DriverRow &driver, const QString &unhealth
     QString text = driver.name;
     if (!isFine || driver.state == u"promoted")
         text += u": "_s
-            + (driver.healthy || driver.state == u"failed" ? driverWord(driver.state) : unhealthy);
+            + (driver.healthy || driver.state == u"failed" || driver.state == u"suspended"
+                    ? driverWord(driver.state)
+                    : unhealthy);
     if (isFine)
         return {text, Tone::Good, u"check"_s, 4};
     if (isMoving)
@@ -51,8 +55,18 @@ std::vector<MachineLine> MachineWords::notes(const MachinePicture &machine)
     if (machine.role == u"witness" || machine.role == u"standby")
         made.push_back(
             {roleWord(machine.role), Tone::Muted, machine.role, MachineLine::kRoleWeight});
-    for (const control::DriverRow &driver : machine.drivers)
-        made.push_back(driverLine(driver, tr("unhealthy")));
+    for (const control::DriverRow &driver : machine.drivers) {
+        if (driver.name != machine.replicatedDriver || !driver.healthy || !driver.isUp()
+            || machine.dataRole.isEmpty()) {
+            made.push_back(driverLine(driver, tr("unhealthy")));
+            continue;
+        }
+        const QString text = ServiceWords::dataRole(machine.dataRole, driver);
+        made.push_back(machine.isLagging ? MachineLine{text, Tone::Warning, u"warning"_s, 7}
+                                         : MachineLine{text, Tone::Good, u"check"_s, 5});
+    }
+    if (const QString since = ServiceWords::downSince(machine.downSince); !since.isEmpty())
+        made.push_back({since, Tone::Bad, {}, 7});
     if (machine.isUnhealthy && machine.drivers.empty())
         made.push_back({tr("a driver is unhealthy"), Tone::Bad, u"cross"_s, 7});
     if (!machine.alarm.isEmpty())

@@ -1,0 +1,27 @@
+#pragma once
+
+#include "control/control_api.h"
+
+#include <QCoreApplication>
+
+namespace clustd::monitor {
+
+/// The facts of control/service_facts.h in the user's language. Each text is printable, and is
+/// empty if it does not apply.
+struct ServiceWords
+{
+    Q_DECLARE_TR_FUNCTIONS(clustd::monitor::ServiceWords)
+public:
+    /// "virtual IP 10.0.0.100 on cm-1"
+    [[nodiscard]] static QString addresses(const control::ClusterStatus &status);
+    /// "asynchronous replication"
+    [[nodiscard]] static QString replication(const control::ClusterStatus &status);
+    /// "primary" or "replica, 56 MB behind"
+    [[nodiscard]] static QString dataRole(const QString &role, const control::DriverRow &driver);
+    /// "down since 14:27:03"
+    [[nodiscard]] static QString downSince(const QString &isoTime);
+    /// Returns downSince() or dataRole(), whichever applies to @p node.
+    [[nodiscard]] static QString machine(const control::NodeRow &node);
+};
+
+} // namespace clustd::monitor
