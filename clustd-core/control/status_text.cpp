@@ -66,8 +66,10 @@ QStringList problemParts(const ClusterStatus &status, const Diagnosis &diagnosis
     if (worst)
         parts << worst->cause;
     if (diagnosis.verdict > Verdict::Degraded || status.paused) {
-        if (status.paused && worst && !worst->code.startsWith(u"paused"))
-            parts << u"paused"_s;
+        if (worst && worst->code.startsWith(u"paused"))
+            parts << worst->remedy;
+        else if (status.paused)
+            parts << u"paused until 'clustd resume'"_s;
     } else if (status.canLose > 0) {
         parts << u"can lose %1 more %2"_s.arg(status.canLose)
                      .arg(status.canLose == 1 ? u"machine"_s : u"machines"_s);
