@@ -205,6 +205,9 @@ void ProblemFinder::addMissingSuccessor()
         else if (node.lagging)
             remedies << tr(
                 "let the replicas catch up: write less, or check their disks and network");
+        else if (const AlarmRow *alarm = findBy(m_status.alarms, &AlarmRow::node, node.id);
+                 alarm && alarm->code.startsWith(u"replica-"))
+            remedies << tr("wait for the replica to catch up, or repair it as its alarm says");
         else
             remedies << tr("run 'clustd explain' on %1").arg(node.id);
     }

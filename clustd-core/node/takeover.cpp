@@ -27,6 +27,16 @@ bool isVitalDriverPending(const control::NodeRow &node, const config::Config &co
     });
 }
 
+/// A running replica reports its lag even if it receives nothing. One that cannot get its first
+/// base backup does not, although the election lists it as eligible until the master is lost (rule
+/// D8).
+bool isReplicaDown(const control::ClusterStatus &status, const control::NodeRow &node)
+{
+    return hasAnyAlarm(status, node.id, {u"replica-not-streaming"_s})
+        && std::ranges::none_of(
+            node.drivers, [](const control::DriverRow &row) { return row.lagBytes.has_value(); });
+}
+
 } // namespace
 
 Takeover::Takeover(
@@ -44,7 +54,7 @@ Takeover::Takeover(
         m_hasUnlistedVoter = m_hasUnlistedVoter || one.isUnlisted;
         const control::NodeRow *node = status.find(text(one.id));
         if (one.isSuitable() && node && node->isReachable()
-            && !hasAnyAlarm(status, node->id, obstacles)
+            && !hasAnyAlarm(status, node->id, obstacles) && !isReplicaDown(status, *node)
             && !isVitalDriverPending(*node, sources.self.config))
             m_candidates << node->id;
     }

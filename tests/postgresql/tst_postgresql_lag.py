@@ -5,7 +5,7 @@ tst_postgresql_lag.py CLUSTD    exit code 77: not without root, or without Postg
 
 import shutil
 
-from fixtures import TestPostgresql, main
+from fixtures import TestPostgresql, ThreeMachines, main
 from rig.postgresql import until
 
 ROWS = "SELECT count(*) FROM large"
@@ -93,6 +93,20 @@ class TestMaintenance(TestPostgresql):
         self.assertEqual(behind.command("maintenance", "off", ahead.id).returncode, 0)
         until("the failover", lambda: self.primary() is ahead)
         self.assertEqual(ahead.ask(ROWS), "10000")
+
+
+class TestFirewall(ThreeMachines):
+    def test_a_replica_without_a_base_backup_is_no_successor(self):
+        primary, replica, witness = self.machines
+        witness.role = "witness"
+        primary.create()
+        primary.refuse(replica)
+        self.start()
+        until("the alarm", lambda: any(alarm["code"] == "replica-not-streaming" for alarm in primary.status().get("alarms", [])))
+        self.assertEqual(primary.status()["can_lose"], 0)
+        self.assertIn("no master", primary.command("whatif", primary.id).stdout)
+        primary.refuse(None)
+        until("a replica that can take over", lambda: primary.status()["can_lose"] == 1)
 
 
 if __name__ == "__main__":
