@@ -288,6 +288,15 @@ void ClusterFold::noteLink(const EventStore &store, Index from, const Event &eve
         if (m_machines[from].phase != LaneState::Follower)
             m_machines[from].isLost = false;
         checkLost(to, event.timeMs);
+        // Machines that fail together never report each other's loss. If the reporter were merely
+        // isolated, the master's verdict would have named it by now.
+        const auto &own = m_machines[from].verdict;
+        if (own && own->isCutOff && m_master != kNone && m_machines[m_master].verdict
+            && m_links.at(to, from) != LinkBits::Word::Down) {
+            const control::Problem *worst = m_machines[m_master].verdict->diagnosis.worst();
+            if (from == m_master || !worst || !worst->machines.contains(m_names[from]))
+                peer.isSuperseded = true;
+        }
     }
     tell(to);
 }

@@ -34,7 +34,7 @@ std::optional<control::VerdictChange> ClusterFold::verdict() const
         return machine.verdict && machine.verdictTerm >= m_masterTerm
             && isPresent(stateOf(machine));
     };
-    if (m_master != kNone) {
+    if (m_master != kNone && isUp(m_master)) {
         const Machine &master = m_machines[m_master];
         // A verdict is recorded shortly after the service has stopped.
         const bool holds = isCurrent(master)

@@ -212,7 +212,7 @@ void HeaderView::refresh()
     if (hasStatus) {
         const Verdict verdict = m_cluster->diagnosis().verdict;
         tone = m_cluster->isStale() && !isPast ? Tone::Off : toneOf(verdict);
-        sign = iconOf(verdict);
+        sign = isLiveStatusStale(*m_cluster) ? u"ghost"_s : iconOf(verdict);
         m_sign->setAccessibleName(verdictWord(m_cluster->diagnosis()));
         m_sign->setToolTip(verdictWord(m_cluster->diagnosis()));
     }
@@ -432,7 +432,13 @@ void HeaderView::showBanner()
     m_banner->setPalette(own);
     const int size = fontMetrics().height();
     m_bannerSign->setPixmap(icon(sign, tone, colors, size, devicePixelRatioF()));
-    m_bannerText->setText(printable(text));
+    text = printable(text);
+    if (isLiveStatusStale(*m_cluster) && m_cluster->state() != ConnectionState::Refused)
+        text += u'\n'
+            + tr("What to do: %1")
+                  .arg(tr("check that the machines are running, and check the network or tunnel to "
+                          "them"));
+    m_bannerText->setText(text);
     m_bannerButton->setVisible(!button.isEmpty());
     m_bannerButton->setText(button);
     m_bannerChange->setVisible(!change.isEmpty());

@@ -1208,6 +1208,10 @@
         <translation>1 Wähler</translation>
     </message>
     <message>
+        <source>check that the machines are running, and check the network or tunnel to them</source>
+        <translation>prüfen, ob die Maschinen laufen, und das Netzwerk oder den Tunnel zu ihnen prüfen</translation>
+    </message>
+    <message>
         <source>What to do: %1</source>
         <translation>Abhilfe: %1</translation>
     </message>

@@ -1204,6 +1204,10 @@
         <translation>1 个投票者</translation>
     </message>
     <message>
+        <source>check that the machines are running, and check the network or tunnel to them</source>
+        <translation>检查机器是否在运行，并检查通往它们的网络或隧道</translation>
+    </message>
+    <message>
         <source>What to do: %1</source>
         <translation>处理方法：%1</translation>
     </message>

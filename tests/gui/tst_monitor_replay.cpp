@@ -6,6 +6,7 @@
 #include "model/journal_file.h"
 #include "model/replay.h"
 
+#include <QCborArray>
 #include <QRandomGenerator>
 #include <QRegularExpression>
 #include <QTest>
@@ -233,6 +234,25 @@ private Q_SLOTS:
         const Told told(journal.entries());
         QCOMPARE(told.laneOf(a, 700), LaneState::Down);
         QCOMPARE(told.laneOf(a, 900), LaneState::Active);
+    }
+
+    void aLoneSurvivorIsBelievedUnlessTheMasterMissesIt()
+    {
+        for (const bool isMasterAlive : {false, true}) {
+            JournalByHand journal;
+            journal.begin(0, {a, b, c}).elect(100, 1, a, {b, c});
+            journal.tell(200, a, u"verdict-changed"_s, 1, {{u"verdict"_s, u"OK"_s}});
+            if (isMasterAlive)
+                journal.tell(400, a, u"verdict-changed"_s, 1,
+                    {{u"verdict"_s, u"DEGRADED"_s}, {u"code"_s, u"machine-unreachable"_s},
+                        {u"machines"_s, QCborArray{c}}});
+            journal.tell(500, c, u"verdict-changed"_s, 1,
+                {{u"verdict"_s, u"NO MASTER"_s}, {u"cut_off"_s, true}});
+            const Told told(journal.down(900, c, a).down(900, c, b).entries());
+            QCOMPARE(told.laneOf(a, 900), isMasterAlive ? LaneState::Active : LaneState::Down);
+            const auto verdict = told.replay.foldAt(kJournalBegin + 900).verdict();
+            QVERIFY(verdict && verdict->isCutOff != isMasterAlive);
+        }
     }
 
     void theMastersVerdictHoldsForItsTenure()
