@@ -167,7 +167,7 @@ void ProblemFinder::addLostRedundancy()
         add(Level::Warning, u"machine-starting"_s, starting,
             (starting.size() == 1 ? tr("%1 has just started") : tr("%1 have just started"))
                 .arg(starting.join(u", "_s)),
-            tr("wait a few seconds"));
+            tr("wait a moment"));
     } else if (blocking != nullptr && hasOtherReplica) {
         add(Level::Warning, u"failover-blocked"_s, {blocking->id},
             tr("%1 is in maintenance, and blocks a failover if it has the newest data")

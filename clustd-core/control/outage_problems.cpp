@@ -56,8 +56,8 @@ void ProblemFinder::addOutage(Verdict availability)
         addTransition(availability == Verdict::Starting ? Level::Warning : Level::Critical);
     }
     if (m_status.paused)
-        add(Level::Warning, u"paused"_s, {}, tr("paused: nothing is started or moved"),
-            tr("run 'clustd resume'"));
+        add(Level::Warning, u"paused"_s, {},
+            tr("the cluster is paused, so nothing is started or moved"), tr("run 'clustd resume'"));
 }
 
 void ProblemFinder::addLostQuorum()
@@ -111,7 +111,7 @@ void ProblemFinder::addMissingMaster()
             electionRemedy());
     } else {
         add(Level::Critical, u"electing"_s, {}, tr("a new master is being elected"),
-            tr("wait a few seconds"));
+            tr("wait a moment"));
     }
 }
 

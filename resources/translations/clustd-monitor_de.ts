@@ -314,8 +314,8 @@
         <translation>%1 wurden gerade gestartet</translation>
     </message>
     <message>
-        <source>wait a few seconds</source>
-        <translation>einige Sekunden warten</translation>
+        <source>wait a moment</source>
+        <translation>einen Moment warten</translation>
     </message>
     <message>
         <source>%1 is in maintenance, and blocks a failover if it has the newest data</source>
@@ -394,8 +394,8 @@
         <translation>&apos;clustd resume&apos; ausführen</translation>
     </message>
     <message>
-        <source>paused: nothing is started or moved</source>
-        <translation>pausiert: nichts wird gestartet oder verschoben</translation>
+        <source>the cluster is paused, so nothing is started or moved</source>
+        <translation>der Cluster ist pausiert, daher wird nichts gestartet oder verschoben</translation>
     </message>
     <message>
         <source>etcd does not answer</source>

@@ -314,8 +314,8 @@
         <translation>%1 刚刚启动</translation>
     </message>
     <message>
-        <source>wait a few seconds</source>
-        <translation>等待几秒钟</translation>
+        <source>wait a moment</source>
+        <translation>请稍候</translation>
     </message>
     <message>
         <source>%1 is in maintenance, and blocks a failover if it has the newest data</source>
@@ -394,8 +394,8 @@
         <translation>运行 &apos;clustd resume&apos;</translation>
     </message>
     <message>
-        <source>paused: nothing is started or moved</source>
-        <translation>已暂停：不会启动或迁移任何服务</translation>
+        <source>the cluster is paused, so nothing is started or moved</source>
+        <translation>集群已暂停，不会启动或迁移任何服务</translation>
     </message>
     <message>
         <source>etcd does not answer</source>
