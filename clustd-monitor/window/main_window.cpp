@@ -19,6 +19,7 @@
 #include <QApplication>
 #include <QCloseEvent>
 #include <QDialogButtonBox>
+#include <QGraphicsColorizeEffect>
 #include <QLabel>
 #include <QMenu>
 #include <QPlainTextEdit>
@@ -276,8 +277,25 @@ void MainWindow::showCluster(Cluster *cluster)
     refreshFooter();
 }
 
+/// Takes the colour out of the tables while no machine answers, so that nothing looks healthy.
+void MainWindow::greyOutStaleViews()
+{
+    const Cluster *cluster = m_book.current();
+    const bool isStale = cluster && cluster->isStale() && !cluster->cursor();
+    for (QWidget *view : std::initializer_list<QWidget *>{m_machines, m_links, m_pane}) {
+        if (!isStale) {
+            view->setGraphicsEffect(nullptr);
+        } else if (!view->graphicsEffect()) {
+            auto *grey = new QGraphicsColorizeEffect(view);
+            grey->setColor(Qt::black);
+            view->setGraphicsEffect(grey);
+        }
+    }
+}
+
 void MainWindow::refreshFooter()
 {
+    greyOutStaleViews();
     const Cluster *cluster = m_book.current();
     const ClusterConnection *connection = cluster ? cluster->connection() : nullptr;
     QString left;

@@ -73,6 +73,7 @@ private:
     void chooseFirst();
     void showCluster(Cluster *cluster);
     void refreshPages();
+    void greyOutStaleViews();
     void refreshFooter();
     void refreshLock();
     bool unlock();

@@ -247,6 +247,7 @@ void TestMonitorWindow::saysThatItIsOutOfDate()
     daemons.cutPower(2);
     QTRY_COMPARE_WITH_TIMEOUT(cluster->state(), ConnectionState::Lost, kPatienceMs);
     QVERIFY(cluster->isStale());
+    QVERIFY(window.machines()->graphicsEffect());
     QVERIFY2(window.header()->bannerText().contains(u"OUT OF DATE"),
         qPrintable(window.header()->bannerText()));
     QCOMPARE(Sidebar::summaryOf(*cluster), u"not connected"_s);
