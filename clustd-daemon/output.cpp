@@ -74,7 +74,7 @@ void printOut(const QString &text)
 
 ExitCode afterOutput(ExitCode code, bool isJson)
 {
-    if (isJson && code != ExitCode::Done && !s_hasPrinted && s_lastError)
+    if (isJson && code == ExitCode::Usage && !s_hasPrinted && s_lastError)
         printJsonError(*s_lastError);
     return s_hasFailed && code == ExitCode::Done ? ExitCode::Failed : code;
 }

@@ -35,7 +35,7 @@ void printNote(const QString &text);
 [[nodiscard]] ExitCode report(const Error &error, const Arguments &arguments);
 
 /// What a command ends with that has done its work: Failed when standard output did not take it.
-/// With @p isJson, a command that has failed without any output gets its last error printed.
+/// With @p isJson, a usage error is printed as JSON if the command has printed nothing.
 [[nodiscard]] ExitCode afterOutput(ExitCode code, bool isJson = false);
 
 [[nodiscard]] ExitCode exitCodeOf(ErrorCode code);

@@ -46,7 +46,7 @@ QString electionStateText(const ClusterStatus &status, const QString &refusal)
 bool isElectionOverdue(const ClusterStatus &status)
 {
     const std::int64_t limitMs = 2 * status.failoverWithinMs;
-    return (!status.outage || status.outage->forMs > limitMs)
+    return !status.master && (!status.outage || status.outage->forMs > limitMs)
         && std::ranges::all_of(status.nodes, [limitMs](const NodeRow &node) {
                return !node.isReachable() || node.uptimeS > limitMs / 1000;
            });

@@ -90,7 +90,7 @@ void ProblemFinder::addUnreachableMachines()
             add(Level::Warning, u"machine-unreachable"_s, {node.name()},
                 tr("%1 is unreachable").arg(node.name()),
                 node.detail.contains(u"Connection refused")
-                    ? tr("start clustd on %1: 'systemctl start clustd'").arg(node.name())
+                    ? tr("start clustd on %1").arg(node.name())
                     : tr("check that %1 is running, and check the network path to %2")
                           .arg(node.name(), host.isEmpty() ? node.name() : host));
         }
@@ -225,7 +225,7 @@ void ProblemFinder::addRemainingWeaknesses(bool isServed)
         if (const DriverRow *pending = findBy(master->drivers, &DriverRow::isPending, true))
             add(Level::Warning, u"driver-pending"_s, {master->id},
                 tr("%1 is not ready on the master").arg(pending->name),
-                tr("wait; if it lasts, run 'journalctl -u clustd' on %1").arg(master->id));
+                tr("wait, or read the log of clustd on %1").arg(master->id));
     }
     const Quorum &quorum = m_status.quorum;
     if (m_status.canLose == 0 && m_status.election != u"naive" && !hasSpareVoter(m_status)) {

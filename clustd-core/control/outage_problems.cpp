@@ -131,15 +131,18 @@ QString ProblemFinder::electionRemedy() const
         else if (!node.healthy || node.id == failedMachine(m_status))
             unhealthy << node.id;
     }
+    // The primary may only have stalled, so do not suggest giving up its data at once.
+    const bool mayGiveUpData = isElectionOverdue(m_status);
     if (!missing.isEmpty())
-        return (m_status.keepsData ? tr("start or reconnect %1; if the newest data are lost, run "
-                                        "'clustd switchover --to ID --accept-loss'")
-                                   : tr("start or reconnect %1"))
+        return (m_status.keepsData && mayGiveUpData
+                ? tr("start or reconnect %1; if the newest data are lost, run "
+                     "'clustd switchover --to ID --accept-loss'")
+                : tr("start or reconnect %1"))
             .arg(missing.join(u", "_s));
     if (!unhealthy.isEmpty())
         return tr("repair the service on %1; 'clustd events' shows how it failed")
             .arg(unhealthy.join(u", "_s));
-    if (mayLackWrites)
+    if (mayLackWrites && mayGiveUpData)
         return tr("if no database is still starting, choose the machine with the newest data: "
                   "'clustd switchover --to ID --accept-loss'. Writes that it lacks are lost");
     return tr("run 'clustd explain' on each machine to see why it does not take over");
@@ -169,7 +172,7 @@ void ProblemFinder::addFailedService()
 void ProblemFinder::addTransition(Level level)
 {
     const QString master = knownMaster(m_status);
-    const QString remedy = tr("wait; if it lasts, run 'journalctl -u clustd' on %1").arg(master);
+    const QString remedy = tr("wait, or read the log of clustd on %1").arg(master);
     if (isStopping(m_status))
         add(level, u"service-stopping"_s, {master}, tr("stopping on %1").arg(master), remedy);
     else

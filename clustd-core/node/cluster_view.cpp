@@ -120,9 +120,11 @@ void addLastFailures(control::ClusterStatus &status, const storage::Journal &jou
             || control::kindOf(*event) != EventKind::DriverFailed)
             continue;
         for (control::DriverRow &driver : node->drivers) {
-            if (driver.name != event->detail[u"driver"_s] || !driver.healthy || driver.isUp())
+            if (driver.name != event->detail[u"driver"_s] || !driver.healthy
+                || driver.state != u"stopped")
                 continue;
-            driver.healthy = node->healthy = false;
+            driver.healthy = false;
+            node->healthy = node->healthy && driver.name != status.outage->driver;
             driver.detail = event->detail[u"why"_s].toString();
             driver.output = control::outputOf(event->detail);
         }
@@ -229,19 +231,23 @@ control::NodeRow ClusterView::localNodeRow(const election::View &view) const
     return row;
 }
 
-/// Whether a machine has stopped answering although its connection is still open. The election
+/// Marks a machine that has stopped answering although its connection is still open. The election
 /// misses a voter sooner than the link does, but a master may be late for longer.
-bool ClusterView::isSilent(
-    const mesh::PeerView &peer, const HeardPeer &heard, const election::View &view) const
+void ClusterView::markSilence(control::NodeRow &row, const NodeId &id, const HeardPeer &heard,
+    const election::View &view) const
 {
     const Duration silence
         = m_sources.self.clock.now() - std::max(heard.statusReceivedAt, heard.heartbeatAt);
     const Duration heartbeat = heard.status.pace ? heard.status.pace->heartbeat : Duration();
+    if (silence <= 6 * heartbeat) { // The peer's heartbeat interval may be longer than ours.
+        row.link = u"up"_s;
+        row.detail.clear();
+    }
     const bool isFollowingVoter = m_sources.lookout.isOfQuorum() && view.set
-        && view.set->contains(peer.id) && !(view.master && view.master->machine == peer.id);
-    if (isFollowingVoter)
-        return std::ranges::count(view.heardVoters, peer.id) == 0 && silence > 2 * heartbeat;
-    return peer.state == mesh::LinkState::Suspect && silence > 6 * heartbeat;
+        && view.set->contains(id) && !(view.master && view.master->machine == id);
+    if (isFollowingVoter && std::ranges::count(view.heardVoters, id) == 0
+        && silence > 2 * heartbeat)
+        row.state = u"unreachable"_s;
 }
 
 control::NodeRow ClusterView::peerNodeRow(
@@ -283,11 +289,8 @@ control::NodeRow ClusterView::peerNodeRow(
     row.probe = peerState.detail.virtualIpDowntimeReport;
     if (!peerState.detail.role.isEmpty())
         row.role = peerState.detail.role;
-    if (isLinked) {
-        row.link = isSilent(peer, peerState, view) ? u"suspect"_s : u"up"_s;
-        if (row.link == u"up")
-            row.detail.clear();
-    }
+    if (isLinked)
+        markSilence(row, peer.id, peerState, view);
     row.lagging = row.isReachable() && peerState.detail.isLagging;
     if (!row.isReachable())
         row.downSince = toIsoUtcText(peerState.lastSeenAt);
@@ -364,7 +367,7 @@ void ClusterView::fillFailureTolerance(
     const Takeover takeover(m_sources, view, status);
     status.canLose = takeover.toleratedFailures();
     if (const std::optional<int> spare = takeover.spareReplicas({})) {
-        status.needsCopies = std::max(*spare, 0) < status.canLose;
+        status.needsCopies = std::max(*spare, 0) < status.canLose || takeover.hasUnlistedVoter();
         status.canLose = std::clamp(*spare, 0, status.canLose);
     }
 }

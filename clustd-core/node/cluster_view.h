@@ -37,8 +37,8 @@ private:
     [[nodiscard]] QString localStateText(const election::View &view) const;
     [[nodiscard]] std::vector<control::AlarmRow> localAlarms(const election::View &view) const;
     [[nodiscard]] control::NodeRow localNodeRow(const election::View &view) const;
-    [[nodiscard]] bool isSilent(
-        const mesh::PeerView &peer, const HeardPeer &heard, const election::View &view) const;
+    void markSilence(control::NodeRow &row, const NodeId &id, const HeardPeer &heard,
+        const election::View &view) const;
     [[nodiscard]] control::NodeRow peerNodeRow(
         const mesh::PeerView &peer, const election::View &view) const;
     void fillMasterFields(control::ClusterStatus &status, const election::View &view) const;

@@ -137,7 +137,8 @@ void Node::recordVerdict()
     const std::optional<NodeId> master = p.election.situation().master;
     if (m_isLeaving || (master && master != p.self.nodeId()))
         p.verdicts.reset();
-    else if (const std::optional<QCborMap> detail = p.verdicts.update(p.clusterView.status()))
+    else if (const std::optional<QCborMap> detail
+        = p.verdicts.update(p.clusterView.status(), m_clock.now()))
         p.events.record(EventKind::VerdictChanged, *detail);
 }
 

@@ -24,6 +24,8 @@ public:
     /// Returns how many replicas may fail, in addition to @p down, before synchronous commits wait.
     /// The result is negative if they would wait already, and absent if commits never wait.
     [[nodiscard]] std::optional<int> spareReplicas(const QStringList &down) const;
+    /// Whether the local replica would refuse to follow one of the voters (rule J1).
+    [[nodiscard]] bool hasUnlistedVoter() const { return m_hasUnlistedVoter; }
 
 private:
     const ViewSources &m_sources;

@@ -3,7 +3,6 @@
 #include "control/diagnosis.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace clustd::node {
 
@@ -24,7 +23,7 @@ bool recordsVerdict(const control::ClusterStatus &status)
 
 } // namespace
 
-std::optional<QCborMap> VerdictRecorder::update(const control::ClusterStatus &status)
+std::optional<QCborMap> VerdictRecorder::update(const control::ClusterStatus &status, Instant now)
 {
     if (!recordsVerdict(status)) {
         reset();
@@ -38,8 +37,14 @@ std::optional<QCborMap> VerdictRecorder::update(const control::ClusterStatus &st
     if (!status.active)
         essence.remove(u"can_lose"_s);
     essence[u"token"_s] = qint64(status.token);
-    if (std::exchange(m_recorded, essence) == essence)
+    if (m_recorded == essence)
         return std::nullopt;
+    // A follower that comes and goes must not flood the journal. An outage is never delayed.
+    const bool isServed = control::verdictOf(status) <= control::Verdict::Paused;
+    if (isServed && now < m_quietUntil)
+        return std::nullopt;
+    m_quietUntil = isServed ? now + std::chrono::seconds(2) : now;
+    m_recorded = essence;
     return detail;
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/control_api.h"
+#include "util/instant.h"
 
 #include <QCborMap>
 
@@ -14,12 +15,13 @@ class VerdictRecorder
 {
 public:
     /// Returns the detail of the event if this machine must record one now.
-    [[nodiscard]] std::optional<QCborMap> update(const control::ClusterStatus &status);
+    [[nodiscard]] std::optional<QCborMap> update(const control::ClusterStatus &status, Instant now);
     /// Notes that another machine records the verdict now.
-    void reset() { m_recorded.clear(); }
+    void reset() { *this = {}; }
 
 private:
     QCborMap m_recorded;
+    Instant m_quietUntil = Instant::min();
 };
 
 } // namespace clustd::node

@@ -148,9 +148,10 @@ QString awaitPorts(ControlSession &session, const QString &id, const ClusterStat
         const control::NodeRow *master = status ? status->find(id) : nullptr;
         if (master == nullptr || (isWaiting && status->master != id))
             break;
-        isWaiting = std::ranges::any_of(master->drivers, [](const control::DriverRow &driver) {
-            return driver.detail == control::kAwaitingPortsDetail;
-        });
+        isWaiting = !master->isReachable()
+            || std::ranges::any_of(master->drivers, [](const control::DriverRow &driver) {
+                   return driver.detail == control::kAwaitingPortsDetail;
+               });
         for (const control::AlarmRow &alarm : status->alarms) {
             if (alarm.code == control::kPortAlarmCode && alarm.node == id)
                 return u"%1: %2"_s.arg(id, alarm.text);

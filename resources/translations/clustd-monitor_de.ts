@@ -254,8 +254,8 @@
         <translation>%1 ist nicht erreichbar</translation>
     </message>
     <message>
-        <source>start clustd on %1: &apos;systemctl start clustd&apos;</source>
-        <translation>clustd auf %1 starten: &apos;systemctl start clustd&apos;</translation>
+        <source>start clustd on %1</source>
+        <translation>clustd auf %1 starten</translation>
     </message>
     <message>
         <source>check that %1 is running, and check the network path to %2</source>
@@ -358,8 +358,8 @@
         <translation>%1 ist auf dem Master nicht bereit</translation>
     </message>
     <message>
-        <source>wait; if it lasts, run &apos;journalctl -u clustd&apos; on %1</source>
-        <translation>warten; falls es andauert, &apos;journalctl -u clustd&apos; auf %1 ausführen</translation>
+        <source>wait, or read the log of clustd on %1</source>
+        <translation>warten oder das Protokoll von clustd auf %1 lesen</translation>
     </message>
     <message>
         <source>a failover needs three voters</source>

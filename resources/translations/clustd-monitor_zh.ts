@@ -254,8 +254,8 @@
         <translation>%1 不可达</translation>
     </message>
     <message>
-        <source>start clustd on %1: &apos;systemctl start clustd&apos;</source>
-        <translation>在 %1 上启动 clustd：&apos;systemctl start clustd&apos;</translation>
+        <source>start clustd on %1</source>
+        <translation>在 %1 上启动 clustd</translation>
     </message>
     <message>
         <source>check that %1 is running, and check the network path to %2</source>
@@ -358,8 +358,8 @@
         <translation>%1 在主机上尚未就绪</translation>
     </message>
     <message>
-        <source>wait; if it lasts, run &apos;journalctl -u clustd&apos; on %1</source>
-        <translation>请等待；若持续如此，在 %1 上运行 &apos;journalctl -u clustd&apos;</translation>
+        <source>wait, or read the log of clustd on %1</source>
+        <translation>请等待，或查看 %1 上 clustd 的日志</translation>
     </message>
     <message>
         <source>a failover needs three voters</source>

@@ -45,7 +45,7 @@ class TestLateVolumes(TestPostgresql):
             machine.start()
         for machine, path, _ in late:
             self.await_alarm(machine, f"{path} are missing")
-        until("the election is overdue", lambda: "\nremedy" in stale.command("status").stdout)
+        until("the election is overdue", lambda: any(problem["code"] == "election-failed" for problem in stale.status().get("problems", [])))
         self.assertIsNone(self.primary())
         stale.cut_power()
         for machine, path, volume in late:

@@ -72,7 +72,8 @@ private Q_SLOTS:
         QCOMPARE(m_cluster->runs().size(), size_t(1));
         const QByteArray events = m_cluster->command(0, {u"events"_s, u"--json"_s}).out;
         QVERIFY2(
-            events.contains("service-suspended") && events.contains("service-resumed"), events);
+            events.contains(R"("event":"service-suspended")") && events.contains("service-resumed"),
+            events);
     }
 
     void killsItOnceAnotherMachineHasServed()

@@ -113,6 +113,17 @@ private Q_SLOTS:
         QCOMPARE(codesOf(status), u"no-successor"_s);
     }
 
+    void aStalledPrimaryIsNotGivenUpAtOnce()
+    {
+        ClusterStatus status = sampleStatus();
+        status.self = u"cm-2"_s;
+        status.keepsData = true;
+        status.nodes[0].link = u"suspect"_s;
+        QCOMPARE(codesOf(status), u"electing machine-unreachable"_s);
+        status.nodes[1].lagging = status.nodes[2].lagging = true;
+        QCOMPARE(diagnose(status).problems.front().remedy, u"start or reconnect cm-1"_s);
+    }
+
     void aClientCorrectsTheStatusOfAnEarlierRelease()
     {
         ClusterStatus sent = sampleStatus();
