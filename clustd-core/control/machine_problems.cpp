@@ -92,7 +92,7 @@ void ProblemFinder::addUnreachableMachines()
             add(Level::Warning, u"machine-unreachable"_s, {node.name()},
                 tr("%1 is unreachable").arg(node.name()),
                 node.detail.contains(u"Connection refused")
-                    ? tr("start clustd on %1: 'systemctl start clustd'").arg(node.name())
+                    ? tr("start clustd on %1").arg(node.name())
                     : tr("check that %1 is running, and check the network path to %2")
                           .arg(node.name(), host.isEmpty() ? node.name() : host));
         }
@@ -184,7 +184,7 @@ void ProblemFinder::addLostRedundancy()
         add(Level::Warning, u"machine-starting"_s, starting,
             (starting.size() == 1 ? tr("%1 has just started") : tr("%1 have just started"))
                 .arg(starting.join(u", "_s)),
-            tr("wait a few seconds"));
+            tr("wait a moment"));
     } else if (blocking != nullptr && hasOtherReplica) {
         add(Level::Warning, u"failover-blocked"_s, {blocking->id},
             tr("%1 is in maintenance, and blocks a failover if it has the newest data")
@@ -222,6 +222,9 @@ void ProblemFinder::addMissingSuccessor()
         else if (node.lagging)
             remedies << tr(
                 "let the replicas catch up: write less, or check their disks and network");
+        else if (const AlarmRow *alarm = findBy(m_status.alarms, &AlarmRow::node, node.id);
+                 alarm && alarm->code.startsWith(u"replica-"))
+            remedies << tr("wait for the replica to catch up, or repair it as its alarm says");
         else
             remedies << tr("run 'clustd explain' on %1").arg(node.id);
     }
@@ -239,7 +242,7 @@ void ProblemFinder::addRemainingWeaknesses(bool isServed)
         if (const DriverRow *pending = findBy(master->drivers, &DriverRow::isPending, true))
             add(Level::Warning, u"driver-pending"_s, {master->id},
                 tr("%1 is not ready on the master").arg(pending->name),
-                tr("wait; if it lasts, run 'journalctl -u clustd' on %1").arg(master->id));
+                tr("wait, or read the log of clustd on %1").arg(master->id));
     }
     const Quorum &quorum = m_status.quorum;
     if (m_status.canLose == 0 && m_status.election != u"naive" && !hasSpareVoter(m_status)) {

@@ -254,8 +254,8 @@
         <translation>%1 ist nicht erreichbar</translation>
     </message>
     <message>
-        <source>start clustd on %1: &apos;systemctl start clustd&apos;</source>
-        <translation>clustd auf %1 starten: &apos;systemctl start clustd&apos;</translation>
+        <source>start clustd on %1</source>
+        <translation>clustd auf %1 starten</translation>
     </message>
     <message>
         <source>check that %1 is running, and check the network path to %2</source>
@@ -314,8 +314,8 @@
         <translation>%1 wurden gerade gestartet</translation>
     </message>
     <message>
-        <source>wait a few seconds</source>
-        <translation>einige Sekunden warten</translation>
+        <source>wait a moment</source>
+        <translation>einen Moment warten</translation>
     </message>
     <message>
         <source>%1 is in maintenance, and blocks a failover if it has the newest data</source>
@@ -358,8 +358,8 @@
         <translation>%1 ist auf dem Master nicht bereit</translation>
     </message>
     <message>
-        <source>wait; if it lasts, run &apos;journalctl -u clustd&apos; on %1</source>
-        <translation>warten; falls es andauert, &apos;journalctl -u clustd&apos; auf %1 ausführen</translation>
+        <source>wait, or read the log of clustd on %1</source>
+        <translation>warten oder das Protokoll von clustd auf %1 lesen</translation>
     </message>
     <message>
         <source>a failover needs three voters</source>
@@ -394,8 +394,8 @@
         <translation>&apos;clustd resume&apos; ausführen</translation>
     </message>
     <message>
-        <source>paused: nothing is started or moved</source>
-        <translation>pausiert: nichts wird gestartet oder verschoben</translation>
+        <source>the cluster is paused, so nothing is started or moved</source>
+        <translation>der Cluster ist pausiert, daher wird nichts gestartet oder verschoben</translation>
     </message>
     <message>
         <source>etcd does not answer</source>
@@ -1206,6 +1206,10 @@
     <message>
         <source>1 voter</source>
         <translation>1 Wähler</translation>
+    </message>
+    <message>
+        <source>check that the machines are running, and check the network or tunnel to them</source>
+        <translation>prüfen, ob die Maschinen laufen, und das Netzwerk oder den Tunnel zu ihnen prüfen</translation>
     </message>
     <message>
         <source>What to do: %1</source>

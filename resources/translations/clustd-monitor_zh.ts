@@ -254,8 +254,8 @@
         <translation>%1 不可达</translation>
     </message>
     <message>
-        <source>start clustd on %1: &apos;systemctl start clustd&apos;</source>
-        <translation>在 %1 上启动 clustd：&apos;systemctl start clustd&apos;</translation>
+        <source>start clustd on %1</source>
+        <translation>在 %1 上启动 clustd</translation>
     </message>
     <message>
         <source>check that %1 is running, and check the network path to %2</source>
@@ -314,8 +314,8 @@
         <translation>%1 刚刚启动</translation>
     </message>
     <message>
-        <source>wait a few seconds</source>
-        <translation>等待几秒钟</translation>
+        <source>wait a moment</source>
+        <translation>请稍候</translation>
     </message>
     <message>
         <source>%1 is in maintenance, and blocks a failover if it has the newest data</source>
@@ -358,8 +358,8 @@
         <translation>%1 在主机上尚未就绪</translation>
     </message>
     <message>
-        <source>wait; if it lasts, run &apos;journalctl -u clustd&apos; on %1</source>
-        <translation>请等待；若持续如此，在 %1 上运行 &apos;journalctl -u clustd&apos;</translation>
+        <source>wait, or read the log of clustd on %1</source>
+        <translation>请等待，或查看 %1 上 clustd 的日志</translation>
     </message>
     <message>
         <source>a failover needs three voters</source>
@@ -394,8 +394,8 @@
         <translation>运行 &apos;clustd resume&apos;</translation>
     </message>
     <message>
-        <source>paused: nothing is started or moved</source>
-        <translation>已暂停：不会启动或迁移任何服务</translation>
+        <source>the cluster is paused, so nothing is started or moved</source>
+        <translation>集群已暂停，不会启动或迁移任何服务</translation>
     </message>
     <message>
         <source>etcd does not answer</source>
@@ -1202,6 +1202,10 @@
     <message>
         <source>1 voter</source>
         <translation>1 个投票者</translation>
+    </message>
+    <message>
+        <source>check that the machines are running, and check the network or tunnel to them</source>
+        <translation>检查机器是否在运行，并检查通往它们的网络或隧道</translation>
     </message>
     <message>
         <source>What to do: %1</source>
