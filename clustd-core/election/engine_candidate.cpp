@@ -154,8 +154,9 @@ void ElectionEngine::ask()
     m_turn.reset();
     m_extraTurns = 0;
     const Duration usual = std::max(2 * m_timing.rtt, m_timing.heartbeat / 2);
-    const Duration span
-        = mutated(Mutation::LateAnswersDropped) ? usual : std::max(usual, m_timing.campaign);
+    const Duration span = mutated(Mutation::LateAnswersDropped)
+        ? usual
+        : std::max(usual, std::min(m_timing.campaign, m_timing.fence));
     const std::uint64_t nonce = m_random.next() >> 1U;
     // C2: fewer than a majority may answer, or they name no time. At random, so that two do not go
     // on meeting.
@@ -229,8 +230,9 @@ void ElectionEngine::considerAnswers(const PreVoteRound &round)
 void ElectionEngine::makeWayFor(const NodeId &asker)
 {
     const Peer *peer = m_peers.find(asker);
-    if (isNamedSuccessor(asker) && !mutated(Mutation::DistantSuccessorOvertaken))
-        m_standFrom = std::max(m_standFrom, m_now + m_timing.campaign);
+    const bool hasWaited = m_standFrom + m_timing.promise > m_namedSuccessor.awaitedUntil;
+    if (isNamedSuccessor(asker) && !hasWaited && !mutated(Mutation::DistantSuccessorOvertaken))
+        m_standFrom = m_now + m_timing.campaign;
     else if (peer && peer->isEligible && m_peers.precedes(*peer, standing()))
         m_crossedPreVotes.recordGrant(m_now);
 }
@@ -273,7 +275,7 @@ void ElectionEngine::considerCandidacy()
     }
     if (m_candidacy && m_candidacy->askedAt && m_now >= *m_candidacy->askedAt + campaignTime()) {
         // C5: on slow links, the turns of C1 are too short to end a series of split votes.
-        if (!mutated(Mutation::SplitVotesRepeat))
+        if (!isNamedSuccessor(m_self.machine) && !mutated(Mutation::SplitVotesRepeat))
             m_standFrom = m_now + m_timing.campaign * Duration::rep(rank());
         giveUp("not enough votes in time");
     }

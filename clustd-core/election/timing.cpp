@@ -80,7 +80,7 @@ Duration Timing::roundTripMax() const
 {
     // The first lease must cover the vote and the first heartbeat.
     const Duration limit
-        = std::min({campaign - write, (lease - fence - write) / 2, resumeRoundTripMax()});
+        = std::min({campaign - write, fence, (lease - fence - write) / 2, resumeRoundTripMax()});
     return std::max(rtt, limit * 7 / 8);
 }
 
