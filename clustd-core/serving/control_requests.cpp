@@ -361,7 +361,7 @@ bool ControlServer::askApproval(
     if (request.isWitness)
         params[u"witness"_s] = *request.isWitness;
     return to != m_machines.end()
-        && ask(to->second, u"approve"_s, params, {}, std::chrono::seconds(1), reply,
+        && ask(to->second, u"approve"_s, params, {}, std::chrono::milliseconds(kUsualWaitMs), reply,
             [](const QString &) {});
 }
 
