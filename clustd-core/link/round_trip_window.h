@@ -6,7 +6,6 @@
 #include <chrono>
 #include <cstddef>
 #include <deque>
-#include <optional>
 
 namespace clustd::link {
 
@@ -27,12 +26,14 @@ public:
             m_samples.pop_front();
     }
 
-    /// Returns nothing before the second sample, because a single one may have met a stall.
-    [[nodiscard]] std::optional<Duration> shortest() const
+    /// @param initial what TCP measured during the handshake. It overrides the first samples, which
+    /// a busy start inflates, unless two of them show that TCP ends at a nearby proxy.
+    [[nodiscard]] Duration shortest(Duration initial) const
     {
         if (m_samples.size() < 2)
-            return std::nullopt;
-        return std::ranges::min(m_samples, {}, &Sample::roundTrip).roundTrip;
+            return initial;
+        const Duration best = std::ranges::min(m_samples, {}, &Sample::roundTrip).roundTrip;
+        return isFull() || best > 2 * initial ? best : std::min(best, initial);
     }
 
     [[nodiscard]] bool isFull() const { return m_samples.size() >= kSamplesMin; }

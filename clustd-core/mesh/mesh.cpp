@@ -262,7 +262,7 @@ PeerView Mesh::Private::viewOf(
         if (link->meter().rtt() > Duration::zero())
             view.rtt = link->meter().rtt();
     }
-    view.shortestRtt = peer.roundTrips.shortest().value_or(peer.links.front()->initialRoundTrip());
+    view.shortestRtt = peer.roundTrips.shortest(peer.links.front()->initialRoundTrip());
     view.lossPpm = peer.loss->lossPpm(clock.now());
     const Duration silent = clock.now() - heard;
     // V7: a follower may speak every fourth heartbeat only.

@@ -311,7 +311,7 @@ void Mesh::Private::recordRoundTrip(Link &link, Duration roundTrip, Instant at)
         return;
     link::RoundTripWindow &window = peer->second.roundTrips;
     window.add(roundTrip, at);
-    if (window.isFull() || window.shortest().value_or(roundTrip) <= kNearbyRoundTripMax)
+    if (window.isFull() || window.shortest(roundTrip) <= kNearbyRoundTripMax)
         return;
     // The status must soon know whether a new link is too slow.
     link.pingNow();

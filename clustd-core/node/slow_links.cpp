@@ -38,7 +38,7 @@ bool SlowLinks::update(const std::vector<Measurement> &links, Instant now)
         const Direction before = std::exchange(previous[key], {});
         const Duration limit = usableRoundTripOf(link.one);
         // The hysteresis keeps a link at the limit from raising the alarm repeatedly.
-        const bool isFast = link.roundTrip <= (before.isSlow ? limit - limit / 32 : limit);
+        const bool isFast = link.roundTrip <= (before.isSlow ? limit - limit / 64 : limit);
         const bool isSlow = !isFast && (!link.isSmoothed || before.fastAt + kSpikeDecayTime < now);
         m_directions[key] = {link, isFast ? now : before.fastAt, isSlow};
         hasChanged = hasChanged || isSlow != before.isSlow;

@@ -29,16 +29,25 @@ private Q_SLOTS:
     {
         link::RoundTripWindow window;
         window.add(900ms, m_start);
-        QVERIFY(!window.shortest());
+        QCOMPARE(window.shortest(2ms), 2ms);
         window.add(1ms, m_start + 2s);
         for (Duration wait = 30s; wait > 0s;
              wait -= 2s) // A stalled peer answers all pings at once.
             window.add(wait, m_start + 34s);
         for (const Duration at : {36s, 38s, 40s})
             window.add(400ms, m_start + at);
-        QCOMPARE(window.shortest(), std::optional<Duration>(1ms));
+        QCOMPARE(window.shortest(2ms), 1ms);
         window.add(400ms, m_start + 42s);
-        QCOMPARE(window.shortest(), std::optional<Duration>(400ms));
+        QCOMPARE(window.shortest(2ms), 400ms);
+    }
+
+    void theFirstSamplesCountOnlyBehindAProxy()
+    {
+        link::RoundTripWindow window;
+        window.add(280ms, m_start);
+        window.add(270ms, m_start + 1s);
+        QCOMPARE(window.shortest(250ms), 250ms);
+        QCOMPARE(window.shortest(1ms), 270ms);
     }
 
     void theVerdictHasHysteresis()
