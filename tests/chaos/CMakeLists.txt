@@ -14,3 +14,10 @@ set_tests_properties(chaos PROPERTIES LABELS chaos TIMEOUT 300 PROCESSORS 7 COST
 
 add_test(NAME tst_slow_link_alarm COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_slow_link_alarm.py --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
 set_tests_properties(tst_slow_link_alarm PROPERTIES LABELS chaos TIMEOUT 300 SKIP_RETURN_CODE 77)
+
+# The default timing leaves no room for a sanitizer at this distance.
+if(NOT CLUSTD_SANITIZER)
+    add_test(NAME tst_distant_machines COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_distant_machines.py --program ${system_test_program}
+        --service $<TARGET_FILE:stamp_service>)
+    set_tests_properties(tst_distant_machines PROPERTIES LABELS integration TIMEOUT 300 PROCESSORS 2 SKIP_RETURN_CODE 77)
+endif()

@@ -61,7 +61,8 @@ class WorkerCluster:
     def boot(self, machine: int) -> None:
         self.network.unplug(machine, True)
         with open(self.path(machine, "log"), "ab") as log:
-            self._daemons[machine] = subprocess.Popen(self._words(machine, "run"), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+            self._daemons[machine] = subprocess.Popen(self._words(machine, "run"), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
+                                                      start_new_session=True)
 
     def power_off(self, machine: int) -> None:
         cut_power(self.network, machine)
