@@ -47,12 +47,13 @@ class DatabaseCluster:
 
 
 @contextlib.contextmanager
-def open_cluster(program: pathlib.Path, is_synchronous: bool, has_pooler: bool, kind: type[DatabaseCluster] = DatabaseCluster) -> Iterator[DatabaseCluster]:
+def open_cluster(program: pathlib.Path, is_synchronous: bool, has_pooler: bool, kind: type[DatabaseCluster] = DatabaseCluster,
+                 network_type: type[Network] = Network) -> Iterator[DatabaseCluster]:
     if os.geteuid() != 0 or not bin_dir():
         raise SystemExit("needs root and PostgreSQL")
     run_apart()
     steps.exit_on_signals()
-    with tempfile.TemporaryDirectory(prefix="clustd-pg-") as folder, Network(CLIENT + 1) as network, contextlib.ExitStack() as stack:
+    with tempfile.TemporaryDirectory(prefix="clustd-pg-") as folder, network_type(CLIENT + 1) as network, contextlib.ExitStack() as stack:
         os.chmod(folder, 0o755)
         cluster = kind(program.resolve(), pathlib.Path(folder), network)
         if has_pooler:

@@ -30,6 +30,8 @@ PATRONI: dict[str, type[DatabaseCluster]] = {"default": DefaultPatroni, "fastest
 class Client(threading.Thread):
     """Writes one row after the other, and connects again when that fails."""
 
+    steady_commits = 100  # After this many commits, a fault is over.
+
     def __init__(self, network: Network, where: str) -> None:
         super().__init__(daemon=True)
         self.command = [*network.enter(CLIENT), f"{bin_dir()}/psql", "-XAt", "-v", "ON_ERROR_STOP=1", where]
@@ -75,7 +77,7 @@ class Client(threading.Thread):
     def gap(self) -> float:
         """Since the last call, once it writes steadily again."""
         before = self.count
-        until("the client writes again", lambda: self.count > before + 100, PATIENCE)
+        until("the client writes again", lambda: self.count > before + self.steady_commits, PATIENCE)
         longest, self.longest = self.longest, 0.0
         return longest
 
