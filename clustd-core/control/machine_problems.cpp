@@ -246,9 +246,12 @@ void ProblemFinder::addRemainingWeaknesses(bool isServed)
     }
     const Quorum &quorum = m_status.quorum;
     if (m_status.canLose == 0 && m_status.election != u"naive" && !hasSpareVoter(m_status)) {
-        if (quorum.voters <= quorum.needed)
+        const bool isThirdMissing
+            = machinesWhere([](const NodeRow &node) { return node.role != u"standby"; }).size() < 3;
+        // If a third machine exists but has no vote yet, another problem usually says why.
+        if (quorum.voters <= quorum.needed && (isThirdMissing || m_problems.empty()))
             add(Level::Warning, u"too-few-voters"_s, {}, tr("a failover needs three voters"),
-                tr("add a machine with 'clustd invite'"));
+                isThirdMissing ? tr("add a machine with 'clustd invite'") : tr("wait a moment"));
         else if (m_problems.empty())
             add(Level::Warning, u"machine-unreachable"_s, {}, tr("a voter does not answer"),
                 tr("run 'clustd check --peers'"));

@@ -139,6 +139,17 @@ private Q_SLOTS:
         QCOMPARE(diagnose(status).problems.front().remedy, u"start or reconnect cm-1"_s);
     }
 
+    void aMachineThatCannotVoteYetIsNotMissing()
+    {
+        ClusterStatus status = sampleStatus();
+        status.quorum = {1, 1, 1};
+        status.canLose = 0;
+        status.alarms = {{u"link-slow"_s, u"cm-3"_s, u"slow"_s}};
+        QCOMPARE(codesOf(status), u"link-slow"_s);
+        status.nodes.pop_back();
+        QCOMPARE(codesOf(status), u"link-slow too-few-voters"_s);
+    }
+
     void aClientCorrectsTheStatusOfAnEarlierRelease()
     {
         ClusterStatus sent = sampleStatus();
