@@ -484,9 +484,10 @@ void Follower::configureReplication(const QString &extraSql)
 /// connection, its error is reported. If it has removed the needed WAL, a base backup is taken.
 void Follower::diagnoseStalledStream()
 {
-    const ChildSpec spec = m_server.toolSpec({m_server.settings().binDirectory + u"/psql"_s,
-        u"-XAtqw"_s, u"-d"_s, masterConninfo() + u" replication=true connect_timeout=2"_s, u"-c"_s,
-        u"IDENTIFY_SYSTEM"_s});
+    const ChildSpec spec
+        = m_server.toolSpec({m_server.settings().binDirectory + u"/psql"_s, u"-XAtqw"_s, u"-d"_s,
+            masterConninfo() + u" replication=true connect_timeout=9 tcp_user_timeout=3000"_s,
+            u"-c"_s, u"IDENTIFY_SYSTEM"_s});
     if (m_server.onlineTool().isRunning())
         return scheduleMasterPoll(kMasterPollInterval);
     m_server.onlineTool().start(

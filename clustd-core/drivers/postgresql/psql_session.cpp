@@ -5,8 +5,10 @@
 
 #include <QRegularExpression>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
+#include <chrono>
 #include <csignal>
 #include <cstring>
 #include <utility>
@@ -30,14 +32,28 @@ constexpr QByteArrayView kDisableTimeoutsSql
       "WHEN "
       "current_setting(n, true) IS NOT NULL THEN set_config(n, '0', false) = '' END;\n";
 
+constexpr std::chrono::seconds kLocalConnectTimeout(2);
+/// TCP, TLS and SCRAM take about seven round trips, and a round trip may take a second.
+/// `tcp_user_timeout` ends an attempt to reach a dead machine sooner.
+constexpr std::chrono::seconds kRemoteConnectTimeout(10);
+
+/// Whether the connection string names a host, rather than the local server's socket directory.
+bool isRemoteConninfo(const QString &connection)
+{
+    static const QRegularExpression form(u"^host='?[^'/@]"_s);
+    return form.match(connection).hasMatch();
+}
+
 } // namespace
 
 QStringList psqlCommand(const QString &programs, const QString &connection)
 {
+    const std::chrono::seconds connectTimeout
+        = isRemoteConninfo(connection) ? kRemoteConnectTimeout : kLocalConnectTimeout;
     return {programs + u"/psql"_s, u"-XAtqw"_s, u"-v"_s, u"VERBOSITY=terse"_s, u"-f"_s, u"-"_s,
         u"-d"_s,
-        connection
-            + u" connect_timeout=2 tcp_user_timeout=3000 application_name=clustd options='-c "
+        connection + u" connect_timeout=%1"_s.arg(connectTimeout.count())
+            + u" tcp_user_timeout=3000 application_name=clustd options='-c "
               u"default_transaction_read_only=off -c statement_timeout=0 -c lock_timeout=0 -c "
               u"idle_in_transaction_session_timeout=0 -c client_min_messages=error -c "
               u"standard_conforming_strings=on -c "
@@ -107,7 +123,15 @@ void PsqlSession::runQuery(const QString &sql, Duration timeout, RowsCallback th
             return;
         }
     }
-    m_pendingQueries.push_back({endMarker, clusterNow() + timeout, std::move(then)});
+    Instant deadline = clusterNow() + timeout;
+    // Connecting to a distant server must not use up the time of the queries that wait for it.
+    if (isRemoteConninfo(m_psqlCommand.argv.constLast())) {
+        if (isFirst)
+            deadline += kRemoteConnectTimeout;
+        else if (!m_pendingQueries.empty())
+            deadline = std::max(deadline, m_pendingQueries.back().deadline);
+    }
+    m_pendingQueries.push_back({endMarker, deadline, std::move(then)});
     const QByteArray text = (isFirst ? kDisableTimeoutsSql.toByteArray() : QByteArray())
         + sql.toUtf8() + "\n\\warn " + endMarker + "\n\\echo " + endMarker + '\n';
     // If the query cannot be sent in full, let it time out at once. A query is far smaller than the

@@ -3,6 +3,7 @@
 #include "drivers/postgresql/psql_session.h"
 
 #include <QFile>
+#include <QList>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -28,6 +29,27 @@ private Q_SLOTS:
                 [&session](const auto &) { session.close({}); });
             QTRY_VERIFY(QFile::exists(exited));
             QVERIFY(QFile::remove(exited));
+        }
+    }
+
+    void onlyARemoteServerGetsTimeToConnect()
+    {
+        for (const bool isRemote : {true, false}) {
+            const QString host = isRemote ? u"host=192.0.2.1"_s : u"host='/run/postgresql'"_s;
+            const QString connection = psqlCommand({}, host).constLast();
+            QCOMPARE(connection.contains(u" connect_timeout=10 "_s), isRemote);
+            // The delay stands for the handshake.
+            const QString psql = u"sleep %1; sed -un 's/^.echo //p'"_s.arg(isRemote ? 0.2 : 5);
+            ChildSpec spec;
+            spec.argv = {u"/bin/sh"_s, u"-c"_s, psql, connection};
+            PsqlSession session;
+            session.setPsqlCommand(spec);
+            QList<bool> answered;
+            for (int query = 0; query < 2; ++query) {
+                session.runQuery(QString(), std::chrono::milliseconds(1),
+                    [&answered](const auto &rows) { answered += rows.has_value(); });
+            }
+            QTRY_COMPARE(answered, (QList<bool>{isRemote, isRemote}));
         }
     }
 
