@@ -658,7 +658,8 @@ private Q_SLOTS:
         QFETCH(QString, method);
         QFETCH(Fault, fault);
         QFETCH(QString, why);
-        make([](DriverConfig &config, SystemdSettings &) { config.timeouts.start = 500ms; });
+        if (fault == Fault::Silent) // On a busy host, an answer could miss this timeout.
+            make([](DriverConfig &config, SystemdSettings &) { config.timeouts.start = 500ms; });
         m_systemd->faults.insert(method, fault);
         const Outcome started = start();
         QVERIFY(!started.isOk);
