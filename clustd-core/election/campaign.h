@@ -13,7 +13,7 @@ namespace clustd::election {
 struct Turn
 {
     Instant since; ///< When its promise was over and it was eligible
-    unsigned extra = 0; ///< Further turns to let pass (M3: one, M6: two)
+    unsigned extra = 0; ///< Further turns to let pass (M3, M6: two)
     bool isBySeniority = true; ///< False: at `since`, whatever the rank (M6's successor, or after a
                                ///< blind question)
 

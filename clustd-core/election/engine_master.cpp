@@ -210,10 +210,8 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
 {
     const Term token = m_mandate->token;
     // M3: a machine that lost its lease lets others go first, as does a former master under M6.
-    if (m_mandate->isFencing())
-        m_extraTurns = 1;
-    else
-        m_extraTurns = successor ? 2 : 0;
+    // After only one turn, it would campaign together with the next in rank.
+    m_extraTurns = m_mandate->isFencing() || successor ? 2 : 0;
     if (successor)
         m_calledUntil = m_now + m_timing.failoverWithin;
     const std::optional<HandOver> &handOver = m_mandate->handOver;

@@ -321,10 +321,10 @@ private Q_SLOTS:
         story.isolate(n1);
         QVERIFY(story.runUntil([&] { return isFencing; }, kWithin));
         story.reconnect(n1);
-        // M3: no way back. Released lets the next one go at once, and n1 lets a turn pass.
+        // M3: no way back. Released lets the next one go at once, and n1 lets two turns pass.
         const election::Timing &timing = story.plan().timing;
         const Duration took = story.untilAnotherThan(n1);
-        QVERIFY(took < timing.fence / 2 + 4 * timing.stagger);
+        QVERIFY(took < timing.fence / 2 + 2 * timing.stagger);
         QCOMPARE(story.master(), std::optional(n2));
         QCOMPARE(story.broken(), QByteArray());
     }

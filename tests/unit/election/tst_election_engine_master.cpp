@@ -204,7 +204,7 @@ private Q_SLOTS:
             QByteArray("engaged"));
     }
 
-    void m3ReleasedWhenAllHasStoppedAndOneTurnLater()
+    void m3ReleasedWhenAllHasStoppedAndTwoTurnsLater()
     {
         ElectionByHand hand;
         becomeActive(hand);
@@ -221,9 +221,9 @@ private Q_SLOTS:
         QVERIFY(!released.successor);
         QVERIFY(hasNotice(effects, EventKind::Inactive));
         QVERIFY(!hand.view().promisedTo);
-        // Rank 0, but one extra turn.
-        QVERIFY(sent<PreVote>(hand.wakeUntil(stopped + hand.timing.stagger - 1ms)).empty());
-        QVERIFY(!sent<PreVote>(hand.wakeUntil(stopped + hand.timing.stagger)).empty());
+        // Rank 0, but two extra turns.
+        QVERIFY(sent<PreVote>(hand.wakeUntil(stopped + 2 * hand.timing.stagger - 1ms)).empty());
+        QVERIFY(!sent<PreVote>(hand.wakeUntil(stopped + 2 * hand.timing.stagger)).empty());
     }
 
     void g4FenceNowIsTheSameWay()
