@@ -204,8 +204,7 @@ private:
             // The master's heartbeats renew the promises until its lease runs out (M3). Only a
             // master that has stopped its service releases the promises early.
             if (fault == Fault::DeafAndStopHangs || m_cluster.plan().isSuspendable)
-                m_limit = m_timing.lease - m_timing.fence + promisedFor() + 3 * m_timing.rtt
-                    + 2 * m_timing.write + 2ms;
+                m_limit = limitWithoutRelease();
             forOthers([&](std::size_t other) { network.cut(other, m_master); });
             return;
         case Fault::Mute:
@@ -236,6 +235,9 @@ private:
                     m_cluster.cutBoth(m_master, other);
             });
             m_mustStay = m_set->majority() <= 2;
+            // Of four voters, the one that still hears the master is needed for a majority.
+            if (m_set->size() == 4 && m_cluster.plan().isSuspendable)
+                m_limit = limitWithoutRelease() + m_timing.stagger;
             return;
         }
         case Fault::VoterRestarts: {
@@ -293,6 +295,13 @@ private:
     [[nodiscard]] Duration promisedFor() const
     {
         return m_timing.rtt / 2 + m_timing.promise * (100 + election::kClockErrorPercent) / 100;
+    }
+
+    /// The failover time if the master's heartbeats arrive until its lease runs out.
+    [[nodiscard]] Duration limitWithoutRelease() const
+    {
+        return m_timing.lease - m_timing.fence + promisedFor() + 3 * m_timing.rtt
+            + 2 * m_timing.write + 2ms;
     }
 
     [[nodiscard]] std::size_t otherVoter()
