@@ -1,17 +1,18 @@
 #pragma once
 
-#include "election/alarm_board.h"
 #include "election/campaign.h"
-#include "election/durable_gate.h"
+#include "election/cluster_members.h"
 #include "election/election.h"
 #include "election/heartbeat_pace.h"
+#include "election/local_machine.h"
 #include "election/mandate.h"
 #include "election/mutation.h"
-#include "election/peer_table.h"
-#include "election/promise.h"
+#include "election/outbox.h"
 #include "election/recovery.h"
 #include "election/released_incarnations.h"
+#include "election/step_clock.h"
 #include "election/transition.h"
+#include "election/vote_record.h"
 
 #include <string>
 #include <utility>
@@ -26,7 +27,7 @@ namespace clustd::election {
 /// engine_voter.cpp V1-V3, V5, V6, engine_recovery.cpp V4, engine_view.cpp V7,
 /// engine_candidate.cpp C1-C4, engine_master.cpp M1-M6, engine_sets.cpp S1-S4,
 /// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4,
-/// engine_catch_up.cpp J1, J2, engine_floor.cpp D12, engine_learners.cpp J3, engine_moves.cpp M7,
+/// engine_catch_up.cpp J1, J2, engine_floor.cpp D12,  engine_moves.cpp M7,
 /// M8, engine_approvals.cpp J4, engine_restarts.cpp J6, engine_suspension.cpp U1-U6;
 /// engine_memory.cpp what another process goes on with, engine_invariants.cpp what holds after each
 /// step.
@@ -34,6 +35,7 @@ class ElectionEngine final : public Election
 {
 public:
     ElectionEngine(Options options, Instant start);
+    ElectionEngine(const ElectionEngine &) = delete;
 
     [[nodiscard]] Effects step(const Event &event, Instant now) override;
     [[nodiscard]] Situation situation() const override;
@@ -48,7 +50,6 @@ private:
     void actOnDeadlines();
     void tick();
     [[nodiscard]] Instant nextDeadline() const;
-    void watchQuorum();
     void endStaleAlarms();
 
     // Events: election_engine.cpp
@@ -92,17 +93,10 @@ private:
     void hear(const NodeIncarnation &from, bool isBehind);
 
     // Whose word counts: engine_members.cpp
-    [[nodiscard]] bool isMember(const NodeId &machine) const;
-    [[nodiscard]] bool isHeard(const NodeIncarnation &who) const;
-    void meetMembers();
-    void meetStranger(const NodeId &id);
     void onStranger(const Received &event, const SharedVoterSet &itsSet);
 
     // Which cluster it is: engine_identity.cpp
-    [[nodiscard]] bool isForeign(const SharedVoterSet &set) const;
     void onForeigner(const Received &event, const SharedVoterSet &itsSet);
-    void takeNumber(const VoterSet &set);
-    [[nodiscard]] SharedVoterSet withOwnNumber(const SharedVoterSet &set) const;
     [[nodiscard]] bool considerIdentity();
 
     // The voter: engine_voter.cpp
@@ -112,10 +106,7 @@ private:
     void answerQuestion(const NodeIncarnation &from, const PreVote &message);
     void answerRequest(const NodeIncarnation &from, const RequestVote &message, Instant arrivedAt);
     [[nodiscard]] Duration freeIn(const NodeIncarnation &asker, Refusal refusal) const;
-    void promiseTo(const NodeIncarnation &to, Term term, Duration span);
-    [[nodiscard]] bool isPromiseStored() const;
     void acknowledge(const NodeIncarnation &to, const Heartbeat &heartbeat);
-    [[nodiscard]] std::optional<DataPosition> replicatedPosition() const;
     void reportPosition();
     void refuseHeartbeat(const NodeIncarnation &to, const Heartbeat &heartbeat, const char *why);
     void follow(const NodeIncarnation &master, Term term, Duration patience);
@@ -126,21 +117,15 @@ private:
     void handleRelease(const ReleasedIncarnation &released,
         const std::optional<Nomination> &nomination, bool isRelayed);
     [[nodiscard]] std::optional<Nomination> nominationToRelay() const;
-    void setTerm(
-        Term term, std::optional<NodeIncarnation> votedFor, bool isVote, const std::string &why);
 
     // Who has the newest data: engine_data.cpp
     void considerData();
-    [[nodiscard]] bool mustKeepData() const;
     [[nodiscard]] std::optional<Refusal> dataRefusal(const NodeIncarnation &asker,
         const std::optional<DataPosition> &position, Instant since) const;
     [[nodiscard]] std::optional<DataPosition> claimedData() const;
-    [[nodiscard]] bool isDataKnown() const { return !m_machine.data || m_machine.service.data; }
     [[nodiscard]] bool mayLack(const DataPosition &behind, const DataPosition &newest) const;
     [[nodiscard]] std::vector<NodeId> blockingVoters() const;
-    [[nodiscard]] bool isUnwritten(const DataPosition &position) const;
     [[nodiscard]] std::string firstStartRefusal() const;
-    [[nodiscard]] bool isWitnessByFile(const NodeId &id) const;
     [[nodiscard]] std::string rivalsText() const;
     [[nodiscard]] Term highestToken() const;
     [[nodiscard]] std::vector<Member> aimedMembers() const;
@@ -153,7 +138,6 @@ private:
     [[nodiscard]] bool isCommitRuleConfirmed() const;
     [[nodiscard]] bool areCommitsProtected() const;
     [[nodiscard]] std::optional<bool> agreedSynchronous() const;
-    [[nodiscard]] bool hearsEarlierRelease() const;
     void endSynchronous();
     void readBarrier();
     [[nodiscard]] bool hasCaughtUp(const NodeId &id, Instant since = Instant::min());
@@ -161,36 +145,17 @@ private:
     [[nodiscard]] std::string dataRefusalOfSet(const VoterSet &next);
 
     // The limit on asynchronous loss: engine_floor.cpp
-    [[nodiscard]] bool isBelowFloor(const std::optional<DataPosition> &position) const;
-    [[nodiscard]] bool isLocalReplicaBelowFloor() const;
     [[nodiscard]] bool limitsLag() const;
     void considerFloor();
     [[nodiscard]] std::vector<NodeId> laggingMachines() const;
 
     // Learners: engine_learners.cpp
-    void trackDataGeneration(const DataRead &read);
-    void recordDataDirectory();
-    void inheritData(const Commitment &leftover);
-    [[nodiscard]] bool hasOwnData() const;
-    [[nodiscard]] bool beginsNewDatabase(const std::optional<DataPosition> &candidateData) const;
     [[nodiscard]] std::string onlyVoterRefusal() const;
-    [[nodiscard]] bool isLearner() const { return m_commitment.isLearner && m_machine.data; }
-    [[nodiscard]] bool areDataAbsent() const;
-    [[nodiscard]] std::optional<DataPosition> publishedPosition(const DataRead &read) const;
-    [[nodiscard]] bool mayVoteWithoutData(
-        const NodeId &candidate, const std::optional<DataPosition> &candidateData) const;
-    [[nodiscard]] bool votesAsLearner(const std::optional<DataPosition> &candidateData) const;
-    [[nodiscard]] DataPosition countedPosition(const DataPosition &position) const;
-    [[nodiscard]] bool refusesAsLearner(
-        const NodeId &candidate, const std::optional<DataPosition> &candidateData) const;
-    void considerCaughtUp(const NodeId &master, const Heartbeat &heartbeat);
-    void endLearning(const std::string &why);
 
     // Commands that need the master's approval: engine_approvals.cpp
     [[nodiscard]] Approval decide(const ApprovalAsked &asked);
     [[nodiscard]] Approval decideDeparture(
         const NodeId &machine, const std::optional<NodeId> &heir);
-    [[nodiscard]] bool isDeparting(const NodeId &id) const;
     void applyReservation(Peer &peer);
 
     // Planned restarts of database servers: engine_restarts.cpp
@@ -210,7 +175,6 @@ private:
 
     // The candidate: engine_candidate.cpp
     [[nodiscard]] std::string standingRefusal(bool acceptsLoss = false) const;
-    [[nodiscard]] bool hasJustStarted() const;
     [[nodiscard]] bool mayStand() const;
     [[nodiscard]] std::size_t rank() const;
     [[nodiscard]] Term masterToken() const;
@@ -244,7 +208,6 @@ private:
     [[nodiscard]] std::string handOverRefusal(const HandOverAsked &asked) const;
     void startHandOver(const HandOverAsked &asked, const std::optional<NodeId> &checked);
     [[nodiscard]] std::optional<NodeId> successor(const std::optional<NodeId> &to) const;
-    void command(ServiceCommand::Kind kind, const std::string &reason);
     [[nodiscard]] bool isLeading() const
     {
         return m_mandate && !m_mandate->isFencing() && !isSuspended();
@@ -253,7 +216,6 @@ private:
 
     // Planned moves: engine_moves.cpp
     [[nodiscard]] bool comparesPositions(const HandOverAsked &request) const;
-    [[nodiscard]] bool isUnlisted(const NodeId &id) const;
     [[nodiscard]] MoveVerdict judgeVoters(bool acceptsLoss) const;
     [[nodiscard]] MoveVerdict judgeSuccessor(const Peer &peer, const PendingMove &move) const;
     [[nodiscard]] MoveVerdict judgeMove(const PendingMove &move);
@@ -282,8 +244,6 @@ private:
     // The voter set: engine_sets.cpp
     void meetSet(const SharedVoterSet &set, const NodeId &from);
     void considerSetChange();
-    [[nodiscard]] bool isSetHeld() const;
-    [[nodiscard]] bool isSetOfOwnTerm() const;
     void issueSet(std::vector<Member> members, const std::string &what);
     void issueSet(
         std::vector<Member> members, Identity identity, SetPolicy policy, const std::string &what);
@@ -292,80 +252,52 @@ private:
     [[nodiscard]] bool isAnswering(const NodeId &id) const;
     [[nodiscard]] bool isReadyToVote(const Member &member);
     [[nodiscard]] bool stepTowards(const std::vector<Member> &aim);
-    void compareWanted(const Peer &peer);
-    void applySetFromFile();
     [[nodiscard]] bool hasLeaseIn(const VoterSet &set) const;
 
     // An incarnation that goes on: engine_memory.cpp
     void goOn(const IncarnationMemory &memory);
     void goOnAsMaster(const IncarnationMemory::Mastership &master);
-    void remember();
+    void remember(Effects &effects);
     [[nodiscard]] IncarnationMemory::Unfinished unfinished() const;
 
     // What holds after each step: engine_invariants.cpp
     void checkInvariants() const;
     void checkMandate() const;
 
-    // Out
-    template <typename Body> void send(const NodeIncarnation &to, Body body);
-    /// Leaves even while a write is in flight: it claims nothing that is not durable.
-    template <typename Body> void sendNow(const NodeIncarnation &to, Body body);
-    template <typename Body> void sendToAll(const Body &body);
-    template <typename Body> void sendToVoters(const Body &body);
     // What is said of this machine: engine_view.cpp
     void tellStatus();
     [[nodiscard]] bool isMasterHeard() const;
     [[nodiscard]] NodeStatus ownStatus() const;
     [[nodiscard]] bool isQuiet() const { return m_calmTicks >= 2 * kQuietTicks; }
     [[nodiscard]] Role role() const;
-    [[nodiscard]] Standing standing() const
-    {
-        return {m_self.machine, m_machine.priority, m_machine.service};
-    }
-    void notice(EventKind kind, const NodeId &node, Term term, std::string text);
-    template <typename Line> void trace(Line line);
 
-    [[nodiscard]] bool isVoter() const { return m_set && m_set->contains(m_self.machine); }
-    [[nodiscard]] bool hears(const NodeId &id) const;
-    [[nodiscard]] std::size_t heardVoters() const;
-    [[nodiscard]] bool isLeaseKept() const;
-    [[nodiscard]] bool isDurable(Term term) const;
-    [[nodiscard]] const SharedVoterSet &durableSet() const;
-    [[nodiscard]] DurableState decided() const { return {m_term, m_votedFor, m_set, m_commitment}; }
+    [[nodiscard]] DurableState decided() const
+    {
+        return {m_votes.term(), m_votes.votedFor(), m_cluster.set(),
+            m_local.withDataState(m_votes.commitment())};
+    }
 
     // What was handed in
     const NodeIncarnation m_self;
     const Timing m_timing;
     Random m_random;
-    SelfChanged m_machine;
-    WantedChanged m_wanted;
     bool m_isPaused;
-    const bool m_isTracing;
-    const Instant m_startedAt; ///< This process; the incarnation may be older
 
-    // Decided, and durable as soon as the gate says so
-    Term m_term;
-    std::optional<NodeIncarnation> m_votedFor;
-    SharedVoterSet m_set; ///< In force; null under V4
-    SharedVoterSet m_oldSet; ///< S3, master only
-    SharedVoterSet m_provenSet; ///< V4: before the own one, which no majority was seen to hold
-    Commitment m_commitment;
-    DurableGate m_gate;
+    // The components. Each may refer only to those above it.
+    StepClock m_clock;
+    Outbox m_outbox;
+    VoteRecord m_votes;
+    ClusterMembers m_cluster;
+    LocalMachine m_local;
 
-    Promise m_promise;
     HeartbeatPace m_heardPace;
     ReleasedIncarnations m_released;
     IncarnationMemory m_memory; ///< As it was said last
-    PeerTable m_peers; ///< S5: exactly the members
-    std::vector<NodeId> m_strangers; ///< Others that linked: told everything, believed nothing
-    AlarmBoard m_alarms;
     std::optional<Recovery> m_recovery; ///< V4: until the state is known
     Transition m_transition;
     std::vector<NodeId> m_gone; ///< Adopted: nobody waits for what they have
 
     // D, where the service has data
-    std::optional<DataRead> m_dataRead; ///< The last one
-    Instant m_freeSince = kNever; ///< Bound to no master; kNever: it is, or has no data
     struct HeldRequest
     {
         NodeIncarnation from;
@@ -388,7 +320,6 @@ private:
 
     // J, membership
     SharedCommitRule m_commitRule;
-    bool m_isGivingUpData = false; ///< J2: see mustKeepData().
     /// J2: the acknowledgement of the last heartbeat, if that asked for the position.
     std::optional<HeartbeatAck> m_positionAck;
     Instant m_restartDueSince = kNever; ///< J6
@@ -398,15 +329,12 @@ private:
     // U, suspension
     std::optional<NodeIncarnation> m_lastMaster; ///< U6: until it is known to have stepped down.
     Instant m_awaitMasterUntil = Instant::min(); ///< U6
-    Instant m_resumePromiseUntil = Instant::min(); ///< U5: no release ends this promise early.
 
     // C: at most one of these
     std::optional<Turn> m_turn;
     std::optional<Question> m_question;
     std::optional<Candidacy> m_candidacy;
     CrossedPreVotes m_crossedPreVotes;
-    Instant m_newestIncarnationAt
-        = Instant::min(); ///< When another machine's incarnation was first heard, the latest
     Instant m_standFrom = Instant::min(); ///< After V4, when all know who may stand; after M6, when
                                           ///< the successor has had its time
     unsigned m_extraTurns = 0; ///< To let pass before the next campaign (M3)
@@ -431,52 +359,14 @@ private:
     Term m_lastToken;
     std::vector<Incarnation>
         m_deadIncarnations; ///< Former incarnations of this machine, told to every new link (G3)
-    std::optional<bool> m_isQuorumHeard;
 
     Instant m_twoMastersUntil; ///< So long people are told of them
     std::string m_foreignState; ///< S6: why the own state is another cluster's; empty: it is not
 
     NodeStatus m_toldStatus; ///< At the last tick
     unsigned m_calmTicks = 0; ///< V7: since that changed, or the master was not heard
-    Instant m_tickAt;
-    Instant m_tickedAt = Instant::min();
     Instant m_askStateAt = kNever;
     Instant m_wakeAt = Instant::min();
-    Instant m_now;
-    Effects m_effects; ///< Of the step under way; before the first, those of going on
 };
-
-template <typename Body> void ElectionEngine::send(const NodeIncarnation &to, Body body)
-{
-    m_gate.pass(Envelope{to, std::move(body)}, m_effects.send);
-}
-
-template <typename Body> void ElectionEngine::sendNow(const NodeIncarnation &to, Body body)
-{
-    m_effects.send.push_back(Envelope{to, std::move(body)});
-}
-
-template <typename Body> void ElectionEngine::sendToAll(const Body &body)
-{
-    m_effects.send.reserve(m_effects.send.size() + m_peers.all().size() + m_strangers.size());
-    for (const Peer &peer : m_peers.all())
-        send({peer.id, {}}, body);
-    for (const NodeId &id : m_strangers)
-        send({id, {}}, body);
-}
-
-template <typename Body> void ElectionEngine::sendToVoters(const Body &body)
-{
-    for (const Peer &peer : m_peers.all()) {
-        if (m_set->contains(peer.id) || (m_oldSet && m_oldSet->contains(peer.id)))
-            send({peer.id, {}}, body);
-    }
-}
-
-template <typename Line> void ElectionEngine::trace(Line line)
-{
-    if (m_isTracing)
-        m_effects.trace.push_back({line()});
-}
 
 } // namespace clustd::election

@@ -11,21 +11,16 @@ namespace clustd::election {
 using Command = ApprovalAsked::Command;
 using Verdict = Approval::Verdict;
 
-bool ElectionEngine::isDeparting(const NodeId &id) const
-{
-    const Peer *peer = m_peers.find(id);
-    return id == m_self.machine ? m_machine.isDeparting : peer && peer->membership.isLeaving;
-}
-
 void ElectionEngine::on(const ApprovalAsked &event)
 {
-    m_effects.approval = decide(event);
-    Peer *peer = m_peers.find(event.machine);
-    if (m_effects.approval->verdict != Verdict::Approved || event.isTrial || !peer
+    const Approval approval = decide(event);
+    m_outbox.answerApproval(approval);
+    Peer *peer = m_cluster.findPeer(event.machine);
+    if (approval.verdict != Verdict::Approved || event.isTrial || !peer
         || peer->membership.isLeaving || mutated(Mutation::ApprovalsOverlap))
         return;
-    m_mandate->reservation = {event, m_now + m_timing.failoverWithin};
-    m_mandate->reservedAt = m_now;
+    m_mandate->reservation = {event, m_clock.now() + m_timing.failoverWithin};
+    m_mandate->reservedAt = m_clock.now();
     peer->isEligible = false;
 }
 
@@ -40,7 +35,7 @@ void ElectionEngine::applyReservation(Peer &peer)
     const bool isShown = m_mandate->reservation->approved.command == Command::Leave
         ? peer.membership.isLeaving
         : !peer.isEligible;
-    if (isShown || m_now >= m_mandate->reservation->until)
+    if (isShown || m_clock.now() >= m_mandate->reservation->until)
         m_mandate->reservation.reset();
     else
         peer.isEligible = false;
@@ -51,18 +46,18 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
     if (isSuspended())
         return {Verdict::Pending, "the master has suspended the service until a majority answers"};
     const bool isSteady = isLeading() && m_mandate->phase != Phase::Stopping;
-    if (!isSteady || (m_machine.maintenance && request.machine != m_self.machine))
+    if (!isSteady || (m_local.state().maintenance && request.machine != m_self.machine))
         return {Verdict::Pending, "the master is handing over"};
-    if (const auto &reservation = m_mandate->reservation; reservation && m_now < reservation->until
-        && reservation->approved.machine != request.machine)
+    if (const auto &reservation = m_mandate->reservation; reservation
+        && m_clock.now() < reservation->until && reservation->approved.machine != request.machine)
         return {Verdict::Pending,
             "a command for " + reservation->approved.machine.value() + " is in progress"};
     std::optional<NodeId> heir = successor(std::nullopt);
-    if (request.machine == m_self.machine && !isDeparting(request.machine)) {
+    if (request.machine == m_self.machine && !m_local.isDeparting(request.machine)) {
         // The master itself wants to leave or enter maintenance, so it needs a successor. If it has
         // just approved such a command for a peer, wait for at least a round trip. A delayed status
         // message could still show that peer as eligible, and the master might hand over to it.
-        if (m_now
+        if (m_clock.now()
             < m_mandate->reservedAt + std::max(2 * m_timing.heartbeat, m_timing.roundTripMax()))
             return {Verdict::Pending, "a command for another machine is in progress"};
         // Any recent barrier will do here, because the handover itself is checked again (M7). For
@@ -83,25 +78,26 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
 /// @param heir the machine that takes over if the master itself leaves
 Approval ElectionEngine::decideDeparture(const NodeId &machine, const std::optional<NodeId> &heir)
 {
-    const bool hasBegun = isDeparting(machine);
+    const bool hasBegun = m_local.isDeparting(machine);
     const auto obstacle = [hasBegun](Verdict verdict, std::string why) {
         return Approval{hasBegun ? Verdict::Approved : verdict, std::move(why)};
     };
-    const bool isSettled = !m_oldSet && !m_set->policy().isTransitional;
+    const bool isSettled = !m_cluster.oldSet() && !m_cluster.set()->policy().isTransitional;
     Approval approval{Verdict::Approved, {}};
-    if (!m_set->contains(machine) && isSettled) {
-        for (const Member &member : m_set->members())
+    if (!m_cluster.set()->contains(machine) && isSettled) {
+        for (const Member &member : m_cluster.set()->members())
             approval.voters.push_back(member.id);
-        approval.isDone = hasBegun && machine != m_self.machine && isSetOfOwnTerm();
+        approval.isDone
+            = hasBegun && machine != m_self.machine && m_cluster.isSetOfOwnTerm(*m_mandate);
         return approval;
     }
     if (!isSettled)
         return obstacle(Verdict::Pending, "the voter set is changing");
-    if (hearsEarlierRelease())
+    if (m_cluster.hearsEarlierRelease())
         return obstacle(
             Verdict::Refused, "some machines run an earlier release; upgrade them first");
-    for (const Member &member : m_set->members()) {
-        if (member.id != machine && isDeparting(member.id))
+    for (const Member &member : m_cluster.set()->members()) {
+        if (member.id != machine && m_local.isDeparting(member.id))
             return obstacle(Verdict::Pending,
                 member.id.value() + " is leaving; let it finish, or cancel that with 'clustd "
                     + "maintenance off " + member.id.value() + "'");
@@ -112,7 +108,7 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine, const std::optio
     const VoterSet next(Epoch{}, remaining);
     if (next.contains(machine))
         return obstacle(Verdict::Refused, "no other machine could vote and run the service");
-    if (!isMajority(next, [this](const NodeId &id) { return hears(id); }))
+    if (!isMajority(next, [this](const NodeId &id) { return m_cluster.hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
     // Check that the change of voters cannot lose committed writes. Skip the check if the master
     // itself leaves and only one voter remains, because the handover completes only if that voter

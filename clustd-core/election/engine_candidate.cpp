@@ -7,14 +7,6 @@
 
 namespace clustd::election {
 
-/// V3: it could not take the role for a while, so nobody should wait for it in the order or hand
-/// the role to it. Shortly before its time it counts, that machines which start together keep their
-/// order.
-bool ElectionEngine::hasJustStarted() const
-{
-    return m_promise.startUpUntil() > m_now + m_timing.heartbeat + m_timing.stagger;
-}
-
 /// C1: why this machine is not eligible; empty if it is.
 /// @param acceptsLoss judges the machine as if an operator had given `--accept-loss`
 std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
@@ -27,43 +19,43 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
         return "its state file belongs to another cluster";
     if (!m_transition.isOver())
         return m_transition.text();
-    const Member *member = m_set->find(m_self.machine);
-    const bool isLossAccepted = acceptsLoss || m_now < m_lossAcceptedUntil;
-    if (member && member->isWitness && !(m_machine.data && isLossAccepted)) {
-        if (m_machine.data)
+    const Member *member = m_cluster.set()->find(m_self.machine);
+    const bool isLossAccepted = acceptsLoss || m_clock.now() < m_lossAcceptedUntil;
+    if (member && member->isWitness && !(m_local.dataRules() && isLossAccepted)) {
+        if (m_local.dataRules())
             return "its data lack confirmed writes"; // D4
         const std::string rivals = rivalsText();
         return rivals.empty() ? "witness" : rivals;
     }
     // S7: who waits for a third voter serves like a standby, once the first has been master.
-    const bool isSecond
-        = m_set->size() == 1 && m_set->identity().isSettled && m_wanted.role == MachineRole::Voter;
-    if (!member && m_wanted.role != MachineRole::Standby && !isSecond)
+    const bool isSecond = m_cluster.set()->size() == 1 && m_cluster.set()->identity().isSettled
+        && m_cluster.configured().role == MachineRole::Voter;
+    if (!member && m_cluster.configured().role != MachineRole::Standby && !isSecond)
         return "not in the voter set";
-    if (m_machine.maintenance)
+    if (m_local.state().maintenance)
         return "maintenance";
-    if (m_machine.unhealthy)
+    if (m_local.state().unhealthy)
         return "unhealthy";
-    if (!m_machine.barred.empty())
-        return m_machine.barred;
-    if (m_machine.isDataLate && !isLossAccepted)
+    if (!m_local.state().barred.empty())
+        return m_local.state().barred;
+    if (m_local.state().isDataLate && !isLossAccepted)
         return "its data are further behind than max_lag";
-    if (m_machine.data && m_dataRead && !m_dataRead->isWhole)
-        return areDataAbsent() ? "its data are missing" : "its replica is not consistent";
-    if (isLocalReplicaBelowFloor() && !isLossAccepted)
-        return m_dataRead->position.token == m_set->policy().floor.token
+    if (m_local.dataRules() && m_local.lastRead() && !m_local.lastRead()->isWhole)
+        return m_local.areDataAbsent() ? "its data are missing" : "its replica is not consistent";
+    if (m_local.isLocalReplicaBelowFloor() && !isLossAccepted)
+        return m_local.lastRead()->position.token == m_cluster.set()->policy().floor.token
             ? "its data are further behind than max_lag"
             : "it has missed a change of master, so its data may be further behind than max_lag";
     // J3: without a master, D8 decides whether a learner stands.
-    if (isLearner() && !m_machine.service.data && !isLossAccepted)
+    if (m_local.isLearner() && !m_local.service().data && !isLossAccepted)
         return "it is new, and its data have not caught up yet";
-    if (hasJustStarted())
+    if (m_votes.hasJustStarted())
         return "clustd has just started";
-    const std::size_t heard = heardVoters();
-    if (heard < m_set->majority())
-        return "reaches only " + std::to_string(heard) + " of " + std::to_string(m_set->size())
-            + " voters";
-    if (!isLeaseKept())
+    const std::size_t heard = m_cluster.heardVoters();
+    if (heard < m_cluster.set()->majority())
+        return "reaches only " + std::to_string(heard) + " of "
+            + std::to_string(m_cluster.set()->size()) + " voters";
+    if (!m_cluster.isLeaseKept())
         return "most voters run an earlier release with a shorter failover_within, and would not "
                "honor this machine's lease";
     const std::string refusal = isLossAccepted ? std::string() : onlyVoterRefusal();
@@ -74,15 +66,16 @@ bool ElectionEngine::mayStand() const
 {
     // C4: under a pause a role is handed over on a person's word alone (M5), and that word covers
     // the election that follows.
-    const bool isAllowed = !m_isPaused || m_now < m_calledUntil;
+    const bool isAllowed = !m_isPaused || m_clock.now() < m_calledUntil;
     return !m_mandate && !m_candidacy && !m_recovery && isAllowed && !awaitsLastMaster()
-        && !awaitsSuccessor() && m_now >= std::max(m_promise.freeForAll(), m_standFrom)
+        && !awaitsSuccessor()
+        && m_clock.now() >= std::max(m_votes.promise().freeForAll(), m_standFrom)
         && standingRefusal().empty();
 }
 
 std::size_t ElectionEngine::rank() const
 {
-    return m_peers.rankOf(standing(), 2 * m_timing.heartbeat, m_now);
+    return m_cluster.peers().rankOf(m_local.standing(), 2 * m_timing.heartbeat, m_clock.now());
 }
 
 Duration ElectionEngine::campaignTime() const
@@ -94,7 +87,7 @@ Duration ElectionEngine::campaignTime() const
 
 void ElectionEngine::startTurn(unsigned extra)
 {
-    m_turn = Turn{m_now, extra + m_extraTurns};
+    m_turn = Turn{m_clock.now(), extra + m_extraTurns};
 }
 
 void ElectionEngine::endCampaign()
@@ -110,34 +103,34 @@ void ElectionEngine::considerTurn()
     if (!mayStand()) {
         m_turn.reset();
         const bool isKept = mutated(Mutation::OwnPromiseNotRechecked) && m_question
-            && m_now < m_question->endAt();
+            && m_clock.now() < m_question->endAt();
         if (!isKept)
             m_question.reset();
         return;
     }
-    if (!isDataKnown()) {
+    if (!m_local.isDataKnown()) {
         // The turn that M6 gave begins when they are.
         if (m_turn)
-            m_turn->since = m_now;
+            m_turn->since = m_clock.now();
         m_question.reset();
         return;
     }
-    if (m_question && m_now >= m_question->endAt()) {
+    if (m_question && m_clock.now() >= m_question->endAt()) {
         m_turn = m_question->next();
         m_question.reset();
     }
     if (!m_turn && !m_question) {
         startTurn(0);
-        if (m_machine.data && isUnwritten(*m_machine.service.data)) {
+        if (m_local.dataRules() && m_cluster.isUnwritten(*m_local.service().data)) {
             // D8: all may stand at the same moment, and must know of each other before they do.
             m_turn->since += m_timing.stagger / 2;
-            sendToAll(ownStatus());
+            m_cluster.sendToAll(ownStatus());
         }
     }
     const std::optional<Turn> &next = nextTurn();
-    if (next && m_now >= next->dueAt(rank(), m_timing.stagger)) {
+    if (next && m_clock.now() >= next->dueAt(rank(), m_timing.stagger)) {
         if (mutated(Mutation::NoPreVote))
-            stand(m_now);
+            stand(m_clock.now());
         else
             ask();
     }
@@ -160,19 +153,24 @@ void ElectionEngine::ask()
     const std::uint64_t nonce = m_random.next() >> 1U;
     // C2: fewer than a majority may answer, or they name no time. At random, so that two do not go
     // on meeting.
-    const Instant repeatAt = m_now + usual + m_timing.stagger / 2 + m_random.upTo(m_timing.stagger);
+    const Instant repeatAt
+        = m_clock.now() + usual + m_timing.stagger / 2 + m_random.upTo(m_timing.stagger);
     if (!m_question)
         m_question.emplace();
     PreVoteRound &round = m_question->open(
-        {nonce, m_now, std::min(m_now + span, campaignEnd(m_now)), m_set}, repeatAt);
-    if (isVoter())
-        round.grant(m_self.machine, votesAsLearner(claimedData()), m_now);
-    trace([&] { return "election timeout (rank " + std::to_string(rank()) + ") -> pre-vote"; });
-    const PreVote preVote{nonce, m_released.last(), m_set, claimedData(), nominationToRelay()};
+        {nonce, m_clock.now(), std::min(m_clock.now() + span, campaignEnd(m_clock.now())),
+            m_cluster.set()},
+        repeatAt);
+    if (m_cluster.isVoter())
+        round.grant(m_self.machine, m_local.votesAsLearner(claimedData()), m_clock.now());
+    m_outbox.trace(
+        [&] { return "election timeout (rank " + std::to_string(rank()) + ") -> pre-vote"; });
+    const PreVote preVote{
+        nonce, m_released.last(), m_cluster.set(), claimedData(), nominationToRelay()};
     if (isNamedSuccessor(m_self.machine))
-        sendToAll(preVote); // M6: standbys must make way too.
+        m_cluster.sendToAll(preVote); // M6: standbys must make way too.
     else
-        sendToVoters(preVote);
+        m_cluster.sendToVoters(preVote);
     considerAnswers(round);
 }
 
@@ -183,7 +181,7 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
         m_lossAcceptedUntil = Instant::min();
     if (isSuspended())
         return onProbeAnswered(event.from.machine, message);
-    PreVoteRound *round = m_question ? m_question->find(message.nonce, m_now) : nullptr;
+    PreVoteRound *round = m_question ? m_question->find(message.nonce, m_clock.now()) : nullptr;
     if (round == nullptr)
         return;
     const NodeId &voter = event.from.machine;
@@ -195,31 +193,31 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
         m_heldUpBy = voter.value()
             + " lacks its data or has not caught up, so its vote counts only if all voters agree";
     if (message.granted)
-        round->grant(voter, message.isLearner, m_now);
+        round->grant(voter, message.isLearner, m_clock.now());
     else
         // Asked again too early it refuses once more; a far too long time would silence this
         // machine.
         round->refuse(voter,
             message.freeIn > Duration::zero()
-                ? m_now + std::min(message.freeIn, 2 * m_timing.promise)
+                ? m_clock.now() + std::min(message.freeIn, 2 * m_timing.promise)
                 : kNever,
-            m_now);
+            m_clock.now());
     considerAnswers(*round);
 }
 
 void ElectionEngine::considerAnswers(const PreVoteRound &round)
 {
     if (!round.isGranted())
-        return m_question->scheduleBy(round, m_now);
-    const bool isChosen = isNamedSuccessor(m_self.machine) || m_now < m_lossAcceptedUntil;
+        return m_question->scheduleBy(round, m_clock.now());
+    const bool isChosen = isNamedSuccessor(m_self.machine) || m_clock.now() < m_lossAcceptedUntil;
     const bool yields = !isChosen && m_crossedPreVotes.decideToYield(round);
     const Instant askedAt = round.askedAt();
     const Duration roundTrip = round.roundTrip();
     m_question.reset();
     m_heldUpBy.clear();
     if (yields) {
-        trace([] { return "a machine that ranks higher is campaigning too -> yield"; });
-        m_turn = Turn{m_now + roundTrip + m_timing.write, 0, false};
+        m_outbox.trace([] { return "a machine that ranks higher is campaigning too -> yield"; });
+        m_turn = Turn{m_clock.now() + roundTrip + m_timing.write, 0, false};
     } else if (mayStand() || mutated(Mutation::OwnPromiseNotRechecked)) {
         // C2: it may have promised since, which ends the asking; asked again here all the same.
         stand(askedAt);
@@ -229,32 +227,33 @@ void ElectionEngine::considerAnswers(const PreVoteRound &round)
 /// Gives the machine whose pre-vote was just granted time to win over slow links (C5, M6).
 void ElectionEngine::makeWayFor(const NodeId &asker)
 {
-    const Peer *peer = m_peers.find(asker);
+    const Peer *peer = m_cluster.findPeer(asker);
     const bool hasWaited = m_standFrom + m_timing.promise > m_namedSuccessor.awaitedUntil;
     if (isNamedSuccessor(asker) && !hasWaited && !mutated(Mutation::DistantSuccessorOvertaken))
-        m_standFrom = m_now + m_timing.campaign;
-    else if (peer && peer->isEligible && m_peers.precedes(*peer, standing()))
-        m_crossedPreVotes.recordGrant(m_now);
+        m_standFrom = m_clock.now() + m_timing.campaign;
+    else if (peer && peer->isEligible && m_cluster.peers().precedes(*peer, m_local.standing()))
+        m_crossedPreVotes.recordGrant(m_clock.now());
 }
 
 bool ElectionEngine::isNamedSuccessor(const NodeId &id) const
 {
     return id == m_namedSuccessor.id
-        && m_now < std::min(m_namedSuccessor.awaitedUntil, m_calledUntil);
+        && m_clock.now() < std::min(m_namedSuccessor.awaitedUntil, m_calledUntil);
 }
 
 void ElectionEngine::stand(Instant preVoteAt)
 {
     endCampaign();
-    const Term term{std::max({m_term, m_highestAnswer, highestToken()}).value() + 1};
+    const Term term{std::max({m_votes.term(), m_highestAnswer, highestToken()}).value() + 1};
     const Instant endsAt = mutated(Mutation::NoPreVote) ? kNever : campaignEnd(preVoteAt);
-    setTerm(term, m_self, true, "a majority would vote for this machine");
-    promiseTo(m_self, term, m_timing.promise);
-    m_candidacy.emplace(term, m_set, m_now);
+    m_votes.setTerm(term, m_self, true, "a majority would vote for this machine");
+    m_votes.promiseTo(m_self, term, m_timing.promise);
+    m_candidacy.emplace(term, m_cluster.set(), m_clock.now());
     m_candidacy->endsAt = endsAt;
-    m_effects.isDataWanted = m_effects.isDataWanted || m_machine.data;
-    if (isVoter())
-        m_candidacy->tally.count(m_self.machine, votesAsLearner(claimedData()));
+    if (m_local.dataRules())
+        m_outbox.requestDataRead();
+    if (m_cluster.isVoter())
+        m_candidacy->tally.count(m_self.machine, m_local.votesAsLearner(claimedData()));
     considerCandidacy();
 }
 
@@ -263,30 +262,33 @@ void ElectionEngine::stand(Instant preVoteAt)
 void ElectionEngine::considerCandidacy()
 {
     if (m_candidacy && !m_candidacy->askedAt) {
-        const bool isWritten = isDurable(m_candidacy->term) || mutated(Mutation::VotesNotDurable);
-        const bool isDataRead = !m_machine.data || mutated(Mutation::OldReadingCounts)
-            || (m_dataRead && m_dataRead->askedAt >= m_candidacy->begunAt);
-        if (isDataRead && m_machine.data && !m_dataRead->isWhole)
+        const bool isWritten
+            = m_outbox.isDurable(m_candidacy->term) || mutated(Mutation::VotesNotDurable);
+        const bool isDataRead = !m_local.dataRules() || mutated(Mutation::OldReadingCounts)
+            || (m_local.lastRead() && m_local.lastRead()->askedAt >= m_candidacy->begunAt);
+        if (isDataRead && m_local.dataRules() && !m_local.lastRead()->isWhole)
             giveUp("the local replica is not consistent");
         else if (isWritten && isDataRead)
             sendRequests();
-        else if (isWritten && m_now >= m_candidacy->begunAt + m_timing.promise)
+        else if (isWritten && m_clock.now() >= m_candidacy->begunAt + m_timing.promise)
             giveUp("reading the local replication position timed out");
     }
-    if (m_candidacy && m_candidacy->askedAt && m_now >= *m_candidacy->askedAt + campaignTime()) {
+    if (m_candidacy && m_candidacy->askedAt
+        && m_clock.now() >= *m_candidacy->askedAt + campaignTime()) {
         // C5: on slow links, the turns of C1 are too short to end a series of split votes.
         if (!isNamedSuccessor(m_self.machine) && !mutated(Mutation::SplitVotesRepeat))
-            m_standFrom = m_now + m_timing.campaign * Duration::rep(rank());
+            m_standFrom = m_clock.now() + m_timing.campaign * Duration::rep(rank());
         giveUp("not enough votes in time");
     }
 }
 
 void ElectionEngine::sendRequests()
 {
-    m_candidacy->askedAt = m_now;
-    trace([&] { return "own vote stored -> requesting votes for term " + number(m_term); });
-    sendToVoters(RequestVote{m_candidacy->term, m_released.last(), m_set, claimedData(),
-        m_timing.promise, nominationToRelay()});
+    m_candidacy->askedAt = m_clock.now();
+    m_outbox.trace(
+        [&] { return "own vote stored -> requesting votes for term " + number(m_votes.term()); });
+    m_cluster.sendToVoters(RequestVote{m_candidacy->term, m_released.last(), m_cluster.set(),
+        claimedData(), m_timing.promise, nominationToRelay()});
     if (m_candidacy->tally.isWon())
         win();
 }
@@ -295,7 +297,7 @@ void ElectionEngine::onMessage(const Received &event, const VoteReply &message)
 {
     m_highestAnswer = std::max(m_highestAnswer, message.term);
     if (!message.granted) {
-        trace([&] {
+        m_outbox.trace([&] {
             return "no vote from " + event.from.machine.value() + ", its term "
                 + number(message.term) + ": " + (message.why ? toText(*message.why) : "no reason");
         });
@@ -338,13 +340,13 @@ void ElectionEngine::giveUp(const char *why)
     if (!mutated(Mutation::WinAfterReleased))
         m_candidacy.reset();
     else if (m_candidacy->askedAt)
-        m_candidacy->askedAt = m_now; // Late votes count, for as long again.
+        m_candidacy->askedAt = m_clock.now(); // Late votes count, for as long again.
     if (!mutated(Mutation::OwnPromiseKept))
-        m_promise.drop();
+        m_votes.dropPromise();
     m_released.note({m_self, term});
-    notice(EventKind::CandidacyLost, m_self.machine, term,
+    m_outbox.notice(EventKind::CandidacyLost, m_self.machine, term,
         std::string(why) + " -> candidacy for term " + number(term) + " given up");
-    sendToAll(Released{m_self.incarnation, term, std::nullopt, m_set});
+    m_cluster.sendToAll(Released{m_self.incarnation, term, std::nullopt, m_cluster.set()});
 }
 
 } // namespace clustd::election

@@ -11,7 +11,7 @@ namespace clustd::election {
 namespace {
 /// The maximum age of a barrier, as a multiple of failover_within. A barrier is a sample of the
 /// primary's write position. A replica has caught up once it reaches a barrier, so dropping old
-/// barriers limits the replica's lag (Ongaro 2014, §4.2.1).
+/// barriers limits the replica's lag (Ongaro 2014, 4.2.1).
 constexpr int kBarrierAgeMaxFactor = 4;
 } // namespace
 
@@ -21,12 +21,13 @@ constexpr int kBarrierAgeMaxFactor = 4;
 /// stays true until a majority has stored the voter set that records the change.
 bool ElectionEngine::isSynchronous() const
 {
-    if (!m_set || !m_machine.data)
+    if (!m_cluster.set() || !m_local.dataRules())
         return false;
-    if (m_set->policy().replication == Replication::Unspecified
+    if (m_cluster.set()->policy().replication == Replication::Unspecified
         || mutated(Mutation::SynchronousFromFile))
-        return m_machine.data->isSynchronous && m_set->size() >= 3;
-    return m_set->isSynchronous() || (m_oldSet && m_oldSet->isSynchronous());
+        return m_local.dataRules()->isSynchronous && m_cluster.set()->size() >= 3;
+    return m_cluster.set()->isSynchronous()
+        || (m_cluster.oldSet() && m_cluster.oldSet()->isSynchronous());
 }
 
 /// Computes which replicas must acknowledge a commit, and how many. Together with the master, they
@@ -40,12 +41,13 @@ void ElectionEngine::updateCommitRule()
         return;
     }
     CommitRule rule;
-    rule.requiredAckCount = std::uint32_t(m_set->majority() - (isVoter() ? 1 : 0));
-    for (const Member &member : m_set->members()) {
+    rule.requiredAckCount
+        = std::uint32_t(m_cluster.set()->majority() - (m_cluster.isVoter() ? 1 : 0));
+    for (const Member &member : m_cluster.set()->members()) {
         // Do not count acknowledgements from machines that the local configuration file lists as
         // witnesses. This is safe even if the file is wrong: the required number stays the same, so
         // leaving a machine out only makes the rule stricter.
-        if (!isWitnessByFile(member.id))
+        if (!m_cluster.isWitnessByFile(member.id))
             rule.acknowledgingMachines.push_back(member.id);
     }
     if (!m_commitRule || *m_commitRule != rule)
@@ -61,8 +63,10 @@ bool ElectionEngine::areCommitsProtected() const
 {
     if (!isLeading())
         return false;
-    const bool isStored = m_set->isSynchronous() && isSetOfOwnTerm()
-        && (!m_oldSet || (m_oldSet->isSynchronous() && m_oldSet->epoch().term >= m_mandate->token));
+    const bool isStored = m_cluster.set()->isSynchronous() && m_cluster.isSetOfOwnTerm(*m_mandate)
+        && (!m_cluster.oldSet()
+            || (m_cluster.oldSet()->isSynchronous()
+                && m_cluster.oldSet()->epoch().term >= m_mandate->token));
     // Commits stop counting as protected as soon as the master decides to end synchronous
     // replication. Until then, it is enough that the primary waits for at least one replica, even
     // if it does so under an outdated commit rule.
@@ -74,25 +78,21 @@ bool ElectionEngine::areCommitsProtected() const
 /// Returns nothing if they disagree, or if no other voter has reported its value.
 std::optional<bool> ElectionEngine::agreedSynchronous() const
 {
-    const bool own = m_machine.data && m_machine.data->isSynchronous;
-    const bool isAgreed = std::ranges::all_of(m_peers.all(), [&](const Peer &peer) {
-        const Member *member = m_set->find(peer.id);
+    const bool own = m_local.dataRules() && m_local.dataRules()->isSynchronous;
+    const bool isAgreed = std::ranges::all_of(m_cluster.peers().all(), [&](const Peer &peer) {
+        const Member *member = m_cluster.set()->find(peer.id);
         const bool isUnknown = peer.isEarlierRelease && member && !member->isWitness;
-        return !hears(peer.id) || (!isUnknown && peer.membership.wantsSynchronous != !own);
+        return !m_cluster.hears(peer.id)
+            || (!isUnknown && peer.membership.wantsSynchronous != !own);
     });
     // The master's own configuration is not enough. At least one other voter with data must have
     // reported the same value.
-    const bool isConfirmedByPeer = std::ranges::any_of(m_peers.all(), [&](const Peer &peer) {
-        return hears(peer.id) && m_set->contains(peer.id)
-            && (peer.membership.wantsSynchronous || !m_machine.data);
-    });
+    const bool isConfirmedByPeer
+        = std::ranges::any_of(m_cluster.peers().all(), [&](const Peer &peer) {
+              return m_cluster.hears(peer.id) && m_cluster.set()->contains(peer.id)
+                  && (peer.membership.wantsSynchronous || !m_local.dataRules());
+          });
     return isAgreed && isConfirmedByPeer ? std::optional(own) : std::nullopt;
-}
-
-bool ElectionEngine::hearsEarlierRelease() const
-{
-    return std::ranges::any_of(m_peers.all(),
-        [this](const Peer &peer) { return peer.isEarlierRelease && hears(peer.id); });
 }
 
 /// Switches to asynchronous replication by issuing a new voter set. The set records a *floor*: the
@@ -104,13 +104,13 @@ bool ElectionEngine::hearsEarlierRelease() const
 void ElectionEngine::endSynchronous()
 {
     std::optional<DataPosition> floor = DataPosition{};
-    if (m_machine.data) {
-        m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
+    if (m_local.dataRules()) {
+        m_mandate->barriers.keepPollingPrimaryUntil(m_clock.now() + m_timing.failoverWithin);
         floor = m_mandate->barriers.firstPositionRequestedSince(m_mandate->endsSynchronousSince);
     }
     if (floor)
-        issueSet(m_set->members(), m_set->identity(), {Replication::Asynchronous, *floor},
-            "replication is asynchronous");
+        issueSet(m_cluster.set()->members(), m_cluster.set()->identity(),
+            {Replication::Asynchronous, *floor}, "replication is asynchronous");
 }
 
 // ---- Catching up (J2)
@@ -118,9 +118,9 @@ void ElectionEngine::endSynchronous()
 void ElectionEngine::readBarrier()
 {
     m_mandate->barriers.dropPositionsRequestedBefore(
-        m_now - kBarrierAgeMaxFactor * m_timing.failoverWithin);
-    if (m_machine.data && m_mandate->barriers.areRequested(m_now))
-        m_effects.isDataWanted = true;
+        m_clock.now() - kBarrierAgeMaxFactor * m_timing.failoverWithin);
+    if (m_local.dataRules() && m_mandate->barriers.areRequested(m_clock.now()))
+        m_outbox.requestDataRead();
 }
 
 /// Whether the replica on machine @p id has every write that was committed before @p since. It must
@@ -132,20 +132,20 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
 {
     if (id == m_self.machine)
         return true;
-    if (!hears(id))
+    if (!m_cluster.hears(id))
         return false;
-    if (!m_machine.data)
+    if (!m_local.dataRules())
         return true;
-    const Peer &peer = *m_peers.find(id);
+    const Peer &peer = *m_cluster.findPeer(id);
     // A peer that runs an earlier release does not report its data position. Use the primary's list
     // of up-to-date replicas instead (D4).
     if (peer.isEarlierRelease)
-        return !isSynchronous() || !m_set->contains(id)
+        return !isSynchronous() || !m_cluster.set()->contains(id)
             || std::ranges::count(m_replication.whole, id) > 0;
     // An empty `wantsSynchronous` means that the peer has no database, so it cannot catch up.
     if (!peer.membership.wantsSynchronous)
         return false;
-    m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
+    m_mandate->barriers.keepPollingPrimaryUntil(m_clock.now() + m_timing.failoverWithin);
     const std::optional<DataPosition> barrier
         = m_mandate->barriers.firstPositionRequestedSince(std::max(since, peer.dataKnownSince));
     return barrier && peer.reached && peer.reached->token == barrier->token
@@ -157,15 +157,15 @@ bool ElectionEngine::hasCaughtUp(const NodeId &id, Instant since)
 bool ElectionEngine::hasReachedFirstBarrier(const NodeId &id)
 {
     const bool isNear = hasCaughtUp(id);
-    Peer &peer = *m_peers.find(id);
-    if (!m_machine.data || peer.isEarlierRelease || mutated(Mutation::LearnerMayLag))
+    Peer &peer = *m_cluster.findPeer(id);
+    if (!m_local.dataRules() || peer.isEarlierRelease || mutated(Mutation::LearnerMayLag))
         return isNear;
     // A lower barrier replaces it, because Redis may count from 0 again after a restart.
     const auto barrier = m_mandate->barriers.firstPositionRequestedSince(peer.dataKnownSince);
     if (!peer.firstBarrier || peer.firstBarrier->token != m_mandate->token
         || (barrier && barrier < peer.firstBarrier))
         peer.firstBarrier = barrier;
-    return hears(id) && peer.firstBarrier && peer.hasReached(*peer.firstBarrier);
+    return m_cluster.hears(id) && peer.firstBarrier && peer.hasReached(*peer.firstBarrier);
 }
 
 /// Checks whether changing to the voter set @p next could lose data. Returns the reason why a
@@ -173,7 +173,7 @@ bool ElectionEngine::hasReachedFirstBarrier(const NodeId &id)
 /// safe.
 std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
 {
-    if (!m_machine.data || mutated(Mutation::ChangeWithoutData))
+    if (!m_local.dataRules() || mutated(Mutation::ChangeWithoutData))
         return {};
     const Member *own = next.find(m_self.machine);
     if (own && !own->isWitness && countElectable(next.members()) == 1)
@@ -182,12 +182,13 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
     // being a witness, because it has every write. A lost replica may become a witness (D4),
     // because it keeps its data, unlike a machine that the configuration turns into one.
     const auto isNoRisk = [this](const Member &present, const Member &later) {
-        const bool keepsData = !isWitnessByFile(later.id) || mutated(Mutation::WitnessTakesNoData);
+        const bool keepsData
+            = !m_cluster.isWitnessByFile(later.id) || mutated(Mutation::WitnessTakesNoData);
         return present == later
             || (present.id == later.id
                 && (later.isWitness ? keepsData : later.id == m_self.machine));
     };
-    if (std::ranges::equal(m_set->members(), next.members(), isNoRisk))
+    if (std::ranges::equal(m_cluster.set()->members(), next.members(), isNoRisk))
         return {};
     // With synchronous replication, first require that the primary has confirmed the current commit
     // rule. Each write after that confirmation is on a majority of the current voters, which
@@ -197,12 +198,12 @@ std::string ElectionEngine::dataRefusalOfSet(const VoterSet &next)
         return "the primary has not confirmed yet that commits wait for replicas";
     const Instant since = isSynchronous() ? m_replicationAt : Instant::min();
     const auto isLagging = [&](const NodeId &id) {
-        return isWitnessByFile(id) || !hasCaughtUp(id, since)
-            || (id != m_self.machine && m_peers.find(id)->membership.isLearner);
+        return m_cluster.isWitnessByFile(id) || !hasCaughtUp(id, since)
+            || (id != m_self.machine && m_cluster.findPeer(id)->membership.isLearner);
     };
     std::string lagging;
     for (const Member &member : next.members()) {
-        if (!isWitnessByFile(member.id) && isLagging(member.id))
+        if (!m_cluster.isWitnessByFile(member.id) && isLagging(member.id))
             lagging += (lagging.empty() ? "" : ", ") + member.id.value();
     }
     const bool isSafe = lagging.empty() || !isMajority(next, isLagging);

@@ -2,7 +2,6 @@
 
 #include "election/election_engine.h"
 #include "election/first_copy.h"
-#include "election/trace_text.h"
 
 #include <algorithm>
 
@@ -12,78 +11,62 @@ namespace clustd::election {
 /// reads the position from the service, because the positions determine the order of candidates.
 void ElectionEngine::considerData()
 {
-    if (m_isGivingUpData && m_wanted.role == MachineRole::Witness && !mustKeepData()) {
-        SelfChanged witness = m_machine;
+    if (m_local.isGivingUpData() && m_cluster.configured().role == MachineRole::Witness
+        && !m_local.mustKeepData(m_mandate.has_value())) {
+        SelfChanged witness = m_local.state();
         witness.data.reset();
         on(witness);
     }
     // Do not publish the service's data position while a master may still be writing. That is the
     // case while this machine is master or has promised to support a master. A candidate's promise
     // to itself does not count.
-    const bool isBound = m_mandate || (m_now < m_promise.freeForAll() && !m_candidacy);
-    if (!m_machine.data || isBound) {
-        m_freeSince = kNever;
+    const bool isBound
+        = m_mandate || (m_clock.now() < m_votes.promise().freeForAll() && !m_candidacy);
+    if (!m_local.dataRules() || isBound) {
         m_heldQuestion.reset();
         std::optional<DataPosition> now;
         // A master's published position contains its fencing token, with a placeholder offset of 0.
-        if (m_machine.data && m_mandate)
+        if (m_local.dataRules() && m_mandate)
             now = DataPosition{m_mandate->token, 0};
-        m_machine.service.origin = 0;
         // Publish the position. If this master has a new fencing token, send it to the peers at
         // once. Replicas need the token to follow this master, and synchronous commits block until
         // they do.
-        if (std::exchange(m_machine.service.data, now) != now && now)
-            sendToAll(ownStatus());
-    } else if (m_freeSince == kNever) {
-        m_freeSince = m_now;
-        m_machine.service.data.reset();
-        m_machine.service.origin = 0;
-        m_effects.isDataWanted = true;
+        if (m_local.withholdPosition(now) && now)
+            m_cluster.sendToAll(ownStatus());
+    } else if (m_local.freeSince() == kNever) {
+        m_local.beginPublishing();
     }
-}
-
-/// Whether a reload has turned this machine into a witness, but the cluster still relies on its
-/// data (J2). Its database keeps running, so the data count until the voter set records the new
-/// role.
-bool ElectionEngine::mustKeepData() const
-{
-    const Member *own = m_set ? m_set->find(m_self.machine) : nullptr;
-    return m_wanted.role == MachineRole::Witness && (m_mandate || (own && !own->isWitness))
-        && !mutated(Mutation::WitnessTakesNoData);
 }
 
 void ElectionEngine::on(const DataRead &event)
 {
-    if (!m_machine.data)
+    if (!m_local.dataRules())
         return;
-    m_dataRead = event;
-    trackDataGeneration(event);
-    if (areDataAbsent())
+    if (m_local.recordRead(event)) {
+        const char *why = "the database on this machine was replaced or restored";
+        m_outbox.trace(
+            [&] { return std::string(why) + " -> it must catch up before its vote counts"; });
+        endCampaign();
+        if (m_candidacy)
+            giveUp(why);
+        on(FenceNow{why}); // A tenure covers only the data with which it was won (D9).
+    }
+    if (m_local.areDataAbsent())
         on(FenceNow{"the database on this machine is missing"});
     reportPosition();
     if (isLeading() && event.position.token == m_mandate->token) {
-        m_mandate->lag.recordPrimary(event.position, m_now);
+        m_mandate->lag.recordPrimary(event.position, m_clock.now());
         if (event.isWhole && event.isReplicating && m_mandate->barriers.areRequested(event.askedAt))
             m_mandate->barriers.recordPrimaryPosition(event.position, event.askedAt);
     }
     trackRestart(event);
-    ServiceRecord &service = m_machine.service;
-    const std::optional<DataPosition> counted = publishedPosition(event);
-    if (event.askedAt >= m_freeSince
-        && (service.data != counted || service.origin != event.origin)) {
-        service.data = counted;
-        service.origin = event.origin;
-        trace([&] {
-            return "local data position: " + number(event.position.token) + "/"
-                + std::to_string(event.position.offset) + (event.isWhole ? "" : ", inconsistent");
-        });
-        sendToAll(ownStatus());
-    }
+    if (m_local.publish(event, m_recovery))
+        m_cluster.sendToAll(ownStatus());
     if (m_heldRequest && event.askedAt >= m_heldRequest->arrivedAt) {
         const HeldRequest held = *std::exchange(m_heldRequest, std::nullopt);
         answerRequest(held.from, held.message, held.arrivedAt);
     }
-    if (m_heldQuestion && event.askedAt >= m_freeSince) {
+    if (m_heldQuestion && event.askedAt >= m_local.freeSince()) {
         const HeldQuestion held = *std::exchange(m_heldQuestion, std::nullopt);
         answerQuestion(held.from, held.message);
     }
@@ -98,35 +81,38 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
 {
     // Skip the comparison if this machine has already promised to support this candidate. The
     // candidate's data passed the comparison when the promise was given.
-    const bool isPromised = m_promise.holder() == asker && m_now < m_promise.until();
+    const bool isPromised
+        = m_votes.promise().holder() == asker && m_clock.now() < m_votes.promise().until();
     if (isPromised || mutated(Mutation::DataIgnored))
         return std::nullopt;
-    if (refusesAsLearner(asker.machine, position) || isBelowFloor(position))
+    if (m_local.refusesAsLearner(asker.machine, position) || m_cluster.isBelowFloor(position))
         return Refusal::OlderData;
-    if (!m_machine.data)
+    if (!m_local.dataRules())
         return std::nullopt; // A witness has no position to compare.
     if (position == kLossAccepted)
         return std::nullopt;
-    if (!m_dataRead || (m_dataRead->askedAt < since && !mutated(Mutation::OldReadingCounts)))
+    if (!m_local.lastRead()
+        || (m_local.lastRead()->askedAt < since && !mutated(Mutation::OldReadingCounts)))
         return Refusal::ReadingData;
-    if (areDataAbsent())
-        return mayVoteWithoutData(asker.machine, position) ? std::nullopt
-                                                           : std::optional(Refusal::ReadingData);
-    const DataPosition local = countedPosition(m_dataRead->position);
-    if (position && isUnwritten(*position) && isUnwritten(local)
+    if (m_local.areDataAbsent())
+        return m_local.mayVoteWithoutData(asker.machine, position)
+            ? std::nullopt
+            : std::optional(Refusal::ReadingData);
+    const DataPosition local = m_local.countedPosition(m_local.lastRead()->position);
+    if (position && m_cluster.isUnwritten(*position) && m_cluster.isUnwritten(local)
         && !mutated(Mutation::EmptyCopyWins)) {
-        const Peer *peer = m_peers.find(asker.machine);
+        const Peer *peer = m_cluster.findPeer(asker.machine);
         const FirstCopy remote{*position, peer ? peer->service.origin : 0};
-        if (FirstCopy{local, m_dataRead->origin}.yieldsTo(remote))
+        if (FirstCopy{local, m_local.lastRead()->origin}.yieldsTo(remote))
             return std::nullopt;
-        if (remote.databaseId != m_dataRead->origin)
+        if (remote.databaseId != m_local.lastRead()->origin)
             return Refusal::OlderData;
     }
     // A replica never follows a master that is missing from its configuration file, so electing
     // such a candidate would block synchronous commits. Refuse the candidate if this machine has
     // the same data and can be master instead (J1).
-    const bool isListed
-        = !m_wanted.complete || std::ranges::count(m_wanted.others, asker.machine) > 0;
+    const bool isListed = !m_cluster.configured().complete
+        || std::ranges::count(m_cluster.configured().others, asker.machine) > 0;
     if (!isListed && isSynchronous() && position == local && standingRefusal().empty())
         return Refusal::OlderData;
     if (position && *position >= local)
@@ -134,7 +120,7 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
     // The candidate's data are older than this machine's. If this machine can be master, refuse the
     // vote, because electing this machine would lose fewer writes. Otherwise, accept a lag of up to
     // max_lag.
-    return position && m_now >= m_toleratesLagFrom && mayLack(*position, local)
+    return position && m_clock.now() >= m_toleratesLagFrom && mayLack(*position, local)
             && !standingRefusal().empty()
         ? std::nullopt
         : std::optional(Refusal::OlderData);
@@ -144,8 +130,8 @@ std::optional<Refusal> ElectionEngine::dataRefusal(
 /// newer data. Only asynchronous replication allows this, and only for a lag of up to max_lag (D6).
 bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &newest) const
 {
-    return !isSynchronous() && !isBelowFloor(behind) && behind.token == newest.token
-        && newest.offset - behind.offset <= m_machine.data->candidateLagMax;
+    return !isSynchronous() && !m_cluster.isBelowFloor(behind) && behind.token == newest.token
+        && newest.offset - behind.offset <= m_local.dataRules()->candidateLagMax;
 }
 
 /// Returns the voters on which a failover cannot rely. A machine in maintenance does not campaign,
@@ -153,13 +139,13 @@ bool ElectionEngine::mayLack(const DataPosition &behind, const DataPosition &new
 std::vector<NodeId> ElectionEngine::blockingVoters() const
 {
     std::vector<NodeId> voters;
-    if (!m_set || (m_machine.data && !isSynchronous() && !limitsLag()))
+    if (!m_cluster.set() || (m_local.dataRules() && !isSynchronous() && !limitsLag()))
         return voters;
-    for (const Member &member : m_set->members()) {
-        const Peer *peer = m_peers.find(member.id);
+    for (const Member &member : m_cluster.set()->members()) {
+        const Peer *peer = m_cluster.findPeer(member.id);
         const bool mayBlock = member.id == m_self.machine
-            ? m_machine.maintenance && m_machine.data && !m_mandate
-            : hears(member.id) && peer->isInMaintenance
+            ? m_local.state().maintenance && m_local.dataRules() && !m_mandate
+            : m_cluster.hears(member.id) && peer->isInMaintenance
                 && peer->membership.wantsSynchronous.has_value();
         if (mayBlock)
             voters.push_back(member.id);
@@ -167,41 +153,33 @@ std::vector<NodeId> ElectionEngine::blockingVoters() const
     return voters;
 }
 
-/// Returns true if no master of this cluster has written to the data at @p position (D8). That is
-/// the case if the position's fencing token is 0, or if this cluster has never had a master.
-/// Any token that the data carry before the first master comes from another cluster.
-bool ElectionEngine::isUnwritten(const DataPosition &position) const
-{
-    return position.token == Term{} || m_set->epoch().term == Term{};
-}
-
 /// Returns the reason why this machine must not campaign at the cluster's first start (D8), or an
 /// empty string if it may. The check keeps an empty machine from winning while the machine with the
 /// real data is down or slow. It applies until a master of this cluster writes to the local data.
 std::string ElectionEngine::firstStartRefusal() const
 {
-    const std::optional<DataPosition> &position = m_machine.service.data;
-    if (!m_machine.data || !position || !isUnwritten(*position) || m_now < m_lossAcceptedUntil
-        || mutated(Mutation::EmptyCopyWins))
+    const std::optional<DataPosition> &position = m_local.service().data;
+    if (!m_local.dataRules() || !position || !m_cluster.isUnwritten(*position)
+        || m_clock.now() < m_lossAcceptedUntil || mutated(Mutation::EmptyCopyWins))
         return {};
-    const FirstCopy local{*position, m_machine.service.origin};
+    const FirstCopy local{*position, m_local.service().origin};
     std::string missing;
     std::string newer;
-    if (!m_wanted.complete || !m_wanted.wanted)
+    if (!m_cluster.configured().complete || !m_cluster.configured().wanted)
         missing = "a configured machine has never connected, and may have data";
-    std::vector<NodeId> holders = m_wanted.others;
-    std::erase_if(holders, [this](const NodeId &id) { return isWitnessByFile(id); });
+    std::vector<NodeId> holders = m_cluster.configured().others;
+    std::erase_if(holders, [this](const NodeId &id) { return m_cluster.isWitnessByFile(id); });
     // A voter of the stored set may have data, whatever the configuration says of it (J1).
-    for (const Member &member : m_set->members()) {
-        if (isLearner() && !member.isWitness && !hears(member.id))
+    for (const Member &member : m_cluster.set()->members()) {
+        if (m_local.isLearner() && !member.isWitness && !m_cluster.hears(member.id))
             holders.push_back(member.id);
     }
     for (const NodeId &id : holders) {
-        const Peer *peer = m_peers.find(id);
-        const bool isReachable = peer && hears(id);
+        const Peer *peer = m_cluster.findPeer(id);
+        const bool isReachable = peer && m_cluster.hears(id);
         if (isReachable && peer->service.data) {
             const FirstCopy remote{*peer->service.data, peer->service.origin};
-            if (!isUnwritten(remote.position))
+            if (!m_cluster.isUnwritten(remote.position))
                 return id.value() + " has newer data";
             const bool isLagTolerable
                 = local.position.offset != 0 && mayLack(local.position, remote.position);
@@ -224,19 +202,11 @@ std::string ElectionEngine::firstStartRefusal() const
     // Do not wait for the other machines to report their data if `clustd init` made this machine
     // the only voter and it has a database (S7). The operator has chosen that database for the
     // cluster.
-    if (m_set->size() == 1 && m_set->contains(m_self.machine) && !local.isEmpty()
-        && m_set->epoch().term != Term{} && !isLearner())
+    if (m_cluster.set()->size() == 1 && m_cluster.set()->contains(m_self.machine)
+        && !local.isEmpty() && m_cluster.set()->epoch().term != Term{} && !m_local.isLearner())
         missing.clear();
     const std::string rivals = missing.empty() ? rivalsText() : std::string();
     return !rivals.empty() ? rivals : !newer.empty() ? newer : missing;
-}
-
-bool ElectionEngine::isWitnessByFile(const NodeId &id) const
-{
-    const WantedMembers &wanted = m_wanted.wanted;
-    return wanted && std::any_of((*wanted).begin(), (*wanted).end(), [&id](const Member &member) {
-        return member.id == id && member.isWitness;
-    });
 }
 
 /// Detects that two machines brought unrelated databases to the cluster's first start (D8). Returns
@@ -248,7 +218,7 @@ std::string ElectionEngine::rivalsText() const
     FirstCopy firstReplica;
     std::string rivals;
     const auto consider = [&](const NodeId &id, const ServiceRecord &record) {
-        if (!record.data || record.origin == 0 || !isUnwritten(*record.data))
+        if (!record.data || record.origin == 0 || !m_cluster.isUnwritten(*record.data))
             return;
         const FirstCopy other{*record.data, record.origin};
         if (!first) {
@@ -260,9 +230,9 @@ std::string ElectionEngine::rivalsText() const
                   "which one stays";
         }
     };
-    consider(m_self.machine, m_machine.service);
-    for (const Peer &peer : m_peers.all()) {
-        if (hears(peer.id))
+    consider(m_self.machine, m_local.service());
+    for (const Peer &peer : m_cluster.peers().all()) {
+        if (m_cluster.hears(peer.id))
             consider(peer.id, peer.service);
     }
     return rivals;
@@ -276,17 +246,17 @@ Term ElectionEngine::highestToken() const
     Term highest;
     // Treat a token that is billions of terms ahead as corrupt, and ignore it. Real elections never
     // get that far, and the other machines drop messages with such a term.
-    const Term credible{m_term.value() + kTermJumpMax / 2};
+    const Term credible{m_votes.term().value() + kTermJumpMax / 2};
     const auto consider = [&](const std::optional<DataPosition> &data) {
         if (data && data->token <= credible)
             highest = std::max(highest, data->token);
     };
-    consider(m_machine.service.data);
+    consider(m_local.service().data);
     // If this machine is a learner, also consider the token that it read from its own data. A
     // learner's published position always has token 0, which hides the real token.
-    if (isLearner() && m_dataRead)
-        consider(m_dataRead->position);
-    for (const Peer &peer : m_peers.all())
+    if (m_local.isLearner() && m_local.lastRead())
+        consider(m_local.lastRead()->position);
+    for (const Peer &peer : m_cluster.peers().all())
         consider(peer.service.data);
     return highest;
 }
@@ -305,7 +275,8 @@ void ElectionEngine::on(const LossAccepted &event)
 
 std::optional<DataPosition> ElectionEngine::claimedData() const
 {
-    return m_machine.data && m_now < m_lossAcceptedUntil ? kLossAccepted : m_machine.service.data;
+    return m_local.dataRules() && m_clock.now() < m_lossAcceptedUntil ? kLossAccepted
+                                                                      : m_local.service().data;
 }
 
 void ElectionEngine::on(const ReplicationSeen &event)
@@ -313,7 +284,7 @@ void ElectionEngine::on(const ReplicationSeen &event)
     if (event.number == m_replication.number)
         return;
     m_replication = event;
-    m_replicationAt = m_now;
+    m_replicationAt = m_clock.now();
     considerSetChange();
 }
 
@@ -324,29 +295,29 @@ void ElectionEngine::on(const ReplicationSeen &event)
 /// - It is the only replica and has been lost. The change lets the master commit alone.
 std::vector<Member> ElectionEngine::aimedMembers() const
 {
-    std::vector<Member> members = *m_wanted.wanted;
+    std::vector<Member> members = *m_cluster.configured().wanted;
     if (!isSynchronous())
         return members;
     const auto replicaCount = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
     // A standby is a machine that does not vote but can be elected. The master must not commit
     // alone if there is one, because the standby could become master without those commits.
-    const bool hasStandbys = m_wanted.others.size() + 1 > members.size();
+    const bool hasStandbys = m_cluster.configured().others.size() + 1 > members.size();
     // Look up this master's own entry, because --accept-loss can elect a machine that the voter set
     // lists as a witness. In that case, making the replica a witness too would leave only
     // witnesses.
-    const Member *local = m_set->find(m_self.machine);
+    const Member *local = m_cluster.set()->find(m_self.machine);
     const bool mayCommitAlone = replicaCount == 2 && !hasStandbys && m_replication.number != 0
         && local && !local->isWitness;
-    const bool isLate = m_now >= m_replicationAt + m_timing.failoverWithin;
+    const bool isLate = m_clock.now() >= m_replicationAt + m_timing.failoverWithin;
     for (Member &member : members) {
         const auto &upToDate = m_replication.whole;
         if (member.isWitness || member.id == m_self.machine
             || std::find(upToDate.begin(), upToDate.end(), member.id) != upToDate.end())
             continue;
-        const Member *present = m_set->find(member.id);
-        member.isWitness
-            = !present || present->isWitness || (mayCommitAlone && (isLate || !hears(member.id)));
+        const Member *present = m_cluster.set()->find(member.id);
+        member.isWitness = !present || present->isWitness
+            || (mayCommitAlone && (isLate || !m_cluster.hears(member.id)));
     }
     return members;
 }
@@ -356,12 +327,14 @@ std::vector<Member> ElectionEngine::aimedMembers() const
 /// (D4).
 bool ElectionEngine::isAlone() const
 {
-    const auto &members = m_set->members();
+    const auto &members = m_cluster.set()->members();
     // Check that neither another voter nor a standby (a non-voting machine) can be elected:
     // - Every other voter must be a witness.
     // - There must be no standbys, unless the voter set is marked as synchronous. That mark makes
     //   the voters reject standbys (D4). Voter sets from earlier releases lack the mark.
-    return isLeading() && (m_set->isSynchronous() || m_wanted.others.size() + 1 == members.size())
+    return isLeading()
+        && (m_cluster.set()->isSynchronous()
+            || m_cluster.configured().others.size() + 1 == members.size())
         && std::all_of(members.begin(), members.end(), [this](const Member &member) {
                return member.isWitness || member.id == m_self.machine;
            });
@@ -369,8 +342,8 @@ bool ElectionEngine::isAlone() const
 
 std::uint64_t ElectionEngine::aloneSince() const
 {
-    const bool isHeld = !m_oldSet || mutated(Mutation::AloneBeforeHeld);
-    return m_replication.number != 0 && isAlone() && isHeld && isSetOfOwnTerm()
+    const bool isHeld = !m_cluster.oldSet() || mutated(Mutation::AloneBeforeHeld);
+    return m_replication.number != 0 && isAlone() && isHeld && m_cluster.isSetOfOwnTerm(*m_mandate)
         ? m_replication.number
         : 0;
 }

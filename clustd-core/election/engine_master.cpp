@@ -4,8 +4,6 @@
 #include "election/hand_over.h"
 #include "election/trace_text.h"
 
-#include <algorithm>
-
 namespace clustd::election {
 
 /// M2: the request for votes counts as the first heartbeat, so the lease began when it was sent.
@@ -14,13 +12,13 @@ void ElectionEngine::win()
     Lease lease(m_self.machine, m_timing);
     const Instant askedAt = *m_candidacy->askedAt;
     for (const NodeId &voter : m_candidacy->tally.granters())
-        lease.count(voter, mutated(Mutation::LeaseFromReceipt) ? m_now : askedAt);
-    lease.renew(*m_set, nullptr, m_now);
-    if (m_now >= lease.fenceAt()) {
+        lease.count(voter, mutated(Mutation::LeaseFromReceipt) ? m_clock.now() : askedAt);
+    lease.renew(*m_cluster.set(), nullptr, m_clock.now());
+    if (m_clock.now() >= lease.fenceAt()) {
         giveUp("the votes arrived when the lease had nearly expired");
         return;
     }
-    if (m_now >= m_candidacy->endsAt) {
+    if (m_clock.now() >= m_candidacy->endsAt) {
         giveUp("the votes arrived too long after the pre-vote");
         return;
     }
@@ -33,50 +31,47 @@ void ElectionEngine::win()
     m_master = m_self;
     m_lastMaster.reset();
     m_replication = {};
-    endLearning("this machine was elected with its own data");
-    const bool isLossAccepted = m_now < std::exchange(m_lossAcceptedUntil, Instant::min());
-    if (m_machine.service.data && !isLossAccepted)
-        m_mandate->lag.continueFrom(*m_machine.service.data);
-    m_alarms.clear(ElectionAlarm::TimingMismatch, m_self.machine, term, m_effects.notices);
-    notice(EventKind::MasterElected, m_self.machine, term,
+    m_local.endLearning("this machine was elected with its own data");
+    const bool isLossAccepted = m_clock.now() < std::exchange(m_lossAcceptedUntil, Instant::min());
+    if (m_local.service().data && !isLossAccepted)
+        m_mandate->lag.continueFrom(*m_local.service().data);
+    m_outbox.clearAlarm(ElectionAlarm::TimingMismatch, m_self.machine, term);
+    m_outbox.notice(EventKind::MasterElected, m_self.machine, term,
         std::to_string(votes) + " votes for term " + number(term) + " -> master");
-    notice(EventKind::Promoting, m_self.machine, term,
-        "lease valid for " + milliseconds(m_mandate->lease.until() - m_now)
+    m_outbox.notice(EventKind::Promoting, m_self.machine, term,
+        "lease valid for " + milliseconds(m_mandate->lease.until() - m_clock.now())
             + " -> arming the guard, then starting the drivers");
-    command(ServiceCommand::Kind::Start, "elected for term " + number(term));
-    m_effects.service.back().isLossAccepted = isLossAccepted;
+    m_outbox.command(*m_mandate, ServiceCommand::Kind::Start, "elected for term " + number(term),
+        isLossAccepted);
     sendHeartbeats();
-    m_tickAt = m_now + m_timing.heartbeat;
-}
-
-void ElectionEngine::command(ServiceCommand::Kind kind, const std::string &reason)
-{
-    m_effects.service.push_back({kind, m_mandate->token, m_mandate->lease.until(), reason});
+    m_clock.scheduleTick(m_clock.now() + m_timing.heartbeat);
 }
 
 /// Heartbeats do not wait for the disk: they say nothing that is not durable, and a slow disk must
 /// not cost the lease.
 void ElectionEngine::sendHeartbeats()
 {
-    const Heartbeat heartbeat{m_mandate->heartbeatTerm, ++m_seq, durableSet(), m_timing.promise};
-    m_mandate->lease.noteSent(heartbeat.seq, heartbeat.term, m_now);
+    const Heartbeat heartbeat{
+        m_mandate->heartbeatTerm, ++m_seq, m_outbox.durableSet(), m_timing.promise};
+    m_mandate->lease.noteSent(heartbeat.seq, heartbeat.term, m_clock.now());
     if (limitsLag())
-        m_mandate->lag.keepSampling(m_now);
-    const bool pollsLag = isLeading() && m_mandate->lag.startPollIfDue(m_now);
-    m_effects.isDataWanted = m_effects.isDataWanted || pollsLag;
-    for (const Peer &peer : m_peers.all()) {
+        m_mandate->lag.keepSampling(m_clock.now());
+    const bool pollsLag = isLeading() && m_mandate->lag.startPollIfDue(m_clock.now());
+    if (pollsLag)
+        m_outbox.requestDataRead();
+    for (const Peer &peer : m_cluster.peers().all()) {
         Heartbeat own{heartbeat.term, heartbeat.seq, heartbeat.set, heartbeat.promise};
         own.isCaughtUp = peer.membership.isLearner && hasReachedFirstBarrier(peer.id);
         if (own.isCaughtUp)
             own.caughtUpGeneration = peer.membership.dataGeneration;
-        own.asksPosition = pollsLag || m_mandate->barriers.areRequested(m_now);
+        own.asksPosition = pollsLag || m_mandate->barriers.areRequested(m_clock.now());
         own.mayRestart = m_mandate->restartTurn == peer.id;
         own.isResuming = isSuspended();
         // J3: a later incarnation may be yet another machine.
-        sendNow({peer.id, own.isCaughtUp ? peer.incarnation : Incarnation{}}, own);
+        m_outbox.sendNow({peer.id, own.isCaughtUp ? peer.incarnation : Incarnation{}}, own);
     }
-    for (const NodeId &id : m_strangers)
-        sendNow({id, {}}, heartbeat);
+    for (const NodeId &id : m_cluster.nonMembers())
+        m_outbox.sendNow({id, {}}, heartbeat);
 }
 
 void ElectionEngine::onMessage(const Received &event, const HeartbeatAck &message)
@@ -88,29 +83,29 @@ void ElectionEngine::onMessage(const Received &event, const HeartbeatAck &messag
     if (!sentAt)
         return;
     // S2 under this mandate: an answer to a former term may come from who does not know this one.
-    Peer *peer = m_peers.find(event.from.machine);
+    Peer *peer = m_cluster.findPeer(event.from.machine);
     if (peer && message.term == m_mandate->heartbeatTerm) {
         peer->held = message.set;
         peer->reached = message.data;
-        peer->ackedAt = m_now;
+        peer->ackedAt = m_clock.now();
         if (message.data)
             m_mandate->lag.recordReplica(peer->id, *message.data);
     }
     m_mandate->lease.count(
-        event.from.machine, mutated(Mutation::LeaseFromReceipt) ? m_now : *sentAt);
+        event.from.machine, mutated(Mutation::LeaseFromReceipt) ? m_clock.now() : *sentAt);
     if (isSuspended())
         return considerResuming();
     renewLease();
-    if (std::exchange(m_mandate->awaitsPartner, false) || m_oldSet)
+    if (std::exchange(m_mandate->awaitsPartner, false) || m_cluster.oldSet())
         considerSetChange();
 }
 
 void ElectionEngine::renewLease()
 {
-    if (!m_mandate->lease.renew(*m_set, m_oldSet.get(), m_now))
+    if (!m_mandate->lease.renew(*m_cluster.set(), m_cluster.oldSet().get(), m_clock.now()))
         return;
     if (!m_mandate->finalCheck)
-        m_effects.deadlines.push_back({m_mandate->token, m_mandate->lease.until()});
+        m_outbox.moveDeadline({m_mandate->token, m_mandate->lease.until()});
     if (!m_mandate->recoverAskers.empty())
         answerRecoverAskers();
 }
@@ -127,14 +122,14 @@ void ElectionEngine::considerLease()
     if (!isLeading())
         return;
     // M1: q of a machine that is the majority by itself is now, also after a stall.
-    if (m_set->size() == 1)
+    if (m_cluster.set()->size() == 1)
         renewLease();
-    if (m_now < leaseDeadline())
+    if (m_clock.now() < leaseDeadline())
         return;
     const std::string why
-        = "no majority answered for " + milliseconds(m_now - m_mandate->lease.q());
+        = "no majority answered for " + milliseconds(m_clock.now() - m_mandate->lease.q());
     // After a stall that outlasted the lease, the service has been running without one.
-    if (maySuspend() && m_now < m_mandate->lease.until())
+    if (maySuspend() && m_clock.now() < m_mandate->lease.until())
         suspend(why);
     else
         startFencing(why);
@@ -147,14 +142,15 @@ void ElectionEngine::startFencing(const std::string &why)
     m_mandate->recoverAskers.clear();
     if (m_mandate->finalCheck)
         return; // The service has stopped already.
-    notice(EventKind::Fencing, m_self.machine, m_mandate->token,
+    m_outbox.notice(EventKind::Fencing, m_self.machine, m_mandate->token,
         m_mandate->suspension ? why + " -> killing the suspended service"
                               : why + " -> stopping by force, lease ends in "
-                + milliseconds(m_mandate->lease.until() - m_now));
-    command(ServiceCommand::Kind::Fence, why);
+                + milliseconds(m_mandate->lease.until() - m_clock.now()));
+    m_outbox.command(*m_mandate, ServiceCommand::Kind::Fence, why);
     if (mutated(Mutation::ReleasedBeforeStopped)) {
-        m_promise.drop();
-        sendToAll(Released{m_self.incarnation, m_term, std::nullopt, m_set});
+        m_votes.dropPromise();
+        m_cluster.sendToAll(
+            Released{m_self.incarnation, m_votes.term(), std::nullopt, m_cluster.set()});
     }
 }
 
@@ -169,9 +165,9 @@ void ElectionEngine::on(const ServiceStarted &event)
     if (!m_mandate || m_mandate->token != event.token || m_mandate->phase != Phase::Starting)
         return;
     m_mandate->phase = Phase::Active;
-    notice(EventKind::Active, m_self.machine, event.token,
+    m_outbox.notice(EventKind::Active, m_self.machine, event.token,
         "all drivers started -> active with fencing token " + number(event.token));
-    sendToAll(ownStatus()); // Whoever ordered the switchover waits for it.
+    m_cluster.sendToAll(ownStatus()); // Whoever ordered the switchover waits for it.
 }
 
 void ElectionEngine::on(const ServiceStopped &event)
@@ -181,12 +177,12 @@ void ElectionEngine::on(const ServiceStopped &event)
     // A single voter may have renewed its lease earlier in this step, but a service that has
     // stopped needs no deadline.
     if (m_mandate->phase == Phase::Stopping)
-        m_effects.deadlines.clear();
+        m_outbox.discardDeadlines();
     if (m_mandate->phase == Phase::Stopping
         && !callsSuccessor(m_mandate->handOver->reason, m_isPaused))
         endMandate(std::nullopt, "stopped during a pause");
     else if (m_mandate->phase == Phase::Stopping && m_mandate->handOver->needsFinalCheck)
-        m_mandate->finalCheck = m_mandate->finalCheck.value_or(FinalCheck{m_now});
+        m_mandate->finalCheck = m_mandate->finalCheck.value_or(FinalCheck{m_clock.now()});
     else if (m_mandate->phase == Phase::Stopping)
         endMandate(successor(m_mandate->handOver->to), "handed over");
     else if (m_mandate->phase == Phase::Fencing)
@@ -198,11 +194,10 @@ void ElectionEngine::on(const StopFailed &event)
 {
     if (!m_mandate || m_mandate->token != event.token)
         return;
-    m_alarms.raise(ElectionAlarm::StopFailed, m_self.machine, event.token,
+    m_outbox.raiseAlarm(ElectionAlarm::StopFailed, m_self.machine, event.token,
         "a forced stop failed to stop the service of term " + number(event.token)
             + " -> this machine stays master and no other can take over: stop the service by hand "
-              "or reset this machine",
-        m_effects.notices);
+              "or reset this machine");
 }
 
 /// M3, M5, M6: everything has stopped.
@@ -215,18 +210,19 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
     else
         m_extraTurns = successor ? 2 : 0;
     if (successor)
-        m_calledUntil = m_now + m_timing.failoverWithin;
+        m_calledUntil = m_clock.now() + m_timing.failoverWithin;
     const std::optional<HandOver> &handOver = m_mandate->handOver;
     const bool acceptsLoss = successor && handOver->acceptsLoss && handOver->to == successor;
-    m_namedSuccessor
-        = {successor.value_or(NodeId{}), acceptsLoss, m_now + m_timing.promise, {m_self, m_term}};
+    m_namedSuccessor = {successor.value_or(NodeId{}), acceptsLoss, m_clock.now() + m_timing.promise,
+        {m_self, m_votes.term()}};
     dropMandate();
-    notice(EventKind::Released, m_self.machine, token,
-        why + " -> stepped down in term " + number(m_term)
+    m_outbox.notice(EventKind::Released, m_self.machine, token,
+        why + " -> stepped down in term " + number(m_votes.term())
             + (successor ? ", successor " + successor->value() : ""));
-    m_released.note({m_self, m_term});
-    sendToAll(Released{m_self.incarnation, m_term, successor, m_set, {}, acceptsLoss});
-    m_tickAt = m_now; // The next master may be asked for a switchover back.
+    m_released.note({m_self, m_votes.term()});
+    m_cluster.sendToAll(
+        Released{m_self.incarnation, m_votes.term(), successor, m_cluster.set(), {}, acceptsLoss});
+    m_clock.scheduleTick(m_clock.now()); // The next master may be asked for a switchover back.
 }
 
 /// Ends the tenure on this machine, without telling the voters.
@@ -234,16 +230,13 @@ void ElectionEngine::dropMandate()
 {
     const Term token = m_mandate->token;
     m_mandate.reset();
-    if (m_oldSet && !m_provenSet)
-        m_provenSet = m_oldSet;
-    m_oldSet.reset();
-    meetMembers();
+    m_cluster.abandonChange();
     m_master.reset();
-    m_alarms.clear(ElectionAlarm::StopFailed, m_self.machine, token, m_effects.notices);
-    notice(EventKind::Inactive, m_self.machine, token,
+    m_outbox.clearAlarm(ElectionAlarm::StopFailed, m_self.machine, token);
+    m_outbox.notice(EventKind::Inactive, m_self.machine, token,
         "all drivers of term " + number(token) + " have stopped");
-    m_effects.deadlines.clear(); // A single voter may have renewed its lease earlier in this step.
-    m_promise.forget({m_self, m_term});
+    m_outbox.discardDeadlines(); // A single voter may have renewed its lease earlier in this step.
+    m_votes.forgetPromise({m_self, m_votes.term()});
 }
 
 // ---- M4
@@ -251,7 +244,7 @@ void ElectionEngine::dropMandate()
 
 void ElectionEngine::seeNumber(Term seen, const NodeId &where)
 {
-    if (m_mandate->isFencing() || seen <= m_term)
+    if (m_mandate->isFencing() || seen <= m_votes.term())
         return;
     const std::string why = where.value() + " is at term " + number(seen);
     // U4: without a lease, the higher term may be that of an elected master.
@@ -266,12 +259,13 @@ void ElectionEngine::seeNumber(Term seen, const NodeId &where)
 /// win it meanwhile: they hold a promise to this machine.
 void ElectionEngine::startRenewal(Term term, const std::string &why)
 {
-    setTerm(term, m_self, true, why + ", so this master seeks re-election");
-    promiseTo(m_self, term, m_timing.promise);
-    m_mandate->renewal.emplace(term, VoteTally(m_set, m_oldSet));
+    m_votes.setTerm(term, m_self, true, why + ", so this master seeks re-election");
+    m_votes.promiseTo(m_self, term, m_timing.promise);
+    m_mandate->renewal.emplace(term, VoteTally(m_cluster.set(), m_cluster.oldSet()));
     m_mandate->renewal->tally.count(m_self.machine);
     if (mutated(Mutation::ReleasedDuringRenewal))
-        sendToAll(Released{m_self.incarnation, m_mandate->heartbeatTerm, std::nullopt, m_set});
+        m_cluster.sendToAll(
+            Released{m_self.incarnation, m_mandate->heartbeatTerm, std::nullopt, m_cluster.set()});
     considerRenewal();
 }
 
@@ -279,29 +273,29 @@ void ElectionEngine::considerRenewal()
 {
     Renewal &renewal = *m_mandate->renewal;
     if (!renewal.askedAt) {
-        if (!isDurable(renewal.term) && !mutated(Mutation::VotesNotDurable))
+        if (!m_outbox.isDurable(renewal.term) && !mutated(Mutation::VotesNotDurable))
             return;
-        renewal.askedAt = m_now;
+        renewal.askedAt = m_clock.now();
         askForRenewal();
     }
     // S3 by the sets of now: the change that was under way may be done since.
-    if (!isLeading() || !renewal.tally.isWonIn(*m_set, m_oldSet.get()))
+    if (!isLeading() || !renewal.tally.isWonIn(*m_cluster.set(), m_cluster.oldSet().get()))
         return;
     m_mandate->heartbeatTerm = renewal.term;
     m_mandate->grantTerm = renewal.term;
     m_mandate->grantsCountFrom = *renewal.askedAt;
     m_mandate->renewal.reset();
     m_mandate->isReassertDue = true;
-    notice(EventKind::MasterElected, m_self.machine, m_term,
-        "a majority granted term " + number(m_term) + " -> still master, with fencing token "
-            + number(m_mandate->token));
+    m_outbox.notice(EventKind::MasterElected, m_self.machine, m_votes.term(),
+        "a majority granted term " + number(m_votes.term())
+            + " -> still master, with fencing token " + number(m_mandate->token));
     sendHeartbeats();
 }
 
 void ElectionEngine::askForRenewal()
 {
-    sendToVoters(
-        RequestVote{m_mandate->renewal->term, m_released.last(), m_set, {}, m_timing.promise});
+    m_cluster.sendToVoters(RequestVote{
+        m_mandate->renewal->term, m_released.last(), m_cluster.set(), {}, m_timing.promise});
 }
 
 // ---- M5, M6
@@ -311,7 +305,7 @@ void ElectionEngine::on(const HandOverAsked &event)
 {
     if (isSuspended() && event.reason == HandOverReason::Shutdown && !event.isTrial)
         startFencing("clustd is stopping");
-    if (PendingMove move{event, m_now}; !answerMove(move))
+    if (PendingMove move{event, m_clock.now()}; !answerMove(move))
         m_pendingMoves.push_back(std::move(move));
 }
 
@@ -319,7 +313,9 @@ void ElectionEngine::on(const HandOverAsked &event)
 std::string ElectionEngine::handOverRefusal(const HandOverAsked &asked) const
 {
     const std::string why = mandateRefusal(asked, situation(), m_self.machine, m_isPaused);
-    return why.empty() ? successorRefusal(asked, m_peers, 2 * m_timing.heartbeat, m_now) : why;
+    return why.empty()
+        ? successorRefusal(asked, m_cluster.peers(), 2 * m_timing.heartbeat, m_clock.now())
+        : why;
 }
 
 /// M5: the lease is renewed for as long as the ordinary stop takes.
@@ -330,25 +326,27 @@ void ElectionEngine::startHandOver(const HandOverAsked &asked, const std::option
     m_mandate->handOver = HandOver{asked.reason, isPlanned(asked.reason) ? checked : asked.to,
         asked.acceptsLoss, isCompared && !mutated(Mutation::MoveWithoutFinalCheck)};
     m_mandate->phase = Phase::Stopping;
-    notice(EventKind::Demoting, m_self.machine, m_mandate->token,
+    m_outbox.notice(EventKind::Demoting, m_self.machine, m_mandate->token,
         std::string("handover (") + toText(asked.reason) + ")"
             + (asked.to ? " to " + asked.to->value() : "") + " -> stopping the drivers");
-    command(ServiceCommand::Kind::Stop, toText(asked.reason));
+    m_outbox.command(*m_mandate, ServiceCommand::Kind::Stop, toText(asked.reason));
 }
 
 std::optional<NodeId> ElectionEngine::successor(const std::optional<NodeId> &to) const
 {
     // M7: the operator's choice stands although the machine's data make it ineligible.
-    if (to && m_mandate && m_mandate->handOver && m_mandate->handOver->acceptsLoss && hears(*to))
+    if (to && m_mandate && m_mandate->handOver && m_mandate->handOver->acceptsLoss
+        && m_cluster.hears(*to))
         return to;
-    std::optional<NodeId> next = successorAmong(m_peers, to, 2 * m_timing.heartbeat, m_now);
+    std::optional<NodeId> next
+        = successorAmong(m_cluster.peers(), to, 2 * m_timing.heartbeat, m_clock.now());
     const bool isPlannedMove
         = m_mandate && m_mandate->handOver && isPlanned(m_mandate->handOver->reason);
-    if (!isPlannedMove || !next || !isUnlisted(*next))
+    if (!isPlannedMove || !next || !m_local.isUnlisted(*next))
         return next;
     // The successor that M7 checked has dropped out during the stop.
-    for (const Peer *peer : m_peers.eligible(2 * m_timing.heartbeat, m_now)) {
-        if (!isUnlisted(peer->id))
+    for (const Peer *peer : m_cluster.peers().eligible(2 * m_timing.heartbeat, m_clock.now())) {
+        if (!m_local.isUnlisted(peer->id))
             return peer->id;
     }
     return std::nullopt;

@@ -19,10 +19,11 @@ constexpr int kPromisedAhead = 3;
 void ElectionEngine::goOn(const IncarnationMemory &memory)
 {
     CLUSTD_ASSERT(memory.self == m_self);
-    CLUSTD_ASSERT(goOnRefusal(memory, m_gate.durable(), m_timing).empty());
+    CLUSTD_ASSERT(goOnRefusal(memory, m_outbox.gate().durable(), m_timing).empty());
     m_memory = memory;
     m_highestAnswer = memory.decided; // V6: the next campaign is for a higher term.
-    m_promise = mutated(Mutation::PromiseForgotten) ? Promise(m_now) : memory.promise;
+    m_votes.restorePromise(
+        mutated(Mutation::PromiseForgotten) ? Promise(m_clock.now()) : memory.promise);
     for (const ReleasedIncarnation &released : memory.released) {
         m_released.note(released);
         if (released.node.machine == m_self.machine && released.upTo == kForEver)
@@ -37,7 +38,7 @@ void ElectionEngine::goOn(const IncarnationMemory &memory)
 void ElectionEngine::goOnAsMaster(const IncarnationMemory::Mastership &master)
 {
     Lease lease(m_self.machine, m_timing);
-    lease.goOn(mutated(Mutation::LeaseFromGoingOn) ? m_now : master.q);
+    lease.goOn(mutated(Mutation::LeaseFromGoingOn) ? m_clock.now() : master.q);
     m_mandate.emplace(master.token, Instant::min(), std::move(lease));
     m_mandate->heartbeatTerm = master.term;
     m_mandate->grantTerm = master.term;
@@ -45,11 +46,11 @@ void ElectionEngine::goOnAsMaster(const IncarnationMemory::Mastership &master)
     m_lastToken = master.token;
     m_seq = master.lastHeartbeat;
     m_master = m_self;
-    m_effects.deadlines.push_back({master.token, m_mandate->lease.until()});
+    m_outbox.moveDeadline({master.token, m_mandate->lease.until()});
 }
 
 /// Last of all in a step, so that nothing that was decided in it leaves without being remembered.
-void ElectionEngine::remember()
+void ElectionEngine::remember(Effects &effects)
 {
     bool isNews = false;
     const auto note = [&isNews](auto &known, const auto &now) {
@@ -60,13 +61,13 @@ void ElectionEngine::remember()
     };
     note(m_memory.self, m_self);
     note(m_memory.unfinished, unfinished());
-    note(m_memory.decided, std::max(m_memory.decided, m_term));
-    if (const std::optional<DurableState> &stored = m_gate.durable()) {
+    note(m_memory.decided, std::max(m_memory.decided, m_votes.term()));
+    if (const std::optional<DurableState> &stored = m_outbox.gate().durable()) {
         note(m_memory.term, stored->term);
         note(m_memory.set, stored->set->epoch());
     }
-    if (!m_memory.promise.covers(m_promise))
-        note(m_memory.promise, m_promise.longerBy(kPromisedAhead * m_timing.heartbeat));
+    if (!m_memory.promise.covers(m_votes.promise()))
+        note(m_memory.promise, m_votes.promise().longerBy(kPromisedAhead * m_timing.heartbeat));
     // Whatever is new among them comes last.
     const std::optional<ReleasedIncarnation> last = m_released.last();
     if (last && (m_memory.released.empty() || m_memory.released.back() != *last))
@@ -78,7 +79,7 @@ void ElectionEngine::remember()
             m_timing.lease};
     note(m_memory.master, master);
     if (isNews)
-        m_effects.remember = m_memory;
+        effects.remember = m_memory;
 }
 
 IncarnationMemory::Unfinished ElectionEngine::unfinished() const
@@ -86,8 +87,8 @@ IncarnationMemory::Unfinished ElectionEngine::unfinished() const
     if (m_candidacy)
         return IncarnationMemory::Unfinished::Campaign;
     const bool isQuiet = !m_mandate
-        || (m_mandate->phase == Phase::Active && !m_mandate->renewal && !m_oldSet
-            && !m_gate.isWriting());
+        || (m_mandate->phase == Phase::Active && !m_mandate->renewal && !m_cluster.oldSet()
+            && !m_outbox.gate().isWriting());
     return isQuiet ? IncarnationMemory::Unfinished::Nothing
                    : IncarnationMemory::Unfinished::Mandate;
 }

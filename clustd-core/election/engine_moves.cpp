@@ -2,7 +2,6 @@
 
 #include "election/election_engine.h"
 #include "election/hand_over.h"
-#include "election/set_change.h"
 
 #include <algorithm>
 
@@ -44,31 +43,23 @@ std::string missingWrites(const Peer &peer, const DataPosition &position)
 /// A failing service may be unable to report its position, and must be able to move nevertheless.
 bool ElectionEngine::comparesPositions(const HandOverAsked &request) const
 {
-    return isPlanned(request.reason) && m_machine.data && !request.acceptsLoss
-        && !m_machine.unhealthy;
-}
-
-/// Whether this machine's replica would refuse to follow @p id, because its configuration does not
-/// list that machine (J1). Such a machine remains a voter until the voter set has changed.
-bool ElectionEngine::isUnlisted(const NodeId &id) const
-{
-    return m_machine.data && id != m_self.machine && std::ranges::count(m_wanted.others, id) == 0
-        && !mutated(Mutation::MoveToUnlistedVoter);
+    return isPlanned(request.reason) && m_local.dataRules() && !request.acceptsLoss
+        && !m_local.state().unhealthy;
 }
 
 /// Checks that the voters could elect a successor right now.
 MoveVerdict ElectionEngine::judgeVoters(bool acceptsLoss) const
 {
-    VoteTally tally(m_set, nullptr);
+    VoteTally tally(m_cluster.set(), nullptr);
     std::string reasons;
-    for (const Member &member : m_set->members()) {
-        const Peer *peer = m_peers.find(member.id);
+    for (const Member &member : m_cluster.set()->members()) {
+        const Peer *peer = m_cluster.findPeer(member.id);
         const bool isQuiet
             = peer && peer->membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart);
         const bool isLearning = peer && peer->membership.isLearner && !acceptsLoss;
-        if (hears(member.id) && !isQuiet)
+        if (m_cluster.hears(member.id) && !isQuiet)
             tally.count(member.id, isLearning);
-        if (!hears(member.id))
+        if (!m_cluster.hears(member.id))
             reasons += "; " + member.id.value() + " is not reachable";
         else if (isQuiet)
             reasons += "; " + member.id.value() + " has just started";
@@ -83,11 +74,11 @@ MoveVerdict ElectionEngine::judgeSuccessor(const Peer &peer, const PendingMove &
 {
     const std::string &name = peer.id.value();
     const bool acceptsLoss = move.request.acceptsLoss;
-    if (!peer.isHeardWithin(2 * m_timing.heartbeat, m_now))
+    if (!peer.isHeardWithin(2 * m_timing.heartbeat, m_clock.now()))
         return {name + " is not reachable"};
-    if (peer.isInMaintenance || isWitnessByFile(peer.id))
+    if (peer.isInMaintenance || m_cluster.isWitnessByFile(peer.id))
         return {name + " is not eligible"};
-    if (isUnlisted(peer.id))
+    if (m_local.isUnlisted(peer.id))
         return {name + " is missing from cluster.machines on " + m_self.machine.value()
             + ", which would not replicate from it; add it there, and run 'clustd apply'"};
     if (!peer.canServe())
@@ -95,14 +86,14 @@ MoveVerdict ElectionEngine::judgeSuccessor(const Peer &peer, const PendingMove &
     if (peer.membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart))
         return {name + " has just started, and cannot be elected yet", true};
     // While the master may commit alone, the voters refuse every other machine (D4).
-    const bool isBarredByVoters = m_set->isSynchronous() && isAlone();
+    const bool isBarredByVoters = m_cluster.set()->isSynchronous() && isAlone();
     if (!acceptsLoss && (peer.membership.lacksOnlyWrites || isBarredByVoters))
         return {name + " has not caught up with the master" + acceptLossRemedy(peer.id), true};
     // A replica is ineligible for a moment whenever its server starts. So is any machine that has
     // just returned, which is worth waiting for if an operator has named it.
     const bool isNamed = move.request.to && move.request.byPerson;
     if (!peer.isEligible && !peer.membership.lacksOnlyWrites)
-        return {name + " is not eligible", m_machine.data || isNamed};
+        return {name + " is not eligible", m_local.dataRules() || isNamed};
     if (comparesPositions(move.request) && !peer.isEarlierRelease
         && !mutated(Mutation::MoveWithoutBarrier)) {
         const auto barrier = m_mandate->barriers.firstPositionRequestedSince(move.requestedAt);
@@ -126,29 +117,30 @@ MoveVerdict ElectionEngine::judgeMove(const PendingMove &move)
     if (!isPlanned(request.reason)
         || !mandateRefusal(request, situation(), m_self.machine, m_isPaused).empty())
         return {refusal, false, refusal.empty() ? successor(request.to) : std::nullopt};
-    if (!request.byPerson && m_now < m_automaticMovesFrom)
+    if (!request.byPerson && m_clock.now() < m_automaticMovesFrom)
         return {"a switchover was cancelled less than a minute ago"};
     if (comparesPositions(request))
-        m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
+        m_mandate->barriers.keepPollingPrimaryUntil(m_clock.now() + m_timing.failoverWithin);
     if (request.to) {
-        const Peer *peer = m_peers.find(*request.to);
+        const Peer *peer = m_cluster.findPeer(*request.to);
         return peer ? judgeSuccessor(*peer, move) : MoveVerdict{std::move(refusal)};
     }
     // Ineligible machines come last. They may be worth waiting for, and they supply the reason.
-    std::vector<const Peer *> candidates = m_peers.eligible(2 * m_timing.heartbeat, m_now);
-    for (const Peer &peer : m_peers.all()) {
+    std::vector<const Peer *> candidates
+        = m_cluster.peers().eligible(2 * m_timing.heartbeat, m_clock.now());
+    for (const Peer &peer : m_cluster.peers().all()) {
         if (!peer.isEligible)
             candidates.push_back(&peer);
     }
-    const bool waitsForPreferred
-        = m_now < std::min(request.waitUntil, move.requestedAt + kPreferredSuccessorTimeout);
+    const bool waitsForPreferred = m_clock.now()
+        < std::min(request.waitUntil, move.requestedAt + kPreferredSuccessorTimeout);
     MoveVerdict best{refusal.empty() ? "no other eligible machine is reachable" : refusal};
     for (const Peer *peer : candidates) {
         MoveVerdict verdict = judgeSuccessor(*peer, move);
         if (verdict.successor || (verdict.isTemporary && waitsForPreferred))
             return verdict;
         if (!best.isTemporary
-            && (verdict.isTemporary || (peer->isEligible && isUnlisted(peer->id))))
+            && (verdict.isTemporary || (peer->isEligible && m_local.isUnlisted(peer->id))))
             best = std::move(verdict);
     }
     return best;
@@ -158,14 +150,13 @@ MoveVerdict ElectionEngine::judgeMove(const PendingMove &move)
 bool ElectionEngine::answerMove(const PendingMove &move)
 {
     const MoveVerdict verdict = judgeMove(move);
-    if (verdict.isTemporary && m_now < move.request.waitUntil) {
+    if (verdict.isTemporary && m_clock.now() < move.request.waitUntil) {
         pollPositions(move.requestedAt);
         return false;
     }
     const bool isAccepted = verdict.obstacle.empty();
-    m_effects.answers.push_back(
-        {move.request.request, isAccepted, verdict.obstacle, verdict.successor});
-    trace([&] {
+    m_outbox.answerMove({move.request.request, isAccepted, verdict.obstacle, verdict.successor});
+    m_outbox.trace([&] {
         return std::string("handover (") + toText(move.request.reason)
             + "): " + (isAccepted ? "possible -> start" : verdict.obstacle + " -> refuse");
     });
@@ -178,11 +169,10 @@ bool ElectionEngine::answerMove(const PendingMove &move)
 /// positions. The interval grows with the time that the master has been waiting.
 void ElectionEngine::pollPositions(Instant waitingSince)
 {
-    if (m_mandate->barriers.areRequested(m_now))
-        m_tickAt = std::min(m_tickAt,
-            m_tickedAt < waitingSince
-                ? m_now
-                : m_tickedAt + std::max(m_tickedAt - waitingSince, m_timing.heartbeat / 8));
+    if (m_mandate->barriers.areRequested(m_clock.now()))
+        m_clock.tickNoLaterThan(m_clock.lastTickAt() < waitingSince ? m_clock.now()
+                                                                    : m_clock.lastTickAt()
+                    + std::max(m_clock.lastTickAt() - waitingSince, m_timing.heartbeat / 8));
 }
 
 void ElectionEngine::considerMoves()
@@ -199,10 +189,10 @@ void ElectionEngine::considerFinalCheck()
     if (m_mandate->isFencing())
         return endMandate(std::nullopt, "the lease ended after the service had stopped");
     FinalCheck &check = *m_mandate->finalCheck;
-    if (!check.position && m_dataRead && m_dataRead->askedAt >= check.stoppedAt)
-        check.position = m_dataRead->position;
+    if (!check.position && m_local.lastRead() && m_local.lastRead()->askedAt >= check.stoppedAt)
+        check.position = m_local.lastRead()->position;
     const std::optional<NodeId> next = successor(m_mandate->handOver->to);
-    const Peer *peer = next ? m_peers.find(*next) : nullptr;
+    const Peer *peer = next ? m_cluster.findPeer(*next) : nullptr;
     const Instant deadline = check.stoppedAt + std::max(m_timing.failoverWithin, kSuccessorTimeout);
     std::string obstacle = "no other eligible machine is reachable";
     if (peer && peer->isEarlierRelease)
@@ -210,14 +200,14 @@ void ElectionEngine::considerFinalCheck()
     else if (peer && check.position)
         obstacle = missingWrites(*peer, *check.position);
     // A master that cannot serve again relies on the barrier from before the stop.
-    const bool canServe = check.position && m_machine.barred.empty();
-    m_toleratesLagFrom = canServe ? m_now + m_timing.failoverWithin : Instant::min();
-    if (obstacle.empty() || (m_now >= deadline && !canServe))
+    const bool canServe = check.position && m_local.state().barred.empty();
+    m_toleratesLagFrom = canServe ? m_clock.now() + m_timing.failoverWithin : Instant::min();
+    if (obstacle.empty() || (m_clock.now() >= deadline && !canServe))
         return endMandate(next, "handed over");
-    const bool isReady = m_dataRead && m_dataRead->isWhole;
-    if (m_now >= deadline + (isReady ? Duration::zero() : kOwnDatabaseTimeout))
+    const bool isReady = m_local.lastRead() && m_local.lastRead()->isWhole;
+    if (m_clock.now() >= deadline + (isReady ? Duration::zero() : kOwnDatabaseTimeout))
         return cancelMove(next ? obstacle + acceptLossRemedy(*next) : obstacle);
-    m_mandate->barriers.keepPollingPrimaryUntil(m_now + m_timing.failoverWithin);
+    m_mandate->barriers.keepPollingPrimaryUntil(m_clock.now() + m_timing.failoverWithin);
     pollPositions(check.stoppedAt);
 }
 
@@ -225,24 +215,25 @@ void ElectionEngine::considerFinalCheck()
 /// replicas that are behind from electing each other meanwhile.
 void ElectionEngine::cancelMove(const std::string &why)
 {
-    m_effects.moveCancelled = why;
-    trace([&] { return why + " -> the switchover is cancelled"; });
+    m_outbox.reportCancelledMove(why);
+    m_outbox.trace([&] { return why + " -> the switchover is cancelled"; });
     dropMandate();
-    m_automaticMovesFrom = m_now + kCancelledMoveBackoff;
-    m_calledUntil = m_now + m_timing.failoverWithin;
-    m_turn = Turn{m_now, 0, false};
+    m_automaticMovesFrom = m_clock.now() + kCancelledMoveBackoff;
+    m_calledUntil = m_clock.now() + m_timing.failoverWithin;
+    m_turn = Turn{m_clock.now(), 0, false};
 }
 
 /// Whether this machine lets the named successor campaign first (M6). On a busy host, reading the
 /// positions takes longer than the usual two turns.
 bool ElectionEngine::awaitsSuccessor() const
 {
-    if (!m_machine.data || m_now >= std::min(m_namedSuccessor.awaitedUntil, m_calledUntil))
+    if (!m_local.dataRules()
+        || m_clock.now() >= std::min(m_namedSuccessor.awaitedUntil, m_calledUntil))
         return false;
-    const Peer *peer = m_peers.find(m_namedSuccessor.id);
-    if (!peer || !hears(peer->id))
+    const Peer *peer = m_cluster.findPeer(m_namedSuccessor.id);
+    if (!peer || !m_cluster.hears(peer->id))
         return false;
-    const bool isBehind = peer->service.data && peer->service.data < m_machine.service.data;
+    const bool isBehind = peer->service.data && peer->service.data < m_local.service().data;
     return m_namedSuccessor.acceptsLoss || (peer->isEligible && !isBehind);
 }
 

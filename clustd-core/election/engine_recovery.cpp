@@ -32,48 +32,47 @@ template <typename Word> std::string join(const std::vector<Word> &words)
 /// machine made in the incarnation before.
 void ElectionEngine::askForState()
 {
-    m_askStateAt = m_now + m_timing.heartbeat;
+    m_askStateAt = m_clock.now() + m_timing.heartbeat;
     concludeRecovery();
     if (!m_recovery)
         return;
     if (m_recovery->questions() > 0)
         tellWhomWeWaitFor();
     const Recover question = m_recovery->nextQuestion();
-    sendToAll(question);
+    m_cluster.sendToAll(question);
     // Where there is nobody to ask, nobody needs to answer.
     concludeRecovery();
 }
 
 void ElectionEngine::tellWhomWeWaitFor()
 {
-    const std::vector<NodeId> missing = m_recovery->waitingFor(m_wanted, m_self.machine);
+    const std::vector<NodeId> missing
+        = m_recovery->waitingFor(m_cluster.configured(), m_self.machine);
     std::string text = "no state file, ";
     if (m_recovery->replacesOnlyVoter(m_self.machine)) {
-        m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
+        m_outbox.raiseAlarm(ElectionAlarm::Recovering, m_self.machine, m_votes.term(),
             text + "and the previous " + m_self.machine.value()
                 + " was the only voter and may still be running -> this machine waits. If the "
                   "previous one is permanently off, and no machines unknown here have joined it, "
-                  "run 'clustd adopt' on this machine.",
-            m_effects.notices);
+                  "run 'clustd adopt' on this machine.");
         return;
     }
-    if (m_recovery->isBarredFromFirstStart(m_wanted, m_self.machine)) {
-        m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
+    if (m_recovery->isBarredFromFirstStart(m_cluster.configured(), m_self.machine)) {
+        m_outbox.raiseAlarm(ElectionAlarm::Recovering, m_self.machine, m_votes.term(),
             text
                 + "and this machine has left a cluster or changed its name there. That cluster may "
                   "still run the service -> this machine does "
                   "not start another cluster. Use 'clustd join' to return, or 'clustd init "
                   "--force' for a new cluster. To start one with this configuration, run 'clustd "
-                  "adopt'.",
-            m_effects.notices);
+                  "adopt'.");
         return;
     }
-    if (m_wanted.complete && m_recovery->isListening(m_wanted, m_self.machine, m_now)) {
-        m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
+    if (m_cluster.configured().complete
+        && m_recovery->isListening(m_cluster.configured(), m_self.machine, m_clock.now())) {
+        m_outbox.raiseAlarm(ElectionAlarm::Recovering, m_self.machine, m_votes.term(),
             text + "and the configuration names no other machine -> for "
                 + milliseconds(kListenForOthers)
-                + " after startup, this machine waits for an existing cluster, then creates one",
-            m_effects.notices);
+                + " after startup, this machine waits for an existing cluster, then creates one");
         return;
     }
     if (!m_recovery->onlyCluster()) {
@@ -83,12 +82,14 @@ void ElectionEngine::tellWhomWeWaitFor()
     } else {
         if (!missing.empty())
             text += "no usable answer from " + join(missing);
-        if (m_wanted.complete && m_wanted.others.empty() && !missing.empty())
+        if (m_cluster.configured().complete && m_cluster.configured().others.empty()
+            && !missing.empty())
             text += ", which know this machine but are missing from its configuration: add them to "
                     "cluster.machines and run 'clustd reload'";
-        if (!m_wanted.unmet.empty())
-            text += (missing.empty() ? "" : ", and ") + ("never seen: " + join(m_wanted.unmet));
-        else if (missing.empty() && !m_wanted.complete)
+        if (!m_cluster.configured().unmet.empty())
+            text += (missing.empty() ? "" : ", and ")
+                + ("never seen: " + join(m_cluster.configured().unmet));
+        else if (missing.empty() && !m_cluster.configured().complete)
             text += "two entries of the configuration contradict each other";
         else if (missing.empty())
             text += "the configuration files name different machines, or only some machines have a "
@@ -97,33 +98,27 @@ void ElectionEngine::tellWhomWeWaitFor()
     text += " -> this machine cannot vote or become master yet, and keeps trying.";
     if (!missing.empty())
         text += " If machines are permanently lost, run 'clustd adopt'.";
-    if (!m_wanted.unmet.empty())
+    if (!m_cluster.configured().unmet.empty())
         text += " Remove machines that will never join from cluster.machines in every file, and "
                 "reload.";
-    m_alarms.raise(
-        ElectionAlarm::Recovering, m_self.machine, m_term, std::move(text), m_effects.notices);
+    m_outbox.raiseAlarm(ElectionAlarm::Recovering, m_self.machine, m_votes.term(), std::move(text));
 }
 
 /// T4
 void ElectionEngine::considerTransition()
 {
     if (!m_transition.isOver()) {
-        m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
+        m_outbox.raiseAlarm(ElectionAlarm::Recovering, m_self.machine, m_votes.term(),
             m_transition.text()
                 + " -> this machine cannot vote or become master until they use the same method. "
-                  "If they are permanently lost, run 'clustd adopt'.",
-            m_effects.notices);
+                  "If they are permanently lost, run 'clustd adopt'.");
         return;
     }
     if (!m_recovery)
-        m_alarms.clear(ElectionAlarm::Recovering, m_self.machine, m_term, m_effects.notices);
-    if (m_commitment.elector == kByVotes)
-        return;
-    const bool isKnown = !m_commitment.elector.empty();
-    m_commitment.elector = kByVotes;
-    m_commitment.others.clear();
-    if (isKnown && m_set) // Without a set there is nothing to store yet (V4).
-        m_gate.touch();
+        m_outbox.clearAlarm(ElectionAlarm::Recovering, m_self.machine, m_votes.term());
+    const bool hasChanged = m_votes.recordElectionMethod();
+    if (hasChanged && m_cluster.set()) // Without a set there is nothing to store yet (V4).
+        m_outbox.requestWrite();
 }
 
 void ElectionEngine::onMessage(const Received &event, const RecoverReply &message)
@@ -139,40 +134,38 @@ void ElectionEngine::concludeRecovery()
     if (!m_recovery || m_recovery->questions() == 0)
         return;
     // V3: what was promised to whoever answers may still hold.
-    if (m_now < m_startedAt + m_recovery->longestPromise() && !mutated(Mutation::PromiseOfOwnFile))
+    if (m_clock.now() < m_clock.startedAt() + m_recovery->longestPromise()
+        && !mutated(Mutation::PromiseOfOwnFile))
         return;
-    std::optional<Recovery::Outcome> outcome = m_recovery->outcome(m_wanted, m_self.machine, m_now);
+    std::optional<Recovery::Outcome> outcome
+        = m_recovery->outcome(m_cluster.configured(), m_self.machine, m_clock.now());
     if (!outcome)
         return;
     m_recovery.reset();
     m_askStateAt = kNever;
-    m_set = std::move(outcome->state.set);
-    // J3: before the first master there is nothing to catch up with, and D8 compares the data.
-    const bool needsData
-        = m_machine.data || (m_set->isSynchronous() && !isWitnessByFile(m_self.machine));
-    m_commitment.isLearner = !(hasOwnData() && mutated(Mutation::RestoredMachineVotes)) && needsData
-        && m_set->epoch().term > Term{};
-    m_freeSince = kNever; // The position that this machine reports may have changed.
-    setTerm(std::max(m_term, outcome->state.term), std::nullopt, false,
+    m_cluster.initialize(std::move(outcome->state.set));
+    m_local.finishRecovery();
+    m_votes.setTerm(std::max(m_votes.term(), outcome->state.term), std::nullopt, false,
         "no state file, " + outcome->why);
-    m_alarms.clear(ElectionAlarm::Recovering, m_self.machine, m_term, m_effects.notices);
+    m_outbox.clearAlarm(ElectionAlarm::Recovering, m_self.machine, m_votes.term());
     // Two rounds: a master that lives is heard by then, and at a first start, where the order of C1
     // and not a race decides, all have said that they may stand.
-    m_standFrom = m_now + 2 * m_timing.heartbeat + m_timing.rtt;
-    m_tickAt = m_now;
-    if (m_term == Term{}) {
+    m_standFrom = m_clock.now() + 2 * m_timing.heartbeat + m_timing.rtt;
+    m_clock.scheduleTick(m_clock.now());
+    if (m_votes.term() == Term{}) {
         // Whoever is not the first of all waits moreover until the time of V3 is over for the
         // machine that came last: that may be the first, and cannot stand earlier.
-        const bool isFirst
-            = std::none_of(m_peers.all().begin(), m_peers.all().end(), [this](const Peer &peer) {
-                  return comesBefore(
-                      {peer.id, peer.priority, peer.service}, standing(), m_peers.workedIn());
-              });
-        if (!isFirst && m_newestIncarnationAt != Instant::min())
+        const bool isFirst = std::none_of(m_cluster.peers().all().begin(),
+            m_cluster.peers().all().end(), [this](const Peer &peer) {
+                return comesBefore({peer.id, peer.priority, peer.service}, m_local.standing(),
+                    m_cluster.peers().workedIn());
+            });
+        if (!isFirst && m_cluster.newestIncarnationAt() != Instant::min())
             m_standFrom
-                += std::max(m_newestIncarnationAt + m_timing.promise - m_now, Duration::zero());
+                += std::max(m_cluster.newestIncarnationAt() + m_timing.promise - m_clock.now(),
+                    Duration::zero());
     }
-    meetMembers();
+    m_cluster.updateMembers();
 }
 
 void ElectionEngine::onMessage(const Received &event, const Recover &message)
@@ -184,20 +177,21 @@ void ElectionEngine::onMessage(const Received &event, const Recover &message)
             [&](const Mandate::Asker &asker) { return asker.node == event.from; });
         // The older question is answered first; an asker that asks again counts any answer.
         if (!isKnown)
-            askers.push_back({event.from, message.nonce, m_now});
+            askers.push_back({event.from, message.nonce, m_clock.now()});
         return;
     }
     RecoverReply reply;
     reply.nonce = message.nonce;
-    reply.term = m_term;
+    reply.term = m_votes.term();
     // T4: a set that nobody has voted with yet is no more than the file's.
-    reply.hasFile = !m_recovery && (m_transition.isOver() || m_set->epoch() != Epoch{});
-    reply.wanted = m_wanted.complete ? m_wanted.wanted : WantedMembers{};
+    reply.hasFile = !m_recovery && (m_transition.isOver() || m_cluster.set()->epoch() != Epoch{});
+    reply.wanted
+        = m_cluster.configured().complete ? m_cluster.configured().wanted : WantedMembers{};
     // Where the own set has gone no further, those of the one before may have elected somebody.
-    reply.set = m_provenSet ? m_provenSet : m_set;
+    reply.set = m_cluster.provenSet() ? m_cluster.provenSet() : m_cluster.set();
     // V3: the asker may have made the same promise as this machine, to a master with longer times.
-    reply.promise = std::max(m_timing.promise, m_commitment.promise);
-    send(event.from, std::move(reply));
+    reply.promise = std::max(m_timing.promise, m_votes.commitment().promise);
+    m_outbox.send(event.from, std::move(reply));
 }
 
 /// V4a: `leased` is true only if a majority has acknowledged what was sent after the question came.
@@ -209,13 +203,14 @@ void ElectionEngine::answerRecoverAskers()
             continue;
         RecoverReply reply;
         reply.nonce = asker.nonce;
-        reply.term = m_term;
+        reply.term = m_votes.term();
         reply.hasFile = true;
         reply.leased = true;
-        reply.wanted = m_wanted.complete ? m_wanted.wanted : WantedMembers{};
-        reply.set = m_set;
+        reply.wanted
+            = m_cluster.configured().complete ? m_cluster.configured().wanted : WantedMembers{};
+        reply.set = m_cluster.set();
         reply.promise = m_timing.promise;
-        send(asker.node, std::move(reply));
+        m_outbox.send(asker.node, std::move(reply));
     }
     std::erase_if(askers,
         [&](const Mandate::Asker &asker) { return m_mandate->lease.q() > asker.arrivedAt; });

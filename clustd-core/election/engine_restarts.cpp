@@ -12,18 +12,19 @@ namespace clustd::election {
 /// @param wasDue the flag's previous value
 void ElectionEngine::trackRestart(bool wasDue)
 {
-    if (m_machine.isRestartDue && !wasDue) {
-        m_restartDueSince = m_now;
+    if (m_local.state().isRestartDue && !wasDue) {
+        m_restartDueSince = m_clock.now();
         m_hasRestartTurn = false;
-        m_effects.isDataWanted = m_effects.isDataWanted || m_machine.data;
-    } else if (!m_machine.isRestartDue && wasDue) {
+        if (m_local.dataRules())
+            m_outbox.requestDataRead();
+    } else if (!m_local.state().isRestartDue && wasDue) {
         const bool hadTurn
             = m_mandate ? m_mandate->restartTurn == m_self.machine : m_hasRestartTurn;
         if (hadTurn || m_restartedAt != kNever)
-            m_restartedAt = m_now;
+            m_restartedAt = m_clock.now();
         m_restartDueSince = kNever;
     }
-    if (!m_machine.data)
+    if (!m_local.dataRules())
         m_restartedAt = kNever;
 }
 
@@ -33,9 +34,9 @@ bool ElectionEngine::isServerDown() const
 {
     if (m_restartDueSince == kNever)
         return false;
-    if (m_dataRead && m_dataRead->askedAt >= m_restartDueSince)
-        return !m_dataRead->isWhole || !m_dataRead->isReplicating;
-    return m_now >= m_restartDueSince + 2 * m_timing.failoverWithin;
+    if (m_local.lastRead() && m_local.lastRead()->askedAt >= m_restartDueSince)
+        return !m_local.lastRead()->isWhole || !m_local.lastRead()->isReplicating;
+    return m_clock.now() >= m_restartDueSince + 2 * m_timing.failoverWithin;
 }
 
 /// Marks the planned restart as finished once the local database server replicates again, or after
@@ -73,8 +74,8 @@ bool ElectionEngine::mayRestart() const
     // If the cluster has had no master for failover_within, restart without waiting for a turn. The
     // service is down anyway, and the new settings may repair it.
     if (!m_master)
-        return m_now - m_timing.failoverWithin >= m_masterUntil;
-    const Peer *master = m_peers.find(m_master->machine);
+        return m_clock.now() - m_timing.failoverWithin >= m_masterUntil;
+    const Peer *master = m_cluster.findPeer(m_master->machine);
     return m_hasRestartTurn || !master || master->isEarlierRelease;
 }
 
@@ -83,14 +84,15 @@ void ElectionEngine::assignRestartTurn()
     const auto stateOf = [this](const NodeId &id) {
         if (id == m_self.machine)
             return plannedRestart();
-        return hears(id) ? m_peers.find(id)->membership.restart : PlannedRestart::None;
+        return m_cluster.hears(id) ? m_cluster.findPeer(id)->membership.restart
+                                   : PlannedRestart::None;
     };
     std::optional<NodeId> &turn = m_mandate->restartTurn;
     if (turn && stateOf(*turn) != PlannedRestart::None)
         return;
     turn.reset();
     for (const PlannedRestart state : {PlannedRestart::UnderWay, PlannedRestart::Waiting}) {
-        for (const Peer &peer : m_peers.all()) {
+        for (const Peer &peer : m_cluster.peers().all()) {
             if (!turn && stateOf(peer.id) == state)
                 turn = peer.id;
         }
@@ -99,9 +101,10 @@ void ElectionEngine::assignRestartTurn()
         return;
     // The replicas must restart before the primary, but their requests for a turn may still be on
     // the way. Wait for them for one failover time (the setting `failover_within`).
-    const bool hasReplicas = std::ranges::any_of(m_peers.all(),
-        [this](const Peer &peer) { return hears(peer.id) && peer.membership.wantsSynchronous; });
-    if (!hasReplicas || m_now >= m_restartDueSince + m_timing.failoverWithin)
+    const bool hasReplicas = std::ranges::any_of(m_cluster.peers().all(), [this](const Peer &peer) {
+        return m_cluster.hears(peer.id) && peer.membership.wantsSynchronous;
+    });
+    if (!hasReplicas || m_clock.now() >= m_restartDueSince + m_timing.failoverWithin)
         turn = m_self.machine;
 }
 

@@ -21,32 +21,34 @@ using namespace std::chrono_literals;
 /// but during a re-election even voters in the higher term send them.
 bool ElectionEngine::maySuspend() const
 {
-    return m_machine.isSuspendable && m_mandate->phase == Phase::Active && !m_mandate->renewal;
+    return m_local.state().isSuspendable && m_mandate->phase == Phase::Active
+        && !m_mandate->renewal;
 }
 
 void ElectionEngine::suspend(const std::string &why)
 {
     m_mandate->phase = Phase::Suspended;
-    m_mandate->suspension = Suspension{m_now, m_now};
-    notice(EventKind::ServiceSuspended, m_self.machine, m_mandate->token,
+    m_mandate->suspension = Suspension{m_clock.now(), m_clock.now()};
+    m_outbox.notice(EventKind::ServiceSuspended, m_self.machine, m_mandate->token,
         why + " -> the service is suspended. It resumes if no other machine is elected, and is "
             + "killed after " + milliseconds(m_timing.suspension));
-    command(ServiceCommand::Kind::Suspend, why);
-    sendToAll(ownStatus());
+    m_outbox.command(*m_mandate, ServiceCommand::Kind::Suspend, why);
+    m_cluster.sendToAll(ownStatus());
 }
 
 /// While the service is suspended, probes the voters (U2), or gives up and fences the service (U4).
 void ElectionEngine::considerSuspension()
 {
     const Suspension &suspension = *m_mandate->suspension;
-    const bool isBlocking = m_now < suspension.heartbeatAt + m_timing.promise
+    const bool isBlocking = m_clock.now() < suspension.heartbeatAt + m_timing.promise
         && suspension.heartbeatAt >= suspension.heartbeatsSince + m_timing.failoverWithin;
-    if (m_now >= suspension.since + m_timing.suspension && !mutated(Mutation::SuspendedForEver))
+    if (m_clock.now() >= suspension.since + m_timing.suspension
+        && !mutated(Mutation::SuspendedForEver))
         startFencing("no majority answered during a suspension of "
-            + milliseconds(m_now - suspension.since));
+            + milliseconds(m_clock.now() - suspension.since));
     else if (isBlocking)
         startFencing("the voters answer, but a majority does not renew the lease in time");
-    else if (m_now >= suspension.probeAt)
+    else if (m_clock.now() >= suspension.probeAt)
         sendProbe();
 }
 
@@ -57,24 +59,24 @@ void ElectionEngine::considerSuspension()
 void ElectionEngine::sendProbe()
 {
     Suspension &suspension = *m_mandate->suspension;
-    suspension.probeAt = m_now + m_timing.heartbeat / 4;
+    suspension.probeAt = m_clock.now() + m_timing.heartbeat / 4;
     suspension.mayHeartbeat = true;
-    const auto nonce = std::uint64_t(m_now.time_since_epoch().count());
-    sendToVoters(PreVote{nonce, m_released.last(), m_set, claimedData()});
+    const auto nonce = std::uint64_t(m_clock.now().time_since_epoch().count());
+    m_cluster.sendToVoters(PreVote{nonce, m_released.last(), m_cluster.set(), claimedData()});
     if (mutated(Mutation::HeartbeatsWhileSuspended))
         sendHeartbeats();
 }
 
 void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &reply)
 {
-    if (reply.term > m_term)
+    if (reply.term > m_votes.term())
         return; // The engine handles the higher term after this call, and fences the service (U4).
     // Ignore a slow answer. Once a majority has answered, this function sends a heartbeat, and the
     // service resumes only if that heartbeat is acknowledged quickly. Over a slow link, the
     // heartbeat would only do harm: each voter that receives it refuses to elect another master for
     // a while.
     const Instant sentAt{Duration(Duration::rep(reply.nonce))};
-    if (sentAt > m_now || sentAt < m_now - m_timing.resumeRoundTripMax())
+    if (sentAt > m_clock.now() || sentAt < m_clock.now() - m_timing.resumeRoundTripMax())
         return;
     Suspension &suspension = *m_mandate->suspension;
     if (std::ranges::count(suspension.answered, voter) == 0)
@@ -82,14 +84,14 @@ void ElectionEngine::onProbeAnswered(const NodeId &voter, const PreVoteReply &re
     const auto hasAnswered = [&](const NodeId &id) {
         return id == m_self.machine || std::ranges::count(suspension.answered, id) > 0;
     };
-    if (!suspension.mayHeartbeat || !isMajority(*m_set, hasAnswered)
-        || (m_oldSet && !isMajority(*m_oldSet, hasAnswered)))
+    if (!suspension.mayHeartbeat || !isMajority(*m_cluster.set(), hasAnswered)
+        || (m_cluster.oldSet() && !isMajority(*m_cluster.oldSet(), hasAnswered)))
         return;
     suspension.answered.clear();
     suspension.mayHeartbeat = false;
-    if (m_now >= suspension.heartbeatAt + m_timing.promise)
-        suspension.heartbeatsSince = m_now;
-    suspension.heartbeatAt = m_now;
+    if (m_clock.now() >= suspension.heartbeatAt + m_timing.promise)
+        suspension.heartbeatsSince = m_clock.now();
+    suspension.heartbeatAt = m_clock.now();
     sendHeartbeats();
 }
 
@@ -100,24 +102,24 @@ void ElectionEngine::considerResuming()
 {
     Lease &lease = m_mandate->lease;
     if (mutated(Mutation::ResumeWithoutMajority)) {
-        for (const Member &member : m_set->members())
-            lease.count(member.id, m_now);
+        for (const Member &member : m_cluster.set()->members())
+            lease.count(member.id, m_clock.now());
     }
-    const Instant q = std::min(
-        lease.majorityAt(*m_set, m_now), m_oldSet ? lease.majorityAt(*m_oldSet, m_now) : kNever);
-    if (m_now > q + m_timing.resumeRoundTripMax())
+    const Instant q = std::min(lease.majorityAt(*m_cluster.set(), m_clock.now()),
+        m_cluster.oldSet() ? lease.majorityAt(*m_cluster.oldSet(), m_clock.now()) : kNever);
+    if (m_clock.now() > q + m_timing.resumeRoundTripMax())
         return;
-    const Duration span = m_now - m_mandate->suspension->since;
+    const Duration span = m_clock.now() - m_mandate->suspension->since;
     m_mandate->suspension.reset();
     m_mandate->phase = Phase::Active;
     renewLease();
-    notice(EventKind::ServiceResumed, m_self.machine, m_mandate->token,
-        "a majority acknowledged term " + number(m_term) + " -> the service resumes after "
+    m_outbox.notice(EventKind::ServiceResumed, m_self.machine, m_mandate->token,
+        "a majority acknowledged term " + number(m_votes.term()) + " -> the service resumes after "
             + milliseconds(span));
-    command(ServiceCommand::Kind::Resume, "a majority answers again");
+    m_outbox.command(*m_mandate, ServiceCommand::Kind::Resume, "a majority answers again");
     // Send the next heartbeat at once. Voters that missed the last heartbeat may be about to start
     // an election, because their timeout has expired or soon will.
-    m_tickAt = m_now;
+    m_clock.scheduleTick(m_clock.now());
 }
 
 // ---- On the other machines
@@ -134,8 +136,8 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 {
     if (!isSynchronous())
         return kNever;
-    const Duration promise = m_commitment.promise > 0ms
-        ? std::min(m_commitment.promise, m_timing.promise)
+    const Duration promise = m_votes.commitment().promise > 0ms
+        ? std::min(m_votes.commitment().promise, m_timing.promise)
         : m_timing.promise;
     // The deadline must come before `preVoteAt + promise - lease / 4`. The master's lease duration
     // is unknown here, but it never exceeds the duration `promise`. So 75% of `promise` is safe.
@@ -149,14 +151,15 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 /// is late (V7).
 bool ElectionEngine::isIsolated() const
 {
-    if (!m_lastMaster || !m_set || m_now < m_masterHeardAt + m_timing.promise * 2 / 3
-        || m_now >= m_masterHeardAt + m_timing.lease + m_timing.suspension
+    if (!m_lastMaster || !m_cluster.set()
+        || m_clock.now() < m_masterHeardAt + m_timing.promise * 2 / 3
+        || m_clock.now() >= m_masterHeardAt + m_timing.lease + m_timing.suspension
         || mutated(Mutation::NoWaitForMaster))
         return false;
-    return !isMajority(*m_set, [this](const NodeId &id) {
-        const Peer *peer = m_peers.find(id);
+    return !isMajority(*m_cluster.set(), [this](const NodeId &id) {
+        const Peer *peer = m_cluster.findPeer(id);
         return id == m_self.machine
-            || (hears(id) && peer->heardAt > m_masterHeardAt + m_timing.heartbeat);
+            || (m_cluster.hears(id) && peer->heardAt > m_masterHeardAt + m_timing.heartbeat);
     });
 }
 
@@ -164,7 +167,7 @@ bool ElectionEngine::isIsolated() const
 /// suspended service (U6).
 bool ElectionEngine::awaitsLastMaster() const
 {
-    return m_lastMaster && (m_now < m_awaitMasterUntil || isIsolated());
+    return m_lastMaster && (m_clock.now() < m_awaitMasterUntil || isIsolated());
 }
 
 } // namespace clustd::election

@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 /// Why @p asker gets no vote for @p term (a pre-vote names none), or nothing if it does.
 ///
 /// A promise refuses even a higher term: a machine that was cut off must not depose a healthy
-/// master when it comes back (Ongaro 2014, §4.2.3). Its holder is granted as if it were free.
+/// master when it comes back (Ongaro 2014, 4.2.3). Its holder is granted as if it were free.
 std::optional<Refusal> ElectionEngine::voteRefusal(const NodeIncarnation &asker,
     std::optional<Term> term, const SharedVoterSet &askerSet,
     const std::optional<DataPosition> &askerData, Instant dataFrom) const
@@ -21,32 +21,33 @@ std::optional<Refusal> ElectionEngine::voteRefusal(const NodeIncarnation &asker,
     if (m_recovery)
         return Refusal::Amnesia; // V4
     // S1: not to a machine whose set is older. A newer one was stored before this question.
-    if (!askerSet || askerSet->epoch() < m_set->epoch())
+    if (!askerSet || askerSet->epoch() < m_cluster.set()->epoch())
         return Refusal::OlderSet;
-    if (mutated(Mutation::SetFromFilesWithHash) && askerSet->members() != m_set->members())
+    if (mutated(Mutation::SetFromFilesWithHash)
+        && askerSet->members() != m_cluster.set()->members())
         return Refusal::OlderSet;
-    const Member *member = m_set->find(asker.machine);
+    const Member *member = m_cluster.set()->find(asker.machine);
     if (member && member->isWitness && askerData != kLossAccepted)
         return Refusal::NotAVoter;
     // D4: the only electable member may have committed writes alone.
-    if (!member && m_set->isSynchronous() && countElectable(m_set->members()) == 1
-        && askerData != kLossAccepted)
+    if (!member && m_cluster.set()->isSynchronous()
+        && countElectable(m_cluster.set()->members()) == 1 && askerData != kLossAccepted)
         return Refusal::NotAVoter;
     if (m_released.covers(asker, term.value_or(kForEver)))
         return Refusal::Released; // V6
-    if (m_promise.isStartingUp(m_now) || !m_transition.isOver())
+    if (m_votes.promise().isStartingUp(m_clock.now()) || !m_transition.isOver())
         return Refusal::Starting; // V3, T4
     if ((m_mandate && !mutated(Mutation::EngagedMachineVotes)) || m_candidacy)
         return Refusal::Engaged; // V1
-    if (m_now < m_promise.freeAt(asker) && !mutated(Mutation::NoPreVote))
+    if (m_clock.now() < m_votes.promise().freeAt(asker) && !mutated(Mutation::NoPreVote))
         return Refusal::Promised; // V1
-    if (m_now < m_resumePromiseUntil && m_promise.holder() != asker)
+    if (m_clock.now() < m_votes.irrevocableUntil() && m_votes.promise().holder() != asker)
         return Refusal::Promised; // U5
     if (const std::optional<Refusal> refusal = dataRefusal(asker, askerData, dataFrom))
         return refusal;
-    if (term && *term < m_term)
+    if (term && *term < m_votes.term())
         return Refusal::OlderTerm; // V2
-    if (term && *term == m_term && m_votedFor != asker)
+    if (term && *term == m_votes.term() && m_votes.votedFor() != asker)
         return Refusal::Voted; // V2
     return std::nullopt;
 }
@@ -65,16 +66,17 @@ Duration ElectionEngine::freeIn(const NodeIncarnation &asker, Refusal refusal) c
     case Refusal::ReadingData: // Before the turn of the next in line, or they meet
         return m_timing.stagger / 4;
     case Refusal::Amnesia:
-        return std::max(m_timing.heartbeat, m_promise.startUpUntil() - m_now);
+        return std::max(m_timing.heartbeat, m_votes.promise().startUpUntil() - m_clock.now());
     case Refusal::Engaged:
         if (m_mandate)
-            return std::max<Duration>(m_mandate->lease.until() - m_now, m_timing.heartbeat);
+            return std::max<Duration>(m_mandate->lease.until() - m_clock.now(), m_timing.heartbeat);
         break;
     case Refusal::Starting:
     case Refusal::Promised:
         break;
     }
-    return std::max<Duration>(std::max(m_promise.freeAt(asker), m_resumePromiseUntil) - m_now,
+    return std::max<Duration>(
+        std::max(m_votes.promise().freeAt(asker), m_votes.irrevocableUntil()) - m_clock.now(),
         m_transition.isOver() ? Duration(1us) : m_timing.heartbeat);
 }
 
@@ -87,34 +89,34 @@ void ElectionEngine::onMessage(const Received &event, const PreVote &message)
 void ElectionEngine::answerQuestion(const NodeIncarnation &from, const PreVote &message)
 {
     const std::optional<Refusal> refusal
-        = voteRefusal(from, std::nullopt, message.set, message.data, m_freeSince);
+        = voteRefusal(from, std::nullopt, message.set, message.data, m_local.freeSince());
     m_heldQuestion.reset();
     if (refusal == Refusal::ReadingData)
         m_heldQuestion = HeldQuestion{from, message};
     PreVoteReply reply;
     reply.nonce = message.nonce;
-    reply.term = m_term;
+    reply.term = m_votes.term();
     reply.granted = !refusal;
     reply.why = refusal;
     if (refusal)
         reply.freeIn = freeIn(from, *refusal);
     else
         makeWayFor(from.machine);
-    reply.set = m_set;
-    reply.isLearner = !refusal && votesAsLearner(message.data);
-    trace([&] {
+    reply.set = m_cluster.set();
+    reply.isLearner = !refusal && m_local.votesAsLearner(message.data);
+    m_outbox.trace([&] {
         return "pre-vote request from " + from.machine.value() + ": "
             + (refusal ? toText(*refusal) + (", retry in " + milliseconds(reply.freeIn)) : "free")
             + " -> " + (refusal ? "refuse" : "grant");
     });
-    send(from, std::move(reply));
+    m_outbox.send(from, std::move(reply));
 }
 
 /// D2: a majority was free when it answered the pre-vote, so whoever was master has ended by now.
 /// What that one had confirmed with this machine's help is found by a reading that begins now.
 void ElectionEngine::onMessage(const Received &event, const RequestVote &message)
 {
-    answerRequest(event.from, message, m_now);
+    answerRequest(event.from, message, m_clock.now());
 }
 
 void ElectionEngine::answerRequest(
@@ -123,32 +125,35 @@ void ElectionEngine::answerRequest(
     const std::optional<Refusal> refusal
         = voteRefusal(from, message.term, message.set, message.data, arrivedAt);
     // A reading that has found the data absent is final for this request (D10).
-    if (refusal == Refusal::ReadingData && (!m_dataRead || m_dataRead->askedAt < arrivedAt)) {
+    if (refusal == Refusal::ReadingData
+        && (!m_local.lastRead() || m_local.lastRead()->askedAt < arrivedAt)) {
         m_heldRequest = HeldRequest{from, message, arrivedAt};
-        m_effects.isDataWanted = true;
+        m_outbox.requestDataRead();
         return;
     }
-    trace([&] {
+    m_outbox.trace([&] {
         return "vote request from " + from.machine.value() + " for term " + number(message.term)
-            + ", own term " + number(m_term) + ": " + (refusal ? toText(*refusal) : "free") + " -> "
-            + (refusal ? "refuse" : "grant");
+            + ", own term " + number(m_votes.term()) + ": " + (refusal ? toText(*refusal) : "free")
+            + " -> " + (refusal ? "refuse" : "grant");
     });
     if (refusal) {
-        send(from, VoteReply{m_term, false, refusal, m_set});
+        m_outbox.send(from, VoteReply{m_votes.term(), false, refusal, m_cluster.set()});
         return;
     }
     if (!mutated(Mutation::OwnPromiseNotRechecked))
         endCampaign();
     // V2: term and vote are durable before the answer leaves; V1: the promise holds from now on.
-    if (message.term > m_term)
-        setTerm(message.term, from, true, "vote for " + from.machine.value());
+    if (message.term > m_votes.term())
+        m_votes.setTerm(message.term, from, true, "vote for " + from.machine.value());
     m_freedBy.reset();
     m_crossedPreVotes = {};
     if (!mutated(Mutation::VoteMakesNoPromise))
-        promiseTo(from, message.term, message.promise);
-    if (beginsNewDatabase(message.data))
-        endLearning("the cluster begins with a new database");
-    send(from, VoteReply{message.term, true, std::nullopt, m_set, votesAsLearner(message.data)});
+        m_votes.promiseTo(from, message.term, message.promise);
+    if (m_local.beginsNewDatabase(message.data))
+        m_local.endLearning("the cluster begins with a new database");
+    m_outbox.send(from,
+        VoteReply{message.term, true, std::nullopt, m_cluster.set(),
+            m_local.votesAsLearner(message.data)});
 }
 
 /// V5: a majority chose the sender of a heartbeat, so it is acknowledged whatever this machine
@@ -171,13 +176,12 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
             return;
         }
         // M4: two machines hold mandates. An assumption broke, and the younger mandate stays.
-        m_twoMastersUntil = m_now + kTwoMastersShown;
-        m_alarms.raise(ElectionAlarm::TwoMasters, from.machine, message.term,
+        m_twoMastersUntil = m_clock.now() + kTwoMastersShown;
+        m_outbox.raiseAlarm(ElectionAlarm::TwoMasters, from.machine, message.term,
             "heartbeat from " + from.machine.value() + " for term " + number(message.term)
                 + " while this machine is master with term " + number(m_mandate->heartbeatTerm)
                 + ": possible split brain, caused by a faulty clock, state file or stop command -> "
-                  "stopping by force",
-            m_effects.notices);
+                  "stopping by force");
         if (isLeading())
             startFencing(
                 "heartbeat from " + from.machine.value() + " for term " + number(message.term));
@@ -186,11 +190,11 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     // M4: the machine voted for still heartbeats its old term while it collects the votes for the
     // new one. Where another has won that term since and was promised to, the vote says nothing
     // any more: a late heartbeat must not take that promise's place.
-    const bool isPromisedElsewhere = m_promise.holder() && m_promise.holder() != from
-        && !mutated(Mutation::OldTermTakesPromise);
+    const bool isPromisedElsewhere = m_votes.promise().holder()
+        && m_votes.promise().holder() != from && !mutated(Mutation::OldTermTakesPromise);
     const bool isOldTermOfOurs
-        = message.term < m_term && m_votedFor == from && !isPromisedElsewhere;
-    if (isReleased || (message.term < m_term && !isOldTermOfOurs)) {
+        = message.term < m_votes.term() && m_votes.votedFor() == from && !isPromisedElsewhere;
+    if (isReleased || (message.term < m_votes.term() && !isOldTermOfOurs)) {
         refuseHeartbeat(from, message, isReleased ? "released" : "older term");
         return;
     }
@@ -212,98 +216,72 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     m_calledUntil = Instant::min();
     m_standFrom = Instant::min(); // V4: what was waited for has come.
     m_lossAcceptedUntil = Instant::min();
-    if (message.term > m_term)
-        setTerm(message.term, std::nullopt, false, "heartbeat from " + from.machine.value());
-    const Duration seen = m_heardPace.promiseAfter(from, message.seq, m_now, m_timing);
-    promiseTo(from, message.term, message.promise > Duration::zero() ? message.promise : seen);
+    if (message.term > m_votes.term())
+        m_votes.setTerm(
+            message.term, std::nullopt, false, "heartbeat from " + from.machine.value());
+    const Duration seen = m_heardPace.promiseAfter(from, message.seq, m_clock.now(), m_timing);
+    m_votes.promiseTo(
+        from, message.term, message.promise > Duration::zero() ? message.promise : seen);
     if (message.isResuming && isSynchronous())
-        m_resumePromiseUntil = m_promise.until();
-    follow(from, message.term, m_promise.until() - m_now);
-    m_alarms.compareTimes(
-        m_self.machine, m_timing.promise, from.machine, message.promise, m_term, m_effects.notices);
+        m_votes.makePromiseIrrevocable();
+    follow(from, message.term, m_votes.promise().until() - m_clock.now());
+    m_outbox.compareTimes(
+        m_self.machine, m_timing.promise, from.machine, message.promise, m_votes.term());
     acknowledge(from, message);
     m_hasRestartTurn = message.mayRestart;
-    considerCaughtUp(from.machine, message);
+    m_local.considerCaughtUp(from.machine, message);
     // The status goes along with the acknowledgement: one packet and one wake-up at both ends, and
     // followers that speak at the same moment wake each other once.
-    if (m_now >= m_tickedAt + m_timing.heartbeat / 2)
-        m_tickAt = m_now;
-}
-
-/// V1, T3: the lease is the master's, so a promise lasts as long as that needs.
-/// @param span as @p to says; 0: it does not
-void ElectionEngine::promiseTo(const NodeIncarnation &to, Term term, Duration span)
-{
-    if (span <= Duration::zero() || mutated(Mutation::PromiseOfOwnFile))
-        span = m_timing.promise;
-    span = std::min(span, kPromiseMax);
-    // What was promised before this incarnation began may still hold until the start-up is over.
-    if (span > m_commitment.promise || !m_promise.isStartingUp(m_now))
-        m_commitment.promise = span;
-    if (!isPromiseStored())
-        m_gate.touch();
-    m_promise.make(to, term, m_now + span);
-}
-
-/// V3: the next incarnation may find another file than this one.
-bool ElectionEngine::isPromiseStored() const
-{
-    const std::optional<DurableState> &stored = m_gate.durable();
-    return stored && m_commitment.promise <= stored->commitment.promise;
+    if (m_clock.now() >= m_clock.lastTickAt() + m_timing.heartbeat / 2)
+        m_clock.scheduleTick(m_clock.now());
 }
 
 void ElectionEngine::acknowledge(const NodeIncarnation &to, const Heartbeat &heartbeat)
 {
-    HeartbeatAck ack{heartbeat.term, heartbeat.seq, true, durableSet()};
+    HeartbeatAck ack{heartbeat.term, heartbeat.seq, true, m_outbox.durableSet()};
     m_positionAck.reset();
-    if (heartbeat.asksPosition && m_machine.data) {
-        ack.data = replicatedPosition();
+    if (heartbeat.asksPosition && m_local.dataRules()) {
+        ack.data = m_local.replicatedPosition();
         m_positionAck = ack;
-        m_effects.isDataWanted = true;
+        m_outbox.requestDataRead();
     }
     // It says that this machine knows the term and keeps the promise; nothing else in it is new, so
     // other writes do not hold it up.
-    if (isDurable(heartbeat.term) && isPromiseStored())
-        sendNow(to, std::move(ack));
+    if (m_outbox.isDurable(heartbeat.term) && m_votes.isPromiseStored())
+        m_outbox.sendNow(to, std::move(ack));
     else
-        send(to, std::move(ack));
-}
-
-std::optional<DataPosition> ElectionEngine::replicatedPosition() const
-{
-    return m_dataRead && m_dataRead->isWhole && m_dataRead->isReplicating
-        ? std::optional(m_dataRead->position)
-        : std::nullopt;
+        m_outbox.send(to, std::move(ack));
 }
 
 /// Repeats the last acknowledgement with a newer position, because the service may be down while
 /// the master waits for it (M8). For the lease, this is merely a duplicate.
 void ElectionEngine::reportPosition()
 {
-    if (!m_positionAck || !m_master || m_mandate || m_positionAck->data == replicatedPosition())
+    if (!m_positionAck || !m_master || m_mandate
+        || m_positionAck->data == m_local.replicatedPosition())
         return;
-    m_positionAck->data = replicatedPosition();
-    send(*m_master, *m_positionAck);
+    m_positionAck->data = m_local.replicatedPosition();
+    m_outbox.send(*m_master, *m_positionAck);
 }
 
 void ElectionEngine::refuseHeartbeat(
     const NodeIncarnation &to, const Heartbeat &heartbeat, const char *why)
 {
-    trace([&] {
+    m_outbox.trace([&] {
         return "heartbeat from " + to.machine.value() + " for term " + number(heartbeat.term)
-            + ", own term " + number(m_term) + ": " + why + " -> refuse";
+            + ", own term " + number(m_votes.term()) + ": " + why + " -> refuse";
     });
-    HeartbeatAck ack{m_term, heartbeat.seq, false, durableSet()};
-    if (isDurable(m_term))
-        sendNow(to, std::move(ack));
+    HeartbeatAck ack{m_votes.term(), heartbeat.seq, false, m_outbox.durableSet()};
+    if (m_outbox.isDurable(m_votes.term()))
+        m_outbox.sendNow(to, std::move(ack));
     else
-        send(to, std::move(ack));
+        m_outbox.send(to, std::move(ack));
 }
 
 void ElectionEngine::follow(const NodeIncarnation &master, Term term, Duration patience)
 {
-    m_masterHeardAt = m_now;
-    m_masterUntil = m_now + patience;
+    m_masterHeardAt = m_clock.now();
+    m_masterUntil = m_clock.now() + patience;
     m_masterTerm = term;
     m_lastMaster = master;
     m_awaitMasterUntil = Instant::min();
@@ -311,7 +289,7 @@ void ElectionEngine::follow(const NodeIncarnation &master, Term term, Duration p
         return;
     m_master = master;
     m_heldUpBy.clear();
-    notice(EventKind::MasterElected, master.machine, term,
+    m_outbox.notice(EventKind::MasterElected, master.machine, term,
         "heartbeat from " + master.machine.value() + " for term " + number(term) + " -> follow "
             + master.machine.value());
 }
@@ -324,7 +302,7 @@ void ElectionEngine::loseMaster(EventKind how)
     const char *fact = how == EventKind::MasterLost ? ": no heartbeat arrived before the timeout"
         : how == EventKind::MasterDied ? " has died and everything it ran has stopped: released"
                                        : ": released";
-    notice(how, was, m_term, was.value() + fact + " -> no master known");
+    m_outbox.notice(how, was, m_votes.term(), was.value() + fact + " -> no master known");
 }
 
 /// V6: @p released says that an incarnation is not engaged and never will be in a term up to upTo.
@@ -334,8 +312,8 @@ void ElectionEngine::takeIn(
     if (released.node == m_self)
         return; // Nobody knows better than this incarnation what it has given up.
     const bool isNews = m_released.note(released);
-    const bool wasPromised = m_now < m_promise.freeForAll();
-    const bool isPromiseMatched = m_promise.forget(released);
+    const bool wasPromised = m_clock.now() < m_votes.promise().freeForAll();
+    const bool isPromiseMatched = m_votes.forgetPromise(released);
     if (m_master && !m_mandate && *m_master == released.node && m_masterTerm <= released.upTo)
         loseMaster(released.upTo == kForEver ? EventKind::MasterDied : EventKind::MasterReleased);
     if (m_lastMaster == released.node && m_masterTerm <= released.upTo)
@@ -347,17 +325,17 @@ void ElectionEngine::takeIn(
     if (successor)
         m_freedBy.reset();
     if (isSuccessorNews)
-        m_calledUntil = m_now + m_timing.failoverWithin;
+        m_calledUntil = m_clock.now() + m_timing.failoverWithin;
     if (!isNews && !isPromiseMatched && !isSuccessorNews)
         return;
-    trace([&] {
+    m_outbox.trace([&] {
         return "lease released by " + released.node.machine.value() + " up to term "
             + (released.upTo == kForEver ? "any" : number(released.upTo))
             + (isPromiseMatched ? ": free to vote again" : ": no effect here")
             + (successor ? ", successor " + successor->value() : "")
             + (isRelayed ? " (relayed)" : "");
     });
-    if (m_mandate || m_candidacy || m_recovery || m_now < m_promise.freeForAll())
+    if (m_mandate || m_candidacy || m_recovery || m_clock.now() < m_votes.promise().freeForAll())
         return;
     // C1 counts from when this machine became free, C2 asks sooner for news. M6: the successor has
     // the turn at once, everyone else two turns later.
@@ -367,7 +345,7 @@ void ElectionEngine::takeIn(
     m_question.reset();
     startTurn(successor ? 2 : 0);
     if (successor == m_self.machine)
-        m_turn = Turn{m_now, 0, false};
+        m_turn = Turn{m_clock.now(), 0, false};
 }
 
 void ElectionEngine::onMessage(const Received &event, const Released &message)
@@ -383,14 +361,14 @@ void ElectionEngine::handleRelease(const ReleasedIncarnation &released,
 {
     // A nomination takes effect once, however often it is relayed, and ends with the next election.
     const bool isNew
-        = nomination && released.upTo >= m_term && released != m_namedSuccessor.release;
+        = nomination && released.upTo >= m_votes.term() && released != m_namedSuccessor.release;
     const bool namesSuccessor = isNew || (nomination && !isRelayed);
     takeIn(
         released, namesSuccessor ? std::optional(nomination->successor) : std::nullopt, isRelayed);
     if (!isNew)
         return;
-    m_namedSuccessor
-        = {nomination->successor, nomination->acceptsLoss, m_now + m_timing.promise, released};
+    m_namedSuccessor = {
+        nomination->successor, nomination->acceptsLoss, m_clock.now() + m_timing.promise, released};
     // M7: the operator's consent covers only the election that follows this release.
     if (nomination->acceptsLoss && nomination->successor == m_self.machine && !m_master
         && !m_candidacy) {
@@ -404,22 +382,10 @@ void ElectionEngine::handleRelease(const ReleasedIncarnation &released,
 std::optional<Nomination> ElectionEngine::nominationToRelay() const
 {
     const NamedSuccessor &named = m_namedSuccessor;
-    if (m_master || m_now >= named.awaitedUntil || named.id == NodeId{}
+    if (m_master || m_clock.now() >= named.awaitedUntil || named.id == NodeId{}
         || m_released.last() != named.release || mutated(Mutation::RelayNamesNoSuccessor))
         return std::nullopt;
     return Nomination{named.id, named.acceptsLoss};
-}
-
-void ElectionEngine::setTerm(
-    Term term, std::optional<NodeIncarnation> votedFor, bool isVote, const std::string &why)
-{
-    const Term before = m_term;
-    m_term = term;
-    m_votedFor = std::move(votedFor);
-    if (!isVote || !mutated(Mutation::VotesNotDurable))
-        m_gate.touch();
-    notice(EventKind::TermChanged, m_self.machine, term,
-        why + ": term " + number(before) + " -> " + number(term));
 }
 
 } // namespace clustd::election
