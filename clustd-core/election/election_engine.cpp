@@ -106,6 +106,10 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
                                               : start + startUpTime(m_timing, options.stored))
     , m_cluster(m_clock, m_outbox, m_votes, m_self.machine, std::move(options.wanted))
     , m_local(m_clock, m_outbox, m_cluster, std::move(options.machine), m_votes.commitment())
+    , m_knownMaster(m_clock, m_outbox, m_votes, m_cluster, m_local, m_self)
+    , m_replicas(m_clock, m_outbox, m_cluster, m_local, m_knownMaster)
+    , m_dataJudge(m_clock, m_votes, m_cluster, m_local, m_replicas)
+    , m_restarts(m_clock, m_outbox, m_cluster, m_local, m_knownMaster)
     , m_transition(options.stored, kByVotes, m_self.machine)
 {
     if (hasVoters(options.stored)) {
@@ -127,7 +131,7 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
         goOn(*options.resumed);
     considerTransition();
     m_cluster.updateMembers(m_recovery);
-    updateCommitRule();
+    m_replicas.updateCommitRule();
 }
 
 Effects ElectionEngine::step(const Event &event, Instant now)
@@ -138,7 +142,7 @@ Effects ElectionEngine::step(const Event &event, Instant now)
         actOnDeadlines();
     std::visit([this](const auto &what) { on(what); }, event);
     actOnDeadlines();
-    updateCommitRule();
+    m_replicas.updateCommitRule();
     Effects effects = m_outbox.takeEffects();
     if (!m_foreignState.empty() && !m_mandate)
         effects.foreignState = m_foreignState;
@@ -159,8 +163,7 @@ void ElectionEngine::actOnDeadlines()
     considerLease();
     if (isSuspended())
         considerSuspension();
-    if (m_master && !m_mandate && m_clock.now() >= m_masterUntil)
-        loseMaster(EventKind::MasterLost);
+    m_knownMaster.checkTimeout();
     if (m_recovery && m_clock.now() >= m_askStateAt)
         askForState();
     if (m_candidacy)
@@ -182,7 +185,8 @@ void ElectionEngine::tick()
 {
     m_clock.recordTick();
     // A follower speaks when the master's heartbeat comes (see V5); its own time is a little later.
-    m_clock.scheduleTick(m_clock.now() + m_timing.heartbeat * (m_master && !m_mandate ? 5 : 4) / 4);
+    m_clock.scheduleTick(
+        m_clock.now() + m_timing.heartbeat * (m_knownMaster.isFollowing() ? 5 : 4) / 4);
     m_cluster.watchQuorum();
     endStaleAlarms();
     // An answer may be lost with the process that was asked, a copy may still grow, and an empty
@@ -192,11 +196,10 @@ void ElectionEngine::tick()
             || m_local.lastRead()->position.token == Term{} || m_local.isLocalReplicaBelowFloor());
     if (m_local.freeSince() != kNever || m_heldRequest || isCopyInDoubt)
         m_outbox.requestDataRead();
-    const bool isRestartPlanned = m_restartDueSince != kNever || m_restartedAt != kNever;
-    if (m_local.dataRules() && isRestartPlanned)
+    if (m_local.dataRules() && m_restarts.isPlanned())
         m_outbox.requestDataRead();
     if (isLeading()) {
-        assignRestartTurn();
+        m_restarts.assignRestartTurn();
         sendHeartbeats();
         if (m_mandate->renewal && m_mandate->renewal->askedAt)
             askForRenewal();
@@ -207,7 +210,7 @@ void ElectionEngine::tick()
         }
         considerSetChange();
         considerFloor();
-        readBarrier();
+        m_replicas.readBarrier(*m_mandate);
         // J5: a set of two needs both members, so the master passes through it quickly.
         if (m_cluster.oldSet()
             && (m_cluster.set()->policy().isTransitional
@@ -226,10 +229,7 @@ Instant ElectionEngine::nextDeadline() const
         next = std::min({next, leaseDeadline(), m_mandate->lease.extraHeartbeatAt()});
     if (isSuspended())
         next = std::min(next, m_mandate->suspension->probeAt);
-    if (m_lastMaster && m_clock.now() < m_awaitMasterUntil)
-        next = std::min(next, m_awaitMasterUntil);
-    if (m_master && !m_mandate)
-        next = std::min(next, m_masterUntil);
+    next = std::min(next, m_knownMaster.nextDeadline());
     if (m_recovery)
         next = std::min(next, m_askStateAt);
     if (m_candidacy && m_candidacy->askedAt)
@@ -275,7 +275,7 @@ void ElectionEngine::on(const Received &event)
         return;
     // Behind the term of a master, it cannot acknowledge a heartbeat before it has stored the term.
     const auto *status = std::get_if<NodeStatus>(&event.message);
-    hear(event.from, status && m_master && status->term < m_votes.term());
+    hear(event.from, status && m_knownMaster.current() && status->term < m_votes.term());
     // T4: in naive mode there is no set.
     if (!m_transition.isOver() && setOf(event.message)) {
         for (const Peer &peer : m_cluster.peers().all()) {
@@ -348,13 +348,7 @@ void ElectionEngine::hear(const NodeIncarnation &from, bool isBehind)
         && !peer->isHeardWithin(3 * m_timing.heartbeat, m_clock.now()))
         m_mandate->isReassertDue = true;
     m_cluster.recordIncarnation(*peer, from.incarnation);
-    if (m_lastMaster && m_lastMaster->machine == from.machine && *m_lastMaster != from)
-        m_lastMaster.reset();
-    const bool wasIsolated = isIsolated();
-    if (!isBehind)
-        peer->heardAt = m_clock.now();
-    if (wasIsolated && !isIsolated())
-        m_awaitMasterUntil = m_clock.now() + m_timing.promise;
+    m_knownMaster.recordContact(*peer, isBehind);
 }
 
 void ElectionEngine::on(const PeerUp &event)
@@ -383,11 +377,11 @@ void ElectionEngine::on(const SelfChanged &event)
 {
     const bool wasRestartDue = m_local.state().isRestartDue;
     const bool isNews = m_local.update(event, m_mandate.has_value());
-    trackRestart(wasRestartDue);
+    m_restarts.trackRestart(wasRestartDue);
     m_cluster.recordWorked(event.service.workedIn);
     // What must not be master does not go on asking for it. Whom it hears at this moment is no
     // reason (C3).
-    const bool isLate = event.isDataLate && m_clock.now() >= m_lossAcceptedUntil;
+    const bool isLate = event.isDataLate && !m_dataJudge.isLossAccepted();
     if (m_candidacy && (event.maintenance || event.unhealthy || isLate || !event.barred.empty()))
         giveUp("this machine may no longer be master");
     // Nobody should stand down for, or count on, what is no longer so.
@@ -441,7 +435,7 @@ void ElectionEngine::on(const Adopted &event)
     if (!m_recovery)
         return;
     m_recovery->adopt(event.gone);
-    m_gone.insert(m_gone.end(), event.gone.begin(), event.gone.end());
+    m_dataJudge.stopWaitingFor(event.gone);
     concludeRecovery();
 }
 

@@ -2,14 +2,17 @@
 
 #include "election/campaign.h"
 #include "election/cluster_members.h"
+#include "election/data_judge.h"
 #include "election/election.h"
-#include "election/heartbeat_pace.h"
+#include "election/known_master.h"
 #include "election/local_machine.h"
 #include "election/mandate.h"
 #include "election/mutation.h"
 #include "election/outbox.h"
 #include "election/recovery.h"
 #include "election/released_incarnations.h"
+#include "election/replica_tracker.h"
+#include "election/restart_turns.h"
 #include "election/step_clock.h"
 #include "election/transition.h"
 #include "election/vote_record.h"
@@ -28,7 +31,7 @@ namespace clustd::election {
 /// engine_candidate.cpp C1-C4, engine_master.cpp M1-M6, engine_sets.cpp S1-S4,
 /// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4,
 /// engine_catch_up.cpp J1, J2, engine_floor.cpp D12,  engine_moves.cpp M7,
-/// M8, engine_approvals.cpp J4, engine_restarts.cpp J6, engine_suspension.cpp U1-U6;
+/// M8, engine_approvals.cpp J4,  engine_suspension.cpp U1-U6;
 /// engine_memory.cpp what another process goes on with, engine_invariants.cpp what holds after each
 /// step.
 class ElectionEngine final : public Election
@@ -106,12 +109,6 @@ private:
     void answerQuestion(const NodeIncarnation &from, const PreVote &message);
     void answerRequest(const NodeIncarnation &from, const RequestVote &message, Instant arrivedAt);
     [[nodiscard]] Duration freeIn(const NodeIncarnation &asker, Refusal refusal) const;
-    void acknowledge(const NodeIncarnation &to, const Heartbeat &heartbeat);
-    void reportPosition();
-    void refuseHeartbeat(const NodeIncarnation &to, const Heartbeat &heartbeat, const char *why);
-    void follow(const NodeIncarnation &master, Term term, Duration patience);
-    /// @param how MasterLost, MasterReleased or MasterDied
-    void loseMaster(EventKind how);
     void takeIn(const ReleasedIncarnation &released, const std::optional<NodeId> &successor,
         bool isRelayed);
     void handleRelease(const ReleasedIncarnation &released,
@@ -120,51 +117,18 @@ private:
 
     // Who has the newest data: engine_data.cpp
     void considerData();
-    [[nodiscard]] std::optional<Refusal> dataRefusal(const NodeIncarnation &asker,
-        const std::optional<DataPosition> &position, Instant since) const;
-    [[nodiscard]] std::optional<DataPosition> claimedData() const;
-    [[nodiscard]] bool mayLack(const DataPosition &behind, const DataPosition &newest) const;
-    [[nodiscard]] std::vector<NodeId> blockingVoters() const;
-    [[nodiscard]] std::string firstStartRefusal() const;
-    [[nodiscard]] std::string rivalsText() const;
-    [[nodiscard]] Term highestToken() const;
-    [[nodiscard]] std::vector<Member> aimedMembers() const;
-    [[nodiscard]] bool isAlone() const;
-    [[nodiscard]] std::uint64_t aloneSince() const;
 
     // Synchronous replication and barriers: engine_catch_up.cpp
-    [[nodiscard]] bool isSynchronous() const;
-    void updateCommitRule();
-    [[nodiscard]] bool isCommitRuleConfirmed() const;
-    [[nodiscard]] bool areCommitsProtected() const;
-    [[nodiscard]] std::optional<bool> agreedSynchronous() const;
     void endSynchronous();
-    void readBarrier();
-    [[nodiscard]] bool hasCaughtUp(const NodeId &id, Instant since = Instant::min());
-    [[nodiscard]] bool hasReachedFirstBarrier(const NodeId &id);
-    [[nodiscard]] std::string dataRefusalOfSet(const VoterSet &next);
 
     // The limit on asynchronous loss: engine_floor.cpp
-    [[nodiscard]] bool limitsLag() const;
     void considerFloor();
-    [[nodiscard]] std::vector<NodeId> laggingMachines() const;
-
-    // Learners: engine_learners.cpp
-    [[nodiscard]] std::string onlyVoterRefusal() const;
 
     // Commands that need the master's approval: engine_approvals.cpp
     [[nodiscard]] Approval decide(const ApprovalAsked &asked);
     [[nodiscard]] Approval decideDeparture(
         const NodeId &machine, const std::optional<NodeId> &heir);
     void applyReservation(Peer &peer);
-
-    // Planned restarts of database servers: engine_restarts.cpp
-    void trackRestart(bool wasDue);
-    void trackRestart(const DataRead &read);
-    [[nodiscard]] PlannedRestart plannedRestart() const;
-    [[nodiscard]] bool isServerDown() const;
-    [[nodiscard]] bool mayRestart() const;
-    void assignRestartTurn();
 
     // Recovery, and another way of electing than before: engine_recovery.cpp
     void considerTransition();
@@ -177,7 +141,6 @@ private:
     [[nodiscard]] std::string standingRefusal(bool acceptsLoss = false) const;
     [[nodiscard]] bool mayStand() const;
     [[nodiscard]] std::size_t rank() const;
-    [[nodiscard]] Term masterToken() const;
     void considerTurn();
     /// C1, C2: when to ask, or to ask again.
     [[nodiscard]] const std::optional<Turn> &nextTurn() const;
@@ -208,10 +171,7 @@ private:
     [[nodiscard]] std::string handOverRefusal(const HandOverAsked &asked) const;
     void startHandOver(const HandOverAsked &asked, const std::optional<NodeId> &checked);
     [[nodiscard]] std::optional<NodeId> successor(const std::optional<NodeId> &to) const;
-    [[nodiscard]] bool isLeading() const
-    {
-        return m_mandate && !m_mandate->isFencing() && !isSuspended();
-    }
+    [[nodiscard]] bool isLeading() const { return m_mandate && m_mandate->isLeading(); }
     [[nodiscard]] Instant leaseDeadline() const;
 
     // Planned moves: engine_moves.cpp
@@ -238,8 +198,6 @@ private:
     void onProbeAnswered(const NodeId &voter, const PreVoteReply &reply);
     void considerResuming();
     [[nodiscard]] Instant campaignEnd(Instant preVoteAt) const;
-    [[nodiscard]] bool isIsolated() const;
-    [[nodiscard]] bool awaitsLastMaster() const;
 
     // The voter set: engine_sets.cpp
     void meetSet(const SharedVoterSet &set, const NodeId &from);
@@ -266,7 +224,6 @@ private:
 
     // What is said of this machine: engine_view.cpp
     void tellStatus();
-    [[nodiscard]] bool isMasterHeard() const;
     [[nodiscard]] NodeStatus ownStatus() const;
     [[nodiscard]] bool isQuiet() const { return m_calmTicks >= 2 * kQuietTicks; }
     [[nodiscard]] Role role() const;
@@ -289,13 +246,15 @@ private:
     VoteRecord m_votes;
     ClusterMembers m_cluster;
     LocalMachine m_local;
+    KnownMaster m_knownMaster;
+    ReplicaTracker m_replicas;
+    DataJudge m_dataJudge;
+    RestartTurns m_restarts;
 
-    HeartbeatPace m_heardPace;
     ReleasedIncarnations m_released;
     IncarnationMemory m_memory; ///< As it was said last
     std::optional<Recovery> m_recovery; ///< V4: until the state is known
     Transition m_transition;
-    std::vector<NodeId> m_gone; ///< Adopted: nobody waits for what they have
 
     // D, where the service has data
     struct HeldRequest
@@ -311,24 +270,6 @@ private:
         PreVote message;
     };
     std::optional<HeldQuestion> m_heldQuestion; ///< The same
-    ReplicationSeen m_replication; ///< D4: the last one of this mandate
-    Instant m_replicationAt; ///< When that came
-    Instant m_lossAcceptedUntil = Instant::min(); ///< D6
-    Term m_lossAcceptedInTerm
-        = kForEver; ///< M7: the consent ends with an election after this term.
-    Instant m_toleratesLagFrom = Instant::min(); ///< M8: D6 does not apply to a planned move.
-
-    // J, membership
-    SharedCommitRule m_commitRule;
-    /// J2: the acknowledgement of the last heartbeat, if that asked for the position.
-    std::optional<HeartbeatAck> m_positionAck;
-    Instant m_restartDueSince = kNever; ///< J6
-    Instant m_restartedAt = kNever; ///< J6: the server has not replicated since then.
-    bool m_hasRestartTurn = false; ///< J6: by the last heartbeat.
-
-    // U, suspension
-    std::optional<NodeIncarnation> m_lastMaster; ///< U6: until it is known to have stepped down.
-    Instant m_awaitMasterUntil = Instant::min(); ///< U6
 
     // C: at most one of these
     std::optional<Turn> m_turn;
@@ -347,16 +288,10 @@ private:
     Instant m_automaticMovesFrom = Instant::min(); ///< M8
     std::uint64_t m_seq = 0; ///< Of heartbeats; goes on through mandates
 
-    std::optional<NodeIncarnation>
-        m_master; ///< Whose heartbeat was accepted last; self when engaged
-    Instant m_masterHeardAt = Instant::min();
-    Instant m_masterUntil = Instant::min();
     Instant m_calledUntil
         = Instant::min(); ///< C4: a person moved the role, so that even under a pause one may stand
-    Term m_masterTerm; ///< Of its last accepted heartbeat
     std::optional<ReleasedIncarnation>
         m_freedBy; ///< What ended the last promise, until one is made anew
-    Term m_lastToken;
     std::vector<Incarnation>
         m_deadIncarnations; ///< Former incarnations of this machine, told to every new link (G3)
 

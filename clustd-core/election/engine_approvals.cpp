@@ -114,12 +114,12 @@ Approval ElectionEngine::decideDeparture(const NodeId &machine, const std::optio
     // itself leaves and only one voter remains, because the handover completes only if that voter
     // has all writes (M8).
     if (next.size() > 1 || machine != m_self.machine) {
-        if (std::string why = dataRefusalOfSet(next); !why.empty())
+        if (std::string why = m_replicas.dataRefusalOfSet(*m_mandate, next); !why.empty())
             return obstacle(Verdict::Pending, std::move(why));
     }
     for (const Member &member : next.members())
         approval.voters.push_back(member.id);
-    approval.endsSynchronous = isSynchronous() && next.size() < 3;
+    approval.endsSynchronous = m_replicas.isSynchronous() && next.size() < 3;
     approval.why = "the voter set is changing";
     return approval;
 }

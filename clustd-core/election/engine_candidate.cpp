@@ -20,11 +20,11 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
     if (!m_transition.isOver())
         return m_transition.text();
     const Member *member = m_cluster.set()->find(m_self.machine);
-    const bool isLossAccepted = acceptsLoss || m_clock.now() < m_lossAcceptedUntil;
+    const bool isLossAccepted = acceptsLoss || m_dataJudge.isLossAccepted();
     if (member && member->isWitness && !(m_local.dataRules() && isLossAccepted)) {
         if (m_local.dataRules())
             return "its data lack confirmed writes"; // D4
-        const std::string rivals = rivalsText();
+        const std::string rivals = m_dataJudge.rivalsText();
         return rivals.empty() ? "witness" : rivals;
     }
     // S7: who waits for a third voter serves like a standby, once the first has been master.
@@ -58,8 +58,8 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
     if (!m_cluster.isLeaseKept())
         return "most voters run an earlier release with a shorter failover_within, and would not "
                "honor this machine's lease";
-    const std::string refusal = isLossAccepted ? std::string() : onlyVoterRefusal();
-    return refusal.empty() ? firstStartRefusal() : refusal;
+    const std::string refusal = isLossAccepted ? std::string() : m_dataJudge.onlyVoterRefusal();
+    return refusal.empty() ? m_dataJudge.firstStartRefusal() : refusal;
 }
 
 bool ElectionEngine::mayStand() const
@@ -67,8 +67,8 @@ bool ElectionEngine::mayStand() const
     // C4: under a pause a role is handed over on a person's word alone (M5), and that word covers
     // the election that follows.
     const bool isAllowed = !m_isPaused || m_clock.now() < m_calledUntil;
-    return !m_mandate && !m_candidacy && !m_recovery && isAllowed && !awaitsLastMaster()
-        && !awaitsSuccessor()
+    return !m_mandate && !m_candidacy && !m_recovery && isAllowed
+        && !m_knownMaster.awaitsLastMaster() && !awaitsSuccessor()
         && m_clock.now() >= std::max(m_votes.promise().freeForAll(), m_standFrom)
         && standingRefusal().empty();
 }
@@ -162,11 +162,12 @@ void ElectionEngine::ask()
             m_cluster.set()},
         repeatAt);
     if (m_cluster.isVoter())
-        round.grant(m_self.machine, m_local.votesAsLearner(claimedData()), m_clock.now());
+        round.grant(
+            m_self.machine, m_local.votesAsLearner(m_dataJudge.claimedData()), m_clock.now());
     m_outbox.trace(
         [&] { return "election timeout (rank " + std::to_string(rank()) + ") -> pre-vote"; });
     const PreVote preVote{
-        nonce, m_released.last(), m_cluster.set(), claimedData(), nominationToRelay()};
+        nonce, m_released.last(), m_cluster.set(), m_dataJudge.claimedData(), nominationToRelay()};
     if (isNamedSuccessor(m_self.machine))
         m_cluster.sendToAll(preVote); // M6: standbys must make way too.
     else
@@ -177,8 +178,8 @@ void ElectionEngine::ask()
 void ElectionEngine::onMessage(const Received &event, const PreVoteReply &message)
 {
     m_highestAnswer = std::max(m_highestAnswer, message.term);
-    if (message.term > m_lossAcceptedInTerm && !m_candidacy)
-        m_lossAcceptedUntil = Instant::min();
+    if (!m_candidacy)
+        m_dataJudge.recordPeerTerm(message.term);
     if (isSuspended())
         return onProbeAnswered(event.from.machine, message);
     PreVoteRound *round = m_question ? m_question->find(message.nonce, m_clock.now()) : nullptr;
@@ -209,7 +210,7 @@ void ElectionEngine::considerAnswers(const PreVoteRound &round)
 {
     if (!round.isGranted())
         return m_question->scheduleBy(round, m_clock.now());
-    const bool isChosen = isNamedSuccessor(m_self.machine) || m_clock.now() < m_lossAcceptedUntil;
+    const bool isChosen = isNamedSuccessor(m_self.machine) || m_dataJudge.isLossAccepted();
     const bool yields = !isChosen && m_crossedPreVotes.decideToYield(round);
     const Instant askedAt = round.askedAt();
     const Duration roundTrip = round.roundTrip();
@@ -244,7 +245,8 @@ bool ElectionEngine::isNamedSuccessor(const NodeId &id) const
 void ElectionEngine::stand(Instant preVoteAt)
 {
     endCampaign();
-    const Term term{std::max({m_votes.term(), m_highestAnswer, highestToken()}).value() + 1};
+    const Term term{
+        std::max({m_votes.term(), m_highestAnswer, m_dataJudge.highestToken()}).value() + 1};
     const Instant endsAt = mutated(Mutation::NoPreVote) ? kNever : campaignEnd(preVoteAt);
     m_votes.setTerm(term, m_self, true, "a majority would vote for this machine");
     m_votes.promiseTo(m_self, term, m_timing.promise);
@@ -253,7 +255,7 @@ void ElectionEngine::stand(Instant preVoteAt)
     if (m_local.dataRules())
         m_outbox.requestDataRead();
     if (m_cluster.isVoter())
-        m_candidacy->tally.count(m_self.machine, m_local.votesAsLearner(claimedData()));
+        m_candidacy->tally.count(m_self.machine, m_local.votesAsLearner(m_dataJudge.claimedData()));
     considerCandidacy();
 }
 
@@ -288,7 +290,7 @@ void ElectionEngine::sendRequests()
     m_outbox.trace(
         [&] { return "own vote stored -> requesting votes for term " + number(m_votes.term()); });
     m_cluster.sendToVoters(RequestVote{m_candidacy->term, m_released.last(), m_cluster.set(),
-        claimedData(), m_timing.promise, nominationToRelay()});
+        m_dataJudge.claimedData(), m_timing.promise, nominationToRelay()});
     if (m_candidacy->tally.isWon())
         win();
 }

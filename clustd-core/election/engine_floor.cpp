@@ -5,13 +5,6 @@
 
 namespace clustd::election {
 
-/// Whether the master must watch the lag of its replicas.
-bool ElectionEngine::limitsLag() const
-{
-    return m_local.dataRules() && m_local.dataRules()->candidateLagMax != kUnlimitedLag
-        && !isSynchronous();
-}
-
 /// Issues the same voters with a higher floor if a replica has fallen behind. The primary does not
 /// wait for that set.
 void ElectionEngine::considerFloor()
@@ -36,23 +29,6 @@ void ElectionEngine::considerFloor()
     issueSet(m_cluster.set()->members(), m_cluster.set()->identity(), policy,
         "a replica may exceed max_lag, so the floor rises to " + number(floor->token) + "/"
             + std::to_string(floor->offset));
-}
-
-std::vector<NodeId> ElectionEngine::laggingMachines() const
-{
-    std::vector<NodeId> machines;
-    if (!m_mandate && (m_local.state().isDataLate || m_local.isLocalReplicaBelowFloor()))
-        machines.push_back(m_self.machine);
-    for (const Peer &peer : m_cluster.peers().all()) {
-        // Machines publish their positions only while there is no master.
-        const bool isLagging = m_master
-            ? peer.membership.lacksOnlyWrites && !peer.membership.isLearner
-                && !m_cluster.set()->isSynchronous()
-            : m_cluster.isBelowFloor(peer.service.data) && peer.service.data->offset != 0;
-        if (isLagging && m_cluster.hears(peer.id))
-            machines.push_back(peer.id);
-    }
-    return machines;
 }
 
 } // namespace clustd::election

@@ -33,8 +33,9 @@ void ElectionEngine::checkInvariants() const
         CLUSTD_ASSERT(m_votes.promise().holder() == m_self); // V1: its own vote promises, too
         CLUSTD_ASSERT(!m_released.covers(m_self, m_candidacy->term)); // V6
     }
-    CLUSTD_ASSERT((m_master == m_self) == m_mandate.has_value());
-    CLUSTD_ASSERT(!m_master || m_mandate || m_clock.now() < m_masterUntil);
+    CLUSTD_ASSERT((m_knownMaster.current() == m_self) == m_mandate.has_value());
+    CLUSTD_ASSERT(
+        !m_knownMaster.current() || m_mandate || m_clock.now() < m_knownMaster.expiresAt());
     CLUSTD_ASSERT(!m_cluster.oldSet()
         || (m_mandate && m_cluster.oldSet()->epoch() < m_cluster.set()->epoch())); // S3
     if (m_mandate)

@@ -27,12 +27,11 @@ void ElectionEngine::win()
     m_candidacy.reset();
     endCampaign();
     m_mandate.emplace(term, askedAt, std::move(lease));
-    m_lastToken = term;
-    m_master = m_self;
-    m_lastMaster.reset();
-    m_replication = {};
+    m_knownMaster.beginTenure(term);
+    m_replicas.beginTenure();
     m_local.endLearning("this machine was elected with its own data");
-    const bool isLossAccepted = m_clock.now() < std::exchange(m_lossAcceptedUntil, Instant::min());
+    const bool isLossAccepted = m_dataJudge.isLossAccepted();
+    m_dataJudge.endLossAcceptance();
     if (m_local.service().data && !isLossAccepted)
         m_mandate->lag.continueFrom(*m_local.service().data);
     m_outbox.clearAlarm(ElectionAlarm::TimingMismatch, m_self.machine, term);
@@ -54,18 +53,19 @@ void ElectionEngine::sendHeartbeats()
     const Heartbeat heartbeat{
         m_mandate->heartbeatTerm, ++m_seq, m_outbox.durableSet(), m_timing.promise};
     m_mandate->lease.noteSent(heartbeat.seq, heartbeat.term, m_clock.now());
-    if (limitsLag())
+    if (m_replicas.limitsLag())
         m_mandate->lag.keepSampling(m_clock.now());
     const bool pollsLag = isLeading() && m_mandate->lag.startPollIfDue(m_clock.now());
     if (pollsLag)
         m_outbox.requestDataRead();
     for (const Peer &peer : m_cluster.peers().all()) {
         Heartbeat own{heartbeat.term, heartbeat.seq, heartbeat.set, heartbeat.promise};
-        own.isCaughtUp = peer.membership.isLearner && hasReachedFirstBarrier(peer.id);
+        own.isCaughtUp
+            = peer.membership.isLearner && m_replicas.hasReachedFirstBarrier(*m_mandate, peer.id);
         if (own.isCaughtUp)
             own.caughtUpGeneration = peer.membership.dataGeneration;
         own.asksPosition = pollsLag || m_mandate->barriers.areRequested(m_clock.now());
-        own.mayRestart = m_mandate->restartTurn == peer.id;
+        own.mayRestart = m_restarts.isTurnOf(peer.id);
         own.isResuming = isSuspended();
         // J3: a later incarnation may be yet another machine.
         m_outbox.sendNow({peer.id, own.isCaughtUp ? peer.incarnation : Incarnation{}}, own);
@@ -230,8 +230,9 @@ void ElectionEngine::dropMandate()
 {
     const Term token = m_mandate->token;
     m_mandate.reset();
+    m_restarts.endTenure();
     m_cluster.abandonChange();
-    m_master.reset();
+    m_knownMaster.endTenure();
     m_outbox.clearAlarm(ElectionAlarm::StopFailed, m_self.machine, token);
     m_outbox.notice(EventKind::Inactive, m_self.machine, token,
         "all drivers of term " + number(token) + " have stopped");

@@ -43,9 +43,8 @@ void ElectionEngine::goOnAsMaster(const IncarnationMemory::Mastership &master)
     m_mandate->heartbeatTerm = master.term;
     m_mandate->grantTerm = master.term;
     m_mandate->phase = Phase::Active;
-    m_lastToken = master.token;
     m_seq = master.lastHeartbeat;
-    m_master = m_self;
+    m_knownMaster.beginTenure(master.token);
     m_outbox.moveDeadline({master.token, m_mandate->lease.until()});
 }
 

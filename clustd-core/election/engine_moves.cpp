@@ -86,7 +86,8 @@ MoveVerdict ElectionEngine::judgeSuccessor(const Peer &peer, const PendingMove &
     if (peer.membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart))
         return {name + " has just started, and cannot be elected yet", true};
     // While the master may commit alone, the voters refuse every other machine (D4).
-    const bool isBarredByVoters = m_cluster.set()->isSynchronous() && isAlone();
+    const bool isBarredByVoters
+        = m_cluster.set()->isSynchronous() && m_replicas.isAlone(*m_mandate);
     if (!acceptsLoss && (peer.membership.lacksOnlyWrites || isBarredByVoters))
         return {name + " has not caught up with the master" + acceptLossRemedy(peer.id), true};
     // A replica is ineligible for a moment whenever its server starts. So is any machine that has
@@ -201,7 +202,7 @@ void ElectionEngine::considerFinalCheck()
         obstacle = missingWrites(*peer, *check.position);
     // A master that cannot serve again relies on the barrier from before the stop.
     const bool canServe = check.position && m_local.state().barred.empty();
-    m_toleratesLagFrom = canServe ? m_clock.now() + m_timing.failoverWithin : Instant::min();
+    m_dataJudge.refuseLagUntil(canServe ? m_clock.now() + m_timing.failoverWithin : Instant::min());
     if (obstacle.empty() || (m_clock.now() >= deadline && !canServe))
         return endMandate(next, "handed over");
     const bool isReady = m_local.lastRead() && m_local.lastRead()->isWhole;

@@ -56,7 +56,8 @@ bool ElectionEngine::isReadyToVote(const Member &member)
     if (member.id == m_self.machine || m_cluster.isWitnessByFile(member.id)
         || mutated(Mutation::ChangeWithoutData))
         return true;
-    return hasReachedFirstBarrier(member.id) && hasCaughtUp(member.id)
+    return m_replicas.hasReachedFirstBarrier(*m_mandate, member.id)
+        && m_replicas.hasCaughtUp(*m_mandate, member.id)
         && !m_cluster.findPeer(member.id)->membership.isLearner;
 }
 
@@ -77,7 +78,7 @@ std::vector<Member> ElectionEngine::desiredMembers(const NodeId *departing) cons
         return members;
     if (!m_cluster.configured().complete || !m_cluster.configured().wanted)
         return m_cluster.set()->members();
-    members = remaining(aimedMembers());
+    members = remaining(m_replicas.aimedMembers());
     if (members == m_cluster.set()->members() || countElectable(members) == 0)
         return m_cluster.set()->members();
     const std::vector<Member> &wanted = *m_cluster.configured().wanted;
@@ -148,7 +149,7 @@ void ElectionEngine::considerSetChange()
     if (!isUnseated)
         m_mandate->unseatedSince = kNever;
     // J1: synchronous replication needs three voters, and the configuration of all that are heard.
-    const std::optional<bool> agreed = agreedSynchronous();
+    const std::optional<bool> agreed = m_replicas.agreedSynchronous();
     const bool isSynchronousDue = !m_cluster.set()->isSynchronous() && agreed == true
         && m_cluster.set()->size() >= 3 && aim.size() >= 3 && !m_cluster.hearsEarlierRelease();
     const bool isAsynchronousDue
@@ -156,7 +157,7 @@ void ElectionEngine::considerSetChange()
     m_mandate->endsSynchronousSince
         = isAsynchronousDue ? std::min(m_mandate->endsSynchronousSince, m_clock.now()) : kNever;
     // D4, J1 and J4 rely on the set for good.
-    const bool isReliedOn = isAlone() || m_cluster.set()->isSynchronous()
+    const bool isReliedOn = m_replicas.isAlone(*m_mandate) || m_cluster.set()->isSynchronous()
         || std::ranges::any_of(
             m_cluster.peers().all(), [](const Peer &peer) { return peer.membership.isLeaving; });
     if (aim == m_cluster.set()->members() && (m_cluster.isSetOfOwnTerm(*m_mandate) || !isReliedOn)
@@ -219,7 +220,8 @@ bool ElectionEngine::stepTowards(const std::vector<Member> &aim)
             const Member *present = m_cluster.set()->find(member.id);
             return (present && (member.isWitness || !present->isWitness)) || isReadyToVote(member);
         });
-        if (!areReady || !hasLeaseIn(next) || !dataRefusalOfSet(next).empty())
+        if (!areReady || !hasLeaseIn(next)
+            || !m_replicas.dataRefusalOfSet(*m_mandate, next).empty())
             continue;
         // J5: a set of two stops with either member, so it is issued right after the partner's
         // acknowledgement.

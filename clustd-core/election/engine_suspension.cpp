@@ -62,7 +62,8 @@ void ElectionEngine::sendProbe()
     suspension.probeAt = m_clock.now() + m_timing.heartbeat / 4;
     suspension.mayHeartbeat = true;
     const auto nonce = std::uint64_t(m_clock.now().time_since_epoch().count());
-    m_cluster.sendToVoters(PreVote{nonce, m_released.last(), m_cluster.set(), claimedData()});
+    m_cluster.sendToVoters(
+        PreVote{nonce, m_released.last(), m_cluster.set(), m_dataJudge.claimedData()});
     if (mutated(Mutation::HeartbeatsWhileSuspended))
         sendHeartbeats();
 }
@@ -134,7 +135,7 @@ void ElectionEngine::considerResuming()
 /// 4. So a majority refuses until at least `preVoteAt - lease / 4 + promise`.
 Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
 {
-    if (!isSynchronous())
+    if (!m_replicas.isSynchronous())
         return kNever;
     const Duration promise = m_votes.commitment().promise > 0ms
         ? std::min(m_votes.commitment().promise, m_timing.promise)
@@ -143,31 +144,6 @@ Instant ElectionEngine::campaignEnd(Instant preVoteAt) const
     // is unknown here, but it never exceeds the duration `promise`. So 75% of `promise` is safe.
     // A further margin allows for clock error.
     return preVoteAt + promise * (75 - 2 * kClockErrorPercent) / 100;
-}
-
-/// Whether this machine has lost contact with the master and with a majority at the same time (U6).
-/// If so, the whole network has probably failed. If only the master had failed, this machine would
-/// still receive messages from the other followers, which send their status as soon as a heartbeat
-/// is late (V7).
-bool ElectionEngine::isIsolated() const
-{
-    if (!m_lastMaster || !m_cluster.set()
-        || m_clock.now() < m_masterHeardAt + m_timing.promise * 2 / 3
-        || m_clock.now() >= m_masterHeardAt + m_timing.lease + m_timing.suspension
-        || mutated(Mutation::NoWaitForMaster))
-        return false;
-    return !isMajority(*m_cluster.set(), [this](const NodeId &id) {
-        const Peer *peer = m_cluster.findPeer(id);
-        return id == m_self.machine
-            || (m_cluster.hears(id) && peer->heardAt > m_masterHeardAt + m_timing.heartbeat);
-    });
-}
-
-/// Whether this machine delays starting an election, to give the previous master time to resume its
-/// suspended service (U6).
-bool ElectionEngine::awaitsLastMaster() const
-{
-    return m_lastMaster && (m_clock.now() < m_awaitMasterUntil || isIsolated());
 }
 
 } // namespace clustd::election

@@ -32,13 +32,14 @@ NodeStatus ElectionEngine::ownStatus() const
     } else {
         status.state = stateText(m_mandate->phase);
     }
-    if (m_master)
-        status.master = m_master->machine;
+    if (m_knownMaster.current())
+        status.master = m_knownMaster.current()->machine;
     status.paused = m_isPaused;
     status.membership = Membership{m_local.isLearner(), m_local.state().isDeparting,
         m_local.dataRules() ? std::optional(m_local.dataRules()->isSynchronous) : std::nullopt,
-        plannedRestart(), m_local.dataGeneration(), m_votes.promise().isStartingUp(m_clock.now()),
-        !status.eligible && m_master && standingRefusal(true).empty()};
+        m_restarts.plannedRestart(), m_local.dataGeneration(),
+        m_votes.promise().isStartingUp(m_clock.now()),
+        !status.eligible && m_knownMaster.current() && standingRefusal(true).empty()};
     status.set = m_cluster.set();
     // Who is master speaks with each heartbeat all the same.
     status.pace = Pace{m_timing.heartbeat, m_timing.promise};
@@ -53,7 +54,8 @@ void ElectionEngine::tellStatus()
 {
     NodeStatus status = ownStatus();
     status.quiet.reset();
-    const bool isCalm = isMasterHeard() && status == m_toldStatus;
+    const bool isCalm
+        = (isLeading() || m_knownMaster.isHeartbeatRecent()) && status == m_toldStatus;
     m_calmTicks = isCalm ? m_calmTicks + 1 : 0;
     m_toldStatus = std::move(status);
     // What binds nobody more than before can wait until nothing else does.
@@ -66,12 +68,6 @@ void ElectionEngine::tellStatus()
         if (!peer.quietUntil)
             m_outbox.send({peer.id, {}}, ownStatus());
     }
-}
-
-bool ElectionEngine::isMasterHeard() const
-{
-    return isLeading()
-        || (m_master && !m_mandate && m_clock.now() < m_masterHeardAt + m_timing.heartbeat);
 }
 
 void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
@@ -125,20 +121,15 @@ Role ElectionEngine::role() const
 
 Situation ElectionEngine::situation() const
 {
-    return {role(), m_mandate ? m_mandate->phase : Phase::None, m_votes.term(), m_lastToken,
-        m_master ? std::optional(m_master->machine) : std::nullopt, m_outbox.gate().isWriting(),
-        m_mandate ? m_mandate->lease.until() : kNever, aloneSince(), masterToken(),
-        !m_master && m_cluster.set() && m_local.service().origin != 0 && !rivalsText().empty(),
-        m_commitRule, areCommitsProtected(), mayRestart(), m_local.isGivingUpData()};
-}
-
-Term ElectionEngine::masterToken() const
-{
-    if (!m_master || !m_local.dataRules())
-        return {};
-    const Peer *master = m_cluster.findPeer(m_master->machine);
-    const auto &data = master ? master->service.data : m_local.service().data;
-    return data ? data->token : Term{};
+    return {role(), m_mandate ? m_mandate->phase : Phase::None, m_votes.term(),
+        m_knownMaster.lastOwnToken(),
+        m_knownMaster.current() ? std::optional(m_knownMaster.current()->machine) : std::nullopt,
+        m_outbox.gate().isWriting(), m_mandate ? m_mandate->lease.until() : kNever,
+        m_mandate ? m_replicas.aloneSince(*m_mandate) : 0, m_knownMaster.masterToken(),
+        !m_knownMaster.current() && m_cluster.set() && m_local.service().origin != 0
+            && !m_dataJudge.rivalsText().empty(),
+        m_replicas.commitRule(), m_mandate && m_replicas.areCommitsProtected(*m_mandate),
+        m_restarts.mayRestart(), m_local.isGivingUpData()};
 }
 
 std::vector<Successor> ElectionEngine::succession(Instant now) const
@@ -164,8 +155,8 @@ View ElectionEngine::view(Instant now) const
     view.role = role();
     view.phase = m_mandate ? m_mandate->phase : Phase::None;
     view.term = m_votes.term();
-    view.token = m_lastToken;
-    view.master = m_master;
+    view.token = m_knownMaster.lastOwnToken();
+    view.master = m_knownMaster.current();
     if (m_mandate)
         view.leaseUntil = m_mandate->lease.until();
     view.votedFor = m_votes.votedFor();
@@ -173,7 +164,7 @@ View ElectionEngine::view(Instant now) const
     view.oldSet = m_cluster.oldSet();
     view.whyNotEligible = standingRefusal();
     view.isEligible = view.whyNotEligible.empty();
-    if (!m_master && view.isEligible)
+    if (!m_knownMaster.current() && view.isEligible)
         view.heldUpBy = m_heldUpBy;
     view.promisedTo = m_votes.promise().holder();
     view.promiseUntil = m_votes.promise().freeForAll();
@@ -198,8 +189,8 @@ View ElectionEngine::view(Instant now) const
         if (peer.membership.isLearner)
             view.learners.push_back(peer.id);
     }
-    view.lagging = laggingMachines();
-    view.blockingVoters = blockingVoters();
+    view.lagging = m_replicas.laggingMachines();
+    view.blockingVoters = m_replicas.blockingVoters();
     view.alarms = m_outbox.alarms().all();
     return view;
 }

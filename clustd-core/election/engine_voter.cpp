@@ -43,7 +43,8 @@ std::optional<Refusal> ElectionEngine::voteRefusal(const NodeIncarnation &asker,
         return Refusal::Promised; // V1
     if (m_clock.now() < m_votes.irrevocableUntil() && m_votes.promise().holder() != asker)
         return Refusal::Promised; // U5
-    if (const std::optional<Refusal> refusal = dataRefusal(asker, askerData, dataFrom))
+    if (const std::optional<Refusal> refusal
+        = m_dataJudge.dataRefusal(asker, askerData, dataFrom, standingRefusal().empty()))
         return refusal;
     if (term && *term < m_votes.term())
         return Refusal::OlderTerm; // V2
@@ -166,7 +167,7 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     const bool isReleased = m_released.covers(from, message.term);
     if (m_mandate) {
         if (isReleased || message.term < m_mandate->heartbeatTerm) {
-            refuseHeartbeat(from, message, isReleased ? "released" : "engaged");
+            m_knownMaster.refuseHeartbeat(from, message, isReleased ? "released" : "engaged");
             return;
         }
         // U4: a suspended service does nothing, so another master is no split brain.
@@ -195,12 +196,12 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     const bool isOldTermOfOurs
         = message.term < m_votes.term() && m_votes.votedFor() == from && !isPromisedElsewhere;
     if (isReleased || (message.term < m_votes.term() && !isOldTermOfOurs)) {
-        refuseHeartbeat(from, message, isReleased ? "released" : "older term");
+        m_knownMaster.refuseHeartbeat(from, message, isReleased ? "released" : "older term");
         return;
     }
     // T4: this machine cannot tell whether a master was elected in the other way meanwhile.
     if (message.isResuming && !m_transition.isOver()) {
-        refuseHeartbeat(from, message, "the election method has changed");
+        m_knownMaster.refuseHeartbeat(from, message, "the election method has changed");
         return;
     }
     m_transition.end();
@@ -215,94 +216,25 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     m_freedBy.reset();
     m_calledUntil = Instant::min();
     m_standFrom = Instant::min(); // V4: what was waited for has come.
-    m_lossAcceptedUntil = Instant::min();
+    m_dataJudge.endLossAcceptance();
     if (message.term > m_votes.term())
         m_votes.setTerm(
             message.term, std::nullopt, false, "heartbeat from " + from.machine.value());
-    const Duration seen = m_heardPace.promiseAfter(from, message.seq, m_clock.now(), m_timing);
-    m_votes.promiseTo(
-        from, message.term, message.promise > Duration::zero() ? message.promise : seen);
-    if (message.isResuming && isSynchronous())
+    m_votes.promiseTo(from, message.term, m_knownMaster.promiseSpanFor(from, message));
+    if (message.isResuming && m_replicas.isSynchronous())
         m_votes.makePromiseIrrevocable();
-    follow(from, message.term, m_votes.promise().until() - m_clock.now());
+    if (m_knownMaster.current() != from)
+        m_heldUpBy.clear();
+    m_knownMaster.follow(from, message.term, m_votes.promise().until() - m_clock.now());
     m_outbox.compareTimes(
         m_self.machine, m_timing.promise, from.machine, message.promise, m_votes.term());
-    acknowledge(from, message);
-    m_hasRestartTurn = message.mayRestart;
+    m_knownMaster.acknowledge(from, message);
+    m_restarts.recordHeartbeat(message);
     m_local.considerCaughtUp(from.machine, message);
     // The status goes along with the acknowledgement: one packet and one wake-up at both ends, and
     // followers that speak at the same moment wake each other once.
     if (m_clock.now() >= m_clock.lastTickAt() + m_timing.heartbeat / 2)
         m_clock.scheduleTick(m_clock.now());
-}
-
-void ElectionEngine::acknowledge(const NodeIncarnation &to, const Heartbeat &heartbeat)
-{
-    HeartbeatAck ack{heartbeat.term, heartbeat.seq, true, m_outbox.durableSet()};
-    m_positionAck.reset();
-    if (heartbeat.asksPosition && m_local.dataRules()) {
-        ack.data = m_local.replicatedPosition();
-        m_positionAck = ack;
-        m_outbox.requestDataRead();
-    }
-    // It says that this machine knows the term and keeps the promise; nothing else in it is new, so
-    // other writes do not hold it up.
-    if (m_outbox.isDurable(heartbeat.term) && m_votes.isPromiseStored())
-        m_outbox.sendNow(to, std::move(ack));
-    else
-        m_outbox.send(to, std::move(ack));
-}
-
-/// Repeats the last acknowledgement with a newer position, because the service may be down while
-/// the master waits for it (M8). For the lease, this is merely a duplicate.
-void ElectionEngine::reportPosition()
-{
-    if (!m_positionAck || !m_master || m_mandate
-        || m_positionAck->data == m_local.replicatedPosition())
-        return;
-    m_positionAck->data = m_local.replicatedPosition();
-    m_outbox.send(*m_master, *m_positionAck);
-}
-
-void ElectionEngine::refuseHeartbeat(
-    const NodeIncarnation &to, const Heartbeat &heartbeat, const char *why)
-{
-    m_outbox.trace([&] {
-        return "heartbeat from " + to.machine.value() + " for term " + number(heartbeat.term)
-            + ", own term " + number(m_votes.term()) + ": " + why + " -> refuse";
-    });
-    HeartbeatAck ack{m_votes.term(), heartbeat.seq, false, m_outbox.durableSet()};
-    if (m_outbox.isDurable(m_votes.term()))
-        m_outbox.sendNow(to, std::move(ack));
-    else
-        m_outbox.send(to, std::move(ack));
-}
-
-void ElectionEngine::follow(const NodeIncarnation &master, Term term, Duration patience)
-{
-    m_masterHeardAt = m_clock.now();
-    m_masterUntil = m_clock.now() + patience;
-    m_masterTerm = term;
-    m_lastMaster = master;
-    m_awaitMasterUntil = Instant::min();
-    if (m_master == master)
-        return;
-    m_master = master;
-    m_heldUpBy.clear();
-    m_outbox.notice(EventKind::MasterElected, master.machine, term,
-        "heartbeat from " + master.machine.value() + " for term " + number(term) + " -> follow "
-            + master.machine.value());
-}
-
-void ElectionEngine::loseMaster(EventKind how)
-{
-    const NodeId was = m_master->machine;
-    m_master.reset();
-    // Releases that knew no reasons look for ": released" in the text.
-    const char *fact = how == EventKind::MasterLost ? ": no heartbeat arrived before the timeout"
-        : how == EventKind::MasterDied ? " has died and everything it ran has stopped: released"
-                                       : ": released";
-    m_outbox.notice(how, was, m_votes.term(), was.value() + fact + " -> no master known");
 }
 
 /// V6: @p released says that an incarnation is not engaged and never will be in a term up to upTo.
@@ -314,10 +246,7 @@ void ElectionEngine::takeIn(
     const bool isNews = m_released.note(released);
     const bool wasPromised = m_clock.now() < m_votes.promise().freeForAll();
     const bool isPromiseMatched = m_votes.forgetPromise(released);
-    if (m_master && !m_mandate && *m_master == released.node && m_masterTerm <= released.upTo)
-        loseMaster(released.upTo == kForEver ? EventKind::MasterDied : EventKind::MasterReleased);
-    if (m_lastMaster == released.node && m_masterTerm <= released.upTo)
-        m_lastMaster.reset();
+    m_knownMaster.handleRelease(released);
     // M6: a relay may be quicker than the machine itself. That of version 0.1.0 names no successor.
     const bool isSuccessorNews = successor && (isNews || isPromiseMatched || m_freedBy == released);
     if (isPromiseMatched)
@@ -370,11 +299,9 @@ void ElectionEngine::handleRelease(const ReleasedIncarnation &released,
     m_namedSuccessor = {
         nomination->successor, nomination->acceptsLoss, m_clock.now() + m_timing.promise, released};
     // M7: the operator's consent covers only the election that follows this release.
-    if (nomination->acceptsLoss && nomination->successor == m_self.machine && !m_master
-        && !m_candidacy) {
-        m_lossAcceptedUntil = m_calledUntil;
-        m_lossAcceptedInTerm = released.upTo;
-    }
+    if (nomination->acceptsLoss && nomination->successor == m_self.machine
+        && !m_knownMaster.current() && !m_candidacy)
+        m_dataJudge.acceptLoss(m_calledUntil, released.upTo);
 }
 
 /// Returns the successor of the last release, for as long as that machine is awaited (M6). A relay
@@ -382,7 +309,7 @@ void ElectionEngine::handleRelease(const ReleasedIncarnation &released,
 std::optional<Nomination> ElectionEngine::nominationToRelay() const
 {
     const NamedSuccessor &named = m_namedSuccessor;
-    if (m_master || m_clock.now() >= named.awaitedUntil || named.id == NodeId{}
+    if (m_knownMaster.current() || m_clock.now() >= named.awaitedUntil || named.id == NodeId{}
         || m_released.last() != named.release || mutated(Mutation::RelayNamesNoSuccessor))
         return std::nullopt;
     return Nomination{named.id, named.acceptsLoss};

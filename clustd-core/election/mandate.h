@@ -61,6 +61,7 @@ struct Mandate
     }
 
     [[nodiscard]] bool isFencing() const { return phase == Phase::Fencing; }
+    [[nodiscard]] bool isLeading() const { return !isFencing() && phase != Phase::Suspended; }
 
     Term token; ///< The term that was won; stays through renewals
     Term heartbeatTerm; ///< Of its heartbeats; rises when a renewal is won
@@ -89,7 +90,6 @@ struct Mandate
     };
     std::optional<Reservation> reservation;
     Instant reservedAt = Instant::min(); ///< When the last reservation began.
-    std::optional<NodeId> restartTurn; ///< J6: the machine that may restart its database server.
 
     struct Asker
     {

@@ -1,0 +1,296 @@
+#include "election/replica_tracker.h"
+
+#include "election/mutation.h"
+#include "election/quorum.h"
+#include "election/set_change.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace clustd::election {
+
+namespace {
+/// The maximum age of a barrier, as a multiple of failover_within. A barrier is a sample of the
+/// primary's write position. A replica has caught up once it reaches a barrier, so dropping old
+/// barriers limits the replica's lag (Ongaro 2014, 4.2.1).
+constexpr int kBarrierAgeMaxFactor = 4;
+} // namespace
+
+ReplicaTracker::ReplicaTracker(const StepClock &clock, Outbox &outbox, ClusterMembers &cluster,
+    const LocalMachine &local, const KnownMaster &knownMaster)
+    : m_clock(clock)
+    , m_outbox(outbox)
+    , m_cluster(cluster)
+    , m_local(local)
+    , m_knownMaster(knownMaster)
+{
+}
+
+bool ReplicaTracker::recordReport(const ReplicationSeen &report)
+{
+    if (report.number == m_replication.number)
+        return false;
+    m_replication = report;
+    m_replicationAt = m_clock.now();
+    return true;
+}
+
+bool ReplicaTracker::isSynchronous() const
+{
+    if (!m_cluster.set() || !m_local.dataRules())
+        return false;
+    if (m_cluster.set()->policy().replication == Replication::Unspecified
+        || mutated(Mutation::SynchronousFromFile))
+        return m_local.dataRules()->isSynchronous && m_cluster.set()->size() >= 3;
+    return m_cluster.set()->isSynchronous()
+        || (m_cluster.oldSet() && m_cluster.oldSet()->isSynchronous());
+}
+
+std::optional<bool> ReplicaTracker::agreedSynchronous() const
+{
+    const bool own = m_local.dataRules() && m_local.dataRules()->isSynchronous;
+    const bool isAgreed = std::ranges::all_of(m_cluster.peers().all(), [&](const Peer &peer) {
+        const Member *member = m_cluster.set()->find(peer.id);
+        const bool isUnknown = peer.isEarlierRelease && member && !member->isWitness;
+        return !m_cluster.hears(peer.id)
+            || (!isUnknown && peer.membership.wantsSynchronous != !own);
+    });
+    // The master's own configuration is not enough. At least one other voter with data must have
+    // reported the same value.
+    const bool isConfirmedByPeer
+        = std::ranges::any_of(m_cluster.peers().all(), [&](const Peer &peer) {
+              return m_cluster.hears(peer.id) && m_cluster.set()->contains(peer.id)
+                  && (peer.membership.wantsSynchronous || !m_local.dataRules());
+          });
+    return isAgreed && isConfirmedByPeer ? std::optional(own) : std::nullopt;
+}
+
+void ReplicaTracker::updateCommitRule()
+{
+    if (!isSynchronous()) {
+        m_commitRule.reset();
+        m_replication.rule = {};
+        return;
+    }
+    CommitRule rule;
+    rule.requiredAckCount
+        = std::uint32_t(m_cluster.set()->majority() - (m_cluster.isVoter() ? 1 : 0));
+    for (const Member &member : m_cluster.set()->members()) {
+        // Do not count acknowledgements from machines that the local configuration file lists as
+        // witnesses. This is safe even if the file is wrong: the required number stays the same, so
+        // leaving a machine out only makes the rule stricter.
+        if (!m_cluster.isWitnessByFile(member.id))
+            rule.acknowledgingMachines.push_back(member.id);
+    }
+    if (!m_commitRule || *m_commitRule != rule)
+        m_commitRule = std::make_shared<const CommitRule>(std::move(rule));
+}
+
+bool ReplicaTracker::areCommitsProtected(const Mandate &mandate) const
+{
+    if (!mandate.isLeading())
+        return false;
+    const bool isStored = m_cluster.set()->isSynchronous() && m_cluster.isSetOfOwnTerm(mandate)
+        && (!m_cluster.oldSet()
+            || (m_cluster.oldSet()->isSynchronous()
+                && m_cluster.oldSet()->epoch().term >= mandate.token));
+    // Commits stop counting as protected as soon as the master decides to end synchronous
+    // replication. Until then, it is enough that the primary waits for at least one replica, even
+    // if it does so under an outdated commit rule.
+    return isStored && mandate.endsSynchronousSince == kNever
+        && m_replication.rule.requiredAckCount > 0 && !isAlone(mandate);
+}
+
+std::vector<Member> ReplicaTracker::aimedMembers() const
+{
+    std::vector<Member> members = *m_cluster.configured().wanted;
+    if (!isSynchronous())
+        return members;
+    const auto replicaCount = std::count_if(
+        members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
+    // A standby is a machine that does not vote but can be elected. The master must not commit
+    // alone if there is one, because the standby could become master without those commits.
+    const bool hasStandbys = m_cluster.configured().others.size() + 1 > members.size();
+    // Look up this master's own entry, because --accept-loss can elect a machine that the voter set
+    // lists as a witness. In that case, making the replica a witness too would leave only
+    // witnesses.
+    const Member *local = m_cluster.set()->find(m_cluster.self());
+    const bool mayCommitAlone = replicaCount == 2 && !hasStandbys && m_replication.number != 0
+        && local && !local->isWitness;
+    const bool isLate = m_clock.now() >= m_replicationAt + m_clock.timing().failoverWithin;
+    for (Member &member : members) {
+        const auto &upToDate = m_replication.whole;
+        if (member.isWitness || member.id == m_cluster.self()
+            || std::find(upToDate.begin(), upToDate.end(), member.id) != upToDate.end())
+            continue;
+        const Member *present = m_cluster.set()->find(member.id);
+        member.isWitness = !present || present->isWitness
+            || (mayCommitAlone && (isLate || !m_cluster.hears(member.id)));
+    }
+    return members;
+}
+
+bool ReplicaTracker::isAlone(const Mandate &mandate) const
+{
+    const auto &members = m_cluster.set()->members();
+    // Check that neither another voter nor a standby (a non-voting machine) can be elected:
+    // - Every other voter must be a witness.
+    // - There must be no standbys, unless the voter set is marked as synchronous. That mark makes
+    //   the voters reject standbys (D4). Voter sets from earlier releases lack the mark.
+    return mandate.isLeading()
+        && (m_cluster.set()->isSynchronous()
+            || m_cluster.configured().others.size() + 1 == members.size())
+        && std::all_of(members.begin(), members.end(), [this](const Member &member) {
+               return member.isWitness || member.id == m_cluster.self();
+           });
+}
+
+std::uint64_t ReplicaTracker::aloneSince(const Mandate &mandate) const
+{
+    const bool isHeld = !m_cluster.oldSet() || mutated(Mutation::AloneBeforeHeld);
+    return m_replication.number != 0 && isAlone(mandate) && isHeld
+            && m_cluster.isSetOfOwnTerm(mandate)
+        ? m_replication.number
+        : 0;
+}
+
+bool ReplicaTracker::limitsLag() const
+{
+    return m_local.dataRules() && m_local.dataRules()->candidateLagMax != kUnlimitedLag
+        && !isSynchronous();
+}
+
+bool ReplicaTracker::mayLack(const DataPosition &behind, const DataPosition &newest) const
+{
+    return !isSynchronous() && !m_cluster.isBelowFloor(behind) && behind.token == newest.token
+        && newest.offset - behind.offset <= m_local.dataRules()->candidateLagMax;
+}
+
+std::vector<NodeId> ReplicaTracker::laggingMachines() const
+{
+    std::vector<NodeId> machines;
+    if (!m_knownMaster.isSelf()
+        && (m_local.state().isDataLate || m_local.isLocalReplicaBelowFloor()))
+        machines.push_back(m_cluster.self());
+    for (const Peer &peer : m_cluster.peers().all()) {
+        // Machines publish their positions only while there is no master.
+        const bool isLagging = m_knownMaster.current()
+            ? peer.membership.lacksOnlyWrites && !peer.membership.isLearner
+                && !m_cluster.set()->isSynchronous()
+            : m_cluster.isBelowFloor(peer.service.data) && peer.service.data->offset != 0;
+        if (isLagging && m_cluster.hears(peer.id))
+            machines.push_back(peer.id);
+    }
+    return machines;
+}
+
+std::vector<NodeId> ReplicaTracker::blockingVoters() const
+{
+    std::vector<NodeId> voters;
+    if (!m_cluster.set() || (m_local.dataRules() && !isSynchronous() && !limitsLag()))
+        return voters;
+    for (const Member &member : m_cluster.set()->members()) {
+        const Peer *peer = m_cluster.findPeer(member.id);
+        const bool mayBlock = member.id == m_cluster.self()
+            ? m_local.state().maintenance && m_local.dataRules() && !m_knownMaster.isSelf()
+            : m_cluster.hears(member.id) && peer->isInMaintenance
+                && peer->membership.wantsSynchronous.has_value();
+        if (mayBlock)
+            voters.push_back(member.id);
+    }
+    return voters;
+}
+
+void ReplicaTracker::readBarrier(Mandate &mandate)
+{
+    mandate.barriers.dropPositionsRequestedBefore(
+        m_clock.now() - kBarrierAgeMaxFactor * m_clock.timing().failoverWithin);
+    if (m_local.dataRules() && mandate.barriers.areRequested(m_clock.now()))
+        m_outbox.requestDataRead();
+}
+
+bool ReplicaTracker::hasCaughtUp(Mandate &mandate, const NodeId &id, Instant since)
+{
+    if (id == m_cluster.self())
+        return true;
+    if (!m_cluster.hears(id))
+        return false;
+    if (!m_local.dataRules())
+        return true;
+    const Peer &peer = *m_cluster.findPeer(id);
+    // A peer that runs an earlier release does not report its data position. Use the primary's list
+    // of up-to-date replicas instead (D4).
+    if (peer.isEarlierRelease)
+        return !isSynchronous() || !m_cluster.set()->contains(id)
+            || std::ranges::count(m_replication.whole, id) > 0;
+    // An empty `wantsSynchronous` means that the peer has no database, so it cannot catch up.
+    if (!peer.membership.wantsSynchronous)
+        return false;
+    mandate.barriers.keepPollingPrimaryUntil(m_clock.now() + m_clock.timing().failoverWithin);
+    const std::optional<DataPosition> barrier
+        = mandate.barriers.firstPositionRequestedSince(std::max(since, peer.dataKnownSince));
+    return barrier && peer.reached && peer.reached->token == barrier->token
+        && (*peer.reached >= *barrier || mayLack(*peer.reached, *barrier));
+}
+
+bool ReplicaTracker::hasReachedFirstBarrier(Mandate &mandate, const NodeId &id)
+{
+    const bool isNear = hasCaughtUp(mandate, id);
+    Peer &peer = *m_cluster.findPeer(id);
+    if (!m_local.dataRules() || peer.isEarlierRelease || mutated(Mutation::LearnerMayLag))
+        return isNear;
+    // A lower barrier replaces it, because Redis may count from 0 again after a restart.
+    const auto barrier = mandate.barriers.firstPositionRequestedSince(peer.dataKnownSince);
+    if (!peer.firstBarrier || peer.firstBarrier->token != mandate.token
+        || (barrier && barrier < peer.firstBarrier))
+        peer.firstBarrier = barrier;
+    return m_cluster.hears(id) && peer.firstBarrier && peer.hasReached(*peer.firstBarrier);
+}
+
+std::string ReplicaTracker::dataRefusalOfSet(Mandate &mandate, const VoterSet &next)
+{
+    if (!m_local.dataRules() || mutated(Mutation::ChangeWithoutData))
+        return {};
+    const Member *own = next.find(m_cluster.self());
+    if (own && !own->isWitness && countElectable(next.members()) == 1)
+        return {};
+    // The change is safe if all members keep their roles, with two exceptions. The master may stop
+    // being a witness, because it has every write. A lost replica may become a witness (D4),
+    // because it keeps its data, unlike a machine that the configuration turns into one.
+    const auto isNoRisk = [this](const Member &present, const Member &later) {
+        const bool keepsData
+            = !m_cluster.isWitnessByFile(later.id) || mutated(Mutation::WitnessTakesNoData);
+        return present == later
+            || (present.id == later.id
+                && (later.isWitness ? keepsData : later.id == m_cluster.self()));
+    };
+    if (std::ranges::equal(m_cluster.set()->members(), next.members(), isNoRisk))
+        return {};
+    // With synchronous replication, first require that the primary has confirmed the current commit
+    // rule. Each write after that confirmation is on a majority of the current voters, which
+    // overlaps every majority of the next set. Only the earlier writes then need to be checked.
+    updateCommitRule();
+    if (isSynchronous() && !isCommitRuleConfirmed())
+        return "the primary has not confirmed yet that commits wait for replicas";
+    const Instant since = isSynchronous() ? m_replicationAt : Instant::min();
+    const auto isLagging = [&](const NodeId &id) {
+        return m_cluster.isWitnessByFile(id) || !hasCaughtUp(mandate, id, since)
+            || (id != m_cluster.self() && m_cluster.findPeer(id)->membership.isLearner);
+    };
+    std::string lagging;
+    for (const Member &member : next.members()) {
+        if (!m_cluster.isWitnessByFile(member.id) && isLagging(member.id))
+            lagging += (lagging.empty() ? "" : ", ") + member.id.value();
+    }
+    const bool isSafe = lagging.empty() || !isMajority(next, isLagging);
+    return isSafe ? std::string()
+                  : "too few voters have all committed writes (not up to date: " + lagging + ")";
+}
+
+bool ReplicaTracker::isCommitRuleConfirmed() const
+{
+    return m_commitRule && m_replication.rule == *m_commitRule;
+}
+
+} // namespace clustd::election

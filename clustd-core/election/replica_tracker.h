@@ -1,0 +1,101 @@
+#pragma once
+
+#include "election/cluster_members.h"
+#include "election/known_master.h"
+#include "election/local_machine.h"
+#include "election/mandate.h"
+#include "election/outbox.h"
+#include "election/step_clock.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace clustd::election {
+
+/// Decides whether commits wait for replicas (J1), whether the master may commit alone (D4),
+/// and whether a replica has caught up (J2).
+class ReplicaTracker
+{
+public:
+    ReplicaTracker(const StepClock &clock, Outbox &outbox, ClusterMembers &cluster,
+        const LocalMachine &local, const KnownMaster &knownMaster);
+
+    void beginTenure() { m_replication = {}; }
+    /// Records the primary's report on its replicas. Returns false for a repeated report.
+    [[nodiscard]] bool recordReport(const ReplicationSeen &report);
+
+    // Synchronous replication
+    /// Whether commits must wait for replicas. During a change to asynchronous replication, the
+    /// result stays true until a majority has stored the voter set that records the change.
+    [[nodiscard]] bool isSynchronous() const;
+    /// Returns the configured value of `synchronous` if all reachable machines with data agree on
+    /// it. Returns nothing if they disagree, or if no other voter has reported its value.
+    [[nodiscard]] std::optional<bool> agreedSynchronous() const;
+    /// Computes which replicas must acknowledge a commit, and how many. Together with the master,
+    /// they must form a majority of the voter set (D3). Any majority that elects a later master
+    /// then includes a machine with the commit, even after one voter has been added or removed.
+    void updateCommitRule();
+    [[nodiscard]] const SharedCommitRule &commitRule() const { return m_commitRule; }
+    [[nodiscard]] bool areCommitsProtected(const Mandate &mandate) const;
+    /// Returns the target membership of the voter set, which is normally the configured membership.
+    /// Under synchronous replication (D4), a replica's machine is listed as a witness, which votes
+    /// but cannot be elected, in two cases:
+    /// - The replica is still catching up with the committed writes.
+    /// - It is the only replica and has been lost. The change lets the master commit alone.
+    [[nodiscard]] std::vector<Member> aimedMembers() const;
+    /// Whether this machine is master and no other machine can be elected. Committing alone is then
+    /// safe, because only this master can make another machine electable, by changing the voter set
+    /// (D4).
+    [[nodiscard]] bool isAlone(const Mandate &mandate) const;
+    /// See Situation::aloneSince.
+    [[nodiscard]] std::uint64_t aloneSince(const Mandate &mandate) const;
+
+    // Replication lag
+    /// Whether the master must watch the lag of its replicas.
+    [[nodiscard]] bool limitsLag() const;
+    /// Whether a machine whose data are at @p behind may become master although another machine has
+    /// newer data. Only asynchronous replication allows this, and only for a lag of up to max_lag
+    /// (D6).
+    [[nodiscard]] bool mayLack(const DataPosition &behind, const DataPosition &newest) const;
+    [[nodiscard]] std::vector<NodeId> laggingMachines() const;
+    /// Returns the voters on which a failover cannot rely. A machine in maintenance does not
+    /// campaign, but it may have the newest data when the master fails, and then refuses the other
+    /// candidates.
+    [[nodiscard]] std::vector<NodeId> blockingVoters() const;
+
+    // Catching up
+    void readBarrier(Mandate &mandate);
+    /// Whether the replica on machine @p id has every write that was committed before @p since. It
+    /// must also have the writes from before the master first heard of that machine's current
+    /// incarnation and database. With asynchronous replication, the replica may be up to `max_lag`
+    /// behind.
+    ///
+    /// Side effect: the master keeps polling the primary's position, which this check needs.
+    [[nodiscard]] bool hasCaughtUp(
+        Mandate &mandate, const NodeId &id, Instant since = Instant::min());
+    /// Whether machine @p id has reached, without any tolerance, the first barrier that this master
+    /// read for it (J3). That barrier does not expire, so a replica that is steadily behind gets
+    /// there.
+    [[nodiscard]] bool hasReachedFirstBarrier(Mandate &mandate, const NodeId &id);
+    /// Checks whether changing to the voter set @p next could lose data. Returns the reason why a
+    /// master elected by that set might lack committed writes, or an empty string if the change is
+    /// safe.
+    [[nodiscard]] std::string dataRefusalOfSet(Mandate &mandate, const VoterSet &next);
+
+private:
+    [[nodiscard]] bool isCommitRuleConfirmed() const;
+
+    const StepClock &m_clock;
+    Outbox &m_outbox;
+    ClusterMembers &m_cluster;
+    const LocalMachine &m_local;
+    const KnownMaster &m_knownMaster;
+
+    SharedCommitRule m_commitRule;
+    ReplicationSeen m_replication; ///< The last report of this tenure.
+    Instant m_replicationAt; ///< When that report arrived.
+};
+
+} // namespace clustd::election
