@@ -110,6 +110,9 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
     , m_replicas(m_clock, m_outbox, m_cluster, m_local, m_knownMaster)
     , m_dataJudge(m_clock, m_votes, m_cluster, m_local, m_replicas)
     , m_restarts(m_clock, m_outbox, m_cluster, m_local, m_knownMaster)
+    , m_setChanger(m_clock, m_outbox, m_votes, m_cluster, m_local, m_replicas)
+    , m_approvals(m_clock, m_cluster, m_local, m_replicas, m_setChanger)
+    , m_moves(m_clock, m_cluster, m_local, m_replicas, m_dataJudge)
     , m_transition(options.stored, kByVotes, m_self.machine)
 {
     if (hasVoters(options.stored)) {
@@ -209,7 +212,7 @@ void ElectionEngine::tick()
                 *m_mandate, ServiceCommand::Kind::Reassert, "machines are reachable again");
         }
         considerSetChange();
-        considerFloor();
+        m_setChanger.considerFloor(*m_mandate);
         m_replicas.readBarrier(*m_mandate);
         // J5: a set of two needs both members, so the master passes through it quickly.
         if (m_cluster.oldSet()

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/approvals.h"
 #include "election/campaign.h"
 #include "election/cluster_members.h"
 #include "election/data_judge.h"
@@ -7,6 +8,7 @@
 #include "election/known_master.h"
 #include "election/local_machine.h"
 #include "election/mandate.h"
+#include "election/move_checker.h"
 #include "election/mutation.h"
 #include "election/outbox.h"
 #include "election/recovery.h"
@@ -16,6 +18,7 @@
 #include "election/step_clock.h"
 #include "election/transition.h"
 #include "election/vote_record.h"
+#include "election/voter_set_changer.h"
 
 #include <string>
 #include <utility>
@@ -25,15 +28,13 @@ namespace clustd::election {
 
 /// The rules of docs/RULES.md for one machine: V1-V7, M1-M6, C1-C4, S1-S6, T2.
 ///
-/// Everything that has a state of its own is a small class (Promise, Lease, VoteTally, Recovery,
-/// ...); this one says when they are asked. Its parts by file: election_engine.cpp time and events,
+/// Everything that has a state of its own is a class (see the components below); this one says when
+/// they are asked. Its parts by file: election_engine.cpp time and events,
 /// engine_voter.cpp V1-V3, V5, V6, engine_recovery.cpp V4, engine_view.cpp V7,
 /// engine_candidate.cpp C1-C4, engine_master.cpp M1-M6, engine_sets.cpp S1-S4,
-/// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4,
-/// engine_catch_up.cpp J1, J2, engine_floor.cpp D12,  engine_moves.cpp M7,
-/// M8, engine_approvals.cpp J4,  engine_suspension.cpp U1-U6;
-/// engine_memory.cpp what another process goes on with, engine_invariants.cpp what holds after each
-/// step.
+/// engine_members.cpp S5, engine_identity.cpp S6, engine_data.cpp D1, D2, D4, engine_moves.cpp M7,
+/// M8, engine_approvals.cpp J4, engine_suspension.cpp U1-U5; engine_memory.cpp what another process
+/// goes on with, engine_invariants.cpp what holds after each step.
 class ElectionEngine final : public Election
 {
 public:
@@ -100,7 +101,6 @@ private:
 
     // Which cluster it is: engine_identity.cpp
     void onForeigner(const Received &event, const SharedVoterSet &itsSet);
-    [[nodiscard]] bool considerIdentity();
 
     // The voter: engine_voter.cpp
     [[nodiscard]] std::optional<Refusal> voteRefusal(const NodeIncarnation &asker,
@@ -118,17 +118,8 @@ private:
     // Who has the newest data: engine_data.cpp
     void considerData();
 
-    // Synchronous replication and barriers: engine_catch_up.cpp
-    void endSynchronous();
-
-    // The limit on asynchronous loss: engine_floor.cpp
-    void considerFloor();
-
     // Commands that need the master's approval: engine_approvals.cpp
     [[nodiscard]] Approval decide(const ApprovalAsked &asked);
-    [[nodiscard]] Approval decideDeparture(
-        const NodeId &machine, const std::optional<NodeId> &heir);
-    void applyReservation(Peer &peer);
 
     // Recovery, and another way of electing than before: engine_recovery.cpp
     void considerTransition();
@@ -168,19 +159,13 @@ private:
     void startRenewal(Term term, const std::string &why);
     void considerRenewal();
     void askForRenewal();
-    [[nodiscard]] std::string handOverRefusal(const HandOverAsked &asked) const;
     void startHandOver(const HandOverAsked &asked, const std::optional<NodeId> &checked);
-    [[nodiscard]] std::optional<NodeId> successor(const std::optional<NodeId> &to) const;
     [[nodiscard]] bool isLeading() const { return m_mandate && m_mandate->isLeading(); }
     [[nodiscard]] Instant leaseDeadline() const;
 
     // Planned moves: engine_moves.cpp
-    [[nodiscard]] bool comparesPositions(const HandOverAsked &request) const;
-    [[nodiscard]] MoveVerdict judgeVoters(bool acceptsLoss) const;
-    [[nodiscard]] MoveVerdict judgeSuccessor(const Peer &peer, const PendingMove &move) const;
     [[nodiscard]] MoveVerdict judgeMove(const PendingMove &move);
     [[nodiscard]] bool answerMove(const PendingMove &move);
-    void pollPositions(Instant waitingSince);
     void considerMoves();
     void considerFinalCheck();
     void cancelMove(const std::string &why);
@@ -202,15 +187,6 @@ private:
     // The voter set: engine_sets.cpp
     void meetSet(const SharedVoterSet &set, const NodeId &from);
     void considerSetChange();
-    void issueSet(std::vector<Member> members, const std::string &what);
-    void issueSet(
-        std::vector<Member> members, Identity identity, SetPolicy policy, const std::string &what);
-    [[nodiscard]] std::vector<Member> desiredMembers(const NodeId *departing = nullptr) const;
-    [[nodiscard]] std::vector<Member> withoutPair(std::vector<Member> aim);
-    [[nodiscard]] bool isAnswering(const NodeId &id) const;
-    [[nodiscard]] bool isReadyToVote(const Member &member);
-    [[nodiscard]] bool stepTowards(const std::vector<Member> &aim);
-    [[nodiscard]] bool hasLeaseIn(const VoterSet &set) const;
 
     // An incarnation that goes on: engine_memory.cpp
     void goOn(const IncarnationMemory &memory);
@@ -250,6 +226,9 @@ private:
     ReplicaTracker m_replicas;
     DataJudge m_dataJudge;
     RestartTurns m_restarts;
+    VoterSetChanger m_setChanger;
+    Approvals m_approvals;
+    MoveChecker m_moves;
 
     ReleasedIncarnations m_released;
     IncarnationMemory m_memory; ///< As it was said last
@@ -285,7 +264,6 @@ private:
     std::optional<Mandate> m_mandate; ///< Engaged while it exists
     std::vector<PendingMove> m_pendingMoves; ///< M7: they are answered even if the tenure ends.
     NamedSuccessor m_namedSuccessor;
-    Instant m_automaticMovesFrom = Instant::min(); ///< M8
     std::uint64_t m_seq = 0; ///< Of heartbeats; goes on through mandates
 
     Instant m_calledUntil

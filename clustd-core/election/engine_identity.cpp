@@ -51,44 +51,4 @@ void ElectionEngine::onForeigner(const Received &event, const SharedVoterSet &it
         startFencing(m_foreignState);
 }
 
-/// The master gives the cluster a number in two steps, each a set like any other (S1, S2): one that
-/// is proposed may be lost with its master, and another one be proposed. Once a majority holds it
-/// every later master knows it, so it is settled, and from then on it tells clusters apart.
-/// @return whether a set was issued
-bool ElectionEngine::considerIdentity()
-{
-    const Identity own = m_cluster.set()->identity();
-    if (own.isSettled)
-        return false;
-    const auto doesMajority = [this](auto holds) {
-        return isMajority(*m_cluster.set(), [&](const NodeId &id) {
-            const Peer *peer = m_cluster.findPeer(id);
-            const SharedVoterSet &held = id == m_self.machine ? m_outbox.durableSet()
-                : peer                                        ? peer->held
-                                                              : SharedVoterSet{};
-            return held && holds(*held);
-        });
-    };
-    if (own.number == 0) {
-        // One of any majority would have told a number that is settled already.
-        if (!doesMajority([](const VoterSet &) { return true; }))
-            return false;
-        issueSet(m_cluster.set()->members(), Identity{(m_random.next() >> 1U) | 1U, false},
-            m_cluster.set()->policy(), "cluster id proposed");
-        return true;
-    }
-    if (m_cluster.set()->epoch().term != m_votes.term()) {
-        issueSet(m_cluster.set()->members(), "same voters, new term");
-        return true;
-    }
-    if (!doesMajority([this](const VoterSet &held) {
-            return held.epoch() == m_cluster.set()->epoch()
-                && held.identity() == m_cluster.set()->identity();
-        }))
-        return false;
-    issueSet(m_cluster.set()->members(), Identity{own.number, true}, m_cluster.set()->policy(),
-        "cluster id confirmed");
-    return true;
-}
-
 } // namespace clustd::election

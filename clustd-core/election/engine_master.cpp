@@ -96,7 +96,7 @@ void ElectionEngine::onMessage(const Received &event, const HeartbeatAck &messag
     if (isSuspended())
         return considerResuming();
     renewLease();
-    if (std::exchange(m_mandate->awaitsPartner, false) || m_cluster.oldSet())
+    if (m_setChanger.endWaitForPartner() || m_cluster.oldSet())
         considerSetChange();
 }
 
@@ -184,7 +184,7 @@ void ElectionEngine::on(const ServiceStopped &event)
     else if (m_mandate->phase == Phase::Stopping && m_mandate->handOver->needsFinalCheck)
         m_mandate->finalCheck = m_mandate->finalCheck.value_or(FinalCheck{m_clock.now()});
     else if (m_mandate->phase == Phase::Stopping)
-        endMandate(successor(m_mandate->handOver->to), "handed over");
+        endMandate(m_moves.successor(*m_mandate, m_mandate->handOver->to), "handed over");
     else if (m_mandate->phase == Phase::Fencing)
         endMandate(std::nullopt, "stopped by force");
 }
@@ -231,6 +231,8 @@ void ElectionEngine::dropMandate()
     const Term token = m_mandate->token;
     m_mandate.reset();
     m_restarts.endTenure();
+    m_setChanger.endTenure();
+    m_approvals.endTenure();
     m_cluster.abandonChange();
     m_knownMaster.endTenure();
     m_outbox.clearAlarm(ElectionAlarm::StopFailed, m_self.machine, token);
@@ -310,20 +312,11 @@ void ElectionEngine::on(const HandOverAsked &event)
         m_pendingMoves.push_back(std::move(move));
 }
 
-/// M5: why the role cannot be handed over as asked; empty if it can.
-std::string ElectionEngine::handOverRefusal(const HandOverAsked &asked) const
-{
-    const std::string why = mandateRefusal(asked, situation(), m_self.machine, m_isPaused);
-    return why.empty()
-        ? successorRefusal(asked, m_cluster.peers(), 2 * m_timing.heartbeat, m_clock.now())
-        : why;
-}
-
 /// M5: the lease is renewed for as long as the ordinary stop takes.
 /// @param checked the successor that judgeMove() has found
 void ElectionEngine::startHandOver(const HandOverAsked &asked, const std::optional<NodeId> &checked)
 {
-    const bool isCompared = comparesPositions(asked);
+    const bool isCompared = m_moves.comparesPositions(asked);
     m_mandate->handOver = HandOver{asked.reason, isPlanned(asked.reason) ? checked : asked.to,
         asked.acceptsLoss, isCompared && !mutated(Mutation::MoveWithoutFinalCheck)};
     m_mandate->phase = Phase::Stopping;
@@ -331,26 +324,6 @@ void ElectionEngine::startHandOver(const HandOverAsked &asked, const std::option
         std::string("handover (") + toText(asked.reason) + ")"
             + (asked.to ? " to " + asked.to->value() : "") + " -> stopping the drivers");
     m_outbox.command(*m_mandate, ServiceCommand::Kind::Stop, toText(asked.reason));
-}
-
-std::optional<NodeId> ElectionEngine::successor(const std::optional<NodeId> &to) const
-{
-    // M7: the operator's choice stands although the machine's data make it ineligible.
-    if (to && m_mandate && m_mandate->handOver && m_mandate->handOver->acceptsLoss
-        && m_cluster.hears(*to))
-        return to;
-    std::optional<NodeId> next
-        = successorAmong(m_cluster.peers(), to, 2 * m_timing.heartbeat, m_clock.now());
-    const bool isPlannedMove
-        = m_mandate && m_mandate->handOver && isPlanned(m_mandate->handOver->reason);
-    if (!isPlannedMove || !next || !m_local.isUnlisted(*next))
-        return next;
-    // The successor that M7 checked has dropped out during the stop.
-    for (const Peer *peer : m_cluster.peers().eligible(2 * m_timing.heartbeat, m_clock.now())) {
-        if (!m_local.isUnlisted(peer->id))
-            return peer->id;
-    }
-    return std::nullopt;
 }
 
 } // namespace clustd::election

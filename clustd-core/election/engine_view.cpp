@@ -100,7 +100,7 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
     if (before.dataGeneration != peer->membership.dataGeneration
         || before.wantsSynchronous.has_value() != peer->membership.wantsSynchronous.has_value())
         peer->forgetData(m_clock.now());
-    applyReservation(*peer);
+    m_approvals.applyReservation(*peer);
     peer->priority = message.priority;
     peer->service = message.service;
     // No mandate has a token above its machine's term.

@@ -74,22 +74,11 @@ struct Mandate
     std::optional<FinalCheck> finalCheck; ///< M8: the service has stopped already.
     Instant unseatedSince = kNever; ///< S2: since when the master has been due to leave the set.
     std::optional<Suspension> suspension; ///< It stays set while a suspended service is killed.
-    bool isReissueDue = false; ///< S2: a set of a former master goes round
     bool isReassertDue = false; ///< A machine is heard again: announce the service anew
-    bool awaitsPartner = false; ///< J5: the next acknowledgement may allow a set of two.
     Barriers barriers;
     LagTracker lag;
     /// J1: since when the master has wanted to end synchronous replication.
     Instant endsSynchronousSince = kNever;
-
-    /// J4: a command that was approved for another machine, whose status does not show it yet.
-    struct Reservation
-    {
-        ApprovalAsked approved;
-        Instant until;
-    };
-    std::optional<Reservation> reservation;
-    Instant reservedAt = Instant::min(); ///< When the last reservation began.
 
     struct Asker
     {
