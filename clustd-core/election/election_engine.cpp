@@ -113,6 +113,8 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
     , m_setChanger(m_clock, m_outbox, m_votes, m_cluster, m_local, m_replicas)
     , m_approvals(m_clock, m_cluster, m_local, m_replicas, m_setChanger)
     , m_moves(m_clock, m_cluster, m_local, m_replicas, m_dataJudge)
+    , m_nominee(m_clock, m_cluster, m_local, m_knownMaster)
+    , m_preVoter(m_clock, m_cluster, m_local, m_nominee)
     , m_transition(options.stored, kByVotes, m_self.machine)
 {
     if (hasVoters(options.stored)) {
@@ -141,7 +143,7 @@ Effects ElectionEngine::step(const Event &event, Instant now)
 {
     m_clock.advanceTo(now);
     // T2: what is due comes before what happened. A turn depends on who is heard, which decays.
-    if (m_clock.now() >= m_wakeAt || m_turn || m_question)
+    if (m_clock.now() >= m_wakeAt || m_preVoter.isActive())
         actOnDeadlines();
     std::visit([this](const auto &what) { on(what); }, event);
     actOnDeadlines();
@@ -239,16 +241,15 @@ Instant ElectionEngine::nextDeadline() const
         next = std::min(next, *m_candidacy->askedAt + campaignTime());
     else if (m_candidacy && m_outbox.isDurable(m_candidacy->term))
         next = std::min(next, m_candidacy->begunAt + m_timing.promise);
-    if (m_question)
-        next = std::min(next, m_question->endAt());
+    next = std::min(next, m_preVoter.endAt());
     // Whoever has yet to read its data is woken by them.
-    if ((m_turn || m_question) && m_local.isDataKnown()) {
-        if (const std::optional<Turn> &turn = nextTurn())
-            next = std::min(next, turn->dueAt(rank(), m_timing.stagger));
+    if (m_preVoter.isActive() && m_local.isDataKnown()) {
+        next = std::min(next, m_preVoter.dueAt());
         // Ranks move up when somebody falls silent.
         next = std::min(next, m_cluster.peers().nextSilence(2 * m_timing.heartbeat, m_clock.now()));
     } else if (!m_mandate && !m_candidacy && m_cluster.set()) {
-        if (const Instant free = std::max(m_votes.promise().freeForAll(), m_standFrom);
+        if (const Instant free
+            = std::max(m_votes.promise().freeForAll(), m_preVoter.heldBackUntil());
             free > m_clock.now())
             next = std::min(next, free);
     }
@@ -403,7 +404,7 @@ void ElectionEngine::on(const PauseChanged &event)
 {
     const bool isNews = m_isPaused != event.paused;
     m_isPaused = event.paused;
-    m_calledUntil = Instant::min();
+    m_nominee.endCall();
     // C4: while it is on nobody campaigns.
     if (m_isPaused && m_candidacy)
         giveUp("the cluster is paused");
@@ -413,7 +414,7 @@ void ElectionEngine::on(const PauseChanged &event)
 
 void ElectionEngine::on(const DetailChanged &)
 {
-    m_calmTicks = 0;
+    m_statusPace.reset();
 }
 
 void ElectionEngine::on(const FormerIncarnationDead &event)

@@ -10,11 +10,14 @@
 #include "election/mandate.h"
 #include "election/move_checker.h"
 #include "election/mutation.h"
+#include "election/nominee.h"
 #include "election/outbox.h"
+#include "election/pre_voter.h"
 #include "election/recovery.h"
 #include "election/released_incarnations.h"
 #include "election/replica_tracker.h"
 #include "election/restart_turns.h"
+#include "election/status_pace.h"
 #include "election/step_clock.h"
 #include "election/transition.h"
 #include "election/vote_record.h"
@@ -48,8 +51,6 @@ public:
     [[nodiscard]] bool counts(const NodeIncarnation &who) const override;
 
 private:
-    static constexpr unsigned kQuietTicks = 4; ///< V7
-
     // Time: election_engine.cpp
     void actOnDeadlines();
     void tick();
@@ -113,7 +114,6 @@ private:
         bool isRelayed);
     void handleRelease(const ReleasedIncarnation &released,
         const std::optional<Nomination> &nomination, bool isRelayed);
-    [[nodiscard]] std::optional<Nomination> nominationToRelay() const;
 
     // Who has the newest data: engine_data.cpp
     void considerData();
@@ -131,16 +131,9 @@ private:
     // The candidate: engine_candidate.cpp
     [[nodiscard]] std::string standingRefusal(bool acceptsLoss = false) const;
     [[nodiscard]] bool mayStand() const;
-    [[nodiscard]] std::size_t rank() const;
     void considerTurn();
-    /// C1, C2: when to ask, or to ask again.
-    [[nodiscard]] const std::optional<Turn> &nextTurn() const;
-    void startTurn(unsigned extra);
-    void endCampaign();
     void ask();
     void considerAnswers(const PreVoteRound &round);
-    void makeWayFor(const NodeId &asker);
-    [[nodiscard]] bool isNamedSuccessor(const NodeId &id) const;
     void stand(Instant preVoteAt);
     void sendRequests();
     void considerCandidacy();
@@ -169,7 +162,6 @@ private:
     void considerMoves();
     void considerFinalCheck();
     void cancelMove(const std::string &why);
-    [[nodiscard]] bool awaitsSuccessor() const;
 
     // Suspension: engine_suspension.cpp
     [[nodiscard]] bool isSuspended() const
@@ -201,7 +193,6 @@ private:
     // What is said of this machine: engine_view.cpp
     void tellStatus();
     [[nodiscard]] NodeStatus ownStatus() const;
-    [[nodiscard]] bool isQuiet() const { return m_calmTicks >= 2 * kQuietTicks; }
     [[nodiscard]] Role role() const;
 
     [[nodiscard]] DurableState decided() const
@@ -229,6 +220,9 @@ private:
     VoterSetChanger m_setChanger;
     Approvals m_approvals;
     MoveChecker m_moves;
+    Nominee m_nominee;
+    StatusPace m_statusPace;
+    PreVoter m_preVoter;
 
     ReleasedIncarnations m_released;
     IncarnationMemory m_memory; ///< As it was said last
@@ -250,24 +244,15 @@ private:
     };
     std::optional<HeldQuestion> m_heldQuestion; ///< The same
 
-    // C: at most one of these
-    std::optional<Turn> m_turn;
-    std::optional<Question> m_question;
+    // C
     std::optional<Candidacy> m_candidacy;
-    CrossedPreVotes m_crossedPreVotes;
-    Instant m_standFrom = Instant::min(); ///< After V4, when all know who may stand; after M6, when
-                                          ///< the successor has had its time
-    unsigned m_extraTurns = 0; ///< To let pass before the next campaign (M3)
     Term m_highestAnswer; ///< Of all answers to questions and requests (C2)
     std::string m_heldUpBy; ///< D1, D2: who last refused this machine for its data, and why
 
     std::optional<Mandate> m_mandate; ///< Engaged while it exists
     std::vector<PendingMove> m_pendingMoves; ///< M7: they are answered even if the tenure ends.
-    NamedSuccessor m_namedSuccessor;
     std::uint64_t m_seq = 0; ///< Of heartbeats; goes on through mandates
 
-    Instant m_calledUntil
-        = Instant::min(); ///< C4: a person moved the role, so that even under a pause one may stand
     std::optional<ReleasedIncarnation>
         m_freedBy; ///< What ended the last promise, until one is made anew
     std::vector<Incarnation>
@@ -276,8 +261,6 @@ private:
     Instant m_twoMastersUntil; ///< So long people are told of them
     std::string m_foreignState; ///< S6: why the own state is another cluster's; empty: it is not
 
-    NodeStatus m_toldStatus; ///< At the last tick
-    unsigned m_calmTicks = 0; ///< V7: since that changed, or the master was not heard
     Instant m_askStateAt = kNever;
     Instant m_wakeAt = Instant::min();
 };

@@ -66,16 +66,11 @@ bool ElectionEngine::mayStand() const
 {
     // C4: under a pause a role is handed over on a person's word alone (M5), and that word covers
     // the election that follows.
-    const bool isAllowed = !m_isPaused || m_clock.now() < m_calledUntil;
+    const bool isAllowed = !m_isPaused || m_clock.now() < m_nominee.calledUntil();
     return !m_mandate && !m_candidacy && !m_recovery && isAllowed
-        && !m_knownMaster.awaitsLastMaster() && !awaitsSuccessor()
-        && m_clock.now() >= std::max(m_votes.promise().freeForAll(), m_standFrom)
+        && !m_knownMaster.awaitsLastMaster() && !m_nominee.awaitsSuccessor()
+        && m_clock.now() >= std::max(m_votes.promise().freeForAll(), m_preVoter.heldBackUntil())
         && standingRefusal().empty();
-}
-
-std::size_t ElectionEngine::rank() const
-{
-    return m_cluster.peers().rankOf(m_local.standing(), 2 * m_timing.heartbeat, m_clock.now());
 }
 
 Duration ElectionEngine::campaignTime() const
@@ -85,50 +80,24 @@ Duration ElectionEngine::campaignTime() const
                                                     : m_timing.campaign;
 }
 
-void ElectionEngine::startTurn(unsigned extra)
-{
-    m_turn = Turn{m_clock.now(), extra + m_extraTurns};
-}
-
-void ElectionEngine::endCampaign()
-{
-    m_turn.reset();
-    m_question.reset();
-}
-
 /// C1: the turn begins when the promise is over and the machine is eligible, and starts anew if
 /// either ceases to be true.
 void ElectionEngine::considerTurn()
 {
-    if (!mayStand()) {
-        m_turn.reset();
-        const bool isKept = mutated(Mutation::OwnPromiseNotRechecked) && m_question
-            && m_clock.now() < m_question->endAt();
-        if (!isKept)
-            m_question.reset();
-        return;
-    }
-    if (!m_local.isDataKnown()) {
-        // The turn that M6 gave begins when they are.
-        if (m_turn)
-            m_turn->since = m_clock.now();
-        m_question.reset();
-        return;
-    }
-    if (m_question && m_clock.now() >= m_question->endAt()) {
-        m_turn = m_question->next();
-        m_question.reset();
-    }
-    if (!m_turn && !m_question) {
-        startTurn(0);
+    if (!mayStand())
+        return m_preVoter.withdraw();
+    if (!m_local.isDataKnown())
+        return m_preVoter.postponeTurn(); // The turn that M6 gave begins when they are.
+    m_preVoter.checkTimeout();
+    if (!m_preVoter.isActive()) {
+        m_preVoter.startTurn(0);
         if (m_local.dataRules() && m_cluster.isUnwritten(*m_local.service().data)) {
             // D8: all may stand at the same moment, and must know of each other before they do.
-            m_turn->since += m_timing.stagger / 2;
+            m_preVoter.delayTurn(m_timing.stagger / 2);
             m_cluster.sendToAll(ownStatus());
         }
     }
-    const std::optional<Turn> &next = nextTurn();
-    if (next && m_clock.now() >= next->dueAt(rank(), m_timing.stagger)) {
+    if (m_clock.now() >= m_preVoter.dueAt()) {
         if (mutated(Mutation::NoPreVote))
             stand(m_clock.now());
         else
@@ -136,39 +105,19 @@ void ElectionEngine::considerTurn()
     }
 }
 
-const std::optional<Turn> &ElectionEngine::nextTurn() const
-{
-    return m_question ? m_question->next() : m_turn;
-}
-
 /// C2: the pre-vote.
 void ElectionEngine::ask()
 {
-    m_turn.reset();
-    m_extraTurns = 0;
-    const Duration usual = std::max(2 * m_timing.rtt, m_timing.heartbeat / 2);
-    const Duration span = mutated(Mutation::LateAnswersDropped)
-        ? usual
-        : std::max(usual, std::min(m_timing.campaign, m_timing.fence));
-    const std::uint64_t nonce = m_random.next() >> 1U;
-    // C2: fewer than a majority may answer, or they name no time. At random, so that two do not go
-    // on meeting.
-    const Instant repeatAt
-        = m_clock.now() + usual + m_timing.stagger / 2 + m_random.upTo(m_timing.stagger);
-    if (!m_question)
-        m_question.emplace();
-    PreVoteRound &round = m_question->open(
-        {nonce, m_clock.now(), std::min(m_clock.now() + span, campaignEnd(m_clock.now())),
-            m_cluster.set()},
-        repeatAt);
+    PreVoteRound &round = m_preVoter.openRound(m_random, campaignEnd(m_clock.now()));
     if (m_cluster.isVoter())
         round.grant(
             m_self.machine, m_local.votesAsLearner(m_dataJudge.claimedData()), m_clock.now());
-    m_outbox.trace(
-        [&] { return "election timeout (rank " + std::to_string(rank()) + ") -> pre-vote"; });
-    const PreVote preVote{
-        nonce, m_released.last(), m_cluster.set(), m_dataJudge.claimedData(), nominationToRelay()};
-    if (isNamedSuccessor(m_self.machine))
+    m_outbox.trace([&] {
+        return "election timeout (rank " + std::to_string(m_preVoter.rank()) + ") -> pre-vote";
+    });
+    const PreVote preVote{round.nonce(), m_released.last(), m_cluster.set(),
+        m_dataJudge.claimedData(), m_nominee.nominationToRelay(m_released.last())};
+    if (m_nominee.isNamedSuccessor(m_self.machine))
         m_cluster.sendToAll(preVote); // M6: standbys must make way too.
     else
         m_cluster.sendToVoters(preVote);
@@ -182,7 +131,7 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
         m_dataJudge.recordPeerTerm(message.term);
     if (isSuspended())
         return onProbeAnswered(event.from.machine, message);
-    PreVoteRound *round = m_question ? m_question->find(message.nonce, m_clock.now()) : nullptr;
+    PreVoteRound *round = m_preVoter.findRound(message.nonce);
     if (round == nullptr)
         return;
     const NodeId &voter = event.from.machine;
@@ -209,42 +158,23 @@ void ElectionEngine::onMessage(const Received &event, const PreVoteReply &messag
 void ElectionEngine::considerAnswers(const PreVoteRound &round)
 {
     if (!round.isGranted())
-        return m_question->scheduleBy(round, m_clock.now());
-    const bool isChosen = isNamedSuccessor(m_self.machine) || m_dataJudge.isLossAccepted();
-    const bool yields = !isChosen && m_crossedPreVotes.decideToYield(round);
+        return m_preVoter.scheduleRetry(round);
+    const bool isChosen
+        = m_nominee.isNamedSuccessor(m_self.machine) || m_dataJudge.isLossAccepted();
     const Instant askedAt = round.askedAt();
-    const Duration roundTrip = round.roundTrip();
-    m_question.reset();
+    const bool yields = m_preVoter.finishOrYield(round, isChosen);
     m_heldUpBy.clear();
     if (yields) {
         m_outbox.trace([] { return "a machine that ranks higher is campaigning too -> yield"; });
-        m_turn = Turn{m_clock.now() + roundTrip + m_timing.write, 0, false};
     } else if (mayStand() || mutated(Mutation::OwnPromiseNotRechecked)) {
         // C2: it may have promised since, which ends the asking; asked again here all the same.
         stand(askedAt);
     }
 }
 
-/// Gives the machine whose pre-vote was just granted time to win over slow links (C5, M6).
-void ElectionEngine::makeWayFor(const NodeId &asker)
-{
-    const Peer *peer = m_cluster.findPeer(asker);
-    const bool hasWaited = m_standFrom + m_timing.promise > m_namedSuccessor.awaitedUntil;
-    if (isNamedSuccessor(asker) && !hasWaited && !mutated(Mutation::DistantSuccessorOvertaken))
-        m_standFrom = m_clock.now() + m_timing.campaign;
-    else if (peer && peer->isEligible && m_cluster.peers().precedes(*peer, m_local.standing()))
-        m_crossedPreVotes.recordGrant(m_clock.now());
-}
-
-bool ElectionEngine::isNamedSuccessor(const NodeId &id) const
-{
-    return id == m_namedSuccessor.id
-        && m_clock.now() < std::min(m_namedSuccessor.awaitedUntil, m_calledUntil);
-}
-
 void ElectionEngine::stand(Instant preVoteAt)
 {
-    endCampaign();
+    m_preVoter.endCampaign();
     const Term term{
         std::max({m_votes.term(), m_highestAnswer, m_dataJudge.highestToken()}).value() + 1};
     const Instant endsAt = mutated(Mutation::NoPreVote) ? kNever : campaignEnd(preVoteAt);
@@ -278,8 +208,9 @@ void ElectionEngine::considerCandidacy()
     if (m_candidacy && m_candidacy->askedAt
         && m_clock.now() >= *m_candidacy->askedAt + campaignTime()) {
         // C5: on slow links, the turns of C1 are too short to end a series of split votes.
-        if (!isNamedSuccessor(m_self.machine) && !mutated(Mutation::SplitVotesRepeat))
-            m_standFrom = m_clock.now() + m_timing.campaign * Duration::rep(rank());
+        if (!m_nominee.isNamedSuccessor(m_self.machine) && !mutated(Mutation::SplitVotesRepeat))
+            m_preVoter.holdBackUntil(
+                m_clock.now() + m_timing.campaign * Duration::rep(m_preVoter.rank()));
         giveUp("not enough votes in time");
     }
 }
@@ -290,7 +221,8 @@ void ElectionEngine::sendRequests()
     m_outbox.trace(
         [&] { return "own vote stored -> requesting votes for term " + number(m_votes.term()); });
     m_cluster.sendToVoters(RequestVote{m_candidacy->term, m_released.last(), m_cluster.set(),
-        m_dataJudge.claimedData(), m_timing.promise, nominationToRelay()});
+        m_dataJudge.claimedData(), m_timing.promise,
+        m_nominee.nominationToRelay(m_released.last())});
     if (m_candidacy->tally.isWon())
         win();
 }

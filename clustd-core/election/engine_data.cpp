@@ -43,7 +43,7 @@ void ElectionEngine::on(const DataRead &event)
         const char *why = "the database on this machine was replaced or restored";
         m_outbox.trace(
             [&] { return std::string(why) + " -> it must catch up before its vote counts"; });
-        endCampaign();
+        m_preVoter.endCampaign();
         if (m_candidacy)
             giveUp(why);
         on(FenceNow{why}); // A tenure covers only the data with which it was won (D9).
@@ -75,10 +75,9 @@ void ElectionEngine::on(const LossAccepted &event)
 {
     if (m_mandate || m_candidacy || m_recovery || m_knownMaster.current())
         return;
-    m_calledUntil = event.until;
+    m_nominee.callElection(event.until);
     m_dataJudge.acceptLoss(event.until, kForEver);
-    m_question.reset();
-    startTurn(0);
+    m_preVoter.startTurn(0);
 }
 
 void ElectionEngine::on(const ReplicationSeen &event)

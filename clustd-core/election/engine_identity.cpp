@@ -46,7 +46,7 @@ void ElectionEngine::onForeigner(const Received &event, const SharedVoterSet &it
         + from.value();
     if (m_candidacy)
         giveUp("this machine's state file belongs to another cluster");
-    endCampaign();
+    m_preVoter.endCampaign();
     if (isLeading())
         startFencing(m_foreignState);
 }

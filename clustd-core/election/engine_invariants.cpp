@@ -14,8 +14,8 @@ void ElectionEngine::checkInvariants() const
         return;
     // V4: it knows its state, or it asks for it and does nothing else.
     CLUSTD_ASSERT(bool(m_cluster.set()) != m_recovery.has_value());
-    const int roles = int(m_recovery.has_value()) + int(m_turn.has_value())
-        + int(m_question.has_value()) + int(m_candidacy.has_value()) + int(m_mandate.has_value());
+    const int roles = int(m_recovery.has_value()) + int(m_preVoter.hasTurn())
+        + int(m_preVoter.isAsking()) + int(m_candidacy.has_value()) + int(m_mandate.has_value());
     CLUSTD_ASSERT(roles <= 1);
 
     // V2, S1: what is on disk is never taken back, and all that was decided is on its way there.

@@ -25,7 +25,7 @@ void ElectionEngine::win()
     const Term term = m_candidacy->term;
     const std::size_t votes = m_candidacy->tally.granters().size();
     m_candidacy.reset();
-    endCampaign();
+    m_preVoter.endCampaign();
     m_mandate.emplace(term, askedAt, std::move(lease));
     m_knownMaster.beginTenure(term);
     m_replicas.beginTenure();
@@ -206,15 +206,14 @@ void ElectionEngine::endMandate(const std::optional<NodeId> &successor, const st
     const Term token = m_mandate->token;
     // M3: a machine that lost its lease lets others go first, as does a former master under M6.
     if (m_mandate->isFencing())
-        m_extraTurns = 1;
+        m_preVoter.setExtraTurns(1);
     else
-        m_extraTurns = successor ? 2 : 0;
+        m_preVoter.setExtraTurns(successor ? 2 : 0);
     if (successor)
-        m_calledUntil = m_clock.now() + m_timing.failoverWithin;
+        m_nominee.callElection(m_clock.now() + m_timing.failoverWithin);
     const std::optional<HandOver> &handOver = m_mandate->handOver;
     const bool acceptsLoss = successor && handOver->acceptsLoss && handOver->to == successor;
-    m_namedSuccessor = {successor.value_or(NodeId{}), acceptsLoss, m_clock.now() + m_timing.promise,
-        {m_self, m_votes.term()}};
+    m_nominee.record(successor.value_or(NodeId{}), acceptsLoss, {m_self, m_votes.term()});
     dropMandate();
     m_outbox.notice(EventKind::Released, m_self.machine, token,
         why + " -> stepped down in term " + number(m_votes.term())

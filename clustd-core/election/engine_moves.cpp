@@ -3,8 +3,6 @@
 #include "election/election_engine.h"
 #include "election/hand_over.h"
 
-#include <algorithm>
-
 namespace clustd::election {
 
 // ---- Before the stop (M7)
@@ -63,22 +61,8 @@ void ElectionEngine::cancelMove(const std::string &why)
     m_outbox.trace([&] { return why + " -> the switchover is cancelled"; });
     dropMandate();
     m_moves.recordCancellation();
-    m_calledUntil = m_clock.now() + m_timing.failoverWithin;
-    m_turn = Turn{m_clock.now(), 0, false};
-}
-
-/// Whether this machine lets the named successor campaign first (M6). On a busy host, reading the
-/// positions takes longer than the usual two turns.
-bool ElectionEngine::awaitsSuccessor() const
-{
-    if (!m_local.dataRules()
-        || m_clock.now() >= std::min(m_namedSuccessor.awaitedUntil, m_calledUntil))
-        return false;
-    const Peer *peer = m_cluster.findPeer(m_namedSuccessor.id);
-    if (!peer || !m_cluster.hears(peer->id))
-        return false;
-    const bool isBehind = peer->service.data && peer->service.data < m_local.service().data;
-    return m_namedSuccessor.acceptsLoss || (peer->isEligible && !isBehind);
+    m_nominee.callElection(m_clock.now() + m_timing.failoverWithin);
+    m_preVoter.takeTurnNow();
 }
 
 } // namespace clustd::election

@@ -150,7 +150,7 @@ void ElectionEngine::concludeRecovery()
     m_outbox.clearAlarm(ElectionAlarm::Recovering, m_self.machine, m_votes.term());
     // Two rounds: a master that lives is heard by then, and at a first start, where the order of C1
     // and not a race decides, all have said that they may stand.
-    m_standFrom = m_clock.now() + 2 * m_timing.heartbeat + m_timing.rtt;
+    Instant standFrom = m_clock.now() + 2 * m_timing.heartbeat + m_timing.rtt;
     m_clock.scheduleTick(m_clock.now());
     if (m_votes.term() == Term{}) {
         // Whoever is not the first of all waits moreover until the time of V3 is over for the
@@ -161,10 +161,11 @@ void ElectionEngine::concludeRecovery()
                     m_cluster.peers().workedIn());
             });
         if (!isFirst && m_cluster.newestIncarnationAt() != Instant::min())
-            m_standFrom
+            standFrom
                 += std::max(m_cluster.newestIncarnationAt() + m_timing.promise - m_clock.now(),
                     Duration::zero());
     }
+    m_preVoter.holdBackUntil(standFrom);
     m_cluster.updateMembers();
 }
 

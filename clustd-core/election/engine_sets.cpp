@@ -31,7 +31,7 @@ void ElectionEngine::meetSet(const SharedVoterSet &set, const NodeId &from)
     }
     if (m_candidacy)
         giveUp("there is a newer voter set");
-    endCampaign();
+    m_preVoter.endCampaign();
     m_cluster.adopt(set, from);
 }
 

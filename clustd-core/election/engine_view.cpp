@@ -15,7 +15,7 @@ NodeStatus ElectionEngine::ownStatus() const
     if (!m_mandate && !m_candidacy)
         status.released = m_released.last();
     if (status.released)
-        status.nomination = nominationToRelay();
+        status.nomination = m_nominee.nominationToRelay(m_released.last());
     status.eligible = standingRefusal().empty();
     status.wanted
         = m_cluster.configured().complete ? m_cluster.configured().wanted : WantedMembers{};
@@ -25,10 +25,10 @@ NodeStatus ElectionEngine::ownStatus() const
     if (m_recovery) {
         status.state = "starting";
     } else if (!m_mandate) {
-        status.state = m_candidacy || m_question ? "candidate"
-            : m_local.state().maintenance        ? "maintenance"
-            : m_votes.hasJustStarted()           ? "starting"
-                                                 : "follower";
+        status.state = m_candidacy || m_preVoter.isAsking() ? "candidate"
+            : m_local.state().maintenance                   ? "maintenance"
+            : m_votes.hasJustStarted()                      ? "starting"
+                                                            : "follower";
     } else {
         status.state = stateText(m_mandate->phase);
     }
@@ -43,8 +43,9 @@ NodeStatus ElectionEngine::ownStatus() const
     status.set = m_cluster.set();
     // Who is master speaks with each heartbeat all the same.
     status.pace = Pace{m_timing.heartbeat, m_timing.promise};
-    status.quiet
-        = isQuiet() && !m_mandate ? (kQuietTicks - 1) * m_timing.heartbeat : Duration::zero();
+    status.quiet = m_statusPace.isQuiet() && !m_mandate
+        ? StatusPace::kSkippedTicks * m_timing.heartbeat
+        : Duration::zero();
     return status;
 }
 
@@ -52,17 +53,12 @@ NodeStatus ElectionEngine::ownStatus() const
 /// hear it rarely, as long as they know that.
 void ElectionEngine::tellStatus()
 {
-    NodeStatus status = ownStatus();
-    status.quiet.reset();
-    const bool isCalm
-        = (isLeading() || m_knownMaster.isHeartbeatRecent()) && status == m_toldStatus;
-    m_calmTicks = isCalm ? m_calmTicks + 1 : 0;
-    m_toldStatus = std::move(status);
+    m_statusPace.recordTick(ownStatus(), isLeading() || m_knownMaster.isHeartbeatRecent());
     // What binds nobody more than before can wait until nothing else does.
-    if (m_calmTicks == 2 * kQuietTicks && m_outbox.gate().durable()
+    if (m_statusPace.hasJustBecomeQuiet() && m_outbox.gate().durable()
         && m_outbox.gate().durable()->commitment != decided().commitment)
         m_outbox.requestWrite();
-    if (!isQuiet() || m_calmTicks % kQuietTicks == 0)
+    if (m_statusPace.isStatusDue())
         return m_cluster.sendToAll(ownStatus());
     for (const Peer &peer : m_cluster.peers().all()) {
         if (!peer.quietUntil)
@@ -79,7 +75,7 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
     const Duration usual
         = std::clamp(message.pace ? message.pace->heartbeat : m_timing.uncappedHeartbeat,
             m_timing.heartbeat, kPromiseMax);
-    const Duration quietMax = m_mandate ? Duration::zero() : (kQuietTicks - 1) * usual;
+    const Duration quietMax = m_mandate ? Duration::zero() : StatusPace::kSkippedTicks * usual;
     if (message.quiet)
         // T3: a machine with longer times speaks more rarely.
         peer->quietUntil
@@ -113,10 +109,10 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
 
 Role ElectionEngine::role() const
 {
-    return m_mandate  ? Role::Master
-        : m_candidacy ? Role::Candidate
-        : m_question  ? Role::PreCandidate
-                      : Role::Follower;
+    return m_mandate            ? Role::Master
+        : m_candidacy           ? Role::Candidate
+        : m_preVoter.isAsking() ? Role::PreCandidate
+                                : Role::Follower;
 }
 
 Situation ElectionEngine::situation() const

@@ -102,7 +102,7 @@ void ElectionEngine::answerQuestion(const NodeIncarnation &from, const PreVote &
     if (refusal)
         reply.freeIn = freeIn(from, *refusal);
     else
-        makeWayFor(from.machine);
+        m_preVoter.makeWayFor(from.machine);
     reply.set = m_cluster.set();
     reply.isLearner = !refusal && m_local.votesAsLearner(message.data);
     m_outbox.trace([&] {
@@ -142,12 +142,12 @@ void ElectionEngine::answerRequest(
         return;
     }
     if (!mutated(Mutation::OwnPromiseNotRechecked))
-        endCampaign();
+        m_preVoter.endCampaign();
     // V2: term and vote are durable before the answer leaves; V1: the promise holds from now on.
     if (message.term > m_votes.term())
         m_votes.setTerm(message.term, from, true, "vote for " + from.machine.value());
     m_freedBy.reset();
-    m_crossedPreVotes = {};
+    m_preVoter.forgetCrossings();
     if (!mutated(Mutation::VoteMakesNoPromise))
         m_votes.promiseTo(from, message.term, message.promise);
     if (m_local.beginsNewDatabase(message.data))
@@ -209,13 +209,13 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     if (m_candidacy)
         giveUp("a heartbeat was accepted");
     if (!mutated(Mutation::OwnPromiseNotRechecked))
-        endCampaign();
+        m_preVoter.endCampaign();
     // M3's and M6's extra turns let the others go first, and one of them did.
-    m_extraTurns = 0;
-    m_crossedPreVotes = {};
+    m_preVoter.setExtraTurns(0);
+    m_preVoter.forgetCrossings();
     m_freedBy.reset();
-    m_calledUntil = Instant::min();
-    m_standFrom = Instant::min(); // V4: what was waited for has come.
+    m_nominee.endCall();
+    m_preVoter.holdBackUntil(Instant::min()); // V4: what was waited for has come.
     m_dataJudge.endLossAcceptance();
     if (message.term > m_votes.term())
         m_votes.setTerm(
@@ -254,7 +254,7 @@ void ElectionEngine::takeIn(
     if (successor)
         m_freedBy.reset();
     if (isSuccessorNews)
-        m_calledUntil = m_clock.now() + m_timing.failoverWithin;
+        m_nominee.callElection(m_clock.now() + m_timing.failoverWithin);
     if (!isNews && !isPromiseMatched && !isSuccessorNews)
         return;
     m_outbox.trace([&] {
@@ -269,12 +269,11 @@ void ElectionEngine::takeIn(
     // C1 counts from when this machine became free, C2 asks sooner for news. M6: the successor has
     // the turn at once, everyone else two turns later.
     const bool isFreedNow = isPromiseMatched && wasPromised;
-    if (!isFreedNow && !m_question && !isSuccessorNews)
+    if (!isFreedNow && !m_preVoter.isAsking() && !isSuccessorNews)
         return;
-    m_question.reset();
-    startTurn(successor ? 2 : 0);
+    m_preVoter.startTurn(successor ? 2 : 0);
     if (successor == m_self.machine)
-        m_turn = Turn{m_clock.now(), 0, false};
+        m_preVoter.takeTurnNow();
 }
 
 void ElectionEngine::onMessage(const Received &event, const Released &message)
@@ -290,29 +289,17 @@ void ElectionEngine::handleRelease(const ReleasedIncarnation &released,
 {
     // A nomination takes effect once, however often it is relayed, and ends with the next election.
     const bool isNew
-        = nomination && released.upTo >= m_votes.term() && released != m_namedSuccessor.release;
+        = nomination && released.upTo >= m_votes.term() && !m_nominee.isNamedBy(released);
     const bool namesSuccessor = isNew || (nomination && !isRelayed);
     takeIn(
         released, namesSuccessor ? std::optional(nomination->successor) : std::nullopt, isRelayed);
     if (!isNew)
         return;
-    m_namedSuccessor = {
-        nomination->successor, nomination->acceptsLoss, m_clock.now() + m_timing.promise, released};
+    m_nominee.record(nomination->successor, nomination->acceptsLoss, released);
     // M7: the operator's consent covers only the election that follows this release.
     if (nomination->acceptsLoss && nomination->successor == m_self.machine
         && !m_knownMaster.current() && !m_candidacy)
-        m_dataJudge.acceptLoss(m_calledUntil, released.upTo);
-}
-
-/// Returns the successor of the last release, for as long as that machine is awaited (M6). A relay
-/// can overtake the release itself, and would otherwise let the first machine in the ranking win.
-std::optional<Nomination> ElectionEngine::nominationToRelay() const
-{
-    const NamedSuccessor &named = m_namedSuccessor;
-    if (m_knownMaster.current() || m_clock.now() >= named.awaitedUntil || named.id == NodeId{}
-        || m_released.last() != named.release || mutated(Mutation::RelayNamesNoSuccessor))
-        return std::nullopt;
-    return Nomination{named.id, named.acceptsLoss};
+        m_dataJudge.acceptLoss(m_nominee.calledUntil(), released.upTo);
 }
 
 } // namespace clustd::election
