@@ -6,7 +6,7 @@ import sys
 
 from . import debian
 
-PACKAGES = ("ca-certificates curl e2fsprogs kmod libqt6dbus6 libqt6websockets6 mmdebstrap nftables nginx openssl pgbackrest pgbouncer postgresql procps psmisc "
+PACKAGES = ("ca-certificates curl e2fsprogs jq kmod libqt6dbus6 libqt6websockets6 mmdebstrap nftables nginx openssl pgbackrest pgbouncer postgresql procps psmisc "
             "python3 python3-pymysql redis-server").split()
 
 
