@@ -141,7 +141,8 @@ private Q_SLOTS:
         timeline.at(4'000'000, "cm-1", 1, EventKind::VerdictChanged, down);
         timeline.at(7'599'000, "cm-1", 1, EventKind::Demoting);
         timeline.at(7'600'000, "cm-2", 2, EventKind::Active);
-        QCOMPARE(timeline.told().last(), u"Failover cm-1 → cm-2, %1 without service"_s.arg(hour));
+        QCOMPARE(
+            timeline.told().constLast(), u"Failover cm-1 → cm-2, %1 without service"_s.arg(hour));
     }
 
     void verdictsBelongToTheirFailover()
