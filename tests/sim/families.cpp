@@ -1,6 +1,7 @@
 #include "sim/families.h"
 
 #include "election/first_copy.h"
+#include "election/planned_move.h"
 #include "election/quorum.h"
 #include "sim/faults.h"
 
@@ -182,6 +183,12 @@ void runChaos(SimCluster &cluster)
     faults.calm();
     // The slowest way back: a reset machine boots, recovers its file by V4, and a split or two.
     cluster.runFor(cluster.plan().longestWithin() * 5);
+    // M8: a switchover waits for its successor's data, however small failover_within is.
+    for (std::size_t i = 0; i < cluster.size(); ++i) {
+        const Machine &machine = cluster.machine(i);
+        if (cluster.data() && machine.isWell() && machine.view().phase == election::Phase::Stopping)
+            cluster.runFor(election::kSuccessorTimeout);
+    }
     expectMaster(cluster, cluster.plan().longestWithin() * 3, "the end of all faults");
     const auto master = cluster.master();
     if (cluster.isBroken() || !master)
