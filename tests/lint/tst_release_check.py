@@ -1,0 +1,68 @@
+#!/usr/bin/env python3
+"""Does the release checklist repeat exactly the steps that it must, and publish only when all of them have passed?"""
+
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+TOP = pathlib.Path(__file__).resolve().parents[2]
+COMMIT = "git add .; git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit -qm change"
+STEPS = """
+step code code 'echo code >>build/ran; grep good code; true'
+step candidate . 'echo candidate >>build/ran; mkdir -p build/candidate/files; cd build/candidate/files; echo 1 >package; sha256sum package >SHA256SUMS'
+"""
+
+
+@unittest.skipUnless((TOP / ".git").exists(), "needs a git checkout")
+class TestReleaseCheck(unittest.TestCase):
+    def setUp(self):
+        self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.published = self.top / "build/publish"
+        (self.top / ".dev").mkdir()
+        for name in (".dev/commit", ".dev/release-check"):
+            shutil.copy(TOP / name, self.top / name)
+        (self.top / ".dev/release-steps").write_text(STEPS)
+        self.shell(f"git init -q; mkdir build; echo build >.gitignore; echo good >code; {COMMIT}")
+
+    def shell(self, line, code=0):
+        done = subprocess.run(["sh", "-ec", line], cwd=self.top, capture_output=True, text=True)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+
+    def steps_run(self, names="", code=0):
+        self.shell(f": >build/ran; .dev/release-check {names}", code)
+        return (self.top / "build/ran").read_text().split()
+
+    def test_a_step_runs_again_when_its_inputs_or_its_command_change(self):
+        self.assertEqual(self.steps_run(), ["code", "candidate"])
+        self.assertEqual(self.steps_run(), [])
+        self.shell(f"echo text >manual; {COMMIT}")
+        self.assertEqual(self.steps_run(), ["candidate"])
+        for change in ("echo more >>code", "sed -i 's/grep/grep -q/' .dev/release-steps"):
+            self.shell(f"{change}; {COMMIT}")
+            self.assertEqual(self.steps_run(), ["code", "candidate"])
+
+    def test_a_failed_step_withdraws_the_release(self):
+        self.steps_run()
+        self.assertEqual(sorted(file.name for file in self.published.iterdir()), ["SHA256SUMS", "package"])
+        self.shell(f"echo bad >code; {COMMIT}")
+        self.assertEqual(self.steps_run(code=1), ["code", "candidate"])
+        self.assertEqual(self.steps_run(code=1), ["code"])
+        self.assertFalse(self.published.exists())
+
+    def test_single_steps_publish_nothing(self):
+        self.assertEqual(self.steps_run("candidate"), ["candidate"])
+        self.assertFalse(self.published.exists())
+
+    def test_an_uncommitted_change_or_a_changed_package_is_refused(self):
+        for change in ("echo more >>code", "echo 2 >build/candidate/files/package"):
+            self.shell("git checkout -q code")
+            self.steps_run()
+            self.shell(change)
+            self.assertEqual(self.steps_run(code=1), [])
+            self.assertFalse(self.published.exists())
+
+
+if __name__ == "__main__":
+    unittest.main(verbosity=2)
