@@ -11,7 +11,8 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 COMMIT = "git add .; git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit -qm change"
 STEPS = """
 step code code 'echo code >>build/ran; grep good code; true'
-step candidate . 'echo candidate >>build/ran; mkdir -p build/candidate/files; cd build/candidate/files; echo 1 >package; sha256sum package >SHA256SUMS'
+step candidate . 'echo candidate >>build/ran; mkdir -p build/candidate/files; cd build/candidate/files; echo 1 >package; sha256sum package >SHA256SUMS' \\
+    code build/candidate/files/SHA256SUMS
 """
 
 
@@ -47,12 +48,22 @@ class TestReleaseCheck(unittest.TestCase):
         self.steps_run()
         self.assertEqual(sorted(file.name for file in self.published.iterdir()), ["SHA256SUMS", "package"])
         self.shell(f"echo bad >code; {COMMIT}")
-        self.assertEqual(self.steps_run(code=1), ["code", "candidate"])
         self.assertEqual(self.steps_run(code=1), ["code"])
         self.assertFalse(self.published.exists())
 
+    def test_a_deleted_artifact_is_built_again(self):
+        self.steps_run()
+        self.shell("rm -r build/candidate")
+        self.assertEqual(self.steps_run(), ["candidate"])
+
+    def test_a_commit_during_the_run_prevents_the_release(self):
+        (self.top / ".dev/release-steps").write_text(f"{STEPS}step last manual 'echo more >>code; {COMMIT}'\n")
+        self.shell(COMMIT)
+        self.assertEqual(self.steps_run(code=1), ["code", "candidate"])
+        self.assertFalse(self.published.exists())
+
     def test_single_steps_publish_nothing(self):
-        self.assertEqual(self.steps_run("candidate"), ["candidate"])
+        self.assertEqual(self.steps_run("code candidate"), ["code", "candidate"])
         self.assertFalse(self.published.exists())
 
     def test_an_uncommitted_change_or_a_changed_package_is_refused(self):

@@ -8,6 +8,10 @@ from . import debian
 
 PACKAGES = ("ca-certificates curl e2fsprogs jq kmod libqt6dbus6 libqt6websockets6 mmdebstrap nftables nginx openssl pgbackrest pgbouncer postgresql procps psmisc "
             "python3 python3-pymysql redis-server").split()
+LIBRARIES = {
+    "bookworm": ["libmicrohttpd12", "libprometheus-cpp-core1.0", "libyaml-cpp0.7"],
+    "trixie": ["libmicrohttpd12t64", "libprometheus-cpp-core1.0", "libyaml-cpp0.8"],
+}
 
 
 def prepare(release, program, root):
@@ -15,7 +19,7 @@ def prepare(release, program, root):
         partial = root.with_name("partial")
         shutil.rmtree(partial, ignore_errors=True)
         root.parent.mkdir(parents=True, exist_ok=True)
-        debian.unpack_base(release, [*PACKAGES, "libmicrohttpd12" if release == "bookworm" else "libmicrohttpd12t64"], partial)
+        debian.unpack_base(release, [*PACKAGES, *LIBRARIES[release]], partial)
         partial.rename(root)
     debian.add_libraries(program, root)
 
