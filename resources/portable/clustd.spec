@@ -32,6 +32,7 @@ cp -a %{tree}/. %{buildroot}
 /usr/lib/systemd/system/clustd*
 /usr/lib/sysusers.d/clustd.conf
 /usr/share/bash-completion/completions/clustd
+/usr/share/clustd
 /usr/share/fish/vendor_completions.d/clustd.fish
 /usr/share/zsh/*/_clustd
 /usr/share/man/man*/clustd*
