@@ -22,8 +22,12 @@ clustd_qt_target(clustd-sim WITHOUT_MOC)
 target_link_libraries(clustd-sim PRIVATE clustd_sim Qt6::Core)
 
 set(short_seeds 100)
+set(sim_seeds 500)
+set(slow_seeds 300)
 if(CLUSTD_SANITIZER) # The simulator is then more than ten times slower.
     set(short_seeds 10)
+    set(sim_seeds 50)
+    set(slow_seeds 30)
 endif()
 add_test(NAME sim_short COMMAND clustd-sim --seeds ${short_seeds} --jobs 1)
 add_test(NAME sim_short_membership COMMAND clustd-sim --membership --seeds ${short_seeds} --jobs 1)
@@ -33,18 +37,17 @@ clustd_everyday(TESTS sim_short sim_short_membership sim_short_suspension TARGET
 
 # A bounded part of what `./dev release-check` runs. Other tests wait most of the time: it
 # takes what they leave of the processors, and nothing that they want.
-set(sim_seeds 500)
 add_test(NAME sim_seeds COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --seeds ${sim_seeds})
 set_tests_properties(sim_seeds PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 add_test(NAME sim_register COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --register --seeds ${sim_seeds})
 set_tests_properties(sim_register PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
-add_test(NAME sim_data COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --data --seeds 300)
+add_test(NAME sim_data COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --data --seeds ${slow_seeds})
 set_tests_properties(sim_data PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
-add_test(NAME sim_membership COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --membership --seeds 500)
+add_test(NAME sim_membership COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --membership --seeds ${sim_seeds})
 set_tests_properties(sim_membership PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
-add_test(NAME sim_suspension COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --suspension --seeds 300)
+add_test(NAME sim_suspension COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --suspension --seeds ${slow_seeds})
 set_tests_properties(sim_suspension PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
-add_test(NAME sim_sites COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --sites --seeds 500)
+add_test(NAME sim_sites COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --sites --seeds ${sim_seeds})
 set_tests_properties(sim_sites PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 # Seeds that once broke a promise.
 foreach(seed 19069 2000001022 3000002676 3000013425 3000014017)
