@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/data_stamp.h"
+#include "drivers/postgresql/data_volumes.h"
 #include "util/replace_file.h"
 
 #include <QDir>
@@ -109,6 +110,20 @@ private Q_SLOTS:
         write(u"new/postmaster.opts"_s, "postgres \"-D\" \"" + at(m_old).toUtf8() + "\" \"-c\"\n");
         create(m_old, {.time = 101});
         QVERIFY(!claim(m_new));
+    }
+
+    /// These files contain absolute paths, so the test writes them in the format of 4e44c478.
+    void opensTheStoredPaths()
+    {
+        write(u"db.directory"_s, at(m_old).toUtf8());
+        create(m_old, {.time = 101});
+        QVERIFY(!claim(m_new));
+
+        const QString volume = at(u"volume"_s);
+        write(u"db.volumes"_s, u"%1/data\t%1\n"_s.arg(volume).toUtf8());
+        const DataVolumes volumes({u"c"_s, u"n"_s, m_root->path()}, u"db"_s);
+        const auto absence = volumes.findAbsence({volume + u"/data"_s, std::nullopt}, false);
+        QVERIFY(absence.value().isVolumeMissing);
     }
 
     void acceptsAnEmptyDirectoryOrAnotherDatabase()
