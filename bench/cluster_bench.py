@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Measures real daemons on loopback: idle cost at 3 and at 32 machines, and the gap of each kind of failover.
+"""Measures real daemons on loopback: idle cost at 3 and at 20 machines, and the gap of each kind of failover.
 
 Usage: cluster_bench.py BUILD_DIR [--failovers 20] [--idle-seconds 20] [--only idle|gaps] [--faults WORD[,WORD]]
 Prints one line a figure: min, median, max. Everything it started is ended when it ends, however it ends.
@@ -392,7 +392,8 @@ def main():
         head("Idle daemons")
         # An idle daemon wakes up some 20 times a second for its heartbeats; this is the part of it that is none of its own.
         show("for comparison, one wake-up of any process", wake_up(), "us")
-        for machines, with_http, instances in ((3, False, 1), (3, True, 1), (3, False, 3), (3, False, 10), (32, False, 1)):
+        # 32 daemons that start together saturate two cores.
+        for machines, with_http, instances in ((3, False, 1), (3, True, 1), (3, False, 3), (3, False, 10), (20, False, 1)):
             idle(build, machines, options.idle_seconds, with_http, instances)
         idle(build, 3, options.idle_seconds, failover_within="5s")
     if options.only != "idle":
