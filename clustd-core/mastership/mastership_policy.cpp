@@ -450,6 +450,9 @@ Instant MastershipPolicy::nextDeadline() const
             || !m_checks.betterMachines.empty())
         && isLeading() && !m_isLeaving && !m_settings.isPaused)
         next = std::min(next, m_askAgainAt);
+    // R4: no event tells the policy that another machine has been repaired.
+    if (m_service.isStranded() && isLeading() && mayRestart())
+        next = std::min(next, m_now + kAskAgainAfter);
     if (m_settings.failback && m_outlook->situation.phase == Phase::Active)
         next = std::min(next, m_now + kFailbackLook);
     return std::max(next, m_now + Duration(1));

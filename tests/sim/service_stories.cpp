@@ -27,13 +27,14 @@ public:
     void tell()
     {
         using Sequence = void (ServiceStory::*)();
-        constexpr std::array<Sequence, 13> kStories{&ServiceStory::restartsAreCounted,
+        constexpr std::array<Sequence, 14> kStories{&ServiceStory::restartsAreCounted,
             &ServiceStory::aRestartThatHangsIsGivenUp, &ServiceStory::whatWorkedIsBackAtOnce,
             &ServiceStory::anIgnoredDriverMovesNothing, &ServiceStory::whoLacksSomethingIsLast,
             &ServiceStory::whereAllLackSomethingOneTries, &ServiceStory::aPauseLeavesItLying,
             &ServiceStory::failbackWaits, &ServiceStory::failbackSparesTheUnhealthy,
             &ServiceStory::failbackLearns, &ServiceStory::aSilentGuardCostsTheRole,
-            &ServiceStory::aWrongCheckIsTolerated, &ServiceStory::checksFail};
+            &ServiceStory::aWrongCheckIsTolerated, &ServiceStory::checksFail,
+            &ServiceStory::aRepairedMachineTakesOverDuringTheBackOff};
         m_cluster.runFor(kProven + m_random.upTo(5s));
         if (!m_cluster.isBroken())
             (this->*kStories[m_random.below(kStories.size())])();
@@ -164,14 +165,32 @@ private:
     /// R4: pauses grow for what does not come up, not for what ran well in between.
     void whatWorkedIsBackAtOnce()
     {
-        for (std::size_t other = 0; other < m_cluster.size(); ++other) {
-            if (other != m_master)
-                m_cluster.machine(other).setMaintenance(true);
-        }
+        setOthersInMaintenance(true);
         m_cluster.judge().expectStable(m_master, 5);
         for (int death = 0; death < 12 && !m_cluster.isBroken(); ++death) {
             m_cluster.runFor(kProven + m_random.upTo(5s));
             breakAndAwait();
+        }
+    }
+
+    /// R4: the handover does not wait for the master's next restart, which may be a minute away.
+    void aRepairedMachineTakesOverDuringTheBackOff()
+    {
+        if (!hasOther())
+            return;
+        setOthersInMaintenance(true);
+        master().setAble(false);
+        m_cluster.runFor(1min + m_random.upTo(1min));
+        setOthersInMaintenance(false);
+        expectSoon([this] { return isServedElsewhere(); }, longestTry(m_cluster),
+            "a repaired machine waits for the master's next restart");
+    }
+
+    void setOthersInMaintenance(bool isOn)
+    {
+        for (std::size_t other = 0; other < m_cluster.size(); ++other) {
+            if (other != m_master)
+                m_cluster.machine(other).setMaintenance(isOn);
         }
     }
 

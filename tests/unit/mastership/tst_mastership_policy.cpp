@@ -669,24 +669,23 @@ private Q_SLOTS:
         }
     }
 
-    void sleepsWhileWhatDoesNotStartHasItsPause()
+    void looksForARepairedMachineOnceASecond()
     {
         Machine m;
         m.allHaveFailed(LastRun::DidNotStart);
         m.step(checkFailed(1s));
-        int steps = 0;
-        for (const Instant end = m.now + 10min; m.now < end && steps < 1000; ++steps) {
+        const Instant end = m.now + 10min;
+        for (int steps = 0; m.now < end && steps < 1000; ++steps) {
             if (m.isRestarted()) {
                 m.doesNotStart();
             } else if (m.isHandedOver()) {
                 m.step(HandOverAnswered{HandOverReason::Unhealthy, {}, false, "nobody is left"});
             } else {
-                QVERIFY(m.last.wakeAt != kNever);
-                m.now = m.last.wakeAt;
-                m.step(TimePassed{});
+                QCOMPARE(m.last.wakeAt, m.now + 1s);
+                m.after(1s);
             }
         }
-        QVERIFY2(steps < 100, qPrintable(QString::number(steps)));
+        QCOMPARE(m.now, end);
     }
 
     void aStopThatFailedIsTriedAgain()
