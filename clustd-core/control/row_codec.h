@@ -119,7 +119,8 @@ template <typename T> void readValue(MapReader &reader, const QString &key, T &v
         if (!reader.isNull(key))
             readValue(reader, key, value.emplace());
     } else if constexpr (kIsVector<T>) {
-        for (const QCborMap &map : reader.maps(key)) {
+        const QList<QCborMap> maps = reader.maps(key);
+        for (const QCborMap &map : maps) {
             MapReader inner(map, u"%1[%2]."_s.arg(reader.where(key)).arg(value.size()));
             readRow(inner, value.emplace_back());
             reader.absorb(inner);
