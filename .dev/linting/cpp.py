@@ -26,6 +26,12 @@ def run(*command: str) -> tuple[int, str]:
     return done.returncode, done.stdout
 
 
+def clazy_checks() -> str:
+    """Versions after that of Debian 12 also report each loop over a returned container and each index into one, which cost a copy at worst."""
+    checks = (ROOT / ".clazy").read_text().strip()
+    return checks if "clazy version 1.11" in run("clazy-standalone", "--version")[1] else f"{checks},no-range-loop-detach,no-detaching-temporary"
+
+
 def group_into_units(sources: list[Source]) -> list[list[Source]]:
     """Groups the sources of one part of the tree, unless their macros differ or they define main()."""
     groups = collections.defaultdict(list)
@@ -51,7 +57,7 @@ def precompiled_header_for(source: Source) -> str | None:
 
 
 def precompile(layer: str, source: Source) -> None:
-    flags = [flag for flag in source.flags if not flag.startswith("-D") or flag.startswith(("-DQT_NO_", "-DQT_DISABLE_"))]
+    flags = [flag for flag in source.flags if not flag.startswith("-D") or flag.startswith(("-DQT_NO_", "-DQT_DISABLE_", "-DQT_WARN_"))]
     subprocess.run(["clang++", *flags, "-fPIC", "-w", f"-I{ROOT}/clustd-core", "-fpch-instantiate-templates", "-xc++-header",
                     f"{ROOT}/clustd-core/{layer}/precompiled.h", "-o", f"{BUILD}/{layer}.pch"], check=True)
 
@@ -114,8 +120,7 @@ class CppLinter:
             return []
         self.check(unit, *CLANG_TIDY, "--checks=-misc-unused-using-decls", str(path), "--", *flags, "-w")
         if "-DQT_CORE_LIB" in flags:
-            checks = (ROOT / ".clazy").read_text().strip()
-            self.check(unit, "clazy-standalone", f"--checks={checks}", str(path), "--", *(flag for flag in flags if not flag.startswith("-W")))
+            self.check(unit, "clazy-standalone", f"--checks={clazy_checks()}", str(path), "--", *(flag for flag in flags if not flag.startswith("-W")))
         return []
 
     def lint(self) -> bool:
