@@ -98,9 +98,10 @@ struct CgroupKillPass
     void killTree(int parent, const char *name, int depth)
     {
         const Descriptor cgroup = openCgroup(parent, name);
-        const auto descend = [&](std::string_view entry, int type) {
+        const auto descend = [&](const char *child, int type) {
+            const std::string_view entry = child;
             if (type == DT_DIR && entry != "." && entry != "..")
-                killTree(cgroup.get(), entry.data(), depth + 1);
+                killTree(cgroup.get(), child, depth + 1);
         };
         if (cgroup.isOpen())
             killMembers(cgroup);

@@ -216,7 +216,7 @@ void UnitBatch::childReaped(pid_t pid, int status)
 /// `systemctl show` prints one state per unit, in the order of its arguments.
 void UnitBatch::readReport()
 {
-    constexpr std::string_view kKey = "SubState=";
+    constexpr const char *kKey = "SubState=";
     std::array<char, 8192> text{};
     const char *next = read(m_output.get(), text.data(), text.size() - 1) > 0 ? text.data() : "";
     for (Entry &entry : entries()) {
@@ -225,10 +225,10 @@ void UnitBatch::readReport()
         bool isStopped = true;
         entry.isCleaningUp = false;
         for (const char *unit : entry.units) {
-            next = std::strstr(next, kKey.data());
+            next = std::strstr(next, kKey);
             if (!next)
                 return;
-            next += kKey.size();
+            next += std::strlen(kKey);
             const std::string_view state(next, std::strcspn(next, "\n"));
             isStopped = isStopped
                 && (state.starts_with("dead") || state.starts_with("failed")

@@ -50,6 +50,7 @@ const QString *Alarms::find(const QString &code, const QString &machine) const
 std::vector<control::AlarmRow> Alarms::raisedAlarms() const
 {
     std::vector<control::AlarmRow> rows;
+    rows.reserve(m_alarms.size());
     for (const auto &entry : m_alarms)
         rows.push_back(entry.second);
     return rows;

@@ -108,7 +108,7 @@ Result<QString> determineLocalAddress(const NewCluster &cluster, Questions &ques
             u"%1 is the only address of this machine, and it would move away with the service"_s
                 .arg(floating),
             u"choose a free address, or first give this machine another permanent address"_s);
-    const QString answer = questions.ask(
+    QString answer = questions.ask(
         u"Address of this machine, as the others reach it (%1)"_s.arg(local.join(u", "_s)));
     if (!answer.isEmpty())
         return answer;

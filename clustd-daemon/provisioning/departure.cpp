@@ -147,7 +147,7 @@ std::optional<Departure::Plan> Departure::planFromInterruptedAttempt()
     m_isRemovalRequested = stage == kStageRemovalRequested;
     if (stage != kStageRemovedFromCluster && stage != kStageClustdStopped)
         return std::nullopt;
-    const Plan resumed{.isLastMachine = m_progressFile.value(u"last"_s).toBool(),
+    Plan resumed{.isLastMachine = m_progressFile.value(u"last"_s).toBool(),
         .isAlreadyRemoved = true,
         .isClustdAlreadyStopped = stage == kStageClustdStopped};
     if (resumed.isClustdAlreadyStopped && storedVoters(m_config).isEmpty())

@@ -76,16 +76,16 @@ std::vector<Directive> entriesOfLists(const Directive &block, const QStringList 
 }
 
 /// Returns the sync group of @p instance, or the instance itself if it fails over alone.
-const Directive &failoverGroupOf(const KeepalivedFile &file, const Directive &instance)
+const Directive *failoverGroupOf(const KeepalivedFile &file, const Directive &instance)
 {
     for (const Directive *group : file.root.findAll({u"vrrp_sync_group"_s})) {
         for (const Directive &member : entriesOfLists(*group, {u"group"_s})) {
             if ((member.arguments + QStringList{member.keyword})
                     .contains(instance.arguments.value(0)))
-                return *group;
+                return group;
         }
     }
-    return instance;
+    return &instance;
 }
 
 /// A weight only changes the priority, whereas clustd would stop serving.
@@ -119,7 +119,7 @@ struct KeepalivedReviewer
                        entry.location, entry.keyword);
             return;
         }
-        const Directive *group = &failoverGroupOf(file, instance);
+        const Directive *group = failoverGroupOf(file, instance);
         if (!failoverGroups.isEmpty() && !failoverGroups.contains(group))
             recordLoss(*group, u"separate failover of "_s + group->arguments.value(0),
                 u"all virtual IPs of a cluster move together, so use --instance to keep them apart"_s);
@@ -222,7 +222,7 @@ void convertKeepalivedSettings(const KeepalivedFile &file, VirtualIp &vip)
         if (const QString label = optionOfEntry(*entry, u"label"_s);
             label.startsWith(vip.interface + u':') && !vip.address.contains(u':'))
             vip.label = label;
-        for (const Directive *block : {instance, &failoverGroupOf(file, *instance)}) {
+        for (const Directive *block : {instance, failoverGroupOf(file, *instance)}) {
             for (const Directive &tracked : entriesOfLists(*block, {u"track_interface"_s})) {
                 if (isTrackedWithoutWeight(tracked) && tracked.keyword != vip.interface)
                     vip.trackedInterfaces += tracked.keyword;

@@ -119,7 +119,7 @@ Result<QUrl> chooseJoinAddress(const QUrl &local, bool isWitness, const AddressP
 {
     if (!isForeignAddress(probes.seenAddress.toString()))
         return local;
-    const QUrl seen = withSeenAddress(local, probes);
+    QUrl seen = withSeenAddress(local, probes);
     const Result<ProbeResult> result = probes.fromInviter();
     if (!result)
         return fail(result.error());

@@ -79,10 +79,11 @@ Result<QJsonObject> SshCommand::sendRequest(const QJsonObject &question)
         // Lines that are not replies are skipped, since the remote shell may print a banner.
         const QByteArray line = m_process.readLine();
         received += line.size();
-        const QJsonObject answer = QJsonDocument::fromJson(line).object();
+        QJsonObject answer = QJsonDocument::fromJson(line).object();
         if (answer.contains(u"error"_s))
-            return fail(answer[u"unfinished"_s].toBool() ? ErrorCode::Timeout : ErrorCode::Refused,
-                m_host, answer[u"error"_s].toString());
+            return fail(
+                answer.value(u"unfinished"_s).toBool() ? ErrorCode::Timeout : ErrorCode::Refused,
+                m_host, answer.value(u"error"_s).toString());
         if (answer.contains(u"ok"_s))
             return answer;
     }

@@ -33,7 +33,7 @@ public:
 
     /// Runs `job` on the worker thread. Its result is then passed to `then` in the event loop of
     /// the calling thread. Objects that the job captures by reference must outlive this worker.
-    template <typename Job, typename Then> void run(Job job, Then then)
+    template <typename Job, typename Then> void run(const Job &job, const Then &then)
     {
         m_poolAndReceiver->pool.start([receiver = &m_poolAndReceiver->resultReceiver, job, then] {
             QMetaObject::invokeMethod(

@@ -216,6 +216,7 @@ void DriverList::sortInConfigOrder()
 Result<guard::FencePlan> DriverList::fencePlan(const Activation &activation) const
 {
     std::vector<DriverConfig> drivers;
+    drivers.reserve(m_drivers.size());
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
         drivers.push_back(driver->config());
     Result<guard::FencePlan> result = fencePlanOf(both(std::move(drivers), m_configuredDrivers),

@@ -482,7 +482,7 @@ Result<QList<QByteArray>> ContainerDriver::cgroupsToFreeze() const
 {
     if (m_step != Step::Up || isStartOrRestartInFlight() || clusterNow() < m_manualChangeGraceEnd)
         return fail(ErrorCode::System, {}, u"a container is starting or stopping"_s);
-    const QList<QByteArray> groups = m_processes.cgroups();
+    QList<QByteArray> groups = m_processes.cgroups();
     if (groups.contains(QByteArray()))
         return fail(ErrorCode::System, {}, u"a container has no cgroup (v2)"_s);
     return groups;

@@ -42,7 +42,7 @@ public:
     /// Wraps a callback, so that calling it does nothing once the current action has ended.
     template <typename Then> [[nodiscard]] auto whileOn(Then then) const
     {
-        return [then, token = lifetimeToken()](const auto &...values) {
+        return [then = std::move(then), token = lifetimeToken()](const auto &...values) {
             if (!token.expired())
                 then(values...);
         };

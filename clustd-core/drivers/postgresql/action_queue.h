@@ -41,7 +41,7 @@ public:
     /// in the meantime.
     template <typename Then> [[nodiscard]] auto bindToStep(Then then)
     {
-        return m_currentStepAction.whileOn(then);
+        return m_currentStepAction.whileOn(std::move(then));
     }
     /// Marks the beginning of a blocking operation, such as launching the server or running a tool
     /// on its data. Calls such as start() and stop() are queued until the operation ends.
@@ -51,7 +51,7 @@ public:
     template <typename Then> [[nodiscard]] auto beginBlockingOperation(Then then)
     {
         m_isBlockingOperationRunning = true;
-        return [this, then = bindToStep(then)](const auto &...results) {
+        return [this, then = bindToStep(std::move(then))](const auto &...results) {
             m_isBlockingOperationRunning = false;
             if (!m_queuedAction || !m_queuedAction->preemptsRunningOperation)
                 then(results...);

@@ -304,7 +304,7 @@ Result<QString> BaseBackupDirectories::preserveOldData() const
         return QString();
     const QString kept = data.fileName() + u".replaced-"_s
         + QDateTime::currentDateTimeUtc().toString(u"yyyyMMdd-HHmmss"_s);
-    const QString path = data.path() + u'/' + kept;
+    QString path = data.path() + u'/' + kept;
     if (::rename(
             QFile::encodeName(m_dataDirectory).constData(), QFile::encodeName(path).constData())
         != 0)

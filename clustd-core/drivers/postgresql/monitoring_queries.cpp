@@ -110,7 +110,7 @@ Query<QByteArray> autoConfText()
 {
     const auto parse = [](const QStringList &rows) -> std::optional<QByteArray> {
         const QByteArray hex = rows.value(0).toLatin1();
-        const QByteArray content = QByteArray::fromHex(hex); // fromHex() skips invalid characters.
+        QByteArray content = QByteArray::fromHex(hex); // fromHex() skips invalid characters.
         if (rows.size() != 1 || content.toHex() != hex)
             return std::nullopt;
         return content;

@@ -679,11 +679,10 @@ private Q_SLOTS:
         write(u"hangs"_s); // Killed all the same, since nothing but that is required.
         guard::FenceRun run;
         run.begin(plan, {}, clusterNow() + 3s, clusterNow());
-        auto state = run.state();
-        QTRY_VERIFY_WITH_TIMEOUT((state = run.advance(run.reapChildren(), clusterNow()))
-                != guard::FenceRun::State::Running,
+        QTRY_VERIFY_WITH_TIMEOUT(
+            run.advance(run.reapChildren(), clusterNow()) != guard::FenceRun::State::Running,
             20000);
-        QCOMPARE(state, guard::FenceRun::State::Stopped);
+        QCOMPARE(run.state(), guard::FenceRun::State::Stopped);
         QVERIFY(!isRunning(u"bot"_s));
     }
 };

@@ -23,7 +23,8 @@ def value_of(node: yaml.Node) -> Any:
 
 def parse_config(text: str) -> Any:
     """Parses YAML and keeps the text of each value, as clustd does. from_yaml would turn 0027 into 23, and 1.10 into 1.1."""
-    return value_of(yaml.compose(text, Loader=yaml.SafeLoader))  # type: ignore[no-untyped-call]
+    compose: Any = yaml.compose  # Only newer type stubs annotate this function.
+    return value_of(compose(text, Loader=yaml.SafeLoader))
 
 
 def machine_entry(stated: dict[str, Any], configs: list[dict[str, Any]]) -> dict[str, Any]:

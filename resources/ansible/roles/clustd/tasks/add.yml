@@ -16,7 +16,8 @@
       {{ (clustd_begun.stdout | default('{}', true) | from_json).error | default('') }}
   when: clustd_begun is not skipped and clustd_begun.rc != 0
 
-- name: Join the cluster
+# ansible-lint renders clustd_inviter without the facts that it needs.
+- name: Join the cluster  # noqa: jinja[invalid]
   when: clustd_self in clustd_joining and clustd_begun is skipped
   vars:
     # An interrupted join continues only through the same inviter. A witness has no pg_hba.conf to pass on.
