@@ -12,7 +12,9 @@ if(CLUSTD_SANITIZER)
     # What the sanitizers insert makes g++ 12 see uninitialised reads of std::optional that are none.
     target_compile_options(clustd_warnings INTERFACE -fsanitize=${CLUSTD_SANITIZER} -fno-omit-frame-pointer
         $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
-    target_link_options(clustd_warnings INTERFACE -fsanitize=${CLUSTD_SANITIZER})
+    # A position-independent program would relocate over 100 MB of UBSan's tables at each start.
+    target_link_options(clustd_warnings INTERFACE -fsanitize=${CLUSTD_SANITIZER}
+        $<$<AND:$<CXX_COMPILER_ID:GNU>,$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>>:-no-pie>)
 endif()
 if(CLUSTD_COVERAGE)
     target_compile_options(clustd_warnings INTERFACE --coverage -fprofile-update=atomic)
