@@ -307,14 +307,15 @@ private Q_SLOTS:
 
     void afterAStallAMajorityIsHeardBeforeAnOrderIsObeyed()
     {
+        constexpr int kScale = std::min(kPatience, 2); // failover_within cannot exceed 60 s.
         DaemonCluster::Options options;
         // The lease outlives what is done here.
-        options.failoverWithin = u"%1s"_s.arg(24 * kPatience);
+        options.failoverWithin = u"%1s"_s.arg(24 * kScale);
         DaemonCluster cluster(options);
         // So do three heartbeat intervals, after which the others count as unreachable.
         for (int i = 0; i < 3; ++i)
             cluster.replaceInConfig(
-                i, u"drivers:"_s, u"timing: {heartbeat: %1ms}\ndrivers:"_s.arg(2400 * kPatience));
+                i, u"drivers:"_s, u"timing: {heartbeat: %1ms}\ndrivers:"_s.arg(2400 * kScale));
         QCOMPARE(cluster.startOnFirst(), QString());
         const auto said = [&] {
             return cluster.command(0, {u"events"_s, u"--json"_s})
@@ -323,7 +324,7 @@ private Q_SLOTS:
         cluster.signalChild(0, SIGSTOP);
         QElapsedTimer stall;
         stall.start();
-        QTRY_VERIFY_WITH_TIMEOUT(stall.hasExpired(5000 * kPatience), kWait); // Two heartbeats
+        QTRY_VERIFY_WITH_TIMEOUT(stall.hasExpired(5000 * kScale), kWait); // Two heartbeats
         // The others stop only now, so that the stall does not use up those three intervals.
         for (const int i : {1, 2})
             cluster.signalChild(i, SIGSTOP);
