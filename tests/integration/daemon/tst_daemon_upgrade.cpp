@@ -126,7 +126,13 @@ private Q_SLOTS:
         QFETCH(QByteArray, steps);
         QFETCH(int, code);
         qputenv("HOSTILE_EXIT", steps);
-        const auto unset = qScopeGuard([] { qunsetenv("HOSTILE_EXIT"); });
+        // The guard gives an active runner 250 ms to exit, which is too short for a leak check.
+        const QByteArray leakOptions = qgetenv("LSAN_OPTIONS");
+        qputenv("LSAN_OPTIONS", "leak_check_at_exit=0");
+        const auto unset = qScopeGuard([&leakOptions] {
+            qunsetenv("HOSTILE_EXIT");
+            qputenv("LSAN_OPTIONS", leakOptions);
+        });
         DaemonCluster cluster(options());
         QCOMPARE(cluster.startOnFirst(), QString());
         cluster.install(QStringLiteral(CLUSTD_BINARY_DIR "/tests/hostile_daemon"));
