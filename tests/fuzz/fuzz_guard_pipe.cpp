@@ -46,6 +46,7 @@ void checkPlan(const FencePlan &plan)
 {
     bool hasGroup = false;
     bool hasSharedStep = false; // Only a full plan merges its addresses.
+    bool hasObsoleteStep = false; // Only earlier releases write a Tell step.
     FencePlan again;
     for (const FencePlan::Step &step : plan.steps()) {
         std::array<const char *, FencePlan::kMaxWords + 1> words{};
@@ -63,6 +64,7 @@ void checkPlan(const FencePlan &plan)
             for (std::size_t i = 1; i < count; ++i)
                 FUZZ_PROMISE(again.removeAddress(words[0], words[i]));
         } else if (step.kind == FencePlan::StepKind::Tell) {
+            hasObsoleteStep = true;
             FUZZ_PROMISE(count == 2);
         } else {
             FUZZ_PROMISE(count == std::size_t{1} + step.argc + step.envc);
@@ -76,7 +78,7 @@ void checkPlan(const FencePlan &plan)
                         Duration(static_cast<Duration::rep>(step.number)), step.isRequired}));
         }
     }
-    if (hasGroup || hasSharedStep)
+    if (hasGroup || hasSharedStep || hasObsoleteStep)
         return;
     std::array<std::byte, FencePlan::kMaxEncodedBytes> ours, theirs;
     const std::size_t size = plan.encode(ours);
