@@ -61,7 +61,7 @@ private Q_SLOTS:
         QTest::newRow("after a colon") << QByteArray("id:\xc2\xa0x") << u"non-breaking"_s;
         QTest::newRow("in a value") << QByteArray("id: x\xc2\xa0y") << QString();
         QTest::newRow("a bare CR") << QByteArray("# old Mac\rid: x") << u"carriage return"_s;
-        QTest::newRow("a CR that hides nothing") << QByteArray("# one\rtwo") << QString();
+        QTest::newRow("a CR that hides nothing") << QByteArray("# one\r# two") << QString();
         QTest::newRow("in a block scalar")
             << QByteArray("body: |\n  a\n\n  note:\xc2\xa0x\n  \xc2\xa0y") << QString();
         QTest::newRow("CR LF") << QByteArray("id: x\r") << QString();

@@ -198,6 +198,8 @@ private Q_SLOTS:
         QFETCH(QByteArray, config);
         QFETCH(bool, isMade);
         QFETCH(QString, says);
+        if (config.contains("profiles:") && hasComposePlugin())
+            QSKIP("the Compose plugin is installed, and only Compose 1 prints inactive profiles");
         makeProject("web");
         write(u"image-tiny"_s);
         write(u"config"_s, config);
