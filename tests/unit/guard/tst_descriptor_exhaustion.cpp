@@ -1,9 +1,14 @@
 // Does the guard report a failure when it has no file descriptors left?
 
+#include "guard/addresses.h"
 #include "guard/fencer.h"
 #include "guard/guard_process.h"
 #include "guard/runner_child.h"
+#include "guard/unit_batch.h"
 #include "guard_fixtures.h"
+
+#include <string>
+#include <vector>
 
 #include <sys/resource.h>
 
@@ -56,6 +61,28 @@ private Q_SLOTS:
         options.wantsRealtime = false;
         const ChildMain runner = [](const GuardClient &, const ChildStart &) { return 0; };
         QCOMPARE(withoutDescriptors([&] { return runGuarded(options, runner); }), 1);
+    }
+
+    void aUnitDoesNotCountAsStopped()
+    {
+        const ScratchDirectory directory;
+        const std::vector<std::string> units{"clustd-test.service"};
+        const std::vector<std::string> cgroups{directory.path(units.front())};
+        FencePlan plan;
+        QVERIFY(plan.stopUnits({"web", units, cgroups, false, 0, 0}));
+        UnitBatch batch;
+        const char *failure = withoutDescriptors([&] {
+            batch.begin(plan, FencePlan::StepKind::StopUnits, Instant{2s}, Instant{1s});
+            batch.advance(Instant{1s});
+            return batch.failure();
+        });
+        QCOMPARE(failure, "could not be started");
+        QCOMPARE(batch.pendingDriver(), "web");
+    }
+
+    void anAddressDoesNotCountAsRemoved()
+    {
+        QVERIFY(withoutDescriptors([] { return removeAddress("lo", "192.0.2.1/32"); }) != 0);
     }
 
     void thePreviousPlanSurvivesAFailedWrite()

@@ -229,6 +229,17 @@ private Q_SLOTS:
         QTRY_VERIFY(isMemberKilled());
     }
 
+    void aMissingSystemctlIsAFailure()
+    {
+        std::filesystem::remove(m_files->path("systemctl"));
+        qputenv("PATH", QByteArray::fromStdString(m_files->path()));
+        addDriver({"web.service"});
+        begin();
+        finishCommand();
+        QCOMPARE(m_batch.failure(), "failed in systemctl");
+        QCOMPARE(m_batch.pendingDriver(), "web.service");
+    }
+
     void aYoungSessionIsKilledIfItIsNoCleanUp()
     {
         addDriver({"web.service"}, clockTicksNow());
