@@ -182,7 +182,8 @@ def every_machine_serves_everything(site):
 def count_lost_uploads_without_sync(site):
     """Measures what the tutorial's mount option prevents. Posts must survive all the same."""
     for host in site.machines:
-        expect(host, "sed -i 's/ sync,/ /' /etc/fstab; sync --file-system /; mount -o remount,async /srv/brick")
+        # The kernel's newer mount API, which Debian 13 uses, refuses to remount a file system that has the option dirsync.
+        expect(host, "sed -i 's/ sync,/ /' /etc/fstab; sync --file-system /; LIBMOUNT_FORCE_MOUNT2=always mount -o remount,async /srv/brick")
     for fault in (master_loses_power, all_lose_power):
         for _ in range(site.options.repeat):
             on_each(site.machines, lambda host: expect(host, "sync --file-system /srv/brick"))
