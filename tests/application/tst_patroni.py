@@ -160,6 +160,7 @@ def goes_back_to_patroni(site):
     site.type(f"printf '%s\\n' 15-main 'Yes I am aware' | {page[2].pop(0)}", primary)
     site.type(page[3].pop(0), primary)
     site.await_patroni(primary, 1)
+    until("Patroni has stored its settings", lambda: run(primary, site.adapt(f"{PATRONICTL} show-config")).returncode == 0)
     site.type(page[3].pop(0), primary)
     site.type(page[5].pop(0), *replicas)
     check(f"commands were not run: {page}", not any(page.values()))
