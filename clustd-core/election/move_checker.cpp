@@ -202,6 +202,11 @@ MoveVerdict MoveChecker::judgeSuccessor(
     const bool isNamed = move.request.to && move.request.byPerson;
     if (!peer.isEligible && !peer.membership.lacksOnlyWrites)
         return {name + " is not eligible", m_local.dataRules() || isNamed};
+    // A server that restarts during the stop misses the last writes, which cancels the move (M8).
+    // This is no reason to refuse, because a failed restart elsewhere withholds the turn forever.
+    if (comparesPositions(move.request) && peer.membership.restart != PlannedRestart::None
+        && m_clock.now() < move.request.waitUntil && !mutated(Mutation::MoveBeforeRestart))
+        return {name + " is restarting its database server", true};
     if (comparesPositions(move.request) && !peer.isEarlierRelease
         && !mutated(Mutation::MoveWithoutBarrier)) {
         const auto barrier = mandate.barriers.firstPositionRequestedSince(move.requestedAt);

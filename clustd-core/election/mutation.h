@@ -89,6 +89,7 @@ enum class Mutation {
     NobodyYields, ///< C5
     SplitVotesRepeat, ///< C5
     NoExtraHeartbeats, ///< M9
+    MoveBeforeRestart, ///< M7: the service stops while the successor awaits its restart
     MoveDuringQuietStart, ///< M7: the service stops before the successor may campaign
     MoveWithoutBarrier, ///< M7: the service stops although the successor is behind
     MoveToUnlistedVoter, ///< M7: the successor is a machine that the replicas would not follow

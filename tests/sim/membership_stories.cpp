@@ -1,5 +1,6 @@
 // The rules J1 to J6, each in the sequence that it exists for.
 
+#include "election/planned_move.h"
 #include "sim/families.h"
 #include "sim/grown_cluster.h"
 
@@ -190,6 +191,21 @@ void threeBecomeOne(SimCluster &cluster)
     grown.wait(3);
 }
 
+/// M7: a switchover is requested while the replicas take turns to restart.
+void switchOverDuringRestarts(GrownCluster &grown, std::size_t size)
+{
+    SimCluster &cluster = grown.cluster;
+    Machine &successor = grown[size - 1];
+    grown.wait(4);
+    for (std::size_t host = 1; host < size; ++host)
+        grown[host].planRestart();
+    grown[0].handOver(successor.id(), election::HandOverReason::Switchover);
+    const bool hasStopped
+        = cluster.runUntil([&] { return cluster.master() != 0U; }, election::kSuccessorTimeout / 2);
+    if (hasStopped && successor.isRestartDue())
+        cluster.judge().report(5, cluster.now(), "the service stopped before a planned restart");
+}
+
 /// J6: a changed driver is reloaded on all machines at about the same time.
 void reloadEverywhere(SimCluster &cluster)
 {
@@ -202,6 +218,8 @@ void reloadEverywhere(SimCluster &cluster)
     grown.expect([&] { return restarts.size() == size; }, "all restarts");
     if (!cluster.isBroken() && restarts.back() != cluster.master())
         cluster.judge().report(5, cluster.now(), "the primary did not restart last");
+    if (!cluster.isBroken())
+        switchOverDuringRestarts(grown, size);
 }
 
 constexpr std::array kMembershipStories{oldFileOnThePrimary, staleReplicaAfterSynchronousEnds,

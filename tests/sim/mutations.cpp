@@ -157,6 +157,8 @@ constexpr std::array kMutations = {
         "a voter becomes a witness whoever has the data (J2)", 6, Family::Membership, 458},
     MutationCase{Mutation::RelayNamesNoSuccessor, "relay-names-no-successor",
         "a relayed release names no successor (M6)", 3, Family::Membership},
+    MutationCase{Mutation::MoveBeforeRestart, "move-before-restart",
+        "the service stops while the successor awaits its restart (M7)", 5, Family::Membership},
     MutationCase{Mutation::MoveDuringQuietStart, "move-during-quiet-start",
         "the service stops before the successor may campaign (M7)", 3, Family::Membership, 466},
     MutationCase{Mutation::MoveWithoutBarrier, "move-without-barrier",

@@ -25,6 +25,25 @@ private Q_SLOTS:
         QVERIFY(checker.judge(mandate, move).successor == rig.n2);
     }
 
+    void successorsRestartDelaysTheMoveButNeverBlocksIt()
+    {
+        EngineComponents rig;
+        DataJudge judge(rig.clock, rig.votes, rig.cluster, rig.local, rig.replicas);
+        MoveChecker checker(rig.clock, rig.cluster, rig.local, rig.replicas, judge);
+        Mandate mandate = rig.becomeMaster();
+        rig.hear(rig.n2).reached = rig.position(1000);
+        PendingMove move{{1, HandOverReason::Switchover, rig.n2, true}, rig.clock.now()};
+        mandate.barriers.recordPrimaryPosition(rig.position(1000), rig.clock.now());
+        for (const auto restart :
+            {PlannedRestart::Waiting, PlannedRestart::UnderWay, PlannedRestart::None}) {
+            rig.hear(rig.n2).membership.restart = restart;
+            move.request.waitUntil = rig.clock.now() + kSuccessorTimeout;
+            QCOMPARE(checker.judge(mandate, move).isTemporary, restart != PlannedRestart::None);
+            move.request.waitUntil = rig.clock.now();
+            QVERIFY(checker.judge(mandate, move).successor == rig.n2);
+        }
+    }
+
     void cancellationBlocksOnlyAutomaticMoves()
     {
         EngineComponents rig;
