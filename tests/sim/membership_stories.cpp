@@ -199,6 +199,7 @@ void switchOverDuringRestarts(GrownCluster &grown, std::size_t size)
     grown.wait(4);
     for (std::size_t host = 1; host < size; ++host)
         grown[host].planRestart();
+    cluster.runFor(cluster.plan().timing.heartbeat); // The master learns of the restarts.
     grown[0].handOver(successor.id(), election::HandOverReason::Switchover);
     const bool hasStopped
         = cluster.runUntil([&] { return cluster.master() != 0U; }, election::kSuccessorTimeout / 2);
