@@ -326,6 +326,8 @@ void TestMesh::shutdownSaysByeAndFinishes()
 void TestMesh::peerThatDoesNotReadIsClosedAsSlow()
 {
     MeshMachine a("n1"), b("n2");
+    // The link must not time out before the buffers are full, which takes long under valgrind.
+    a.config.failoverWithin = b.config.failoverWithin = std::chrono::minutes(1);
     QCOMPARE(a.listen(), QString());
     QCOMPARE(b.listen(), QString());
     TcpProxy cable(a.port());
