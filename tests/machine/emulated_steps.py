@@ -25,7 +25,8 @@ def lead(cluster):
             for node in json.loads(cluster.machines[0].done("status", "--json"))["nodes"]), 60)
         until("it has cleaned up", lambda: cluster.machines[0].clustd("switchover", "--to", machine.name, "--dry-run").returncode == 0,
             machine.settles_within)
-        cluster.machines[0].done("switchover", "--to", machine.name, "--wait", "110s")
+        moved = cluster.machines[0].enter("clustd", "switchover", "--to", machine.name, "--wait", "110s", timeout=120)
+        check(f"the switchover failed: {moved.stdout}{moved.stderr}", moved.returncode == 0)
     until(f"{machine.name} serves", lambda: cluster.settled() is machine, 60)
     return machine
 
