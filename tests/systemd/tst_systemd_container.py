@@ -6,6 +6,7 @@
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no Docker).
 """
 
+import functools
 import os
 import shutil
 import sys
@@ -97,6 +98,12 @@ def moves_from(host):
     return runs[-1][2]
 
 
+@functools.cache
+def container_name(project, service):
+    is_compose_1 = good(hosts[0], "docker-compose version --short").startswith("1.")
+    return ("_" if is_compose_1 else "-").join((project, service, "1"))
+
+
 def running(box):
     return run(box, "docker ps --format '{{.Names}}'").stdout.split()
 
@@ -114,7 +121,7 @@ def set_up(first):
         good(box, IMAGE)
         box.write("exchange/compose.yml", PROJECT)
         good(box, "cp /exchange/compose.yml /srv/web/docker-compose.yml; cd /srv/web && docker-compose up --no-start")
-    process = "docker inspect -f '{{.State.Pid}}' web_app_1"
+    process = "docker inspect -f '{{.State.Pid}}' " + container_name("web", "app")
     before = good(first, f"cd /srv/web && docker-compose up -d >&2 && {process}")
     made = good(first, f"clustd init --vip {NET}.100/24 --compose /srv/web")
     check("what ran was restarted", good(first, process) == before)
@@ -134,13 +141,13 @@ def one_that_crashes_is_started_again(_):
     """By clustd, since Docker no longer does it; the other one goes on."""
     master = await_master()
     term = status(master)["term"]
-    helper = good(master, "docker inspect -f '{{.State.Pid}}' web_helper_1")
+    helper = good(master, "docker inspect -f '{{.State.Pid}}' " + container_name("web", "helper"))
     before = len(lives())
-    good(master, "kill -9 $(docker inspect -f '{{.State.Pid}}' web_app_1)")
+    good(master, "kill -9 " + good(master, "docker inspect -f '{{.State.Pid}}' " + container_name("web", "app")))
     until("it runs again", lambda: len(lives()) > before)
     until("both run", lambda: len(running(master)) == 2)
-    check("nobody is told", "web_app_1 ended with exit code 137 -> started again" in master.read("exchange/log"))
-    check("the other one was restarted too", helper == good(master, "docker inspect -f '{{.State.Pid}}' web_helper_1"))
+    check("nobody is told", container_name("web", "app") + " ended with exit code 137 -> started again" in master.read("exchange/log"))
+    check("the other one was restarted too", helper == good(master, "docker inspect -f '{{.State.Pid}}' " + container_name("web", "helper")))
     check("the role has moved", status(master)["term"] == term)
 
 
@@ -149,8 +156,8 @@ def is_replaced_by_hand(_):
     master = await_master()
     term = status(master)["term"]
     good(master, "sed -i 's/sleep 100000/sleep 200000/' /srv/web/docker-compose.yml; cd /srv/web && docker-compose up -d")
-    until("it is the new one", lambda: "200000" in run(master, "docker inspect -f '{{.State.Running}} {{.Args}}' web_helper_1").stdout)
-    until("its policy is off", lambda: run(master, "docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' web_helper_1").stdout.strip() == "no")
+    until("it is the new one", lambda: "200000" in run(master, "docker inspect -f '{{.State.Running}} {{.Args}}' " + container_name("web", "helper")).stdout)
+    until("its policy is off", lambda: run(master, "docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' " + container_name("web", "helper")).stdout.strip() == "no")
     check("the role has moved", is_master(hosts.index(master)) and status(master)["term"] == term)
 
 
@@ -212,7 +219,7 @@ def await_steady_master():
 
 def resumes_after_an_outage(_):
     master = await_steady_master()
-    process = "docker inspect -f '{{.State.Pid}}' web_app_1"
+    process = "docker inspect -f '{{.State.Pid}}' " + container_name("web", "app")
     before = good(master, process)
     set_ports("nomaster")
     until("it is frozen", lambda: is_frozen(master))
@@ -321,7 +328,7 @@ def is_known_by_its_name(_):
     other = next(host for host in hosts if host is not master)
     good(other, "mkdir /root/web; cp /srv/web/docker-compose.yml /root/web; cd /root/web && docker-compose up -d --force-recreate --no-deps helper; rm -r /root/web")
     good(other, "cd /srv/web && docker-compose -p staging up -d --no-deps helper")
-    until("only the other project is left", lambda: running(other) == ["staging_helper_1"])
+    until("only the other project is left", lambda: running(other) == [container_name("staging", "helper")])
 
 
 def begins_anew_with_further_files(first):
@@ -353,8 +360,8 @@ def a_failed_init_hands_the_containers_back(first):
     good(first, "cp /exchange/broken.service /exchange/dbus.s* /etc/systemd/system; systemctl daemon-reload; systemctl start dbus")
     failed = run(first, "clustd init --service broken --compose /srv/half", timeout=180)
     check(f"init: {failed.stderr}", failed.returncode == 1 and "init is undone" in failed.stderr)
-    check(f"running: {running(first)}", running(first) == ["half_app_1"])
-    check("the restart policy is lost", "always" in good(first, "docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' half_app_1"))
+    check(f"running: {running(first)}", running(first) == [container_name("half", "app")])
+    check("the restart policy is lost", "always" in good(first, "docker inspect -f '{{.HostConfig.RestartPolicy.Name}}' " + container_name("half", "app")))
 
 
 STORY = [set_up, moves_by_order, one_that_crashes_is_started_again, is_replaced_by_hand, is_killed_whole, is_killed_whole_while_docker_hangs,
