@@ -453,12 +453,17 @@ void ContainerDriver::pollContainerProcesses()
     else if (m_step != Step::Preparing)
         m_projectLock.release();
     const bool wasPaused = std::exchange(m_wasClusterPausedAtLastPoll, isPaused());
-    const bool hasEnded
-        = std::any_of(m_containers.begin(), m_containers.end(), [this](const Container &one) {
-              return one.isRunning() && !m_processes.isContainerAlive(one.id);
-          });
-    if ((isSupervisingContainers() && hasEnded) || (wasPaused && !isPaused()))
+    if ((isSupervisingContainers() && hasUnreportedExit()) || (wasPaused && !isPaused()))
         refreshContainers();
+}
+
+/// Returns true if a container has ended since Docker listed it. Docker's events may be late, so
+/// the container may already have been restarted or replaced.
+bool ContainerDriver::hasUnreportedExit() const
+{
+    return std::ranges::any_of(m_containers, [this](const Container &one) {
+        return one.isRunning() && !m_processes.isContainerAlive(one.id);
+    });
 }
 
 void ContainerDriver::abortHealthCheck()

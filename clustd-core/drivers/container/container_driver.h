@@ -118,6 +118,7 @@ private:
     void handleContainerList(const Containers &containers);
     [[nodiscard]] Containers exitedContainers() const;
     [[nodiscard]] bool hasUnexpectedExit() const;
+    [[nodiscard]] bool hasUnreportedExit() const;
     void applyRestartPolicies();
     bool scheduleContainerRestart(const Container &container, const QString &what);
     void restartToRejoinNamespaces(const Containers &stale);

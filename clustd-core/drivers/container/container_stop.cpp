@@ -23,7 +23,8 @@ void ContainerDriver::stop(const Activation &activation, Done done)
     m_activation = activation;
     m_isStoppingStrayContainers = false;
     const bool isKnown = m_step != Step::Unknown && !isStartOrRestartInFlight()
-        && !m_isRefreshingContainers && clusterNow() >= m_manualChangeGraceEnd;
+        && !m_isRefreshingContainers && clusterNow() >= m_manualChangeGraceEnd
+        && !(isSupervisingContainers() && hasUnreportedExit());
     beginStop(stopTimeout(), kKillWithin, std::move(done));
     if (!isKnown)
         listAndStopRunningContainers();

@@ -556,8 +556,18 @@ private Q_SLOTS:
         QVERIFY(!isRunning(u"bot"_s));
     }
 
+    void whatHasJustBeenReplacedStopsToo_data()
+    {
+        QTest::addColumn<bool>("areEventsLate");
+        QTest::newRow("Docker's events arrive during the stop") << false;
+        QTest::newRow("Docker's events are late") << true;
+    }
+
     void whatHasJustBeenReplacedStopsToo()
     {
+        QFETCH(bool, areEventsLate);
+        if (areEventsLate)
+            write(u"silent"_s);
         makeBot("no");
         QCOMPARE(m_hand->start(), u"ok"_s);
         for (const QString &verb : {u"stop"_s, u"start"_s})
