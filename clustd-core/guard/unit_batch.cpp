@@ -49,7 +49,8 @@ std::uint64_t earliestCleanUp(const FencePlan::Step &step)
 {
     const std::uint64_t now = clockTicksNow();
     const std::optional<ProcessStat> process = readProcessStat(step.pid);
-    return process && process->start < step.number ? now : step.number;
+    // systemd starts ExecStopPost= before it reaps the main process.
+    return process && !process->isDead() && process->start < step.number ? now : step.number;
 }
 
 } // namespace

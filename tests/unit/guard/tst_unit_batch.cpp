@@ -6,6 +6,7 @@
 #include "guard_fixtures.h"
 
 #include <QProcess>
+#include <QScopeGuard>
 
 #include <filesystem>
 #include <optional>
@@ -140,6 +141,27 @@ private Q_SLOTS:
         QTRY_VERIFY(clockTicksNow() > started);
         begin();
         QTRY_VERIFY(isMemberKilled());
+    }
+
+    /// systemd starts ExecStopPost= before it reaps the main process.
+    void aCleanUpIsSparedWhileTheMainProcessIsAZombie()
+    {
+        const pid_t mainProcess = fork();
+        if (mainProcess == 0)
+            _exit(0);
+        QVERIFY(mainProcess > 0);
+        const auto reap = qScopeGuard([mainProcess] { waitpid(mainProcess, nullptr, 0); });
+        siginfo_t ending{};
+        QCOMPARE(waitid(P_PID, id_t(mainProcess), &ending, WEXITED | WNOWAIT), 0);
+        const std::uint64_t ended = clockTicksNow();
+        QTRY_VERIFY(clockTicksNow() > ended);
+        addDriver({"web.service"}, ended + 1, mainProcess);
+        startMember("web.service");
+        const std::uint64_t started = clockTicksNow();
+        QTRY_VERIFY(clockTicksNow() > started);
+        begin();
+        finishCommand();
+        QVERIFY(!isMemberKilled());
     }
 
     void isQuietOnlyWhileNothingRunsOrMustRun()
