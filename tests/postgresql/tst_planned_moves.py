@@ -54,6 +54,19 @@ class TestPostgresqlMoves(TestPostgresql):
         self.switch_over(stalled, "--accept-loss")
         self.await_replicas(2)
 
+    def test_a_blocked_wal_sender_does_not_hold_up_the_shutdown(self):
+        primary = self.primary()
+        stalled, other = (machine for machine in self.machines if machine is not primary)
+        sender = primary.ask(f"SELECT pid FROM pg_stat_replication WHERE application_name = '{stalled.id}'")
+        primary.refuse(stalled)
+        # This WAL fills the socket, so the terminated sender blocks on its error message.
+        primary.ask("SELECT pg_logical_emit_message(true, 'filler', repeat('x', 10000000))")
+        primary.ask(f"SELECT pg_terminate_backend({sender})")
+        self.switch_over(other)
+        primary.refuse(None)
+        self.await_replicas(2)
+        self.assert_nothing_is_lost()
+
     def test_a_replica_that_missed_a_change_of_role_follows_the_next_master(self):
         old = self.primary()
         new, outdated = (machine for machine in self.machines if machine is not old)

@@ -195,10 +195,12 @@ QString Follower::masterConninfo() const
 
 /// Builds the connection string for streaming replication. Its timeouts are short, because a
 /// primary that shuts down waits for its replicas and must not wait long for an unresponsive one.
+/// The primary needs its own `tcp_user_timeout`: a terminated WAL sender ignores
+/// `wal_sender_timeout` while it writes its error message to a full socket.
 QString Follower::replicationConninfo(const QString &name) const
 {
     return u"%1 passfile='%2' application_name=%3 connect_timeout=2 tcp_user_timeout=3000 "
-           u"dbname=postgres options='-c wal_sender_timeout=5000'"_s.arg(
+           u"dbname=postgres options='-c wal_sender_timeout=5000 -c tcp_user_timeout=5000'"_s.arg(
                masterConninfo(), m_server.passwordFile().path(), name);
 }
 
