@@ -15,6 +15,8 @@ using control::EventEntry;
 namespace {
 
 constexpr auto kHeardWithin = 1500ms;
+/// A machine that has run for so long votes and stands again: promises of 2 s clusters are shorter.
+constexpr int kSettledAfterS = 2;
 constexpr std::size_t kTimelineMax = 500;
 
 } // namespace
@@ -67,6 +69,19 @@ void ClusterWatch::close(int i)
     }
     machine = {};
     Q_EMIT changed();
+}
+
+bool ClusterWatch::View::isSettled() const
+{
+    // A new cluster changes its voter set twice to agree on its id. A master whose daemon dies
+    // during such a change cannot keep serving.
+    if (!isHeard || status->clusterId.isEmpty() || status->newSet)
+        return false;
+    return std::ranges::all_of(status->nodes, [](const control::NodeRow &node) {
+        const bool isLinked = node.link == u"self" || node.link == u"up";
+        const bool isWell = node.state == u"active" || node.state == u"follower";
+        return isLinked && isWell && node.uptimeS >= kSettledAfterS;
+    });
 }
 
 ClusterWatch::View ClusterWatch::view(int i) const

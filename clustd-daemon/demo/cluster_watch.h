@@ -36,6 +36,8 @@ public:
         Instant at{}; ///< When that came
         /// The machine's own row in status, or null before the first word.
         [[nodiscard]] const control::NodeRow *self() const;
+        /// Whether the machine sees a complete cluster that is ready for the next fault.
+        [[nodiscard]] bool isSettled() const;
     };
     [[nodiscard]] View view(int i) const;
     /// Newest last; one entry for each event, whoever told it.

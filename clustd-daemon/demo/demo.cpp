@@ -22,8 +22,6 @@ constexpr int kMachines = DemoCluster::kMachines;
 constexpr auto kRedrawEvery = 100ms;
 constexpr auto kRequestWithin = 10s;
 constexpr auto kSwitchoverWithin = 20s;
-/// A machine that has run for so long votes and stands again: promises of 2 s clusters are shorter.
-constexpr int kSettledAfterS = 2;
 
 std::vector<QUrl> urisOf(const DemoCluster &cluster)
 {
@@ -217,15 +215,8 @@ int Demo::settledMaster() const
 bool Demo::isEveryoneBack() const
 {
     for (int i = 0; i < kMachines; ++i) {
-        const ClusterWatch::View view = m_watch.view(i);
-        if (!view.isHeard)
+        if (!m_watch.view(i).isSettled())
             return false;
-        for (const NodeRow &node : view.status->nodes) {
-            const bool isLinked = node.link == u"self" || node.link == u"up";
-            const bool isWell = node.state == u"active" || node.state == u"follower";
-            if (!isLinked || !isWell || node.uptimeS < kSettledAfterS)
-                return false;
-        }
     }
     return settledMaster() >= 0;
 }

@@ -1,6 +1,7 @@
 // Does the demo's board say how it stands, on every size of screen, and does its judge see two
 // services at once?
 
+#include "demo/cluster_watch.h"
 #include "demo/demo_board.h"
 #include "demo/service_runs.h"
 
@@ -159,6 +160,19 @@ private Q_SLOTS:
         model.story = {u"three machines start"_s};
         const std::vector<Line> lines = drawBoard(model, kPlain, {80, 24});
         QCOMPARE(lines.back().plain(), u" three machines start"_s);
+    }
+
+    void theStoryWaitsUntilTheClusterHasAgreedOnItsId()
+    {
+        ClusterWatch::View view{true, statusOf(u"cm-1"_s, u"cm-1"_s)};
+        for (NodeRow &node : view.status->nodes)
+            node.uptimeS = 10;
+        QVERIFY(!view.isSettled());
+        view.status->clusterId = u"0123456789ab"_s;
+        view.status->newSet = view.status->set;
+        QVERIFY(!view.isSettled());
+        view.status->newSet.reset();
+        QVERIFY(view.isSettled());
     }
 
     void theJudgeSees_data()
