@@ -26,8 +26,7 @@ PATIENCE = 90
 @dataclasses.dataclass(frozen=True)
 class Write:
     acknowledged_at: float
-    id: int
-    title: str
+    title: str  # It is unique, and is also the slug.
     path: str  # The path of an upload's URL. It is empty for a post.
 
     @property
@@ -46,6 +45,7 @@ class Author:
         self.last_refusal = None
         self._authorization = f"Basic {base64.b64encode(login.encode()).decode()}"
         self._tls = ssl.create_default_context(cadata=authority)
+        self._upload_directory = ""
         self._numbers = itertools.count(1)
         self._pool = concurrent.futures.ThreadPoolExecutor(CONCURRENCY, initializer=enter_network, initargs=(host.box.init,))
 
@@ -77,8 +77,10 @@ class Author:
         if status != 201 or not text.endswith(b"}"):
             self.last_refusal = f"{route}: {status} {text[-300:]}"
             return None
-        reply = json.loads(text)
-        return Write(time.monotonic(), reply["id"], title, urllib.parse.urlsplit(reply.get("source_url") or "").path)
+        # If the database stops right after the commit, WordPress acknowledges the write without its id and URL.
+        if url := json.loads(text).get("source_url"):
+            self._upload_directory = urllib.parse.urlsplit(url).path.rpartition("/")[0]
+        return Write(time.monotonic(), title, f"{self._upload_directory}/{title}.txt" if route == "media" else "")
 
     def schedule(self, seconds):
         """Creates a post that the cron job must publish, and returns it."""
@@ -129,13 +131,13 @@ class Author:
         return [write for write, reply in zip(uploads, replies) if reply != (200, write.content) or write in unlisted]
 
     def _unlisted(self, route, writes):
-        titles = {}
+        titles = set()
         for first in range(0, len(writes), 100):
-            ids = ",".join(str(write.id) for write in writes[first:first + 100])
-            status, text = self._pool.submit(self._request, f"{API}/{route}&_fields=id,title&per_page=100&include={ids}").result()
+            slugs = ",".join(write.title for write in writes[first:first + 100])
+            status, text = self._pool.submit(self._request, f"{API}/{route}&_fields=title&per_page=100&slug={slugs}").result()
             check(f"the list of {route}: {status} {text[-300:]}", status == 200)
-            titles |= {item["id"]: item["title"]["rendered"] for item in json.loads(text)}
-        return [write for write in writes if titles.get(write.id) != write.title]
+            titles |= {item["title"]["rendered"] for item in json.loads(text)}
+        return [write for write in writes if write.title not in titles]
 
     def certificate_serial(self):
         """Returns the serial number of the site's certificate, or None if there is no trusted connection."""
