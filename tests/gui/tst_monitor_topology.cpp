@@ -322,6 +322,8 @@ private Q_SLOTS:
     {
         const ClusterStatus status = clusterOf(numbered(u"cm-%1"_s, 30), 0);
         Shown f(status, kSmall);
+        // A lease with time left would run down, and repaint its ring, if this test is slow.
+        Q_EMIT f.cluster.connection()->leaseArrived(*status.master, 0, 1200);
         QSignalSpy spy(&f.view.picture(), &QGraphicsScene::changed);
         QCoreApplication::processEvents();
         spy.clear();
