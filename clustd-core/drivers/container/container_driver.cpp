@@ -448,12 +448,12 @@ void ContainerDriver::pollContainerProcesses()
             finishStartOrStop(Outcome::ok());
         return;
     }
-    if (isPaused())
+    if (deferIfPaused())
         m_projectLock.tryLock();
     else if (m_step != Step::Preparing)
         m_projectLock.release();
-    const bool wasPaused = std::exchange(m_wasClusterPausedAtLastPoll, isPaused());
-    if ((isSupervisingContainers() && hasUnreportedExit()) || (wasPaused && !isPaused()))
+    const bool hasPauseEnded = !isPaused() && std::exchange(m_needsRefreshAfterPause, false);
+    if ((isSupervisingContainers() && hasUnreportedExit()) || hasPauseEnded)
         refreshContainers();
 }
 

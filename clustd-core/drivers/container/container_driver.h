@@ -119,6 +119,7 @@ private:
     [[nodiscard]] Containers exitedContainers() const;
     [[nodiscard]] bool hasUnexpectedExit() const;
     [[nodiscard]] bool hasUnreportedExit() const;
+    [[nodiscard]] bool deferIfPaused();
     void applyRestartPolicies();
     bool scheduleContainerRestart(const Container &container, const QString &what);
     void restartToRejoinNamespaces(const Containers &stale);
@@ -192,9 +193,8 @@ private:
     /// without clustd). The driver must finish stopping them before it starts any container.
     bool m_mustFinishStopBeforeStart = false;
     bool m_shouldLeaveContainersRunning = false;
-    /// True if the cluster was paused at the last poll. The driver uses this to detect the end of a
-    /// pause, and then handles the containers that were started during the pause.
-    bool m_wasClusterPausedAtLastPoll = false;
+    /// True if the containers must be examined again once the cluster is no longer paused.
+    bool m_needsRefreshAfterPause = false;
 
     /// Until this time, the driver assumes that an operator is replacing containers with Docker
     /// commands, and does not treat a stopped container as a failure.

@@ -62,7 +62,7 @@ void ContainerDriver::handleContainerList(const Containers &containers)
         Q_EMIT runningChanged();
         Q_EMIT revived();
         disableRestartPolicies(containers, [] {});
-    } else if (m_step == Step::Down && !isPaused()) {
+    } else if (m_step == Step::Down && !deferIfPaused()) {
         disableRestartPolicies(containers, [this, running] {
             if (!running.isEmpty())
                 stopStrayContainers(running);
@@ -89,6 +89,14 @@ bool ContainerDriver::hasUnexpectedExit() const
     });
 }
 
+/// Returns true if the cluster is paused, and then arranges a refresh for the end of the pause.
+/// The poll alone would miss a pause that begins and ends between two of its runs.
+bool ContainerDriver::deferIfPaused()
+{
+    m_needsRefreshAfterPause |= isPaused();
+    return isPaused();
+}
+
 /// Applies the `restart:` policy of each exited container. Nothing is restarted while the cluster
 /// is paused.
 void ContainerDriver::applyRestartPolicies()
@@ -103,7 +111,7 @@ void ContainerDriver::applyRestartPolicies()
     }
     for (const Container &one : ended) {
         const QString what = u"%1 ended with exit code %2"_s.arg(one.name).arg(one.exitCode);
-        if (m_restartPolicies.wouldRestartAfterExit(one) && !isPaused()) {
+        if (m_restartPolicies.wouldRestartAfterExit(one) && !deferIfPaused()) {
             if (!scheduleContainerRestart(one, what))
                 return;
         } else if (one.exitCode != 0) {
@@ -113,7 +121,7 @@ void ContainerDriver::applyRestartPolicies()
     }
     Containers stale = containersWithStaleNamespaces(m_containers);
     stale.removeIf([this](const Container &one) { return m_restartingIds.contains(one.id); });
-    if (!stale.isEmpty() && !isPaused())
+    if (!stale.isEmpty() && !deferIfPaused())
         restartToRejoinNamespaces(stale);
     if (!isAnyRunning && m_restartingIds.isEmpty())
         reportServiceEnded(ended.isEmpty() ? u"the containers are gone"_s

@@ -556,6 +556,26 @@ private Q_SLOTS:
         QVERIFY(!isRunning(u"bot"_s));
     }
 
+    /// The pause begins and ends between two of the driver's polls.
+    void containerStartedDuringShortPauseIsStoppedAfterwards()
+    {
+        makeBot("no");
+        QCOMPARE(m_hand->await([this](auto done) { m_hand->driver->sweep(5s, done); }), u"ok"_s);
+        QTRY_VERIFY(QFile::exists(path(u"events"_s)));
+        const auto isProcessKnown = [this] {
+            guard::FencePlan plan;
+            return m_hand->driver->addFence(plan, m_hand->activation)
+                && std::ranges::count(plan.steps(), pidOf(u"bot"_s), &guard::FencePlan::Step::pid)
+                > 0;
+        };
+        m_hand->driver->setPaused(true);
+        byHand(u"start"_s, u"bot"_s);
+        QTRY_VERIFY(isProcessKnown());
+        QVERIFY(isRunning(u"bot"_s));
+        m_hand->driver->setPaused(false);
+        QTRY_VERIFY(!isRunning(u"bot"_s));
+    }
+
     void whatHasJustBeenReplacedStopsToo_data()
     {
         QTest::addColumn<bool>("areEventsLate");
