@@ -26,6 +26,7 @@ UNITS = {
 # Before its call number $AT it sends $SIGNAL to the process group of the command, as a terminal does.
 SYSTEMCTL = """\
 #!/bin/sh
+exec 9>/exchange/systemctl.lock && flock --shared 9
 echo "$@" >>/exchange/calls
 [ "$(wc -l </exchange/calls)" != "$AT" ] || kill -"$SIGNAL" -"$PPID"
 exec /usr/bin/systemctl "$@"
@@ -79,6 +80,8 @@ def disturbed(box, line, signal, at):
     """@return the answer, and whether the signal was sent"""
     box.write("exchange/calls", "")
     answer = run(box, f"PATH=/exchange/bin:$PATH SIGNAL={signal} AT={at} setsid --wait env --default-signal {line}")
+    # systemctl has its own session and outlives a killed command. Its step must have ended before the state is judged.
+    good(box, "flock /exchange/systemctl.lock true")
     return answer, len(box.read("exchange/calls").splitlines()) >= at
 
 
