@@ -434,10 +434,11 @@ private Q_SLOTS:
         m_systemd->onStop = [this](const QString &name) {
             m_systemd->become(name, u"deactivating"_s, u"stop"_s);
         };
-        const auto fence = [this] {
-            return await([this](auto done) { m_driver->fence(Activation(), 100ms, 100ms, done); });
+        // Only the first fence must time out. The others end when systemd has answered.
+        const auto fence = [this](Duration limit = 5s) {
+            return await([&](auto done) { m_driver->fence(Activation(), 100ms, limit, done); });
         };
-        QString why = fence().why;
+        QString why = fence(100ms).why;
         QVERIFY2(why.contains(u"only its own stop command can end it"), qPrintable(why));
         QVERIFY(m_systemd->calls.filter(u"KillUnit"_s).isEmpty());
 
