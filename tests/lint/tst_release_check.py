@@ -56,6 +56,36 @@ class TestReleaseCheck(unittest.TestCase):
         self.shell("rm -r build/candidate")
         self.assertEqual(self.steps_run(), ["candidate"])
 
+    def save_and_lose_the_build_directory(self):
+        self.shell(f".dev/release-check --save; {COMMIT}; rm -r build; mkdir build")
+
+    def test_another_checkout_repeats_only_the_steps_whose_artifact_it_lacks(self):
+        self.steps_run()
+        self.shell(f".dev/release-check --save; {COMMIT}")
+        self.assertEqual(self.steps_run(), [])
+        self.shell("rm -r build; mkdir build")
+        self.assertEqual(self.steps_run(), ["candidate"])
+        self.assertTrue(self.published.exists())
+
+    def test_saving_keeps_the_results_of_other_checkouts(self):
+        self.steps_run()
+        self.save_and_lose_the_build_directory()
+        self.save_and_lose_the_build_directory()
+        self.assertEqual(self.steps_run("code"), [])
+
+    def test_a_saved_result_expires_when_its_inputs_or_its_command_change(self):
+        self.steps_run()
+        for change in ("echo more >>code", "sed -i 's/grep/grep -q/' .dev/release-steps"):
+            self.save_and_lose_the_build_directory()
+            self.shell(f"{change}; {COMMIT}")
+            self.assertEqual(self.steps_run("code"), ["code"])
+
+    def test_a_failed_step_is_not_saved(self):
+        self.shell(f"echo bad >code; {COMMIT}")
+        self.steps_run(code=1)
+        self.save_and_lose_the_build_directory()
+        self.assertEqual(self.steps_run(code=1), ["code"])
+
     def test_a_commit_during_the_run_prevents_the_release(self):
         (self.top / ".dev/release-steps").write_text(f"{STEPS}step last manual 'echo more >>code; {COMMIT}'\n")
         self.shell(COMMIT)
