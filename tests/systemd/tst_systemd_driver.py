@@ -227,14 +227,38 @@ def runs_only_on_the_master(box):
     judge(box)
 
 
+def rests_beside_a_failed_job(box):
+    """A query loads the stopped timer, and systemd then signals a change of its job. That signal must not cause the next query."""
+    def has_a_quiet_second():
+        monitor = box.enter("timeout", "1", "dbus-monitor", "--system", "--profile", "type=method_call,member=GetAll")
+        check(f"dbus-monitor: {monitor.stderr}", monitor.returncode == 124)
+        return "NameLost" in monitor.stdout and "GetAll" not in monitor.stdout  # A client loses its name when it becomes a monitor.
+
+    box.systemctl("stop", "clustd.service")
+    box.enter("rm", "-f", "/var/lib/clustd/vote")
+    follower = CONFIG.replace("machines: []", 'machines: ["ws://127.0.0.1:3002"]')
+    box.write("programs/clustd.yml", follower + "  - {name: job, type: systemd, unit: job.timer}\n")
+    check("the timer does not start", box.systemctl("start", "job.timer").returncode == 0)
+    box.systemctl("start", "--no-block", "clustd.service")
+    until("the timer is stopped", lambda: state(box, "job.timer") == "inactive")
+    until("clustd has finished its start", has_a_quiet_second)
+    box.systemctl("start", "job.service")
+    until("clustd leaves systemd alone", has_a_quiet_second)
+    check("the job has not failed, so the test shows nothing", state(box, "job.service") == "failed")
+    box.systemctl("start", "job.timer")
+    until("the timer is stopped again", lambda: state(box, "job.timer") == "inactive", patience=5)
+
+
 STORY = [starts_the_unit, knows_of_its_end, counts_what_keeps_ending, bears_a_restart_by_hand, daemon_dies,
     daemon_hangs, all_die_together, without_a_bus, systemd_executes_itself_anew, refuses_an_enabled_unit,
-    names_what_a_script_lacks, takes_over_running_units, stops_with_clustd, runs_only_on_the_master]
+    names_what_a_script_lacks, takes_over_running_units, stops_with_clustd, runs_only_on_the_master, rests_beside_a_failed_job]
 
 
 def prepare(box):
     box.write("units/slow.service", "[Unit]\nDefaultDependencies=no\n[Service]\nExecStart=/bin/sleep infinity\n"
         "ExecStartPre=/bin/sh -c 'until [ -e /run/ready ]; do sleep 0.1; done'\n")
+    box.write("units/job.service", "[Unit]\nDefaultDependencies=no\n[Service]\nType=oneshot\nExecStart=/bin/false\n")
+    box.write("units/job.timer", "[Unit]\nDefaultDependencies=no\n[Timer]\nOnCalendar=*-02-29 03:00\n")
     for name, text in UNITS.items():
         box.write(os.path.join("units", name), text)
     box.write("programs/clustd.yml", CONFIG)

@@ -4,6 +4,7 @@
 #include "drivers/systemd/unit_names.h"
 #include "util/log_categories.h"
 
+#include <QDBusArgument>
 #include <QDBusPendingCall>
 #include <QDBusPendingCallWatcher>
 
@@ -30,6 +31,7 @@ constexpr auto kBusPath = "/org/freedesktop/DBus"_L1;
 constexpr auto kSystemd = "org.freedesktop.systemd1"_L1;
 constexpr auto kSystemdPath = "/org/freedesktop/systemd1"_L1;
 constexpr auto kManager = "org.freedesktop.systemd1.Manager"_L1;
+constexpr auto kUnit = "org.freedesktop.systemd1.Unit"_L1;
 constexpr auto kProperties = "org.freedesktop.DBus.Properties"_L1;
 
 } // namespace
@@ -115,7 +117,7 @@ void SystemdBus::follow(const QStringList &units)
 SystemdBus::Signal SystemdBus::changeOf(const QString &unit)
 {
     return {unitObjectPath(unit), kProperties, u"PropertiesChanged"_s,
-        SLOT(onUnitSignal(QDBusMessage))};
+        SLOT(onPropertiesChanged(QDBusMessage))};
 }
 
 QList<SystemdBus::Signal> SystemdBus::wantedSignals() const
@@ -124,7 +126,7 @@ QList<SystemdBus::Signal> SystemdBus::wantedSignals() const
                              SLOT(onDisconnected())},
         {kBusPath, kBus, u"NameOwnerChanged"_s, SLOT(onOwnerChanged(QDBusMessage))},
         {kSystemdPath, kManager, u"JobRemoved"_s, SLOT(onJobRemoved(QDBusMessage))},
-        {kSystemdPath, kManager, u"Reloading"_s, SLOT(onUnitSignal(QDBusMessage))}};
+        {kSystemdPath, kManager, u"Reloading"_s, SLOT(onReloading(QDBusMessage))}};
     for (const QString &unit : m_units)
         wanted += changeOf(unit);
     return wanted;
@@ -172,6 +174,7 @@ void SystemdBus::dropConnection()
         return;
     for (const Signal &one : wantedSignals())
         m_connection.disconnect({}, one.path, one.interface, one.name, this, one.slot);
+    m_signalledValues.clear();
     m_connection = QDBusConnection(QString());
     QDBusConnection::disconnectFromPeer(std::exchange(m_name, {}));
 }
@@ -237,9 +240,24 @@ void SystemdBus::send(const QString &service, const QString &path, const QString
 
 // ---- hearing
 
-void SystemdBus::onUnitSignal(const QDBusMessage & /*message*/)
+void SystemdBus::onReloading(const QDBusMessage & /*message*/)
 {
     Q_EMIT changed();
+}
+
+/// Ignores a signal that repeats the previous values. A query makes systemd load a stopped unit,
+/// such as a timer, and signal the units that it refers to. Another query in response would cause
+/// an endless loop. A real change of state always differs, at least in its timestamp.
+void SystemdBus::onPropertiesChanged(const QDBusMessage &message)
+{
+    // interface, values, names of further properties
+    const QVariantList arguments = message.arguments();
+    auto values = qdbus_cast<QVariantMap>(arguments.value(1));
+    // Structures cannot be compared. The only one that matters is the job, whose end has a signal.
+    values.removeIf([](QVariantMap::iterator one) { return one->canConvert<QDBusArgument>(); });
+    QVariantMap &previous = m_signalledValues[{message.path(), arguments.value(0) == kUnit}];
+    if (std::exchange(previous, values) != values || values.isEmpty())
+        Q_EMIT changed();
 }
 
 void SystemdBus::onJobRemoved(const QDBusMessage &message)

@@ -4,11 +4,14 @@
 
 #include <QDBusConnection>
 #include <QDBusMessage>
+#include <QHash>
 #include <QObject>
 #include <QStringList>
 #include <QTimer>
+#include <QVariantMap>
 
 #include <functional>
+#include <utility>
 
 namespace clustd::drivers {
 
@@ -64,7 +67,8 @@ Q_SIGNALS:
     void jobEnded(const QString &unit, const QString &result);
 
 private Q_SLOTS:
-    void onUnitSignal(const QDBusMessage &message);
+    void onReloading(const QDBusMessage &message);
+    void onPropertiesChanged(const QDBusMessage &message);
     void onJobRemoved(const QDBusMessage &message);
     void onOwnerChanged(const QDBusMessage &message);
     void onDisconnected();
@@ -93,6 +97,9 @@ private:
 
     const bool m_isOfUser;
     QStringList m_units; ///< Whose signals are wanted
+    /// The values of the last signal, by object path. Each unit has two entries: true for the
+    /// properties of all units, and false for those of its type.
+    QHash<std::pair<QString, bool>, QVariantMap> m_signalledValues;
     QString m_name; ///< Of the connection in Qt's table; empty: there is none
     QDBusConnection m_connection;
     bool m_isReady = false;

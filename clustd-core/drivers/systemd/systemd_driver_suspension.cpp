@@ -46,7 +46,7 @@ void SystemdDriver::updateDependencies()
         askUnits(m_bus, names, false, kAnswerWithin, update);
 }
 
-/// systemd sends no signal when it loads another unit that stops with this one.
+/// The driver is not notified when systemd loads another unit that stops with this one.
 void SystemdDriver::prepareSuspension()
 {
     if (const auto unit = isTimer() ? std::nullopt : readUnit(m_bus, m_last, kRefreshTimeout))

@@ -131,15 +131,16 @@ public:
         unit(name)[QStringLiteral("ActiveState")] = active;
         unit(name)[QStringLiteral("SubState")] = sub;
         unit(name)[QStringLiteral("Result")] = result;
+        unit(name)[QStringLiteral("StateChangeTimestampMonotonic")] = ++m_stateChanges;
         tell(name);
         tell(name);
     }
-    void tell(const QString &name)
+    void tell(const QString &name, const QString &interface = QStringLiteral("Unit"))
     {
         QDBusMessage signal = QDBusMessage::createSignal(pathOf(name),
             QStringLiteral("org.freedesktop.DBus.Properties"), QStringLiteral("PropertiesChanged"));
-        signal.setArguments(
-            {QStringLiteral("org.freedesktop.systemd1.Unit"), QVariantMap(), QStringList()});
+        signal.setArguments({QString(QStringLiteral("org.freedesktop.systemd1.") + interface),
+            describe(pathOf(name)), QStringList()});
         QDBusConnection(m_name).send(signal);
     }
     void endJob(const QString &name, const QString &result)
@@ -278,6 +279,7 @@ private:
     QProcess m_bus;
     QString m_name;
     QString m_jobType;
+    qulonglong m_stateChanges = 0;
     QHash<QString, QVariantMap> m_units;
     QHash<QString, QString> m_aliases; ///< Object path -> the unit's own name
 };
