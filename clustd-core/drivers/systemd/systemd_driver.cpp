@@ -87,7 +87,7 @@ void SystemdDriver::setStep(Step step)
 {
     m_step = step;
     m_inStep.forget();
-    m_isUnmountRetryDue = false;
+    m_isStopRetryDue = false;
     if (step == Step::Examining || step == Step::Stopping)
         m_isOnlyCheckLate = false;
     const bool isInAction = step != Step::Up && step != Step::Down && step != Step::Ended;
@@ -579,14 +579,16 @@ void SystemdDriver::recordMountClients(const UnitState &unit)
         Q_EMIT runningChanged();
 }
 
-/// systemd tries only once, but a mount stays busy until its killed users have ended.
-void SystemdDriver::retryUnmount()
+/// systemd tries only once, but a mount stays busy until its killed users have ended, and somebody
+/// may start a unit again before the driver has seen it stop.
+void SystemdDriver::retryStop()
 {
-    if (std::exchange(m_isUnmountRetryDue, true))
+    if (std::exchange(m_isStopRetryDue, true))
         return;
-    const bool isFence = m_killWithin < kKillWithin;
-    QTimer::singleShot(isFence ? kLookAgainAfter : kPulseInAction, this, m_inStep.whileOn([this] {
-        m_isUnmountRetryDue = false;
+    // A fence kills other units, but it can only wait for an unmount.
+    const bool isUrgent = m_killWithin < kKillWithin && isMountUnit(own().unit);
+    QTimer::singleShot(isUrgent ? kLookAgainAfter : kPulseInAction, this, m_inStep.whileOn([this] {
+        m_isStopRetryDue = false;
         askToStop();
     }));
 }

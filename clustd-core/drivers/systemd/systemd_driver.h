@@ -122,7 +122,7 @@ private:
     void onDown();
     void killProcesses();
     void recordMountClients(const UnitState &unit);
-    void retryUnmount();
+    void retryStop();
     [[nodiscard]] bool sparesCleanUp() const;
     [[nodiscard]] bool areProcessesLeft() const;
 
@@ -167,7 +167,7 @@ private:
     bool m_isStoppingEarly = false; ///< The latest stop was begun by beginFence().
     quint64 m_noCleanUpBefore = 0; ///< No process older than this clock tick runs ExecStopPost=.
     QList<FoundProcess> m_mountClients; ///< The processes that serve a FUSE mount unit.
-    bool m_isUnmountRetryDue = false;
+    bool m_isStopRetryDue = false;
     bool m_areLeft = false; ///< The unit has stopped, and processes of it have not
     bool m_isIntruder = false; ///< What is being stopped was started by somebody else
     bool m_isOfPackage = false; ///< The unit was stopped while packages were changing

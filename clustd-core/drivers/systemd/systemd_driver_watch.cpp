@@ -38,6 +38,12 @@ void resetKilledUnits(
     }
 }
 
+/// A unit that is up and has a job may be waiting for its turn to stop.
+bool isNotStopping(const UnitState &unit)
+{
+    return (unit.isUp() && unit.job().isEmpty()) || unit.text(u"ActiveState"_s) == u"activating";
+}
+
 } // namespace
 
 // ---- supervision
@@ -135,8 +141,8 @@ void SystemdDriver::onLooked(const QList<UnitState> &units)
             onDown();
         else if (!isDown && !m_trouble.isEmpty() && !m_isKilling)
             finish(Outcome::failed(u"stop: "_s + m_trouble));
-        else if (isMountUnit(unit.unit()) && unit.isUp() && unit.job().isEmpty())
-            retryUnmount();
+        else if (std::ranges::any_of(units, isNotStopping))
+            retryStop();
         return;
     }
     case Step::Down: {

@@ -398,6 +398,36 @@ private Q_SLOTS:
         QTRY_COMPARE(m_systemd->calls.last(), u"ResetFailedUnit "_s + m_unit);
     }
 
+    void aUnitThatIsStartedDuringItsStopIsStoppedAgain_data()
+    {
+        QTest::addColumn<bool>("isStillStarting");
+        QTest::newRow("active") << false;
+        QTest::newRow("activating") << true;
+    }
+    void aUnitThatIsStartedDuringItsStopIsStoppedAgain()
+    {
+        QFETCH(bool, isStillStarting);
+        QVERIFY(start().isOk);
+        const auto orderlyStop = m_systemd->onStop;
+        int stops = 0;
+        m_systemd->onStop = [&](const QString &name) {
+            orderlyStop(name);
+            if (name != m_unit || ++stops > 1)
+                return;
+            if (isStillStarting) {
+                m_systemd->setJob(name, u"start"_s);
+                m_systemd->become(name, u"activating"_s, u"start"_s);
+            } else {
+                m_systemd->become(name, u"active"_s, u"running"_s);
+            }
+        };
+        const Outcome stopped = stop();
+        m_systemd->onStop = orderlyStop;
+        QVERIFY2(stopped.isOk, qPrintable(stopped.why));
+        QCOMPARE(stops, 2);
+        QVERIFY(!m_systemd->calls.contains(u"KillUnit "_s + m_unit));
+    }
+
     /// KillMode=process and SendSIGKILL=no: for systemd the unit has stopped then.
     void whatAStoppedUnitLeavesBehindIsEnded_data()
     {
