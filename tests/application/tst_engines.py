@@ -15,7 +15,7 @@ from rig.checks import check
 from rig.data_host import data_lab
 from rig.engine import on_each
 from rig.galera import Galera
-from rig.glusterfs import GlusterFs
+from rig.glusterfs import GlusterFs, await_peers
 from rig.shell import expect, run, status, until
 
 ENGINES = {"galera": Galera, "glusterfs": GlusterFs}
@@ -101,6 +101,16 @@ class Story:
             self.engine.replace_disk(self.engine.master())
             self.await_complete_copies()
 
+    def rejoin_waits_for_a_slow_peer(self):
+        """The script's last restart must not interrupt a peer's handshake. A private mount hides the brick, so that this machine counts as new."""
+        working, slow, new = self.engine.machines
+        expect(slow, "systemctl reset-failed glusterd; systemctl stop glusterd")
+        expect(slow, "systemd-run --on-active=20s --timer-property=AccuracySec=1s systemctl start glusterd")
+        rejoin = f"sh /usr/share/doc/clustd/examples/glusterfs/rejoin-pool {working.address}"
+        new.set_up(f"unshare --mount sh -ec 'umount --lazy /srv/brick; {rejoin}'")
+        check("the script has ended before the slow peer was back", run(slow, "systemctl is-active glusterd").returncode == 0)
+        on_each(self.engine.machines, await_peers)
+
     def full_brick_is_named(self):
         full = self.engine.servers[1]
         expect(full, "fallocate --length $(($(stat -f -c '(%a - %b / 200) * %S' /srv/brick))) /srv/brick/filler")
@@ -154,7 +164,8 @@ class Story:
 
     STEPS = [set_up, switchover, partition, network_outages, all_lose_power, all_shut_down, rolling_upgrade, machine_is_replaced, can_lose_one_is_true,
              steady_writing_raises_no_alarm]
-    STEPS_OF_ENGINE = {"galera": [abandoned_sessions_end, bootstrap_without_a_dead_server], "glusterfs": [disk_is_replaced, full_brick_is_named]}
+    STEPS_OF_ENGINE = {"galera": [abandoned_sessions_end, bootstrap_without_a_dead_server],
+                       "glusterfs": [disk_is_replaced, rejoin_waits_for_a_slow_peer, full_brick_is_named]}
 
 
 def main():
