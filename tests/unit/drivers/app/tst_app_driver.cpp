@@ -12,6 +12,7 @@
 #include <csignal>
 
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 namespace clustd::drivers {
@@ -56,6 +57,13 @@ private:
             // 0 would be everybody here.
             if (const auto pid = pid_t(process.processId()); pid > 0)
                 ::kill(pid, number);
+        }
+        /// Returns once all threads have stopped. Until then, the program can still answer.
+        [[nodiscard]] bool suspend() const
+        {
+            signal(SIGSTOP);
+            siginfo_t info = {};
+            return ::waitid(P_PID, id_t(process.processId()), &info, WSTOPPED | __WALL) == 0;
         }
         [[nodiscard]] std::vector<Stamp> read() const
         {
@@ -137,7 +145,7 @@ private Q_SLOTS:
         d.activation.deadline = clusterNow() + 700ms;
         QCOMPARE(d.start(), u"ok"_s);
         QTRY_VERIFY(!program.read().empty());
-        program.signal(SIGSTOP);
+        QVERIFY(program.suspend());
         QTRY_VERIFY(bootTime() > end);
         program.signal(SIGCONT);
         QTRY_VERIFY(bootTime() > end + 100ms);
@@ -152,7 +160,7 @@ private Q_SLOTS:
         Program program(u"c++"_s, d);
         QCOMPARE(d.start(), u"ok"_s);
         QSignalSpy ended(d.driver.get(), &Driver::ended);
-        program.signal(SIGSTOP);
+        QVERIFY(program.suspend());
         QCOMPARE(d.stop(), u"ok"_s);
         QTRY_COMPARE(program.process.state(), QProcess::NotRunning);
         QCOMPARE(ended.size(), 0);
