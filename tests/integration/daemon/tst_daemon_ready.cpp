@@ -123,7 +123,11 @@ private Q_SLOTS:
         // Nor does the next daemon start it.
         const qint64 before = cluster.daemonPid(0);
         QCOMPARE(::kill(pid_t(before), SIGKILL), 0);
-        QTRY_VERIFY_WITH_TIMEOUT(cluster.daemonPid(0) > 0 && cluster.daemonPid(0) != before, kWait);
+        const auto isReplaced = [&] {
+            const qint64 pid = cluster.daemonPid(0);
+            return pid > 0 && pid != before;
+        };
+        QTRY_VERIFY_WITH_TIMEOUT(isReplaced(), kWait);
         QTRY_VERIFY_WITH_TIMEOUT(cluster.alarms(0).contains(u"service-unhealthy"_s), kWait);
         QCOMPARE(cluster.runs().size(), std::size_t(1));
 

@@ -25,8 +25,10 @@ class TestDaemonReplaced : public QObject
         if (before == 0)
             return u"there is no daemon"_s;
         ::kill(pid_t(before), signal);
-        const auto isReplaced
-            = [&] { return cluster.daemonPid(i) != 0 && cluster.daemonPid(i) != before; };
+        const auto isReplaced = [&] {
+            const qint64 pid = cluster.daemonPid(i);
+            return pid > 0 && pid != before;
+        };
         if (!QTest::qWaitFor(isReplaced, kWait))
             return u"no other daemon has come"_s;
         for (int each = 0; each < 3; ++each) {

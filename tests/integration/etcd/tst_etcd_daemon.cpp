@@ -181,8 +181,11 @@ private Q_SLOTS:
         QTRY_COMPARE_WITH_TIMEOUT(fleet.runs().size(), std::size_t(1), kWait);
         const qint64 daemon = fleet.daemonPid(master);
         ::kill(pid_t(daemon), SIGKILL);
-        QTRY_VERIFY_WITH_TIMEOUT(
-            fleet.daemonPid(master) > 0 && fleet.daemonPid(master) != daemon, kWait);
+        const auto isReplaced = [&] {
+            const qint64 pid = fleet.daemonPid(master);
+            return pid > 0 && pid != daemon;
+        };
+        QTRY_VERIFY_WITH_TIMEOUT(isReplaced(), kWait);
         QCOMPARE(fleet.waitForMaster(), master);
         QCOMPARE(fleet.runs().size(), std::size_t(1));
 

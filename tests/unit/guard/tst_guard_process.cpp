@@ -320,7 +320,11 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(fencerPid() > 0, kWait);
         const pid_t first = fencerPid();
         ::kill(first, SIGKILL);
-        QTRY_VERIFY_WITH_TIMEOUT(fencerPid() > 0 && fencerPid() != first, kWait);
+        const auto isReplaced = [&] {
+            const qint64 pid = fencerPid();
+            return pid > 0 && pid != first;
+        };
+        QTRY_VERIFY_WITH_TIMEOUT(isReplaced(), kWait);
         killGuardAndRunner(true);
         QTRY_VERIFY_WITH_TIMEOUT(
             !journal().filter(QRegularExpression(u"^fence in "_s)).isEmpty(), kWait);
