@@ -189,6 +189,8 @@ private Q_SLOTS:
         QCOMPARE(fleet.waitForMaster(), master);
         QCOMPARE(fleet.runs().size(), std::size_t(1));
 
+        // A pause waits only for the machines that the new daemon has already heard of.
+        QTRY_COMPARE_WITH_TIMEOUT(states(fleet, master).count(u"follower"_s), 1, kWait);
         const CommandResult paused = fleet.command(1 - master, {u"pause"_s});
         QVERIFY2(paused.code == 0, paused.err.constData());
         QVERIFY(fleet.status(1 - master)[u"paused"_s].toBool());
