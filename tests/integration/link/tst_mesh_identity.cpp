@@ -57,6 +57,8 @@ void TestMeshIdentity::twinWithOurIdIsAnAlarmOnBothSides()
 void TestMeshIdentity::secondIncarnationWhileTheFirstAnswersIsRefused()
 {
     MeshMachine a("n1"), first("n2", 1), second("n2", 2);
+    // The first incarnation has about one heartbeat interval to answer, even on a busy host.
+    a.config.heartbeat = std::chrono::seconds(1);
     QCOMPARE(a.listen(), QString());
     QCOMPARE(first.listen(), QString());
     QCOMPARE(second.listen(), QString());
