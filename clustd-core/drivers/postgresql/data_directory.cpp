@@ -3,9 +3,9 @@
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/processes/scoped_file_system_user.h"
 #include "util/descriptor.h"
-#include "util/read_file.h"
 #include "util/replace_file.h"
 
+#include <QBuffer>
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
@@ -24,6 +24,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr auto kHbaComment = "# clustd: the machines of this cluster replicate from each other";
+constexpr qsizetype kHbaFileBytesMax = 4 * kUntrustedFileBytesMax;
 
 Result<void> fileError(const QString &path, const QString &why)
 {
@@ -37,10 +38,14 @@ bool DataDirectory::hasData() const
     return QFileInfo::exists(m_path + u"/PG_VERSION"_s);
 }
 
+QByteArray DataDirectory::readFile(const QString &name) const
+{
+    return readUntrustedFile(m_path + u'/' + name, m_ownerAccount).value_or(QByteArray());
+}
+
 std::optional<DataDirectory::PostmasterInfo> DataDirectory::readPostmasterInfo() const
 {
-    const ScopedFileSystemUser fsUser(m_ownerAccount);
-    const QList<QByteArray> lines = readFileOrEmpty(m_path + u"/postmaster.pid"_s).split('\n');
+    const QList<QByteArray> lines = readFile(u"postmaster.pid"_s).split('\n');
     PostmasterInfo server;
     server.pid = pid_t(lines.value(0).toLongLong());
     server.port = lines.value(3).toUShort();
@@ -65,6 +70,9 @@ bool DataDirectory::isServerRunning() const
     QFile file(u"/proc/%1/cmdline"_s.arg(known->pid));
     if (!file.open(QIODevice::ReadOnly)) // The process has exited, or /proc hides it.
         return ::kill(known->pid, 0) == 0;
+    // Root signals this process, so the file must not be able to name another user's.
+    if (m_ownerAccount && QFileInfo(u"/proc/%1"_s.arg(known->pid)).ownerId() != m_ownerAccount->uid)
+        return false;
     const QByteArrayList words = file.readAll().split('\0');
     const QString program = QFileInfo(QString::fromLocal8Bit(words.first())).fileName();
     if (program != u"postgres" && program != u"postmaster")
@@ -85,8 +93,8 @@ Result<void> DataDirectory::setStandbySignal(bool isStandby) const
         return {};
     }
     // Create standby.signal. If the file exists and belongs to another user, it cannot be opened
-    // and must be replaced.
-    if (!file.open(QIODevice::WriteOnly) && !(file.remove() && file.open(QIODevice::WriteOnly)))
+    // and must be replaced. Opening a pipe only for writing would block.
+    if (!file.open(QIODevice::ReadWrite) && !(file.remove() && file.open(QIODevice::ReadWrite)))
         return fileError(file.fileName(), file.errorString());
     return removeRecoverySignal();
 }
@@ -113,15 +121,13 @@ bool DataDirectory::isPointInTimeRecoveryPending() const
 /// Parses the line "START WAL LOCATION: 0/24000028 (file 000000010000000000000024)".
 QString DataDirectory::backupStartWalFile() const
 {
-    const ScopedFileSystemUser fsUser(m_ownerAccount);
-    QFile file(m_path + u"/backup_label"_s);
-    const QString first
-        = file.open(QIODevice::ReadOnly) ? QString::fromLatin1(file.readLine()) : QString();
+    const QString first = QString::fromLatin1(readFile(u"backup_label"_s)).section(u'\n', 0, 0);
     return first.section(u"(file "_s, 1).section(u')', 0, 0);
 }
 
 quint64 DataDirectory::walSegmentSize() const
 {
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
     const QFileInfoList files
         = QDir(m_path + u"/pg_wal"_s).entryInfoList({u"0???????????????????????"_s}, QDir::Files);
     return files.isEmpty() ? 0 : quint64(files.first().size());
@@ -129,14 +135,12 @@ quint64 DataDirectory::walSegmentSize() const
 
 int DataDirectory::majorVersion() const
 {
-    const ScopedFileSystemUser fsUser(m_ownerAccount);
-    return readFileOrEmpty(m_path + u"/PG_VERSION"_s).trimmed().toInt();
+    return readFile(u"PG_VERSION"_s).trimmed().toInt();
 }
 
 std::optional<DataDirectory::ControlHeader> DataDirectory::readControlHeader() const
 {
-    const ScopedFileSystemUser fsUser(m_ownerAccount);
-    const QByteArray bytes = readUntrustedFile(m_path + u"/global/pg_control"_s).value_or("");
+    const QByteArray bytes = readFile(u"global/pg_control"_s);
     ControlHeader header;
     if (size_t(bytes.size()) < sizeof header)
         return std::nullopt;
@@ -168,8 +172,7 @@ QStringList DataDirectory::slotNames() const
 
 QByteArray DataDirectory::autoConfText() const
 {
-    const ScopedFileSystemUser fsUser(m_ownerAccount);
-    return readFileOrEmpty(m_path + u"/postgresql.auto.conf"_s);
+    return readFile(u"postgresql.auto.conf"_s);
 }
 
 Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
@@ -178,12 +181,19 @@ Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
     const QString path = m_path + u"/postgresql.auto.conf"_s;
     // Fail if the file exists but cannot be read. Replacing it would discard the settings that
     // ALTER SYSTEM has stored in it.
-    QFile file(path);
-    if (file.exists() && !file.open(QIODevice::ReadOnly))
-        return fileError(path, file.errorString() + u"; let the database's user own this file"_s);
-    const QByteArray before = file.isOpen() ? file.readAll() : QByteArray();
+    const Result<QByteArray> before = readUntrustedFile(path, m_ownerAccount);
+    if (!before)
+        return fail(ErrorCode::System, {}, before.error().what,
+            u"correct the file, and let the database's user own it"_s);
+    const QByteArray text = withAutoConfSettings(*before, values);
+    return text == *before ? Result<void>() : replaceFile(followSymlink(path), text);
+}
+
+QByteArray withAutoConfSettings(
+    const QByteArray &text, const DataDirectory::AutoConfSettings &values)
+{
     QByteArray lines;
-    for (const QByteArray &line : before.split('\n')) {
+    for (const QByteArray &line : text.split('\n')) {
         const QString name = QString::fromUtf8(line).section(u'=', 0, 0).trimmed();
         if (!line.isEmpty() && !values.contains(name))
             lines += line + '\n';
@@ -198,7 +208,7 @@ Result<void> DataDirectory::updateAutoConf(const AutoConfSettings &values) const
                       .toUtf8()
                 + "'\n";
     }
-    return lines == before ? Result<void>() : replaceFile(followSymlink(path), lines);
+    return lines;
 }
 
 void DataDirectory::removeLegacyPasswordFile() const
@@ -256,7 +266,8 @@ Result<bool> disableDebianAutoStart(
     const ScopedFileSystemUser fsUser(actingAccount);
     QFile file(startFile);
     // Debian treats a missing start.conf as 'auto'.
-    const QByteArray text = file.exists() ? readUntrustedFile(startFile).value_or("") : "auto\n";
+    const QByteArray text
+        = file.exists() ? readUntrustedFile(startFile, actingAccount).value_or("") : "auto\n";
     if (!file.open(QIODevice::ReadWrite))
         return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(startFile, file.errorString()));
     QList<QByteArray> lines = text.split('\n');
@@ -279,6 +290,14 @@ QString requiredHbaRules(const QString &owner)
     return u"local all %1 peer\nhost replication,postgres clustd all scram-sha-256\n"_s.arg(owner);
 }
 
+Result<QByteArray> readHbaText(const QString &hbaFile, const std::optional<Account> &actingAccount)
+{
+    Result<QByteArray> text = readUntrustedFile(hbaFile, actingAccount, kHbaFileBytesMax);
+    if (text && !QFileInfo::exists(hbaFile))
+        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, qt_error_string(ENOENT)));
+    return text;
+}
+
 Result<void> replaceHbaFile(
     const QString &hbaFile, const QByteArray &text, const std::optional<Account> &actingAccount)
 {
@@ -291,22 +310,22 @@ Result<void> replaceHbaFile(
 Result<bool> addRequiredHbaRules(
     const QString &hbaFile, const QString &owner, const std::optional<Account> &actingAccount)
 {
-    const ScopedFileSystemUser fsUser(actingAccount);
-    QFile file(hbaFile);
-    if (!file.open(QIODevice::ReadOnly))
-        return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(hbaFile, file.errorString()));
-    const QByteArray before = file.readAll();
-    file.close();
+    Result<QByteArray> before = readHbaText(hbaFile, actingAccount);
+    if (!before)
+        return fail(before.error());
     const QByteArray lines = requiredHbaRules(owner).toUtf8();
     QByteArray rules; // PostgreSQL uses the first matching rule, so clustd's rules must come first.
-    for (const QByteArray &line : before.split('\n')) {
+    QBuffer text(&*before);
+    text.open(QIODevice::ReadOnly);
+    while (!text.atEnd() && rules.size() < lines.size()) {
+        const QByteArray line = text.readLine();
         if (!line.trimmed().isEmpty() && !line.trimmed().startsWith('#'))
-            rules += line + '\n';
+            rules += line;
     }
     if (rules.startsWith(lines))
         return false;
     const QByteArray added = QByteArray(kHbaComment) + '\n' + lines + '\n';
-    const Result<void> written = replaceHbaFile(hbaFile, added + before, actingAccount);
+    const Result<void> written = replaceHbaFile(hbaFile, added + *before, actingAccount);
     return written ? Result<bool>(true) : fail(written.error());
 }
 

@@ -31,6 +31,9 @@ public:
     [[nodiscard]] const std::optional<Account> &owner() const { return m_ownerAccount; }
     [[nodiscard]] bool hasData() const;
 
+    /// Returns the content of the file @p name in the directory; empty if it cannot be read.
+    [[nodiscard]] QByteArray readFile(const QString &name) const;
+
     /// The content of postmaster.pid.
     struct PostmasterInfo
     {
@@ -124,6 +127,10 @@ private:
     std::optional<Account> m_ownerAccount;
 };
 
+/// Returns the text of postgresql.auto.conf as DataDirectory::updateAutoConf() would write it.
+[[nodiscard]] QByteArray withAutoConfSettings(
+    const QByteArray &text, const DataDirectory::AutoConfSettings &values);
+
 /// Chooses the account with which clustd edits @p file. Returns std::nullopt, which means root, if
 /// all of these conditions hold:
 ///
@@ -145,6 +152,10 @@ private:
 
 /// The pg_hba.conf rules that admit clustd's local connections and the other machines' replicas.
 [[nodiscard]] QString requiredHbaRules(const QString &owner);
+
+/// Reads pg_hba.conf, which must exist. It may be larger than the other configuration files.
+[[nodiscard]] Result<QByteArray> readHbaText(
+    const QString &hbaFile, const std::optional<Account> &actingAccount);
 
 /// Replaces pg_hba.conf atomically, and preserves its mode, its owner and symbolic links to it. If
 /// @p actingAccount may not give the file to that owner, it becomes the owner itself.

@@ -2,7 +2,6 @@
 
 #include "drivers/postgresql/data_stamp.h"
 #include "drivers/postgresql/server_config.h"
-#include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDir>
 #include <QFile>
@@ -68,8 +67,8 @@ Result<void> refuseStaleDirectory(const DataDirectory &own, const DataDirectory 
 
 QString readDifferingDataDirectory(const PostgresqlSettings &settings)
 {
-    const ScopedFileSystemUser fsUser(settings.ownerAccount);
-    const QString named = ServerConfig(settings.postgresqlConfPath()).value(u"data_directory"_s);
+    const QString named = ServerConfig(settings.postgresqlConfPath(), settings.ownerAccount)
+                              .value(u"data_directory"_s);
     return leadToSameDirectory(named, settings.dataDirectory) ? QString() : named;
 }
 
@@ -127,9 +126,7 @@ QString DataLocation::readPreviousPath() const
     // a stamp, that option may come from another program.
     if (readStampOrNone(m_directory).id == 0)
         return {};
-    const ScopedFileSystemUser fsUser(m_directory.owner());
-    const QByteArray options
-        = readUntrustedFile(m_directory.path() + u"/postmaster.opts"_s).value_or(QByteArray());
+    const QByteArray options = m_directory.readFile(u"postmaster.opts"_s);
     return QFile::decodeName(options).section(u"\"-D\" \""_s, 1).section(u'"', 0, 0);
 }
 

@@ -101,8 +101,7 @@ Result<DataStamp> DataStamp::create(const DataDirectory &data)
 
 Result<DataStamp> DataStamp::advance(const DataDirectory &data, const DataStamp &recorded)
 {
-    // ScopedFileSystemUser changes a flag of the whole process, so a background thread cannot use
-    // it. Root can do no harm here, because it writes only to a file that holds the expected stamp.
+    const ScopedFileSystemUser fsUser(data.owner());
     const QByteArray path = stampPath(data);
     const Descriptor file(::open(path.constData(), O_RDWR | kStampOpenFlags));
     // The lock keeps a delayed write from before a reload from lowering the counter.

@@ -98,7 +98,7 @@ Result<void> DatabaseState::detectManualPromotion()
     // Find the WAL position at which the local data diverge from the master's. If the manual
     // promotion created a timeline, they diverge where that timeline starts. Otherwise the position
     // is unknown, which is recorded as 0.
-    const quint64 newest = readNewestTimelineStartLsn(m_server.directory().path() + u"/pg_wal"_s);
+    const quint64 newest = readNewestTimelineStartLsn(m_server.directory());
     const quint64 divergence = newest > history.lastEntryStartLsn() ? newest : 0;
     qCWarning(lcDrivers).noquote()
         << u"%1: this replica was promoted outside clustd -> discard the writes that it has"
@@ -164,8 +164,8 @@ void DatabaseState::findWalEnd(const std::function<void(quint64)> &then)
 {
     if (m_server.onlineTool().isRunning() || !m_controlData)
         return;
-    const QString walDirectory = m_server.directory().path() + u"/pg_wal"_s;
-    if (const auto file = WalFile::findNewestInUse(walDirectory, m_controlData->walSegmentSize))
+    if (const auto file
+        = WalFile::findNewestInUse(m_server.directory(), m_controlData->walSegmentSize))
         findWalEnd(*file, then);
 }
 

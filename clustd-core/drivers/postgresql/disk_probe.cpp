@@ -1,5 +1,7 @@
 #include "drivers/postgresql/disk_probe.h"
 
+#include "drivers/processes/scoped_file_system_user.h"
+
 #include <QDir>
 #include <QFile>
 
@@ -60,12 +62,13 @@ struct DiskProbe::TestWriteState
     std::mutex mutex;
     QString currentDirectory; ///< The directory that is being written to.
 
-    void run(const QString &dataDirectory)
+    void run(const DataDirectory &dataDirectory)
     {
         sigset_t all;
         ::sigfillset(&all);
         ::pthread_sigmask(SIG_SETMASK, &all, nullptr);
-        const QStringList directories = listStorageDirectories(dataDirectory);
+        const ScopedFileSystemUser fsUser(dataDirectory.owner());
+        const QStringList directories = listStorageDirectories(dataDirectory.path());
         for (const QString &one : directories) {
             const QString path = QDir(one).canonicalPath();
             {
@@ -78,9 +81,9 @@ struct DiskProbe::TestWriteState
     }
 };
 
-DiskProbe::DiskProbe(QString dataDirectory, QObject *parent)
+DiskProbe::DiskProbe(DataDirectory dataDirectory, QObject *parent)
     : AlarmSource(parent)
-    , m_dataDirectoryPath(std::move(dataDirectory))
+    , m_dataDirectory(std::move(dataDirectory))
     , m_pollTimer(this)
 {
     connect(&m_pollTimer, &QTimer::timeout, this, &DiskProbe::poll);
@@ -123,9 +126,9 @@ void DiskProbe::poll()
         return;
     m_testWriteStartedAt = clusterNow();
     m_testWrite = std::make_shared<TestWriteState>();
-    m_testWrite->currentDirectory = m_dataDirectoryPath;
+    m_testWrite->currentDirectory = m_dataDirectory.path();
     try {
-        std::thread(&TestWriteState::run, m_testWrite, m_dataDirectoryPath).detach();
+        std::thread(&TestWriteState::run, m_testWrite, m_dataDirectory).detach();
     } catch (
         const std::system_error &) { // Failing to start a thread does not indicate a disk fault.
         m_testWrite.reset();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/postgresql/alarm_source.h"
+#include "drivers/postgresql/data_directory.h"
 #include "util/clock.h"
 
 #include <QStringList>
@@ -23,7 +24,7 @@ class DiskProbe : public AlarmSource
 {
     Q_OBJECT
 public:
-    DiskProbe(QString dataDirectory, QObject *parent);
+    DiskProbe(DataDirectory dataDirectory, QObject *parent);
 
     /// Starts the periodic test writes to the database's disks.
     /// @param hangTimeout a write that takes longer than this counts as hung
@@ -42,7 +43,7 @@ private:
     struct TestWriteState;
     void poll();
 
-    const QString m_dataDirectoryPath;
+    const DataDirectory m_dataDirectory;
     Duration m_hangTimeout = Duration::max();
     bool m_isEnabled = false;
     bool m_isAlarmRaised = false;

@@ -10,11 +10,11 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-int InstallationLocator::detectMajorVersion(const QString &dataDirectory) const
+int InstallationLocator::detectMajorVersion(
+    const QString &dataDirectory, const std::optional<Account> &owner) const
 {
-    const QByteArray version
-        = readUntrustedFile(m_fileSystemRoot + dataDirectory + u"/PG_VERSION"_s)
-              .value_or(QByteArray());
+    const QString file = m_fileSystemRoot + dataDirectory + u"/PG_VERSION"_s;
+    const QByteArray version = readUntrustedFile(file, owner).value_or(QByteArray());
     return version.isEmpty() ? dataDirectory.section(u'/', -2, -2).toInt()
                              : version.trimmed().toInt();
 }
@@ -33,9 +33,10 @@ QMap<int, QString> InstallationLocator::binDirectoriesByVersion() const
     return found;
 }
 
-QString InstallationLocator::findBinDirectory(const QString &dataDirectory) const
+QString InstallationLocator::findBinDirectory(
+    const QString &dataDirectory, const std::optional<Account> &owner) const
 {
-    const int version = detectMajorVersion(dataDirectory);
+    const int version = detectMajorVersion(dataDirectory, owner);
     const QMap<int, QString> all = binDirectoriesByVersion();
     if (all.contains(version))
         return all.value(version);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "drivers/processes/account.h"
+
 #include <QMap>
 #include <QString>
 
@@ -22,7 +24,8 @@ public:
     /// there is no data yet, the version is taken from the path, as in /var/lib/pgsql/15/data. If
     /// the path has none, the newest installed version is used. If PostgreSQL is not installed, the
     /// result is the directory that Debian would use.
-    [[nodiscard]] QString findBinDirectory(const QString &dataDirectory) const;
+    [[nodiscard]] QString findBinDirectory(
+        const QString &dataDirectory, const std::optional<Account> &owner) const;
 
     /// The systemd unit with which Red Hat's packages start the server of @p dataDirectory, such as
     /// "postgresql-15.service"; empty if there is none.
@@ -31,7 +34,8 @@ public:
 
 private:
     /// The major version of the data directory; 0 if it is unknown.
-    [[nodiscard]] int detectMajorVersion(const QString &dataDirectory) const;
+    [[nodiscard]] int detectMajorVersion(
+        const QString &dataDirectory, const std::optional<Account> &owner) const;
     /// The program directories by major version.
     [[nodiscard]] QMap<int, QString> binDirectoriesByVersion() const;
 

@@ -3,7 +3,6 @@
 #include "drivers/postgresql/access_rules.h"
 #include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/persistent_replication_state.h"
-#include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDirIterator>
 #include <QFile>
@@ -62,12 +61,11 @@ std::optional<Account> LocalDatabase::accountForHbaFileAccess() const
 
 std::optional<QString> LocalDatabase::readHbaFile() const
 {
-    const ScopedFileSystemUser fsUser(accountForHbaFileAccess());
-    QFile file(m_settings.hbaFile);
-    if (!QFileInfo(file).isFile() || !file.open(QIODevice::ReadOnly))
+    const Result<QByteArray> text = readHbaText(m_settings.hbaFile, accountForHbaFileAccess());
+    if (!text)
         return std::nullopt;
     // Decode the file as Latin-1, which preserves every byte whatever the real encoding is.
-    return QString::fromLatin1(file.readAll());
+    return QString::fromLatin1(*text);
 }
 
 QStringList LocalDatabase::clientAccessRules() const

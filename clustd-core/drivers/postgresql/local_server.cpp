@@ -3,7 +3,6 @@
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_parameters.h"
 #include "drivers/processes/command_environment.h"
-#include "drivers/processes/scoped_file_system_user.h"
 #include "util/log_categories.h"
 
 #include <QDir>
@@ -45,7 +44,7 @@ LocalServer::LocalServer(Driver &driver, const Activation &activation, const Top
     , m_localSession(*newSession(this))
     , m_longRunningQuerySession(*newSession(this))
     , m_onlineToolRunner(this)
-    , m_diskProbe(settings().dataDirectory, this)
+    , m_diskProbe(m_dataDirectory, this)
 {
 }
 
@@ -89,8 +88,7 @@ ChildSpec LocalServer::toolSpec(const QStringList &argv) const
 
 ServerConfig LocalServer::loadConfig() const
 {
-    ServerConfig config(settings().postgresqlConfPath());
-    config.readAutoConf(settings().dataDirectory);
+    ServerConfig config = readServerConfig(settings());
     for (const auto &[name, value] : settings().serverParameters)
         config.set(name, value);
     return config;
@@ -202,18 +200,14 @@ void LocalServer::recordStartupOutput(const QString &line)
 QStringList LocalServer::recentLogLines() const
 {
     constexpr qint64 kLogTailBytes = 8192;
-    const ScopedFileSystemUser asOwner(settings().ownerAccount);
-    QFile current(m_dataDirectory.path() + u"/current_logfiles"_s);
-    if (!current.open(QIODevice::ReadOnly))
+    const QString current = QString::fromUtf8(m_dataDirectory.readFile(u"current_logfiles"_s));
+    if (current.isEmpty())
         return m_startupOutput;
-    QString path = QString::fromUtf8(current.readLine()).section(u' ', 1).trimmed();
-    if (!path.startsWith(u'/'))
-        path.prepend(m_dataDirectory.path() + u'/');
-    QFile log(path);
-    if (!log.open(QIODevice::ReadOnly))
-        return {};
-    log.seek(std::max<qint64>(0, log.size() - kLogTailBytes));
-    return QString::fromUtf8(log.readAll()).split(u'\n', Qt::SkipEmptyParts);
+    const QString path = QDir(m_dataDirectory.path())
+                             .absoluteFilePath(current.section(u'\n', 0, 0).section(u' ', 1));
+    const Result<QByteArray> tail
+        = readUntrustedFileEnd(path, settings().ownerAccount, FileEnd::Tail, kLogTailBytes);
+    return QString::fromUtf8(tail.value_or(QByteArray())).split(u'\n', Qt::SkipEmptyParts);
 }
 
 /// Returns the last FATAL or PANIC line, which gives the reason why the server exited.

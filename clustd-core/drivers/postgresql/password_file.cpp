@@ -16,8 +16,8 @@ Result<void> PasswordFile::write(const QByteArray &password)
     if (password.isEmpty())
         return {};
     const QByteArray text = "*:*:*:clustd:" + password + '\n';
-    if (const ScopedFileSystemUser fsUser(m_owner);
-        !m_path.isEmpty() && (readUntrustedFile(m_path) == text || replaceFile(m_path, text)))
+    if (const ScopedFileSystemUser fsUser(m_owner); !m_path.isEmpty()
+        && (readUntrustedFile(m_path, m_owner) == text || replaceFile(m_path, text)))
         return {};
     remove();
     const ScopedFileSystemUser fsUser(m_owner);

@@ -2,6 +2,7 @@
 
 #include "drivers/exec/exec_settings.h"
 #include "drivers/postgresql/untrusted_files.h"
+#include "util/shell_quoted.h"
 
 #include <QFileInfo>
 #include <QString>
@@ -57,22 +58,23 @@ struct PostgresqlSettings
     /// Returns an error message if postgresql.conf is missing or the data directory is unsafe to
     /// use. Otherwise returns an empty string.
     ///
-    /// A user who controls postgresql.conf can set `data_directory` to any path, which clustd would
-    /// then create or move as root. So unless root controls the file, the data directory must
-    /// belong to ownerAccount. If the directory is missing, its nearest existing parent is checked.
+    /// The database's user can usually set `data_directory` to any path, if only in an included
+    /// file. The data directory must therefore already belong to ownerAccount. If the directory is
+    /// missing, its nearest existing parent is checked.
     [[nodiscard]] QString pathValidationError() const
     {
         if (!missingConfigFileError().isEmpty() || configFileOutsideDataDirectory.isEmpty()
-            || !ownerAccount || findUserControllingPath(configFileOutsideDataDirectory) == 0)
+            || !ownerAccount)
             return missingConfigFileError();
         QFileInfo existingPath(dataDirectory);
         while (!existingPath.exists() && !existingPath.isRoot())
             existingPath.setFile(existingPath.absolutePath());
         if (existingPath.ownerId() == ownerAccount->uid)
             return {};
-        return QStringLiteral("%1 names the data directory %2, which does not belong to the owner "
-                              "of that file; if it is right, run 'install -d -m 700 -o %3 %2'")
-            .arg(configFileOutsideDataDirectory, dataDirectory, QString::number(ownerAccount->uid));
+        return QStringLiteral("%1 names the data directory %2, which does not belong to the "
+                              "database's user; if it is right, run: install -d -m 700 -o %3 %4")
+            .arg(configFileOutsideDataDirectory, dataDirectory, QString::number(ownerAccount->uid),
+                shellQuoted(QFileInfo(dataDirectory).absoluteFilePath()));
     }
 
     friend bool operator==(const PostgresqlSettings &, const PostgresqlSettings &) = default;

@@ -85,7 +85,7 @@ void PostgresqlDriver::inspectInSingleUserMode(const QString &database)
         ServerStartMode::Primary, settings(), m_server.loadConfig(), *m_database.controlData());
     for (const char *setting : {"lc_messages=C", "log_destination=stderr", "logging_collector=off",
              "default_transaction_read_only=off", "default_transaction_isolation=read committed",
-             "statement_timeout=0"})
+             "statement_timeout=0", "search_path=pg_catalog,pg_temp"})
         argv += {u"-c"_s, QString::fromLatin1(setting)};
     // Create a database role for the owner of the data directory if there is none, because clustd
     // connects as that user.
@@ -185,8 +185,8 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
     // its own WAL.
     m_needsMasterWalToStart = isReplica
         && (m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica
-            || !WalFile::findNewestInUse(m_server.directory().path() + u"/pg_wal"_s,
-                m_database.controlData()->walSegmentSize));
+            || !WalFile::findNewestInUse(
+                m_server.directory(), m_database.controlData()->walSegmentSize));
     // An empty value overrides any primary_conninfo in postgresql.conf. The replica must not stream
     // before its history has been compared with the master's.
     QString from = u""_s;

@@ -10,7 +10,6 @@
 #include "drivers/postgresql/wal_archive_directories.h"
 #include "drivers/processes/fence_command.h"
 #include "drivers/processes/read_commands.h"
-#include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -121,7 +120,6 @@ public:
     {
         PostgresqlSettings pgSettings;
         readServerPaths(section, pgSettings);
-        resolveServerAccount(pgSettings);
         const ServerConfig config = readServerConfig(pgSettings);
         const QString hbaFile = config.value(u"hba_file"_s);
         // By default, pg_hba.conf is in the data directory. If Debian's pg_createcluster has not
@@ -253,9 +251,8 @@ public:
                 u"the database's user cannot read %1, so no replica can be created from this machine"_s
                     .arg(entry),
                 u"move it out of the data directory, or give it to that user with chown"_s);
-        const QStringList backups = walArchiveDirectories(readArchiveCommand(pgSettings),
-            pgSettings.ownerAccount ? QFile::decodeName(pgSettings.ownerAccount->home)
-                                    : QDir::homePath());
+        const QStringList backups
+            = walArchiveDirectories(readArchiveCommand(pgSettings), pgSettings.ownerAccount);
         for (const QString &path : backups) {
             // An archive directory that is read-only is only a warning, because a primary that
             // cannot archive WAL is better than no primary.
@@ -304,14 +301,6 @@ private:
                 pgSettings.configFileOutsideDataDirectory.section(u'/', 3, 4).replace(u'/', u'-'));
     }
 
-    static ServerConfig readServerConfig(const PostgresqlSettings &pgSettings)
-    {
-        const ScopedFileSystemUser asOwner(pgSettings.ownerAccount);
-        ServerConfig config(pgSettings.postgresqlConfPath());
-        config.readAutoConf(pgSettings.dataDirectory);
-        return config;
-    }
-
     static QString readArchiveCommand(const PostgresqlSettings &pgSettings)
     {
         ServerConfig config = readServerConfig(pgSettings);
@@ -345,10 +334,12 @@ private:
         const std::optional<QString> cluster = section.text(u"cluster"_s);
         if (const auto directory = section.filePath(u"data_dir"_s); directory && !cluster) {
             pgSettings.dataDirectory = QDir::cleanPath(*directory);
+            pgSettings.ownerAccount
+                = findServerAccount(findUserControllingPath(pgSettings.dataDirectory));
             pgSettings.binDirectory = section.filePath(u"bin_dir"_s).value_or(QString());
             if (pgSettings.binDirectory.isEmpty())
-                pgSettings.binDirectory
-                    = InstallationLocator().findBinDirectory(pgSettings.dataDirectory);
+                pgSettings.binDirectory = InstallationLocator().findBinDirectory(
+                    pgSettings.dataDirectory, pgSettings.ownerAccount);
             return;
         }
         static const QRegularExpression form(u"^(\\d{2})/([\\w.-]+)$"_s);
@@ -365,42 +356,31 @@ private:
         pgSettings.configFileOutsideDataDirectory
             = u"/etc/postgresql"_s + directory + u"/postgresql.conf"_s;
         pgSettings.binDirectory = u"/usr/lib/postgresql/%1/bin"_s.arg(match.captured(1));
-        const ScopedFileSystemUser asOwner(
-            findNonRootAccount(findUserControllingPath(pgSettings.configFileOutsideDataDirectory)));
-        const QString data
-            = ServerConfig(pgSettings.configFileOutsideDataDirectory).value(u"data_directory"_s);
-        pgSettings.dataDirectory = data.isEmpty() ? u"/var/lib/postgresql"_s + directory : data;
+        const QString &file = pgSettings.configFileOutsideDataDirectory;
+        const auto dataDirectoryIn = [&directory](const ServerConfig &config) {
+            const QString named = config.value(u"data_directory"_s);
+            return named.isEmpty() ? u"/var/lib/postgresql"_s + directory : named;
+        };
+        // The server runs as the owner of postgresql.conf, who can make it run any command anyway.
+        // If that is root, it runs as the owner of the directory that this file itself names. An
+        // included file must not choose the user, because somebody else may have written it.
+        uid_t owner = findUserControllingPath(file);
+        if (owner == 0)
+            owner = findUserControllingPath(
+                dataDirectoryIn(ServerConfig::fromText(readFileIfOnlyRootWrites(file))));
+        pgSettings.ownerAccount = findServerAccount(owner);
+        pgSettings.dataDirectory = dataDirectoryIn(ServerConfig(file, pgSettings.ownerAccount));
     }
 
-    /// Returns the account with the user id @p uid. Returns std::nullopt for root, or if this
-    /// process cannot switch users.
-    static std::optional<Account> findNonRootAccount(uid_t uid)
+    /// Returns the account of @p owner, or `postgres` in place of root. Returns std::nullopt if
+    /// this process cannot switch users, or if the account does not exist, as on a witness.
+    static std::optional<Account> findServerAccount(uid_t owner)
     {
-        if (uid == 0 || ::geteuid() != 0)
+        if (::geteuid() != 0)
             return std::nullopt;
-        const Result<Account> account = findAccount(QString::number(uid), {});
+        const Result<Account> account
+            = findAccount(owner == 0 ? u"postgres"_s : QString::number(owner), {});
         return account ? std::optional(*account) : std::nullopt;
-    }
-
-    /// Chooses the account under which the server runs. The first of these that is not root is
-    /// used:
-    /// 1. The owner of postgresql.conf. That user can make the server run any command, so running
-    ///    the server under another account would allow a privilege escalation.
-    /// 2. The owner of the data directory.
-    /// 3. The account `postgres`. It may not exist on a machine without PostgreSQL, such as a
-    ///    witness.
-    static void resolveServerAccount(PostgresqlSettings &pgSettings)
-    {
-        uid_t uid = pgSettings.configFileOutsideDataDirectory.isEmpty()
-            ? 0
-            : findUserControllingPath(pgSettings.configFileOutsideDataDirectory);
-        if (uid == 0)
-            uid = findUserControllingPath(pgSettings.dataDirectory);
-        pgSettings.ownerAccount = findNonRootAccount(uid);
-        if (uid != 0 || ::geteuid() != 0)
-            return;
-        if (const Result<Account> usual = findAccount(u"postgres"_s, {}))
-            pgSettings.ownerAccount = *usual;
     }
 
     static ExecSettings buildExecSettings(const PostgresqlSettings &pgSettings)

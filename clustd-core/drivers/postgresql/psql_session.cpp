@@ -56,7 +56,7 @@ QStringList psqlCommand(const QString &programs, const QString &connection)
             + u" tcp_user_timeout=3000 application_name=clustd options='-c "
               u"default_transaction_read_only=off -c statement_timeout=0 -c lock_timeout=0 -c "
               u"idle_in_transaction_session_timeout=0 -c client_min_messages=error -c "
-              u"standard_conforming_strings=on -c "
+              u"standard_conforming_strings=on -c search_path=pg_catalog,pg_temp -c "
               u"default_transaction_isolation=read\\\\ committed -c synchronous_commit=local'"_s};
 }
 

@@ -18,6 +18,7 @@ namespace clustd::drivers {
 
 /// The command that runs psql from the directory @p programs and connects to @p connection. It
 /// overrides session defaults that the user may have set, such as timeouts and read-only mode.
+/// Names resolve only in pg_catalog, so that no role can make clustd call a function of its own.
 [[nodiscard]] QStringList psqlCommand(const QString &programs, const QString &connection);
 
 /// One connection to a PostgreSQL server, through a long-running psql process. psql runs as the

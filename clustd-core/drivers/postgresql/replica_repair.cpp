@@ -220,7 +220,9 @@ void ReplicaRepair::checkWalAvailableAfterRewind()
 
 bool ReplicaRepair::hasRestoreCommand() const
 {
-    return !ServerConfig(m_settings.postgresqlConfPath()).value(u"restore_command"_s).isEmpty();
+    return !ServerConfig(m_settings.postgresqlConfPath(), m_settings.ownerAccount)
+                .value(u"restore_command"_s)
+                .isEmpty();
 }
 
 void ReplicaRepair::takeBaseBackupIfMasterLacksWal(

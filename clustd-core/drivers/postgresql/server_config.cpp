@@ -1,6 +1,7 @@
 #include "drivers/postgresql/server_config.h"
 
 #include "drivers/postgresql/untrusted_files.h"
+#include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -34,13 +35,13 @@ void ServerConfig::readFile(const QString &file, int depth)
 {
     if (depth > kIncludeDepthMax || !m_readError.isEmpty())
         return;
-    const std::optional<QByteArray> text = readUntrustedFile(file);
-    if (!text)
-        m_readError = file + u" is not a regular file of at most 1 MiB"_s;
+    const Result<QByteArray> text = readUntrustedFile(file, m_user);
+    if (!text && text.error().code == ErrorCode::Malformed)
+        m_readError = text.error().what;
     else if (++m_filesReadCount > kIncludedFilesMax)
         m_readError
             = u"%1 is one of more than %2 included files"_s.arg(file).arg(kIncludedFilesMax);
-    else
+    else if (text)
         parse(*text, file, depth);
 }
 
@@ -55,6 +56,7 @@ void ServerConfig::parse(const QByteArray &text, const QString &file, int depth)
 {
     static const QRegularExpression form(
         u"^\\s*([\\w.]+)\\s*=?\\s*(?:'((?:[^'\\\\]|''|\\\\.)*)'|([^\\s#']+))"_s);
+    m_textHash = qHash(text, m_textHash);
     for (const QByteArray &line : text.split('\n')) {
         const QRegularExpressionMatch match = form.match(QString::fromUtf8(line));
         if (!match.hasMatch())
@@ -78,11 +80,19 @@ void ServerConfig::handleIncludeDirective(const QString &directive, const QStrin
         readFile(path, depth);
         return;
     }
+    const ScopedFileSystemUser fsUser(m_user);
     // PostgreSQL reads the files in C locale order. QDir already omits names that begin with a dot.
     QStringList names = QDir(path).entryList({u"*.conf"_s}, QDir::Files, QDir::NoSort);
     names.sort();
     for (const QString &name : names)
         readFile(path + u'/' + name, depth);
+}
+
+ServerConfig readServerConfig(const PostgresqlSettings &settings)
+{
+    ServerConfig config(settings.postgresqlConfPath(), settings.ownerAccount);
+    config.readAutoConf(settings.dataDirectory);
+    return config;
 }
 
 } // namespace clustd::drivers

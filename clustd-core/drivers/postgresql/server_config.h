@@ -1,8 +1,13 @@
 #pragma once
 
+#include "drivers/postgresql/postgresql_settings.h"
+
 #include <QMap>
 #include <QString>
 #include <QStringList>
+
+#include <optional>
+#include <utility>
 
 namespace clustd::drivers {
 
@@ -14,7 +19,12 @@ class ServerConfig
 {
 public:
     /// @param file the absolute path of postgresql.conf
-    explicit ServerConfig(const QString &file) { readFile(file, 0); }
+    /// @param user the account with whose privileges the files are read
+    ServerConfig(const QString &file, std::optional<Account> user)
+        : m_user(std::move(user))
+    {
+        readFile(file, 0);
+    }
 
     /// Parses the content of a configuration file, and ignores its include directives.
     [[nodiscard]] static ServerConfig fromText(const QByteArray &text);
@@ -28,6 +38,8 @@ public:
     /// An error message if reading stopped because a file was too large or not a regular file, or
     /// because too many files were included; empty otherwise.
     [[nodiscard]] const QString &readError() const { return m_readError; }
+    /// Changes whenever the text of one of the files changes, even in a line that cannot be parsed.
+    [[nodiscard]] size_t textHash() const { return m_textHash; }
     [[nodiscard]] QStringList settingNames() const { return m_values.keys(); }
     [[nodiscard]] bool contains(const QString &name) const { return m_values.contains(name); }
     /// The value of a setting; empty if it is not set.
@@ -42,9 +54,15 @@ private:
     void readFile(const QString &file, int depth);
     void handleIncludeDirective(const QString &directive, const QString &path, int depth);
 
+    std::optional<Account> m_user;
     QMap<QString, QString> m_values; ///< The values by lower-case setting name.
     int m_filesReadCount = 0;
+    size_t m_textHash = 0;
     QString m_readError;
 };
+
+/// Reads postgresql.conf with its includes, and postgresql.auto.conf, as the database's user. The
+/// driver's `parameters` are not applied.
+[[nodiscard]] ServerConfig readServerConfig(const PostgresqlSettings &settings);
 
 } // namespace clustd::drivers

@@ -51,8 +51,9 @@ DataDirectory::AutoConfSettings autoConfChangesForParameters(const PostgresqlSet
     QMap<QString, QString> present;
     for (const auto &[name, value] : settings.serverParameters)
         present[name.toLower()] = value.isNull() ? u""_s : value;
-    const ServerConfig userConfig(settings.postgresqlConfPath());
-    const ServerConfig autoConf(settings.dataDirectory + u"/postgresql.auto.conf"_s);
+    const ServerConfig userConfig(settings.postgresqlConfPath(), settings.ownerAccount);
+    const ServerConfig autoConf(
+        settings.dataDirectory + u"/postgresql.auto.conf"_s, settings.ownerAccount);
     const QStringList before
         = autoConf.value(kManagedParametersSetting).split(u',', Qt::SkipEmptyParts);
     const auto needsDefault = [&](const QString &name) {

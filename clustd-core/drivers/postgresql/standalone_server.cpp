@@ -5,7 +5,6 @@
 #include "drivers/contract/type_provisioning.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/untrusted_files.h"
-#include "drivers/processes/scoped_file_system_user.h"
 #include "util/read_file.h"
 
 #include <QFileInfo>
@@ -49,8 +48,8 @@ StandaloneServer::StandaloneServer(const DriverConfig &driver)
 QJsonObject StandaloneServer::captureState() const
 {
     const auto read = [this](const QString &path) {
-        const ScopedFileSystemUser asOwner(m_settings.ownerAccount);
-        return QString::fromLocal8Bit(readUntrustedFile(path).value_or(""));
+        return QString::fromLocal8Bit(
+            readUntrustedFile(path, m_settings.ownerAccount).value_or(""));
     };
     QJsonObject state;
     static const QRegularExpression notAutomatic(uR"((?m)^\s*(manual|disabled))"_s);
@@ -111,8 +110,7 @@ Result<void> StandaloneServer::startAsPrimary() const
         if (effective.contains(name.toLower()))
             effective[name.toLower()] = value.isNull() ? u""_s : value;
     }
-    ServerConfig files(m_settings.postgresqlConfPath());
-    files.readAutoConf(m_settings.dataDirectory);
+    const ServerConfig files = readServerConfig(m_settings);
     for (auto it = effective.cbegin(); it != effective.cend(); ++it) {
         if (files.value(it.key()) != it.value())
             autoConf[it.key()] = it.value();

@@ -1,5 +1,8 @@
 #pragma once
 
+#include "drivers/processes/account.h"
+#include "util/result.h"
+
 #include <QByteArray>
 #include <QString>
 
@@ -13,10 +16,22 @@ namespace clustd::drivers {
 
 inline constexpr qsizetype kUntrustedFileBytesMax = qsizetype{1024} * 1024;
 
-/// Reads a file that the database's user controls, without blocking on a pipe or a device. Returns
-/// an empty array if the file cannot be opened. Returns std::nullopt if it is not a regular file,
-/// or is larger than kUntrustedFileBytesMax.
-[[nodiscard]] std::optional<QByteArray> readUntrustedFile(const QString &path);
+/// Reads a file with the privileges of @p user, so that this user's symbolic links lead nowhere
+/// else than they would for the user. It never blocks on a pipe or a device. A missing file reads
+/// as empty.
+/// Errors: Malformed if it is not a regular file or exceeds @p bytesMax; System if it is
+/// unreadable.
+[[nodiscard]] Result<QByteArray> readUntrustedFile(const QString &path,
+    const std::optional<Account> &user, qsizetype bytesMax = kUntrustedFileBytesMax);
+
+enum class FileEnd { Head, Tail };
+
+/// Like readUntrustedFile(), but returns up to @p bytes from one end of a file of any size.
+[[nodiscard]] Result<QByteArray> readUntrustedFileEnd(
+    const QString &path, const std::optional<Account> &user, FileEnd end, qsizetype bytes);
+
+/// Returns the content of a file that only root can write, and otherwise an empty array.
+[[nodiscard]] QByteArray readFileIfOnlyRootWrites(const QString &path);
 
 /// Returns the user who controls @p path. The first case that applies decides:
 /// 1. The path contains symbolic links that root does not own: the owner of the first such link.

@@ -11,11 +11,11 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-QString concatenateFiles(const QStringList &paths)
+QString concatenateFiles(const QStringList &paths, const std::optional<Account> &user)
 {
     QString text;
     for (const QString &path : paths)
-        text += QString::fromUtf8(readUntrustedFile(path).value_or(QByteArray())) + u'\n';
+        text += QString::fromUtf8(readUntrustedFile(path, user).value_or(QByteArray())) + u'\n';
     return text;
 }
 
@@ -30,7 +30,8 @@ QStringList allRegexCaptures(const QString &text, const QString &pattern)
 
 /// Returns pgBackRest's log, spool, lock and local repository directories. They are read from
 /// @p command and from pgBackRest's configuration files, which use the same option names.
-QStringList pgbackrestDirectories(const QString &command, const QString &root)
+QStringList pgbackrestDirectories(
+    const QString &command, const std::optional<Account> &user, const QString &root)
 {
     QStringList files = allRegexCaptures(command, u"--config[= ](/\\S+)"_s);
     if (files.isEmpty())
@@ -40,7 +41,7 @@ QStringList pgbackrestDirectories(const QString &command, const QString &root)
     for (const QString &name : names)
         files += more.filePath(name);
     const QString options
-        = QString(command).replace(u" --"_s, u"\n"_s) + u'\n' + concatenateFiles(files);
+        = QString(command).replace(u" --"_s, u"\n"_s) + u'\n' + concatenateFiles(files, user);
     const auto values = [&options](const QString &name) {
         return allRegexCaptures(options, u"^[ \\t]*%1[ \\t]*[= ][ \\t]*(\\S+)"_s.arg(name));
     };
@@ -59,29 +60,31 @@ QStringList pgbackrestDirectories(const QString &command, const QString &root)
 
 /// Returns the local directories in which WAL-G stores backups (WALG_FILE_PREFIX). That variable
 /// can be set in the command, in a configuration file, or in an envdir directory.
-QStringList walgDirectories(const QString &command, const QString &home, const QString &root)
+QStringList walgDirectories(
+    const QString &command, const std::optional<Account> &user, const QString &root)
 {
+    const QString home = user ? QFile::decodeName(user->home) : QDir::homePath();
     QStringList files = allRegexCaptures(command, u"--config[= ](/\\S+)"_s);
     if (files.isEmpty())
         files = {root + home + u"/.walg.json"_s, root + home + u"/.walg.yaml"_s};
-    QStringList directories = allRegexCaptures(command + u'\n' + concatenateFiles(files),
+    QStringList directories = allRegexCaptures(command + u'\n' + concatenateFiles(files, user),
         u"WALG_FILE_PREFIX\"?\\s*[=:]\\s*[\"']?(/[^\\s\"',]+)"_s);
     const QStringList envdirs = allRegexCaptures(command, u"envdir\\s+(/\\S+)"_s);
     for (const QString &envdir : envdirs)
-        directories += concatenateFiles({envdir + u"/WALG_FILE_PREFIX"_s}).trimmed();
+        directories += concatenateFiles({envdir + u"/WALG_FILE_PREFIX"_s}, user).trimmed();
     return directories;
 }
 
 } // namespace
 
 QStringList walArchiveDirectories(
-    const QString &archiveCommand, const QString &home, const QString &root)
+    const QString &archiveCommand, const std::optional<Account> &user, const QString &root)
 {
     QStringList directories;
     if (archiveCommand.contains("pgbackrest"_L1))
-        directories += pgbackrestDirectories(archiveCommand, root);
+        directories += pgbackrestDirectories(archiveCommand, user, root);
     if (archiveCommand.contains("wal-g"_L1))
-        directories += walgDirectories(archiveCommand, home, root);
+        directories += walgDirectories(archiveCommand, user, root);
     directories.removeAll(QString());
     directories.removeDuplicates();
     return directories;

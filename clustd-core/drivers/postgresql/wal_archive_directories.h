@@ -1,5 +1,7 @@
 #pragma once
 
+#include "drivers/processes/account.h"
+
 #include <QStringList>
 
 namespace clustd::drivers {
@@ -8,9 +10,9 @@ namespace clustd::drivers {
 /// The directories are read from the options in @p archiveCommand and from the tool's configuration
 /// files.
 /// Thread: any. Errors: unreadable files are ignored.
-/// @param home the home directory of the database's user
+/// @param user the database's user; std::nullopt means this process's
 /// @param root a prefix for the paths of configuration files, for tests
 [[nodiscard]] QStringList walArchiveDirectories(
-    const QString &archiveCommand, const QString &home, const QString &root = {});
+    const QString &archiveCommand, const std::optional<Account> &user, const QString &root = {});
 
 } // namespace clustd::drivers

@@ -1,9 +1,10 @@
 #include "drivers/postgresql/wal_end.h"
 
 #include "drivers/postgresql/control_data.h"
+#include "drivers/postgresql/untrusted_files.h"
+#include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDir>
-#include <QFile>
 #include <QRegularExpression>
 #include <QStringList>
 #include <QtEndian>
@@ -35,12 +36,11 @@ quint64 roundUpToRecordAlignment(quint64 position)
 /// recycled files: PostgreSQL only renames them, so they hold an older position until they are
 /// overwritten.
 /// @param begin the start position that the file's name implies
-bool isWalFileInUse(const QString &path, quint64 begin)
+bool isWalFileInUse(const QString &path, const std::optional<Account> &owner, quint64 begin)
 {
-    QFile file(path);
-    if (!file.open(QIODevice::ReadOnly))
-        return false;
-    const QByteArray header = file.read(qsizetype(kPageHeaderBytes));
+    const QByteArray header
+        = readUntrustedFileEnd(path, owner, FileEnd::Head, qsizetype(kPageHeaderBytes))
+              .value_or(QByteArray());
     quint64 position = 0;
     if (header.size() < kPageHeaderLsnOffset + qsizetype(sizeof position))
         return false;
@@ -62,14 +62,16 @@ std::optional<quint64> WalFile::startLsnFromName(const QString &name, quint64 si
         * size;
 }
 
-std::optional<WalFile> WalFile::findNewestInUse(const QString &walDirectory, quint64 size)
+std::optional<WalFile> WalFile::findNewestInUse(const DataDirectory &data, quint64 size)
 {
+    const ScopedFileSystemUser fsUser(data.owner());
+    const QString walDirectory = data.path() + u"/pg_wal"_s;
     // Sort by timeline and then by segment, newest first.
     QStringList names = QDir(walDirectory).entryList(QDir::Files, QDir::NoSort);
     std::sort(names.begin(), names.end(), std::greater<>());
     for (const QString &name : names) {
         const std::optional<quint64> begin = startLsnFromName(name, size);
-        if (begin && isWalFileInUse(walDirectory + u'/' + name, *begin))
+        if (begin && isWalFileInUse(walDirectory + u'/' + name, data.owner(), *begin))
             return WalFile{name.left(8).toUInt(nullptr, 16), *begin, size};
     }
     return std::nullopt;
@@ -108,16 +110,19 @@ std::optional<quint64> WalFile::parseWaldumpRecordEndLsn(const QString &line, qu
     return roundUpToRecordAlignment(at);
 }
 
-quint64 readNewestTimelineStartLsn(const QString &walDirectory)
+quint64 readNewestTimelineStartLsn(const DataDirectory &data)
 {
+    const ScopedFileSystemUser fsUser(data.owner());
+    const QString walDirectory = data.path() + u"/pg_wal"_s;
     const QStringList names
         = QDir(walDirectory).entryList({u"????????.history"_s}, QDir::Files, QDir::Name);
-    QFile file(walDirectory + u'/' + names.value(names.size() - 1));
-    if (names.isEmpty() || !file.open(QIODevice::ReadOnly))
+    if (names.isEmpty())
         return 0;
+    const QStringList lines
+        = QString::fromUtf8(data.readFile(u"pg_wal/"_s + names.last())).split(u'\n');
     quint64 begin = 0;
-    while (!file.atEnd()) { // Each line has the form "1\t0/1500790\tno recovery target specified".
-        const QString line = QString::fromUtf8(file.readLine());
+    for (const QString &line : lines) {
+        // Each line has the form "1\t0/1500790\tno recovery target specified".
         begin = parseWalPosition(line.section(u'\t', 1, 1).trimmed()).value_or(begin);
     }
     return begin;

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "drivers/postgresql/data_directory.h"
+
 #include <QString>
 
 #include <optional>
@@ -18,9 +20,8 @@ struct WalFile
     quint64 segmentBytes = 0;
 
     /// The newest WAL file in use. Files that were recycled for future use are skipped.
-    /// @param walDirectory the pg_wal directory
     [[nodiscard]] static std::optional<WalFile> findNewestInUse(
-        const QString &walDirectory, quint64 size);
+        const DataDirectory &data, quint64 size);
     /// The file name, such as "000000020000000000000001".
     [[nodiscard]] QString name() const;
     /// The position at which the WAL file @p name begins; nothing if it is not a WAL file name.
@@ -36,7 +37,6 @@ struct WalFile
 
 /// Returns the WAL position at which the newest timeline began; 0 if there are no timeline history
 /// files.
-/// @param walDirectory the pg_wal directory
-[[nodiscard]] quint64 readNewestTimelineStartLsn(const QString &walDirectory);
+[[nodiscard]] quint64 readNewestTimelineStartLsn(const DataDirectory &data);
 
 } // namespace clustd::drivers

@@ -12,6 +12,19 @@
 
 namespace clustd::drivers {
 
+namespace {
+
+/// Changing the file system UID clears the process's dumpable flag, without which clustd could not
+/// read its own files in /proc/self. The flag is read only once, because another thread may have
+/// just cleared it.
+int originalDumpableFlag()
+{
+    static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
+    return isDumpable;
+}
+
+} // namespace
+
 ScopedFileSystemUser::ScopedFileSystemUser(const std::optional<Account> &user)
 {
     if (!user)
@@ -22,9 +35,7 @@ ScopedFileSystemUser::ScopedFileSystemUser(const std::optional<Account> &user)
             m_accountWithPreviousGroups.groups.data())
         < 0)
         m_accountWithPreviousGroups.groups.clear();
-    // Changing the file system UID clears the process's dumpable flag. Without that flag, clustd
-    // could not read its own files in /proc/self. Save the flag here, and restore it below.
-    static const int isDumpable = ::prctl(PR_GET_DUMPABLE);
+    const int isDumpable = originalDumpableFlag();
     // The next three calls change the credentials of the current thread only.
     (void)takeGroups(*user);
     m_previousGid = gid_t(::setfsgid(user->gid));
@@ -36,7 +47,7 @@ ScopedFileSystemUser::~ScopedFileSystemUser()
 {
     if (!m_hasSwitchedUser)
         return;
-    const int isDumpable = ::prctl(PR_GET_DUMPABLE);
+    const int isDumpable = originalDumpableFlag();
     ::setfsuid(m_previousUid);
     ::setfsgid(m_previousGid);
     (void)takeGroups(m_accountWithPreviousGroups);

@@ -13,6 +13,8 @@
 #include <QTemporaryDir>
 #include <QTest>
 
+#include <unistd.h>
+
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
@@ -103,13 +105,17 @@ private Q_SLOTS:
         write(u"etc/pgbackrest.conf"_s,
             "[global]\nrepo1-type=s3\nrepo1-path=/bucket\nrepo2-path = /srv/backups\n"
             "repo3-host=far\nrepo3-path=/far\n#spool-path=/no\n");
+        Account user;
+        user.uid = ::geteuid();
+        user.gid = ::getegid();
+        user.home = "/home";
         QCOMPARE(walArchiveDirectories(
                      u"pgbackrest --log-path=/srv/log archive-push %p"_s, {}, m_root.path()),
             QStringList({u"/srv/log"_s, u"/var/spool/pgbackrest"_s, u"/srv/backups"_s}));
         write(u"home/.walg.json"_s, "{\"WALG_FILE_PREFIX\": \"/srv/wal\"}");
-        QCOMPARE(walArchiveDirectories(u"wal-g wal-push %p"_s, u"/home"_s, m_root.path()),
+        QCOMPARE(walArchiveDirectories(u"wal-g wal-push %p"_s, user, m_root.path()),
             QStringList{u"/srv/wal"_s});
-        QVERIFY(walArchiveDirectories(u"true"_s, u"/home"_s, m_root.path()).isEmpty());
+        QVERIFY(walArchiveDirectories(u"true"_s, user, m_root.path()).isEmpty());
     }
 
     void onlyAUnixSocketReachesOneOfSeveralPoolers()

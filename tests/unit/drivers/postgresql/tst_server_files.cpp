@@ -74,7 +74,7 @@ private Q_SLOTS:
         write(u"conf.d/10-a.conf"_s, "port = 5435\n");
         write(u"conf.d/30-c.conf.off"_s, "port = 1\n");
         write(u"more/own.conf"_s, "hba_file = '/srv/hba.conf'\ninclude 'own.conf'\n");
-        ServerConfig config(file);
+        ServerConfig config(file, {});
         QCOMPARE(config.intValue(u"port"_s, 0), 5436);
         QCOMPARE(config.value(u"data_directory"_s), u"/srv/it's"_s);
         QCOMPARE(config.value(u"hba_file"_s), u"/srv/hba.conf"_s);
@@ -82,7 +82,7 @@ private Q_SLOTS:
         write(u"data/postgresql.auto.conf"_s, "port = '5437'\n");
         config.readAutoConf(m_folder.filePath(u"data"_s));
         QCOMPARE(config.intValue(u"port"_s, 0), 5437);
-        QCOMPARE(ServerConfig(m_folder.filePath(u"none"_s)).intValue(u"port"_s, 7), 7);
+        QCOMPARE(ServerConfig(m_folder.filePath(u"none"_s), {}).intValue(u"port"_s, 7), 7);
     }
 
     void parametersComeAndGoWithTheFile()
@@ -97,7 +97,7 @@ private Q_SLOTS:
         QVERIFY(lines.contains(u"jit"_s) && lines[u"jit"_s].isEmpty());
         QVERIFY(lines[u"wal_keep_size"_s].chopped(2).toInt() >= 512);
         QVERIFY(DataDirectory(settings.dataDirectory, std::nullopt).updateAutoConf(lines));
-        ServerConfig config(m_folder.filePath(u"own/postgresql.auto.conf"_s));
+        ServerConfig config(m_folder.filePath(u"own/postgresql.auto.conf"_s), {});
         QVERIFY(!config.contains(u"jit"_s));
         QCOMPARE(config.value(u"clustd.parameters"_s),
             u"log_line_prefix,max_slot_wal_keep_size,wal_keep_size,work_mem"_s);
@@ -126,7 +126,7 @@ private Q_SLOTS:
 
     void theNewestWalIsThatOfTheNewestTimeline()
     {
-        const QString folder = m_folder.filePath(u"pg_wal"_s);
+        const DataDirectory folder(m_folder.path(), {});
         QVERIFY(!WalFile::findNewestInUse(folder, kSegment));
         writeWal(u"000000010000000000000009"_s, 9 * kSegment);
         writeWal(u"000000020000000000000007"_s, 7 * kSegment);
@@ -170,9 +170,11 @@ private Q_SLOTS:
 
     void whatAReplicaCannotLiveWithIsOutweighed()
     {
-        ServerConfig config(write(u"bad.conf"_s,
-            "wal_level = minimal\nmax_wal_senders = 0\nsynchronous_commit = off\n"
-            "recovery_target_time = '2020-01-01'\nmax_connections = 100\n"));
+        ServerConfig config(
+            write(u"bad.conf"_s,
+                "wal_level = minimal\nmax_wal_senders = 0\nsynchronous_commit = off\n"
+                "recovery_target_time = '2020-01-01'\nmax_connections = 100\n"),
+            {});
         PostgresqlSettings settings;
         settings.isSynchronous = true;
         const QStringList replica
@@ -224,7 +226,7 @@ private Q_SLOTS:
         for (const QString &file : files)
             QVERIFY(
                 QFile::setPermissions(write(root + file, {}), QFile::ReadOwner | QFile::ExeOwner));
-        QTEST(InstallationLocator(m_folder.filePath(root)).findBinDirectory(data), "programs");
+        QTEST(InstallationLocator(m_folder.filePath(root)).findBinDirectory(data, {}), "programs");
     }
 
     void whatStartsAServerAtBootIsFound()

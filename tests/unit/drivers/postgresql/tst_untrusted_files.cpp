@@ -36,7 +36,7 @@ private Q_SLOTS:
         QFETCH(QByteArray, text);
         QCOMPARE(::mkfifo(QFile::encodeName(path(u"pipe"_s)).constData(), 0600), 0);
         write(u"conf"_s, text);
-        QVERIFY(!ServerConfig(path(u"conf"_s)).readError().isEmpty());
+        QVERIFY(!ServerConfig(path(u"conf"_s), {}).readError().isEmpty());
     }
 
     void theOwnerOfALinkControlsThePath()
