@@ -216,6 +216,8 @@ struct NodeRow
     bool supportsChecks = false; ///< The machine's release knows `type: check`.
     QString dataRole = {}; ///< "primary" or "replica"; empty if no replicated service runs there.
     QString downSince = {}; ///< ISO time of its last message; empty if reachable or unknown.
+    /// D13: it was stopped cleanly, and does not campaign because these may have newer data.
+    QStringList waitsFor = {};
 
     [[nodiscard]] const QString &name() const { return id.isEmpty() ? uri : id; }
     [[nodiscard]] bool isReachable() const
@@ -241,7 +243,8 @@ struct NodeRow
             Field("probe", &NodeRow::probe, Shown::IfSet),
             Field("supports_checks", &NodeRow::supportsChecks, Shown::ToMachines),
             Field("data_role", &NodeRow::dataRole, Shown::IfSet),
-            Field("down_since", &NodeRow::downSince, Shown::IfSet));
+            Field("down_since", &NodeRow::downSince, Shown::IfSet),
+            Field("waits_for", &NodeRow::waitsFor, Shown::IfSet));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };

@@ -30,6 +30,11 @@ QString electionStateText(const ClusterStatus &status, const QString &refusal)
         return u"this machine has not won an election: "_s + refusal;
     if (hasCandidate && !isOverdue)
         return u"an election is in progress"_s;
+    for (const NodeRow &node : status.nodes) {
+        if (!node.waitsFor.isEmpty())
+            return u"after a clean shutdown, %1 is waiting for %2"_s.arg(
+                node.id, node.waitsFor.join(u", "_s));
+    }
     if (status.outage && !status.outage->failedOn.isEmpty())
         return u"the service failed on %1, and no machine has started it since"_s.arg(
             status.outage->failedOn);

@@ -27,6 +27,18 @@ QString failedMachine(const ClusterStatus &status)
     return master != nullptr && master->isReachable() && !master->healthy ? master->id : QString();
 }
 
+/// Returns the machine with the newest data among those that wait after a clean stop, or null. The
+/// others wait for that machine too, so its list is the shortest.
+const NodeRow *findNewestWaitingMachine(const ClusterStatus &status)
+{
+    const NodeRow *newest = nullptr;
+    for (const NodeRow &node : status.nodes) {
+        if (!node.waitsFor.isEmpty() && (!newest || node.waitsFor.size() < newest->waitsFor.size()))
+            newest = &node;
+    }
+    return newest;
+}
+
 } // namespace
 
 void ProblemFinder::addOutage(Verdict availability)
@@ -91,6 +103,8 @@ void ProblemFinder::addLostQuorum()
 
 void ProblemFinder::addMissingMaster()
 {
+    if (const NodeRow *waiting = findNewestWaitingMachine(m_status))
+        return addWaitAfterShutdown(*waiting);
     QStringList obstacles;
     for (const NodeRow &node : m_status.nodes)
         obstacles << obstacleOf(node);
@@ -113,6 +127,27 @@ void ProblemFinder::addMissingMaster()
         add(Level::Critical, u"electing"_s, {}, tr("a new master is being elected"),
             tr("wait a moment"));
     }
+}
+
+void ProblemFinder::addWaitAfterShutdown(const NodeRow &waiting)
+{
+    QString action = tr("if this lasts, run 'clustd explain' on %1").arg(waiting.waitsFor.first());
+    QStringList missing;
+    for (const QString &id : waiting.waitsFor) {
+        const NodeRow *node = m_status.find(id);
+        if (node == nullptr || !node->isReachable())
+            missing << id;
+        else if (node->maintenance)
+            action = tr("run 'clustd maintenance off %1'").arg(id);
+    }
+    if (!missing.isEmpty())
+        action = tr("start %1").arg(missing.join(u", "_s));
+    add(Level::Critical, u"waiting-for-newer-data"_s, waiting.waitsFor,
+        tr("after a clean shutdown, %1 is waiting up to 2 minutes for %2, which may have newer "
+           "data")
+            .arg(waiting.id, waiting.waitsFor.join(u", "_s)),
+        tr("%1; to give up those data now, run 'clustd switchover --to %2 --accept-loss'")
+            .arg(action, waiting.id));
 }
 
 QString ProblemFinder::electionRemedy() const

@@ -30,6 +30,7 @@ private:
     void addOutage(Verdict availability);
     void addLostQuorum();
     void addMissingMaster();
+    void addWaitAfterShutdown(const NodeRow &waiting);
     void addFailedService();
     void addTransition(Problem::Level level);
     [[nodiscard]] QString electionRemedy() const;

@@ -1,6 +1,6 @@
 # No Qt target is linked here on purpose: an #include <QTimer> in election/ does not compile.
 set(election_sources
-    alarm_board.cpp approvals.cpp barriers.cpp campaign.cpp cluster_members.cpp data_judge.cpp durable_gate.cpp
+    alarm_board.cpp approvals.cpp barriers.cpp campaign.cpp clean_stop_wait.cpp cluster_members.cpp data_judge.cpp durable_gate.cpp
     election_engine.cpp engine_approvals.cpp engine_candidate.cpp engine_data.cpp engine_identity.cpp
     engine_invariants.cpp engine_master.cpp engine_members.cpp engine_memory.cpp engine_moves.cpp
     engine_recovery.cpp engine_sets.cpp engine_suspension.cpp engine_view.cpp engine_voter.cpp hand_over.cpp

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/clean_stop.h"
 #include "election/effects.h"
 #include "election/timing.h"
 #include "util/random.h"
@@ -29,6 +30,8 @@ struct Situation
     bool areCommitsProtected = false;
     bool mayRestart = false; ///< J6: the restart that is due may begin.
     bool isGivingUpData = false; ///< J2: it is configured as a witness, but its data still count.
+    /// D13: the caller stores each change, and passes it to the next daemon as Options::cleanStop.
+    std::optional<CleanStop> cleanStop = {};
 };
 
 /// A machine that could take over at this moment.
@@ -77,6 +80,8 @@ struct View
     std::vector<NodeId> lagging; ///< D6, D12: the machines that are too far behind to be elected.
     /// The voters in maintenance that refuse a candidate if their own data are newer (D1).
     std::vector<NodeId> blockingVoters;
+    /// D13: the machines that this one waits for, if nothing else keeps it from campaigning.
+    std::vector<NodeId> awaitedAfterCleanStop;
     std::vector<Notice> alarms; ///< Those that hold now
 };
 
@@ -89,6 +94,7 @@ struct Options
     /// J3: the commitment that the state directory holds although it has no vote. It shows
     /// whether the machine has left, and whether its data belong to this cluster.
     std::optional<Commitment> leftover;
+    std::optional<CleanStop> cleanStop; ///< D13: the last stored Situation::cleanStop.
     /// This process goes on as that incarnation, of which goOnRefusal() has nothing to say: a
     /// follower keeps its promise and may vote at once, a master is active with the lease that it
     /// had. A NaiveElection never goes on: it says nothing that is to be remembered, and ignores

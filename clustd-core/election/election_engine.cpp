@@ -109,6 +109,8 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
     , m_knownMaster(m_clock, m_outbox, m_votes, m_cluster, m_local, m_self)
     , m_replicas(m_clock, m_outbox, m_cluster, m_local, m_knownMaster)
     , m_dataJudge(m_clock, m_votes, m_cluster, m_local, m_replicas)
+    , m_cleanStopWait(m_clock, m_outbox, m_votes, m_cluster, m_local, m_knownMaster, m_replicas,
+          options.cleanStop)
     , m_restarts(m_clock, m_outbox, m_cluster, m_local, m_knownMaster)
     , m_setChanger(m_clock, m_outbox, m_votes, m_cluster, m_local, m_replicas)
     , m_approvals(m_clock, m_cluster, m_local, m_replicas, m_setChanger)
@@ -183,6 +185,7 @@ void ElectionEngine::actOnDeadlines()
     if (isLeading() && m_clock.now() >= m_mandate->lease.extraHeartbeatAt())
         sendHeartbeats();
     considerData();
+    updateCleanStopWait();
     considerTurn();
 }
 
@@ -201,7 +204,7 @@ void ElectionEngine::tick()
             || m_local.lastRead()->position.token == Term{} || m_local.isLocalReplicaBelowFloor());
     if (m_local.freeSince() != kNever || m_heldRequest || isCopyInDoubt)
         m_outbox.requestDataRead();
-    if (m_local.dataRules() && m_restarts.isPlanned())
+    if (m_local.dataRules() && (m_restarts.isPlanned() || m_cleanStopWait.isReconnecting()))
         m_outbox.requestDataRead();
     if (isLeading()) {
         m_restarts.assignRestartTurn();

@@ -2,6 +2,7 @@
 
 #include "election/approvals.h"
 #include "election/campaign.h"
+#include "election/clean_stop_wait.h"
 #include "election/cluster_members.h"
 #include "election/data_judge.h"
 #include "election/election.h"
@@ -117,6 +118,7 @@ private:
 
     // Who has the newest data: engine_data.cpp
     void considerData();
+    void updateCleanStopWait();
 
     // Commands that need the master's approval: engine_approvals.cpp
     [[nodiscard]] Approval decide(const ApprovalAsked &asked);
@@ -216,6 +218,7 @@ private:
     KnownMaster m_knownMaster;
     ReplicaTracker m_replicas;
     DataJudge m_dataJudge;
+    CleanStopWait m_cleanStopWait;
     RestartTurns m_restarts;
     VoterSetChanger m_setChanger;
     Approvals m_approvals;

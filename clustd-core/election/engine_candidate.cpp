@@ -58,8 +58,10 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
     if (!m_cluster.isLeaseKept())
         return "most voters run an earlier release with a shorter failover_within, and would not "
                "honor this machine's lease";
-    const std::string refusal = isLossAccepted ? std::string() : m_dataJudge.onlyVoterRefusal();
-    return refusal.empty() ? m_dataJudge.firstStartRefusal() : refusal;
+    std::string refusal = isLossAccepted ? std::string() : m_dataJudge.onlyVoterRefusal();
+    if (refusal.empty())
+        refusal = m_dataJudge.firstStartRefusal();
+    return refusal.empty() && !isLossAccepted ? m_cleanStopWait.refusal() : refusal;
 }
 
 bool ElectionEngine::mayStand() const

@@ -1,6 +1,8 @@
-// Ensures that a machine with the most recent data becomes master (rules D1, D2, D4, D5 and D8).
+// Ensures that a machine with the most recent data becomes master (rules D1, D2, D4, D5, D8, D13).
 
 #include "election/election_engine.h"
+
+#include <algorithm>
 
 namespace clustd::election {
 
@@ -33,6 +35,18 @@ void ElectionEngine::considerData()
     } else if (m_local.freeSince() == kNever) {
         m_local.beginPublishing();
     }
+}
+
+void ElectionEngine::updateCleanStopWait()
+{
+    if (m_mandate)
+        m_cleanStopWait.recordHeartbeat(m_self.machine, m_mandate->heartbeatTerm);
+    if (!m_cleanStopWait.update())
+        return;
+    // Several machines may stop waiting together. They must rank each other before they campaign.
+    m_preVoter.holdBackUntil(
+        std::max(m_preVoter.heldBackUntil(), m_clock.now() + m_timing.stagger / 2));
+    m_cluster.sendToAll(ownStatus());
 }
 
 void ElectionEngine::on(const DataRead &event)

@@ -303,6 +303,9 @@ void ElectionEngine::askForRenewal()
 
 void ElectionEngine::on(const HandOverAsked &event)
 {
+    // A trial counts too, because a follower's shutdown gets no further than that.
+    if (event.reason == HandOverReason::Shutdown)
+        m_cleanStopWait.recordShutdown();
     if (isSuspended() && event.reason == HandOverReason::Shutdown && !event.isTrial)
         startFencing("clustd is stopping");
     if (PendingMove move{event, m_clock.now()}; !answerMove(move))

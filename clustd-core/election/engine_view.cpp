@@ -99,6 +99,7 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
     m_approvals.applyReservation(*peer);
     peer->priority = message.priority;
     peer->service = message.service;
+    m_cleanStopWait.recordStatus(peer->id, message);
     // No mandate has a token above its machine's term.
     m_cluster.recordWorked(std::min(message.service.workedIn, message.term));
     if (peer->wanted != message.wanted) {
@@ -125,7 +126,7 @@ Situation ElectionEngine::situation() const
         !m_knownMaster.current() && m_cluster.set() && m_local.service().origin != 0
             && !m_dataJudge.rivalsText().empty(),
         m_replicas.commitRule(), m_mandate && m_replicas.areCommitsProtected(*m_mandate),
-        m_restarts.mayRestart(), m_local.isGivingUpData()};
+        m_restarts.mayRestart(), m_local.isGivingUpData(), m_cleanStopWait.recordToStore()};
 }
 
 std::vector<Successor> ElectionEngine::succession(Instant now) const
@@ -187,6 +188,8 @@ View ElectionEngine::view(Instant now) const
     }
     view.lagging = m_replicas.laggingMachines();
     view.blockingVoters = m_replicas.blockingVoters();
+    if (view.whyNotEligible == m_cleanStopWait.refusal())
+        view.awaitedAfterCleanStop = m_cleanStopWait.awaitedMachines();
     view.alarms = m_outbox.alarms().all();
     return view;
 }

@@ -43,8 +43,10 @@ std::optional<Refusal> ElectionEngine::voteRefusal(const NodeIncarnation &asker,
         return Refusal::Promised; // V1
     if (m_clock.now() < m_votes.irrevocableUntil() && m_votes.promise().holder() != asker)
         return Refusal::Promised; // U5
+    // D13: a machine that waits will campaign later, so it does not give up its newer data.
+    const bool isEligible = m_cleanStopWait.isWaiting() || standingRefusal().empty();
     if (const std::optional<Refusal> refusal
-        = m_dataJudge.dataRefusal(asker, askerData, dataFrom, standingRefusal().empty()))
+        = m_dataJudge.dataRefusal(asker, askerData, dataFrom, isEligible))
         return refusal;
     if (term && *term < m_votes.term())
         return Refusal::OlderTerm; // V2
@@ -230,6 +232,7 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
         m_self.machine, m_timing.promise, from.machine, message.promise, m_votes.term());
     m_knownMaster.acknowledge(from, message);
     m_restarts.recordHeartbeat(message);
+    m_cleanStopWait.recordHeartbeat(from.machine, message.term);
     m_local.considerCaughtUp(from.machine, message);
     // The status goes along with the acknowledgement: one packet and one wake-up at both ends, and
     // followers that speak at the same moment wake each other once.
@@ -246,6 +249,7 @@ void ElectionEngine::takeIn(
     const bool isNews = m_released.note(released);
     const bool wasPromised = m_clock.now() < m_votes.promise().freeForAll();
     const bool isPromiseMatched = m_votes.forgetPromise(released);
+    m_cleanStopWait.recordRelease(released);
     m_knownMaster.handleRelease(released);
     // M6: a relay may be quicker than the machine itself. That of version 0.1.0 names no successor.
     const bool isSuccessorNews = successor && (isNews || isPromiseMatched || m_freedBy == released);

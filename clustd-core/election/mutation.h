@@ -61,6 +61,9 @@ enum class Mutation {
     SilentReplicaKeepsUp, ///< D12: a replica that has not reported in this tenure is overlooked
     StandbyMayLag, ///< D12: only voters are watched
     FloorBarsItsPrimary, ///< D12: a primary that has lost the end of its log is not electable
+    CleanStopForgotten, ///< D13: a machine campaigns at once after a clean stop
+    LaterMasterOverlooked, ///< D13: the recorded master counts as the last one, whatever the terms
+    WaitEndsAtFirstContact, ///< D13: the wait ends before the other machine's position is known
     // Membership, J1-J6
     SynchronousFromFile, ///< J1: the master's own configuration decides whether commits wait
     LastByFile, ///< J1

@@ -196,6 +196,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.isServiceSuspendable = m_sources.policy.policy().isSuspendable();
     detail.hasReplicatedData = self.dataDriver() != nullptr;
     detail.isLagging = std::ranges::count(view.lagging, self.nodeId()) > 0;
+    detail.waitsFor = nodeIdsToStrings(view.awaitedAfterCleanStop);
     detail.virtualIpDowntimeReport = m_sources.virtualIpProbe.result();
     detail.accessHash = accessHash(self.config.revoked);
     detail.configRevision = self.currentConfigRevision();
@@ -292,6 +293,8 @@ control::NodeRow ClusterView::peerNodeRow(
     if (isLinked)
         markSilence(row, peer.id, peerState, view);
     row.lagging = row.isReachable() && peerState.detail.isLagging;
+    if (row.isReachable())
+        row.waitsFor = peerState.detail.waitsFor;
     if (!row.isReachable())
         row.downSince = toIsoUtcText(peerState.lastSeenAt);
     return row;
@@ -394,6 +397,7 @@ control::ClusterStatus ClusterView::status() const
             = {m_sources.settings.current().pause.by, m_sources.settings.current().pause.reason,
                 toIsoUtcText(m_sources.settings.current().pause.until)};
     status.nodes.push_back(localNodeRow(view));
+    status.nodes.back().waitsFor = nodeIdsToStrings(view.awaitedAfterCleanStop);
     for (const mesh::PeerView &peer : m_sources.peers.machinesWithLinkState())
         status.nodes.push_back(peerNodeRow(peer, view));
     std::sort(status.nodes.begin(), status.nodes.end(),

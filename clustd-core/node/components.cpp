@@ -45,6 +45,7 @@ std::unique_ptr<election::Election> createElection(
     if (!stored && !commitment.isEmpty())
         options.leftover = storage::parseCommitment(commitment);
     options.stored = std::move(stored);
+    options.cleanStop = parts.persistentSettings.current().cleanStop;
     options.resumed = setup.resumed;
     options.wanted = wantedMachines(self, parts.mesh.roster());
     options.registerName = "etcd";

@@ -162,6 +162,7 @@ void Node::onStep()
         && (before == Phase::Active || before == Phase::Suspended))
         p.failures.noteLoss();
     p.change.note(situation);
+    updateCleanStop(situation.cleanStop);
     const bool isOtherMaster = p.history.note(situation);
     p.topology.sendCommitRule(situation);
     if (p.suitability.setSynchronous(situation.commitRule != nullptr))
@@ -197,6 +198,21 @@ void Node::onStep()
     p.http.publish();
     continueLeaving();
     Q_EMIT worked();
+}
+
+/// Stores the record of a clean stop, and tells the peers which machines this one waits for (D13).
+void Node::updateCleanStop(const std::optional<election::CleanStop> &record)
+{
+    Components &p = *m_parts;
+    if (record != p.persistentSettings.current().cleanStop)
+        p.persistentSettings.modifyAndSave(
+            [&record](storage::Settings &settings) { settings.cleanStop = record; });
+    const std::vector<NodeId> awaited
+        = record ? p.election.view().awaitedAfterCleanStop : std::vector<NodeId>();
+    if (std::exchange(m_awaitedAfterCleanStop, awaited) == awaited)
+        return;
+    renewDetail();
+    Q_EMIT changed();
 }
 
 void Node::updateSlowLinks()

@@ -83,6 +83,7 @@ private:
     /// What this machine says of itself has changed: the others are told with the next status.
     void renewDetail();
     void updateSlowLinks();
+    void updateCleanStop(const std::optional<election::CleanStop> &record);
     [[nodiscard]] bool takeFile(const config::Config &fresh, QStringList &lines);
     [[nodiscard]] Result<void> takeDrivers(const std::vector<drivers::DriverConfig> &fresh);
     /// Drivers that have waited come into force.
@@ -105,6 +106,7 @@ private:
     Instant m_suspendedAt{}; ///< When the service was last suspended.
     Instant m_inactiveSince = kNever; ///< While leaving
     bool m_areCommitsProtected = false; ///< As the other machines were last told.
+    std::vector<NodeId> m_awaitedAfterCleanStop; ///< As last announced to the peers.
     bool m_awaitsElection = false; ///< See drivers::AwaitElection
     bool m_isLeaving = false;
     bool m_hasLeft = false;

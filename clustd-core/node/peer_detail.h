@@ -128,6 +128,7 @@ struct PeerDetail
     QString redundancyGap; ///< The gap that the sender itself sees (rule R9).
     /// The sender's replica is beyond `max_lag`. Without a master, only the sender may know that.
     bool isLagging = false;
+    QStringList waitsFor; ///< See control::NodeRow::waitsFor.
     /// The sender's election::Timing::roundTripMax(); 0 if it runs an earlier release.
     std::int64_t roundTripMaxUs = 0;
     std::vector<control::LinkRow> slowLinks; ///< See SlowLinks::rows().
@@ -164,6 +165,7 @@ struct PeerDetail
             Field("rtt_max_us", &PeerDetail::roundTripMaxUs, Shown::IfSet),
             Field("slow_links", &PeerDetail::slowLinks, Shown::IfSet),
             Field("lagging", &PeerDetail::isLagging, Shown::IfSet),
+            Field("waits_for", &PeerDetail::waitsFor, Shown::IfSet),
             Field("redundancy_gap", &PeerDetail::redundancyGap, Shown::IfSet));
     }
 };

@@ -63,7 +63,7 @@ QByteArray Settings::toJson() const
         {u"reason"_s, maintenance.reason}, {u"by"_s, maintenance.by}};
     if (maintenance.isDeparture)
         maintained[u"leaving"_s] = true;
-    const QJsonObject object{{u"schema"_s, 1}, {u"maintenance"_s, maintained},
+    QJsonObject object{{u"schema"_s, 1}, {u"maintenance"_s, maintained},
         // As texts: a JSON number holds only 53 bits.
         {u"pause"_s,
             QJsonObject{{u"on"_s, pause.on}, {u"until"_s, toValue(pause.until)},
@@ -72,6 +72,10 @@ QByteArray Settings::toJson() const
                 {u"reason"_s, pause.reason}}},
         {u"failures"_s,
             QJsonObject{{u"count"_s, failures.m_count}, {u"until"_s, toValue(failures.m_until)}}}};
+    if (cleanStop)
+        object[u"clean_stop"_s]
+            = QJsonObject{{u"last_master"_s, QString::fromStdString(cleanStop->lastMaster.value())},
+                {u"term"_s, QString::number(cleanStop->term.value())}};
     return QJsonDocument(object).toJson();
 }
 
@@ -101,6 +105,10 @@ Result<Settings> Settings::fromJson(const QByteArray &json)
         failures = document[u"sick"_s]; // Its name in files of earlier builds
     settings.failures.m_count = std::clamp(failures[u"count"_s].toInt(), 0, kFailuresMost);
     settings.failures.m_until = toTime(failures[u"until"_s]);
+    if (const QJsonValue stop = document[u"clean_stop"_s]; stop.isObject())
+        settings.cleanStop
+            = election::CleanStop{NodeId{stop[u"last_master"_s].toString().toStdString()},
+                Term{stop[u"term"_s].toString().toULongLong()}};
     return settings;
 }
 

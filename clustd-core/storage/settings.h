@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/clean_stop.h"
 #include "storage/failure_span.h"
 #include "util/instant.h"
 #include "util/result.h"
@@ -98,6 +99,9 @@ struct Settings
     Maintenance maintenance;
     Pause pause;
     FailureRecord failures;
+    /// D13. It is not part of the commitment, because after a live upgrade the runner of an earlier
+    /// release would drop it from that file.
+    std::optional<election::CleanStop> cleanStop = {};
 
     /// Returns false if no setting has an expiry time.
     bool shiftExpiryTimes(qint64 ms);

@@ -51,6 +51,8 @@ void runDataSafetyStory(SimCluster &cluster, std::uint64_t number);
 void runAbsentDataStory(SimCluster &cluster, std::uint64_t number);
 /// Runs one of the stories about asynchronous replicas that fall behind (D12); any number will do.
 void runLagStory(SimCluster &cluster, std::uint64_t number);
+/// Runs one of the stories about clean shutdowns (D13); any number will do.
+void runShutdownStory(SimCluster &cluster, std::uint64_t number);
 
 /// G8 at its worst moments, from a calm beginning under @p master: a part of the single family.
 void runGoingOnStory(SimCluster &cluster, std::size_t master);

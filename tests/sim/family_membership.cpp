@@ -186,6 +186,7 @@ void runMembership(SimCluster &cluster)
     constexpr std::uint64_t kSeedsPerLagStory = 8;
     const std::uint64_t seed = cluster.plan().seed;
     constexpr std::uint64_t kSeedsPerAbsentDataStory = 16;
+    constexpr std::uint64_t kSeedsPerShutdownStory = 16;
     if (seed % kSeedsPerAbsentDataStory == 15)
         runAbsentDataStory(cluster, seed / kSeedsPerAbsentDataStory);
     else if (seed % kSeedsPerStory == 0)
@@ -194,6 +195,8 @@ void runMembership(SimCluster &cluster)
         runDataSafetyStory(cluster, seed / kSeedsPerStory);
     else if (seed % kSeedsPerLagStory == 5)
         runLagStory(cluster, seed / kSeedsPerLagStory);
+    else if (seed % kSeedsPerShutdownStory == 11)
+        runShutdownStory(cluster, seed / kSeedsPerShutdownStory);
     else
         runRandomCommands(cluster);
 }

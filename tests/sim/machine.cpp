@@ -110,6 +110,27 @@ void Machine::powerOff()
         .clear(); // An incarnation before a reboot is not known to be dead by its plan file.
 }
 
+void Machine::shutDown()
+{
+    m_cluster.say(m_index, "clean shutdown");
+    callDaemon(0ns, [this] {
+        tellPolicy(mastership::Leaving{});
+        step(election::HandOverAsked{++m_requests, election::HandOverReason::Shutdown, {}, true});
+        powerOffWhenInactive();
+    });
+}
+
+void Machine::powerOffWhenInactive()
+{
+    // The delay decides whether the machine still votes for its successor.
+    callDaemon(m_cluster.random().upTo(m_timing.heartbeat), [this] {
+        if (m_daemon->situation().phase == election::Phase::None && !m_writing)
+            powerOff();
+        else
+            powerOffWhenInactive();
+    });
+}
+
 void Machine::startGuard()
 {
     ++m_guardIncarnation;
@@ -150,6 +171,7 @@ void Machine::startDaemon(bool goesOn)
     options.timing = m_timing;
     options.stored = m_file;
     options.leftover = m_leftover;
+    options.cleanStop = m_cleanStop;
     if (goesOn) // As bytes, in which the processes hand it on.
         options.resumed = election::IncarnationMemory::decode(m_memory->encode());
     options.wanted = wanted();
@@ -518,6 +540,8 @@ void Machine::carryOut(election::Effects &effects)
         readData();
     if (m_settings.isDataDue && !m_daemon->situation().master)
         tellPolicy(mastership::TimePassed{});
+    if (m_daemon && m_cluster.data())
+        m_cleanStop = m_daemon->situation().cleanStop;
     if (m_cluster.data())
         updateDatabase();
     if (effects.moveCancelled)

@@ -41,6 +41,8 @@ public:
     void powerOn();
     /// Everything ends at once, the service too.
     void powerOff();
+    /// Stops clustd cleanly, as Node::leave() does, and then powers off.
+    void shutDown();
     /// SIGKILL to the daemon; the guard sees it and starts another process, which goes on as the
     /// same incarnation if that can be.
     /// @param goesOn false: it was the third within a minute, or its memory is damaged
@@ -176,6 +178,7 @@ private:
     static constexpr Duration kPipeMax = std::chrono::microseconds(200);
 
     // The daemon
+    void powerOffWhenInactive();
     void startGuard();
     /// @param goesOn as the incarnation that m_memory is of
     void startDaemon(bool goesOn = false);
@@ -261,6 +264,7 @@ private:
     bool m_isPaused = false;
     std::optional<election::DurableState> m_file;
     std::optional<election::Commitment> m_leftover; ///< See election::Options.
+    std::optional<election::CleanStop> m_cleanStop; ///< As stored in the settings.
     std::optional<election::Approval> m_approval; ///< Of the last step that had one.
     bool m_isUnplugged = false;
     bool m_isPowered = false;

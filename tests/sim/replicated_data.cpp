@@ -119,6 +119,11 @@ void ReplicatedData::shutDown(std::size_t machine)
     }
 }
 
+void ReplicatedData::expectNoLoss()
+{
+    m_confirmed = std::ranges::max_element(m_replicas, {}, &ReplicatedData::positionOf)->log;
+}
+
 void ReplicatedData::replaceDisk(std::size_t machine, std::optional<Term> token)
 {
     Replica &copy = m_replicas[machine] = {};

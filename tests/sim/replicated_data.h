@@ -71,6 +71,8 @@ public:
     void expectProtection() { m_isProtectionExpected = true; }
     /// From now on a failover may lose at most @p lagMax of the writes that are old enough (D12).
     void expectBoundedLoss(std::size_t lagMax) { m_lossMax = lagMax; }
+    /// Every write that the machine with the newest data has now must survive (D13).
+    void expectNoLoss();
     void setIdle(bool isIdle) { m_isIdle = isIdle; } ///< Stops or resumes the clients' writes.
     /// A crash has left the last write of the machine incomplete.
     void dropLastWrite(std::size_t machine) { m_replicas[machine].log.pop_back(); }
