@@ -2,6 +2,7 @@
 
 #include "util/build_commit.h"
 #include "util/escaped_text.h"
+#include "util/shell_quoted.h"
 #include "util/words.h"
 #include "version.h"
 
@@ -350,7 +351,7 @@ Answer CommandLine::unknownCommand(const QString &word) const
 {
     if (QFileInfo(word).isFile())
         return wrongUsage(quoted(word) + u" is a file, not a command"_s,
-            u"use clustd run --config %1"_s.arg(word));
+            u"use clustd run --config %1"_s.arg(shellQuoted(word)));
     QStringList names;
     names.reserve(static_cast<qsizetype>(m_commands.size()));
     for (const Command &command : m_commands)

@@ -3,6 +3,7 @@
 #include "config/sections.h"
 #include "util/duration_text.h"
 #include "util/secret_form.h"
+#include "util/shell_quoted.h"
 #include "util/trusted_file.h"
 
 #include <QFileInfo>
@@ -84,7 +85,7 @@ void warnIfReadableByOthers(const QString &file, int line, const QString &path, 
     if (QFileInfo(file).permission(QFileDevice::ReadOther)) {
         reading.findings.warn(
             {line, path, u"every user of this machine can read the secret in %1"_s.arg(file),
-                u"chmod o-r %1"_s.arg(file)});
+                u"chmod o-r %1"_s.arg(shellQuoted(file))});
     }
 }
 

@@ -2,6 +2,7 @@
 #include "config/sections.h"
 #include "drivers/contract/secret_file.h"
 #include "util/ipv6_brackets.h"
+#include "util/shell_quoted.h"
 
 #include <QFileInfo>
 
@@ -41,8 +42,9 @@ QByteArray readToken(const Section &http, Reading &reading)
     if (!token) {
         const Error &why = token.error();
         http.fault(key, why.where + u": "_s + why.what,
-            why.remedy.isEmpty() ? u"create it with 'clustd keygen >%1'"_s.arg(file.path())
-                                 : why.remedy);
+            why.remedy.isEmpty()
+                ? u"create it with 'clustd keygen >%1'"_s.arg(shellQuoted(file.path()))
+                : why.remedy);
         return {};
     }
     if (!file.isThere())
@@ -51,13 +53,13 @@ QByteArray readToken(const Section &http, Reading &reading)
     if (token->size() < kTokenLengthMin) {
         http.fault(key,
             u"the token in %1 has less than %2 characters"_s.arg(path).arg(kTokenLengthMin),
-            u"create one with 'clustd keygen >%1'"_s.arg(path));
+            u"create one with 'clustd keygen >%1'"_s.arg(shellQuoted(path)));
         return {};
     }
     if (QFileInfo(path).permission(QFileDevice::ReadOther))
         reading.findings.warn({http.line(key), http.path(key),
             u"every user of this machine can read the token in %1"_s.arg(path),
-            u"chmod o-r %1"_s.arg(path)});
+            u"chmod o-r %1"_s.arg(shellQuoted(path))});
     return *token;
 }
 

@@ -1,5 +1,7 @@
 #include "util/trusted_path.h"
 
+#include "util/shell_word.h"
+
 #include <array>
 #include <cstdio>
 #include <cstring>
@@ -304,11 +306,11 @@ std::string PathFault::remedy() const
         if (isOnTheWay)
             return "run this as " + userText(owner) + ", or keep it in a directory owned by root";
         return "run this as " + userText(owner) + ", or, after reviewing it, chown -h " + own + ' '
-            + path;
+            + toShellWord(path);
     case Kind::Writable:
         if ((mode & S_ISVTX) != 0)
             return "use a directory of its own, not a shared one";
-        return "check that nobody has changed it, then chmod go-w " + path;
+        return "check that nobody has changed it, then chmod go-w " + toShellWord(path);
     case Kind::Link:
         return "remove " + path;
     case Kind::NotAFile:

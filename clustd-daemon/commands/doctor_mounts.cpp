@@ -6,6 +6,7 @@
 #include "util/descriptor.h"
 #include "util/mount_table.h"
 #include "util/read_file.h"
+#include "util/shell_quoted.h"
 
 #include <QFile>
 #include <QProcess>
@@ -120,7 +121,7 @@ QList<Finding> examineMounts(const config::Config &config)
             list.push_back({u"mount"_s, Health::Warning,
                 u"%1 is writable while nothing is mounted there, and the next mount would hide "
                 u"those files"_s.arg(path),
-                u"run 'chattr +i %1' while it is not mounted"_s.arg(path)});
+                u"run 'chattr +i %1' while it is not mounted"_s.arg(shellQuoted(path))});
     }
     return list;
 }

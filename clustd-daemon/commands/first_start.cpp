@@ -12,6 +12,7 @@
 #include "provisioning/system_unit.h"
 #include "runner/control_socket.h"
 #include "runner/instance_conflicts.h"
+#include "util/shell_quoted.h"
 
 namespace clustd::daemon {
 
@@ -88,7 +89,7 @@ QString FirstStart::startCommand() const
     if (m_file.instance() && hasSystemUnit(m_instance))
         return u"systemctl enable --now "_s + m_instance.systemdUnitName();
     return m_file.instance() ? u"clustd%1 run"_s.arg(m_instance.option())
-                             : u"clustd run --config "_s + m_file.path();
+                             : u"clustd run --config "_s + shellQuoted(m_file.path());
 }
 
 bool FirstStart::look(const config::Config &config, bool mayAsk)

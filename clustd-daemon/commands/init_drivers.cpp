@@ -9,6 +9,7 @@
 #include "provisioning/check_choice.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/service_ports.h"
+#include "util/shell_quoted.h"
 
 namespace clustd::daemon {
 
@@ -102,7 +103,7 @@ ExitCode suggestDrivers(const QString &file, const Error &refusal, const Argumen
     printNote(u"to extend this cluster, add those of the following entries that it lacks to "
               u"'drivers' in %1, "
               u"and run 'clustd%2 apply'"_s.arg(
-                  file, instance ? instance->option() : u" --config "_s + file));
+                  file, instance ? instance->option() : u" --config "_s + shellQuoted(file)));
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, false}, {u"code"_s, u"refused"_s},
             {u"error"_s, refusal.text()}, {u"drivers_yaml"_s, *entries}});

@@ -3,6 +3,7 @@
 #include "config/config_loader.h"
 #include "config/instance.h"
 #include "provisioning/deferred_signals.h"
+#include "util/shell_quoted.h"
 
 #include <QFileInfo>
 #include <QJsonArray>
@@ -224,7 +225,7 @@ Result<QJsonObject> RemoteLeaveHandler::handleRequest(const QJsonObject &questio
         {.force = question[u"force"_s].toBool() ? Departure::ForcedLeaveMode::EvenIfMachinesAreDown
                                                 : Departure::ForcedLeaveMode::None,
             .retryCommandLine = instance ? u"clustd%1 leave"_s.arg(instance->option())
-                                         : u"clustd leave --config "_s + m_configPath,
+                                         : u"clustd leave --config "_s + shellQuoted(m_configPath),
             .reportProgress = [&notes](const QString &note) { notes += note; }});
     const Result<Departure::Plan> plan = departure.createPlan();
     if (!plan)

@@ -1,6 +1,7 @@
 #include "provisioning/ssh_command.h"
 
 #include "config/instance.h"
+#include "util/shell_quoted.h"
 
 #include <QJsonDocument>
 
@@ -17,11 +18,6 @@ namespace {
 constexpr int kSshTimeoutMs = 300'000; ///< The user may have to type a password
 /// The size limit of a reply. It leaves room for a configuration of 1 MiB in base64.
 constexpr qint64 kSshReplyBytesMax = qint64{4} * 1024 * 1024;
-
-QString shellQuoted(const QString &word)
-{
-    return u'\'' + QString(word).replace(u'\'', u"'\\''"_s) + u'\'';
-}
 
 } // namespace
 

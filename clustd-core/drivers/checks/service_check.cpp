@@ -2,6 +2,7 @@
 
 #include "drivers/processes/read_commands.h"
 #include "util/ipv6_brackets.h"
+#include "util/shell_quoted.h"
 #include "util/words.h"
 
 #include <QRegularExpression>
@@ -25,7 +26,7 @@ ServiceCheck readServiceCheck(const yaml::Section &driver, yaml::Reading &readin
     driver.isKeyword(key, scheme + node->text.mid(scheme.size()));
     if (scheme == u"https") {
         driver.fault(key, u"addresses with https are not supported"_s,
-            u"use a command: 'curl -fsS -o /dev/null %1'"_s.arg(node->text));
+            u"use a command: 'curl -fsS -o /dev/null %1'"_s.arg(shellQuoted(node->text)));
         return {};
     }
     if (scheme != u"http" && scheme != u"tcp") {

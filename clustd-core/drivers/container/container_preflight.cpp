@@ -7,6 +7,7 @@
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
 #include "util/find_by.h"
+#include "util/shell_quoted.h"
 
 #include <QDir>
 #include <QEventLoop>
@@ -120,8 +121,10 @@ private:
     /// Returns the Compose command line as an operator would type it on this machine.
     [[nodiscard]] QString composeCommandLine(const QString &command) const
     {
-        const QStringList compose{hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s};
-        return (compose + m_settings.composeOptions + QStringList{command}).join(u' ');
+        QStringList words{hasComposePlugin() ? u"docker compose"_s : u"docker-compose"_s};
+        for (const QString &option : m_settings.composeOptions)
+            words += shellQuoted(option);
+        return words.join(u' ') + u' ' + command;
     }
 
     /// Records that a Compose command failed. The fault text omits Compose's output, because

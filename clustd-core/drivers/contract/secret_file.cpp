@@ -1,5 +1,6 @@
 #include "drivers/contract/secret_file.h"
 
+#include "util/shell_quoted.h"
 #include "util/trusted_file.h"
 #include "util/words.h"
 
@@ -114,7 +115,7 @@ Finding SecretFile::examine(const QString &subject) const
     if (::stat(path().toLocal8Bit().constData(), &file) == 0 && (file.st_mode & S_IROTH) != 0)
         return {u"driver"_s, Health::Warning,
             u"%1: every user of this machine can read %2"_s.arg(subject, path()),
-            u"chmod go-rwx %1"_s.arg(path())};
+            u"chmod go-rwx %1"_s.arg(shellQuoted(path()))};
     return {u"driver"_s, Health::Ok, u"%1: the secret is readable"_s.arg(subject), {}};
 }
 

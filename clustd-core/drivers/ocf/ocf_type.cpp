@@ -2,6 +2,7 @@
 #include "drivers/contract/mount_provider.h"
 #include "drivers/ocf/ocf_driver.h"
 #include "drivers/processes/fence_command.h"
+#include "util/shell_quoted.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -141,7 +142,7 @@ public:
             return say(Health::Fault,
                 u"%1 does not describe its parameters: %2"_s.arg(
                     own.agent.name(), metadata.error().what),
-                u"try '%1 meta-data'"_s.arg(own.agent.path()));
+                u"try '%1 meta-data'"_s.arg(shellQuoted(own.agent.path())));
         // Of agents that readOcf() could not read.
         if (own.isPromotable && !metadata->canBePromoted())
             return say(Health::Fault,
