@@ -262,7 +262,8 @@ const QList<KeyRow> &keyTable()
             u"least 16 characters, from `clustd keygen`"_s,
             {settingWithChangeReport<&Config::http, &Http::token>()}},
         {u"`access.revoked`"_s, Live, u"`[]`"_s,
-            u"revoked tokens, each as `role/name` or `role/name+serial`. Use the same list "
+            u"revoked tokens, each as `role/name+serial`, `role/name+*` or `role/name`. Use the "
+            u"same list "
             u"on all machines"_s,
             {settingWithChangeReport<&Config::revoked>()}},
         {u"`log.level`"_s, Live, u"`info`"_s,

@@ -25,9 +25,8 @@ void readAccess(const Section &top, Config &config, Reading &reading)
         const QString name = text->section(u'/', 1);
         // One token of that name alone has its serial behind it, as 'clustd token' says.
         const QStringList parts = name.split(u'+');
-        const bool isHolder = parts.size() <= 2
-            && std::all_of(
-                parts.begin(), parts.end(), [](const QString &part) { return isName(part); });
+        const bool isHolder = parts.size() <= 2 && isName(parts.first())
+            && (isName(parts.last()) || parts.last() == u"*");
         if (role == u"node") {
             reading.findings.fault({elements[i].line, path,
                 quoted(*text) + u": a machine holds the secret and cannot be revoked by name"_s,

@@ -67,7 +67,10 @@ bool Mesh::Private::isRevoked(const crypto::PeerIdentity &identity) const
         return std::find(config.revoked.begin(), config.revoked.end(), entry)
             != config.revoked.end();
     };
+    // Up to 0.9, a token that was created while its name was listed was exempt from that entry.
+    // Such tokens are still in use, so only "name+*" revokes them by name.
     return (isListed(identity.name) && !identity.client.isReplacement)
+        || isListed(identity.name + "+*")
         || (!identity.client.serial.empty() && isListed(identity.client.id()));
 }
 
@@ -411,7 +414,7 @@ QString remedyOf(CloseReason reason)
     if (reason == CloseReason::WrongCluster)
         return u"use one cluster.name on both machines, or fix the address in cluster.machines"_s;
     if (reason == CloseReason::Revoked)
-        return u"remove the name from access.revoked on that machine, or use a new token"_s;
+        return u"remove the name from access.revoked on that machine, or use a token with another name"_s;
     if (reason == CloseReason::Version)
         return u"use releases that speak the same protocol"_s;
     return u"use one cluster.secret on both machines (old one in previous_secrets) and reload"_s;

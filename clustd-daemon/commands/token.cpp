@@ -51,6 +51,11 @@ ExitCode executeToken(const Arguments &arguments)
     if (!isName(name))
         return report({ErrorCode::Usage, u"token"_s, quoted(name) + u" is not a valid name"_s,
             u"use 1 to 64 of A-Z a-z 0-9 . _ -"_s});
+    if (*role == crypto::PeerRole::Admin && name == u"cli")
+        return report({ErrorCode::Usage, u"token"_s,
+                          u"the name 'cli' is reserved for root, who may invite machines"_s,
+                          u"choose another name"_s},
+            arguments);
 
     const Result<std::optional<Duration>> span = arguments.durationAboveZero(u"for"_s);
     if (!span)
@@ -63,8 +68,15 @@ ExitCode executeToken(const Arguments &arguments)
     if (!serial)
         return report({ErrorCode::System, u"token"_s, u"the random generator failed"_s, {}});
     const QString prefix = arguments.positional(0) + u'/';
-    crypto::ClientName client{
-        name.toStdString(), *serial, std::nullopt, config->revoked.contains(prefix + name)};
+    if (config->revoked.contains(prefix + name)
+        || config->revoked.contains(prefix + name + u"+*"_s))
+        return report(
+            {ErrorCode::Refused, u"token"_s,
+                u"access.revoked lists %1%2, so a new token of that name would not work"_s.arg(
+                    prefix, name),
+                u"choose another name, such as %1-2"_s.arg(name)},
+            arguments);
+    crypto::ClientName client{name.toStdString(), *serial, std::nullopt, false};
     QDateTime until;
     if (*span) {
         until = QDateTime::currentDateTimeUtc().addMSecs(**span / std::chrono::milliseconds(1));
@@ -107,8 +119,9 @@ Command tokenCommand()
           u"The token is derived from the cluster secret. Treat it like a password, and "
           u"store it in a file for --token-file. It is valid until it expires, the secret "
           u"is rotated, or access.revoked lists it. In that list, ROLE/NAME+SERIAL revokes "
-          u"one token, and ROLE/NAME revokes all existing tokens of that name, but not "
-          u"those created later."_s,
+          u"one token, and ROLE/NAME+* revokes all tokens of that name. ROLE/NAME does the "
+          u"same, except for tokens that clustd 0.9 or earlier created while it was listed. "
+          u"A revoked name gets no new token."_s,
         .argumentsSyntax = u"observer|admin NAME"_s,
         .argumentsMin = 2,
         .argumentsMax = 2,

@@ -1,5 +1,6 @@
 // Can anything that a token allows cost the master its lease, or keep the operator out?
 
+#include "crypto/cluster_secret.h"
 #include "support/daemon_guests.h"
 #include "support/flood.h"
 
@@ -82,7 +83,13 @@ private Q_SLOTS:
         // All places that there are.
         for (int i = 0; i < (name.isEmpty() ? 2 : 1); ++i) {
             const QString own = name.isEmpty() ? u"admin%1"_s.arg(i) : name;
-            const auto token = tokenOf(cluster, u"admin"_s, own);
+            // `clustd token` refuses the name "cli", but earlier releases did not.
+            const auto keys = crypto::keysOf(test::kSecret.toUtf8(), "clustd");
+            QVERIFY(keys);
+            const auto token = [&] {
+                return std::move(
+                    *keys->credentialsFor(PeerRole::Admin, own.toStdString() + "+aaaaaaaa"));
+            };
             for (int n = 0; n < 4; ++n) {
                 // The name in a token says more than its holder.
                 idle.push_back(std::make_unique<HandClient>(

@@ -115,6 +115,11 @@ void TestMeshAccess::eachTokenIsRevokedByItself()
     a.config.revoked.push_back("observer/alice+cccccccc");
     a.mesh->reconfigure(a.config);
     QVERIFY(!isLetIn("alice+cccccccc+r"));
+    a.config.revoked = {"observer/alice+*"};
+    a.mesh->reconfigure(a.config);
+    QVERIFY(isLetIn("alice-2+dddddddd"));
+    QVERIFY(!isLetIn("alice+dddddddd+r"));
+    QVERIFY(!isLetIn("alice+dddddddd"));
 }
 
 void TestMeshAccess::aTokenEndsByItself()

@@ -191,11 +191,15 @@ private Q_SLOTS:
     void tokenIsMadeForOneRoleAndName()
     {
         Folder folder;
-        const QString path = folder.write(
-            u"a.yml"_s, QByteArray(kSample) + "access: {revoked: [admin/mallory]}\n");
+        const QString path = folder.write(u"a.yml"_s,
+            QByteArray(kSample) + "access: {revoked: [admin/mallory, observer/eve+*]}\n");
         const auto token = [&](const QString &role, const QString &name) {
             return folder.clustd({u"token"_s, role, name, u"--config"_s, path});
         };
+        QVERIFY(token(u"admin"_s, u"mallory"_s).err.contains("choose another name"));
+        QCOMPARE(token(u"observer"_s, u"eve"_s).exitCode, 1);
+        QCOMPARE(token(u"admin"_s, u"eve"_s).exitCode, 0);
+        QCOMPARE(token(u"admin"_s, u"cli"_s).exitCode, 2);
         const Outcome alice = token(u"observer"_s, u"alice"_s);
         QCOMPARE(alice.exitCode, 0);
         QVERIFY(alice.out.startsWith("clustd2:clustd:observer:alice+"));
