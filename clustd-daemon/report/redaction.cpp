@@ -37,14 +37,21 @@ bool isSecretKey(const QString &key)
 }
 
 /// What stands before a secret in a command, a URL or a header, and the secret itself.
-const std::array<QRegularExpression, 6> &telltales()
+const std::array<QRegularExpression, 9> &telltales()
 {
+    static const QString word = uR"(('[^'\n]+'|"[^"\n]+"|[^\s'";]+))"_s;
     static const std::array forms{anyCase(u"(://(?:[^/\\s:@]*:)?)([^/\\s@]+)(?=@)"_s),
         anyCase(u"(https?://[^\\s?\"']*\\?)([^\\s\"']+)"_s),
         // A number is none: "token=8" is a fencing token.
         anyCase(u"([\\w-]*(?:%1)[\\w-]*=)((?![0-9]+\\b)[^\\s,;]+)"_s.arg(kSecretNames)),
         anyCase(u"(--[\\w-]*(?:%1)[\\w-]*(?<!-file)\\s+)([^\\s-]\\S*)"_s.arg(kSecretNames)),
         anyCase(u"(\\s(?:-u|--user)\\s+[^\\s:]+:)(\\S+)"_s), // curl(1)
+        // These clients take a password after a short option.
+        QRegularExpression(
+            uR"(((?:mysql|mariadb)[^;|&\n]*?\s-p|(?:redis|valkey)-cli[^;|&\n]*?\s-a +))"_s + word),
+        QRegularExpression(uR"((sshpass +-p *|(?:mosquitto_|ipmitool)[^;|&\n]*?\s-P *))"_s + word),
+        // So may any script. A port, a path, a variable or another option is not a password.
+        QRegularExpression(uR"((\s-p|\s-a +)(?![0-9:]+(?!\S)|['"]?[-/$]))"_s + word),
         anyCase(u"(\\b(?:Bearer|Basic) +)([\\w.~+/=-]{6,})"_s)};
     return forms;
 }
@@ -139,6 +146,7 @@ void Redaction::learn(const QString &key, const QString &value)
     for (const QRegularExpression &telltale : telltales()) {
         for (const QRegularExpressionMatch &match : telltale.globalMatch(value)) {
             add(match.captured(2));
+            add(match.captured(2).remove(u'\'').remove(u'"'));
             for (const QString &pair : match.captured(2).split(u'&'))
                 add(pair.section(u'=', -1)); // Of a URL's query
         }
@@ -168,6 +176,12 @@ QString Redaction::shownValue(const YamlNode &node, const QString &key, Shown sh
 void Redaction::show(const YamlNode &node, const QString &indent, Shown shown, QString &text)
 {
     const bool isList = node.kind == YamlNode::Kind::List;
+    if (isList) { // In a command, an option and its password are separate elements.
+        QString command;
+        for (const YamlNode &child : node.children)
+            command += child.text.contains(u' ') ? u" '%1'"_s.arg(child.text) : u' ' + child.text;
+        learn({}, command);
+    }
     for (const YamlNode &child : node.children) {
         const QString key = isList ? node.key : child.key;
         const bool isHidden = shown == Shown::Nothing || isPrivate(key) || isSecretKey(key);

@@ -122,6 +122,20 @@ private Q_SLOTS:
             u"got ************… and waits..."_s);
     }
 
+    void hidesPasswordsAfterShortOptions()
+    {
+        for (const char *command : {"mysqladmin -uroot -phunter ping", "mariadb -p'my hunter'",
+                 "redis-cli -h db -a /hunter ping", "[redis-cli, -a, my hunter]",
+                 "[mysql, -phunter]", "probe -a hunter", "probe -phunter",
+                 "sshpass -p hunter ssh db"}) {
+            const QString text
+                = clustd::daemon::Redaction().configText(QByteArray("check: ") + command, {});
+            QVERIFY2(text.contains(u"***") && !text.contains(u"hunter"), qPrintable(text));
+        }
+        const QString harmless = u"mkdir -p /run/a; cp -a /srv/a /srv/b; psql -p5432"_s;
+        QCOMPARE(clustd::daemon::Redaction().apply(harmless), harmless);
+    }
+
     void noSecretIsInIt_data()
     {
         QTest::addColumn<QByteArray>("config");
