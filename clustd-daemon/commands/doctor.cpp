@@ -157,6 +157,8 @@ ExitCode executeDoctor(const Arguments &arguments)
             + examineCertificates(*loaded.config) + examineState(*loaded.config)
             + examineDrivers(*loaded.config) + examineMounts(*loaded.config)
             + provisioning::examineHeartbeatInterface(*loaded.config)
+            + provisioning::examineDatabaseExposure(
+                *loaded.config, isUp ? provisioning::dataPeersOf(*loaded.config) : QStringList())
             + examineNotify(*loaded.config) + examineTiming(*loaded.config)
             + (status ? diagnosisFindings(*status) : examineConfiguredQuorum(*loaded.config));
     }

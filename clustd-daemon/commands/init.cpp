@@ -12,6 +12,7 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/departure.h"
 #include "provisioning/differences.h"
+#include "provisioning/driver_checks.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/founder.h"
 #include "provisioning/give_back.h"
@@ -454,6 +455,9 @@ ExitCode executeInit(const Arguments &arguments)
         refuse(loaded, arguments);
         return giveUp(ExitCode::Config);
     }
+    const QStringList exposure = describeDatabaseExposure(*loaded.config, {});
+    for (const QString &note : exposure)
+        printNote(note);
     if (start.startsClustd()
         && !questions.confirm(start.changes()
             + changesFor(*cluster, *loaded.config, *isAlone, start.replacesKeepalived())))

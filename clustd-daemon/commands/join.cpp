@@ -11,6 +11,7 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/departure.h"
 #include "provisioning/differences.h"
+#include "provisioning/driver_checks.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/join_decisions.h"
 #include "provisioning/join_request.h"
@@ -78,11 +79,9 @@ Result<OwnFile> ownFileOf(const JoinRequest &request, const JoinRequest::Answer 
 /// is down while it is being repaired.
 QStringList databaseHosts(const config::Config &config, const QString &inviter)
 {
-    QStringList hosts;
-    for (const config::Machine &machine : config.cluster.machines) {
-        if (machine.role != MachineRole::Witness)
-            hosts.insert(machine.uri.host() == inviter ? 0 : hosts.size(), machine.uri.host());
-    }
+    QStringList hosts = dataPeersOf(config);
+    if (hosts.removeOne(inviter))
+        hosts.prepend(inviter);
     return hosts.isEmpty() ? QStringList{inviter} : hosts;
 }
 
@@ -513,6 +512,8 @@ ExitCode executeJoin(const Arguments &arguments)
             return report(checked.error(), arguments);
         if (look(start, *request, *answer, config, questions, arguments)) {
             QStringList notes = start.changes() + changesToDatabase(config, answer->notes);
+            notes += describeDatabaseExposure(
+                config, databaseHosts(config, request->inviter().host()));
             notes += start.startsClustd() ? webPageWarningFor(config) : QString();
             notes += slowLinkWarning(config);
             notes.removeAll(QString());

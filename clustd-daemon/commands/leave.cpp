@@ -31,6 +31,10 @@ ExitCode printLeaveOutcome(
 {
     if (!outcome)
         return report(outcome.error(), arguments);
+    if (!outcome->wasLastMachine)
+        printNote(u"this machine still has the secret, which controls the cluster. If the machine "
+                  u"leaves your control, "
+                  u"rotate the secret on the others (/usr/share/doc/clustd/SECURITY.md)"_s);
     const QString earlier = file + u".old"_s;
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->doServicesWorkWithoutClustd},

@@ -567,6 +567,7 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
     // mistake during the clean-up.
     if (const Result<void> left = markAsLeftAndRemoveState(m_config); !left)
         return fail(m_progressFile.failure(left.error()));
+    closeDatabaseToCluster(m_config, m_options.reportProgress);
     Outcome outcome{.wasLastMachine = isLast, .renamedConfigPath = m_config.file + u".left"_s};
     const Unfinished init(m_config.file, Unfinished::Kind::Init);
     if (isLast && !init.value(u"failure"_s).toString().isEmpty())

@@ -69,4 +69,36 @@ QList<Finding> examineHeartbeatInterface(const config::Config &config)
     return findings;
 }
 
+QStringList dataPeersOf(const config::Config &config)
+{
+    QStringList hosts;
+    for (const config::Machine &machine : config.cluster.machines) {
+        if (machine.role != election::MachineRole::Witness)
+            hosts += machine.uri.host();
+    }
+    return hosts;
+}
+
+QList<Finding> examineDatabaseExposure(const config::Config &config, const QStringList &peers)
+{
+    const auto database = managedDataOf(config);
+    if (!database)
+        return {};
+    QList<Finding> findings = database->examineExposure(peers);
+    for (Finding &finding : findings)
+        finding.what.prepend(database->name() + u": "_s);
+    return findings;
+}
+
+QStringList describeDatabaseExposure(const config::Config &config, const QStringList &peers)
+{
+    const QList<Finding> findings = examineDatabaseExposure(config, peers);
+    QStringList lines;
+    lines.reserve(findings.size());
+    for (const Finding &one : findings)
+        lines += (one.health == Health::Ok ? QString() : u"warning: "_s) + one.what
+            + (one.remedy.isEmpty() ? QString() : u"; "_s + one.remedy);
+    return lines;
+}
+
 } // namespace clustd::provisioning

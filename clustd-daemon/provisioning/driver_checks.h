@@ -22,4 +22,13 @@ using drivers::Health;
 /// Returns a warning for each virtual IP whose network interface does not carry the heartbeats.
 [[nodiscard]] QList<Finding> examineHeartbeatInterface(const config::Config &config);
 
+/// Returns the hosts of the other machines that are not witnesses.
+[[nodiscard]] QStringList dataPeersOf(const config::Config &config);
+/// Returns LocalData::examineExposure() for this machine's database, if it has one.
+[[nodiscard]] QList<Finding> examineDatabaseExposure(
+    const config::Config &config, const QStringList &peers);
+/// Returns the same findings as sentences, which `init` and `join` print before any change.
+[[nodiscard]] QStringList describeDatabaseExposure(
+    const config::Config &config, const QStringList &peers);
+
 } // namespace clustd::provisioning

@@ -123,4 +123,18 @@ void keepServicesStopped(const config::Config &config, const ProgressCallback &r
     }
 }
 
+void closeDatabaseToCluster(const config::Config &config, const ProgressCallback &report)
+{
+    const auto database = managedDataOf(config);
+    if (!database)
+        return;
+    const Result<bool> isRejected = database->rejectClusterLogin();
+    if (!isRejected)
+        report(u"warning: %1; add a first rule to %2 that rejects clustd's login"_s.arg(
+            isRejected.error().text(), database->accessFileName()));
+    else if (*isRejected)
+        report(u"%1 of %2 now rejects clustd's login"_s.arg(
+            database->accessFileName(), database->name()));
+}
+
 } // namespace clustd::provisioning

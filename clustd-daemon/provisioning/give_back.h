@@ -32,4 +32,8 @@ namespace clustd::provisioning {
 /// function starts again.
 void keepServicesStopped(const config::Config &config, const ProgressCallback &report);
 
+/// Makes this machine's database reject the login of the cluster that it leaves, whose password
+/// every former member knows. Call it after clustd has stopped, and before the database starts.
+void closeDatabaseToCluster(const config::Config &config, const ProgressCallback &report);
+
 } // namespace clustd::provisioning

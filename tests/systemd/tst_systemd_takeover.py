@@ -16,6 +16,7 @@ PROGRAMS = f"{AS_POSTGRES} /usr/lib/postgresql/{hosts.VERSION}/bin"
 DROP_INS = "/etc/systemd/system/clustd.service.d"
 DATA = "/home/db/data"
 WRITE = f"{PSQL} 'INSERT INTO orders VALUES (1)'"
+IS_ROLE_DISABLED = f"{PSQL} \"SELECT rolcanlogin FROM pg_roles WHERE rolname = 'clustd'\" | grep -x f"
 IS_UNDONE = f"! systemctl is-active clustd && ! systemctl is-enabled clustd && test ! -e {hosts.CONFIG} && ! ls -a /etc/clustd | grep unfinished"
 
 
@@ -77,14 +78,16 @@ def a_database_without_a_unit_gets_its_options_back(lab):
     make_read_only_for_clustd(host, "/usr/local/db")
     expect(host, f"{INIT} --postgresql {DATA}", 1, "/usr/local/db cannot be written to")
     expect(host, f"{WRITE}; {PSQL} 'SHOW work_mem'; {IS_UNDONE}", text="7MB")
+    expect(host, IS_ROLE_DISABLED)
     remove_obstacle(host)
 
 
 @steps.required
 def the_files_may_be_anywhere(lab):
     first, second = lab.hosts
-    expect(first, f"{INIT} --postgresql {DATA}; {WRITE}")
-    expect(second, invite(first))
+    expect(first, f"echo listen_addresses=localhost >>{DATA}/postgresql.conf; {INIT} --postgresql {DATA} --yes; {WRITE}", text="overrides listen_addresses")
+    expect(first, "clustd doctor | grep 'replication is unencrypted'")
+    expect(second, invite(first), text=f"ssl is off on {first.address}")
     until("the base backup", lambda: run(second, f"{PSQL} 'TABLE orders'").stdout)
     expect(first, f"{PSQL} \"CREATE TABLESPACE later LOCATION '/opt/later'\"; {PSQL} 'CREATE TABLE more TABLESPACE later AS SELECT 42'")
     until("the replica has the new tablespace", lambda: run(second, f"{PSQL} 'TABLE more'").stdout == "42")
@@ -94,6 +97,8 @@ def leave_announces_the_restart(lab):
     host = lab.hosts[0]
     expect(host, "echo n | script -qec 'clustd leave --all' /dev/null", 1, "will NOT start at boot")
     expect(host, f"systemctl is-active clustd; clustd leave --all --yes; {WRITE}; {IS_UNDONE}")
+    expect(host, IS_ROLE_DISABLED)
+    expect(lab.hosts[1], f"head -n 1 {DATA}/pg_hba.conf", text="clustd all reject")
 
 
 def an_upgrade_replaces_only_an_unedited_drop_in(lab):

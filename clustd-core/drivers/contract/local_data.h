@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/contract/finding.h"
 #include "util/result.h"
 
 #include <QStringList>
@@ -48,6 +49,17 @@ public:
     {
         return {};
     }
+
+    /// Describes how clustd widens the access to the database, and warns of unencrypted
+    /// replication.
+    /// @param peers the hosts of the other machines with data, whose servers may be contacted
+    [[nodiscard]] virtual QList<Finding> examineExposure(const QStringList & /*peers*/) const
+    {
+        return {};
+    }
+    /// Makes the database reject the login that the cluster's machines use, from its next start
+    /// until clustd runs it again. Returns false if clustd has never admitted them. Errors: System.
+    [[nodiscard]] virtual Result<bool> rejectClusterLogin() const { return false; }
 };
 
 } // namespace clustd::drivers

@@ -1,5 +1,7 @@
 #include "drivers/postgresql/access_rules.h"
 
+#include "drivers/postgresql/data_directory.h"
+
 #include <QRegularExpression>
 
 #include <algorithm>
@@ -9,6 +11,9 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
+
+constexpr auto kLoginRejectionLine
+    = "host all,replication clustd all reject  # clustd no longer manages this server\n";
 
 /// Splits @p text into lines. A line that ends with a backslash stays joined to the next line.
 QStringList splitIntoLogicalLines(const QString &text)
@@ -67,6 +72,25 @@ MergedHbaRules mergeHbaRules(const QString &text, const QStringList &rules)
     if (!added.isEmpty() && !lines.last().isEmpty())
         lines += QString();
     return {lines.join(u'\n'), added};
+}
+
+std::optional<QByteArray> withClustdLoginRejected(const QByteArray &text)
+{
+    const QString admission = selfContainedHbaRules(requiredHbaRules(u"postgres"_s)).constLast();
+    QByteArrayList lines = withoutClustdLoginRejection(text).split('\n');
+    lines.removeIf([&admission](const QByteArray &line) {
+        return normalizedHbaRule(QString::fromLatin1(line)) == admission
+            || line.startsWith("# clustd: the machines");
+    });
+    QByteArray remaining = lines.join('\n');
+    if (remaining == text)
+        return std::nullopt;
+    return remaining.prepend(kLoginRejectionLine);
+}
+
+QByteArray withoutClustdLoginRejection(QByteArray text)
+{
+    return text.replace(kLoginRejectionLine, "");
 }
 
 } // namespace clustd::drivers

@@ -1,7 +1,10 @@
 #pragma once
 
+#include <QByteArray>
 #include <QString>
 #include <QStringList>
+
+#include <optional>
 
 /// Functions that extract and merge the access rules in the text of a pg_hba.conf file.
 /// Thread: any. They do no I/O.
@@ -21,5 +24,12 @@ struct MergedHbaRules
 /// the rules that precede it in @p rules. The order matters, because PostgreSQL uses the first rule
 /// that matches.
 [[nodiscard]] MergedHbaRules mergeHbaRules(const QString &text, const QStringList &rules);
+
+/// Replaces the rule that admits the role `clustd` with one that rejects it, at the top of the
+/// file. Deleting the rule would not be enough, because a rule for all users may follow. Returns
+/// std::nullopt if @p text has neither kind of rule.
+[[nodiscard]] std::optional<QByteArray> withClustdLoginRejected(const QByteArray &text);
+/// Removes the line that withClustdLoginRejected() has added.
+[[nodiscard]] QByteArray withoutClustdLoginRejection(QByteArray text);
 
 } // namespace clustd::drivers

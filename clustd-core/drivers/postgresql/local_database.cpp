@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/access_rules.h"
 #include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/network_exposure.h"
 #include "drivers/postgresql/persistent_replication_state.h"
 
 #include <QDirIterator>
@@ -70,7 +71,8 @@ std::optional<QString> LocalDatabase::readHbaFile() const
 
 QStringList LocalDatabase::clientAccessRules() const
 {
-    const QStringList rules = selfContainedHbaRules(readHbaFile().value_or(QString()));
+    const QStringList rules = selfContainedHbaRules(QString::fromLatin1(
+        withoutClustdLoginRejection(readHbaFile().value_or(QString()).toLatin1())));
     // Omit the two rules that clustd adds at the top of pg_hba.conf. Assume that both are present
     // if the file's second rule matches clustd's second rule. The first rule cannot be compared,
     // because it contains a user name that varies.
@@ -94,6 +96,36 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
         return {};
     const QByteArray text = mergeHbaRules(*before, rules).fileContent.toLatin1();
     return replaceHbaFile(m_settings.hbaFile, text, accountForHbaFileAccess());
+}
+
+QList<Finding> LocalDatabase::examineExposure(const QStringList &peers) const
+{
+    const ServerConfig files = readServerConfig(m_settings);
+    const QString lastOptions = QString::fromLocal8Bit(
+        readUntrustedFile(m_settings.dataDirectory + u"/postmaster.opts"_s, m_settings.ownerAccount)
+            .value_or(""));
+    const Finding rules{u"access"_s, Health::Ok,
+        u"clustd opens port %1 to the network. Its rules precede yours in pg_hba.conf: the role "
+        u"clustd may log in from any host with its password, and the user %2 locally without one"_s
+            .arg(QString::number(m_settings.port),
+                m_settings.ownerAccount ? m_settings.ownerAccount->user : u"postgres"_s),
+        {}};
+    return QList<Finding>{rules} + examineListenAddresses(m_settings, files, lastOptions)
+        + examineReplicationEncryption(m_settings, files, probeTlsSupport(peers, m_settings.port));
+}
+
+Result<bool> LocalDatabase::rejectClusterLogin() const
+{
+    const std::optional<QString> before = readHbaFile();
+    if (!before && QFileInfo::exists(m_settings.hbaFile))
+        return fail(ErrorCode::System, m_settings.hbaFile, u"cannot be read"_s);
+    const std::optional<QByteArray> text
+        = withClustdLoginRejected(before.value_or(QString()).toLatin1());
+    if (!text)
+        return false;
+    const Result<void> written
+        = replaceHbaFile(m_settings.hbaFile, *text, accountForHbaFileAccess());
+    return written ? Result<bool>(true) : fail(written.error());
 }
 
 } // namespace clustd::drivers

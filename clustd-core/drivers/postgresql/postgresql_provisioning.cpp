@@ -3,6 +3,7 @@
 #include "drivers/contract/system_programs.h"
 #include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/local_database.h"
+#include "drivers/postgresql/network_exposure.h"
 #include "drivers/postgresql/standalone_server.h"
 #include "drop_in.h"
 #include "reload_drop_in.h"
@@ -34,6 +35,17 @@ void installReloadDropIn()
                u"effect; reload the server with pg_ctlcluster"_s.arg(path);
     // This also makes systemd read start.conf again.
     static_cast<void>(systemctl({u"daemon-reload"_s}));
+}
+
+/// Disables the role `clustd` in a server that was handed back, and returns a sentence to append
+/// to the report. A failure does not fail the command, because the database itself works.
+QString disableRoleAndDescribe(const StandaloneServer &server)
+{
+    const Result<void> disabled = server.disableClustdRole();
+    return disabled
+        ? u". The role clustd can no longer log in"_s
+        : u". WARNING: the role clustd could not be disabled (%1); run 'ALTER ROLE clustd NOLOGIN' on the primary"_s
+              .arg(disabled.error().what);
 }
 
 class PostgresqlProvisioning final : public TypeProvisioning
@@ -101,7 +113,14 @@ public:
     [[nodiscard]] Result<QString> restoreServiceState(const DriverConfig &driver,
         const QJsonObject &state, const HandBackContext & /*context*/) const override
     {
-        return StandaloneServer(driver).restoreState(state);
+        const StandaloneServer server(driver);
+        Result<QString> restored = server.restoreState(state);
+        // If pg_hba.conf has no trace of clustd, it has never started the server or created its
+        // role.
+        if (restored && state[u"running"_s].toBool()
+            && LocalDatabase(driver).rejectClusterLogin().value_or(true))
+            *restored += disableRoleAndDescribe(server);
+        return restored;
     }
 
     [[nodiscard]] QString handBackEffect(const DriverConfig &driver) const override
@@ -121,9 +140,12 @@ public:
         const StandaloneServer server(driver);
         if (const Result<void> done = server.startAsPrimary(); !done)
             return fail(done.error());
-        return server.hasSystemdUnit()
+        QString text = server.hasSystemdUnit()
             ? u"runs as a primary, started by the system"_s
             : u"runs as a primary until the next boot: give it a systemd unit"_s;
+        if (listenAddressesUnderClustd(driver.own.as<PostgresqlSettings>()) == u"*")
+            text += u". It still listens on all addresses"_s;
+        return text + disableRoleAndDescribe(server);
     }
 
     [[nodiscard]] Result<void> verifyServiceStillReachable(

@@ -3,6 +3,7 @@
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/system_programs.h"
 #include "drivers/contract/type_provisioning.h"
+#include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/untrusted_files.h"
 #include "util/read_file.h"
@@ -134,6 +135,32 @@ Result<void> StandaloneServer::startAsPrimary() const
     else
         done = systemctl({u"start"_s, m_systemdUnit});
     return done ? Result<void>() : fail(done.error());
+}
+
+Result<void> StandaloneServer::disableClustdRole() const
+{
+    const bool isRunning
+        = waitUntil([this] { return m_directory.isServerRunning(); }, 10s) && waitUntilSettled();
+    const auto server = m_directory.readPostmasterInfo();
+    if (!isRunning || !server)
+        return fail(ErrorCode::System, {}, u"the server is not running"_s);
+    if (server->socketDirectory.isEmpty())
+        return fail(ErrorCode::System, {}, u"the server has no Unix socket"_s);
+    const QStringList environment{u"env"_s, u"PGHOST="_s + server->socketDirectory};
+    const QString connection
+        = u"port=%1 dbname=postgres user='%2'"_s.arg(QString::number(server->port),
+            m_settings.ownerAccount ? m_settings.ownerAccount->user : u"postgres"_s);
+    const QStringList statements{u"--set=ON_ERROR_STOP=1"_s, u"--output=/dev/null"_s,
+        u"--command=SELECT pg_reload_conf()"_s,
+        u"--command=DO $$BEGIN IF to_regrole('clustd') IS NOT NULL AND user <> 'clustd' THEN "
+        u"ALTER ROLE clustd NOLOGIN PASSWORD NULL; END IF; END$$"_s,
+        u"--command=SELECT pg_terminate_backend(pid) FROM pg_stat_activity "
+        u"WHERE usename = 'clustd' AND pid <> pg_backend_pid()"_s};
+    const Result<QString> done
+        = runAsOwner(environment + psqlCommand(m_settings.binDirectory, connection) + statements);
+    // The long command line would hide psql's message.
+    return done ? Result<void>()
+                : fail(ErrorCode::System, {}, done.error().what.section(u"' failed: "_s, 1));
 }
 
 Result<void> StandaloneServer::waitUntilAcceptingConnections(const QString &host) const

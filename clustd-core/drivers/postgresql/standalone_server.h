@@ -29,6 +29,10 @@ public:
     /// Starts the server as a primary, on the same addresses and port as under clustd. If it has a
     /// systemd unit, it also starts at boot from now on. Errors: System.
     [[nodiscard]] Result<void> startAsPrimary() const;
+    /// Takes the login and the password from the role `clustd`, ends its sessions, and reloads
+    /// pg_hba.conf. DatabaseRoleMaintainer restores the role after a later `init`. Errors: System,
+    /// also if the server is stopped or is a replica.
+    [[nodiscard]] Result<void> disableClustdRole() const;
     /// Waits until the server accepts connections at @p host. Errors: System.
     [[nodiscard]] Result<void> waitUntilAcceptingConnections(const QString &host) const;
     /// Waits up to 15 s for the distribution's PostgreSQL unit to stop, then runs `systemctl
