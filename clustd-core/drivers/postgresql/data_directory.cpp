@@ -1,5 +1,6 @@
 #include "drivers/postgresql/data_directory.h"
 
+#include "drivers/postgresql/access_rules.h"
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/processes/scoped_file_system_user.h"
 #include "util/descriptor.h"
@@ -325,7 +326,8 @@ Result<bool> addRequiredHbaRules(
     if (rules.startsWith(lines))
         return false;
     const QByteArray added = QByteArray(kHbaComment) + '\n' + lines + '\n';
-    const Result<void> written = replaceHbaFile(hbaFile, added + *before, actingAccount);
+    const Result<void> written
+        = replaceHbaFile(hbaFile, added + withoutClustdLoginRejection(*before), actingAccount);
     return written ? Result<bool>(true) : fail(written.error());
 }
 
