@@ -1,4 +1,5 @@
 #include "drivers/chain/driver_chain.h"
+#include "drivers/contract/database_server.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/driver_processes.h"
@@ -8,6 +9,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <iterator>
 #include <utility>
 
 // The part of DriverChain that stops drivers: in which order, gracefully or by force, and how the
@@ -23,6 +25,37 @@ namespace {
 constexpr Duration kFenceTimeoutMin = 1ms;
 constexpr std::chrono::milliseconds kStopRetryDelayMin = 10ms;
 constexpr std::chrono::milliseconds kStopRetryDelayMax = 100ms;
+
+/// Returns the driver that a graceful stop takes next. That is the first of @p pending, except that
+/// virtual IPs wait for a DatabaseServer. A client whose address goes first notices nothing until
+/// its next TCP retransmission.
+/// @param pending the drivers to stop, in reverse order of the configuration; not empty
+ManagedDriver *nextInGracefulStop(const std::vector<ManagedDriver *> &pending)
+{
+    const auto isDatabase = [](const ManagedDriver *driver) {
+        return driver->isActive() && dynamic_cast<DatabaseServer *>(&driver->driver()) != nullptr;
+    };
+    if (std::ranges::none_of(pending, isDatabase))
+        return pending.front();
+    const auto service = std::ranges::find_if(pending, [](const ManagedDriver *driver) {
+        return driver->config().type->virtualIps(driver->config().own).isEmpty();
+    });
+    if (isDatabase(*service))
+        return *service;
+    // An address of a resource agent may need the driver that precedes it in the configuration.
+    return *std::find_if(pending.begin(), service,
+        [](const ManagedDriver *address) { return address->driver().restsOnOthers(); });
+}
+
+void prepareMoveOfAddress(const ManagedDriver &stopping, const std::vector<ManagedDriver *> &all)
+{
+    auto *address = dynamic_cast<DatabaseAddress *>(&stopping.driver());
+    for (const ManagedDriver *driver : all) {
+        const auto *database = dynamic_cast<const DatabaseServer *>(&driver->driver());
+        if (address != nullptr && database != nullptr && !driver->isActive())
+            address->refuseConnectionsDuringMove(database->clientPort());
+    }
+}
 
 } // namespace
 
@@ -232,6 +265,8 @@ void DriverChain::advanceDown()
         m_isHeldByMount = m_list.isMountUserStopping(*driver);
         if (m_isHeldByMount)
             return;
+        if (!m_descent->isForced && m_descent->kind == DescentKind::Ordinary)
+            prepareMoveOfAddress(*driver, drivers());
         if (m_descent->isForced)
             begin(*driver, Action::Fence);
         else if (!driver->isActive() && !driver->isServiceStateUnknown())
@@ -306,14 +341,18 @@ QString DriverChain::brokenStops() const
 ManagedDriver *DriverChain::nextDown() const
 {
     const std::vector<ManagedDriver *> all = drivers();
-    const auto next = std::find_if(all.rbegin(), all.rend(), [this](const ManagedDriver *driver) {
-        const bool isCleanUp = m_descent->kind == DescentKind::CleanUp;
-        return driver->part == Part::ToStop
-            && (driver->shouldAdoptRunningService()
-                    ? !isCleanUp
-                    : driver->isActive() || driver->isNew() || isCleanUp);
-    });
-    return next == all.rend() ? nullptr : *next;
+    std::vector<ManagedDriver *> pending;
+    std::copy_if(
+        all.rbegin(), all.rend(), std::back_inserter(pending), [this](const ManagedDriver *driver) {
+            const bool isCleanUp = m_descent->kind == DescentKind::CleanUp;
+            return driver->part == Part::ToStop
+                && (driver->shouldAdoptRunningService()
+                        ? !isCleanUp
+                        : driver->isActive() || driver->isNew() || isCleanUp);
+        });
+    if (pending.empty())
+        return nullptr;
+    return m_descent->isForced ? pending.front() : nextInGracefulStop(pending);
 }
 
 Duration DriverChain::forcedSlice() const

@@ -29,6 +29,7 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
     , m_interface(configured())
     , m_announcer(this)
+    , m_refuser(this)
     , m_ports([this] { return m_isServiceRunning && !isPaused(); }, PortWatch::kDefaultGrace, this)
     , m_strays(*this)
     , m_later(this)
@@ -57,6 +58,7 @@ void VipDriver::start(const Activation &activation, Done done)
     m_carrierLostAt = kNever;
     m_reloadFailure.clear();
     m_strays.end();
+    m_refuser.stop();
     const QString why = bringUp();
     m_isUp = why.isEmpty();
     if (m_isUp) {
@@ -105,12 +107,23 @@ QString VipDriver::watchNetwork()
     return {};
 }
 
-QString VipDriver::openAnnouncer()
+std::vector<IpPrefix> VipDriver::parsedAddresses() const
 {
     std::vector<IpPrefix> addresses;
     for (const InterfaceAddress &one : own().addresses)
         addresses.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
-    return m_announcer.open(m_interface.found(), addresses);
+    return addresses;
+}
+
+QString VipDriver::openAnnouncer()
+{
+    return m_announcer.open(m_interface.found(), parsedAddresses());
+}
+
+void VipDriver::refuseConnectionsDuringMove(std::uint16_t port)
+{
+    if (m_isUp && !m_isLeft)
+        m_refuser.start(m_interface.found(), parsedAddresses(), port);
 }
 
 void VipDriver::stop(const Activation & /*activation*/, Done done)

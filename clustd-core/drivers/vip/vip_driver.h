@@ -1,9 +1,11 @@
 #pragma once
 
+#include "drivers/contract/database_server.h"
 #include "drivers/contract/driver.h"
 #include "drivers/contract/service_observer.h"
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/vip/announcer.h"
+#include "drivers/vip/connection_refuser.h"
 #include "drivers/vip/port_watch.h"
 #include "drivers/vip/vip_interface.h"
 #include "drivers/vip/vip_settings.h"
@@ -30,7 +32,7 @@ namespace clustd::drivers {
 /// Another machine that answers for an address is the alarm `address-conflict`; nothing waits for
 /// finding that out. Once it has stopped, it removes these addresses if another program adds them
 /// (StrayAddresses). A reload adds and removes only the addresses and routes that have changed.
-class VipDriver final : public Driver, public ServiceObserver
+class VipDriver final : public Driver, public ServiceObserver, public DatabaseAddress
 {
     Q_OBJECT
 public:
@@ -58,6 +60,7 @@ public:
         guard::FencePlan &plan, const Activation &activation) const override;
     void describe(control::DriverRow &row) const override;
     void setServiceRunning(bool isRunning) override;
+    void refuseConnectionsDuringMove(std::uint16_t port) override;
 
 protected:
     void onAdjusted() override;
@@ -68,6 +71,7 @@ private:
     [[nodiscard]] const VipSettings &configured() const { return config().own.as<VipSettings>(); }
     [[nodiscard]] QString applyReload();
     [[nodiscard]] QString watchNetwork();
+    [[nodiscard]] std::vector<IpPrefix> parsedAddresses() const;
     [[nodiscard]] QString openAnnouncer();
     void watchStrays();
     [[nodiscard]] QString bringUp();
@@ -83,6 +87,7 @@ private:
 
     VipInterface m_interface;
     Announcer m_announcer;
+    ConnectionRefuser m_refuser;
     PortWatch m_ports;
     StrayAddresses m_strays; ///< While it is down
     std::unique_ptr<RouteSocket> m_news; ///< While it is up
