@@ -1,5 +1,6 @@
 #include "drivers/chain/machine_drivers.h"
 
+#include "drivers/contract/database_server.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/contract/service_observer.h"
 
@@ -11,6 +12,10 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
+
+/// Replaces the usual start time of a database whose crash recovery has outlasted its checks. A
+/// restart repeats that recovery, so a slow promotion in the past must not delay the failover (R1).
+constexpr Duration kStartTimeAfterCrash = std::chrono::milliseconds(1250);
 
 constexpr Term kOutside{0}; ///< The token of what runs without a mandate
 
@@ -156,6 +161,9 @@ void MachineDrivers::sayFailure(const QString &name, const QString &why, bool ha
         if (config.runOn == RunOn::All)
             failure.startTook
                 = m_outsideTook + (providedMount(config).isEmpty() ? Duration::zero() : m_roleTook);
+        const auto *database = dynamic_cast<const DatabaseServer *>(&driver->driver());
+        if (database != nullptr && database->isRecoveringFromCrash())
+            failure.startTook = kStartTimeAfterCrash;
     }
     if (failure.movesRole)
         m_roleSince.reset();

@@ -5,6 +5,7 @@ add_library(clustd_driver_postgresql STATIC wal_archive_directories.cpp control_
     data_location.cpp password_file.cpp
     server_config.cpp untrusted_files.cpp server_options.cpp server_parameters.cpp installation_locator.cpp server_health_monitor.cpp shutdown_stall_monitor.cpp third_party_slot_monitor.cpp
     monitoring_queries.cpp query.cpp replication_queries.cpp synchronous_standbys.cpp wal_end.cpp write_history.cpp
+    failover_slot_monitor.cpp server_processes.cpp
     commit_acknowledgements.cpp commit_mark.cpp commit_protection.cpp
     alarm_source.h sql_session.h action_queue.cpp aged_commits.cpp local_server.cpp access_rules.cpp local_database.cpp postgresql_provisioning.cpp standalone_server.cpp
     network_exposure.cpp)

@@ -1,5 +1,6 @@
 #include "drivers/postgresql/postgresql_driver.h"
 
+#include "drivers/contract/failover_slot_report.h"
 #include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
 
@@ -59,6 +60,7 @@ PostgresqlDriver::PostgresqlDriver(
     , m_shutdownStallMonitor(m_server.directory(), m_server.disk(), this->config().name, this)
     , m_databaseRoleMaintainer(m_server.slowSession(), this->config().name, this)
     , m_standbySlotsUpdater(m_server.session(), this)
+    , m_failoverSlotMonitor(m_server.session(), this)
     , m_standbys(m_server.session(), m_server.slowSession(), this->config().name, this)
     , m_commitProtection(m_server.session(), this->scope(), this->config().name, this)
     , m_follower(*this, *this, m_actions, m_server, m_database, m_persistentState,
@@ -79,8 +81,14 @@ PostgresqlDriver::PostgresqlDriver(
         connect(source, &AlarmSource::alarmed, this, &Driver::alarmed);
     connect(&m_shutdownStallMonitor, &ShutdownStallMonitor::diskHangDetected, this, [this] {
         killNow();
-        ExecDriver::cutShort();
+        // A restart or a repair must not begin while the server's processes exist.
+        if (m_actions.step() == Step::Stopping)
+            ExecDriver::cutShort();
     });
+    connect(&m_shutdownStallMonitor, &ShutdownStallMonitor::crashDetected, this,
+        &PostgresqlDriver::killNow);
+    connect(&m_failoverSlotMonitor, &FailoverSlotMonitor::usableSlotsChanged, this,
+        &Driver::rowChanged);
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, &m_follower,
         &Follower::syncSlotsAndSettingsFromPrimary);
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, &m_follower,
@@ -164,6 +172,9 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
 
 void PostgresqlDriver::readData(const DataRead &then)
 {
+    // A switchover reads the position first, and so learns of a slot that was just created.
+    if (m_actions.step() == Step::RunningAsPrimary)
+        m_failoverSlotMonitor.poll();
     m_database.readPosition([this, then](DataCopy position) {
         position.generation = m_persistentState.generation().number();
         then(position);
@@ -183,6 +194,8 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
         row.healthy = false;
         row.detail = u"its data have diverged from the primary's"_s;
     }
+    if (m_supportsFailoverSlots)
+        attachFailoverSlots(row, m_failoverSlotMonitor.usableSlots());
     const QStringList &atRisk = m_follower.thirdPartySlots().slotsAtRisk();
     if (m_actions.step() == Step::RunningAsPrimary && !atRisk.isEmpty() && row.healthy
         && row.detail.isEmpty())
@@ -230,6 +243,20 @@ void PostgresqlDriver::onStepChanged(Step previous)
     if ((previous == Step::StoppedUntilMasterKnown) != (step == Step::StoppedUntilMasterKnown))
         Q_EMIT rowChanged();
     m_shutdownStallMonitor.stopPolling();
+    if (step == Step::Launching) {
+        m_shutdownStallMonitor.recordLaunch();
+        m_supportsFailoverSlots
+            = m_server.directory().majorVersion() >= FailoverSlotMonitor::kServerVersionMin;
+        if (m_supportsFailoverSlots)
+            Q_EMIT rowChanged();
+    } else if (previous == Step::Launching && (m_actions.isServerUp() || step == Step::Promoting)) {
+        m_shutdownStallMonitor.recordServerUp(
+            ticksNow() + 1); // A launch may take less than a tick.
+    }
+    if (m_actions.isServerUp() && m_follower.usesSlot())
+        m_failoverSlotMonitor.startPolling(servicePid(), step == Step::RunningAsPrimary);
+    else
+        m_failoverSlotMonitor.stopPolling();
 }
 
 void PostgresqlDriver::abortBlockingWork()
@@ -288,8 +315,28 @@ void PostgresqlDriver::stopServer(const Continuation &then)
 {
     stopMonitorsAndCloseSessions();
     m_actions.setStep(Step::Repairing);
-    ExecDriver::stop(
+    shutDownOrKillServer(
         m_activation, m_actions.beginBlockingOperation([then](const Outcome &) { then(); }));
+}
+
+bool PostgresqlDriver::isRecoveringFromCrash() const
+{
+    return servicePid() != 0 && m_shutdownStallMonitor.isRecoveringFromCrash(servicePid());
+}
+
+void PostgresqlDriver::shutDownOrKillServer(const Activation &activation, Done done)
+{
+    if (isRecoveringFromCrash()) {
+        qCWarning(lcDrivers).noquote() << config().name
+                + u": the server is recovering from a crash, and cannot shut down cleanly -> SIGKILL"_s;
+        killNow();
+    } else if (servicePid() != 0) {
+        m_shutdownStallMonitor.startPolling(servicePid());
+    }
+    ExecDriver::stop(activation, [this, done = std::move(done)](const Outcome &outcome) {
+        m_shutdownStallMonitor.stopPolling();
+        done(outcome);
+    });
 }
 
 /// Stops the server, then decides again how to start it.
@@ -365,8 +412,7 @@ void PostgresqlDriver::stop(const Activation &activation, Done done)
                     beginStopOperation());
                 return;
             }
-            m_shutdownStallMonitor.startPolling(servicePid());
-            ExecDriver::stop(activation,
+            shutDownOrKillServer(activation,
                 [this, wasPrimary, finish = beginStopOperation()](const Outcome &outcome) {
                     if (wasPrimary && outcome.isOk)
                         m_database.recordPositionAtShutdown();

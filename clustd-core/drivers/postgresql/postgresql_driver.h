@@ -1,7 +1,9 @@
 #pragma once
 
+#include "drivers/contract/database_server.h"
 #include "drivers/exec/exec_driver.h"
 #include "drivers/postgresql/database_role_maintainer.h"
+#include "drivers/postgresql/failover_slot_monitor.h"
 #include "drivers/postgresql/follower.h"
 #include "drivers/postgresql/server_health_monitor.h"
 #include "drivers/postgresql/shutdown_stall_monitor.h"
@@ -22,7 +24,7 @@ namespace clustd::drivers {
 ///
 /// A start as a replica empties unlogged tables. To preserve them, a former primary starts as a
 /// primary in two cases: within the same tenure, and after a clean stop of the whole cluster.
-class PostgresqlDriver final : public ExecDriver, private ServerControl
+class PostgresqlDriver final : public ExecDriver, public DatabaseServer, private ServerControl
 {
     Q_OBJECT
 public:
@@ -46,6 +48,8 @@ public:
     void describe(control::DriverRow &row) const override;
     void prepareStop(const std::function<void()> &then) override;
     void resume() override { m_standbys.restartAlarmDelay(); }
+    [[nodiscard]] bool isRecoveringFromCrash() const override;
+    [[nodiscard]] std::uint16_t clientPort() const override { return settings().port; }
 
 protected:
     [[nodiscard]] const ExecSettings &own() const override
@@ -74,6 +78,7 @@ private:
     void abortBlockingWork() override;
     void stopServer(const Continuation &then) override;
     void restartServer(const QString &why) override;
+    void shutDownOrKillServer(const Activation &activation, Done done);
     void onServerExited();
     void stopMonitorsAndCloseSessions();
     [[nodiscard]] Done beginStopOperation();
@@ -158,6 +163,8 @@ private:
 
     DatabaseRoleMaintainer m_databaseRoleMaintainer;
     StandbySlotsUpdater m_standbySlotsUpdater;
+    FailoverSlotMonitor m_failoverSlotMonitor;
+    bool m_supportsFailoverSlots = false; ///< As of the last launch.
     SynchronousStandbys m_standbys;
     CommitProtection m_commitProtection;
     Follower m_follower;

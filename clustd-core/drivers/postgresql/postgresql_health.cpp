@@ -1,6 +1,7 @@
 // Health checks and periodic monitoring of the running server.
 
 #include "drivers/postgresql/postgresql_driver.h"
+#include "drivers/processes/process_table.h"
 
 #include <algorithm>
 
@@ -35,12 +36,13 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         return;
     }
     m_server.query(queries::replicationProgress(),
-        [this, isOfMaster = activation.isOfMaster(), done](
+        [this, isOfMaster = activation.isOfMaster(), askedAt = ticksNow(), done](
             const Result<queries::ReplicationProgress> &row) {
             if (!row) {
                 done(Outcome::failed(row.error().text()));
                 return;
             }
+            m_shutdownStallMonitor.recordServerUp(askedAt);
             onReplicationProgress(*row);
             if (isOfMaster && row->isReplica)
                 done(Outcome::failed(u"the server is a replica"_s));

@@ -1,11 +1,8 @@
 #include "drivers/postgresql/shutdown_stall_monitor.h"
 
-#include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
-#include "util/read_file.h"
 
-#include <QRegularExpression>
-
+#include <algorithm>
 #include <csignal>
 #include <utility>
 
@@ -19,14 +16,20 @@ namespace {
 constexpr std::chrono::milliseconds kShutdownPollInterval = 200ms;
 constexpr Duration kThirdPartyWalReceiverTimeout = 2s;
 constexpr Duration kArchiveStallTimeout = 3s;
+/// How long a session may take to send its last message to a client that does not read.
+constexpr Duration kSessionEndTimeout = 500ms;
+constexpr int kStuckPollCountMax = 5;
 
-/// Returns the database user that is connected to the walsender process @p pid; empty for any other
-/// process. The name is read from the process title, which is never translated, for example
-/// "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming 0/3000148".
-QString readWalSenderUser(pid_t pid)
+/// Returns the process of @p kind if it has started at @p ticks or later, and the server has no
+/// connections. Otherwise returns null.
+const Process *findRestartedProcess(
+    const std::vector<ServerProcess> &children, ServerProcessKind kind, quint64 ticks)
 {
-    static const QRegularExpression form(u": walsender (\\S+) "_s);
-    return form.match(QString::fromUtf8(readProcFile(pid, "cmdline"))).captured(1);
+    const auto found = std::ranges::find(children, kind, &ServerProcess::kind);
+    return found != children.end() && found->process.startTicks >= ticks
+            && std::ranges::none_of(children, &ServerProcess::isConnection)
+        ? &found->process
+        : nullptr;
 }
 
 } // namespace
@@ -42,9 +45,27 @@ ShutdownStallMonitor::ShutdownStallMonitor(
     connect(&m_pollTimer, &QTimer::timeout, this, &ShutdownStallMonitor::pollShutdown);
 }
 
+void ShutdownStallMonitor::recordLaunch()
+{
+    m_lastUpTicks.reset();
+    m_wasCleanAtLaunch = m_dataDirectory.hasShutdownCheckpoint();
+}
+
+bool ShutdownStallMonitor::isRecoveringFromCrash(pid_t server) const
+{
+    // Every launch has a startup process. Only that of a crashed primary counts.
+    if (!m_lastUpTicks && (m_wasCleanAtLaunch || m_dataDirectory.hasStandbySignal()))
+        return false;
+    return findRestartedProcess(
+               readServerProcesses(server), ServerProcessKind::Startup, m_lastUpTicks.value_or(0))
+        != nullptr;
+}
+
 void ShutdownStallMonitor::startPolling(pid_t server)
 {
     m_serverPid = server;
+    m_stuckPollCount = 0;
+    m_disconnectedSenders.clear();
     m_shutdownStartedAt = m_archivingStalledSince = clusterNow();
     m_pollTimer.start(kShutdownPollInterval);
 }
@@ -55,23 +76,66 @@ void ShutdownStallMonitor::pollShutdown()
         Q_EMIT diskHangDetected();
         return;
     }
-    const Instant now = clusterNow();
-    const Processes all = readDescendants();
-    if (!all.contains(m_serverPid))
-        return;
-    bool isSending = false;
-    for (const Process &process : all) {
-        const QString receiver
-            = process.parent == m_serverPid ? readWalSenderUser(process.pid) : QString();
-        isSending = isSending || receiver == u"clustd";
-        if (receiver.isEmpty() || receiver == u"clustd"
-            || now - m_shutdownStartedAt < kThirdPartyWalReceiverTimeout)
-            continue;
-        qCInfo(lcDrivers).noquote()
-            << u"%1: the shutdown would wait for %2 to receive its WAL -> disconnect it"_s.arg(
-                   m_driverName, receiver);
-        ::kill(process.pid, SIGTERM);
+    const std::vector<ServerProcess> children = readServerProcesses(m_serverPid);
+    m_stuckPollCount = isStuckAfterCrash(children) ? m_stuckPollCount + 1 : 0;
+    if (m_stuckPollCount >= kStuckPollCountMax) {
+        qCWarning(lcDrivers).noquote() << m_driverName
+                + u": the server has crashed or left processes behind, so its shutdown cannot end -> SIGKILL"_s;
+        stopPolling();
+        Q_EMIT crashDetected();
+    } else if (!children.empty()) {
+        disconnectBlockingClients(children);
+        checkArchiving(
+            std::ranges::count(children, ServerProcessKind::ClusterWalSender, &ServerProcess::kind)
+            > 0);
     }
+}
+
+bool ShutdownStallMonitor::isStuckAfterCrash(const std::vector<ServerProcess> &children)
+{
+    // A busy child does not notice that the server has died.
+    if (!readProcess(m_serverPid) || isRecoveringFromCrash(m_serverPid))
+        return true;
+    const Process *checkpointer = m_lastUpTicks
+        ? findRestartedProcess(children, ServerProcessKind::Checkpointer, *m_lastUpTicks)
+        : nullptr;
+    // If the recovery had finished in time, the checkpointer would be writing now.
+    return checkpointer != nullptr && checkpointer->state == 'S'
+        && std::exchange(m_checkpointerCpuTicks, checkpointer->cpuTicks) == checkpointer->cpuTicks;
+}
+
+/// Each poll repeats the signal. After the first one, a process may block while it writes its error
+/// message to a full socket.
+void ShutdownStallMonitor::disconnectBlockingClients(const std::vector<ServerProcess> &children)
+{
+    using Kind = ServerProcessKind;
+    const Duration waited = clusterNow() - m_shutdownStartedAt;
+    const QStringList slotNames = m_dataDirectory.slotNames();
+    for (const ServerProcess &child : children) {
+        const pid_t pid = child.process.pid;
+        // Only its temporary slot tells the WAL stream of a base backup from that of a replica.
+        const bool isBackup = child.kind == Kind::BaseBackupSender
+            || (child.isConnection() && slotNames.contains(u"pg_basebackup_%1"_s.arg(pid)));
+        const bool isLateReceiver
+            = child.kind == Kind::ThirdPartyWalSender && waited >= kThirdPartyWalReceiverTimeout;
+        if ((isBackup || isLateReceiver) && !m_disconnectedSenders.contains(pid)) {
+            m_disconnectedSenders += pid;
+            qCInfo(lcDrivers).noquote()
+                << u"%1: the shutdown would wait for %2 (process %3) -> disconnect it"_s.arg(
+                       m_driverName,
+                       isBackup ? u"a base backup"_s : u"a WAL receiver outside the cluster"_s,
+                       QString::number(pid));
+        }
+        if (m_disconnectedSenders.contains(pid)
+            || (child.kind == Kind::ClientSession && waited >= kSessionEndTimeout))
+            ::kill(pid, SIGTERM);
+    }
+}
+
+/// @param isSending whether a replica is still connected
+void ShutdownStallMonitor::checkArchiving(bool isSending)
+{
+    const Instant now = clusterNow();
     const qsizetype unarchived = m_dataDirectory.unarchivedWalFileCount();
     if (std::exchange(m_unarchivedWalFileCount, unarchived) != unarchived || unarchived == 0
         || isSending || !m_dataDirectory.hasShutdownCheckpoint())

@@ -10,6 +10,7 @@ clustd_test(NAME tst_replica_repair LABEL unit SOURCES tst_replica_repair.cpp LI
 clustd_test(NAME tst_links_of_the_owner LABEL unit SOURCES tst_links_of_the_owner.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_data_location LABEL unit SOURCES tst_data_location.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_password_file LABEL unit SOURCES tst_password_file.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_server_processes LABEL unit SOURCES tst_server_processes.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_start_step LABEL unit SOURCES tst_start_step.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_replication_decisions LABEL unit SOURCES tst_replication_decisions.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_neighbours LABEL unit SOURCES tst_neighbours.cpp LIBS clustd_driver_postgresql clustd_driver_pgbouncer)
