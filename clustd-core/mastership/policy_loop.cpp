@@ -140,6 +140,8 @@ void PolicyLoop::ask(const HandOverWanted &wanted)
     const election::HandOverAsked asked{0, wanted.reason, wanted.to};
     if (!isPlanned(wanted.reason))
         return m_election.feed(m_handOvers.ask(asked, then));
+    if (wanted.reason == HandOverReason::Failback && wanted.to && !m_mayFailBackTo(*wanted.to))
+        return;
     if (std::exchange(m_isAutomaticMovePending, true))
         return; // The policy asks again.
     prepareAndOrder(

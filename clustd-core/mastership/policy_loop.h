@@ -36,6 +36,12 @@ public:
     /// @param timeout how long the election may wait for a successor to become ready (M7)
     void askHandOver(election::HandOverAsked asked, const HandOvers::Then &then,
         Duration timeout = election::kSuccessorTimeout);
+    /// A failback begins only if @p isMet returns true for its target. Otherwise the policy asks
+    /// again later.
+    void setFailbackCondition(const std::function<bool(const NodeId &)> &isMet)
+    {
+        m_mayFailBackTo = isMet;
+    }
 
     [[nodiscard]] const MastershipPolicy &policy() const { return m_policy; }
 
@@ -65,6 +71,7 @@ private:
     Services &m_services;
     const Clock &m_clock;
     HandOvers m_handOvers;
+    std::function<bool(const NodeId &)> m_mayFailBackTo = [](const NodeId &) { return true; };
     std::deque<PolicyEvent> m_queue;
     bool m_isAutomaticMovePending = false;
     bool m_isStepping = false;

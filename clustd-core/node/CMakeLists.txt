@@ -21,6 +21,7 @@ add_library(clustd_node STATIC
     driver_rollout.cpp
     etcd_fleet.cpp
     event_log.cpp
+    failover_slot_wait.cpp
     service_failure_tracker.cpp
     config_reloader.cpp
     peer_detail.cpp

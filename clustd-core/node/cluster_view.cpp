@@ -7,6 +7,7 @@
 #include "control/service_facts.h"
 #include "control/verdict.h"
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/failover_slot_report.h"
 #include "mesh/roster.h"
 #include "node/node_text.h"
 #include "node/takeover.h"
@@ -178,6 +179,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.commit = QString::fromLatin1(buildCommit());
     detail.uptimeSeconds = (self.clock.now() - self.startedAt) / std::chrono::seconds(1);
     detail.drivers = m_sources.services.drivers();
+    detail.failoverSlots = drivers::takeFailoverSlots(detail.drivers);
     if (m_sources.fleet)
         detail.links.push_back(m_sources.fleet->link());
     for (const mesh::PeerView &peer :

@@ -107,7 +107,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig),
           [this] { return clusterView.status(); })
     , role({self, peers, explanations, persistentSettings, failures, change, events, election,
-          policy})
+          policy, *services})
     , membershipChangeApprovals(self, rollout, election, control)
     , membership({clusterViewSources, explanations, alarms, membershipChangeApprovals, role})
     , joining(self, mesh, events, membershipChangeApprovals, setup)

@@ -132,6 +132,7 @@ struct PeerDetail
     /// The sender's election::Timing::roundTripMax(); 0 if it runs an earlier release.
     std::int64_t roundTripMaxUs = 0;
     std::vector<control::LinkRow> slowLinks; ///< See SlowLinks::rows().
+    std::optional<QStringList> failoverSlots; ///< See drivers::takeFailoverSlots().
 
     /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
     /// the other members explicitly.
@@ -164,6 +165,7 @@ struct PeerDetail
             Field("awaits_checks", &PeerDetail::awaitsCheckResults, Shown::IfSet),
             Field("rtt_max_us", &PeerDetail::roundTripMaxUs, Shown::IfSet),
             Field("slow_links", &PeerDetail::slowLinks, Shown::IfSet),
+            Field("failover_slots", &PeerDetail::failoverSlots, Shown::IfSet),
             Field("lagging", &PeerDetail::isLagging, Shown::IfSet),
             Field("waits_for", &PeerDetail::waitsFor, Shown::IfSet),
             Field("redundancy_gap", &PeerDetail::redundancyGap, Shown::IfSet));

@@ -1,6 +1,8 @@
 #include "node/role_requests.h"
 
 #include "control/event_names.h"
+#include "drivers/contract/failover_slot_report.h"
+#include "mastership/services.h"
 #include "node/node_text.h"
 #include "util/log_categories.h"
 
@@ -15,8 +17,18 @@ using namespace Qt::Literals::StringLiterals;
 using election::HandOverReason;
 using election::Phase;
 
+namespace {
+
+std::optional<NodeId> requestedSuccessor(const serving::SwitchoverRequest &request)
+{
+    return request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
+}
+
+} // namespace
+
 RoleRequests::RoleRequests(const Collaborators &parts)
     : m_collaborators(parts)
+    , m_failoverSlotWait(parts.self.nodeId(), parts.self.clock, slotWaitSources())
     , m_wasInMaintenance(parts.settings.isInMaintenance())
 {
     connect(&parts.peers, &Peers::changed, this, [this](const NodeId &machine) {
@@ -28,15 +40,70 @@ RoleRequests::RoleRequests(const Collaborators &parts)
         &RoleRequests::recordAnySuccessorFailure);
     connect(&parts.election, &mastership::ElectionLoop::moveCancelled, this,
         &RoleRequests::handleCancelledMove);
+    parts.policy.setFailbackCondition([this](const NodeId &to) {
+        const QStringList missing = m_failoverSlotWait.missingOn(to);
+        if (!missing.isEmpty())
+            qCInfo(lcElection).noquote()
+                << u"%1 has no usable copy of the failover slot %2 yet -> postpone the failback"_s
+                       .arg(text(to), missing.join(u", "_s));
+        return missing.isEmpty();
+    });
 }
 
 // ---- switchover
 
+FailoverSlotWait::Sources RoleRequests::slotWaitSources() const
+{
+    const auto slotsOf = [this](const NodeId &machine) -> std::optional<QStringList> {
+        if (machine == m_collaborators.self.nodeId()) {
+            std::vector<control::DriverRow> rows = m_collaborators.services.drivers();
+            return drivers::takeFailoverSlots(rows);
+        }
+        const HeardPeer *peer = m_collaborators.peers.find(machine);
+        return peer != nullptr ? peer->detail.failoverSlots : std::nullopt;
+    };
+    const auto candidates = [this] {
+        std::vector<NodeId> machines;
+        for (const election::Successor &successor : m_collaborators.election.succession()) {
+            if (successor.isSuitable())
+                machines.push_back(successor.id);
+        }
+        return machines;
+    };
+    const auto askElection = [this](const serving::SwitchoverRequest &request,
+                                 const mastership::HandOvers::Then &then) {
+        election::HandOverAsked trial{0, HandOverReason::Switchover, requestedSuccessor(request)};
+        trial.isTrial = true;
+        const auto explain = [this, to = trial.to, then](election::Answer answer) {
+            if (!answer.accepted)
+                answer.why = m_collaborators.explanations.noHandOver(answer.why, to).toStdString();
+            then(answer);
+        };
+        m_collaborators.policy.askHandOver(trial, explain, successorTimeout(request));
+    };
+    return {slotsOf, candidates, askElection};
+}
+
+/// A patient client lets the master wait out the quiet start (V3) of a restarted successor.
+Duration RoleRequests::successorTimeout(const serving::SwitchoverRequest &request) const
+{
+    return std::clamp<Duration>(std::chrono::milliseconds(request.dryRun ? 0 : request.waitMs) / 2,
+        election::kSuccessorTimeout,
+        2 * election::kSuccessorTimeout + m_collaborators.self.config.timing.promise);
+}
+
 void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply)
 {
     const election::View view = m_collaborators.election.view();
-    if (view.role == election::Role::Master)
-        return startSwitchoverAsMaster(request, std::move(reply), view.token);
+    if (view.role == election::Role::Master) {
+        if (!refuseIfSwitchoverImpossible(request, reply))
+            m_failoverSlotWait.begin(
+                request, reply, [this, reply](const serving::SwitchoverRequest &ready) {
+                    startSwitchoverAsMaster(
+                        ready, reply, m_collaborators.election.situation().token);
+                });
+        return;
+    }
     const std::optional<NodeId> master = m_collaborators.peers.displayedMaster(view);
     if (!master && request.acceptsLoss)
         return campaignAcceptingDataLoss(request, std::move(reply));
@@ -47,19 +114,28 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
     reply(tl::unexpected(error));
 }
 
+bool RoleRequests::refuseIfSwitchoverImpossible(
+    const serving::SwitchoverRequest &request, const serving::Reply &reply) const
+{
+    const std::optional<NodeId> to = requestedSuccessor(request);
+    if (m_pendingSwitchover.isUnderWay())
+        refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
+    else if (to && *to != m_collaborators.self.nodeId()
+        && m_collaborators.peers.find(*to) == nullptr)
+        refuse(
+            reply, u"not-found"_s, u"there is no machine '%1' in this cluster"_s.arg(request.to));
+    else
+        return refuseIfNoSuccessorReachable(to, reply);
+    return true;
+}
+
 void RoleRequests::startSwitchoverAsMaster(
     const serving::SwitchoverRequest &request, serving::Reply reply, Term token)
 {
-    const QString self = m_collaborators.self.id();
-    if (m_pendingSwitchover.isUnderWay())
-        return refuse(reply, u"busy"_s, u"a switchover is already in progress"_s);
-    const std::optional<NodeId> to
-        = request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
-    if (to && request.to != self && m_collaborators.peers.find(*to) == nullptr)
-        return refuse(
-            reply, u"not-found"_s, u"there is no machine '%1' in this cluster"_s.arg(request.to));
-    if (refuseIfNoSuccessorReachable(to, reply))
+    if (refuseIfSwitchoverImpossible(request, reply))
         return;
+    const QString self = m_collaborators.self.id();
+    const std::optional<NodeId> to = requestedSuccessor(request);
     election::HandOverAsked handOver{0, HandOverReason::Switchover, to};
     handOver.isTrial = request.dryRun;
     handOver.acceptsLoss = request.acceptsLoss;
@@ -82,10 +158,6 @@ void RoleRequests::startSwitchoverAsMaster(
         : Instant::max();
     m_pendingSwitchover.begin({std::move(reply), self, request.to, giveUpAt, token,
         m_collaborators.events.journal().lastSeq()});
-    // A patient client lets the master wait out the quiet start (V3) of a restarted successor.
-    const Duration timeout = std::clamp<Duration>(std::chrono::milliseconds(request.waitMs) / 2,
-        election::kSuccessorTimeout,
-        2 * election::kSuccessorTimeout + m_collaborators.self.config.timing.promise);
     m_collaborators.policy.askHandOver(
         handOver,
         [this, to, request](const election::Answer &answer) {
@@ -99,7 +171,7 @@ void RoleRequests::startSwitchoverAsMaster(
             if (request.waitMs <= 0)
                 m_pendingSwitchover.finishUnseen();
         },
-        timeout);
+        successorTimeout(request));
 }
 
 void RoleRequests::recordSwitchoverRequest(const serving::SwitchoverRequest &request)
@@ -262,6 +334,7 @@ void RoleRequests::look()
             isInMaintenance ? EventKind::MaintenanceOn : EventKind::MaintenanceOff,
             {{u"reason"_s, u"time is over"_s}});
     }
+    m_failoverSlotWait.poll();
     m_pendingSwitchover.giveUpIfDue(m_collaborators.self.clock.now());
 }
 

@@ -3,6 +3,7 @@
 #include "mastership/switchover_order.h"
 #include "node/event_log.h"
 #include "node/explanations.h"
+#include "node/failover_slot_wait.h"
 #include "node/master_change_tracker.h"
 #include "node/service_failure_tracker.h"
 
@@ -26,6 +27,7 @@ public:
         EventLog &events;
         mastership::ElectionLoop &election;
         mastership::PolicyLoop &policy;
+        const mastership::Services &services;
     };
     /// All references must outlive this object.
     explicit RoleRequests(const Collaborators &parts);
@@ -43,6 +45,10 @@ public:
     void look();
 
 private:
+    [[nodiscard]] FailoverSlotWait::Sources slotWaitSources() const;
+    [[nodiscard]] Duration successorTimeout(const serving::SwitchoverRequest &request) const;
+    [[nodiscard]] bool refuseIfSwitchoverImpossible(
+        const serving::SwitchoverRequest &request, const serving::Reply &reply) const;
     void startSwitchoverAsMaster(
         const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
     [[nodiscard]] bool refuseIfNoSuccessorReachable(
@@ -55,6 +61,7 @@ private:
 
     Collaborators m_collaborators;
     mastership::SwitchoverOrder m_pendingSwitchover;
+    FailoverSlotWait m_failoverSlotWait;
     /// Whether this machine was in maintenance at the last check. It is used to detect changes.
     bool m_wasInMaintenance;
     /// This machine's phase as master (such as starting or active) after the last step of the

@@ -34,6 +34,7 @@ struct SwitchoverRequest
     bool dryRun = false;
     bool acceptsLoss = false; ///< D6: `to` may become master without the newest data
     Asker asker;
+    bool acceptsSlotLoss = false; ///< The successor need not have the failover slots.
 };
 
 struct MaintenanceRequest

@@ -70,6 +70,10 @@ ExitCode reportMove(const tl::expected<Moved, wire::ResponseError> &moved,
 {
     if (!moved)
         return reportRefusal(arguments, moved.error(), session.where());
+    if (const QString why = moved->data.value(u"waits_because"_s).toString(); !why.isEmpty())
+        return reportRefusal(arguments,
+            {u"refused"_s, u"a switchover would have to wait, because "_s + why, {}},
+            session.where());
     if (arguments.isJson()) {
         QJsonObject object = doneJson(moved->data);
         object.insert(u"gap_ms"_s, moved->gapMs ? QJsonValue(*moved->gapMs) : QJsonValue());
@@ -125,6 +129,8 @@ ExitCode executeSwitchover(const Arguments &arguments)
         params[u"to"_s] = arguments.value(u"to"_s);
     if (arguments.isSet(u"accept-loss"_s))
         params[u"accept_loss"_s] = true;
+    if (arguments.isSet(u"accept-slot-loss"_s))
+        params[u"accept_slot_loss"_s] = true;
     const Result<std::optional<QString>> reason = arguments.reason();
     if (!reason)
         return report(reason.error(), arguments);
@@ -165,6 +171,8 @@ Command switchoverCommand()
                 u"Promote the --to machine even though it is behind, whether or not there is a "
                 u"master. Transactions that the machine lacks "
                 u"are lost."_s},
+            {u"accept-slot-loss"_s,
+                u"Do not wait until the new master has PostgreSQL's failover slots. Slots that it lacks are lost."_s},
             {u"dry-run"_s, u"Show what would happen without switching over."_s}, ifNeededOption()},
         .run = executeSwitchover};
 }

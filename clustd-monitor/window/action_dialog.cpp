@@ -183,6 +183,11 @@ void ActionDialog::askForecast()
                     setForecast(tr("Not possible: %1").arg(answer.error().message), false);
                     return;
                 }
+                if (const QString why = answer->value(u"waits_because"_s).toString();
+                    !why.isEmpty()) {
+                    setForecast(tr("Not possible: %1").arg(why), false);
+                    return;
+                }
                 note(answer);
                 setForecast(
                     tr("The services stop on %1 and start on %2. They are unavailable for a moment "

@@ -54,8 +54,15 @@ class TestAsynchronous(TestPostgresql):
         new = self.primary()
         new.ask("INSERT INTO told VALUES ('after')")
         self.assertIn("after", new.ask(taken))
+        self.writer.goes_on()
         old.start()
         self.await_replicas(2)
+        # No client reads the slot now, so the new copy on the previous primary cannot catch up.
+        for option in ("--dry-run", "--wait=2s"):
+            self.assertRegex(new.command("switchover", "--to", old.id, option).stderr, "failover slot sub .*--accept-slot-loss")
+        until("the copy", lambda: new.ask(taken) is not None and new.command("switchover", "--to", old.id, "--dry-run").returncode == 0)
+        self.assertEqual(new.command("switchover", "--to", old.id).returncode, 0)
+        self.assertIsNotNone(old.ask(taken))
 
     def test_changed_settings_restart_no_primary(self):
         primary = self.primary()
