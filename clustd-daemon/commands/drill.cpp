@@ -72,18 +72,24 @@ bool runsReplica(ControlSession &session, const QString &id)
     return node != nullptr && reportsLag(*node);
 }
 
-/// Waits until @p id may be master again; whether it may.
+/// Waits until @p id may be master again and has the failover slots. Returns whether it may be
+/// master, because the switchover itself waits for the slots once more.
 bool waitEligible(
     ControlSession &session, const QString &id, bool needsReplica, std::chrono::milliseconds atMost)
 {
     const QDeadlineTimer deadline(atMost);
+    bool isEligible = false;
     do {
-        if ((!needsReplica || runsReplica(session, id))
-            && session.request(u"switchover"_s, {{u"to"_s, id}, {u"dry_run"_s, true}}))
-            return true;
+        if (!needsReplica || runsReplica(session, id)) {
+            const ControlSession::Answer trial
+                = session.request(u"switchover"_s, {{u"to"_s, id}, {u"dry_run"_s, true}});
+            isEligible = trial.has_value();
+            if (trial && !trial->contains(u"waits_because"_s))
+                break;
+        }
         processEventsFor(kLookEvery);
     } while (!deadline.hasExpired());
-    return false;
+    return isEligible;
 }
 
 /// What the other machines' probes of the virtual IP saw of one move.
