@@ -17,6 +17,7 @@ from terminal import Job
 
 STABLE_TIME = 1.0  # The cluster counts as complete when it has looked so for this many seconds.
 ATTEMPTS_MIN = 5  # Slow commands must not use up the whole bound.
+CLEAN_STOP_WAIT = 120  # Rule D13, in seconds.
 
 
 def recover(administrator):
@@ -84,6 +85,8 @@ def _restore_service(administrator, recovery):
     for attempt in itertools.count():
         if wait_until(lambda: cluster.is_served(recovery.begin), min(now() + 2 * cluster.failover_within, recovery.deadline)):
             return True
+        if _waits_for_lost_machine(cluster):
+            recovery.deadline = max(recovery.deadline, recovery.begin + CLEAN_STOP_WAIT + cluster.bound)
         if now() >= recovery.deadline:
             return False
         # Maintenance alone must not stop the service. With a fault it may, if the machine with the newest data is in maintenance.
@@ -94,6 +97,13 @@ def _restore_service(administrator, recovery):
             # A forced leave waits for no election, so the cluster gets time for one first.
             if job.kind != "purge" or attempt >= 4:
                 _repeat(cluster, job, recovery)
+
+
+def _waits_for_lost_machine(cluster):
+    """Whether a machine that was stopped cleanly waits for one that will never return."""
+    statuses = filter(None, map(cluster.status, cluster.members()))
+    awaited = {name for status in statuses for node in status["nodes"] for name in node.get("waits_for", ())}
+    return bool(awaited - {host.name for host in cluster.members()})
 
 
 def _repeat(cluster, job, recovery):

@@ -6,7 +6,7 @@ tst_postgresql_lag.py CLUSTD    exit code 77: not without root, or without Postg
 import shutil
 
 from fixtures import TestPostgresql, ThreeMachines, main
-from rig.postgresql import until
+from rig.postgresql import PATIENCE, until
 
 ROWS = "SELECT count(*) FROM large"
 MAX_LAG = 1 << 20
@@ -72,6 +72,37 @@ class TestLagLimit(TestPostgresql):
         moved = self.first.command("switchover", "--to", self.first.id, "--accept-loss", "--wait", "50s")
         self.assertEqual(moved.returncode, 0, moved.stderr)
         until("all rows on the replica", lambda: self.replica.ask(ROWS) == "5000")
+
+
+class TestSiteShutdown(TestPostgresql):
+    has_witness = True
+
+    def restart_without_the_primary(self):
+        primary, replica, witness = self.machines
+        for machine in (replica, primary, witness):
+            machine.daemon.terminate()
+            self.assertEqual(machine.daemon.wait(PATIENCE), 0)
+            if machine is replica:
+                primary.ask("INSERT INTO large VALUES (1)")
+        replica.start()
+        witness.start()
+        for machine in (replica, witness):
+            until("the reason for the wait", lambda: f"{replica.id} is waiting up to 2 minutes for {primary.id}" in machine.command("status").stdout)
+
+    def test_the_replica_waits_for_the_primary_unless_the_loss_is_accepted(self):
+        primary, replica, witness = self.machines
+        self.writer.end()
+        primary.ask("CREATE TABLE large (number int)")
+        self.restart_without_the_primary()
+        primary.start()
+        until("the last row on the replica", lambda: replica.ask(ROWS) == "1")
+        until("the end of the record", lambda: "clean_stop" not in (replica.folder / "state/settings.json").read_text())
+
+        self.restart_without_the_primary()
+        until("the replica's server", lambda: replica.ask(ROWS) == "1")
+        moved = witness.command("switchover", "--to", replica.id, "--accept-loss", "--wait", "50s")
+        self.assertEqual(moved.returncode, 0, moved.stderr)
+        self.assertIs(self.primary(), replica)
 
 
 class TestMaintenance(TestPostgresql):

@@ -90,6 +90,20 @@ private Q_SLOTS:
         }
     }
 
+    void theWaitAfterAShutdownOffersTheNewestReplica()
+    {
+        ClusterStatus status = sampleStatus();
+        status.master.reset();
+        status.active = false;
+        status.nodes[0].link = u"down"_s;
+        status.nodes[1].waitsFor = QStringList{u"cm-1"_s, u"cm-3"_s};
+        status.nodes[2].waitsFor = QStringList{u"cm-1"_s};
+        const Problem first = diagnose(status).problems.front();
+        QCOMPARE(first.code, u"waiting-for-newer-data"_s);
+        QVERIFY(first.remedy.startsWith(u"start cm-1;"_s));
+        QVERIFY(first.remedy.contains(u"--to cm-3 --accept-loss"_s));
+    }
+
     void alarmsRankByTheirEffect()
     {
         ClusterStatus status = sampleStatus();

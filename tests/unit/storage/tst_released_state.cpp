@@ -91,8 +91,9 @@ private Q_SLOTS:
         QTest::newRow("d189b20a") << true;
         QTest::newRow("0742cd26") << true;
         QTest::newRow("e89682c4") << true;
+        QTest::newRow("67454066") << true;
         // tst_released_membership opens five more, and the functions above four.
-        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 7 + 5 + 4);
+        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 8 + 5 + 4);
     }
 
     void opens()
@@ -119,6 +120,7 @@ private Q_SLOTS:
         QVERIFY(!settings->pause.on);
         QCOMPARE(settings->pause.term, Term{2});
         QCOMPARE(settings->pause.n, 2U);
+        QVERIFY(!settings->cleanStop);
 
         const QString events = folder.filePath(u"events.jsonl"_s);
         QFile file(events);

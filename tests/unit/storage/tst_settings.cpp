@@ -23,6 +23,7 @@ private Q_SLOTS:
         settings.pause = {
             true, QDateTime(), Term{(std::uint64_t{1} << 60) + 1}, 3, u"admin/bob"_s, u"audit"_s};
         settings.failures.noteFailure(m_now, 10s);
+        settings.cleanStop = election::CleanStop{NodeId{"cm-2"}, Term{7}};
         const auto read = Settings::fromJson(settings.toJson());
         QVERIFY(read);
         QVERIFY(*read == settings);
