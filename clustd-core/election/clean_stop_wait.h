@@ -35,6 +35,7 @@ public:
     void recordStatus(const NodeId &from, const NodeStatus &status);
     /// Must be called before KnownMaster handles @p released.
     void recordRelease(const ReleasedIncarnation &released);
+    /// Records that clustd is stopping. From now on, no heartbeat erases the record.
     void recordShutdown();
     /// Returns true if the wait has just ended without a master.
     [[nodiscard]] bool update();
