@@ -1,12 +1,15 @@
 #include "drivers/postgresql/base_backup_directories.h"
 
+#include "drivers/postgresql/database_entries.h"
 #include "drivers/processes/scoped_file_system_user.h"
+#include "util/shell_quoted.h"
 
 #include <QDateTime>
 #include <QDir>
 #include <QFile>
 #include <QFileInfo>
 #include <QMap>
+#include <QRegularExpression>
 
 #include <algorithm>
 #include <cerrno>
@@ -73,24 +76,28 @@ QStringList runningServerDataDirectories()
     return directories;
 }
 
-/// The system identifier of the database in @p dataDirectory, which is the first field of
-/// pg_control.
-QByteArray readSystemIdentifier(const QString &dataDirectory)
+/// Returns 0 if @p data have no readable pg_control.
+quint64 readSystemIdentifier(const DataDirectory &data)
 {
-    QFile control(dataDirectory + u"/global/pg_control"_s);
-    return control.open(QIODevice::ReadOnly) ? control.read(sizeof(quint64)) : QByteArray();
+    return data.readControlHeader().value_or(DataDirectory::ControlHeader()).systemIdentifier;
+}
+
+QString installDirectoryCommand(const QString &path, const std::optional<Account> &owner)
+{
+    return u"install -d -m 700 -o %1 %2"_s.arg(owner ? shellQuoted(owner->user) : u"postgres"_s,
+        shellQuoted(QFileInfo(path).absoluteFilePath()));
 }
 
 } // namespace
 
 QString BaseBackupDirectories::stagingSubdirectory(const QString &directory)
 {
-    return directory + u"/clustd-new"_s;
+    return directory + u'/' + kStagingDirectoryName;
 }
 
 QString BaseBackupDirectories::trashSubdirectory(const QString &directory)
 {
-    return directory + u"/clustd-old"_s;
+    return directory + u'/' + kTrashDirectoryName;
 }
 
 QStringList BaseBackupDirectories::readTablespacePaths(const QString &dataDirectory)
@@ -108,22 +115,29 @@ QStringList BaseBackupDirectories::readTablespacePaths(const QString &dataDirect
 
 Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QString &dataDirectory,
     const std::optional<Account> &owner, const QStringList &previousTablespaces,
-    const PrimaryLayout &layout)
+    const PrimaryLayout &layout, PathChosenBy chooser)
 {
     BaseBackupDirectories directories;
     directories.m_tablespaceSubdirectoryName = layout.tablespaceSubdirectoryName;
     directories.m_ownerAccount = owner;
     if (!QFileInfo::exists(dataDirectory)) {
-        const auto actingAccount
-            = chooseSymlinkSafeAccount(nearestExistingPath(dataDirectory), owner);
+        const auto actingAccount = chooser == PathChosenBy::Root
+            ? chooseSymlinkSafeAccount(nearestExistingPath(dataDirectory), owner)
+            : owner;
         if (const Result<void> made = directories.createDirectory(dataDirectory, actingAccount);
             !made)
             return fail(made.error());
     }
     directories.m_dataDirectory = QFileInfo(dataDirectory).canonicalFilePath();
-    const QFileInfo wal(directories.m_dataDirectory + u'/' + kWalDirectoryName);
-    if (wal.isDir() && (wal.isSymLink() || isMountPoint(wal.filePath())))
-        directories.m_walDirectory = wal.canonicalFilePath();
+    const DataDirectory data(directories.m_dataDirectory, owner);
+    if (const Result<void> checked = checkIsDatabaseOrEmpty(data); !checked)
+        return fail(checked.error());
+    // Root may rename and re-create this directory, so a link must not lead to somebody else's.
+    if (owner && QFileInfo(data.path()).ownerId() != owner->uid)
+        return pathError(data.path(), u"does not belong to the database's user"_s,
+            u"if it is the right data directory, run: "_s
+                + installDirectoryCommand(data.path(), owner));
+    directories.m_walDirectory = findSeparateWalDirectory(data.path());
 
     directories.m_oldTablespacePaths = readTablespacePaths(directories.m_dataDirectory);
     for (const QString &path : previousTablespaces) {
@@ -158,8 +172,7 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
         // so using root would let another machine create directories anywhere on this one.
         if (const Result<void> made = directories.createDirectory(one.path, owner); !made)
             return pathError(one.path, u"this directory is needed for a tablespace of the master"_s,
-                u"create the directory: install -d -m 700 -o %1 %2"_s.arg(
-                    owner ? owner->user : u"postgres"_s, one.path));
+                u"create the directory: "_s + installDirectoryCommand(one.path, owner));
     }
     return directories;
 }
@@ -168,14 +181,17 @@ Result<BaseBackupDirectories> BaseBackupDirectories::resolveAndCreate(const QStr
 /// a tablespace, only this PostgreSQL version's subdirectory belongs to the database.
 QStringList BaseBackupDirectories::listDataFilesAndDirectories(const QString &directory) const
 {
-    const bool isTablespace = directory != m_dataDirectory && directory != m_walDirectory;
-    QStringList names = QDir(directory).entryList(
-        isTablespace ? QStringList{m_tablespaceSubdirectoryName} : QStringList(),
-        QDir::AllEntries | QDir::Hidden | QDir::System | QDir::NoDotAndDotDot);
-    for (const QString &path : {stagingSubdirectory(directory), trashSubdirectory(directory),
-             directory + u"/lost+found"_s})
-        names.removeAll(QFileInfo(path).fileName());
-    if (directory == m_dataDirectory && !m_walDirectory.isEmpty())
+    const auto list = [&](StorageKind kind) {
+        return classifyEntries(directory, kind, m_ownerAccount).ofDatabase;
+    };
+    if (directory == m_walDirectory)
+        return list(StorageKind::Wal);
+    if (directory != m_dataDirectory)
+        return list(StorageKind::Tablespace).contains(m_tablespaceSubdirectoryName)
+            ? QStringList{m_tablespaceSubdirectoryName}
+            : QStringList();
+    QStringList names = list(StorageKind::Data);
+    if (!m_walDirectory.isEmpty())
         names.removeAll(kWalDirectoryName);
     return names;
 }
@@ -272,6 +288,15 @@ Result<void> BaseBackupDirectories::copyFiles(
     return {};
 }
 
+Result<void> BaseBackupDirectories::moveToTrash(
+    const QString &directory, const QStringList &names) const
+{
+    if (names.isEmpty())
+        return {};
+    const Result<void> created = createDirectory(trashSubdirectory(directory), m_ownerAccount);
+    return created ? moveEntries(directory, trashSubdirectory(directory), names) : created;
+}
+
 Result<void> BaseBackupDirectories::moveOldDataToTrash() const
 {
     const ScopedFileSystemUser fsUser(m_ownerAccount);
@@ -280,15 +305,11 @@ Result<void> BaseBackupDirectories::moveOldDataToTrash() const
     if (!m_walDirectory.isEmpty())
         directories += m_walDirectory;
     for (const QString &directory : std::as_const(directories)) {
-        const QStringList names = listDataFilesAndDirectories(directory);
-        if (names.isEmpty())
-            continue;
-        Result<void> done = createDirectory(trashSubdirectory(directory), m_ownerAccount);
-        if (done)
-            done = moveEntries(directory, trashSubdirectory(directory), names);
-        if (!done)
-            return done;
+        if (Result<void> moved = moveToTrash(directory, listDataFilesAndDirectories(directory));
+            !moved)
+            return moved;
     }
+    markAsDatabaseDirectories({m_dataDirectory, m_ownerAccount});
     return {};
 }
 
@@ -328,6 +349,7 @@ Result<void> BaseBackupDirectories::installStagedBackup() const
         const QString link = made + u'/' + kWalDirectoryName;
         const QString wal = QFileInfo(link).canonicalFilePath();
         const QDir files(wal);
+        QDir(m_walDirectory).mkdir(u"archive_status"_s); // It identifies a WAL directory.
         if (wal == stagingSubdirectory(m_walDirectory))
             done = moveEntries(
                 wal, m_walDirectory, files.entryList(QDir::AllEntries | QDir::NoDotAndDotDot));
@@ -362,11 +384,21 @@ Result<void> BaseBackupDirectories::installStagedBackup() const
         names.removeAll(QFileInfo(left).fileName());
     if (!m_walDirectory.isEmpty())
         names.removeAll(kWalDirectoryName);
+    if (QFileInfo::exists(m_dataDirectory + u"/lost+found"_s))
+        names.removeAll(u"lost+found"_s);
     // PG_VERSION is moved last, because clustd treats a directory that has it as a complete
     // database.
     names.removeAll(u"PG_VERSION"_s);
     names += u"PG_VERSION"_s;
-    return moveEntries(made, m_dataDirectory, names);
+    // What the primary also has is part of the database, such as an extension's directory.
+    QStringList superseded
+        = classifyEntries(m_dataDirectory, StorageKind::Data, m_ownerAccount).foreign;
+    superseded.removeIf([&names](const QString &name) { return !names.contains(name); });
+    // An interrupted installation is recognized by global/pg_control, so that is moved first.
+    if (names.removeOne(u"global"_s))
+        names.prepend(u"global"_s);
+    done = moveToTrash(m_dataDirectory, superseded);
+    return done ? moveEntries(made, m_dataDirectory, names) : done;
 }
 
 QStringList BaseBackupDirectories::stagingAndTrashPaths() const
@@ -393,14 +425,21 @@ QStringList BaseBackupDirectories::stagingAndTrashPaths() const
 
 QStringList BaseBackupDirectories::listOlderReplacedDataDirectories(const QString &newest) const
 {
-    QStringList found;
+    static const QRegularExpression suffix(uR"(\A\.replaced-\d{8}-\d{6}\z)"_s);
     const QFileInfo data(m_dataDirectory);
-    const QFileInfoList kept
-        = data.dir().entryInfoList({data.fileName() + u".replaced-*"_s}, QDir::Dirs);
-    for (const QFileInfo &one : kept) {
-        if (one.filePath() != newest
-            && readSystemIdentifier(one.filePath()) == readSystemIdentifier(m_dataDirectory))
-            found += one.filePath();
+    const quint64 systemId = readSystemIdentifier({m_dataDirectory, m_ownerAccount});
+    const auto isAlsoInData
+        = [this](const QString &name) { return QDir(m_dataDirectory).exists(name); };
+    QStringList found;
+    const QFileInfoList siblings = data.dir().entryInfoList(QDir::Dirs | QDir::NoSymLinks);
+    for (const QFileInfo &one : siblings) {
+        const QString path = one.filePath();
+        if (path != newest && path.startsWith(m_dataDirectory)
+            && path.sliced(m_dataDirectory.size()).contains(suffix) && systemId != 0
+            && readSystemIdentifier({path, m_ownerAccount}) == systemId
+            && std::ranges::all_of(
+                classifyEntries(path, StorageKind::Data, m_ownerAccount).foreign, isAlsoInData))
+            found += path;
     }
     return found;
 }

@@ -16,8 +16,8 @@ namespace clustd::drivers {
 ///
 /// The data directory, the WAL directory and each tablespace may be a mount point, a symbolic link
 /// or a separate disk. The base backup is therefore staged in a subdirectory of each. When it is
-/// complete, its files move up one level. The directories need not be empty, and their parents need
-/// not be writable.
+/// complete, its files move up one level. The parents of the directories need not be writable.
+/// Other people's entries stay in place, unless the base backup has an entry of the same name.
 ///
 /// Old data that will be deleted move into a trash subdirectory. Old data that must be preserved
 /// move to a sibling of the data directory.
@@ -43,12 +43,18 @@ public:
         QString tablespaceSubdirectoryName;
     };
 
-    /// Determines the local directories that a base backup will use, and creates missing ones.
+    /// Who could choose the path of the data directory. Root creates only a path that it has
+    /// chosen.
+    enum class PathChosenBy { DatabaseUser, Root };
+
+    /// Determines the local directories that a base backup will use, and creates missing ones. It
+    /// refuses a directory that is neither empty nor a database's.
     /// @param dataDirectory the data directory
     /// @param previousTablespaces the last recorded tablespace paths of the local database
     [[nodiscard]] static Result<BaseBackupDirectories> resolveAndCreate(
         const QString &dataDirectory, const std::optional<Account> &owner,
-        const QStringList &previousTablespaces, const PrimaryLayout &layout);
+        const QStringList &previousTablespaces, const PrimaryLayout &layout,
+        PathChosenBy chooser = PathChosenBy::DatabaseUser);
 
     /// The tablespace paths of the database in @p dataDirectory.
     [[nodiscard]] static QStringList readTablespacePaths(const QString &dataDirectory);
@@ -82,7 +88,8 @@ public:
     /// The paths to delete: the trash subdirectories and the remains of an unfinished base backup.
     [[nodiscard]] QStringList stagingAndTrashPaths() const;
     /// Lists the directories that preserveOldData() has created, except @p newest. Only those with
-    /// the same system identifier as the current database are listed.
+    /// the same system identifier as the current database are listed, and none that has the only
+    /// copy of a foreign entry.
     [[nodiscard]] QStringList listOlderReplacedDataDirectories(const QString &newest) const;
 
 private:
@@ -92,6 +99,8 @@ private:
     [[nodiscard]] static QString trashSubdirectory(const QString &directory);
     [[nodiscard]] Result<void> moveEntries(
         const QString &from, const QString &to, const QStringList &names) const;
+    [[nodiscard]] Result<void> moveToTrash(
+        const QString &directory, const QStringList &names) const;
     [[nodiscard]] Result<void> copyFiles(
         const QString &from, const QString &to, const QStringList &names) const;
     /// The parent of the data directory.

@@ -1,6 +1,7 @@
 #include "drivers/postgresql/base_backup_job.h"
 
 #include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/database_entries.h"
 #include "drivers/postgresql/persistent_replication_state.h"
 #include "drivers/postgresql/replication_queries.h"
 #include "drivers/processes/command_environment.h"
@@ -36,6 +37,11 @@ bool reportsFullLocalDisk(const QString &line)
 bool reportsUnreadableSource(const QString &line)
 {
     return line.contains("ERROR:  could not "_L1) && line.contains("Permission denied"_L1);
+}
+
+QStringList removalCommand(const QStringList &paths)
+{
+    return QStringList{u"rm"_s, u"-rf"_s, u"--one-file-system"_s, u"--"_s} + paths;
 }
 
 } // namespace
@@ -160,12 +166,18 @@ void BaseBackupJob::prepareDirectories()
             }
             const Result<BaseBackupDirectories> directories
                 = BaseBackupDirectories::resolveAndCreate(m_settings.dataDirectory,
-                    m_settings.ownerAccount, m_persistentState.tablespacePaths(), *layout);
+                    m_settings.ownerAccount, m_persistentState.tablespacePaths(), *layout,
+                    m_settings.configFileOutsideDataDirectory.isEmpty()
+                        ? BaseBackupDirectories::PathChosenBy::Root
+                        : BaseBackupDirectories::PathChosenBy::DatabaseUser);
             if (!directories) {
                 retryAfterError(directories.error());
                 return;
             }
             m_directories = *directories;
+            // An interrupted attempt may be recognizable only by its trash, which is deleted next.
+            if (m_persistentState.isDataUnusable())
+                markAsDatabaseDirectories({m_settings.dataDirectory, m_settings.ownerAccount});
             m_oldDataCleanupRunner.cancel();
             removePaths(
                 m_directories->stagingAndTrashPaths(), [this] { freeDiskSpaceAndRunBackup(); });
@@ -286,6 +298,13 @@ bool BaseBackupJob::tryMoveOldDataAside(bool hasRoom)
     m_preservedOldDataPath.clear();
     if (cancelIfDataHaveReturned())
         return false;
+    // Somebody may have mounted or filled the directory during the base backup.
+    if (const Result<void> checked
+        = checkIsDatabaseOrEmpty({m_settings.dataDirectory, m_settings.ownerAccount});
+        !checked) {
+        retryAfterError(checked.error());
+        return false;
+    }
     if (m_localDataState == LocalDataState::Absent || areDataAbsent()) {
         if (const Result<void> stored = m_persistentState.abandonAbsentData(); !stored) {
             retryAfterError(stored.error());
@@ -333,8 +352,7 @@ void BaseBackupJob::startOldDataCleanup()
     const QStringList left = directories ? directories->stagingAndTrashPaths() : QStringList();
     if (!left.isEmpty() && !m_oldDataCleanupRunner.isRunning())
         m_oldDataCleanupRunner.start(
-            m_childSpecFactory(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + left), u"rm"_s,
-            kBackupTimeout, [](const auto &) {});
+            m_childSpecFactory(removalCommand(left)), u"rm"_s, kBackupTimeout, [](const auto &) {});
 }
 
 void BaseBackupJob::removePaths(const QStringList &paths, const std::function<void()> &then)
@@ -342,7 +360,7 @@ void BaseBackupJob::removePaths(const QStringList &paths, const std::function<vo
     if (paths.isEmpty())
         then();
     else
-        runTool(QStringList{u"rm"_s, u"-rf"_s, u"--"_s} + paths, u"rm"_s, then);
+        runTool(removalCommand(paths), u"rm"_s, then);
 }
 
 void BaseBackupJob::pollProgress()
@@ -385,7 +403,14 @@ void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
                 if (isPgBasebackup)
                     detectChecksumFailure();
                 ++m_consecutiveFailures;
-                RepairProblem problem{u"%1: %2"_s.arg(what, lines.error().text())};
+                // Alarms are public, and the user's command may print its credentials.
+                RepairProblem problem{isPgBasebackup
+                        ? u"%1: %2"_s.arg(what, lines.error().text())
+                        : u"the %1 command has failed, and its output is in this machine's log"_s
+                              .arg(what)};
+                if (!isPgBasebackup)
+                    qCWarning(lcOutput).noquote()
+                        << u"%1: %2: %3"_s.arg(m_driverName, what, lines.error().text());
                 if (reportsUnreadableSource(problem.description))
                     problem.remedy
                         = u"on the primary (%1), move that entry out of the data directory, or "

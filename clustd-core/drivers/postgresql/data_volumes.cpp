@@ -1,5 +1,6 @@
 #include "drivers/postgresql/data_volumes.h"
 
+#include "drivers/postgresql/database_entries.h"
 #include "drivers/postgresql/disk_probe.h"
 
 #include <QDir>
@@ -99,6 +100,8 @@ std::optional<DataAbsence> DataVolumes::findAbsence(
         return std::nullopt;
     if (auto unmounted = findUnmountedVolume(directory))
         return unmounted;
+    if (const Result<void> checked = checkIsDatabaseOrEmpty(data); !checked)
+        return DataAbsence{RepairProblem::fromError(checked.error()), true};
     const QFileInfo info(directory);
     if (info.isSymLink() && !info.exists())
         return DataAbsence{

@@ -10,7 +10,8 @@ namespace clustd::drivers {
 struct DataAbsence
 {
     RepairProblem problem;
-    /// True if the volume itself is missing, so that a base backup would fill the wrong disk.
+    /// True if the volume is missing or holds other files, so that a base backup would fill the
+    /// wrong place.
     bool isVolumeMissing = false;
 };
 

@@ -1,6 +1,7 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/postgresql/data_location.h"
+#include "drivers/postgresql/database_entries.h"
 #include "drivers/postgresql/installation_locator.h"
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/postgresql_provisioning.h"
@@ -220,6 +221,13 @@ public:
             = DataLocation(pgSettings, scope, driver.name).checkNotStale();
             !checked)
             return {finding(Health::Fault, checked.error().what, checked.error().remedy)};
+        const DataDirectory directory(pgSettings.dataDirectory, pgSettings.ownerAccount);
+        // A running driver reports this itself, and notices sooner when a volume is mounted.
+        if (const bool isDriverRunning = scope.isInRunner && !scope.isReadOnly;
+            !isDriverRunning && !directory.hasData()) {
+            if (const Result<void> checked = checkIsDatabaseOrEmpty(directory); !checked)
+                return {finding(Health::Fault, checked.error().what, checked.error().remedy)};
+        }
         if (const QString unit = packagedSystemdUnit(pgSettings);
             !unit.isEmpty() && InstallationLocator().isUnitEnabled(unit)) {
             Finding enabled = finding(Health::Fault,
@@ -244,7 +252,6 @@ public:
         QList<Finding> found{
             finding(Health::Ok, u"PostgreSQL is installed in "_s + pgSettings.binDirectory)};
         // The runner ignores warnings, so it need not search the directory.
-        const DataDirectory directory(pgSettings.dataDirectory, pgSettings.ownerAccount);
         if (const QString entry = scope.isInRunner ? QString() : directory.findUnreadableEntry();
             !entry.isEmpty())
             found += finding(Health::Warning,

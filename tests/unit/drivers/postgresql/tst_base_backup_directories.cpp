@@ -1,4 +1,5 @@
 #include "drivers/postgresql/base_backup_directories.h"
+#include "drivers/postgresql/database_entries.h"
 
 #include <QDir>
 #include <QFile>
@@ -43,7 +44,7 @@ class TestBaseBackupDirectories : public QObject
     {
         write(u"data/clustd-new/PG_VERSION"_s, "15");
         write(u"data/clustd-new/base/1"_s, "new");
-        write(u"wal/clustd-new/0001"_s, "new");
+        write(u"wal/clustd-new/000000010000000000000001"_s, "new");
         write(u"fast/clustd-new/PG_15_1/16384"_s, "new");
         QVERIFY(QDir(at(u"data/clustd-new"_s)).mkdir(u"pg_tblspc"_s));
         QVERIFY(QFile::link(at(u"fast/clustd-new"_s), at(u"data/clustd-new/pg_tblspc/16384"_s)));
@@ -57,7 +58,8 @@ private Q_SLOTS:
             QDir(at(name)).removeRecursively();
         write(u"data/PG_VERSION"_s, "15");
         write(u"data/base/1"_s, "old");
-        write(u"wal/0001"_s, "old");
+        write(u"wal/000000010000000000000001"_s, "old");
+        QVERIFY(QDir(at(u"wal"_s)).mkdir(u"archive_status"_s));
         write(u"fast/PG_15_1/16384"_s, "old");
         write(u"fast/PG_13_7/9"_s, "of another cluster");
         QVERIFY(QDir(at(u"data"_s)).mkdir(u"pg_tblspc"_s));
@@ -74,7 +76,7 @@ private Q_SLOTS:
         QVERIFY(places->moveOldDataToTrash());
         QVERIFY(places->installStagedBackup());
         QCOMPARE(read(u"data/base/1"_s), "new"_ba);
-        QCOMPARE(read(u"data/pg_wal/0001"_s), "new"_ba);
+        QCOMPARE(read(u"data/pg_wal/000000010000000000000001"_s), "new"_ba);
         QCOMPARE(read(u"data/pg_tblspc/16384/PG_15_1/16384"_s), "new"_ba);
         QCOMPARE(read(u"fast/PG_13_7/9"_s), "of another cluster"_ba);
         // What has given way is deleted by the database's user.
@@ -82,6 +84,7 @@ private Q_SLOTS:
             QVERIFY(QDir(path).removeRecursively());
         QStringList names = QDir(at(u"data"_s)).entryList(QDir::AllEntries | QDir::NoDotAndDotDot);
         names.sort();
+        names.removeAll(u"clustd.stamp"_s);
         QCOMPARE(names, QStringList({u"PG_VERSION"_s, u"base"_s, u"pg_tblspc"_s, u"pg_wal"_s}));
     }
 
@@ -125,6 +128,80 @@ private Q_SLOTS:
         QVERIFY(!QFile::exists(at(u"data/PG_VERSION"_s)));
         QVERIFY(places->installStagedBackup());
         QCOMPARE(read(u"data/PG_VERSION"_s), "15"_ba);
+    }
+
+    void aDirectoryWithoutADatabaseMustBeEmpty_data()
+    {
+        QTest::addColumn<QString>("file");
+        QTest::addColumn<QString>("refusedEntry");
+        QTest::newRow("backups") << u"data/backups/monday"_s << u"backups"_s;
+        QTest::newRow("the parent of a database") << u"data/main/PG_VERSION"_s << u"main"_s;
+        QTest::newRow("a name that PostgreSQL also uses") << u"data/base/monday"_s << u"base"_s;
+        QTest::newRow("a hidden file") << u"data/.ssh/key"_s << u".ssh"_s;
+        QTest::newRow("a WAL archive") << u"wal/00000002.history"_s << u"00000002.history"_s;
+        QTest::newRow("a new file system") << u"data/lost+found/1"_s << QString();
+        QTest::newRow("an interrupted backup") << u"data/clustd-new/base/1"_s << QString();
+        QTest::newRow("an interrupted installation") << u"data/global/pg_control"_s << QString();
+        QTest::newRow("a socket's lock") << u"data/.s.PGSQL.5432.lock"_s << QString();
+    }
+
+    void aDirectoryWithoutADatabaseMustBeEmpty()
+    {
+        QFETCH(QString, file);
+        QFETCH(QString, refusedEntry);
+        for (const QString &name : {u"data"_s, u"wal"_s, u"fast"_s})
+            QVERIFY(QDir(at(name)).removeRecursively() && QDir().mkdir(at(name)));
+        QVERIFY(QFile::link(at(u"wal"_s), at(u"data/pg_wal"_s)));
+        write(file, "keep");
+        const auto places = find();
+        QCOMPARE(places ? QString() : places.error().what.section(u'\'', -2, -2), refusedEntry);
+    }
+
+    void foreignEntriesSurviveAnInterruptedReplacement()
+    {
+        const QStringList foreign{u"data/dumps/1"_s, u"wal/notes"_s, u"fast/dumps/1"_s};
+        for (const QString &file : foreign)
+            write(file, "keep");
+        write(u"data/extension/stale"_s, "old");
+        QVERIFY(find()->moveOldDataToTrash());
+        const QStringList trash = find({at(u"fast"_s)})->stagingAndTrashPaths();
+        for (const QString &path : trash)
+            QVERIFY(QDir(path).removeRecursively());
+
+        const auto places = find({at(u"fast"_s)});
+        QVERIFY(places);
+        makeFresh();
+        write(u"data/clustd-new/extension/fresh"_s, "new");
+        write(u"wal/clustd-new/archive_status/1.done"_s, {});
+        QVERIFY(places->moveOldDataToTrash());
+        QVERIFY(places->installStagedBackup());
+        for (const QString &file : foreign)
+            QCOMPARE(read(file), "keep"_ba);
+        QCOMPARE(QDir(at(u"data/extension"_s)).entryList(QDir::Files), QStringList{u"fresh"_s});
+    }
+
+    void onlyPlainReplacedCopiesOfThisDatabaseExpire()
+    {
+        const QString plain = u"data.replaced-20260101-000000"_s;
+        const QString withDumps = u"data.replaced-20260102-000000"_s;
+        for (const QString &name : {u"data"_s, plain, withDumps, plain + u".keep"_s})
+            write(name + u"/global/pg_control"_s, QByteArray(100, 'a'));
+        write(withDumps + u"/dumps/1"_s, "keep");
+        write(u"data.replaced-20260103-000000/global/pg_control"_s, QByteArray(100, 'b'));
+        QCOMPARE(find()->listOlderReplacedDataDirectories({}), QStringList{at(plain)});
+    }
+
+    void entriesThatARewindWouldDeleteAreFound()
+    {
+        const DataDirectory data(at(u"data"_s), {});
+        QCOMPARE(findEntryEndangeredByRewind(data, {}), at(u"fast/PG_13_7"_s));
+        QVERIFY(QDir(at(u"fast/PG_13_7"_s)).removeRecursively());
+        write(u"data/log/1"_s, {});
+        QCOMPARE(findEntryEndangeredByRewind(data, {u"log"_s}), QString());
+        for (const QString &file : {u"fast/notes"_s, u"wal/notes"_s, u"data/notes"_s}) {
+            write(file, {});
+            QCOMPARE(findEntryEndangeredByRewind(data, {u"log"_s}), at(file));
+        }
     }
 
     void aCopyThatDoesNotFitIsSeenBefore()

@@ -4,6 +4,8 @@
 #include "drivers/postgresql/base_backup_directories.h"
 #include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/rewind_wal_backup.h"
+#include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/wal_end.h"
 
 #include <QDir>
 #include <QFile>
@@ -117,6 +119,31 @@ private Q_SLOTS:
         QCOMPARE(whatIsRoots(), before);
     }
 
+    void aLinkDoesNotMakeRootHandOverADirectory()
+    {
+        makeFolder(u"roots/empty"_s, 0);
+        QVERIFY(QFile::link(at(u"roots/empty"_s), at(u"home/linked"_s)));
+        QVERIFY(!BaseBackupDirectories::resolveAndCreate(
+            at(u"home/linked"_s), m_owner, {}, {}, BaseBackupDirectories::PathChosenBy::Root));
+    }
+
+    void linksAreFollowedWithTheOwnersPrivileges()
+    {
+        write(u"roots/file"_s, "port = 7\n1\t0/28\treason\n");
+        for (const QString &name : {u"postgresql.conf"_s, u"pg_wal/00000002.history"_s})
+            QVERIFY(QFile::link(at(u"roots/file"_s), at(u"home/data/"_s + name)));
+        PostgresqlSettings settings;
+        settings.dataDirectory = at(u"home/data"_s);
+        settings.ownerAccount = m_owner;
+        for (const bool isReadable : {true, false}) {
+            QVERIFY(QFile::setPermissions(
+                at(u"roots/file"_s), isReadable ? QFile::ReadOther : QFile::ReadOwner));
+            QCOMPARE(readServerConfig(settings).contains(u"port"_s), isReadable);
+            QCOMPARE(
+                readNewestTimelineStartLsn({settings.dataDirectory, m_owner}) != 0, isReadable);
+        }
+    }
+
     void theOldCopy()
     {
         QVERIFY(QFile::link(at(u"roots"_s), at(u"home/data/clustd-old"_s)));
@@ -135,12 +162,12 @@ private Q_SLOTS:
     {
         const QStringList before = whatIsRoots();
         const BaseBackupDirectories::PrimaryLayout wanted{
-            {{at(u"roots/space"_s), 1}}, u"PG_15_1"_s};
+            {{at(u"roots/a b;c"_s), 1}}, u"PG_15_1"_s};
         const auto places
             = BaseBackupDirectories::resolveAndCreate(at(u"home/data"_s), m_owner, {}, wanted);
         QVERIFY(!places);
-        QVERIFY2(
-            places.error().text().contains(u"install -d"_s), qPrintable(places.error().text()));
+        QVERIFY2(places.error().text().endsWith(u" '%1'"_s.arg(at(u"roots/a b;c"_s))),
+            qPrintable(places.error().text()));
         QCOMPARE(whatIsRoots(), before);
     }
 
@@ -148,7 +175,9 @@ private Q_SLOTS:
     void aDataDirectoryMayLieInAFolderOfRoot()
     {
         const QString data = at(u"roots/15/data"_s);
-        QVERIFY(BaseBackupDirectories::resolveAndCreate(data, m_owner, {}, {}));
+        QVERIFY(!BaseBackupDirectories::resolveAndCreate(data, m_owner, {}, {}));
+        QVERIFY(BaseBackupDirectories::resolveAndCreate(
+            data, m_owner, {}, {}, BaseBackupDirectories::PathChosenBy::Root));
         QCOMPARE(QFileInfo(data).ownerId(), m_owner.uid);
         write(u"roots/15/data/PG_VERSION"_s, "15");
         const auto places = BaseBackupDirectories::resolveAndCreate(data, m_owner, {}, {});

@@ -1,5 +1,6 @@
 // Can the database's user make root hang on a file, or choose another user or directory?
 
+#include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/untrusted_files.h"
@@ -65,6 +66,39 @@ private Q_SLOTS:
         QCOMPARE(settings.pathValidationError(), QString());
         settings.dataDirectory = path(u"cron.d"_s);
         QVERIFY(settings.pathValidationError().contains(u"install -d"));
+        // An included file can name the directory even if root owns the main one.
+        QVERIFY(give(u"conf"_s, 0));
+        settings.dataDirectory = u"/no such;directory"_s;
+        QVERIFY(settings.pathValidationError().endsWith(u" '/no such;directory'"));
+    }
+
+    void aFileThatOthersCanWriteDoesNotCountAsRoots()
+    {
+        write(u"conf"_s, "text");
+        if (!give(u"conf"_s, kDatabase))
+            QSKIP("only root can give files away");
+        QVERIFY(QFile::setPermissions(path(u"conf"_s), QFile::ReadOwner));
+        QCOMPARE(readFileIfOnlyRootWrites(path(u"conf"_s)), QByteArray());
+        QVERIFY(give(u"conf"_s, 0));
+        QCOMPARE(readFileIfOnlyRootWrites(path(u"conf"_s)), "text"_ba);
+        QVERIFY(QFile::setPermissions(path(u"conf"_s), QFile::WriteGroup));
+        QCOMPARE(readFileIfOnlyRootWrites(path(u"conf"_s)), QByteArray());
+    }
+
+    void pipesAndHugeFilesInTheDataDirectoryAreRefused()
+    {
+        for (const QString &name : {u"PG_VERSION"_s, u"postmaster.pid"_s, u"backup_label"_s,
+                 u"postgresql.auto.conf"_s, u"standby.signal"_s})
+            QCOMPARE(::mkfifo(QFile::encodeName(path(name)).constData(), 0600), 0);
+        const DataDirectory data(m_directory->path(), {});
+        QCOMPARE(data.majorVersion(), 0);
+        QVERIFY(!data.readPostmasterInfo());
+        QCOMPARE(data.backupStartWalFile(), QString());
+        QVERIFY(!data.updateAutoConf({}));
+        QVERIFY(data.setStandbySignal(true));
+        write(u"pg_hba.conf"_s, {});
+        QVERIFY(QFile::resize(path(u"pg_hba.conf"_s), 100 * kUntrustedFileBytesMax));
+        QVERIFY(!addRequiredHbaRules(path(u"pg_hba.conf"_s), u"postgres"_s, {}));
     }
 
 private:
