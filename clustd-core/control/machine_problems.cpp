@@ -35,6 +35,13 @@ bool hasSpareVoter(const ClusterStatus &status)
     return status.election == u"etcd" || status.quorum.reachable > status.quorum.needed;
 }
 
+bool isBeingRepaired(const NodeRow &node, const ClusterStatus &status)
+{
+    return std::ranges::any_of(status.alarms, [&node](const AlarmRow &alarm) {
+        return alarm.node == node.id && alarm.code == u"replica-not-whole";
+    });
+}
+
 } // namespace
 
 ProblemFinder::AlarmRank ProblemFinder::rankOf(const AlarmRow &alarm)
@@ -219,11 +226,11 @@ void ProblemFinder::addMissingSuccessor()
             remedies << tr("start or reconnect %1").arg(node.name());
         else if (node.maintenance) // This is the quickest remedy.
             remedies.prepend(tr("run 'clustd maintenance off %1'").arg(node.id));
-        else if (node.lagging)
+        else if (node.lagging && !isBeingRepaired(node, m_status))
             remedies << tr(
                 "let the replicas catch up: write less, or check their disks and network");
         else if (const AlarmRow *alarm = findBy(m_status.alarms, &AlarmRow::node, node.id);
-                 alarm && alarm->code.startsWith(u"replica-"))
+                 isBeingRepaired(node, m_status) || (alarm && alarm->code.startsWith(u"replica-")))
             remedies << tr("wait for the replica to catch up, or repair it as its alarm says");
         else
             remedies << tr("run 'clustd explain' on %1").arg(node.id);
@@ -257,7 +264,8 @@ void ProblemFinder::addRemainingWeaknesses(bool isServed)
                 tr("run 'clustd check --peers'"));
     }
     for (const NodeRow &node : m_status.nodes) {
-        if (node.lagging && node.isReachable() && m_status.canLose > 0)
+        if (node.lagging && node.isReachable() && !isBeingRepaired(node, m_status)
+            && m_status.canLose > 0)
             add(Level::Advice, u"replica-lagging"_s, {node.id},
                 tr("%1 is further behind than max_lag").arg(node.id),
                 tr("let the replicas catch up: write less, or check their disks and network"));

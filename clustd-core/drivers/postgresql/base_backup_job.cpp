@@ -1,5 +1,6 @@
 #include "drivers/postgresql/base_backup_job.h"
 
+#include "drivers/postgresql/copy_progress.h"
 #include "drivers/postgresql/data_directory.h"
 #include "drivers/postgresql/database_entries.h"
 #include "drivers/postgresql/persistent_replication_state.h"
@@ -372,13 +373,8 @@ void BaseBackupJob::pollProgress()
         [this](const Result<queries::BackupProgress> &backup) {
             if (!backup || !backup->isRunning || !m_progressTimer.isActive())
                 return;
-            control::CopyRow progress{backup->streamedBytes, backup->totalBytes, {}};
-            const auto seconds = double((clusterNow() - m_backupStartedAt) / 1ms) / 1000;
-            if (progress.doneBytes > 0 && progress.totalBytes > progress.doneBytes)
-                progress.secondsLeft
-                    = qint64(seconds * double(progress.totalBytes - progress.doneBytes)
-                        / double(progress.doneBytes));
-            setProgress(progress);
+            setProgress(estimateCopyProgress(
+                backup->streamedBytes, backup->totalBytes, clusterNow() - m_backupStartedAt));
         });
 }
 

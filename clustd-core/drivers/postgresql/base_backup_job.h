@@ -33,8 +33,8 @@ public:
 
     /// Describes the data that the base backup replaces.
     enum class LocalDataState {
-        /// The local data are missing, or are an earlier state of the master's data. They are
-        /// deleted.
+        /// The local data are missing, or are an earlier state of the master's data apart from
+        /// writes that a rewind may discard. They are deleted.
         MissingOrBehind,
         /// Like MissingOrBehind, but the data may still be mounted. The job then ends.
         Absent,
@@ -62,8 +62,10 @@ public:
         /// later in the string, so they override the added ones.
         [[nodiscard]] QString conninfoWithKeepalives() const
         {
-            return QStringLiteral("connect_timeout=10 keepalives_idle=10 keepalives_interval=5 "
-                                  "keepalives_count=4 tcp_user_timeout=30000 ")
+            return QStringLiteral(
+                       "connect_timeout=10 keepalives_idle=10 keepalives_interval=5 "
+                       "keepalives_count=4 tcp_user_timeout=30000 "
+                       "options='-c search_path=pg_catalog,pg_temp -c tcp_user_timeout=30000' ")
                 + conninfo;
         }
     };

@@ -189,7 +189,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
     row.isDelayed = m_follower.lag().hasApplyDelay()
         || (m_actions.step() == Step::RunningAsReplica
             && m_serverHealthMonitor.hasCollationMismatch());
-    row.copy = m_follower.repair().baseBackupProgress();
+    row.copy = m_follower.repair().progress();
     if (m_commitProtection.isHoldingData() && row.healthy) {
         row.healthy = false;
         row.detail = u"its data have diverged from the primary's"_s;

@@ -1,7 +1,6 @@
 #include "drivers/postgresql/replica_repair.h"
 
-#include "drivers/postgresql/control_data.h"
-#include "drivers/postgresql/data_location.h"
+#include "drivers/postgresql/database_entries.h"
 #include "drivers/postgresql/persistent_replication_state.h"
 #include "drivers/postgresql/replication_queries.h"
 #include "drivers/postgresql/server_config.h"
@@ -9,7 +8,6 @@
 #include "util/log_categories.h"
 
 #include <QFileInfo>
-#include <QRegularExpression>
 
 #include <utility>
 
@@ -22,20 +20,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kCheckpointPollInterval = 50ms;
 constexpr std::chrono::milliseconds kRewindRetryDelay = 1s;
-constexpr Duration kRewindTimeout = 24h;
-/// The first PostgreSQL version in which pg_rewind has --config-file.
-constexpr int kRewindConfigFileVersionMin = 15;
-
-/// Parses a line such as "pg_rewind: servers diverged at WAL location 0/5000148 on timeline 3".
-std::optional<quint64> parseDivergenceLsn(const QStringList &output)
-{
-    static const QRegularExpression form(u"diverged at WAL location ([0-9A-F]+/[0-9A-F]+)"_s);
-    for (const QString &line : output) {
-        if (const QRegularExpressionMatch match = form.match(line); match.hasMatch())
-            return parseWalPosition(match.captured(1));
-    }
-    return std::nullopt;
-}
+/// The master may have millions of files to list.
+constexpr Duration kSourceFilesTimeout = 10min;
 
 } // namespace
 
@@ -50,15 +36,12 @@ ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirec
     , m_sessionToMaster(master)
     , m_childSpecFactory(spec)
     , m_driverName(driver)
-    , m_rewindRunner(this)
+    , m_rewindRunner(driver, this)
     , m_retryTimer(this)
     , m_baseBackup(settings, persistentState, master, spec, scope, driver, this)
 {
     m_retryTimer.setSingleShot(true);
-    connect(&m_rewindRunner, &ToolRun::outputCollected, this, [this](const QStringList &lines) {
-        for (const QString &line : lines)
-            qCInfo(lcOutput).noquote() << u"%1: %2"_s.arg(m_driverName, line);
-    });
+    connect(&m_rewindRunner, &RewindRun::progressChanged, this, &ReplicaRepair::progressChanged);
     connect(&m_baseBackup, &BaseBackupJob::ended, this, &ReplicaRepair::finish);
     connect(&m_baseBackup, &BaseBackupJob::progressChanged, this, &ReplicaRepair::progressChanged);
     connect(&m_baseBackup, &BaseBackupJob::problemOccurred, this, &ReplicaRepair::problemOccurred);
@@ -99,6 +82,7 @@ void ReplicaRepair::retryAfter(std::chrono::milliseconds after, const std::funct
 void ReplicaRepair::startRewind(const MasterEndpoint &source, quint64 divergence)
 {
     markRepairStarted(source);
+    m_discardsDivergedData = true;
     awaitMasterCheckpoint(divergence);
 }
 
@@ -106,6 +90,7 @@ void ReplicaRepair::startBaseBackup(
     const MasterEndpoint &source, BaseBackupJob::LocalDataState existingData)
 {
     markRepairStarted(source);
+    m_discardsDivergedData = false;
     m_baseBackup.start(source, existingData);
 }
 
@@ -113,9 +98,9 @@ void ReplicaRepair::setMasterEndpoint(const MasterEndpoint &source)
 {
     m_masterEndpoint = source;
     m_baseBackup.setMasterEndpoint(source);
-    // Cancel a rewind that has not changed the data yet. The divergence point was computed against
-    // the previous master, and must be computed again.
-    if (!m_baseBackup.isRunning() && !m_persistentState.isDataUnusable())
+    // Cancel a rewind, or the base backup in its place, if it has not changed the data yet. The
+    // divergence point and the check for lost commits (D11) hold only for the previous master.
+    if (m_discardsDivergedData && !m_persistentState.isDataUnusable())
         cancel();
 }
 
@@ -126,11 +111,21 @@ void ReplicaRepair::awaitMasterCheckpoint(quint64 divergence)
             if (!m_isRunning || m_isCancelled)
                 return;
             if (isReady && *isReady)
-                dryRunRewind(divergence);
+                planRewind(divergence);
             else
                 retryAfter(kCheckpointPollInterval,
                     [this, divergence] { awaitMasterCheckpoint(divergence); });
         });
+}
+
+/// The server has just been shut down. If that has failed, pg_rewind must not run a crash recovery,
+/// which would use the data directory that postgresql.conf names.
+ChildSpec ReplicaRepair::rewindCommand() const
+{
+    return m_childSpecFactory(
+        {m_settings.binDirectory + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
+            u"--source-server"_s, m_masterEndpoint.conninfoWithKeepalives() + u" dbname=postgres"_s,
+            u"--no-ensure-shutdown"_s});
 }
 
 /// Runs pg_rewind with --dry-run, and starts the real run only if it would rewind far enough.
@@ -138,66 +133,90 @@ void ReplicaRepair::awaitMasterCheckpoint(quint64 divergence)
 /// timeline number, because it mistakes the two timelines for one.
 /// @param divergence the WAL position at which the replica diverged, according to clustd's own
 /// records. pg_rewind must go back at least to this position.
-void ReplicaRepair::dryRunRewind(quint64 divergence)
+void ReplicaRepair::planRewind(quint64 divergence)
 {
-    QStringList argv{m_settings.binDirectory + u"/pg_rewind"_s, u"-D"_s, m_dataDirectory.path(),
-        u"--source-server"_s, m_masterEndpoint.conninfoWithKeepalives() + u" dbname=postgres"_s};
-    if (!m_settings.configFileOutsideDataDirectory.isEmpty()
-        && m_dataDirectory.majorVersion() >= kRewindConfigFileVersionMin)
-        argv += u"--config-file="_s + m_settings.configFileOutsideDataDirectory;
-    // pg_rewind's crash recovery would run in the directory that postgresql.conf names.
-    if (!readDifferingDataDirectory(m_settings).isEmpty())
-        argv += u"--no-ensure-shutdown"_s;
-    // Remove standby.signal, because that file would prevent the crash recovery that pg_rewind
-    // runs.
-    (void)m_dataDirectory.setStandbySignal(false);
-    m_rewindRunner.start(m_childSpecFactory(argv + QStringList{u"--dry-run"_s}), u"pg_rewind"_s,
-        kRewindTimeout, [=, this](const Result<QStringList> &lines) {
-            const quint64 from = lines ? parseDivergenceLsn(*lines).value_or(0) : 0;
-            const QString reason = lines ? lines->value(lines->size() - 1) : lines.error().text();
+    m_rewindRunner.start(
+        rewindCommand(), RewindRun::Mode::Plan, [this, divergence](const Result<RewindPlan> &plan) {
             if (m_isCancelled) {
                 finish(false);
-            } else if (from > 0 && from <= divergence) {
+            } else if (plan && plan->divergenceLsn > 0 && plan->divergenceLsn <= divergence) {
                 // After the rewind, the replica needs the master's WAL from the divergence point
                 // on. Check that the master still has the segment that contains that point, unless
                 // a restore_command can fetch it.
                 const quint64 size = m_dataDirectory.walSegmentSize();
-                const WalFile next{0, size > 0 ? from / size * size : 0, size};
-                const auto rewind = [=, this] { runRewind(argv, from); };
+                const WalFile next{0, size > 0 ? plan->divergenceLsn / size * size : 0, size};
+                const auto choose = [this, plan] { chooseRewindOrBaseBackup(*plan); };
                 if (size == 0 || hasRestoreCommand())
-                    rewind();
+                    choose();
                 else
-                    takeBaseBackupIfMasterLacksWal(next.name().right(16), rewind);
-            } else if (!lines && reason.contains("connection to server"_L1)) {
+                    takeBaseBackupIfMasterLacksWal(next.name().right(16), choose);
+            } else if (plan) {
+                fallBackToBaseBackup(u"it would not go back to the divergence point"_s);
+            } else if (plan.error().what.contains("connection to server"_L1)) {
                 // pg_rewind could not connect to the master. Retry the rewind, because a base
                 // backup may have to copy terabytes.
-                Q_EMIT problemOccurred({reason + u"; clustd tries again"_s});
-                retryAfter(kRewindRetryDelay, [this, divergence] { dryRunRewind(divergence); });
+                Q_EMIT problemOccurred({plan.error().what + u"; clustd tries again"_s});
+                retryAfter(kRewindRetryDelay, [this, divergence] { planRewind(divergence); });
             } else {
-                fallBackToBaseBackup(reason);
+                fallBackToBaseBackup(plan.error().what);
             }
         });
 }
 
-void ReplicaRepair::runRewind(const QStringList &argv, quint64 divergence)
+/// pg_rewind fetches all the WAL that the master retains, which can far exceed the database.
+void ReplicaRepair::chooseRewindOrBaseBackup(const RewindPlan &plan)
+{
+    m_sessionToMaster.runQuery(queries::sourceFiles(), kSourceFilesTimeout,
+        [this, plan](const Result<queries::SourceFiles> &source) {
+            if (!m_isRunning || m_isCancelled)
+                return;
+            // A file that the master cannot read would stop the rewind after it has changed the
+            // data.
+            if (!source && source.error().what.startsWith("ERROR:"_L1))
+                return fallBackToBaseBackup(source.error().what);
+            if (!source) {
+                Q_EMIT problemOccurred({source.error().what + u"; clustd tries again"_s});
+                return retryAfter(
+                    kRewindRetryDelay, [this, plan] { chooseRewindOrBaseBackup(plan); });
+            }
+            const qint64 backupBytes
+                = source->baseBackupBytes + qint64(m_dataDirectory.walSegmentSize());
+            if (plan.bytesToFetch > backupBytes)
+                takeBaseBackupInPlaceOfRewind(
+                    u"fetch %1 MB instead of %2 MB"_s.arg(plan.bytesToFetch >> 20)
+                        .arg(backupBytes >> 20));
+            else if (const QString entry
+                     = findEntryEndangeredByRewind(m_dataDirectory, source->topLevelNames);
+                     !entry.isEmpty())
+                takeBaseBackupInPlaceOfRewind(u"delete "_s + entry);
+            else
+                runRewind();
+        });
+}
+
+/// Like a rewind, this base backup leaves no copy of the old data on the disk.
+void ReplicaRepair::takeBaseBackupInPlaceOfRewind(const QString &reason)
+{
+    qCInfo(lcDrivers).noquote() << u"%1: pg_rewind would %2 -> take a base backup"_s.arg(
+        m_driverName, reason);
+    m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::MissingOrBehind);
+}
+
+void ReplicaRepair::runRewind()
 {
     if (const Result<void> marked = m_persistentState.markDataUnusable(); !marked) {
         Q_EMIT problemOccurred(RepairProblem::fromError(marked.error()));
-        retryAfter(kRewindRetryDelay, [=, this] { runRewind(argv, divergence); });
+        retryAfter(kRewindRetryDelay, [this] { runRewind(); });
         return;
     }
-    m_walBackup.emplace(m_dataDirectory.path(), m_settings.ownerAccount);
-    m_rewindRunner.start(m_childSpecFactory(argv), u"pg_rewind"_s, kRewindTimeout,
-        [this, divergence](const Result<QStringList> &lines) {
-            if (lines)
-                m_walBackup->restoreDeletedSegments(divergence, m_dataDirectory.walSegmentSize());
-            m_walBackup.reset();
+    m_rewindRunner.start(
+        rewindCommand(), RewindRun::Mode::Rewind, [this](const Result<RewindPlan> &done) {
             if (m_isCancelled)
                 finish(false);
-            else if (lines)
+            else if (done)
                 checkWalAvailableAfterRewind();
             else
-                fallBackToBaseBackup(lines.error().text());
+                fallBackToBaseBackup(done.error().text());
         });
 }
 
@@ -247,6 +266,7 @@ void ReplicaRepair::fallBackToBaseBackup(const QString &reason)
     qCWarning(lcDrivers).noquote()
         << u"%1: pg_rewind cannot repair the replica (%2) -> take a base backup"_s.arg(
                m_driverName, reason);
+    m_discardsDivergedData = false;
     m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::Diverged);
 }
 

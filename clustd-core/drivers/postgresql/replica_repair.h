@@ -2,12 +2,12 @@
 
 #include "drivers/postgresql/base_backup_job.h"
 #include "drivers/postgresql/data_directory.h"
-#include "drivers/postgresql/rewind_wal_backup.h"
+#include "drivers/postgresql/rewind_run.h"
 
 namespace clustd::drivers {
 
 /// Repairs a replica whose server is down. pg_rewind discards the writes that only this machine
-/// has. If that is not enough, a base backup replaces the data.
+/// has. If that is not enough, or would fetch more, a base backup replaces the data.
 ///
 /// Thread: the driver chain's. Owner: the driver.
 /// Errors: reported by problemOccurred(), and retried until cancel() is called.
@@ -34,10 +34,10 @@ public:
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
     /// Aborts the repair. ended(false) is emitted once the running tool has exited.
     void cancel();
-    /// The progress of the running base backup; empty if no backup is running.
-    [[nodiscard]] const std::optional<control::CopyRow> &baseBackupProgress() const
+    /// The progress of the running rewind or base backup; empty if neither is running.
+    [[nodiscard]] const std::optional<control::CopyRow> &progress() const
     {
-        return m_baseBackup.progress();
+        return m_rewindRunner.isRunning() ? m_rewindRunner.progress() : m_baseBackup.progress();
     }
     void recordReplicaStreaming() { m_baseBackup.recordReplicaStreaming(); }
     void startOldDataCleanup() { m_baseBackup.startOldDataCleanup(); }
@@ -53,8 +53,11 @@ Q_SIGNALS:
 private:
     void markRepairStarted(const MasterEndpoint &source);
     void awaitMasterCheckpoint(quint64 divergence);
-    void dryRunRewind(quint64 divergence);
-    void runRewind(const QStringList &argv, quint64 divergence);
+    [[nodiscard]] ChildSpec rewindCommand() const;
+    void planRewind(quint64 divergence);
+    void chooseRewindOrBaseBackup(const RewindPlan &plan);
+    void takeBaseBackupInPlaceOfRewind(const QString &reason);
+    void runRewind();
     void checkWalAvailableAfterRewind();
     [[nodiscard]] bool hasRestoreCommand() const;
     /// Takes a base backup if the master no longer has the given WAL file. Otherwise calls @p then.
@@ -71,12 +74,11 @@ private:
     const BaseBackupJob::ChildSpecFactory m_childSpecFactory;
     const QString m_driverName;
     MasterEndpoint m_masterEndpoint;
-    /// Keeps pg_rewind from destroying WAL files that the replica needs. Set only while pg_rewind
-    /// runs.
-    std::optional<RewindWalBackup> m_walBackup;
+    /// The repair will discard diverged data without keeping a copy.
+    bool m_discardsDivergedData = false;
     bool m_isRunning = false;
     bool m_isCancelled = false;
-    ToolRun m_rewindRunner;
+    RewindRun m_rewindRunner;
     QTimer m_retryTimer;
     BaseBackupJob m_baseBackup;
 };

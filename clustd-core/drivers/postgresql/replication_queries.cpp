@@ -157,6 +157,24 @@ Query<BaseBackupDirectories::PrimaryLayout> tablespaceLayout()
     return {sql, parse};
 }
 
+Query<SourceFiles> sourceFiles()
+{
+    const QString sql
+        = u"WITH RECURSIVE f AS (SELECT n AS path, size, isdir FROM pg_ls_dir('.', true, false) n, "
+          u"pg_stat_file(n, true) UNION ALL SELECT path || '/' || n, s.size, s.isdir FROM f, "
+          u"pg_ls_dir(path, true, false) n, pg_stat_file(path || '/' || n, true) s WHERE f.isdir) "
+          u"SELECT coalesce(sum(f.size) FILTER (WHERE f.path !~ '^pg_wal/|pgsql_tmp|/t[0-9]+_' "
+          u"AND unlogged.path IS NULL), 0) FROM f LEFT JOIN f unlogged ON unlogged.path = "
+          u"split_part(f.path, '.', 1) || '_init' WHERE CASE WHEN NOT f.isdir AND f.size > 0 THEN "
+          u"pg_read_binary_file(f.path, 0, 0, true) IS NOT NULL END; "
+          u"SELECT pg_ls_dir('.', true, false);"_s;
+    const auto parse = [](const QStringList &rows) {
+        RowReader row(rows.value(0));
+        return row.valueIfFullyParsed(SourceFiles{row.readInteger(), rows.mid(1)});
+    };
+    return {u"SET jit = off; "_s + sql, parse}; // Compiling would take longer than the query.
+}
+
 Query<BackupProgress> backupProgress(const QString &applicationName)
 {
     const QString sql

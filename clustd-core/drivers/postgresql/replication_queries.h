@@ -90,6 +90,16 @@ struct DatabaseInspection
 /// read them, which is the case if the master runs an older clustd release.
 [[nodiscard]] Query<BaseBackupDirectories::PrimaryLayout> tablespaceLayout();
 
+struct SourceFiles
+{
+    /// What a base backup would copy. It omits the WAL, temporary files and unlogged tables.
+    qint64 baseBackupBytes = 0;
+    QStringList topLevelNames; ///< The entries of the data directory.
+};
+
+/// Lists the primary's files as pg_rewind does. It fails if the server cannot open one of them.
+[[nodiscard]] Query<SourceFiles> sourceFiles();
+
 struct BackupProgress
 {
     bool isRunning = false;

@@ -157,6 +157,8 @@ esac
             return {u"query master"_s, {masterHistory + u"|t|7|1000"_s}};
         if (sql == queries::isReadyAsRewindSource().sql)
             return {u"await checkpoint"_s, {u"t"_s}};
+        if (sql == queries::sourceFiles().sql)
+            return {{}, {u"1000"_s, u"end"_s}};
         if (sql == queries::tablespaceLayout().sql)
             return {u"read tablespaces"_s, {u"PG_15_1"_s, u"1000|"_s}};
         if (sql.endsWith(queries::isInRecovery().sql))

@@ -1,7 +1,6 @@
 // The files of a server that clustd reads and writes beside people and other programs.
 
 #include "drivers/postgresql/data_directory.h"
-#include "drivers/postgresql/rewind_wal_backup.h"
 
 #include <QDir>
 #include <QFile>
@@ -140,8 +139,7 @@ private Q_SLOTS:
             QStringList({u"00000002.history"_s, u"00000003.history"_s}));
     }
 
-    /// pg_rewind deletes what the master does not have any more.
-    void walBeforeThePartingOutlivesARewind()
+    void aRewoundDirectoryNamesItsFirstWalFile()
     {
         QVERIFY(QDir(m_folder.path()).mkpath(u"rewound/pg_wal"_s));
         const DataDirectory folder(m_folder.filePath(u"rewound"_s), std::nullopt);
@@ -154,16 +152,6 @@ private Q_SLOTS:
             "START WAL LOCATION: 0/28 (file 000000010000000000000002)\nCHECKPOINT LOCATION: 0/2\n");
         QCOMPARE(folder.backupStartWalFile(), u"000000010000000000000002"_s);
         QCOMPARE(folder.walSegmentSize(), quint64(16));
-        {
-            const RewindWalBackup shelter(folder.path(), {});
-            for (int number : {1, 2, 3})
-                QVERIFY(QFile::remove(m_folder.filePath(file(number))));
-            shelter.restoreDeletedSegments(3 * 16 + 5, folder.walSegmentSize());
-        }
-        QVERIFY(QFile::exists(m_folder.filePath(file(1))));
-        QVERIFY(QFile::exists(m_folder.filePath(file(2))));
-        QVERIFY(!QFile::exists(m_folder.filePath(file(3)))); // The others parted from it here.
-        QVERIFY(!QFile::exists(m_folder.filePath(u"rewound.clustd-wal"_s)));
     }
 
     void aServerIsUpWhenItTakesConnections()

@@ -3,7 +3,6 @@
 
 #include "drivers/postgresql/base_backup_directories.h"
 #include "drivers/postgresql/data_directory.h"
-#include "drivers/postgresql/rewind_wal_backup.h"
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/wal_end.h"
 
@@ -108,17 +107,6 @@ private Q_SLOTS:
         QVERIFY(updated.error().text().contains(at(name)));
     }
 
-    void theShelterOfTheWal()
-    {
-        QVERIFY(QFile::link(at(u"roots"_s), at(u"home/data.clustd-wal"_s)));
-        const QStringList before = whatIsRoots();
-        {
-            const RewindWalBackup shelter(at(u"home/data"_s), m_owner);
-            shelter.restoreDeletedSegments(1 << 30, 1 << 24);
-        }
-        QCOMPARE(whatIsRoots(), before);
-    }
-
     void aLinkDoesNotMakeRootHandOverADirectory()
     {
         makeFolder(u"roots/empty"_s, 0);
@@ -185,13 +173,6 @@ private Q_SLOTS:
         const Result<QString> kept = places->preserveOldData();
         QVERIFY(kept && QFile::exists(*kept + u"/PG_VERSION"_s));
         QCOMPARE(QFileInfo(data).ownerId(), m_owner.uid);
-        makeFolder(u"roots/15/data/pg_wal"_s, m_owner.uid);
-        const QString shelter = data + u".clustd-wal"_s;
-        {
-            const RewindWalBackup sheltered(data, m_owner);
-            QCOMPARE(QFileInfo(shelter).ownerId(), m_owner.uid);
-        }
-        QVERIFY(!QFile::exists(shelter));
     }
 };
 

@@ -25,12 +25,20 @@ while read -r line; do
     case "$line" in
     '\echo '*) echo "${line#??????}" ;;
     *pg_tablespace*) printf 'PG_15_1\n1000|\n' ;;
+    *RECURSIVE*) cat "$0.error" >&2 2>/dev/null; echo 100000000 ;;
     *pg_is_in_recovery*) echo t ;;
     esac
 done
 )";
 constexpr auto kTool = R"(#!/bin/sh
-case "$*" in *host=dead*) ;; *--dry-run*) echo 'servers diverged at WAL location 0/10'; exit ;; esac
+case "$*" in
+*host=dead*) ;;
+*--dry-run*)
+    echo 'servers diverged at WAL location 0/10'
+    echo "need to copy $(cat "$0.megabytes") MB"
+    exec tail -f /dev/null ;;
+*--progress*) printf '%s\n' 'need to copy 4 MB' '1024/4096 kB (25%) copied' ;;
+esac
 echo "$*" >"$0.arguments"
 echo x >>"$0.runs"
 case "$*" in *host=dead*) echo 'error: connection to server failed'; exit 1 ;; esac
@@ -79,6 +87,7 @@ private Q_SLOTS:
         write(u"psql"_s, kPsql);
         write(u"pg_basebackup"_s, kTool);
         write(u"pg_rewind"_s, kTool);
+        write(u"pg_rewind.megabytes"_s, "4");
         QVERIFY(QDir(m_folder->path()).mkdir(u"data"_s));
         PostgresqlSettings settings;
         settings.dataDirectory = at(u"data"_s);
@@ -189,6 +198,64 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(runsOf(u"pg_basebackup"_s) >= 3, 20000);
         QVERIFY(
             timer.elapsed() > 2700); // The delays are 1 s and 2 s. A busy host only adds to them.
+    }
+
+    void aRewindShowsItsProgress()
+    {
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        QTRY_VERIFY(m_repair->progress());
+        QCOMPARE(m_repair->progress()->doneBytes, 1 << 20);
+        QCOMPARE(m_repair->progress()->totalBytes, 4 << 20);
+        write(u"pg_rewind.go"_s, {});
+        QTRY_COMPARE(m_ended->size(), 1);
+        QVERIFY(!m_repair->progress());
+    }
+
+    void aBaseBackupIsChosenBeforeTheDataChange_data()
+    {
+        QTest::addColumn<QString>("file");
+        QTest::addColumn<QByteArray>("text");
+        QTest::addColumn<quint64>("divergence");
+        QTest::newRow("a rewind fetches more") << u"pg_rewind.megabytes"_s << "750"_ba << 100ULL;
+        QTest::newRow("a rewind stops too early") << u"pg_rewind.megabytes"_s << "4"_ba << 8ULL;
+        QTest::newRow("a rewind deletes a dump") << u"data/dump.sql"_s << ""_ba << 100ULL;
+        QTest::newRow("the master cannot read a file")
+            << u"psql.error"_s << "psql:<stdin>:1: ERROR:  Permission denied\n"_ba << 100ULL;
+    }
+
+    void aBaseBackupIsChosenBeforeTheDataChange()
+    {
+        QFETCH(QString, file);
+        QFETCH(QByteArray, text);
+        QFETCH(quint64, divergence);
+        write(u"data/PG_VERSION"_s, "15");
+        write(file, text);
+        m_repair->startRewind(source(u"cm-2"_s), divergence);
+        QTRY_COMPARE(runsOf(u"pg_basebackup"_s), 1);
+        QCOMPARE(runsOf(u"pg_rewind"_s), 0);
+        QVERIFY(!m_memory->isDataUnusable());
+    }
+
+    void aBaseBackupInPlaceOfARewindIsGivenUpForANewMaster()
+    {
+        write(u"pg_rewind.megabytes"_s, "750");
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        QTRY_COMPARE(runsOf(u"pg_basebackup"_s), 1);
+        m_repair->setMasterEndpoint(source(u"cm-3"_s));
+        QTRY_COMPARE(m_ended->size(), 1);
+        QVERIFY(!m_ended->first().first().toBool());
+    }
+
+    void aDirectoryThatIsFilledDuringTheBackupIsRefused()
+    {
+        m_repair->startBaseBackup(
+            source(u"cm-2"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
+        QTRY_COMPARE(runsOf(u"pg_basebackup"_s), 1);
+        write(u"data/base"_s, "keep");
+        write(u"pg_basebackup.go"_s, {});
+        QTRY_VERIFY(!m_troubled->isEmpty());
+        QVERIFY(QFileInfo::exists(at(u"data/base"_s)));
+        QVERIFY(!m_data->hasData());
     }
 
     void theNextTryAsksTheNewMaster()
