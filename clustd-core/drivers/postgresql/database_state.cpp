@@ -48,6 +48,36 @@ void DatabaseState::recordInspection(const queries::DatabaseInspection &found)
         : 0;
 }
 
+void DatabaseState::recordLaunch(ServerStartMode as)
+{
+    m_pinnedTimeline = as == ServerStartMode::Replica ? chooseTimelineToPin() : QString();
+    m_wasServerLaunched = true;
+    m_hasLastLaunchSucceeded = false;
+}
+
+/// With a restore_command, a replica switches to the newest timeline in the archive before clustd
+/// has compared the write histories. A server that has diverged then fails to start, or mixes both
+/// timelines. Pinning costs a restart, so it is used only where a divergence is likely: for a
+/// former primary, except after a switchover, and after a failed start.
+QString DatabaseState::chooseTimelineToPin() const
+{
+    using Role = PersistentReplicationState::Role;
+    const Role role = m_persistentState.recordedRole();
+    const bool mayHaveDiverged = role == Role::Primary
+        ? !(m_hasLastLaunchSucceeded && m_controlData->isShutDownAsPrimary())
+        : role == Role::Replica && m_wasServerLaunched && !m_hasLastLaunchSucceeded;
+    // A restored backup may need a later timeline to become consistent.
+    if (!mayHaveDiverged || !m_server.directory().backupStartWalFile().isEmpty()
+        || m_server.loadConfig().value(u"restore_command"_s).isEmpty())
+        return {};
+    const auto newest
+        = WalFile::findNewestInUse(m_server.directory(), m_controlData->walSegmentSize);
+    if (!newest)
+        return {};
+    return newest->timeline > m_controlData->timeline ? QString::number(newest->timeline)
+                                                      : u"current"_s;
+}
+
 /// Whether the database must be inspected in single-user mode before it starts. That is the case if
 /// clustd has never run it and it is not a standby, for example after pg_upgrade.
 bool DatabaseState::needsSingleUserInspection() const

@@ -33,7 +33,11 @@ public:
     Result<void> recordControlData(const ControlData &control);
     void recordInspection(const queries::DatabaseInspection &found);
     void forgetInspection() { m_inspectedDataPosition.reset(); }
-    void recordLaunch() { m_wasServerLaunched = true; }
+    void recordLaunch(ServerStartMode as);
+    void recordSuccessfulLaunch() { m_hasLastLaunchSucceeded = true; }
+    /// The recovery_target_timeline that keeps the launched replica on the timeline of its own WAL.
+    /// Such a replica must restart to follow a master. Empty if it follows the newest timeline.
+    [[nodiscard]] const QString &pinnedTimeline() const { return m_pinnedTimeline; }
     void recordPositionAtShutdown();
     void forgetPositionAtShutdown() { m_positionAtShutdown.reset(); }
     /// Checks whether somebody has replaced or restored the data, and if so, forgets what the
@@ -76,6 +80,7 @@ public:
 private:
     using Step = ServerStep;
     [[nodiscard]] bool needsSingleUserInspection() const;
+    [[nodiscard]] QString chooseTimelineToPin() const;
     Result<void> detectManualPromotion();
     [[nodiscard]] std::optional<LocalDataPosition> positionFromQueryResult(
         const queries::LocalWalState &row);
@@ -109,6 +114,8 @@ private:
     std::optional<DataCopy> m_positionAtShutdown;
     /// The server has been launched since clustd's runner started.
     bool m_wasServerLaunched = false;
+    bool m_hasLastLaunchSucceeded = false;
+    QString m_pinnedTimeline;
 };
 
 } // namespace clustd::drivers

@@ -402,6 +402,9 @@ void Follower::startFollowingMaster(const WriteHistory &master)
             PersistentReplicationState::Role::Replica, m_database.systemId(), master)))
         return;
     m_database.forgetInspection();
+    if (!m_database.pinnedTimeline().isEmpty())
+        return m_control.restartServer(
+            u"the data agree with the master's, so the server may leave its own timeline"_s);
     m_commitProtection.trackAsReplica(
         m_database.systemId(), master.lastEntry(), m_server.psqlSpec(masterConninfo()));
     recordMasterPort(m_masterPort);

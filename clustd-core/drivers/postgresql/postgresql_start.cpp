@@ -148,7 +148,7 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     generation.advanceStamp(m_server.directory());
     m_persistentState.volumes().record(m_server.directory());
     m_actions.setStep(Step::Launching);
-    m_database.recordLaunch();
+    m_database.recordLaunch(as);
     m_lastCpuTicks = 0;
     m_server.clearStartupOutput();
     if (const Result<void> written = writeConfigFilesForLaunch(as); !written)
@@ -160,6 +160,8 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     m_hasSyncCommitOverrides = effective.isSynchronous;
     m_serverCommandLineOptions
         = serverCommandLineOptions(as, effective, m_server.loadConfig(), *m_database.controlData());
+    if (const QString &timeline = m_database.pinnedTimeline(); !timeline.isEmpty())
+        m_serverCommandLineOptions += {u"-c"_s, u"recovery_target_timeline="_s + timeline};
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_server.directory().majorVersion() >= kAllowAlterSystemVersionMin)
         m_serverCommandLineOptions += {u"-c"_s, u"allow_alter_system=on"_s};
@@ -262,6 +264,7 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
     const auto server = m_server.directory().readPostmasterInfo();
     if (!server)
         return m_actions.fail(u"the server has exited"_s, m_server.lastFatalLogLine());
+    m_database.recordSuccessfulLaunch();
     const ChildSpec spec = m_server.psqlSpec(u"host='%1' port=%2 user='%3'"_s.arg(
         server->socketDirectory, QString::number(server->port), m_server.userName()));
     m_server.session().setPsqlCommand(spec);
