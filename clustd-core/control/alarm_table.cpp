@@ -178,6 +178,10 @@ QList<AlarmText> databaseAlarms()
             u"`postgresql.conf` identical on all machines. Then run `clustd reload` and "
             u"`SELECT pg_reload_conf()`. Repeat an `ALTER SYSTEM` statement on the machine that "
             u"has missed it."_s},
+        {u"settings-invalid"_s,
+            u"PostgreSQL would not start with a setting in its files or in `parameters`. "
+            u"The running server is not affected."_s,
+            u"Correct the setting that the alarm names before the server restarts."_s},
         {u"data-directory-differs"_s,
             u"`data_directory` in `postgresql.conf` is not the directory in which clustd runs the "
             u"server. After its next restart, clustd may refuse to start the server."_s,

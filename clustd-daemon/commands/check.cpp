@@ -8,6 +8,7 @@
 #include "config/config_checks.h"
 #include "config/config_differences.h"
 #include "config/config_text.h"
+#include "config/rejected_values.h"
 #include "control/control_api.h"
 #include "drivers/chain/machine_examination.h"
 #include "drivers/chain/suspension.h"
@@ -232,6 +233,8 @@ ExitCode executeCheck(const Arguments &arguments)
         += config::endingCertificates(loaded.asFarAsRead.renewed, QDateTime::currentDateTimeUtc());
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
     findUnknownPreference(loaded);
+    if (!arguments.isSet(u"file-only"_s))
+        config::refuseRejectedValues(loaded);
     printFaults(loaded);
     printWarnings(loaded);
     QStringList changes;
@@ -294,7 +297,8 @@ Command checkCommand()
                u"code is 1 if they differ, and 4 if a machine could not be queried."_s},
             {u"against"_s, u"Also list what changes if the file replaces this one."_s, u"FILE"_s},
             {u"file-only"_s,
-                u"Do not check whether this machine can run the service. That check queries "
+                u"Do not let PostgreSQL validate its parameters, and do not check whether this "
+                u"machine can run the service. That check queries "
                 u"systemd or Docker, and creates the missing containers of a Compose project."_s}},
         .isLocal = true,
         .run = executeCheck};

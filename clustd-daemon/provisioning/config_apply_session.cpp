@@ -1,6 +1,7 @@
 #include "provisioning/config_apply_session.h"
 
 #include "config/config_differences.h"
+#include "config/rejected_values.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/invitations.h"
 #include "provisioning/membership.h"
@@ -55,6 +56,7 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
     m_proposedConfig = config::parseConfig(
         QByteArray::fromBase64(m_configCheckRequest[u"config"_s].toString().toLatin1()),
         m_configFilePath);
+    config::refuseRejectedValues(m_proposedConfig);
     if (!m_proposedConfig.config)
         return fail(ErrorCode::Config, {}, m_proposedConfig.faultText());
     const config::Config &proposed = *m_proposedConfig.config;

@@ -1,6 +1,7 @@
 #include "runner/config_reader.h"
 
 #include "config/config_keys.h"
+#include "config/rejected_values.h"
 #include "drivers/chain/former_run.h"
 #include "runner/instance_conflicts.h"
 
@@ -63,6 +64,7 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
     config::Loaded &loaded = reading.loadedConfig;
     runner::ConfigRead &answer = reading.replyForDaemon;
     answer.askedAt = request.askedAt;
+    config::refuseRejectedValues(loaded, latest.asFarAsRead.drivers);
     if (!loaded.config) {
         answer.faults = loaded.faultText();
         return reading;

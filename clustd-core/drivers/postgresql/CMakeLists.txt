@@ -2,7 +2,7 @@ add_library(clustd_driver_postgresql STATIC wal_archive_directories.cpp control_
     data_generation.cpp data_stamp.cpp data_volumes.cpp postgresql_absent_data.cpp
     disk_probe.cpp standby_slots_updater.cpp postgresql_driver.cpp postgresql_health.cpp database_state.cpp postgresql_primary.cpp follower.cpp
     postgresql_start.cpp postgresql_type.cpp primary_settings_sync.cpp psql_session.cpp wal_replay_unblocker.cpp replica_lag_monitor.cpp database_role_maintainer.cpp rewind_run.cpp
-    data_location.cpp password_file.cpp database_entries.cpp
+    data_location.cpp password_file.cpp database_entries.cpp settings_monitor.cpp settings_trial.cpp settings_validator.cpp
     server_config.cpp untrusted_files.cpp server_options.cpp server_parameters.cpp installation_locator.cpp server_health_monitor.cpp shutdown_stall_monitor.cpp third_party_slot_monitor.cpp
     monitoring_queries.cpp query.cpp replication_queries.cpp synchronous_standbys.cpp wal_end.cpp write_history.cpp
     failover_slot_monitor.cpp server_processes.cpp

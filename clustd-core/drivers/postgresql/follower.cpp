@@ -573,7 +573,7 @@ void Follower::scheduleStaggeredRestart(const QString &why)
 void Follower::restartIfAllReplicasAreStreaming(const QString &why)
 {
     if (m_actions.step() != Step::RunningAsReplica || m_driver.isPaused()
-        || m_topology.master.isEmpty())
+        || m_topology.master.isEmpty() || m_server.settingsMonitor().wouldStartFail())
         return;
     m_sessionToMaster.runQuery(queries::areAllReplicasStreaming(m_topology.machines), 5s,
         m_actions.bindToStep([this, why](const Result<bool> &areAllStreaming) {

@@ -45,6 +45,7 @@ LocalServer::LocalServer(Driver &driver, const Activation &activation, const Top
     , m_longRunningQuerySession(*newSession(this))
     , m_onlineToolRunner(this)
     , m_diskProbe(m_dataDirectory, this)
+    , m_settingsMonitor(driver, m_diskProbe, this)
 {
 }
 
@@ -89,15 +90,16 @@ ChildSpec LocalServer::toolSpec(const QStringList &argv) const
 ServerConfig LocalServer::loadConfig() const
 {
     ServerConfig config = readServerConfig(settings());
-    for (const auto &[name, value] : settings().serverParameters)
+    const PostgresqlSettings usable = m_settingsMonitor.usableSettings();
+    for (const auto &[name, value] : usable.serverParameters)
         config.set(name, value);
     return config;
 }
 
 void LocalServer::applyParameters()
 {
-    const Result<void> written
-        = m_dataDirectory.updateAutoConf(autoConfChangesForParameters(settings()));
+    const Result<void> written = m_dataDirectory.updateAutoConf(
+        autoConfChangesForParameters(m_settingsMonitor.usableSettings()));
     if (written)
         execute(u"SELECT pg_reload_conf();"_s);
     else
@@ -108,6 +110,7 @@ void LocalServer::checkConfigFiles(bool isSynchronous)
 {
     if (m_diskProbe.pendingWriteAge() > 1s) // Reading the files would block this thread.
         return;
+    m_settingsMonitor.scheduleTrial();
     const QString other = readDifferingDataDirectory(settings());
     reportAlarm(u"data-directory-differs"_s,
         other.isEmpty()

@@ -7,6 +7,7 @@
 #include "drivers/postgresql/password_file.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/settings_monitor.h"
 #include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/tool_run.h"
 
@@ -54,6 +55,7 @@ public:
     [[nodiscard]] const DataLocation &location() const { return m_dataLocation; }
     [[nodiscard]] PasswordFile &passwordFile() { return m_passwordFile; }
     [[nodiscard]] DiskProbe &disk() { return m_diskProbe; }
+    [[nodiscard]] SettingsMonitor &settingsMonitor() { return m_settingsMonitor; }
     [[nodiscard]] ServerConfig loadConfig() const;
     [[nodiscard]] bool areWritesStalled(qint64 written);
     /// Writes the driver's `parameters` to postgresql.auto.conf, and reloads the running server.
@@ -87,6 +89,7 @@ private:
     /// Runs programs, such as pg_waldump, that may run while the server is running.
     ToolRun m_onlineToolRunner;
     DiskProbe m_diskProbe;
+    SettingsMonitor m_settingsMonitor;
     qint64 m_lastFlushedWalPosition = 0; ///< The primary's WAL position at the last check.
     Instant m_walFlushAdvancedAt{}; ///< When m_lastFlushedWalPosition last changed.
     QDateTime m_hbaModifiedAt; ///< The modification time of pg_hba.conf at the last check.

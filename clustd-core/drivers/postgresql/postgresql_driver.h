@@ -95,6 +95,7 @@ private:
     // Starting the server: postgresql_start.cpp
     void prepareStart() override;
     void launchServer(ServerStartMode as) override;
+    void readControlData();
     void onControlDataRead(const ControlData &control);
     void inspectInSingleUserMode(const QString &database);
     void onDatabaseInspected(const QStringList &lines);

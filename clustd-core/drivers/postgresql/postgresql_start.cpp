@@ -36,6 +36,12 @@ void PostgresqlDriver::prepareStart()
         return m_actions.fail(
             u"%1 is not consistent, and needs a base backup"_s.arg(m_server.directory().path()));
     m_actions.setStep(Step::InspectingDataDirectory);
+    m_server.settingsMonitor().validateParameters(
+        m_actions.bindToStep([this] { readControlData(); }));
+}
+
+void PostgresqlDriver::readControlData()
+{
     m_server.runPgControldata(m_offlineToolRunner,
         m_actions.beginBlockingOperation([this](const Result<QStringList> &lines) {
             const auto control = lines ? ControlData::fromLines(*lines) : std::nullopt;
@@ -198,7 +204,8 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
             return written;
         from = m_follower.replicationConninfo(u"clustd-mending"_s);
     }
-    DataDirectory::AutoConfSettings changes = autoConfChangesForParameters(settings());
+    DataDirectory::AutoConfSettings changes
+        = autoConfChangesForParameters(m_server.settingsMonitor().usableSettings());
     changes[u"primary_conninfo"_s] = from;
     changes.insert(slotSettingsToReset(isReplica, m_server.loadConfig()));
     const QString standbys = m_server.loadConfig().value(u"synchronous_standby_names"_s);

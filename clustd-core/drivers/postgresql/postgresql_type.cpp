@@ -1,4 +1,5 @@
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/service_validation.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/database_entries.h"
@@ -7,6 +8,7 @@
 #include "drivers/postgresql/postgresql_provisioning.h"
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/settings_validator.h"
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/postgresql/wal_archive_directories.h"
 #include "drivers/processes/fence_command.h"
@@ -85,7 +87,7 @@ QString readConnectionOptions(const yaml::Section &section)
     return {};
 }
 
-class PostgresqlType final : public DriverType
+class PostgresqlType final : public DriverType, public ValidatedByService
 {
 public:
     [[nodiscard]] QString name() const override { return u"postgresql"_s; }
@@ -269,6 +271,11 @@ public:
                     writeAccessRemedy(path));
         }
         return found;
+    }
+
+    [[nodiscard]] QList<Error> findRejectedValues(const DriverConfig &driver) const override
+    {
+        return findRejectedParameters(driver.own.as<PostgresqlSettings>());
     }
 
     [[nodiscard]] const TypeProvisioning &provisioning() const override

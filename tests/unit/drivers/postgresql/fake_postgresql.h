@@ -69,6 +69,7 @@ private:
 cd "${0%/*}" && echo $$ >>pids || exit
 begin() { echo "$1" >>log; while [ -e "hold $1" ]; do sleep 0.02; done; }
 case "${0##*/} $*" in
+'postgres -C'*) ;;
 'postgres --single'*) begin inspect; echo '"clustd:true::"' ;;
 postgres*)
     trap 'begin shutdown; exit' INT

@@ -1,0 +1,153 @@
+#include "drivers/postgresql/settings_trial.h"
+
+#include "drivers/postgresql/server_options.h"
+#include "drivers/postgresql/server_parameters.h"
+#include "drivers/processes/command_environment.h"
+#include "drivers/processes/scoped_file_system_user.h"
+#include "util/read_file.h"
+
+#include <QDir>
+#include <QFile>
+#include <QRegularExpression>
+
+#include <algorithm>
+#include <utility>
+
+#include <sys/sysinfo.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr int kSharedMemorySizeVersionMin = 15;
+
+/// Linux refuses a mapping that exceeds its memory and swap, unless it always overcommits.
+QString describeMemoryShortage(quint64 megabytes)
+{
+    struct sysinfo memory = {};
+    if (::sysinfo(&memory) != 0
+        || readFileOrEmpty(u"/proc/sys/vm/overcommit_memory"_s).startsWith('1'))
+        return {};
+    const quint64 total = (quint64{memory.totalram} + memory.totalswap) * memory.mem_unit >> 20U;
+    if (megabytes <= total)
+        return {};
+    return u"shared_buffers and other settings need %1 MB, but this machine has %2 MB"_s
+        .arg(megabytes)
+        .arg(total);
+}
+
+} // namespace
+
+SettingsTrial::SettingsTrial(const PostgresqlSettings &settings, Scope scope)
+    : m_owner(settings.ownerAccount)
+{
+    const ScopedFileSystemUser fsUser(m_owner);
+    // Root's TMPDIR may be closed to the database's user.
+    m_isPrepared = m_directory.emplace(u"/tmp/clustd-settings-XXXXXX"_s).isValid();
+    const QString path = m_directory->path();
+    const QStringList options = !m_isPrepared ? QStringList()
+        : scope == Scope::Start               ? prepareStart(settings)
+                                              : prepareParameters(settings);
+    // The last value of an option counts.
+    m_command.argv = QStringList{settings.binDirectory + u"/postgres"_s, u"-C"_s,
+                         m_printsSharedMemorySize ? u"shared_memory_size"_s : u"port"_s}
+        + options
+        + QStringList{u"-D"_s, path, u"--data_directory="_s + path, u"--lc_messages=C"_s,
+            u"--log_line_prefix="_s, u"--log_error_verbosity=default"_s};
+    m_command.environment
+        = withEnvironment(forPostgresql(inheritedEnvironment()), {"LC_ALL=C.UTF-8", "LANGUAGE="});
+    if (m_owner)
+        m_command.environment = withEnvironment(m_command.environment, m_owner->environment());
+    m_command.account = m_owner;
+    m_command.folder = "/";
+    m_command.isPowerless = true;
+}
+
+SettingsTrial::~SettingsTrial()
+{
+    const ScopedFileSystemUser fsUser(m_owner);
+    m_directory.reset();
+}
+
+QStringList SettingsTrial::prepareParameters(const PostgresqlSettings &settings)
+{
+    DataDirectory::AutoConfSettings values;
+    for (const auto &[name, value] : settings.serverParameters)
+        values[name] = value.isNull() ? u""_s : value;
+    writeFile(u"postgresql.conf"_s, {});
+    writeFile(u"postgresql.auto.conf"_s, withAutoConfSettings({}, values));
+    return {};
+}
+
+QStringList SettingsTrial::prepareStart(const PostgresqlSettings &settings)
+{
+    const DataDirectory data(settings.dataDirectory, m_owner);
+    ServerConfig config = readServerConfig(settings);
+    for (const auto &[name, value] : settings.serverParameters)
+        config.set(name, value);
+    DataDirectory::AutoConfSettings changes = autoConfChangesForParameters(settings);
+    changes.insert(slotSettingsToReset(true, config));
+    writeFile(u"postgresql.auto.conf"_s, withAutoConfSettings(data.autoConfText(), changes));
+
+    m_printsSharedMemorySize
+        = data.majorVersion() >= kSharedMemorySizeVersionMin && data.readControlHeader();
+    for (const QString &name : {u"base"_s, u"global"_s})
+        QDir(m_directory->path()).mkdir(name);
+    for (const QString &name : {u"PG_VERSION"_s, u"global/pg_control"_s})
+        writeFile(name, data.readFile(name));
+
+    QStringList options = settings.serverProcessSettings.run.argv.mid(1)
+        + serverCommandLineOptions(ServerStartMode::Primary, settings, config, {});
+    options += u"--config_file="_s + settings.postgresqlConfPath();
+    // These paths are relative to the real data directory.
+    for (const auto &[name, standard] : {std::pair{u"ssl_cert_file"_s, u"server.crt"_s},
+             {u"ssl_key_file"_s, u"server.key"_s}, {u"ssl_ca_file"_s, {}}, {u"ssl_crl_file"_s, {}},
+             {u"ssl_crl_dir"_s, {}}, {u"ssl_dh_params_file"_s, {}}}) {
+        if (const QString file = config.contains(name) ? config.value(name) : standard;
+            !file.isEmpty())
+            options += u"--%1=%2"_s.arg(name, QDir(data.path()).absoluteFilePath(file));
+    }
+    if (!config.value(u"ssl_passphrase_command"_s).isEmpty()) // It may prompt somebody.
+        options += u"--ssl=off"_s;
+    return options;
+}
+
+void SettingsTrial::writeFile(const QString &name, const QByteArray &content)
+{
+    QFile file(m_directory->filePath(name));
+    m_isPrepared = m_isPrepared && file.open(QIODevice::NewOnly)
+        && file.write(content) == content.size() && file.flush();
+}
+
+std::optional<QString> SettingsTrial::readRejection(
+    bool hasSucceeded, const QStringList &output) const
+{
+    if (!m_isPrepared)
+        return std::nullopt;
+    if (hasSucceeded)
+        return m_printsSharedMemorySize
+            ? describeMemoryShortage(output.value(output.size() - 1).toULongLong())
+            : QString();
+    // A FATAL line that only says "contains errors" follows the LOG lines with the reasons.
+    static const QRegularExpression reasonLine(
+        uR"((?m)(?:(?:LOG|FATAL):  |^postgres: )(?!skipping missing)(.*)(?:\n.*(?:HINT|DETAIL):  (.*))?)"_s);
+    static const QRegularExpression aboutTrial(
+        u"lock file|control file|could not access the server configuration|incompatible with"_s);
+    // The text is public, and a token may be part of a password.
+    static const QRegularExpression token(u", near token .*"_s);
+    const QString text = output.join(u'\n');
+    const qsizetype fatalAt = text.indexOf(u"FATAL:  ");
+    const QRegularExpressionMatch match = reasonLine.match(
+        text, text.contains(u"contains errors") ? 0 : std::max<qsizetype>(fatalAt, 0));
+    if (!match.hasMatch() || (fatalAt < 0 && !match.captured().startsWith(u"postgres: "))
+        || text.contains(aboutTrial))
+        return std::nullopt;
+    QString reason = match.captured(1).remove(token).remove(m_directory->path() + u'/');
+    static const QRegularExpression lineOfCopy(uR"((?<="postgresql.auto.conf") line \d+)"_s);
+    reason.remove(lineOfCopy);
+    return match.hasCaptured(2) ? u"%1 (%2)"_s.arg(reason, match.captured(2)) : reason;
+}
+
+} // namespace clustd::drivers

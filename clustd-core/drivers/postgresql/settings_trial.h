@@ -1,0 +1,51 @@
+#pragma once
+
+#include "drivers/postgresql/postgresql_settings.h"
+#include "drivers/processes/child_process.h"
+
+#include <QStringList>
+#include <QTemporaryDir>
+
+#include <optional>
+
+namespace clustd::drivers {
+
+/// Prepares one run of `postgres -C`, which goes through the first steps of a server's start and
+/// then exits. It uses a temporary data directory, because a running server has locked the real
+/// one.
+///
+/// Thread: any. Errors: none; without a temporary directory, the trial is inconclusive.
+class SettingsTrial
+{
+public:
+    enum class Scope {
+        /// Tests the names and values of the driver's `parameters`, without this machine's files.
+        Parameters,
+        /// Tests them together with the files. From PostgreSQL 15, the server also compares
+        /// settings with each other, and loads the preloaded libraries and its certificate.
+        Start
+    };
+
+    SettingsTrial(const PostgresqlSettings &settings, Scope scope);
+    ~SettingsTrial();
+    Q_DISABLE_COPY_MOVE(SettingsTrial)
+
+    [[nodiscard]] const ChildSpec &command() const { return m_command; }
+    /// Returns why the server would not start. The result is empty if it would start, and
+    /// std::nullopt if the trial has failed for another reason.
+    [[nodiscard]] std::optional<QString> readRejection(
+        bool hasSucceeded, const QStringList &output) const;
+
+private:
+    [[nodiscard]] QStringList prepareParameters(const PostgresqlSettings &settings);
+    [[nodiscard]] QStringList prepareStart(const PostgresqlSettings &settings);
+    void writeFile(const QString &name, const QByteArray &content);
+
+    const std::optional<Account> m_owner;
+    std::optional<QTemporaryDir> m_directory;
+    bool m_isPrepared = false;
+    bool m_printsSharedMemorySize = false;
+    ChildSpec m_command;
+};
+
+} // namespace clustd::drivers
