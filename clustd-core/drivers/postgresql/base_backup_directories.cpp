@@ -288,13 +288,26 @@ Result<void> BaseBackupDirectories::copyFiles(
     return {};
 }
 
-Result<void> BaseBackupDirectories::moveToTrash(
-    const QString &directory, const QStringList &names) const
+/// Like moveEntries(), but a directory that already exists keeps its other files. An existing
+/// symbolic link, or an entry of another type, stays as it is.
+Result<void> BaseBackupDirectories::mergeEntries(
+    const QString &from, const QString &to, const QStringList &names) const
 {
-    if (names.isEmpty())
-        return {};
-    const Result<void> created = createDirectory(trashSubdirectory(directory), m_ownerAccount);
-    return created ? moveEntries(directory, trashSubdirectory(directory), names) : created;
+    for (const QString &name : names) {
+        const QFileInfo source(from + u'/' + name);
+        const QFileInfo target(to + u'/' + name);
+        if (target.isSymLink()
+            || (target.exists() && target.isDir() != (source.isDir() && !source.isSymLink())))
+            continue;
+        Result<void> done = target.isDir() ? mergeEntries(source.filePath(), target.filePath(),
+                                QDir(source.filePath())
+                                    .entryList(QDir::AllEntries | QDir::Hidden | QDir::System
+                                        | QDir::NoDotAndDotDot))
+                                           : moveEntries(from, to, {name});
+        if (!done)
+            return done;
+    }
+    return {};
 }
 
 Result<void> BaseBackupDirectories::moveOldDataToTrash() const
@@ -305,9 +318,14 @@ Result<void> BaseBackupDirectories::moveOldDataToTrash() const
     if (!m_walDirectory.isEmpty())
         directories += m_walDirectory;
     for (const QString &directory : std::as_const(directories)) {
-        if (Result<void> moved = moveToTrash(directory, listDataFilesAndDirectories(directory));
-            !moved)
-            return moved;
+        const QStringList names = listDataFilesAndDirectories(directory);
+        if (names.isEmpty())
+            continue;
+        Result<void> done = createDirectory(trashSubdirectory(directory), m_ownerAccount);
+        if (done)
+            done = moveEntries(directory, trashSubdirectory(directory), names);
+        if (!done)
+            return done;
     }
     markAsDatabaseDirectories({m_dataDirectory, m_ownerAccount});
     return {};
@@ -390,15 +408,15 @@ Result<void> BaseBackupDirectories::installStagedBackup() const
     // database.
     names.removeAll(u"PG_VERSION"_s);
     names += u"PG_VERSION"_s;
-    // What the primary also has is part of the database, such as an extension's directory.
-    QStringList superseded
-        = classifyEntries(m_dataDirectory, StorageKind::Data, m_ownerAccount).foreign;
-    superseded.removeIf([&names](const QString &name) { return !names.contains(name); });
+
     // An interrupted installation is recognized by global/pg_control, so that is moved first.
     if (names.removeOne(u"global"_s))
         names.prepend(u"global"_s);
-    done = moveToTrash(m_dataDirectory, superseded);
-    return done ? moveEntries(made, m_dataDirectory, names) : done;
+    // Only foreign entries may be merged, never the files of two databases.
+    if (const QStringList left = listDataFilesAndDirectories(m_dataDirectory); !left.isEmpty())
+        return pathError(
+            m_dataDirectory + u'/' + left.first(), u"has appeared during the base backup"_s);
+    return mergeEntries(made, m_dataDirectory, names);
 }
 
 QStringList BaseBackupDirectories::stagingAndTrashPaths() const
@@ -437,8 +455,7 @@ QStringList BaseBackupDirectories::listOlderReplacedDataDirectories(const QStrin
         if (path != newest && path.startsWith(m_dataDirectory)
             && path.sliced(m_dataDirectory.size()).contains(suffix) && systemId != 0
             && readSystemIdentifier({path, m_ownerAccount}) == systemId
-            && std::ranges::all_of(
-                classifyEntries(path, StorageKind::Data, m_ownerAccount).foreign, isAlsoInData))
+            && std::ranges::all_of(listForeignFiles({path, m_ownerAccount}), isAlsoInData))
             found += path;
     }
     return found;

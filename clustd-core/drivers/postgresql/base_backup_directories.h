@@ -17,7 +17,7 @@ namespace clustd::drivers {
 /// The data directory, the WAL directory and each tablespace may be a mount point, a symbolic link
 /// or a separate disk. The base backup is therefore staged in a subdirectory of each. When it is
 /// complete, its files move up one level. The parents of the directories need not be writable.
-/// Other people's entries stay in place, unless the base backup has an entry of the same name.
+/// Other people's entries stay in place, unless the base backup has a file with the same path.
 ///
 /// Old data that will be deleted move into a trash subdirectory. Old data that must be preserved
 /// move to a sibling of the data directory.
@@ -99,8 +99,8 @@ private:
     [[nodiscard]] static QString trashSubdirectory(const QString &directory);
     [[nodiscard]] Result<void> moveEntries(
         const QString &from, const QString &to, const QStringList &names) const;
-    [[nodiscard]] Result<void> moveToTrash(
-        const QString &directory, const QStringList &names) const;
+    [[nodiscard]] Result<void> mergeEntries(
+        const QString &from, const QString &to, const QStringList &names) const;
     [[nodiscard]] Result<void> copyFiles(
         const QString &from, const QString &to, const QStringList &names) const;
     /// The parent of the data directory.

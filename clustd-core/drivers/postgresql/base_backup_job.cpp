@@ -392,7 +392,7 @@ void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
     m_toolRunner.start(spec, what, kBackupTimeout,
         [this, what, then, isPgBasebackup](const Result<QStringList> &lines) {
             if (m_isCancelled) {
-                finish(false);
+                finish(m_isLastBackupUnverified); // The backup may already be installed.
             } else if (lines) {
                 then();
             } else {

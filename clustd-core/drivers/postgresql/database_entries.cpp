@@ -3,6 +3,7 @@
 #include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDir>
+#include <QDirIterator>
 #include <QFile>
 #include <QRegularExpression>
 #include <QStorageInfo>
@@ -23,7 +24,7 @@ bool isNameOfDatabaseEntry(const QString &name, StorageKind kind)
 {
     static const QRegularExpression data(QRegularExpression::anchoredPattern(
         uR"(PG_VERSION|base|global|pg_(commit_ts|dynshmem|logical|multixact|notify|replslot|)"
-        uR"(serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)|)"
+        uR"(serial|snapshots|stat|stat_tmp|subtrans|tblspc|twophase|wal|xact)|pg_tde|orioledb_\w+|)"
         uR"((postgresql|postgresql\.auto|pg_hba|pg_ident)\.conf|postmaster\.(log|opts|pid)|)"
         uR"((standby|recovery)\.signal|recovery\.(conf|done)|promote|logrotate|backup_manifest|)"
         uR"((backup_label|tablespace_map)(\.old)?|(current_logfiles|autoprewarm\.blocks)(\.tmp)?|)"
@@ -122,11 +123,30 @@ void markAsDatabaseDirectories(const DataDirectory &data)
         QDir(wal).mkdir(kWalDirectoryMarker);
 }
 
+QStringList listForeignFiles(const DataDirectory &data)
+{
+    const ScopedFileSystemUser fsUser(data.owner());
+    const QDir directory(data.path());
+    const DirectoryEntries entries = classifyEntries(data.path(), StorageKind::Data, data.owner());
+    QStringList paths;
+    for (const QString &name : entries.foreign) {
+        if (const QFileInfo entry(directory, name); !entry.isDir() || entry.isSymLink()) {
+            paths += name;
+        } else if (name != u"log" && name != u"pg_log") {
+            QDirIterator files(
+                entry.filePath(), QDir::Files | QDir::Hidden, QDirIterator::Subdirectories);
+            while (files.hasNext())
+                paths += directory.relativeFilePath(files.next());
+        }
+    }
+    return paths;
+}
+
 QString findEntryEndangeredByRewind(const DataDirectory &data, const QStringList &primaryEntries)
 {
     const ScopedFileSystemUser fsUser(data.owner());
-    const DirectoryEntries inData = classifyEntries(data.path(), StorageKind::Data, data.owner());
-    for (const QString &name : inData.foreign) {
+    const QStringList inData = listForeignFiles(data);
+    for (const QString &name : inData) {
         if (!primaryEntries.contains(name))
             return data.path() + u'/' + name;
     }

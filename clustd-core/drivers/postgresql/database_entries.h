@@ -36,9 +36,13 @@ struct DirectoryEntries
 /// still accepts it once the database's files are gone.
 void markAsDatabaseDirectories(const DataDirectory &data);
 
+/// Returns the relative paths of all foreign files in the data directory and its subdirectories.
+/// The server's log files in `log` or `pg_log` are omitted.
+[[nodiscard]] QStringList listForeignFiles(const DataDirectory &data);
+
 /// Returns the path of a foreign entry that pg_rewind could delete, or an empty string. pg_rewind
 /// deletes whatever the primary lacks, also beside the WAL and the tablespaces.
-/// @param primaryEntries the names in the primary's data directory
+/// @param primaryEntries the relative paths of the files in the primary's data directory
 [[nodiscard]] QString findEntryEndangeredByRewind(
     const DataDirectory &data, const QStringList &primaryEntries);
 

@@ -82,7 +82,7 @@ void ReplicaRepair::retryAfter(std::chrono::milliseconds after, const std::funct
 void ReplicaRepair::startRewind(const MasterEndpoint &source, quint64 divergence)
 {
     markRepairStarted(source);
-    m_discardsDivergedData = true;
+    m_hasBegunAsRewind = true;
     awaitMasterCheckpoint(divergence);
 }
 
@@ -90,7 +90,7 @@ void ReplicaRepair::startBaseBackup(
     const MasterEndpoint &source, BaseBackupJob::LocalDataState existingData)
 {
     markRepairStarted(source);
-    m_discardsDivergedData = false;
+    m_hasBegunAsRewind = false;
     m_baseBackup.start(source, existingData);
 }
 
@@ -100,7 +100,7 @@ void ReplicaRepair::setMasterEndpoint(const MasterEndpoint &source)
     m_baseBackup.setMasterEndpoint(source);
     // Cancel a rewind, or the base backup in its place, if it has not changed the data yet. The
     // divergence point and the check for lost commits (D11) hold only for the previous master.
-    if (m_discardsDivergedData && !m_persistentState.isDataUnusable())
+    if (m_hasBegunAsRewind && !m_persistentState.isDataUnusable())
         cancel();
 }
 
@@ -186,7 +186,7 @@ void ReplicaRepair::chooseRewindOrBaseBackup(const RewindPlan &plan)
                     u"fetch %1 MB instead of %2 MB"_s.arg(plan.bytesToFetch >> 20)
                         .arg(backupBytes >> 20));
             else if (const QString entry
-                     = findEntryEndangeredByRewind(m_dataDirectory, source->topLevelNames);
+                     = findEntryEndangeredByRewind(m_dataDirectory, source->otherPaths);
                      !entry.isEmpty())
                 takeBaseBackupInPlaceOfRewind(u"delete "_s + entry);
             else
@@ -199,6 +199,9 @@ void ReplicaRepair::takeBaseBackupInPlaceOfRewind(const QString &reason)
 {
     qCInfo(lcDrivers).noquote() << u"%1: pg_rewind would %2 -> take a base backup"_s.arg(
         m_driverName, reason);
+    Q_EMIT problemOccurred(
+        {u"this replica has diverged, and takes a base backup because pg_rewind would "_s
+            + reason});
     m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::MissingOrBehind);
 }
 
@@ -266,7 +269,6 @@ void ReplicaRepair::fallBackToBaseBackup(const QString &reason)
     qCWarning(lcDrivers).noquote()
         << u"%1: pg_rewind cannot repair the replica (%2) -> take a base backup"_s.arg(
                m_driverName, reason);
-    m_discardsDivergedData = false;
     m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::Diverged);
 }
 

@@ -74,8 +74,7 @@ private:
     const BaseBackupJob::ChildSpecFactory m_childSpecFactory;
     const QString m_driverName;
     MasterEndpoint m_masterEndpoint;
-    /// The repair will discard diverged data without keeping a copy.
-    bool m_discardsDivergedData = false;
+    bool m_hasBegunAsRewind = false;
     bool m_isRunning = false;
     bool m_isCancelled = false;
     RewindRun m_rewindRunner;

@@ -163,11 +163,13 @@ Query<SourceFiles> sourceFiles()
         = u"WITH RECURSIVE f AS (SELECT n AS path, size, isdir FROM pg_ls_dir('.', true, false) n, "
           u"pg_stat_file(n, true) UNION ALL SELECT path || '/' || n, s.size, s.isdir FROM f, "
           u"pg_ls_dir(path, true, false) n, pg_stat_file(path || '/' || n, true) s WHERE f.isdir) "
-          u"SELECT coalesce(sum(f.size) FILTER (WHERE f.path !~ '^pg_wal/|pgsql_tmp|/t[0-9]+_' "
-          u"AND unlogged.path IS NULL), 0) FROM f LEFT JOIN f unlogged ON unlogged.path = "
-          u"split_part(f.path, '.', 1) || '_init' WHERE CASE WHEN NOT f.isdir AND f.size > 0 THEN "
-          u"pg_read_binary_file(f.path, 0, 0, true) IS NOT NULL END; "
-          u"SELECT pg_ls_dir('.', true, false);"_s;
+          u"SELECT line FROM (SELECT 0, coalesce(sum(f.size) FILTER (WHERE f.path ~ "
+          u"'^(base|global|pg_(tblspc|xact|multixact|commit_ts))/' AND f.path !~ "
+          u"'pgsql_tmp|/t[0-9]+_' AND unlogged.path IS NULL), 0)::text FROM f LEFT JOIN f unlogged "
+          u"ON unlogged.path = split_part(f.path, '.', 1) || '_init' WHERE CASE WHEN NOT f.isdir "
+          u"AND f.size > 0 THEN pg_read_binary_file(f.path, 0, 0, true) IS NOT NULL END UNION ALL "
+          u"SELECT length(path), left(path, 200) FROM f WHERE path !~ "
+          u"'^(base|global|log|pg_[a-z_]+)/') r(place, line) ORDER BY place LIMIT 1000;"_s;
     const auto parse = [](const QStringList &rows) {
         RowReader row(rows.value(0));
         return row.valueIfFullyParsed(SourceFiles{row.readInteger(), rows.mid(1)});

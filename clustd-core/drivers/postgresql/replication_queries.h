@@ -94,7 +94,9 @@ struct SourceFiles
 {
     /// What a base backup would copy. It omits the WAL, temporary files and unlogged tables.
     qint64 baseBackupBytes = 0;
-    QStringList topLevelNames; ///< The entries of the data directory.
+    /// The relative paths of the entries outside PostgreSQL's own subdirectories. A long list is
+    /// cut.
+    QStringList otherPaths;
 };
 
 /// Lists the primary's files as pg_rewind does. It fails if the server cannot open one of them.

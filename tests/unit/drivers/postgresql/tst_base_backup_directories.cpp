@@ -162,7 +162,7 @@ private Q_SLOTS:
         const QStringList foreign{u"data/dumps/1"_s, u"wal/notes"_s, u"fast/dumps/1"_s};
         for (const QString &file : foreign)
             write(file, "keep");
-        write(u"data/extension/stale"_s, "old");
+
         QVERIFY(find()->moveOldDataToTrash());
         const QStringList trash = find({at(u"fast"_s)})->stagingAndTrashPaths();
         for (const QString &path : trash)
@@ -171,13 +171,13 @@ private Q_SLOTS:
         const auto places = find({at(u"fast"_s)});
         QVERIFY(places);
         makeFresh();
-        write(u"data/clustd-new/extension/fresh"_s, "new");
+        write(u"data/clustd-new/dumps/2"_s, "new");
         write(u"wal/clustd-new/archive_status/1.done"_s, {});
         QVERIFY(places->moveOldDataToTrash());
         QVERIFY(places->installStagedBackup());
         for (const QString &file : foreign)
             QCOMPARE(read(file), "keep"_ba);
-        QCOMPARE(QDir(at(u"data/extension"_s)).entryList(QDir::Files), QStringList{u"fresh"_s});
+        QCOMPARE(read(u"data/dumps/2"_s), "new"_ba);
     }
 
     void onlyPlainReplacedCopiesOfThisDatabaseExpire()
@@ -197,10 +197,11 @@ private Q_SLOTS:
         QCOMPARE(findEntryEndangeredByRewind(data, {}), at(u"fast/PG_13_7"_s));
         QVERIFY(QDir(at(u"fast/PG_13_7"_s)).removeRecursively());
         write(u"data/log/1"_s, {});
-        QCOMPARE(findEntryEndangeredByRewind(data, {u"log"_s}), QString());
-        for (const QString &file : {u"fast/notes"_s, u"wal/notes"_s, u"data/notes"_s}) {
+        write(u"data/dumps/1"_s, {});
+        QCOMPARE(findEntryEndangeredByRewind(data, {u"dumps"_s, u"dumps/1"_s}), QString());
+        for (const QString &file : {u"fast/notes"_s, u"wal/notes"_s, u"data/dumps/2"_s}) {
             write(file, {});
-            QCOMPARE(findEntryEndangeredByRewind(data, {u"log"_s}), at(file));
+            QCOMPARE(findEntryEndangeredByRewind(data, {u"dumps"_s, u"dumps/1"_s}), at(file));
         }
     }
 
