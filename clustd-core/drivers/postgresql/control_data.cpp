@@ -23,6 +23,9 @@ std::optional<ControlData> ControlData::fromLines(const QStringList &lines)
     data.clusterState = fields[u"Database cluster state"_s];
     data.timeline = fields[u"Latest checkpoint's TimeLineID"_s].toUInt();
     data.checkpointLsn = parseWalPosition(fields[u"Latest checkpoint location"_s]).value_or(0);
+    data.minRecoveryLsn
+        = parseWalPosition(fields[u"Minimum recovery ending location"_s]).value_or(0);
+    data.minRecoveryTimeline = fields[u"Min recovery ending loc's timeline"_s].toUInt();
     data.walSegmentSize = fields[u"Bytes per WAL segment"_s].toULongLong();
     data.walPageSize = fields[u"WAL block size"_s].toULongLong();
     for (const auto &[name, label] : {std::pair{u"max_connections"_s, u"max_connections setting"_s},

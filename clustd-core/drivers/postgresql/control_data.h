@@ -20,6 +20,9 @@ struct ControlData
     /// The lowest values of settings such as max_connections with which a replica can start, by
     /// setting name. They are the values that the primary had when it wrote the WAL.
     QMap<QString, int> minHotStandbySettings;
+    /// The position and timeline up to which the WAL must be replayed; 0 on most primaries.
+    quint64 minRecoveryLsn = 0;
+    quint32 minRecoveryTimeline = 0;
 
     /// Whether the server shut down cleanly as a primary, so that its WAL ends with a shutdown
     /// checkpoint.

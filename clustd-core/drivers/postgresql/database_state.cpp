@@ -34,6 +34,7 @@ DatabaseState::DatabaseState(LocalServer &server, PersistentReplicationState &pe
 Result<void> DatabaseState::recordControlData(const ControlData &control)
 {
     m_controlData = control;
+    m_pinnedTimeline.reset();
     m_walEndBeforeServerStart.reset();
     if (m_server.directory().isPointInTimeRecoveryPending() || needsSingleUserInspection())
         return {};
@@ -50,7 +51,7 @@ void DatabaseState::recordInspection(const queries::DatabaseInspection &found)
 
 void DatabaseState::recordLaunch(ServerStartMode as)
 {
-    m_pinnedTimeline = as == ServerStartMode::Replica ? chooseTimelineToPin() : QString();
+    m_pinnedTimeline = as == ServerStartMode::Replica ? chooseTimelineToPin() : std::nullopt;
     m_wasServerLaunched = true;
     m_hasLastLaunchSucceeded = false;
 }
@@ -59,7 +60,7 @@ void DatabaseState::recordLaunch(ServerStartMode as)
 /// has compared the write histories. A server that has diverged then fails to start, or mixes both
 /// timelines. Pinning costs a restart, so it is used only where a divergence is likely: for a
 /// former primary, except after a switchover, and after a failed start.
-QString DatabaseState::chooseTimelineToPin() const
+std::optional<quint32> DatabaseState::chooseTimelineToPin() const
 {
     using Role = PersistentReplicationState::Role;
     const Role role = m_persistentState.recordedRole();
@@ -70,12 +71,7 @@ QString DatabaseState::chooseTimelineToPin() const
     if (!mayHaveDiverged || !m_server.directory().backupStartWalFile().isEmpty()
         || m_server.loadConfig().value(u"restore_command"_s).isEmpty())
         return {};
-    const auto newest
-        = WalFile::findNewestInUse(m_server.directory(), m_controlData->walSegmentSize);
-    if (!newest)
-        return {};
-    return newest->timeline > m_controlData->timeline ? QString::number(newest->timeline)
-                                                      : u"current"_s;
+    return findOwnTimeline(m_server.directory(), *m_controlData);
 }
 
 /// Whether the database must be inspected in single-user mode before it starts. That is the case if
@@ -194,8 +190,8 @@ void DatabaseState::findWalEnd(const std::function<void(quint64)> &then)
 {
     if (m_server.onlineTool().isRunning() || !m_controlData)
         return;
-    if (const auto file
-        = WalFile::findNewestInUse(m_server.directory(), m_controlData->walSegmentSize))
+    if (const auto file = WalFile::findNewestInUse(
+            m_server.directory(), m_controlData->walSegmentSize, m_pinnedTimeline))
         findWalEnd(*file, then);
 }
 

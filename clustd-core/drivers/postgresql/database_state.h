@@ -37,7 +37,7 @@ public:
     void recordSuccessfulLaunch() { m_hasLastLaunchSucceeded = true; }
     /// The recovery_target_timeline that keeps the launched replica on the timeline of its own WAL.
     /// Such a replica must restart to follow a master. Empty if it follows the newest timeline.
-    [[nodiscard]] const QString &pinnedTimeline() const { return m_pinnedTimeline; }
+    [[nodiscard]] std::optional<quint32> pinnedTimeline() const { return m_pinnedTimeline; }
     void recordPositionAtShutdown();
     void forgetPositionAtShutdown() { m_positionAtShutdown.reset(); }
     /// Checks whether somebody has replaced or restored the data, and if so, forgets what the
@@ -80,7 +80,7 @@ public:
 private:
     using Step = ServerStep;
     [[nodiscard]] bool needsSingleUserInspection() const;
-    [[nodiscard]] QString chooseTimelineToPin() const;
+    [[nodiscard]] std::optional<quint32> chooseTimelineToPin() const;
     Result<void> detectManualPromotion();
     [[nodiscard]] std::optional<LocalDataPosition> positionFromQueryResult(
         const queries::LocalWalState &row);
@@ -115,7 +115,7 @@ private:
     /// The server has been launched since clustd's runner started.
     bool m_wasServerLaunched = false;
     bool m_hasLastLaunchSucceeded = false;
-    QString m_pinnedTimeline;
+    std::optional<quint32> m_pinnedTimeline;
 };
 
 } // namespace clustd::drivers

@@ -402,7 +402,7 @@ void Follower::startFollowingMaster(const WriteHistory &master)
             PersistentReplicationState::Role::Replica, m_database.systemId(), master)))
         return;
     m_database.forgetInspection();
-    if (!m_database.pinnedTimeline().isEmpty())
+    if (m_database.pinnedTimeline())
         return m_control.restartServer(
             u"the data agree with the master's, so the server may leave its own timeline"_s);
     m_commitProtection.trackAsReplica(

@@ -166,8 +166,13 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     m_hasSyncCommitOverrides = effective.isSynchronous;
     m_serverCommandLineOptions
         = serverCommandLineOptions(as, effective, m_server.loadConfig(), *m_database.controlData());
-    if (const QString &timeline = m_database.pinnedTimeline(); !timeline.isEmpty())
-        m_serverCommandLineOptions += {u"-c"_s, u"recovery_target_timeline="_s + timeline};
+    if (const std::optional<quint32> timeline = m_database.pinnedTimeline()) {
+        // A number needs its history file, which `current` does not.
+        const bool isCurrent = *timeline == m_database.controlData()->timeline;
+        m_serverCommandLineOptions += {u"-c"_s,
+            u"recovery_target_timeline="_s
+                + (isCurrent ? u"current"_s : QString::number(*timeline))};
+    }
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_server.directory().majorVersion() >= kAllowAlterSystemVersionMin)
         m_serverCommandLineOptions += {u"-c"_s, u"allow_alter_system=on"_s};

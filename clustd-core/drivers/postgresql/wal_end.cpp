@@ -5,6 +5,7 @@
 #include "drivers/processes/scoped_file_system_user.h"
 
 #include <QDir>
+#include <QMap>
 #include <QRegularExpression>
 #include <QStringList>
 #include <QtEndian>
@@ -48,6 +49,19 @@ bool isWalFileInUse(const QString &path, const std::optional<Account> &owner, qu
     return position == begin;
 }
 
+/// Returns the position at which each timeline ends, according to the history file @p name.
+QMap<quint32, quint64> readTimelineEnds(const DataDirectory &data, const QString &name)
+{
+    QMap<quint32, quint64> ends;
+    const QStringList lines = QString::fromUtf8(data.readFile(u"pg_wal/"_s + name)).split(u'\n');
+    for (const QString &line : lines) {
+        // Each line has the form "1\t0/1500790\tno recovery target specified".
+        if (const auto end = parseWalPosition(line.section(u'\t', 1, 1).trimmed()))
+            ends[line.section(u'\t', 0, 0).toUInt()] = *end;
+    }
+    return ends;
+}
+
 } // namespace
 
 std::optional<quint64> WalFile::startLsnFromName(const QString &name, quint64 size)
@@ -62,7 +76,8 @@ std::optional<quint64> WalFile::startLsnFromName(const QString &name, quint64 si
         * size;
 }
 
-std::optional<WalFile> WalFile::findNewestInUse(const DataDirectory &data, quint64 size)
+std::optional<WalFile> WalFile::findNewestInUse(
+    const DataDirectory &data, quint64 size, std::optional<quint32> timelineMax)
 {
     const ScopedFileSystemUser fsUser(data.owner());
     const QString walDirectory = data.path() + u"/pg_wal"_s;
@@ -71,8 +86,10 @@ std::optional<WalFile> WalFile::findNewestInUse(const DataDirectory &data, quint
     std::sort(names.begin(), names.end(), std::greater<>());
     for (const QString &name : names) {
         const std::optional<quint64> begin = startLsnFromName(name, size);
-        if (begin && isWalFileInUse(walDirectory + u'/' + name, data.owner(), *begin))
-            return WalFile{name.left(8).toUInt(nullptr, 16), *begin, size};
+        const quint32 fileTimeline = name.left(8).toUInt(nullptr, 16);
+        if (begin && fileTimeline <= timelineMax.value_or(fileTimeline)
+            && isWalFileInUse(walDirectory + u'/' + name, data.owner(), *begin))
+            return WalFile{fileTimeline, *begin, size};
     }
     return std::nullopt;
 }
@@ -118,14 +135,19 @@ quint64 readNewestTimelineStartLsn(const DataDirectory &data)
         = QDir(walDirectory).entryList({u"????????.history"_s}, QDir::Files, QDir::Name);
     if (names.isEmpty())
         return 0;
-    const QStringList lines
-        = QString::fromUtf8(data.readFile(u"pg_wal/"_s + names.last())).split(u'\n');
-    quint64 begin = 0;
-    for (const QString &line : lines) {
-        // Each line has the form "1\t0/1500790\tno recovery target specified".
-        begin = parseWalPosition(line.section(u'\t', 1, 1).trimmed()).value_or(begin);
-    }
-    return begin;
+    const QMap<quint32, quint64> ends = readTimelineEnds(data, names.last());
+    return ends.isEmpty() ? 0 : ends.last();
+}
+
+std::optional<quint32> findOwnTimeline(const DataDirectory &data, const ControlData &control)
+{
+    const quint32 reached = std::max(control.timeline, control.minRecoveryTimeline);
+    const quint64 reachedLsn = std::max(control.checkpointLsn + 1, control.minRecoveryLsn);
+    std::optional<WalFile> file = WalFile::findNewestInUse(data, control.walSegmentSize);
+    while (file && file->timeline > reached
+        && readTimelineEnds(data, file->name().left(8) + u".history"_s).value(reached) < reachedLsn)
+        file = WalFile::findNewestInUse(data, control.walSegmentSize, file->timeline - 1);
+    return file ? std::optional(std::max(file->timeline, reached)) : std::nullopt;
 }
 
 } // namespace clustd::drivers

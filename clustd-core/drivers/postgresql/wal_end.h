@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/postgresql/control_data.h"
 #include "drivers/postgresql/data_directory.h"
 
 #include <QString>
@@ -21,7 +22,7 @@ struct WalFile
 
     /// The newest WAL file in use. Files that were recycled for future use are skipped.
     [[nodiscard]] static std::optional<WalFile> findNewestInUse(
-        const DataDirectory &data, quint64 size);
+        const DataDirectory &data, quint64 size, std::optional<quint32> timelineMax = {});
     /// The file name, such as "000000020000000000000001".
     [[nodiscard]] QString name() const;
     /// The position at which the WAL file @p name begins; nothing if it is not a WAL file name.
@@ -38,5 +39,10 @@ struct WalFile
 /// Returns the WAL position at which the newest timeline began; 0 if there are no timeline history
 /// files.
 [[nodiscard]] quint64 readNewestTimelineStartLsn(const DataDirectory &data);
+
+/// Returns the newest timeline in pg_wal that continues the data. A failed start may have fetched
+/// files of another one from the archive. Returns std::nullopt if there is no WAL.
+[[nodiscard]] std::optional<quint32> findOwnTimeline(
+    const DataDirectory &data, const ControlData &control);
 
 } // namespace clustd::drivers

@@ -139,6 +139,14 @@ private Q_SLOTS:
         QCOMPARE(last->name(), u"000000020000000100000000"_s);
         write(u"pg_wal/00000002.history"_s, "1\t0/3000148\tno recovery target specified\n");
         QCOMPARE(readNewestTimelineStartLsn(folder), 0x3000148ULL);
+
+        ControlData reached;
+        reached.walSegmentSize = kSegment;
+        reached.timeline = 1;
+        reached.minRecoveryLsn = 0x3000148;
+        QCOMPARE(findOwnTimeline(folder, reached), std::optional(2U));
+        reached.checkpointLsn = 0x3000148; // Timeline 2 lacks this checkpoint.
+        QCOMPARE(findOwnTimeline(folder, reached), std::optional(1U));
     }
 
     void aRecordEndsBehindTheHeadersThatItCrosses_data()
