@@ -40,9 +40,11 @@ void SettingsMonitor::validateParameters(const std::function<void()> &then)
     if (m_parameterValidator.isRunning())
         return;
     m_parameterValidator.findInvalidParameters(
-        settings(), [this, parameters](const InvalidParameters &invalid) {
-            m_validatedParameters = parameters;
-            m_invalidParameters = invalid;
+        settings(), [this, parameters](const std::optional<InvalidParameters> &invalid) {
+            if (invalid) {
+                m_validatedParameters = parameters;
+                m_invalidParameters = *invalid;
+            }
             updateAlarm();
             std::exchange(m_afterValidation, {})();
         });

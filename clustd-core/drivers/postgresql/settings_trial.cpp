@@ -22,6 +22,23 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr int kSharedMemorySizeVersionMin = 15;
+constexpr auto kSharedMemorySizeSetting = "shared_memory_size"_L1;
+
+/// Checks what the trial cannot, because the running server holds these resources.
+QString describeMissingResource(const ServerConfig &config, const DataDirectory &data)
+{
+    const QStringList sockets = config.value(u"unix_socket_directories"_s).split(u',');
+    for (const QString &entry : sockets) {
+        const QString directory = entry.trimmed();
+        if (directory.startsWith(u'/') && data.hasData() && !QFileInfo::exists(directory))
+            return u"unix_socket_directories names %1, which does not exist"_s.arg(directory);
+    }
+    if (config.value(u"huge_pages"_s).toLower() == u"on" && !config.contains(u"huge_page_size"_s)
+        && readFileOrEmpty(u"/proc/sys/vm/nr_hugepages"_s) == "0\n"
+        && readFileOrEmpty(u"/proc/sys/vm/nr_overcommit_hugepages"_s) == "0\n")
+        return u"huge_pages is on, but vm.nr_hugepages is 0"_s;
+    return {};
+}
 
 /// Linux refuses a mapping that exceeds its memory and swap, unless it always overcommits.
 QString describeMemoryShortage(quint64 megabytes)
@@ -51,9 +68,10 @@ SettingsTrial::SettingsTrial(const PostgresqlSettings &settings, Scope scope)
         : scope == Scope::Start               ? prepareStart(settings)
                                               : prepareParameters(settings);
     // The last value of an option counts.
-    m_command.argv = QStringList{settings.binDirectory + u"/postgres"_s, u"-C"_s,
-                         m_printsSharedMemorySize ? u"shared_memory_size"_s : u"port"_s}
-        + options
+    m_command.argv += settings.binDirectory + u"/postgres"_s;
+    if (!m_printedSetting.isEmpty())
+        m_command.argv += {u"-C"_s, m_printedSetting};
+    m_command.argv += options
         + QStringList{u"-D"_s, path, u"--data_directory="_s + path, u"--lc_messages=C"_s,
             u"--log_line_prefix="_s, u"--log_error_verbosity=default"_s};
     m_command.environment
@@ -91,9 +109,8 @@ QStringList SettingsTrial::prepareStart(const PostgresqlSettings &settings)
     changes.insert(slotSettingsToReset(true, config));
     writeFile(u"postgresql.auto.conf"_s, withAutoConfSettings(data.autoConfText(), changes));
 
-    m_printsSharedMemorySize
-        = data.majorVersion() >= kSharedMemorySizeVersionMin && data.readControlHeader();
-    for (const QString &name : {u"base"_s, u"global"_s})
+    m_missingResource = describeMissingResource(config, data);
+    for (const QString &name : {u"base"_s, u"global"_s, u"pg_dynshmem"_s, u"pg_notify"_s})
         QDir(m_directory->path()).mkdir(name);
     for (const QString &name : {u"PG_VERSION"_s, u"global/pg_control"_s})
         writeFile(name, data.readFile(name));
@@ -111,6 +128,16 @@ QStringList SettingsTrial::prepareStart(const PostgresqlSettings &settings)
     }
     if (!config.value(u"ssl_passphrase_command"_s).isEmpty()) // It may prompt somebody.
         options += u"--ssl=off"_s;
+    if (data.readControlHeader() && data.majorVersion() >= kSharedMemorySizeVersionMin) {
+        m_printedSetting = kSharedMemorySizeSetting;
+    } else if (data.readControlHeader()) {
+        // Earlier versions end -C too soon, so they really start, without sockets and with little
+        // memory.
+        m_printedSetting.clear();
+        options += {u"--listen_addresses="_s, u"--unix_socket_directories="_s,
+            u"--shared_buffers=1MB"_s, u"--huge_pages=off"_s, u"--logging_collector=off"_s,
+            u"--log_destination=stderr"_s};
+    }
     return options;
 }
 
@@ -126,10 +153,11 @@ std::optional<QString> SettingsTrial::readRejection(
 {
     if (!m_isPrepared)
         return std::nullopt;
-    if (hasSucceeded)
-        return m_printsSharedMemorySize
-            ? describeMemoryShortage(output.value(output.size() - 1).toULongLong())
-            : QString();
+    const QString text = output.join(u'\n');
+    if (hasSucceeded || text.contains(u"no socket created for listening"))
+        return m_missingResource.isEmpty() && m_printedSetting == kSharedMemorySizeSetting
+            ? describeMemoryShortage(text.section(u'\n', -1).toULongLong())
+            : m_missingResource;
     // A FATAL line that only says "contains errors" follows the LOG lines with the reasons.
     static const QRegularExpression reasonLine(
         uR"((?m)(?:(?:LOG|FATAL):  |^postgres: )(?!skipping missing)(.*)(?:\n.*(?:HINT|DETAIL):  (.*))?)"_s);
@@ -137,7 +165,7 @@ std::optional<QString> SettingsTrial::readRejection(
         u"lock file|control file|could not access the server configuration|incompatible with"_s);
     // The text is public, and a token may be part of a password.
     static const QRegularExpression token(u", near token .*"_s);
-    const QString text = output.join(u'\n');
+
     const qsizetype fatalAt = text.indexOf(u"FATAL:  ");
     const QRegularExpressionMatch match = reasonLine.match(
         text, text.contains(u"contains errors") ? 0 : std::max<qsizetype>(fatalAt, 0));

@@ -10,9 +10,8 @@
 
 namespace clustd::drivers {
 
-/// Prepares one run of `postgres -C`, which goes through the first steps of a server's start and
-/// then exits. It uses a temporary data directory, because a running server has locked the real
-/// one.
+/// Prepares one run of `postgres` that goes through the first steps of a start and then exits. It
+/// uses a temporary data directory, because a running server has locked the real one.
 ///
 /// Thread: any. Errors: none; without a temporary directory, the trial is inconclusive.
 class SettingsTrial
@@ -21,7 +20,7 @@ public:
     enum class Scope {
         /// Tests the names and values of the driver's `parameters`, without this machine's files.
         Parameters,
-        /// Tests them together with the files. From PostgreSQL 15, the server also compares
+        /// Tests them together with the files. If there are data, the server also compares
         /// settings with each other, and loads the preloaded libraries and its certificate.
         Start
     };
@@ -44,7 +43,10 @@ private:
     const std::optional<Account> m_owner;
     std::optional<QTemporaryDir> m_directory;
     bool m_isPrepared = false;
-    bool m_printsSharedMemorySize = false;
+    /// The setting that the option -C prints, which decides how far the start goes. If it is empty,
+    /// the server exits because it has no socket.
+    QString m_printedSetting = QStringLiteral("port");
+    QString m_missingResource; ///< Why a later step of the start would fail.
     ChildSpec m_command;
 };
 

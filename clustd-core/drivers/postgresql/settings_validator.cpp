@@ -61,11 +61,12 @@ void SettingsValidator::findInvalidParameters(
 {
     runTrial(settings, SettingsTrial::Scope::Parameters,
         [this, settings, then](const std::optional<QString> &rejection) {
-            // Not every message names its parameter, so each one is tested by itself.
-            if (rejection && !rejection->isEmpty())
+            if (!rejection)
+                then(std::nullopt);
+            else if (rejection->isEmpty())
+                then(InvalidParameters());
+            else // Not every message names its parameter.
                 testEachParameter(settings, {}, then);
-            else
-                then({});
         });
 }
 
@@ -80,8 +81,10 @@ void SettingsValidator::testEachParameter(
     single.serverParameters = {parameter};
     runTrial(single, SettingsTrial::Scope::Parameters,
         [=, this](const std::optional<QString> &rejection) {
+            if (!rejection)
+                return then(std::nullopt);
             InvalidParameters all = found;
-            if (rejection && !rejection->isEmpty())
+            if (!rejection->isEmpty())
                 all[parameter.first] = *rejection;
             testEachParameter(untested, all, then);
         });
@@ -96,10 +99,10 @@ QList<Error> findRejectedParameters(const PostgresqlSettings &settings)
         errors += Error{ErrorCode::Config, key, u"PostgreSQL would not start: "_s + reason,
             u"correct or remove the setting"_s};
     };
-    const auto invalid
-        = awaitValidator<InvalidParameters>([&](SettingsValidator &validator, const auto &then) {
-              validator.findInvalidParameters(settings, then);
-          });
+    const auto invalid = awaitValidator<std::optional<InvalidParameters>>(
+        [&](SettingsValidator &validator, const auto &then) {
+            validator.findInvalidParameters(settings, then);
+        }).value_or(InvalidParameters());
     for (auto it = invalid.begin(); it != invalid.end(); ++it)
         reject(u"parameters."_s + it.key(), it.value());
     if (!errors.isEmpty())

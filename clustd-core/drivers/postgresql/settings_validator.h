@@ -22,7 +22,8 @@ class SettingsValidator : public QObject
 public:
     /// Receives the result of SettingsTrial::readRejection().
     using RejectionCallback = std::function<void(const std::optional<QString> &)>;
-    using ParametersCallback = std::function<void(const InvalidParameters &)>;
+    /// Receives std::nullopt if a trial was inconclusive.
+    using ParametersCallback = std::function<void(const std::optional<InvalidParameters> &)>;
 
     explicit SettingsValidator(QObject *parent = nullptr);
 
