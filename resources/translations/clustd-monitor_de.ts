@@ -461,6 +461,22 @@
         <source>starting on %1</source>
         <translation>startet auf %1</translation>
     </message>
+    <message>
+        <source>if this lasts, run &apos;clustd explain&apos; on %1</source>
+        <translation>falls das andauert, &apos;clustd explain&apos; auf %1 ausführen</translation>
+    </message>
+    <message>
+        <source>start %1</source>
+        <translation>%1 starten</translation>
+    </message>
+    <message>
+        <source>after a clean shutdown, %1 is waiting up to 2 minutes for %2, which may have newer data</source>
+        <translation>nach einem geordneten Herunterfahren wartet %1 bis zu 2 Minuten auf %2, wo neuere Daten liegen können</translation>
+    </message>
+    <message>
+        <source>%1; to give up those data now, run &apos;clustd switchover --to %2 --accept-loss&apos;</source>
+        <translation>%1; um diese Daten jetzt aufzugeben, &apos;clustd switchover --to %2 --accept-loss&apos; ausführen</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::ActionDialog</name>

@@ -461,6 +461,22 @@
         <source>starting on %1</source>
         <translation>正在 %1 上启动</translation>
     </message>
+    <message>
+        <source>if this lasts, run &apos;clustd explain&apos; on %1</source>
+        <translation>如果此状态持续，请在 %1 上运行 &apos;clustd explain&apos;</translation>
+    </message>
+    <message>
+        <source>start %1</source>
+        <translation>启动 %1</translation>
+    </message>
+    <message>
+        <source>after a clean shutdown, %1 is waiting up to 2 minutes for %2, which may have newer data</source>
+        <translation>正常关机后，%1 最多等待 %2 两分钟，因为后者可能有更新的数据</translation>
+    </message>
+    <message>
+        <source>%1; to give up those data now, run &apos;clustd switchover --to %2 --accept-loss&apos;</source>
+        <translation>%1；如要立即放弃这些数据，请运行 &apos;clustd switchover --to %2 --accept-loss&apos;</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::ActionDialog</name>
