@@ -33,8 +33,14 @@ void CleanStopWait::recordHeartbeat(const NodeId &master, Term term)
 void CleanStopWait::recordStatus(const NodeId &from, const NodeStatus &status)
 {
     // A machine without a voter set has lost its state, so its term proves nothing (V4).
-    if (isWaiting() && status.set)
-        m_reports[from] = {status.term, saysEngaged(status)};
+    if (!isWaiting() || !status.set)
+        return;
+    // A master's first status after its release still carries the placeholder of its tenure.
+    const std::optional<DataPosition> &data = status.service.data;
+    const bool hasJustReleased = data && data->offset == 0 && status.released
+        && status.released->node.machine == from
+        && (status.released->upTo == data->token || status.released->upTo == m_record.term);
+    m_reports[from] = {status.term, saysEngaged(status) || hasJustReleased};
 }
 
 /// In a staggered reboot, a replica can return while the primary is shutting down. It hears the
@@ -86,7 +92,7 @@ std::vector<NodeId> CleanStopWait::awaitedMachines() const
     for (const Peer &peer : m_cluster.peers().all()) {
         const auto report = m_reports.find(peer.id);
         const bool hasReported = report != m_reports.end();
-        if (hasReported && !report->second.isEngaged && peer.service.data) {
+        if (hasReported && !report->second.hasPlaceholder && peer.service.data) {
             // That peer's refusal (D1) is not enough, because the others can form a majority.
             if (local && peer.service.data > local)
                 awaited.push_back(peer.id);

@@ -60,7 +60,7 @@ private:
     struct PeerReport
     {
         Term term;
-        bool isEngaged = false; ///< Its position is then only a placeholder.
+        bool hasPlaceholder = false; ///< Its position is a master's token without an offset.
     };
 
     [[nodiscard]] bool hasAsynchronousData() const;

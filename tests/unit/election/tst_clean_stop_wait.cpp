@@ -66,6 +66,19 @@ private Q_SLOTS:
         QVERIFY(!rig.wait.recordToStore());
     }
 
+    void thePlaceholderAfterAReleaseIsNoPosition()
+    {
+        RestartedMachine rig("n2");
+        NodeStatus status;
+        status.term = Term{5};
+        status.set = rig.stored.set;
+        status.released = ReleasedIncarnation{node("n2"), Term{5}};
+        status.service.data = rig.position(0);
+        rig.hear(rig.n2).service = status.service;
+        rig.wait.recordStatus(rig.n2, status);
+        QVERIFY(rig.isStillWaiting());
+    }
+
     void theLastMasterNeedsOnlyAMajority()
     {
         RestartedMachine rig("n1");
