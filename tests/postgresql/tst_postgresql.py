@@ -99,11 +99,12 @@ class TestAsynchronous(TestPostgresql):
         until("it everywhere", lambda: [machine.ask("SHOW max_connections") for machine in self.machines] == 3 * ["120"])
         self.await_replicas(2)
 
-        # With this no server starts: one replica finds out, the other two servers go on.
+        # With this no server starts, and no trial shows it: one replica finds out, the other two servers go on.
         for machine in self.machines:
-            machine.ask("ALTER SYSTEM SET shared_buffers = '900GB'")
+            machine.ask("ALTER SYSTEM SET log_directory = '/missing/log'")
+            machine.ask("ALTER SYSTEM SET logging_collector = on")
             machine.ask("SELECT pg_reload_conf()")
-        until("the reason", lambda: "could not map anonymous shared memory" in self.machines[0].command("status").stdout)
+        until("the reason", lambda: "could not open log file" in self.machines[0].command("status").stdout)
         self.assertEqual([machine.ask("SELECT 1") for machine in self.machines].count("1"), 2)
 
     def test_the_former_primary_follows_after_a_switchover(self):

@@ -55,6 +55,10 @@ class TestRepair(ThreeMachines):
     def test_a_former_primary_rejoins(self):
         first, second, _ = self.machines
         self.diverge(first, second)
+        # A start on the newest timeline fails, and leaves that timeline's files in pg_wal.
+        segment = second.ask("SELECT pg_walfile_name(pg_switch_wal())")
+        until("the new timeline's first segment", (self.archive / segment).exists)
+        subprocess.run(first.enter("cp", *self.archive.glob("00000002*"), first.data / "pg_wal", user="postgres"), check=True)
         log = self.rejoin(first, second)
         self.assertIn("pg_rewind: Done", log)
         self.assertNotIn("base backup", log)
