@@ -2,6 +2,7 @@
 
 #include "drivers/contract/driver_type.h"
 #include "drivers/processes/command.h"
+#include "drivers/systemd/rules/state.h"
 
 #include <QByteArray>
 #include <QList>
@@ -10,13 +11,7 @@
 /// Stopping units without the message bus: systemctl(1) of root talks to systemd itself.
 namespace clustd::drivers {
 
-/// How a unit can be ended.
-enum class EndsBy {
-    Kill, ///< The unit has stopped when its processes are dead
-    ItsStop, ///< The unit has none: a mount, or what only its ExecStop= undoes (nfs-server,
-             ///< wg-quick@)
-    Either ///< Not known before it is up
-};
+using unit_rules::EndsBy;
 
 /// What must end so that nothing of a driver runs.
 struct UnitsToStop

@@ -40,35 +40,35 @@ void SystemdDriver::updateDependencies()
         if (std::exchange(m_reportedObstacle, obstacle) != obstacle)
             Q_EMIT rowChanged();
     };
-    if (const QStringList names = dependenciesOf(m_last); names.isEmpty())
+    if (const QStringList names = dependenciesOf(m_control.last()); names.isEmpty())
         update(QList<UnitState>());
     else
-        askUnits(m_bus, names, false, kAnswerWithin, update);
+        askUnits(m_bus, names, false, unit_rules::kReplyTimeout, update);
 }
 
 /// The driver is not notified when systemd loads another unit that stops with this one.
 void SystemdDriver::prepareSuspension()
 {
-    if (const auto unit = isTimer() ? std::nullopt : readUnit(m_bus, m_last, kRefreshTimeout))
-        m_last = *unit;
+    if (!isTimer())
+        m_control.refresh(kRefreshTimeout);
 }
 
 QString SystemdDriver::suspensionObstacle(const QList<ExclusiveResource> &suspended) const
 {
-    return isTimer() ? QString() : freezeObstacle(m_last, m_dependencies, suspended);
+    return isTimer() ? QString() : freezeObstacle(m_control.last(), m_dependencies, suspended);
 }
 
 Result<QList<QByteArray>> SystemdDriver::cgroupsToFreeze() const
 {
     if (m_frozen)
         return QList{m_frozen->directory()};
-    if (m_step != Step::Up)
+    if (!m_rules.isUp())
         return fail(ErrorCode::System, {}, own().unit + u" is not active"_s);
     if (isTimer())
         return QList<QByteArray>();
-    QList<QByteArray> groups = m_units.groups;
+    QList<QByteArray> groups = m_control.units().groups;
     groups.removeIf([](const QByteArray &group) { return !isControlGroupUsed(group); });
-    if (m_units.endsBy != EndsBy::Kill || groups.size() != 1)
+    if (m_control.units().endsBy != EndsBy::Kill || groups.size() != 1)
         return fail(ErrorCode::System, {}, own().unit + u" has no process in a cgroup (v2)"_s);
     return groups;
 }
@@ -98,7 +98,7 @@ Result<void> SystemdDriver::holdProcesses()
 /// Returns true once systemd has accepted a stop job for each unit.
 bool SystemdDriver::queueStopJobs()
 {
-    return std::ranges::all_of(std::as_const(m_units.units), [this](const QString &unit) {
+    return std::ranges::all_of(m_control.units().units, [this](const QString &unit) {
         const QDBusMessage reply
             = m_bus.callManagerAndWait(u"StopUnit"_s, {unit, u"replace"_s}, kBlockingCallTimeout);
         return reply.type() == QDBusMessage::ReplyMessage
@@ -109,16 +109,16 @@ bool SystemdDriver::queueStopJobs()
 Outcome SystemdDriver::stopTimerAndJob()
 {
     const Instant begin = clusterNow();
-    m_timerWatch.suspend(m_last, areProcessesLeft());
+    m_timerWatch.suspend(m_control.last(), m_control.hasProcesses());
     if (!queueStopJobs())
         return Outcome::failed(u"systemd did not accept the request to stop "_s + own().unit);
     // The timer is awaited last, because systemd may stop it only after its job has ended. A timer
     // with a pending stop starts no new run.
-    for (const QString &name : QStringList(m_units.units.crbegin(), m_units.units.crend())) {
+    for (const QString &name : QStringList(m_control.units().units.crbegin(), m_control.units().units.crend())) {
         for (;; std::this_thread::sleep_for(kTimerPollInterval)) {
             const auto unit = readUnit(m_bus, {name, {}}, kBlockingCallTimeout);
-            const bool isJob = name != m_units.units.first();
-            if (unit && unit->isDown() && unit->job().isEmpty() && !(isJob && areProcessesLeft()))
+            const bool isJob = name != m_control.units().units.first();
+            if (unit && unit->isDown() && unit->job().isEmpty() && !(isJob && m_control.hasProcesses()))
                 break;
             if (!unit || clusterNow() >= begin + kBlockingCallTimeout)
                 return Outcome::failed(name + u" has not stopped in time"_s);
@@ -126,7 +126,7 @@ Outcome SystemdDriver::stopTimerAndJob()
             const QString phase = unit->text(u"SubState"_s);
             if (isJob && clusterNow() >= begin + kJobKillDelay && phase != u"stop"
                 && phase != u"stop-post")
-                std::ranges::for_each(std::as_const(m_units.groups), killControlGroup);
+                std::ranges::for_each(m_control.units().groups, killControlGroup);
         }
     }
     return Outcome::ok();
@@ -139,13 +139,13 @@ void SystemdDriver::resume()
     if (!std::exchange(m_isTimerSuspended, false))
         return;
     // Frequent outages must not exhaust the timer's start limit.
-    const QString timer = m_units.units.first();
-    m_bus.callManager(u"ResetFailedUnit"_s, {timer}, kAnswerWithin);
-    // The mode "fail" cannot cancel a stop by the guard. If the start fails, look() reports that.
+    const QString timer = m_control.units().units.first();
+    m_bus.callManager(u"ResetFailedUnit"_s, {timer}, unit_rules::kReplyTimeout);
+    // The mode "fail" cannot cancel a stop by the guard. If the start fails, a query shows that.
     m_bus.callManagerAndWait(u"StartUnit"_s, {timer, u"fail"_s}, kBlockingCallTimeout);
     m_timerWatch.resume();
-    setStep(Step::Up); // This discards the replies from before the suspension.
-    look();
+    m_rules.recordUnitsReplaced(clusterNow());
+    advance(Reports::Deferred);
 }
 
 /// The stop job of another unit can run this unit's ExecStop=.
