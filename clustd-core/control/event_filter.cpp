@@ -24,6 +24,15 @@ bool isAmong(const QStringList &wanted, const EventEntry &entry, const QString &
     return value.isString() && wanted.contains(value.toString(), cases);
 }
 
+/// A stop by the action `check` has ended a service that ran on the wrong machine.
+Severity severityOfEntry(const EventEntry &entry)
+{
+    const EventKind kind = kindOf(entry);
+    const bool isWrongStart
+        = kind == EventKind::DriverStopped && isAmong({u"check"_s}, entry, u"action"_s);
+    return isWrongStart ? Severity::Warning : severityOf(kind);
+}
+
 QStringList readWords(MapReader &reader, const QString &key)
 {
     QStringList words = reader.texts(key);
@@ -48,7 +57,7 @@ bool EventFilter::matches(const EventEntry &entry) const
     // ISO times in UTC compare as text.
     if ((!from.isEmpty() && entry.time < from) || (!until.isEmpty() && entry.time > until))
         return false;
-    if (severity != Severity::Debug && severityOf(kindOf(entry)) < severity)
+    if (severity != Severity::Debug && severityOfEntry(entry) < severity)
         return false;
     constexpr auto kOfHosts = Qt::CaseInsensitive;
     const bool isOfMachine = machines.isEmpty() || machines.contains(entry.node, kOfHosts)

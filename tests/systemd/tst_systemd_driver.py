@@ -220,7 +220,7 @@ def runs_only_on_the_master(box):
     def is_told():
         # While clustd still stops what ran, a start by hand is stopped along with it.
         box.systemctl("start", "--no-block", "web.service")
-        return "started outside clustd" in clustd(box, "events", "--json").stdout
+        return "started outside clustd" in clustd(box, "events", "--severity", "warning", "--json").stdout
 
     until("an event", is_told)
     until("it was stopped again", lambda: state(box) in ("inactive", "failed"))

@@ -63,7 +63,8 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
 
 SystemdDriver::~SystemdDriver()
 {
-    const bool isRunning = m_action.isOn() || (m_rules.goal() != Goal::None && m_rules.goal() != Goal::KeepDown);
+    const bool isRunning
+        = m_action.isOn() || (m_rules.goal() != Goal::None && m_rules.goal() != Goal::KeepDown);
     if (isRunning && !m_isLeft && !m_frozen)
         m_control.killProcesses(killScope());
 }
@@ -92,7 +93,8 @@ Duration SystemdDriver::startWithin() const
 {
     const std::optional<Duration> told = m_control.last().limit(u"TimeoutStartUSec"_s);
     // Each Type=oneshot is endless, unless its file says otherwise.
-    const bool isMeant = told && (*told < kEndless || m_control.last().text(u"Type"_s) != u"oneshot");
+    const bool isMeant
+        = told && (*told < kEndless || m_control.last().text(u"Type"_s) != u"oneshot");
     return own().isStartTimeGiven || !isMeant ? config().timeouts.start : *told;
 }
 
@@ -101,8 +103,8 @@ Duration SystemdDriver::stopWithin() const
 {
     const Duration usual = config().timeouts.stop;
     const Duration told = m_control.last().limit(u"TimeoutStopUSec"_s).value_or(usual);
-    const bool isMeant
-        = m_control.units().endsBy == EndsBy::ItsStop || (m_rules.state().observed.isWorking && told != kUsualOfSystemd);
+    const bool isMeant = m_control.units().endsBy == EndsBy::ItsStop
+        || (m_rules.state().observed.isWorking && told != kUsualOfSystemd);
     return own().isStopTimeGiven || !isMeant || told >= kEndless ? usual : std::max(usual, told);
 }
 
@@ -145,7 +147,8 @@ void SystemdDriver::stop(const Activation &activation, Done done)
 
 void SystemdDriver::beginFence(Duration killAfter)
 {
-    if (m_rules.beginFence({std::min(killAfter, kForceAfterMost), 3 * killAfter}, facts(), clusterNow()))
+    if (m_rules.beginFence(
+            {std::min(killAfter, kForceAfterMost), 3 * killAfter}, facts(), clusterNow()))
         beginStop({});
 }
 
@@ -204,7 +207,8 @@ void SystemdDriver::cutShort()
 {
     if (m_action.isOn()) {
         const QString why = u"was interrupted"_s;
-        m_action.answerLater(Outcome::failed((m_rules.goal() == Goal::Stop ? u"stop "_s : u"start "_s) + why));
+        m_action.answerLater(
+            Outcome::failed((m_rules.goal() == Goal::Stop ? u"stop "_s : u"start "_s) + why));
         m_rules.cutShort(clusterNow());
         if (m_command)
             m_command->cutShort(why);

@@ -1,10 +1,10 @@
 #pragma once
 
 #include "drivers/checks/service_probe.h"
+#include "drivers/contract/adopting_start.h"
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/processes/command_run.h"
-#include "drivers/contract/adopting_start.h"
 #include "drivers/systemd/frozen_unit.h"
 #include "drivers/systemd/rules/unit_rules.h"
 #include "drivers/systemd/systemd_bus.h"
@@ -99,7 +99,8 @@ private:
     void execute(unit_rules::Ticket ticket);
     void handleReply(unit_rules::Ticket ticket, RequestStatus status, const Outcome &outcome = {});
     void handleOutcome(unit_rules::Ticket ticket, const Outcome &outcome);
-    void handleSnapshot(unit_rules::Ticket ticket, const QList<UnitState> &units, const unit_rules::Snapshot &snapshot);
+    void handleSnapshot(unit_rules::Ticket ticket, const QList<UnitState> &units,
+        const unit_rules::Snapshot &snapshot);
     void examine(unit_rules::Ticket ticket);
     [[nodiscard]] Outcome handleExamination(const UnitsExamined &examined);
     void startUnit(unit_rules::Ticket ticket);

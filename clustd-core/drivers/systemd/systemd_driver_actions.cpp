@@ -35,8 +35,10 @@ void SystemdDriver::execute(Ticket ticket)
     case Action::BeginWrongStartStop:
         return;
     case Action::Query:
-        return m_control.query(m_rules.needsJobType(),
-            [this, ticket](const auto &units, const auto &snapshot) { handleSnapshot(ticket, units, snapshot); });
+        return m_control.query(
+            m_rules.needsJobType(), [this, ticket](const auto &units, const auto &snapshot) {
+                handleSnapshot(ticket, units, snapshot);
+            });
     case Action::Examine:
         return examine(ticket);
     case Action::AnnouncePlan:
@@ -45,7 +47,8 @@ void SystemdDriver::execute(Ticket ticket)
     case Action::StartUnit:
         return startUnit(ticket);
     case Action::RunCheck:
-        return check(m_activation, [this, ticket](const Outcome &outcome) { handleOutcome(ticket, outcome); });
+        return check(m_activation,
+            [this, ticket](const Outcome &outcome) { handleOutcome(ticket, outcome); });
     case Action::StopUnits:
         return m_control.stop([this, ticket](RequestStatus status, const QString &why) {
             handleReply(ticket, status, Outcome::failed(u"stop: "_s + why));
@@ -81,7 +84,9 @@ void SystemdDriver::execute(Ticket ticket)
         Q_EMIT revived();
         return;
     case Action::ReportStopped:
-        m_control.resetKilledUnits(m_rules.state().requests[Action::Kill].isSent());
+        // A wrong start is killed so early that the unit may well have failed by itself.
+        m_control.resetKilledUnits(m_rules.state().requests[Action::Kill].isSent()
+            && m_rules.state().wanted.cause != unit_rules::StopCause::WrongStart);
         return reportStop(Outcome::ok());
     case Action::ReportStopFailed:
         return reportStop(describeFailure());
@@ -103,7 +108,8 @@ void SystemdDriver::handleOutcome(Ticket ticket, const Outcome &outcome)
     handleReply(ticket, outcome.isOk ? RequestStatus::Succeeded : RequestStatus::Failed, outcome);
 }
 
-void SystemdDriver::handleSnapshot(Ticket ticket, const QList<UnitState> &units, const unit_rules::Snapshot &snapshot)
+void SystemdDriver::handleSnapshot(
+    Ticket ticket, const QList<UnitState> &units, const unit_rules::Snapshot &snapshot)
 {
     if (units.isEmpty() || !m_rules.isCurrent(ticket))
         return handleReply(ticket, RequestStatus::Lost);
@@ -139,7 +145,8 @@ Outcome SystemdDriver::handleExamination(const UnitsExamined &examined)
     if (examined.units.isEmpty())
         return Outcome::failed(u"systemd does not respond"_s);
     if (examined.fault)
-        return Outcome::failed(u"%1; remedy: %2"_s.arg(examined.fault->what, examined.fault->remedy));
+        return Outcome::failed(
+            u"%1; remedy: %2"_s.arg(examined.fault->what, examined.fault->remedy));
     m_control.learnAnew(examined.units);
     m_wasFoundRunning = !m_control.last().isDown();
     if (config().runOn == RunOn::Master)
@@ -151,24 +158,28 @@ void SystemdDriver::startUnit(Ticket ticket)
 {
     const UnitsToStop &units = m_control.units();
     if (!own().isOfUser)
-        findShutdownOrder(m_bus, units.orderingSlice, units.units, [this, ticket](const QStringList &command) {
-            if (m_rules.isCurrent(ticket))
-                run(command, "start", unit_rules::kReplyTimeout, [](const Outcome &) {});
-        });
+        findShutdownOrder(
+            m_bus, units.orderingSlice, units.units, [this, ticket](const QStringList &command) {
+                if (m_rules.isCurrent(ticket))
+                    run(command, "start", unit_rules::kReplyTimeout, [](const Outcome &) {});
+            });
     m_jobResult.clear();
     m_refusal = Outcome::failed(u"the check has not finished"_s);
-    m_control.start(config().runOn, startWithin(), [this, ticket](RequestStatus status, const QString &why) {
-        handleReply(ticket, status, Outcome::failed(why));
-    });
+    m_control.start(
+        config().runOn, startWithin(), [this, ticket](RequestStatus status, const QString &why) {
+            handleReply(ticket, status, Outcome::failed(why));
+        });
 }
 
 /// systemctl of root talks to systemd itself, so it works while the message bus does not.
 void SystemdDriver::stopByCommand(Ticket ticket)
 {
     const Duration timeout = config().timeouts.stop + m_rules.state().wanted.limits.killWithin;
-    m_command = run(stopCommand(m_control.units()).argv, "stop", timeout, [this, ticket](const Outcome &outcome) {
-        handleOutcome(ticket, {outcome.isOk, u"%1, and %2"_s.arg(m_bus.trouble(), outcome.why), outcome.output});
-    });
+    m_command = run(stopCommand(m_control.units()).argv, "stop", timeout,
+        [this, ticket](const Outcome &outcome) {
+            handleOutcome(ticket,
+                {outcome.isOk, u"%1, and %2"_s.arg(m_bus.trouble(), outcome.why), outcome.output});
+        });
 }
 
 ChildSpec SystemdDriver::spec(const QStringList &argv, const char *action, Duration within) const

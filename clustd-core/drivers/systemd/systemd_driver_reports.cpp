@@ -28,25 +28,33 @@ Outcome SystemdDriver::describeFailure() const
         break;
     case Failure::PackageChanging:
         return Outcome::failed(u"a package installation has stopped %1; the unit can start when "
-            u"the installation has finished"_s.arg(name));
+                               u"the installation has finished"_s.arg(name));
     case Failure::NoAnswer:
-        return Outcome::failed(m_bus.isReady() ? u"systemd does not respond"_s : u"cannot reach systemd: "_s + m_bus.trouble());
+        return Outcome::failed(m_bus.isReady() ? u"systemd does not respond"_s
+                                               : u"cannot reach systemd: "_s + m_bus.trouble());
     case Failure::PlanUnconfirmed:
         return Outcome::failed(u"the guard has not confirmed the fence plan"_s);
     case Failure::StartLate:
-        return Outcome::failed(u"took longer than %1: %2 is still %3"_s.arg(spanText(startWithin()), name, unit.phase()));
+        return Outcome::failed(u"took longer than %1: %2 is still %3"_s.arg(
+            spanText(startWithin()), name, unit.phase()));
     case Failure::CheckLate:
-        return Outcome::failed(u"took longer than %1: %2"_s.arg(spanText(config().timeouts.start), m_refusal.why), m_refusal.output);
+        return Outcome::failed(
+            u"took longer than %1: %2"_s.arg(spanText(config().timeouts.start), m_refusal.why),
+            m_refusal.output);
     case Failure::NotRunning: {
         const QString startResult = m_jobResult.isEmpty() ? u"failed"_s : m_jobResult;
         // The service sets its status text with sd_notify(3).
-        return Outcome::failed(unitReason(unit, m_action.isOn() ? startResult : QString()), unit.text(u"StatusText"_s));
+        return Outcome::failed(unitReason(unit, m_action.isOn() ? startResult : QString()),
+            unit.text(u"StatusText"_s));
     }
     case Failure::RestartLate:
-        return Outcome::failed(u"%1 was restarted by somebody else and is not active after %2"_s.arg(name, spanText(startWithin())));
+        return Outcome::failed(
+            u"%1 was restarted by somebody else and is not active after %2"_s.arg(
+                name, spanText(startWithin())));
     case Failure::RestartLoop:
         return Outcome::failed(u"%1, %2 times within %3"_s.arg(describeAutomaticRestart(),
-            QString::number(m_rules.state().observed.restartedAt.size()), spanText(config().restarts.within)));
+            QString::number(m_rules.state().observed.restartedAt.size()),
+            spanText(config().restarts.within)));
     case Failure::ProcessesGone:
         return Outcome::failed(name + u" has no process any more, and systemd does not respond"_s);
     case Failure::ExecStopFailed:
@@ -58,7 +66,9 @@ Outcome SystemdDriver::describeFailure() const
     case Failure::StopLate:
         return Outcome::failed(u"%1 is still %2, %3"_s.arg(name,
             m_bus.isReady() ? unit.phase() : u"in an unknown state"_s,
-            m_control.units().endsBy == EndsBy::ItsStop ? u"and only its own stop command can end it"_s : u"even after SIGKILL"_s));
+            m_control.units().endsBy == EndsBy::ItsStop
+                ? u"and only its own stop command can end it"_s
+                : u"even after SIGKILL"_s));
     }
     return m_refusal;
 }
@@ -86,10 +96,11 @@ void SystemdDriver::reportEnd()
     const Failure failure = m_rules.state().failure;
     m_rules.recordPackageWork(failure == Failure::NotRunning
         && m_control.last().text(u"Result"_s) == u"success" && arePackagesChanging());
-    askLastWords(failure == Failure::RestartLoop ? m_control.previous() : m_control.last(), [this](const QString &words) {
-        if (!words.isEmpty())
-            Q_EMIT output(u"%1 last printed: %2"_s.arg(own().unit, words));
-    });
+    askLastWords(failure == Failure::RestartLoop ? m_control.previous() : m_control.last(),
+        [this](const QString &words) {
+            if (!words.isEmpty())
+                Q_EMIT output(u"%1 last printed: %2"_s.arg(own().unit, words));
+        });
     const Outcome outcome = describeFailure();
     Q_EMIT ended(outcome.why, outcome.output);
 }
@@ -98,14 +109,16 @@ void SystemdDriver::reportStop(const Outcome &outcome)
 {
     if (m_rules.state().wanted.cause != unit_rules::StopCause::WrongStart)
         return m_action.answer(outcome);
-    const QString what = own().unit + u" was started outside clustd, but must not run on this machine"_s;
-    Q_EMIT intruderStopped(outcome.isOk ? what + u" -> stopped"_s : what + u"; stopping it failed: "_s + outcome.why);
+    const QString what
+        = own().unit + u" was started outside clustd, but must not run on this machine"_s;
+    Q_EMIT intruderStopped(
+        outcome.isOk ? what + u" -> stopped"_s : what + u"; stopping it failed: "_s + outcome.why);
 }
 
-void SystemdDriver::askLastWords(const UnitState &unit, const std::function<void(const QString &)> &then)
+void SystemdDriver::askLastWords(
+    const UnitState &unit, const std::function<void(const QString &)> &then)
 {
-    const QByteArray invocation
-        = unit.properties().value(u"InvocationID"_s).toByteArray().toHex();
+    const QByteArray invocation = unit.properties().value(u"InvocationID"_s).toByteArray().toHex();
     if (invocation.isEmpty()) {
         QMetaObject::invokeMethod(
             this, [then] { then({}); }, Qt::QueuedConnection);

@@ -114,11 +114,13 @@ Outcome SystemdDriver::stopTimerAndJob()
         return Outcome::failed(u"systemd did not accept the request to stop "_s + own().unit);
     // The timer is awaited last, because systemd may stop it only after its job has ended. A timer
     // with a pending stop starts no new run.
-    for (const QString &name : QStringList(m_control.units().units.crbegin(), m_control.units().units.crend())) {
+    for (const QString &name :
+        QStringList(m_control.units().units.crbegin(), m_control.units().units.crend())) {
         for (;; std::this_thread::sleep_for(kTimerPollInterval)) {
             const auto unit = readUnit(m_bus, {name, {}}, kBlockingCallTimeout);
             const bool isJob = name != m_control.units().units.first();
-            if (unit && unit->isDown() && unit->job().isEmpty() && !(isJob && m_control.hasProcesses()))
+            if (unit && unit->isDown() && unit->job().isEmpty()
+                && !(isJob && m_control.hasProcesses()))
                 break;
             if (!unit || clusterNow() >= begin + kBlockingCallTimeout)
                 return Outcome::failed(name + u" has not stopped in time"_s);

@@ -31,10 +31,11 @@ void forwardReply(const QDBusMessage &reply, const UnitControl::Replied &then)
         return then(RequestStatus::Lost, {});
     const bool isDenied
         = name.endsWith(u"AccessDenied") || name.endsWith(u"InteractiveAuthorizationRequired");
-    then(RequestStatus::Failed, u"systemd refused the request: %1%2"_s.arg(reply.errorMessage(),
-        isDenied
-            ? u" (run clustd as root, or allow its user org.freedesktop.systemd1.manage-units)"_s
-            : QString()));
+    then(RequestStatus::Failed,
+        u"systemd refused the request: %1%2"_s.arg(reply.errorMessage(),
+            isDenied
+                ? u" (run clustd as root, or allow its user org.freedesktop.systemd1.manage-units)"_s
+                : QString()));
 }
 
 unit_rules::Activity activityOf(const UnitState &unit)
@@ -70,7 +71,8 @@ bool UnitControl::hasProcesses() const
 void UnitControl::query(bool needsJobType, const Queried &then)
 {
     askUnits(m_bus, m_units.units, true, kReplyTimeout,
-        [this, needsJobType, then, askedAt = ticksNow()](const std::optional<QList<UnitState>> &states) {
+        [this, needsJobType, then, askedAt = ticksNow()](
+            const std::optional<QList<UnitState>> &states) {
             if (!states)
                 return then({}, {});
             if (std::ranges::none_of(*states, &UnitState::isCleaningUp))
@@ -89,7 +91,8 @@ void UnitControl::queryJobType(const QList<UnitState> &states, const Queried &th
             // If the job has ended meanwhile, its signal causes the next query.
             if (reply.type() == QDBusMessage::ErrorMessage)
                 return then({}, {});
-            const QString type = reply.arguments().value(0).value<QDBusVariant>().variant().toString();
+            const QString type
+                = reply.arguments().value(0).value<QDBusVariant>().variant().toString();
             unit_rules::Snapshot snapshot = snapshotOf(states);
             if (type == u"restart" || type == u"start")
                 snapshot.units.front().job = unit_rules::Job::Start;
@@ -102,7 +105,8 @@ unit_rules::Snapshot UnitControl::snapshotOf(const QList<UnitState> &states) con
     using unit_rules::Job;
     unit_rules::Snapshot snapshot;
     for (const UnitState &unit : states)
-        snapshot.units.push_back({activityOf(unit), unit.job().isEmpty() ? Job::None : Job::Other, unit.hasFailedToStop()});
+        snapshot.units.push_back({activityOf(unit), unit.job().isEmpty() ? Job::None : Job::Other,
+            unit.hasFailedToStop()});
     snapshot.restarts = states.first().properties().value(u"NRestarts"_s).toULongLong();
     snapshot.hadProcesses = hasProcesses();
     return snapshot;
@@ -135,7 +139,8 @@ bool UnitControl::learn(const QList<UnitState> &states)
     }
     // A unit that had failed before this process began was fenced, however it ends.
     if (m_units.endsBy == EndsBy::Either && (last().isUp() || !last().remainsAfterExit()))
-        m_units.endsBy = last().remainsAfterExit() && !hasProcesses() ? EndsBy::ItsStop : EndsBy::Kill;
+        m_units.endsBy
+            = last().remainsAfterExit() && !hasProcesses() ? EndsBy::ItsStop : EndsBy::Kill;
     return m_units != before;
 }
 
@@ -174,12 +179,13 @@ void UnitControl::stop(const Replied &then)
 {
     releaseShutdownOrder(m_bus, m_units.orderingSlice);
     for (const QString &unit : std::as_const(m_units.units))
-        m_bus.callManager(u"StopUnit"_s, {unit, u"replace"_s}, kReplyTimeout, [then](const QDBusMessage &reply) {
-            // A unit that is not loaded does not run.
-            if (reply.errorName().endsWith(u"NoSuchUnit"))
-                return then(RequestStatus::Succeeded, {});
-            forwardReply(reply, then);
-        });
+        m_bus.callManager(
+            u"StopUnit"_s, {unit, u"replace"_s}, kReplyTimeout, [then](const QDBusMessage &reply) {
+                // A unit that is not loaded does not run.
+                if (reply.errorName().endsWith(u"NoSuchUnit"))
+                    return then(RequestStatus::Succeeded, {});
+                forwardReply(reply, then);
+            });
 }
 
 void UnitControl::terminateProcesses() const
@@ -195,7 +201,8 @@ void UnitControl::stopAndKill(KillScope scope)
         if (!m_bus.isReady())
             break;
         m_bus.callManager(u"StopUnit"_s, {unit, u"replace"_s}, kReplyTimeout);
-        if (m_units.endsBy != EndsBy::ItsStop && (scope == KillScope::Everything || !sparesCleanUp()))
+        if (m_units.endsBy != EndsBy::ItsStop
+            && (scope == KillScope::Everything || !sparesCleanUp()))
             m_bus.callManager(u"KillUnit"_s, {unit, u"all"_s, SIGKILL}, kReplyTimeout);
     }
     killProcesses(scope);
@@ -206,7 +213,8 @@ void UnitControl::killProcesses(KillScope scope) const
     if (scope == KillScope::Nothing)
         return;
     const quint64 sparedSince = scope == KillScope::Service && sparesCleanUp()
-        ? std::max(m_units.cleanUpSince, m_noCleanUpBefore) : 0;
+        ? std::max(m_units.cleanUpSince, m_noCleanUpBefore)
+        : 0;
     for (const QByteArray &group : m_units.groups)
         guard::killCgroupOnce(group.constData(), sparedSince);
 }
@@ -215,7 +223,8 @@ void UnitControl::killProcesses(KillScope scope) const
 /// needs. Without the privilege to kill the processes itself, the driver depends on KillUnit.
 bool UnitControl::sparesCleanUp() const
 {
-    return m_units.cleanUpSince != 0 && !m_units.groups.isEmpty() && (::geteuid() == 0 || m_units.isOfUser);
+    return m_units.cleanUpSince != 0 && !m_units.groups.isEmpty()
+        && (::geteuid() == 0 || m_units.isOfUser);
 }
 
 void UnitControl::resetKilledUnits(bool hasDriverKilled)

@@ -34,7 +34,8 @@ bool hasBeenStarted(const UnitView &unit)
 {
     return unit.activity == Activity::Up || unit.activity == Activity::Activating
         || unit.activity == Activity::AwaitingRestart
-        || (unit.activity == Activity::TestingCondition && mutated(Mutation::ConditionIsWrongStart));
+        || (unit.activity == Activity::TestingCondition
+            && mutated(Mutation::ConditionIsWrongStart));
 }
 
 bool isRunningStopCommand(const UnitView &unit)
@@ -47,7 +48,8 @@ bool needsAnotherStop(const UnitView &unit)
     // A unit that is up and has a job may be waiting for its turn to stop.
     if (unit.activity == Activity::Up)
         return unit.job == Job::None;
-    return !isAtRest(unit) && !isRunningStopCommand(unit) && unit.activity != Activity::Deactivating;
+    return !isAtRest(unit) && !isRunningStopCommand(unit)
+        && unit.activity != Activity::Deactivating;
 }
 
 /// One evaluation of decide(). Each goal has a list of rules, and the first that applies wins.
@@ -94,7 +96,8 @@ private:
         if (examination.hasFailed())
             return {Action::ReportStartFailed, Failure::Refused};
         if (!examination.hasSucceeded()) {
-            if (hasReached(m_wanted.since + std::min(m_facts.startTimeout, kBusRestartTimeout + kReplyTimeout)))
+            if (hasReached(m_wanted.since
+                    + std::min(m_facts.startTimeout, kBusRestartTimeout + kReplyTimeout)))
                 return {Action::ReportStartFailed, Failure::NoAnswer};
             return isToSend(Action::Examine) ? Decision{Action::Examine} : wait();
         }
@@ -104,11 +107,13 @@ private:
             return {Action::AnnouncePlan};
         if (plan.isPending() && !mutated(Mutation::StartsBeforePlan))
             return hasReached(plan.sentAt + kReplyTimeout)
-                ? Decision{Action::ReportStartFailed, Failure::PlanUnconfirmed} : wait();
+                ? Decision{Action::ReportStartFailed, Failure::PlanUnconfirmed}
+                : wait();
         if (m_facts.isBusReady)
             return {Action::StartUnit};
         return hasReached(examination.repliedAt + kBusRestartTimeout + kReplyTimeout)
-            ? Decision{Action::ReportStartFailed, Failure::NoAnswer} : wait();
+            ? Decision{Action::ReportStartFailed, Failure::NoAnswer}
+            : wait();
     }
 
     Decision requestStart()
@@ -126,15 +131,18 @@ private:
         const auto check = m_requests[Action::RunCheck];
         const bool isRunning
             = isUp() || (mutated(Mutation::SkippedStartCounts) && areUnitsDown(m_observed));
-        if (isRunning && (!m_facts.hasCheck || check.hasSucceeded() || mutated(Mutation::CheckIgnored)))
+        if (isRunning
+            && (!m_facts.hasCheck || check.hasSucceeded() || mutated(Mutation::CheckIgnored)))
             return {Action::ReportStarted};
         if (showsEnd(m_observed.latest) || isEndConfirmed())
             return confirmEnd(Action::ReportStartFailed);
         if (!isRunning)
-            return hasReached(activationDeadline()) ? cancelStart(Failure::StartLate) : poll(kBusyPollInterval);
+            return hasReached(activationDeadline()) ? cancelStart(Failure::StartLate)
+                                                    : poll(kBusyPollInterval);
         if (!check.isSent())
             return {Action::RunCheck};
-        if (hasReached(m_facts.isStartTimeGiven ? activationDeadline() : check.firstSentAt + m_facts.startTimeout))
+        if (hasReached(m_facts.isStartTimeGiven ? activationDeadline()
+                                                : check.firstSentAt + m_facts.startTimeout))
             return {Action::ReportStartFailed, Failure::CheckLate};
         if (check.hasFailed() && hasReached(check.repliedAt + kCheckRetryDelay))
             return {Action::RunCheck};
@@ -157,18 +165,21 @@ private:
             return confirmEnd(Action::ReportEnded);
         if (!isUp())
             return hasReached(*m_observed.interruptedAt + m_facts.activationTimeout)
-                ? Decision{Action::ReportEnded, Failure::RestartLate} : poll(kBusyPollInterval);
+                ? Decision{Action::ReportEnded, Failure::RestartLate}
+                : poll(kBusyPollInterval);
         // Restart= can be so quick that no snapshot shows the unit down.
         if (m_observed.latest->restarts > m_observed.reportedRestarts) {
             const auto recent = std::ranges::count_if(m_observed.restartedAt,
                 [this](Instant at) { return m_now - at < m_facts.restarts.within; });
-            return recent < m_facts.restarts.count ? Decision{Action::ReportAutomaticRestart}
+            return recent < m_facts.restarts.count
+                ? Decision{Action::ReportAutomaticRestart}
                 : Decision{Action::ReportEnded, Failure::RestartLoop};
         }
         if (m_observed.interruptedAt)
             return {Action::ReportManualRestart};
         // The processes of a triggered unit come and go.
-        const bool needsProcesses = m_observed.latest->hadProcesses && m_observed.latest->units.size() == 1;
+        const bool needsProcesses
+            = m_observed.latest->hadProcesses && m_observed.latest->units.size() == 1;
         if (needsProcesses && !m_facts.hasProcesses && isSystemdSilent())
             return {Action::ReportEnded, Failure::ProcessesGone};
         return poll(kIdlePollInterval);
@@ -206,14 +217,18 @@ private:
         const auto kill = m_requests[Action::Kill];
         if (!kill.isSent())
             return hasReached(m_wanted.since + killDelay()) && !mutated(Mutation::NeverKills)
-                ? Decision{Action::Kill} : poll(kBusyPollInterval);
+                ? Decision{Action::Kill}
+                : poll(kBusyPollInterval);
         // Each snapshot tells more about which processes are no clean-up.
         if (m_facts.hasProcesses && m_observed.latest
-            && m_observed.latest->receivedAt > std::max(kill.sentAt, m_requests[Action::KillAgain].sentAt))
+            && m_observed.latest->receivedAt
+                > std::max(kill.sentAt, m_requests[Action::KillAgain].sentAt))
             return {Action::KillAgain};
         // The early kill of a wrong start does not shorten the time for the unit's clean-up.
-        if (hasReached(std::max(kill.sentAt, m_wanted.since + m_wanted.limits.killAfter) + m_wanted.limits.killWithin))
-            return {Action::ReportStopFailed, isDown ? Failure::LeftoversSurvived : Failure::StopLate};
+        if (hasReached(std::max(kill.sentAt, m_wanted.since + m_wanted.limits.killAfter)
+                + m_wanted.limits.killWithin))
+            return {
+                Action::ReportStopFailed, isDown ? Failure::LeftoversSurvived : Failure::StopLate};
         return poll(kBusyPollInterval);
     }
 
@@ -241,12 +256,14 @@ private:
             return Decision{Action::ReportStopFailed, Failure::Refused};
         // systemd tries only once, but a mount stays busy until its killed users have ended, and
         // somebody may start a unit again. A fence kills other units, but must wait for an unmount.
-        const bool isUrgent = m_facts.isMount && m_wanted.limits.killWithin < m_facts.ordinaryStop.killWithin;
+        const bool isUrgent
+            = m_facts.isMount && m_wanted.limits.killWithin < m_facts.ordinaryStop.killWithin;
         if (isEffectSeen && isAnyUnit(needsAnotherStop) && !mutated(Mutation::StopNotRepeated)
             && hasReached(request.sentAt + (isUrgent ? kUrgentPollInterval : kBusyPollInterval)))
             return Decision{Action::StopUnits};
         const auto unblock = m_requests[Action::UnblockShutdown];
-        if (unblock.id < request.id && hasReached(std::max(request.firstSentAt, unblock.sentAt) + kUnblockDelay))
+        if (unblock.id < request.id
+            && hasReached(std::max(request.firstSentAt, unblock.sentAt) + kUnblockDelay))
             return Decision{Action::UnblockShutdown};
         return std::nullopt;
     }
@@ -297,7 +314,8 @@ private:
     bool isSystemdSilent()
     {
         const auto query = m_requests[Action::Query];
-        return !m_facts.isBusReady || (query.isPending() && hasReached(query.sentAt + kSilenceTimeout));
+        return !m_facts.isBusReady
+            || (query.isPending() && hasReached(query.sentAt + kSilenceTimeout));
     }
 
     /// Every rule reads the time through this function, so wait() knows when a result can change.
@@ -342,7 +360,8 @@ KillScope killScope(const State &state, EndsBy endsBy)
 {
     if (state.requests[Action::TerminateLeftovers].isSent() && areUnitsDown(state.observed))
         return KillScope::Everything;
-    return endsBy == EndsBy::ItsStop && !mutated(Mutation::KillsExecStop) ? KillScope::Nothing : KillScope::Service;
+    return endsBy == EndsBy::ItsStop && !mutated(Mutation::KillsExecStop) ? KillScope::Nothing
+                                                                          : KillScope::Service;
 }
 
 bool areUnitsDown(const Observed &observed)

@@ -28,7 +28,8 @@ bool UnitRules::beginFence(StopLimits limits, const Facts &facts, Instant now)
 void UnitRules::fence(StopLimits limits, const Facts &facts, Instant now)
 {
     Wanted &wanted = m_state.wanted;
-    const bool isStillDown = goal() == Goal::KeepDown && areUnitsDown(m_state.observed) && !facts.hasProcesses;
+    const bool isStillDown
+        = goal() == Goal::KeepDown && areUnitsDown(m_state.observed) && !facts.hasProcesses;
     if (wanted.cause != StopCause::EarlyFence || (goal() != Goal::Stop && !isStillDown))
         return stop(limits, now);
     // The fence takes over the early stop, so that it needs no further answer from systemd.

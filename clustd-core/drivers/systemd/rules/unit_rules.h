@@ -22,10 +22,16 @@ public:
     [[nodiscard]] const State &state() const { return m_state; }
     [[nodiscard]] Goal goal() const { return m_state.wanted.goal; }
     /// Returns true if the unit has started, and was up when it was last seen.
-    [[nodiscard]] bool isUp() const { return goal() == Goal::KeepUp && !m_state.observed.interruptedAt; }
+    [[nodiscard]] bool isUp() const
+    {
+        return goal() == Goal::KeepUp && !m_state.observed.interruptedAt;
+    }
     /// Returns true if a query must identify Job::Start, because the unit may be supervised by the
     /// time of the reply.
-    [[nodiscard]] bool needsJobType() const { return goal() == Goal::KeepUp || m_state.requests[Action::RunCheck].isSent(); }
+    [[nodiscard]] bool needsJobType() const
+    {
+        return goal() == Goal::KeepUp || m_state.requests[Action::RunCheck].isSent();
+    }
 
     // The commands of the Driver with the same names.
     void start(Instant now);

@@ -670,6 +670,43 @@ private Q_SLOTS:
         QVERIFY(m_ended.isEmpty());
     }
 
+    void aWrongStartDoesNotGetTheTimeOfAStop()
+    {
+        make([](DriverConfig &config, SystemdSettings &) { config.timeouts.stop = 1h; });
+        QVERIFY(stop().isOk);
+        m_systemd->onKill = m_systemd->onStop;
+        m_systemd->onStop = [this](const QString &name) {
+            m_systemd->become(name, u"deactivating"_s, u"stop-sigterm"_s);
+        };
+        m_systemd->become(m_unit, u"active"_s, u"running"_s);
+        QTRY_COMPARE(m_intruders.size(), 1);
+        QVERIFY2(m_intruders[0].endsWith(u"-> stopped"), qPrintable(m_intruders[0]));
+    }
+
+    void aConditionThatIsBeingTestedIsNoWrongStart()
+    {
+        QVERIFY(stop().isOk);
+        m_systemd->calls.clear();
+        // The driver announces the new property, which shows that it has seen this state.
+        const QSignalSpy seen(m_driver.get(), &Driver::runningChanged);
+        m_systemd->unit(m_unit)[u"ExecStopPost"_s] = QStringList{u"/bin/true"_s};
+        m_systemd->become(m_unit, u"activating"_s, u"condition"_s);
+        QTRY_VERIFY(!seen.isEmpty());
+        connect(m_driver.get(), &Driver::runningChanged, m_driver.get(), &Driver::onPlanHeld);
+        QVERIFY(start().isOk);
+        QCOMPARE(m_systemd->calls.filter(u"StopUnit"_s), QStringList());
+    }
+
+    void aStartSaysWhetherItFoundTheUnitRunning()
+    {
+        m_systemd->become(m_unit, u"active"_s, u"running"_s);
+        QVERIFY(start().isOk);
+        QVERIFY(m_driver->wasFoundRunning());
+        QVERIFY(stop().isOk);
+        QVERIFY(start().isOk);
+        QVERIFY(!m_driver->wasFoundRunning());
+    }
+
     void faultsOfSystemdAreFailures_data()
     {
         QTest::addColumn<QString>("method");
