@@ -1,5 +1,6 @@
 #include "drivers/chain/machine_drivers.h"
 
+#include "drivers/contract/adopting_start.h"
 #include "drivers/contract/database_server.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/contract/service_observer.h"
@@ -41,6 +42,22 @@ void restartUsersOfReplacedMounts(DriverChain &chain, const DriverList &list)
     }
     if (!users.isEmpty())
         chain.restart(users, u"the configuration of its mount has changed"_s);
+}
+
+/// R1: returns how long a start of @p chain takes, or zero if the last start does not tell.
+Duration usualStartTime(const DriverChain &chain, Duration lastStart)
+{
+    const bool hasAdopted = std::ranges::any_of(chain.drivers(), [](const ManagedDriver *driver) {
+        const auto *start = dynamic_cast<const AdoptingStart *>(&driver->driver());
+        return driver->isVital() && start != nullptr && start->wasFoundRunning();
+    });
+    return hasAdopted ? Duration::zero() : lastStart;
+}
+
+/// Zero stands for an unknown time.
+Duration sumIfKnown(Duration first, Duration second)
+{
+    return std::min(first, second) > Duration::zero() ? first + second : Duration::zero();
 }
 
 } // namespace
@@ -159,8 +176,9 @@ void MachineDrivers::sayFailure(const QString &name, const QString &why, bool ha
         failure.restarts = config.restarts;
         // The restart of a mount includes that of the master's drivers (R11).
         if (config.runOn == RunOn::All)
-            failure.startTook
-                = m_outsideTook + (providedMount(config).isEmpty() ? Duration::zero() : m_roleTook);
+            failure.startTook = providedMount(config).isEmpty() || !m_role
+                ? m_outsideTook
+                : sumIfKnown(m_outsideTook, m_roleTook);
         const auto *database = dynamic_cast<const DatabaseServer *>(&driver->driver());
         if (database != nullptr && database->isRecoveringFromCrash())
             failure.startTook = kStartTimeAfterCrash;
@@ -220,11 +238,13 @@ void MachineDrivers::onChecked(RunOn place)
 {
     const DriverChain &everywhere = chain(RunOn::All);
     if (place == RunOn::All && m_outsideSince)
-        m_outsideTook = m_clock.now() - *std::exchange(m_outsideSince, std::nullopt);
+        m_outsideTook = usualStartTime(
+            everywhere, m_clock.now() - *std::exchange(m_outsideSince, std::nullopt));
     if (m_role && !m_isRoleWaiting && chain(RunOn::Master).isWorking()
         && (everywhere.drivers().empty() || everywhere.isWorking())) {
-        if (m_roleSince)
-            m_roleTook = m_clock.now() - *std::exchange(m_roleSince, std::nullopt);
+        if (m_roleSince && !m_list.isChangeDue(RunOn::Master))
+            m_roleTook = usualStartTime(
+                chain(RunOn::Master), m_clock.now() - *std::exchange(m_roleSince, std::nullopt));
         say(ServiceChecked{});
     }
     reportSuspendable();
@@ -489,8 +509,16 @@ void MachineDrivers::onCleanedUp(RunOn place, bool isClean, const QString &why)
 void MachineDrivers::reconfigure(
     const std::vector<DriverConfig> &drivers, const ProcessScope &scope)
 {
-    if (m_list.setFile(drivers, scope) && m_role)
-        m_roleSince = m_clock.now(); // What the service takes now is another matter.
+    if (m_list.setFile(drivers, scope) && m_role) {
+        // R1: the drivers that keep running are not started again, so their time still counts.
+        const auto keepsRunning = [](const ManagedDriver *driver) {
+            return driver->isActive() && !driver->isLeaving();
+        };
+        if (std::ranges::none_of(m_list.at(RunOn::Master), keepsRunning))
+            m_roleSince = m_clock.now();
+        else if (!m_roleSince && m_roleTook > Duration::zero())
+            m_roleSince = m_clock.now() - m_roleTook;
+    }
     if (m_startPlan == StartPlan::Current)
         m_startPlan = StartPlan::Outdated;
     DriverChain &role = chain(RunOn::Master);

@@ -7,6 +7,7 @@
 #include "drivers/container/docker.h"
 #include "drivers/container/docker_events.h"
 #include "drivers/container/original_restart_policies.h"
+#include "drivers/contract/adopting_start.h"
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/systemd/systemd_bus.h"
@@ -34,7 +35,7 @@ namespace clustd::drivers {
 /// intruderStopped(). If an operator stops a container on the master with a Docker command, the
 /// driver waits briefly before it treats that as a failure. The operator may be running
 /// `docker compose up`, which stops a container in order to replace it.
-class ContainerDriver final : public Driver, public CheckedStart
+class ContainerDriver final : public Driver, public CheckedStart, public AdoptingStart
 {
     Q_OBJECT
 public:
@@ -45,6 +46,7 @@ public:
 
     void start(const Activation &activation, Done done) override;
     [[nodiscard]] bool keepRunningAfterFailedStart() override;
+    [[nodiscard]] bool wasFoundRunning() const override { return !m_alreadyRunningIds.isEmpty(); }
     void stop(const Activation &activation, Done done) override;
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;

@@ -42,7 +42,8 @@ public:
     RequestId add(Kind kind, Instant now)
     {
         Entry &entry = m_entries[kind];
-        entry = {++m_lastId, RequestStatus::Pending, entry.isSent() ? entry.firstSentAt : now, now, {}};
+        entry = {
+            ++m_lastId, RequestStatus::Pending, entry.isSent() ? entry.firstSentAt : now, now, {}};
         return entry.id;
     }
 

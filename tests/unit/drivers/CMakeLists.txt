@@ -13,6 +13,7 @@ clustd_test(NAME tst_secret_file LABEL unit SOURCES tst_secret_file.cpp LIBS clu
 clustd_test(NAME tst_driver_types LABEL unit SOURCES tst_driver_types.cpp LIBS clustd_config)
 clustd_test(NAME tst_machine_drivers LABEL unit SOURCES tst_machine_drivers.cpp exec_fixture.h LIBS clustd_drivers)
 clustd_test(NAME tst_machine_examination LABEL unit SOURCES tst_machine_examination.cpp exec_fixture.h recording_driver.h LIBS clustd_drivers)
+clustd_test(NAME tst_start_time LABEL unit SOURCES tst_start_time.cpp exec_fixture.h recording_driver.h LIBS clustd_drivers)
 add_subdirectory(checks)
 add_subdirectory(webhook)
 add_subdirectory(dns)
