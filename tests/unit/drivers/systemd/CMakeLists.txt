@@ -1,3 +1,13 @@
+# This is a separate program, because it links the rules with their mutations.
+add_executable(tst_systemd_model tst_systemd_model.cpp)
+target_include_directories(tst_systemd_model PRIVATE ${CMAKE_SOURCE_DIR}/tests)
+target_link_libraries(tst_systemd_model PRIVATE clustd_unit_rules_mutable clustd_warnings)
+set_target_properties(tst_systemd_model PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+add_dependencies(unit_drivers tst_systemd_model)
+add_test(NAME tst_systemd_model COMMAND tst_systemd_model)
+set_tests_properties(tst_systemd_model PROPERTIES LABELS "unit;unit/drivers/systemd/" TIMEOUT 300)
+clustd_everyday(TESTS tst_systemd_model TARGETS tst_systemd_model)
+
 clustd_test(NAME tst_unit_names LABEL unit SOURCES tst_unit_names.cpp LIBS clustd_config clustd_driver_systemd)
 clustd_test(NAME tst_systemd_driver LABEL unit SOURCES tst_systemd_driver.cpp fake_systemd.h LIBS clustd_drivers clustd_driver_systemd
     clustd_guard)
