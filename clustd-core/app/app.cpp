@@ -27,6 +27,8 @@ using Nanoseconds = std::int64_t;
 constexpr Nanoseconds kMillisecond = 1'000'000;
 constexpr Nanoseconds kAskEvery = 100 * kMillisecond; ///< While a lease is held or waited for
 constexpr Nanoseconds kDialEvery = 200 * kMillisecond;
+/// How long stop() is postponed after a slow start callback, during which nothing renews the lease.
+constexpr Nanoseconds kRenewalWaitMax = 500 * kMillisecond;
 constexpr std::size_t kLineMax = 4096;
 
 /// Goes on while the machine sleeps.
@@ -90,7 +92,7 @@ private:
             wait();
             if (m_socket >= 0)
                 read();
-            if (m_isActive && now() >= until)
+            if (m_isActive && now() >= m_stopAt)
                 stop(); // Nobody has renewed it.
         }
         if (m_isActive)
@@ -140,7 +142,7 @@ private:
     {
         Nanoseconds next = m_socket >= 0 ? m_askAt : m_dialAt;
         if (m_isActive)
-            next = std::min(next, until.load());
+            next = std::min(next, m_stopAt);
         const Nanoseconds left = std::max<Nanoseconds>(next - now(), 0);
         pollfd watched[]{{m_wake, POLLIN, 0}, {m_socket, POLLIN, 0}};
         ::poll(watched, 2, int(left / kMillisecond) + 1);
@@ -185,7 +187,7 @@ private:
         if (m_isActive && (!isWanted || offered != token))
             stop();
         else if (isWanted && m_isActive)
-            until = m_askedAt + lease;
+            until = m_stopAt = m_askedAt + lease;
         else if (isWanted)
             start(offered, m_askedAt + lease);
     }
@@ -194,8 +196,11 @@ private:
     {
         token = offered;
         until = end;
+        const Nanoseconds calledAt = now();
         if (m_events.start)
             m_events.start(offered);
+        const Nanoseconds returnedAt = now();
+        m_stopAt = std::max(end, returnedAt + std::min(returnedAt - calledAt, kRenewalWaitMax));
         m_isActive = true;
         m_askAt = 0;
     }
@@ -234,6 +239,8 @@ private:
     Nanoseconds m_askedAt = 0;
     Nanoseconds m_askAt = 0;
     Nanoseconds m_dialAt = 0;
+    /// When stop() is due. It is later than `until` only before the first renewal.
+    Nanoseconds m_stopAt = 0;
     bool m_isActive = false;
     std::atomic<bool> m_isEnding{false};
     mutable std::mutex m_mutex;

@@ -27,6 +27,8 @@ public:
     struct Events
     {
         /// This program is master from now on. It counts as started when this returns.
+        /// The lease is renewed only after that, so isMaster() can become false during a slow call.
+        /// If the machine has lost its role meanwhile, stop() follows.
         std::function<void(std::uint64_t token)> start;
         /// This machine is master no longer. Another machine waits until this returns, or until the
         /// lease ends.

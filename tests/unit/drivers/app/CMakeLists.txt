@@ -2,7 +2,7 @@
 add_executable(stamp_app ${CMAKE_SOURCE_DIR}/resources/examples/app/stamp.cpp)
 target_link_libraries(stamp_app PRIVATE clustd::app clustd_warnings)
 set_target_properties(stamp_app PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-clustd_test(NAME tst_app_driver LABEL unit SOURCES tst_app_driver.cpp LIBS clustd_config Qt6::Network DEPENDS stamp_app)
+clustd_test(NAME tst_app_driver LABEL unit SOURCES tst_app_driver.cpp LIBS clustd::app clustd_config Qt6::Network DEPENDS stamp_app)
 
 # The example as a project of its own, as others would build it: from the sources, and from what is installed.
 if(CLUSTD_SANITIZER OR CLUSTD_COVERAGE)

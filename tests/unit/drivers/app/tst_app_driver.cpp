@@ -1,14 +1,18 @@
 // Does a program that is told whether it is master work then and only then, whoever hangs or dies?
 
+#include "clustd/app.h"
 #include "drivers/app/app_driver.h"
 #include "unit/drivers/driver_by_hand.h"
 
 #include <QDir>
+#include <QLocalServer>
 #include <QLocalSocket>
 #include <QProcess>
+#include <QSemaphore>
 #include <QSignalSpy>
 
 #include <array>
+#include <atomic>
 #include <csignal>
 
 #include <sys/stat.h>
@@ -150,6 +154,49 @@ private Q_SLOTS:
         program.signal(SIGCONT);
         QTRY_VERIFY(bootTime() > end + 100ms);
         QVERIFY(program.read().back().at < end);
+    }
+
+    void aStartCallbackMayOutlastTheLease_data()
+    {
+        QTest::addColumn<QString>("outcome");
+        for (const char *outcome : {"renewed", "refused", "unanswered"})
+            QTest::newRow(outcome) << QString::fromLatin1(outcome);
+    }
+    void aStartCallbackMayOutlastTheLease()
+    {
+        QFETCH(QString, outcome);
+        const QTemporaryDir directory;
+        QLocalServer server;
+        QVERIFY(server.listen(directory.filePath(u"jobs.sock"_s)));
+        std::atomic<int> starts = 0;
+        std::atomic<int> stops = 0;
+        QSemaphore mayReturn;
+        connect(&server, &QLocalServer::newConnection, &server, [&] {
+            QLocalSocket *socket = server.nextPendingConnection();
+            connect(socket, &QLocalSocket::readyRead, socket, [&, socket] {
+                while (socket->canReadLine() && (starts == 0 || outcome != u"unanswered")) {
+                    const QByteArray ask = socket->readLine().split(',').at(0).split(':').at(1);
+                    const int leaseMs = starts == 0 ? 600 : outcome == u"renewed" ? 60000 : 0;
+                    socket->write("{\"answer\":" + ask
+                        + ",\"token\":7,\"lease_ms\":" + QByteArray::number(leaseMs) + "}\n");
+                    socket->flush();
+                }
+            });
+        });
+        App::Events events;
+        events.start = [&](std::uint64_t) {
+            ++starts;
+            mayReturn.tryAcquire(1, 10000);
+        };
+        events.stop = [&] { ++stops; };
+        const App app(server.fullServerName().toStdString(), events);
+        QTRY_COMPARE(starts.load(), 1);
+        QTRY_VERIFY(!app.isMaster());
+        mayReturn.release();
+        QTRY_VERIFY(app.isMaster() || stops > 0);
+        QCOMPARE(app.isMaster(), outcome == u"renewed");
+        QCOMPARE(stops.load(), outcome == u"renewed" ? 0 : 1);
+        QCOMPARE(starts.load(), 1);
     }
 
     void oneThatDoesNotStopIsKilled()
