@@ -205,11 +205,10 @@ void Link::readLate(const QByteArray &frame, Instant at)
     if (!plaintext)
         return;
     const auto content = wire::decode(*plaintext, m_peer->role, false);
-    const bool isOfLink = !content || std::holds_alternative<wire::Bye>(*content)
-        || std::holds_alternative<wire::Ping>(*content)
-        || std::holds_alternative<wire::Pong>(*content);
-    if (!isOfLink)
-        Q_EMIT received(*content, at);
+    // A pong is still measured, because it shows that the duplicate's other end is alive.
+    if (content && !std::holds_alternative<wire::Bye>(*content)
+        && !std::holds_alternative<wire::Ping>(*content))
+        takeIn(*content, at);
 }
 
 void Link::becomeUpIfReady()

@@ -259,15 +259,7 @@ void Mesh::Private::onMachineUp(Link *link)
         [this, link](Duration roundTrip, Instant at) { recordRoundTrip(*link, roundTrip, at); });
     connect(link, &Link::stalled, this, [this, link] { onStalled(*link); });
     if (link->side() == wire::Side::Server) {
-        const QHostAddress now = link->peerAddress();
-        // A master dials from a virtual IP if it has no other route, or runs an earlier release.
-        const QHostAddress before = config.source.isVirtualIp(now)
-            ? QHostAddress()
-            : std::exchange(peer.cameFrom[now.protocol()], now);
-        if (!before.isNull() && before != now)
-            alarms.occurred(u"cloned-machine"_s, nameOf(*link),
-                u"the same daemon of %1 connects from %2 and from %3: one may be a copy of a "
-                u"running machine"_s.arg(nameOf(*link), before.toString(), now.toString()));
+        checkForClone(peer, *link);
     } else if (note.target != nullptr) {
         note.target->lastEnding.reset();
         note.target->lastAddress = link->peerAddress();
@@ -305,6 +297,35 @@ void Mesh::Private::onMachineUp(Link *link)
         Q_EMIT q.peerRelinked(node);
     if (wasStalled)
         Q_EMIT q.peerRecovered(node);
+}
+
+void Mesh::Private::checkForClone(Peer &peer, const Link &incoming)
+{
+    const QHostAddress source = incoming.peerAddress();
+    // A master dials from a virtual IP if it has no other route, or runs an earlier release.
+    if (config.source.isVirtualIp(source))
+        return;
+    const QHostAddress previous = std::exchange(peer.cameFrom[source.protocol()], source);
+    for (Link *old : peer.links) {
+        const QHostAddress other = old->peerAddress();
+        // A machine may accept connections at another address than it dials from.
+        const bool isSource = old->side() == wire::Side::Server || other == previous;
+        if (!isSource || other == source || other.protocol() != source.protocol()
+            || config.source.isVirtualIp(other))
+            continue;
+        auto *pendingPing = new QObject(old);
+        connect(old, &Link::roundTripMeasured, pendingPing,
+            [this, old, pendingPing, source, askedAt = clock.now()] {
+                if (!old->meter().isAnsweredSince(askedAt))
+                    return;
+                pendingPing->deleteLater();
+                alarms.occurred(u"cloned-machine"_s, nameOf(*old),
+                    u"the same daemon of %1 connects from %2 and from %3: one may be a copy of a "
+                    u"running machine"_s.arg(
+                        nameOf(*old), old->peerAddress().toString(), source.toString()));
+            });
+        old->pingNow();
+    }
 }
 
 void Mesh::Private::recordRoundTrip(Link &link, Duration roundTrip, Instant at)

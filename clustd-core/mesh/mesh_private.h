@@ -91,6 +91,9 @@ public:
     void watch(link::Link *link, Target *target);
     void onUp(link::Link *link);
     void onMachineUp(link::Link *link);
+    /// Raises `cloned-machine` if a link from another address still answers after @p incoming has
+    /// come up. If the peer's address has merely changed, that link is dead.
+    void checkForClone(Peer &peer, const link::Link &incoming);
     void recordRoundTrip(link::Link &link, Duration roundTrip, Instant at);
     void onClientUp(link::Link *link);
     void onLost(link::Link *link, const link::Disconnection &ending);

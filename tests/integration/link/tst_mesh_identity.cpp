@@ -15,7 +15,9 @@ private Q_SLOTS:
     void connectionToItselfIsRefused();
     void twinWithOurIdIsAnAlarmOnBothSides();
     void secondIncarnationWhileTheFirstAnswersIsRefused();
+    void sameIncarnationFromAnotherAddressIsAnAlarm_data();
     void sameIncarnationFromAnotherAddressIsAnAlarm();
+    void changedAddressIsNoAlarm();
     void oneMachineAtTwoAddressesLeavesTheRosterIncomplete();
     void otherIdThanConfiguredLeavesTheRosterIncomplete();
     void renamedMachineThatConnectsFirstEndsTheMismatch();
@@ -76,9 +78,21 @@ void TestMeshIdentity::secondIncarnationWhileTheFirstAnswersIsRefused()
     QCOMPARE(second.mesh->peers().at(0).state, mesh::LinkState::Refused);
 }
 
+void TestMeshIdentity::sameIncarnationFromAnotherAddressIsAnAlarm_data()
+{
+    QTest::addColumn<QByteArray>("id");
+    QTest::addColumn<int>("idleMs");
+    QTest::newRow("the new link is closed") << QByteArray("n1") << 0;
+    QTest::newRow("the idle link is closed") << QByteArray("n1") << 2100;
+    QTest::newRow("both links stay") << QByteArray("n3") << 0;
+}
+
 void TestMeshIdentity::sameIncarnationFromAnotherAddressIsAnAlarm()
 {
-    MeshMachine a("n1"), original("n2", 9), copy("n2", 9);
+    QFETCH(QByteArray, id);
+    QFETCH(int, idleMs);
+    MeshMachine a(id.constData()), original("n2", 9), copy("n2", 9);
+    a.config.heartbeat = original.config.heartbeat = std::chrono::seconds(1);
     a.config.bindAddress = QHostAddress::Any;
     QCOMPARE(a.listen(), QString());
     QCOMPARE(original.listen(), QString());
@@ -88,9 +102,28 @@ void TestMeshIdentity::sameIncarnationFromAnotherAddressIsAnAlarm()
     QTRY_VERIFY(a.isUp(original));
     TcpProxy elsewhere(a.port());
     elsewhere.setSource(QHostAddress(u"127.0.0.9"_s));
+    a.clock.ahead = std::chrono::milliseconds(idleMs);
     copy.knows(elsewhere.port());
     copy.mesh->start();
     QTRY_VERIFY(a.hasAlarm("cloned-machine"));
+}
+
+void TestMeshIdentity::changedAddressIsNoAlarm()
+{
+    MeshMachine a("n1"), home("n2");
+    QCOMPARE(a.listen(), QString());
+    QCOMPARE(home.listen(), QString());
+    TcpProxy router(a.port());
+    home.knows(router.port());
+    home.mesh->start();
+    QTRY_VERIFY(a.isUp(home) && home.isUp(a));
+    for (const QString &address : {u"127.0.0.9"_s, u"127.0.0.1"_s}) {
+        const std::size_t upCount = home.ups.size();
+        router.setSource(QHostAddress(address));
+        router.cut();
+        QTRY_VERIFY(home.ups.size() > upCount && a.isUp(home));
+    }
+    QVERIFY(!a.hasAlarm("cloned-machine"));
 }
 
 void TestMeshIdentity::oneMachineAtTwoAddressesLeavesTheRosterIncomplete()
