@@ -117,6 +117,31 @@ template <auto... kPath> QString describeSettingChange(const Config &old, const 
         return u"changed"_s; // The value may be secret, or too long for one line.
 }
 
+/// The list of machines does not show priorities, so a change of only those is described
+/// separately. That text includes this machine, so that it is the same on all machines.
+QString describeMachinesChange(const Config &old, const Config &updated)
+{
+    std::vector<Machine> before = old.cluster.machines;
+    std::vector<Machine> after = updated.cluster.machines;
+    if (before == after || formatSettingValue(before) != formatSettingValue(after))
+        return describeSettingChange<&Config::cluster, &Cluster::machines>(old, updated);
+    before.push_back({{}, old.cluster.id, old.cluster.role, old.cluster.priority});
+    after.push_back({{}, updated.cluster.id, updated.cluster.role, updated.cluster.priority});
+    QStringList changes;
+    for (std::size_t i = 0; i < after.size(); ++i) {
+        const Machine &machine = after[i];
+        const std::int64_t from = before[i].priority.value_or(Cluster().priority);
+        const std::int64_t to = machine.priority.value_or(Cluster().priority);
+        if (from != to)
+            changes += u"priority of %1 %2 -> %3"_s.arg(
+                machine.id ? formatSettingValue(*machine.id) : machine.uri.toString(),
+                formatSettingValue(from), formatSettingValue(to));
+    }
+    changes.sort();
+    return changes.isEmpty() ? u"the same priorities are written differently"_s
+                             : changes.join(u", "_s);
+}
+
 template <auto... kPath> void copyValue(Config &config, const Config &from)
 {
     nestedMember<kPath...>(config) = nestedMember<kPath...>(from);
@@ -178,7 +203,8 @@ const QList<KeyRow> &keyTable()
         {u"`cluster.machines`"_s, Live, u"required"_s,
             u"all machines, each as `ws://host:port` or `{uri, id, role, priority}`. Not "
             u"used with etcd"_s,
-            {settingWithChangeReport<&Config::cluster, &Cluster::machines>()}},
+            {Setting{
+                {}, &describeMachinesChange, &copyValue<&Config::cluster, &Cluster::machines>}}},
         {u"`cluster.id`"_s, AtStart, u"from `machines`, else the short host name"_s,
             u"the unique name of this machine: `[A-Za-z0-9._-]{1,64}`"_s,
             {settingWithChangeReport<&Config::cluster, &Cluster::id>()}},

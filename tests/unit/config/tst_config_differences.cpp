@@ -102,6 +102,9 @@ private Q_SLOTS:
             u"[ws://10.0.0.2:3001, ws://10.0.0.3:3001] -> [ws://10.0.0.2:3001, c "
             "ws://10.0.0.3:3001 witness]"_s,
             false);
+        row("prefer: live", changed("  machines", "  prefer: [10.0.0.3, cm-1]\n  machines"),
+            u"cluster.machines"_s,
+            u"priority of cm-1 100 -> 101, priority of ws://10.0.0.3:3001 100 -> 102"_s, false);
         row("role: live", changed("  machines", "  role: standby\n  machines"), u"cluster.role"_s,
             u"voter -> standby"_s, false);
         row("priority: live", changed("  machines", "  priority: 7\n  machines"),
