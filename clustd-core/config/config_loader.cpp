@@ -3,6 +3,7 @@
 #include "config/config_checks.h"
 #include "config/config_keys.h"
 #include "config/hidden_secrets.h"
+#include "config/host_record.h"
 #include "config/instance.h"
 #include "config/sections.h"
 #include "config/stored_machine_id.h"
@@ -95,6 +96,22 @@ Loaded asItWasNamed(Loaded loaded, LoadOptions options)
     return kept;
 }
 
+/// If this host matches no entry of @p loaded, reads the file again under the host's recorded id.
+Loaded withRecordedId(Loaded loaded, LoadOptions options)
+{
+    const Cluster &cluster = loaded.asFarAsRead.cluster;
+    if (options.host || !cluster.isUnlisted || cluster.id != NodeId())
+        return loaded;
+    options.host = loaded.host;
+    options.host->id = recordedIdOf(loaded.asFarAsRead, loaded.host);
+    if (options.host->id.isEmpty())
+        return loaded;
+    Loaded recorded = parseConfig(loaded.yaml, loaded.file, std::move(options));
+    if (!recorded.asFarAsRead.cluster.ownEntry)
+        return loaded;
+    return recorded;
+}
+
 } // namespace
 
 QString Loaded::faultText() const
@@ -136,7 +153,7 @@ Loaded parseConfig(const QByteArray &text, const QString &file, LoadOptions opti
     loaded.lines = std::move(reading.lines);
     sortByLine(loaded.findings.faults);
     sortByLine(loaded.findings.warnings);
-    return loaded;
+    return withRecordedId(std::move(loaded), std::move(options));
 }
 
 Loaded loadConfig(const QString &path, LoadOptions options)

@@ -144,7 +144,8 @@ private:
         else
             m_reading.findings.fault({m_cluster.line(u"machines"_s), u"cluster.machines"_s,
                 u"no entry matches this machine (%1)"_s.arg(m_host.text()),
-                u"add this machine to the list, or set server.remote_address"_s});
+                u"add this machine to the list, or set server.remote_address. If this host was "
+                u"renamed, restore its name or set CLUSTD_ID to its id instead"_s});
         m_config.cluster.isUnlisted = !m_listed.empty();
     }
 

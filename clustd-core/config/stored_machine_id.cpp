@@ -45,9 +45,8 @@ QString keptName(const Config &config)
         return {};
     const QString present = QString::fromStdString(config.cluster.id.value());
     QStringList names;
-    for (const QString &directory : usesDefaultStateDirectory(config)
-            ? defaultStateDirectories(config)
-            : QStringList{config.stateDir}) {
+    const QStringList directories = possibleStateDirectories(config);
+    for (const QString &directory : directories) {
         if (const QList<QByteArray> words = readStoredIdAndAddress(directory);
             words.value(1) == address)
             names += QString::fromUtf8(words[0]);
@@ -62,6 +61,12 @@ QStringList defaultStateDirectories(const Config &config)
     for (const QString &name : directory.entryList({u"state-*"_s}, QDir::Dirs, QDir::Name))
         paths += directory.filePath(name);
     return paths;
+}
+
+QStringList possibleStateDirectories(const Config &config)
+{
+    return usesDefaultStateDirectory(config) ? defaultStateDirectories(config)
+                                             : QStringList{config.stateDir};
 }
 
 bool isThisMachinesStateDirectory(const Config &config, const QString &directory)

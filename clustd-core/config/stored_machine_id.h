@@ -24,6 +24,9 @@ inline constexpr auto kKeptName = "machine";
 /// All directories `state-<id>` next to the configuration file, for any id.
 [[nodiscard]] QStringList defaultStateDirectories(const Config &config);
 
+/// The state directories that this machine may have used under another id.
+[[nodiscard]] QStringList possibleStateDirectories(const Config &config);
+
 /// Whether the state directory @p directory belongs to this machine. It does if the address stored
 /// in it matches the configured address.
 [[nodiscard]] bool isThisMachinesStateDirectory(const Config &config, const QString &directory);

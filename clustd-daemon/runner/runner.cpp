@@ -1,6 +1,7 @@
 #include "runner/runner.h"
 
 #include "config/config_loader.h"
+#include "config/host_record.h"
 #include "config/stored_machine_id.h"
 #include "config_warnings.h"
 #include "drivers/chain/former_run.h"
@@ -317,6 +318,10 @@ Result<void> Runner::start()
         return opened;
     }
     m_storage.keepFile(QLatin1StringView(config::kKeptName), config::keptNameText(m_setup.config));
+    const QByteArray hostRecord = config::hostRecordText(
+        m_setup.config, config::Host::ofThisMachine(), config::Uplink::ofThisMachine());
+    if (!hostRecord.isEmpty())
+        m_storage.keepFile(QLatin1StringView(config::kHostRecordName), hostRecord);
     m_storage.keepFile(QLatin1StringView(drivers::kRunRecordName), m_reader.runRecord());
     followConfig();
     const std::vector<config::Machine> &others = m_setup.config.cluster.machines;

@@ -2,6 +2,7 @@
 // namespaces of this process; needs root.
 
 #include "config/config_loader.h"
+#include "config/host_record.h"
 #include "config/stored_machine_id.h"
 #include "unit/config/sample_config.h"
 
@@ -56,6 +57,37 @@ private Q_SLOTS:
         for (const QString &words : {u"link set lo up"_s, u"addr add 10.9.8.1/32 dev lo"_s,
                  u"addr add 10.9.8.4/32 dev lo"_s})
             QCOMPARE(QProcess::execute(u"ip"_s, words.split(u' ')), 0);
+    }
+
+    void aRenamedHostBehindNatKeepsItsIdButACloneDoesNot()
+    {
+        const Uplink here{u"10.9.8.1"_s, u"02:00:00:00:00:01"_s};
+        const Uplink elsewhere{u"10.9.8.7"_s, u"02:00:00:00:00:07"_s};
+        for (const char *stateDir : {"", "state_dir: var\n"}) {
+            const QTemporaryDir dir;
+            const QString file = dir.filePath(u"config.yml"_s);
+            const QByteArray yaml = listing("{uri: ws://203.0.113.1:3001, id: web3}", stateDir);
+            call("web3");
+            const Loaded first = parseConfig(yaml, file);
+            QVERIFY2(first.config, qPrintable(first.faultText()));
+            const auto recordOn = [&](const Uplink &uplink) {
+                return hostRecordText(*first.config, first.host, uplink);
+            };
+            const QString path = first.config->stateDir + u'/' + QLatin1StringView(kHostRecordName);
+            call("db3");
+
+            write(path, recordOn(elsewhere));
+            QVERIFY(parseConfig(yaml, file).asFarAsRead.cluster.isUnlisted);
+            QVERIFY(recordOn(here).isEmpty());
+
+            // The original itself has got this address.
+            write(path, recordOn({here.address, elsewhere.mac}));
+            const Loaded renamed = parseConfig(yaml, file);
+            QVERIFY2(renamed.config, qPrintable(renamed.faultText()));
+            QVERIFY(renamed.config->cluster == first.config->cluster);
+            QCOMPARE(renamed.config->stateDir, first.config->stateDir);
+            QVERIFY(!parseConfig(QByteArray(yaml).replace("web3", "web4"), file).config);
+        }
     }
 
     void staysWhoItWas_data()
