@@ -97,6 +97,8 @@ bool arePortsOpen(
         own = QHostAddress(own) == seenAddress
             ? addressTowards(request.inviter()).value_or(QString())
             : QString();
+    else if (!seenAddress.isNull() && stableAddressFor(seenAddress) == QHostAddress(own))
+        own = seenAddress.toString();
     // Where a server holds the port already, for this machine alone, listen at the outer address.
     std::list<QTcpServer> listeners;
     QList<quint16> ports;
@@ -510,6 +512,12 @@ ExitCode executeJoin(const Arguments &arguments)
             = isAddressGiven ? checkGivenAddress(*self, config, *request, *answer) : Result<void>();
             !checked)
             return report(checked.error(), arguments);
+        // The members connect to a machine that they already list, so it need not reach them.
+        if (start.startsClustd() && own->loaded.yaml != answer->yaml && answer->isOpen) {
+            if (const Result<void> reached = checkListedAddresses(config, request->inviter());
+                !reached)
+                return report(reached.error(), arguments);
+        }
         if (look(start, *request, *answer, config, questions, arguments)) {
             QStringList notes = start.changes() + changesToDatabase(config, answer->notes);
             notes += describeDatabaseExposure(

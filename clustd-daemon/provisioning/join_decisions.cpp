@@ -3,6 +3,8 @@
 #include "config/config_loader.h"
 #include "config/stored_machine_id.h"
 #include "provisioning/membership.h"
+#include "provisioning/neighbours.h"
+#include "provisioning/own_address.h"
 
 #include <algorithm>
 
@@ -20,6 +22,23 @@ bool isStateOfAnotherMachine(const config::Config &config)
     const NodeId owner = storedVoteOwner(config).value_or(NodeId(name.toStdString()));
     return owner != NodeId() && owner != config.cluster.id
         && !config::isThisMachinesStateDirectory(config, config.stateDir);
+}
+
+Error noMasterError(const control::ClusterStatus &own)
+{
+    Error error{ErrorCode::NoMaster, {}, u"no master has admitted this machine yet"_s,
+        u"see 'clustd status'"_s};
+    QStringList unreachable;
+    for (const control::NodeRow &row : own.nodes) {
+        if (!row.isReachable() && row.role != u"witness")
+            unreachable += row.uri;
+    }
+    if (!unreachable.isEmpty()) {
+        error.what += u", and it has no connection to "_s + unreachable.join(u", "_s);
+        error.remedy
+            += u". A machine behind NAT must be listed at its public address (--address)"_s;
+    }
+    return error;
 }
 
 } // namespace
@@ -57,13 +76,34 @@ bool mustDiscardStoredState(
     return answer.hasMaster || (state && state->set->size() == 1);
 }
 
+Result<void> checkListedAddresses(const config::Config &config, const QUrl &inviter)
+{
+    const std::vector<config::Machine> &others = config.cluster.machines;
+    if (others.empty() || std::ranges::count(others, inviter, &config::Machine::uri) > 0)
+        return {};
+    QStringList listed;
+    for (const config::Machine &machine : others) {
+        if (isListening(machine.uri.host(), machine.uri.port()))
+            return {};
+        listed += machine.uri.authority();
+    }
+    return fail(ErrorCode::Refused, u"join"_s,
+        u"the inviting machine answers at %1, but cluster.machines lists only %2, which this "
+        u"machine cannot reach; nothing was changed"_s.arg(
+            inviter.authority(), listed.join(u", "_s)),
+        others.size() == 1
+            ? u"if that machine is behind NAT, repeat its 'clustd init' command with --force %1, "
+              u"and use a new join command"_s.arg(addressOptionFor(inviter))
+            : u"list the machines at addresses that this one can reach "
+              u"(/usr/share/doc/clustd/MACHINES.md)"_s);
+}
+
 Result<QString> checkAdmission(DaemonAccess &daemon)
 {
     const control::ClusterStatus own = daemon.status().value_or(control::ClusterStatus());
     const control::NodeRow *master = own.master ? own.find(*own.master) : nullptr;
     if (master == nullptr)
-        return fail(ErrorCode::NoMaster, {}, u"no master has admitted this machine yet"_s,
-            u"see 'clustd status'"_s);
+        return fail(noMasterError(own));
     if (master->id == own.self || own.set.voters.contains(own.self))
         return QString();
     const Result<control::ClusterStatus> remote = daemon.status(QUrl(master->uri));

@@ -16,6 +16,10 @@ namespace clustd::provisioning {
 [[nodiscard]] bool mustDiscardStoredState(
     const config::Config &config, const runner::JoinKey &key, const JoinRequest::Answer &answer);
 
+/// Fails if @p inviter is not an address in @p config, and no machine answers at its listed
+/// address. A new machine could then never ask for its admission. Blocks. Errors: Refused.
+[[nodiscard]] Result<void> checkListedAddresses(const config::Config &config, const QUrl &inviter);
+
 /// Asks the master whether it has admitted this machine, whose daemon must be running. Blocks.
 /// @return an empty string if this machine is a member. If the master is waiting for an operator or
 /// a tool to edit its configuration file, the text says so. Errors: NoMaster, if no master answers;

@@ -100,6 +100,26 @@ bool isAddressInUseByArpProbe(const QString &floating, const QString &interfaceN
 
 } // namespace
 
+QHostAddress stableAddressFor(const QHostAddress &address)
+{
+    if (address.protocol() != QAbstractSocket::IPv6Protocol || !address.isGlobal())
+        return address;
+    const QList<QNetworkAddressEntry> entries
+        = QNetworkInterface::interfaceFromName(interfaceOf(address.toString())).addressEntries();
+    QHostAddress stable = address;
+    for (const QNetworkAddressEntry &entry : entries) {
+        if (entry.dnsEligibility() == QNetworkAddressEntry::DnsIneligible
+            || !address.isInSubnet(entry.ip(), entry.prefixLength()))
+            continue;
+        if (entry.ip() == address)
+            return address;
+        // An autoconfigured address has a lifetime. One without may be keepalived's virtual IP.
+        if (stable == address || !entry.isPermanent())
+            stable = entry.ip();
+    }
+    return stable;
+}
+
 Result<QString> addressTowards(const QUrl &other)
 {
     QUdpSocket socket;
@@ -110,7 +130,7 @@ Result<QString> addressTowards(const QUrl &other)
             u"correct the address, or give this machine's own address with --address"_s);
     QHostAddress address = socket.localAddress();
     address.setScopeId({});
-    return address.toString();
+    return stableAddressFor(address).toString();
 }
 
 QStringList localAddressesReachableByPeers(const QString &floating, const QList<QHostAddress> &vips)

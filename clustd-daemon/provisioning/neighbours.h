@@ -11,7 +11,11 @@
 /// all functions block, for a few seconds at most.
 namespace clustd::provisioning {
 
-/// Returns the source address that this machine uses to reach @p other. It may resolve a host name,
+/// If @p address is a temporary IPv6 address of this machine (RFC 8981), returns the stable address
+/// in the same subnet. Otherwise returns @p address.
+[[nodiscard]] QHostAddress stableAddressFor(const QHostAddress &address);
+
+/// Returns the stable address from which this machine reaches @p other. It may resolve a host name,
 /// but sends nothing to @p other. Errors: Usage.
 [[nodiscard]] Result<QString> addressTowards(const QUrl &other);
 

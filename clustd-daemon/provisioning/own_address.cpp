@@ -33,15 +33,6 @@ Result<ProbeResult> observeProbe(quint16 bindPort, const std::function<Result<bo
         : ProbeResult::AnotherMachine;
 }
 
-/// Returns the option that selects @p uri, as it is typed in a shell.
-QString addressOptionFor(const QUrl &uri)
-{
-    const QString text = uri.port() == control::kUsualPort && !uri.host().contains(u':')
-        ? uri.host()
-        : uri.authority();
-    return (text.contains(u'[') ? u"--address '%1'"_s : u"--address %1"_s).arg(text);
-}
-
 QUrl withSeenAddress(QUrl uri, const AddressProbes &probes)
 {
     uri.setHost(probes.seenAddress.toString());
@@ -68,6 +59,14 @@ QString wrongAddressRemedy(const QUrl &uri, const AddressProbes &probes)
 }
 
 } // namespace
+
+QString addressOptionFor(const QUrl &uri)
+{
+    const QString text = uri.port() == control::kUsualPort && !uri.host().contains(u':')
+        ? uri.host()
+        : uri.authority();
+    return (text.contains(u'[') ? u"--address '%1'"_s : u"--address %1"_s).arg(text);
+}
 
 bool isForeignAddress(const QString &host)
 {

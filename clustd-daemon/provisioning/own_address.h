@@ -32,6 +32,9 @@ struct AddressProbes
     std::function<ProbeResult()> fromHere;
 };
 
+/// Returns the option that selects @p uri, as it is typed in a shell.
+[[nodiscard]] QString addressOptionFor(const QUrl &uri);
+
 /// Whether @p host is an IP address that no interface of this machine has.
 [[nodiscard]] bool isForeignAddress(const QString &host);
 
