@@ -3,6 +3,7 @@
 #include "commands/control_session.h"
 #include "commands/text_table.h"
 #include "config/config_text.h"
+#include "control/control_client.h"
 #include "drivers/contract/driver_type.h"
 #include "util/duration_text.h"
 #include "version.h"
@@ -101,6 +102,15 @@ public:
                 m_found.push_back(
                     {u"alarm"_s, u"%1 (%2): %3"_s.arg(alarm.code, alarm.node, alarm.text), {}});
         }
+        return std::move(m_found);
+    }
+
+    /// Compares only @p row, which is in the status of another machine.
+    std::vector<PeerDifference> ofRow(const control::NodeRow &row)
+    {
+        if (!m_machine.id.isEmpty())
+            compare(u"cluster.id"_s, row.id, m_machine.id);
+        compareOwnRow(row);
         return std::move(m_found);
     }
 
@@ -243,7 +253,28 @@ tl::expected<ClusterStatus, wire::ResponseError> statusOf(const Config &file, co
     return std::move(*status);
 }
 
+/// A witness needs no open port. If it has none, uses this machine's status @p own instead. Other
+/// differences of the witness appear as alarms in that status.
+void compareIndirectly(PeerReport &report, Comparison comparison, const ClusterStatus &own)
+{
+    const control::NodeRow *row = connectedWitnessAt(report.uri, own);
+    if (row == nullptr
+        || control::toError(*report.failure, report.uri).code == ErrorCode::Forbidden)
+        return;
+    report.id = row->id;
+    report.failure.reset();
+    report.differences = comparison.ofRow(*row);
+    report.isIndirect = true;
+}
+
 } // namespace
+
+const control::NodeRow *connectedWitnessAt(const QString &uri, const ClusterStatus &status)
+{
+    const auto row = std::ranges::find(status.nodes, uri, &control::NodeRow::uri);
+    return row != status.nodes.end() && row->role == u"witness" && row->isReachable() ? &*row
+                                                                                      : nullptr;
+}
 
 std::vector<PeerDifference> differencesOf(const Config &file, const QString &uri,
     const ClusterStatus &status, const std::map<QString, QString> &ids)
@@ -260,7 +291,8 @@ std::vector<PeerReport> askPeers(const Config &file)
     std::vector<PeerReport> reports;
     std::vector<std::optional<ClusterStatus>> answers;
     std::map<QString, QString> ids;
-    for (const Listed &one : listedIn(file, {})) {
+    const std::vector<Listed> listed = listedIn(file, {});
+    for (const Listed &one : listed) {
         auto status = statusOf(file, one);
         PeerReport report{one.uri, one.id, one.isSelf, {}, {}};
         if (status) {
@@ -270,6 +302,8 @@ std::vector<PeerReport> askPeers(const Config &file)
         } else {
             report.failure = status.error();
             answers.emplace_back();
+            if (const std::optional<ClusterStatus> &own = answers.front())
+                compareIndirectly(report, Comparison(file, listed, one, *own), *own);
         }
         reports.push_back(std::move(report));
     }
@@ -301,7 +335,9 @@ QString peersText(const std::vector<PeerReport> &reports)
         if (!report.ownKeys.isEmpty())
             lines += u"%1 differs, possibly on purpose"_s.arg(report.ownKeys.join(u", "_s));
         if (lines.isEmpty())
-            lines += u"no differences"_s;
+            lines += report.isIndirect
+                ? u"no differences in what it reports to this machine; it accepts no connection"_s
+                : u"no differences"_s;
         QString name = report.id.isEmpty() ? u"(id not yet known)"_s : report.id;
         if (report.isSelf)
             name += u" (this)"_s;
@@ -326,6 +362,8 @@ QJsonArray peersJson(const std::vector<PeerReport> &reports)
             {u"differences"_s, differences}};
         if (!report.ownKeys.isEmpty())
             object.insert(u"own_keys"_s, QJsonArray::fromStringList(report.ownKeys));
+        if (report.isIndirect)
+            object.insert(u"indirect"_s, true);
         if (report.failure) {
             object.insert(u"code"_s, report.failure->code);
             object.insert(u"error"_s, report.failure->message);

@@ -31,7 +31,13 @@ struct PeerReport
     std::optional<wire::ResponseError> failure; ///< Why it gave no answer
     std::vector<PeerDifference> differences;
     QStringList ownKeys = {}; ///< Those that differ too, which may be meant
+    /// The witness could not be asked, so only what it reports to this machine was compared.
+    bool isIndirect = false;
 };
+
+/// Returns the row of the witness at @p uri if it is connected, or null.
+[[nodiscard]] const control::NodeRow *connectedWitnessAt(
+    const QString &uri, const control::ClusterStatus &status);
 
 /// The differences of the machine at @p uri, which says @p status of itself and the cluster.
 /// @param ids uri -> id of all machines of the file as far as they are known

@@ -153,9 +153,10 @@ ExitCode executeDoctor(const Arguments &arguments)
     }
     list += examineClock() + examineRights();
     if (loaded.config) {
-        list += told + examineLastNets(*loaded.config) + examineNetwork(*loaded.config, isUp)
-            + examineCertificates(*loaded.config) + examineState(*loaded.config)
-            + examineDrivers(*loaded.config) + examineMounts(*loaded.config)
+        list += told + examineLastNets(*loaded.config)
+            + examineNetwork(*loaded.config, isUp, status) + examineCertificates(*loaded.config)
+            + examineState(*loaded.config) + examineDrivers(*loaded.config)
+            + examineMounts(*loaded.config)
             + provisioning::examineHeartbeatInterface(*loaded.config)
             + provisioning::examineDatabaseExposure(
                 *loaded.config, isUp ? provisioning::dataPeersOf(*loaded.config) : QStringList())

@@ -1,5 +1,6 @@
 #include "commands/doctor_checks.h"
 
+#include "commands/check_peers.h"
 #include "commands/stall_tolerance.h"
 #include "config/config_checks.h"
 #include "control/slow_link.h"
@@ -104,8 +105,8 @@ Finding limitOf(const QString &subject, int capability, int resource, quint64 en
 
 /// One line for each address of the machine's name: links take whichever answers first.
 /// @param what "machine" or "etcd"; @param program that listens there
-QList<Finding> examineServer(
-    const QString &what, const QString &program, const QUrl &uri, const config::Config &config)
+QList<Finding> examineServer(const QString &what, const QString &program, const QUrl &uri,
+    const config::Config &config, bool isConnectedWitness = false)
 {
     const bool isQuorum = config.cluster.election == config::ElectionMode::Quorum;
     const Duration rtt = isQuorum ? config.timing.roundTripMax() : config.timing.rtt;
@@ -128,7 +129,12 @@ QList<Finding> examineServer(
         const QString where = literal.isNull()
             ? u"%1 (%2)"_s.arg(uri.toString(), address.toString())
             : uri.toString();
-        if (!isReached)
+        if (!isReached && isConnectedWitness)
+            list.push_back({what, Health::Ok,
+                where
+                    + u" accepts no connection, but this witness is connected and needs no open port"_s,
+                {}});
+        else if (!isReached)
             list.push_back({what, Health::Warning, u"%1: %2"_s.arg(where, socket.errorString()),
                 addresses.size() == 1
                     ? u"check that %1 is running there and that no firewall blocks the port"_s.arg(
@@ -267,7 +273,8 @@ Finding examinePort(const config::Config &config, bool isDaemonUp)
         u"find the process with 'ss -ltnp', or change server.bind_port"_s};
 }
 
-QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp)
+QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp,
+    const std::optional<control::ClusterStatus> &status)
 {
     QList<Finding> list{examinePort(config, isDaemonUp)};
     // Of a running daemon it is an alarm.
@@ -280,7 +287,8 @@ QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp)
     if (config.cluster.election == config::ElectionMode::Etcd)
         list += examineEtcd(config);
     for (const config::Machine &machine : config.cluster.machines)
-        list += examineServer(u"machine"_s, u"clustd"_s, machine.uri, config);
+        list += examineServer(u"machine"_s, u"clustd"_s, machine.uri, config,
+            status && connectedWitnessAt(machine.uri.toString(), *status) != nullptr);
     return list;
 }
 

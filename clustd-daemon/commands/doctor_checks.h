@@ -28,7 +28,8 @@ using provisioning::factOf;
 /// Whether our port is free.
 [[nodiscard]] Finding examinePort(const config::Config &config, bool isDaemonUp);
 /// The same, and whether the others can be reached.
-[[nodiscard]] QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp);
+[[nodiscard]] QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp,
+    const std::optional<control::ClusterStatus> &status);
 /// Whether each server of etcd lets this machine in and will go on doing so.
 [[nodiscard]] QList<Finding> examineEtcd(const config::Config &config);
 /// Certificates in files of the configuration that end soon.
