@@ -60,6 +60,21 @@ bool shouldBeReachableFromHere(
     return false;
 }
 
+/// Returns the name of the tunnel in whose subnet @p address is, or an empty string.
+QString tunnelWithSubnetOf(const QHostAddress &address, const QList<QNetworkInterface> &interfaces)
+{
+    for (const QNetworkInterface &interface : interfaces) {
+        if (!interface.flags().testFlag(QNetworkInterface::IsPointToPoint))
+            continue;
+        const QList<QNetworkAddressEntry> entries = interface.addressEntries();
+        for (const QNetworkAddressEntry &entry : entries) {
+            if (address.isInSubnet(entry.ip(), entry.prefixLength()))
+                return interface.name();
+        }
+    }
+    return {};
+}
+
 } // namespace
 
 bool canProbe(const QHostAddress &address, const QList<QNetworkInterface> &interfaces)
@@ -110,6 +125,8 @@ void AddressProbe::updateTargets()
         std::erase_if(configured, [&](const Target &target) {
             return !shouldBeReachableFromHere(target.address, interfaces);
         });
+        for (Target &target : configured)
+            target.tunnel = tunnelWithSubnetOf(target.address, interfaces);
         const auto unroutedCount = std::erase_if(
             configured, [](const Target &target) { return !hasRouteTo(target.address); });
         m_nextTargetsUpdateAt
@@ -243,6 +260,16 @@ void AddressProbe::updateAlarm()
         code, [&](const QString &machine) { return !isRaised || machine != master; });
     if (!isRaised)
         return;
+    const Target &target = m_targetsToProbe[m_schedule.currentAddressIndex()];
+    if (!target.tunnel.isEmpty()) {
+        m_alarms.set(true, code, master,
+            u"%1 has the virtual IP %2, but %3 gets no answer from that address through the tunnel "
+            u"%4. A tunnel has no ARP, so it does not learn that the address has moved; WireGuard "
+            u"sends it to the one peer whose AllowedIPs contain it. Use a dns driver instead, or "
+            u"put the address on a layer-2 network, such as VXLAN over the tunnel"_s.arg(
+                master, target.address.toString(), m_self.id(), target.tunnel));
+        return;
+    }
     m_alarms.set(true, code, master,
         u"%1 has the virtual IP %2, but %3 gets no answer from that address, so clients probably "
         u"get none either. Check that the firewall of %1 allows the service's ports and port %4 at "

@@ -59,6 +59,7 @@ private:
         /// A checksum of the configured virtual IP. It is compared with the checksum that the
         /// master reports, to verify that both machines have the same address configured.
         QString virtualIpChecksum;
+        QString tunnel = {}; ///< The local tunnel interface in whose subnet the address is, if any.
 
         friend bool operator==(const Target &, const Target &) = default;
     };
