@@ -85,6 +85,11 @@ QList<AlarmText> serviceAlarms()
             u"nothing, because the other machines probably depend on the same file server."_s,
             u"Check the file server and the network. If only this machine is affected, switch "
             u"over. The alarm clears when the mount answers."_s},
+        {u"unit-not-fenced"_s,
+            u"A systemd unit starts Docker containers. They survive a kill of the unit, so a "
+            u"network partition can cause split brain."_s,
+            u"Replace the driver with one of [`type: container`](drivers/container.md). If the "
+            u"containers may run on all machines at once, set `run_on: all`."_s},
         {u"job-ended"_s,
             u"The `run` program of an `exec` driver has exited with code 0, and clustd does "
             u"not start it again."_s,
@@ -111,7 +116,8 @@ QList<AlarmText> virtualIpAlarms()
             u"the virtual IP, and that both machines have a link to the clients' network. "
             u"If the network filters ARP, as most hosting providers do, move the address with "
             u"the provider's API: see [PROVIDERS.md](PROVIDERS.md). If only clustd's port is "
-            u"blocked at the virtual IP, open the port or set `probe: false`."_s},
+            u"blocked at the virtual IP, open the port or set `probe: false`. "
+            u"A virtual IP cannot move within a tunnel without ARP, such as WireGuard."_s},
         {u"port-not-listening"_s,
             u"The service has started, but the master neither listens on nor forwards one of the "
             u"[`ports`](drivers/vip.md#watching-the-services-ports) at the virtual IP. clustd "
@@ -457,7 +463,7 @@ QList<AlarmText> connectionAlarms()
             u"Stop clustd on one of the two machines, and give it a different `id` or host "
             u"name. Never run a copy of a cluster member: that can cause split brain."_s},
         {u"cloned-machine"_s,
-            u"The same clustd process appears to connect from two IP addresses. Either that "
+            u"The same clustd process answers from two IP addresses at once. Either that "
             u"machine has two addresses, or a running virtual machine was cloned."_s,
             u"If both addresses belong to one machine, you can ignore the alarm. Otherwise, "
             u"stop the clone immediately."_s},

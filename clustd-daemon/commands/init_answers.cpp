@@ -263,6 +263,8 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
     if (const Result<void> read = askForMissingServiceSettings(cluster, arguments, questions);
         !read)
         return fail(read.error());
+    if (const Result<void> checked = checkUnitsCanBeFenced(cluster); !checked)
+        return fail(checked.error());
     const QString given = arguments.value(u"address"_s);
     const Result<QString> address
         = given.isEmpty() ? determineLocalAddress(cluster, questions) : given;

@@ -4,6 +4,7 @@
 #include "config/config_loader.h"
 #include "config/instance.h"
 #include "control/control_api.h"
+#include "drivers/systemd/docker_unit.h"
 #include "drivers/systemd/wrapper_unit.h"
 #include "output.h"
 #include "provisioning/check_choice.h"
@@ -28,6 +29,8 @@ Result<QString> entriesForExistingCluster(const config::Config &config, const Ar
         return QString();
     cluster->self.uri = config.server.remoteAddress;
     Result<void> done = detectDriverSettings(*cluster);
+    if (done)
+        done = checkUnitsCanBeFenced(*cluster);
     if (done)
         done = chooseInterfaces(*cluster, arguments);
     const bool usesExistingVips = cluster->vips.isEmpty();
@@ -67,6 +70,19 @@ void resolveServiceUnits(NewCluster &cluster)
     }
     resolved.removeDuplicates();
     cluster.services = resolved;
+}
+
+Result<void> checkUnitsCanBeFenced(const NewCluster &cluster)
+{
+    if (cluster.areServicesEverywhere)
+        return {};
+    for (const QString &unit : cluster.services) {
+        if (const auto found = drivers::findDockerUnit(drivers::UnitCommands::query(unit)))
+            return fail(ErrorCode::Refused, u"--service"_s, found->what,
+                u"disable the unit and use --compose DIRECTORY instead. If the containers may run "
+                u"on all machines at once, add --everywhere"_s);
+    }
+    return {};
 }
 
 Result<void> inspectServices(NewCluster &cluster, const Arguments &arguments)

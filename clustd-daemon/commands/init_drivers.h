@@ -20,4 +20,7 @@ void resolveServiceUnits(provisioning::NewCluster &cluster);
 [[nodiscard]] ExitCode suggestDrivers(
     const QString &file, const Error &refusal, const Arguments &arguments);
 
+/// Fails if a unit that is to run only on the master starts Docker containers. Errors: Refused.
+[[nodiscard]] Result<void> checkUnitsCanBeFenced(const provisioning::NewCluster &cluster);
+
 } // namespace clustd::daemon

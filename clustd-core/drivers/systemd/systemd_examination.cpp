@@ -1,5 +1,6 @@
 #include "drivers/systemd/systemd_examination.h"
 
+#include "drivers/systemd/docker_unit.h"
 #include "drivers/systemd/freeze_obstacle.h"
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/systemd_settings.h"
@@ -107,6 +108,9 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
               u"or hangs"_s.arg(name, unit.unit()),
             .remedy = u"set last_resort: reset"_s,
             .isForLastResort = true};
+    if (const std::optional<Finding> docker = findDockerUnit(UnitCommands::of(examined.units));
+        docker && driver.runOn == RunOn::Master)
+        list += *docker;
     if (isContainerOutside(examined.units.last()))
         list += {subject, Health::Warning,
             u"%1: the container runs outside %2, so it would survive a kill"_s.arg(

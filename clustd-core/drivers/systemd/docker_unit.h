@@ -1,0 +1,55 @@
+#pragma once
+
+#include "drivers/contract/finding.h"
+
+#include <QFutureWatcher>
+#include <QObject>
+#include <QStringList>
+
+#include <optional>
+
+/// Recognises units that start Docker containers. The containers belong to Docker's daemon, so a
+/// fence of such a unit kills only the client.
+namespace clustd::drivers {
+
+class UnitState;
+
+/// What a unit runs.
+struct UnitCommands
+{
+    QString unit;
+    QStringList lines; ///< ExecStartPre=, ExecStart= and ExecStartPost=.
+    QString controlGroup; ///< Empty unless the unit is running.
+
+    [[nodiscard]] static QList<UnitCommands> of(const QList<UnitState> &units);
+    /// Asks systemctl about the system unit @p name and the units that it triggers. Blocks.
+    [[nodiscard]] static QList<UnitCommands> query(const QString &name);
+
+    friend bool operator==(const UnitCommands &, const UnitCommands &) = default;
+};
+
+/// Returns a warning for the first unit that starts a container in its commands, in a shell script
+/// that they name, or in a running process. Reads files, so it may block.
+[[nodiscard]] std::optional<Finding> findDockerUnit(const QList<UnitCommands> &units);
+
+/// Raises the alarm `unit-not-fenced`. Thread: drivers; the files are read on a worker.
+class DockerUnitWatch : public QObject
+{
+    Q_OBJECT
+
+public:
+    explicit DockerUnitWatch(QObject *parent);
+
+    /// Examines the units again if their commands have changed, or if they have started or stopped.
+    void update(const QList<UnitState> &units);
+
+Q_SIGNALS:
+    void alarmed(const QString &code, const QString &what);
+
+private:
+    QList<UnitCommands> m_examined;
+    QFutureWatcher<QString> m_examination;
+    QString m_alarmText;
+};
+
+} // namespace clustd::drivers

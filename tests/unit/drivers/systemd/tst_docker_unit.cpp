@@ -1,0 +1,62 @@
+// Is a unit that starts Docker containers recognised, and one that only mentions Docker left alone?
+
+#include "drivers/systemd/docker_unit.h"
+#include "drivers/systemd/unit_state.h"
+
+#include <QSignalSpy>
+#include <QTemporaryFile>
+#include <QTest>
+
+using namespace clustd::drivers;
+using namespace Qt::Literals::StringLiterals;
+
+class TestDockerUnit : public QObject
+{
+    Q_OBJECT
+
+    static QList<UnitState> unitRunning(const QString &command)
+    {
+        return {UnitState(u"web.service"_s, {{u"ExecStart"_s, QStringList{command}}})};
+    }
+
+private Q_SLOTS:
+    void recognisesCommandsAndScripts_data()
+    {
+        QTest::addColumn<bool>("startsContainer");
+        for (const char *command : {"/usr/bin/docker compose up", "docker run --rm app",
+                 "/usr/local/bin/docker-compose -f /srv/a.yml -p web up -d", "docker start -a web",
+                 "docker --context default container run app", "docker compose \\\n --verbose up",
+                 "/bin/sh -c echo starting; cd /srv && exec 'docker' compose run job"})
+            QTest::newRow(command) << true;
+        for (const char *command : {"docker pull app", "docker exec db npm run dump",
+                 "docker system prune -f", "docker compose -f up.yml pull", "docker-registry start",
+                 "backup /var/lib/docker", "# docker run app", "echo try docker run app",
+                 "podman run --cgroups=split docker.io/library/docker run"})
+            QTest::newRow(command) << false;
+    }
+    void recognisesCommandsAndScripts()
+    {
+        QFETCH(bool, startsContainer);
+        const QByteArray command = QTest::currentDataTag();
+        QTemporaryFile script;
+        QVERIFY(script.open() && script.write("#!/bin/bash\n" + command) > 0 && script.flush());
+        for (const QString &line : {QString::fromUtf8(command), script.fileName()})
+            QCOMPARE(
+                findDockerUnit(UnitCommands::of(unitRunning(line))).has_value(), startsContainer);
+    }
+
+    void theAlarmFollowsTheUnit()
+    {
+        DockerUnitWatch watch(nullptr);
+        const QSignalSpy alarms(&watch, &DockerUnitWatch::alarmed);
+        watch.update(unitRunning(u"docker compose up"_s));
+        QTRY_COMPARE(alarms.size(), 1);
+        QVERIFY(alarms.last().at(1).toString().contains(u"--compose"));
+        watch.update(unitRunning(u"worker"_s));
+        QTRY_COMPARE(alarms.size(), 2);
+        QVERIFY(alarms.last().at(1).toString().isEmpty());
+    }
+};
+
+QTEST_GUILESS_MAIN(TestDockerUnit)
+#include "tst_docker_unit.moc"
