@@ -14,7 +14,7 @@ from rig.checks import check
 from rig.nat import Nat
 from rig.shell import expect, invite, status, until
 
-FIRST, SECOND, HOME, NOWHERE = (f"203.0.113.{number}" for number in (1, 2, 3, 9))
+FIRST, SECOND, HOME, RENUMBERED, NOWHERE = (f"203.0.113.{number}" for number in (1, 2, 3, 4, 9))
 VIP = "10.9.0.100"
 
 
@@ -38,7 +38,11 @@ def init_accepts_a_public_address(sites):
     init = f"clustd init --vip {VIP}/32 --interface eth0 --address"
     refused(sites.first, f"{init} {VIP}", 3, VIP)
     refused(sites.first, f"{init} other={FIRST}", 2, "other is not its host name")
-    expect(sites.first, f"{init} {FIRST}", text="assumes NAT")
+    sites.first.write("/etc/systemd/system/shop.service", "[Service]\nExecStart=/bin/sh -c 'exec docker compose up'\n")
+    refused(sites.first, f"{init} {FIRST} --service shop", 1, "--compose")
+    expect(sites.first, f"{init} {sites.first.address}")
+    refused(sites.witness, invite(sites.first).replace(sites.first.address, FIRST) + " --witness", 1, f"--force --address {FIRST}")
+    expect(sites.first, f"{init} {FIRST} --force", text="assumes NAT")
     refused(sites.second, f"{init} {FIRST}", 2, "leads to another machine")
 
 
@@ -64,17 +68,26 @@ def only_a_witness_joins_if_its_port_leads_elsewhere(sites):
     until("all machines vote", lambda: all(len(status(host)["set"]["voters"]) == 3 for host in sites.hosts))
 
 
+def a_witness_needs_no_open_port(sites):
+    until("the witness is connected", lambda: status(sites.first).get("quorum", {}).get("reachable") == 3)
+    expect(sites.first, "clustd doctor | grep ^ok", text="needs no open port")
+    expect(sites.first, "clustd check --peers", text="no differences in what it reports")
+
+
 def machines_find_their_entries_after_apply_and_a_restart(sites):
-    expect(sites.witness, f"echo '# edited' >>{hosts.CONFIG}; clustd apply")
+    """One server also gets a new host name and a new public address."""
+    sites.second.set_up("hostname renamed")
+    sites.nat.forward(RENUMBERED, sites.second)
+    expect(sites.witness, f"sed -i s/{SECOND}/{RENUMBERED}/ {hosts.CONFIG}; clustd apply")
     for host in sites.hosts:
-        check(f"{host} has the new file", "# edited" in host.read(hosts.CONFIG))
+        check(f"{host} has the new file", RENUMBERED in host.read(hosts.CONFIG))
         expect(host, "clustd check; systemctl restart clustd")
     until("all machines are connected", lambda: all(status(host).get("quorum", {}).get("reachable") == 3 for host in sites.hosts))
 
 
 if __name__ == "__main__":
     story = [init_accepts_a_public_address, a_join_command_survives_refusals, only_a_witness_joins_if_its_port_leads_elsewhere,
-             machines_find_their_entries_after_apply_and_a_restart]
+             a_witness_needs_no_open_port, machines_find_their_entries_after_apply_and_a_restart]
     parser = steps.parser(__doc__, story)
     parser.add_argument("--program", required=True, help="clustd")
     options = parser.parse_args()
