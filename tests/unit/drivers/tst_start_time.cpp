@@ -74,11 +74,10 @@ private Q_SLOTS:
         web.release();
         QTRY_VERIFY(!checked.isEmpty());
         if (isReloaded) {
-            checked.clear();
             fixture.add(u"quick"_s, u"true"_s, u"true"_s);
             drivers.reconfigure({config, fixture.configs().front()}, fixture.scope());
             clock.advance(1s);
-            QTRY_VERIFY(!checked.isEmpty());
+            QTRY_VERIFY(drivers.rows().size() == 2 && drivers.rows()[1].state == u"started");
         }
         web.endByItself(u"crashed"_s);
         QTRY_COMPARE(failed.size(), 1);
