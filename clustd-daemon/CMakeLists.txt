@@ -59,10 +59,12 @@ add_library(clustd_daemon STATIC
     commands/demo.cpp
     commands/fence.cpp
     commands/fence_unit.cpp
+    commands/gate.cpp
     commands/keygen.cpp
     commands/load_config.cpp
     commands/run.cpp
     commands/own_daemon.cpp
+    commands/own_gate.cpp
     commands/own_guard.cpp
     commands/stop.cpp
     commands/token.cpp)

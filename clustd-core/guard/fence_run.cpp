@@ -137,6 +137,7 @@ bool removeAddressesOf(const FencePlan &plan, const FencePlan::Step &step)
 
 void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant deadline, Instant now)
 {
+    closeStartGate();
     m_plan = &plan;
     m_orphans = orphans;
     m_deadline = deadline;
@@ -153,6 +154,13 @@ void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant dead
     m_hasFailed = false;
     m_culprit = {};
     enterKilling(Phase::KillFirst, now);
+}
+
+/// The attempt repeats this, because the runner can create the permit until it has died.
+void FenceRun::closeStartGate() const
+{
+    if (*m_startPermit != '\0')
+        unlink(m_startPermit);
 }
 
 void FenceRun::hurryFrom(Instant time)
@@ -384,6 +392,7 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
     // The runner is killed first, so that it cannot start a unit after the stop job.
     const bool isRunnerGone
         = m_orphans.runner == 0 || killProcessOnce(m_orphans.runner, m_orphans.start);
+    closeStartGate();
     for (UnitBatch &batch : m_units)
         batch.advance(now);
     if (isKilling && !m_areProcessesGone)
@@ -461,6 +470,7 @@ void FenceRun::advanceKilling(Instant now)
 
 void FenceRun::finish()
 {
+    closeStartGate();
     for (const UnitBatch &batch : m_units) {
         if (const char *driver = batch.pendingDriver())
             fail(driver, batch.failure());

@@ -37,6 +37,10 @@ class FenceRun
 public:
     enum class State { Idle, Running, Stopped, Failed };
 
+    /// G16: each attempt deletes the file @p path before it kills anything.
+    /// @param path outlives this object; empty if there is no start gate
+    void setStartPermit(const char *path) { m_startPermit = path; }
+
     /// @param plan outlives the run
     /// @param deadline of the lease: commands share what is left of it; once passed only their own
     /// timeouts bind
@@ -78,6 +82,7 @@ public:
 private:
     enum class Phase { KillFirst, Commands, Addresses, KillLast };
 
+    void closeStartGate() const;
     void enterKilling(Phase phase, Instant now);
     [[nodiscard]] bool killOnce(bool isChildless) const;
     void advanceKilling(Instant now);
@@ -94,6 +99,7 @@ private:
     void fail(std::string_view culprit, const char *how = "");
 
     const FencePlan *m_plan = nullptr;
+    const char *m_startPermit = "";
     Orphans m_orphans;
     std::array<UnitBatch, 2> m_units; ///< One batch stops system units, the other user units.
     Instant m_deadline = kNever;

@@ -209,6 +209,7 @@ private:
     FenceRun::State carryOut(const FencePlan &plan, const Orphans &orphans, Instant deadline)
     {
         const OrdinaryScheduling ordinary;
+        m_run.setStartPermit(m_plans.startPermit());
         m_run.begin(plan, orphans, deadline, clusterNow());
         // The fencer begins so late that a working attempt may outlast the lease. Before a reset,
         // the attempt gets as much time as the guard's would have had.

@@ -55,6 +55,7 @@ GuardLoop::GuardLoop(
     , m_oomScore(oomScore())
     , m_restartDelay(options.restartDelayMin)
 {
+    m_fence.setStartPermit(plans.startPermit());
     sigprocmask(SIG_SETMASK, nullptr, &m_childMask);
     // In one step with the rest, or one that comes in between would end the new process.
     addEndingSignals(m_childMask);

@@ -69,6 +69,7 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
         number(owner.token), owner.runner);
 
     FenceRun run;
+    run.setStartPermit(plans.startPermit());
     const Instant end = clusterNow() + limit;
     // The lease was last renewed before this process began.
     const std::optional<Duration> lease = plans.leaseDuration();
@@ -122,10 +123,11 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
 
 } // namespace
 
-bool carryOutLeftOverPlan(
-    const std::string &planDirectory, Duration limit, std::vector<Incarnation> *former)
+bool carryOutLeftOverPlan(const std::string &planDirectory, Duration limit,
+    std::vector<Incarnation> *former, const std::string &startPermit)
 {
     PlanFile plans;
+    plans.setStartPermit(startPermit);
     return plans.open(planDirectory, limit) && carryOut(plans, limit, former);
 }
 
@@ -133,6 +135,7 @@ int runGuarded(const GuardOptions &options, const ChildMain &childMain)
 {
     tzset(); // Here, so that the times of log lines read no file while it fences.
     PlanFile plans;
+    plans.setStartPermit(options.startPermit);
     std::vector<Incarnation> former;
     if (!options.planDirectory.empty()
         && (!plans.open(options.planDirectory, kLeftOverMost)

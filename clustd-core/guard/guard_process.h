@@ -34,6 +34,7 @@ struct GuardOptions
     int beginAnew = -1;
     LastResortOptions lastResort; ///< G5; none: an alarm only
     WatchdogOptions watchdog;
+    std::string startPermit; ///< G16: every fence deletes this file first; empty if there is none.
     bool wantsRealtime
         = true; ///< Ask for locked memory, SCHED_RR and not to be chosen when memory runs out (G4)
 };
@@ -87,7 +88,7 @@ using ChildMain = std::function<int(GuardClient client, const ChildStart &start)
 /// Kills the caller's children too: it must have none of its own.
 /// @param former is filled with the incarnation that the plan belonged to
 /// @return false if something is left running, or another guard holds the directory
-[[nodiscard]] bool carryOutLeftOverPlan(
-    const std::string &planDirectory, Duration limit, std::vector<Incarnation> *former = nullptr);
+[[nodiscard]] bool carryOutLeftOverPlan(const std::string &planDirectory, Duration limit,
+    std::vector<Incarnation> *former = nullptr, const std::string &startPermit = {});
 
 } // namespace clustd::guard

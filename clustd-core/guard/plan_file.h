@@ -75,6 +75,11 @@ public:
     [[nodiscard]] bool open(const std::string &directory, Duration waitMost);
     [[nodiscard]] bool isOpen() const { return m_directory.has_value(); }
 
+    /// G16: the file that every fence deletes. It is not part of a plan, because the gate can be
+    /// open without one.
+    void setStartPermit(const std::string &path) { m_startPermit = path; }
+    [[nodiscard]] const char *startPermit() const { return m_startPermit.c_str(); }
+
     enum class Place {
         Same, ///< The folder's path leads to it
         Other, ///< The folder was deleted or replaced: what its path names is open now, and locked
@@ -123,6 +128,7 @@ private:
     [[nodiscard]] std::optional<Note> readNote(const char *name) const;
 
     std::optional<TrustedFolder> m_directory;
+    std::string m_startPermit;
     std::array<char, 36> m_boot{}; ///< Text of /proc/sys/kernel/random/boot_id
 };
 

@@ -126,6 +126,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
 
 ServiceControl::~ServiceControl()
 {
+    m_gate.step(GateEvent::Fence);
     endSuspension(drivers::Suspension::End::Kill);
     // Ends its thread when everything has stopped; each stop is bounded by its own timeout.
     QMetaObject::invokeMethod(m_chain, &drivers::MachineDrivers::shutdown, Qt::QueuedConnection);
@@ -142,10 +143,16 @@ void ServiceControl::onNews(const drivers::News &news)
         m_guard.setSuspendable(change->isSuspendable);
     if (drivers::newsOf<drivers::SuspensionFailed>(news)) {
         m_isTenureEnding = true;
+        m_gate.step(GateEvent::Fence);
         endSuspension(drivers::Suspension::End::Kill);
     }
     if (const auto *started = drivers::newsOf<ServiceStarted>(news))
         m_hasStarted = m_token == started->token;
+    if (drivers::newsOf<CleanUpEnded>(news))
+        m_gate.step(GateEvent::CleanedUp);
+    // The unit may have been edited in a way that its gate does not suit.
+    if (const auto *failure = drivers::newsOf<DriverFailed>(news); failure && !failure->hadStarted)
+        m_gate.updateDropIns();
     Q_EMIT said(news);
 }
 
@@ -160,6 +167,7 @@ void ServiceControl::onStopped(Term token)
     if (m_token == token) {
         m_token.reset();
         m_examination.setServing(false);
+        m_gate.step(GateEvent::Stopped);
         m_guard.sayStopped(token);
     }
     say(ServiceEnded{token});
@@ -253,6 +261,8 @@ void ServiceControl::carryOut(const ServiceCommand &command, const Masters &mast
         break;
     case Kind::Stop:
     case Kind::Fence:
+        if (m_token <= token) // The chain ignores the stop of an earlier tenure too.
+            m_gate.step(command.kind == Kind::Stop ? GateEvent::Stop : GateEvent::Fence);
         endSuspension(drivers::Suspension::End::Kill);
         m_start.reset();
         m_startTimer.stop();
@@ -323,6 +333,7 @@ void ServiceControl::onPlanHeld(Term token)
 
 void ServiceControl::startDrivers()
 {
+    m_gate.step(GateEvent::PlanHeld);
     m_startTimer.stop();
     QMetaObject::invokeMethod(
         m_chain,
@@ -371,8 +382,11 @@ Result<void> ServiceControl::reconfigure(const std::vector<drivers::DriverConfig
     m_checks.setChecks(drivers::checksAmong(all, m_isWitness), m_scope);
     if (m_advise)
         return {};
-    QMetaObject::invokeMethod(
-        m_chain, [this, drivers] { m_chain->reconfigure(drivers, m_scope); }, Qt::QueuedConnection);
+    m_gate.reconfigure(drivers, [this](const StartGate::Drivers &startable) {
+        QMetaObject::invokeMethod(
+            m_chain, [this, startable] { m_chain->reconfigure(startable, m_scope); },
+            Qt::QueuedConnection);
+    });
     return {};
 }
 
@@ -383,6 +397,8 @@ void ServiceControl::examineFresh(const std::vector<drivers::DriverConfig> &driv
 
 void ServiceControl::tell(const drivers::DriverOrder &order)
 {
+    if (const auto *pause = std::get_if<drivers::Pause>(&order))
+        m_gate.step(pause->isOn ? GateEvent::Paused : GateEvent::NotPaused);
     // In the chain's thread: a secret that a person chose is stretched first, which takes 0.1 s.
     QMetaObject::invokeMethod(
         m_chain,
@@ -404,11 +420,13 @@ void ServiceControl::moveDeadline(const election::DeadlineMoved &deadline)
     // The guard keeps the deadline of a suspension until it is given the plan again.
     if (m_isPlanGiven && (!m_suspended || !m_suspended->isFrozen || m_suspended->isResuming))
         m_guard.moveDeadline(deadline.token, deadline.deadline);
+    m_gate.updatePermit();
     thawIfGuarded();
 }
 
 void ServiceControl::restart(const std::vector<std::string> &drivers)
 {
+    m_gate.updatePermit();
     QStringList names;
     for (const std::string &driver : drivers)
         names += QString::fromStdString(driver);

@@ -7,6 +7,7 @@
 #include "mastership/services.h"
 #include "runner/guard_port.h"
 #include "runner/replication_password.h"
+#include "runner/start_gate.h"
 
 #include <QThread>
 #include <QTimer>
@@ -60,6 +61,7 @@ public:
     /// past while the service is stopped, starting, suspended or stopping.
     [[nodiscard]] Instant servingUntil() const;
 
+    [[nodiscard]] StartGate &startGate() { return m_gate; }
     [[nodiscard]] const drivers::ProcessScope &scope() const { return m_scope; }
     /// The drivers that were last handed to the chain; none on a witness.
     [[nodiscard]] const std::vector<drivers::DriverConfig> &configuredDrivers() const
@@ -101,6 +103,7 @@ private:
     ReplicationPassword m_password{m_config.cluster.name}; ///< Only the chain's thread uses it.
     drivers::MachineExamination m_examination;
     drivers::CheckThread m_checks;
+    StartGate m_gate;
     std::optional<drivers::Activation> m_start; ///< As soon as the guard holds its plan
     QTimer m_startTimer; ///< M2: until it is given up
     std::vector<control::DriverRow> m_rows;

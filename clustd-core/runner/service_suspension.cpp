@@ -12,6 +12,7 @@ void ServiceControl::suspend(Term token)
 {
     if (m_token != token)
         return;
+    m_gate.step(GateEvent::Suspend);
     // If the service is still suspended, the master regained its lease but lost it again before the
     // service was thawed. Cancel the pending thaw and extend the suspension.
     if (m_suspended) {
@@ -70,8 +71,10 @@ void ServiceControl::thawIfGuarded()
 
 void ServiceControl::endSuspension(Suspension::End how)
 {
-    if (m_suspended)
-        m_suspended->control->requestResumeOrKill(how);
+    if (!m_suspended)
+        return;
+    m_gate.step(how == Suspension::End::Resume ? GateEvent::Resume : GateEvent::Fence);
+    m_suspended->control->requestResumeOrKill(how);
     m_suspended.reset();
 }
 

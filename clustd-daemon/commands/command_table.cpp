@@ -27,6 +27,7 @@ Command reloadCommand();
 Command upgradeCommand();
 Command stopCommand();
 Command fenceCommand();
+Command gateCommand();
 Command drillCommand();
 Command driverCommand();
 Command doctorCommand();
@@ -139,6 +140,8 @@ std::vector<Command> makeCommandTable()
     add(upgradeCommand(),
         {{u"Upgrade all instances on this machine."_s, u"clustd upgrade --all"_s}});
     add(fenceCommand(), {{u"Stop the services after clustd was killed."_s, u"clustd fence"_s}});
+    add(gateCommand(),
+        {{u"Remove all start gates before a downgrade."_s, u"clustd gate remove --all"_s}});
     return table;
 }
 

@@ -8,6 +8,7 @@ target_sources(clustd_daemon PRIVATE
     commands/doctor.cpp
     commands/doctor_checks.cpp
     commands/doctor_etcd.cpp
+    commands/doctor_gate.cpp
     commands/doctor_mounts.cpp
     commands/doctor_notify.cpp
     commands/doctor_priority.cpp

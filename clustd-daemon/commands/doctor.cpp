@@ -156,7 +156,7 @@ ExitCode executeDoctor(const Arguments &arguments)
         list += told + examineLastNets(*loaded.config)
             + examineNetwork(*loaded.config, isUp, status) + examineCertificates(*loaded.config)
             + examineState(*loaded.config) + examineDrivers(*loaded.config)
-            + examineMounts(*loaded.config)
+            + examineStartGates(*loaded.config) + examineMounts(*loaded.config)
             + provisioning::examineHeartbeatInterface(*loaded.config)
             + provisioning::examineDatabaseExposure(
                 *loaded.config, isUp ? provisioning::dataPeersOf(*loaded.config) : QStringList())

@@ -36,6 +36,8 @@ using provisioning::factOf;
 [[nodiscard]] QList<Finding> examineCertificates(const config::Config &config);
 /// Network mounts that the fence does not end, and mount points that are writable while unmounted.
 [[nodiscard]] QList<Finding> examineMounts(const config::Config &config);
+/// Which of the master's systemd units have a start gate.
+[[nodiscard]] QList<Finding> examineStartGates(const config::Config &config);
 /// The programs and secrets that `notify` needs.
 [[nodiscard]] QList<Finding> examineNotify(const config::Config &config);
 [[nodiscard]] QList<Finding> examineTiming(const config::Config &config);

@@ -3,6 +3,7 @@
 #include "commands/driver_texts.h"
 #include "commands/load_config.h"
 #include "commands/own_daemon.h"
+#include "commands/own_gate.h"
 #include "commands/text_table.h"
 #include "drivers/contract/driver_state_file.h"
 #include "drivers/driver_factory.h"
@@ -118,6 +119,7 @@ public:
         } else if (action == u"stop") {
             await([&](auto done) { m_driver->stop(activation, done); });
         } else {
+            const TrialPermit permit(m_driver->config());
             await([&](auto done) { m_driver->start(activation, done); });
             const Outcome started = m_tried.outcome;
             if (!m_driver->canOutliveUs())

@@ -1,7 +1,9 @@
 #include "commands/command_table.h"
 #include "commands/fence_unit.h"
 #include "commands/own_daemon.h"
+#include "commands/own_gate.h"
 #include "control/control_api.h"
+#include "drivers/systemd/gate_drop_in.h"
 #include "guard/guard_process.h"
 #include "output.h"
 #include "plan_directory.h"
@@ -32,6 +34,7 @@ std::optional<QStringList> planDirectories(const Arguments &arguments)
 ExitCode executeFence(const Arguments &arguments)
 {
     killRestOfEndedUnit(Duration::zero());
+    closeGateOfEndedUnit();
     const Result<std::optional<Duration>> within = arguments.duration(u"within"_s);
     if (!within)
         return report(within.error());
@@ -41,10 +44,12 @@ ExitCode executeFence(const Arguments &arguments)
     const Instant deadline = clusterNow() + within->value_or(kWithinDefault);
     bool isStopped = true;
     for (const QString &directory : *directories) {
+        const QString permit = drivers::startPermitIn(directory + u"/.."_s);
         // Nothing was ever active where there is no folder.
         if (QFileInfo(directory).isDir())
             isStopped = guard::carryOutLeftOverPlan(QFile::encodeName(directory).toStdString(),
-                            within->value_or(kWithinDefault))
+                            within->value_or(kWithinDefault), nullptr,
+                            QFile::encodeName(permit).toStdString())
                 && isStopped;
         else if (arguments.isSet(u"plan-directory"_s))
             return report(
@@ -53,6 +58,8 @@ ExitCode executeFence(const Arguments &arguments)
     }
     // Fence commands may have left processes, and the next start must not meet one that is dying.
     killRestOfEndedUnit(deadline - clusterNow());
+    if (isStopped)
+        openGateAfterDeliberateStop();
     if (isStopped && !arguments.isJson() && !directories->isEmpty())
         printNote(
             u"nothing that a previous clustd started is left running, according to the fence plans "

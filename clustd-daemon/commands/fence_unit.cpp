@@ -24,14 +24,6 @@ constexpr std::chrono::milliseconds kUnitExitPollInterval{5};
 
 using StartTicksByPid = std::map<pid_t, quint64>;
 
-/// systemd.exec(5): ExecStop= also gets SERVICE_RESULT, but it runs while the main process lives.
-bool isAfterEndOfUnit()
-{
-    const pid_t mainPid = qEnvironmentVariableIntValue("MAINPID");
-    return qEnvironmentVariableIsSet("SERVICE_RESULT") && !runtimeDirectory().isEmpty()
-        && (mainPid == 0 || drivers::isKilled(mainPid));
-}
-
 /// This includes a shell or a pipeline around this process. Fence commands have their own groups.
 bool isOfThisCommandLine(const Process &process)
 {
@@ -57,6 +49,14 @@ bool killUnitOnce(const QByteArray &serviceCgroup, StartTicksByPid &killed)
 }
 
 } // namespace
+
+/// systemd.exec(5): ExecStop= also gets SERVICE_RESULT, but it runs while the main process lives.
+bool isAfterEndOfUnit()
+{
+    const pid_t mainPid = qEnvironmentVariableIntValue("MAINPID");
+    return qEnvironmentVariableIsSet("SERVICE_RESULT") && !runtimeDirectory().isEmpty()
+        && (mainPid == 0 || drivers::isKilled(mainPid));
+}
 
 QByteArray serviceCgroupIn(const QByteArray &cgroups)
 {

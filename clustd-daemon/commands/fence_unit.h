@@ -8,6 +8,9 @@
 /// would wait for one that hangs in the kernel before it ran the command.
 namespace clustd::daemon {
 
+/// Whether this process is the ExecStopPost= command of a unit.
+[[nodiscard]] bool isAfterEndOfUnit();
+
 /// Returns the line of /proc/PID/cgroup for the service whose own command has these @p cgroups.
 /// The result is empty for any other process, such as that of a login session or of a driver.
 [[nodiscard]] QByteArray serviceCgroupIn(const QByteArray &cgroups);

@@ -97,9 +97,11 @@ bool FirstStart::look(const config::Config &config, bool mayAsk)
     const bool isRunning = ControlSocket::find(config).has_value();
     bool isReady = lookAtKeepalived(config, mayAsk);
     m_enabledUnits.clear();
+    m_hasUngatedEnabledUnit = false;
     for (const Finding &one : QList{examinePort(config, isRunning)} + examineDrivers(config)) {
         if (m_startsClustd && !one.enabledUnit.isEmpty()) {
             m_enabledUnits += one.enabledUnit;
+            m_hasUngatedEnabledUnit = m_hasUngatedEnabledUnit || one.health == Health::Fault;
         } else if (one.health != Health::Ok) {
             isReady = isReady && one.health != Health::Fault;
             m_warnings += one.what;

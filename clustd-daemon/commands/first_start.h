@@ -46,8 +46,8 @@ public:
     /// Ends a command that cannot go on after look(): prints the reply for --json.
     [[nodiscard]] ExitCode reportNotReady() const;
     [[nodiscard]] bool replacesKeepalived() const { return !m_addressOfKeepalived.isEmpty(); }
-    /// The units that look() found enabled, although only clustd may start them.
-    [[nodiscard]] const QStringList &enabledUnits() const { return m_enabledUnits; }
+    /// Whether look() found an enabled unit that would start on a non-master too.
+    [[nodiscard]] bool hasUngatedEnabledUnit() const { return m_hasUngatedEnabledUnit; }
     /// What clearTheWay() will do, for people.
     [[nodiscard]] QStringList changes() const;
 
@@ -66,6 +66,7 @@ private:
     provisioning::HostSetup m_setup;
     QStringList m_warnings; ///< Those that look() has printed
     QStringList m_enabledUnits;
+    bool m_hasUngatedEnabledUnit = false;
     QString m_addressOfKeepalived; ///< Empty: none is in the way
 };
 

@@ -88,7 +88,7 @@ ExitCode confirmMember(
     // enabled, as they can be after a set-up with --no-start. systemd would then start the service
     // at boot, even on a machine that is not master.
     const bool isReady = start.look(config, false);
-    if (!isReady || !start.enabledUnits().isEmpty() || start.replacesKeepalived())
+    if (!isReady || start.hasUngatedEnabledUnit() || start.replacesKeepalived())
         return report({ErrorCode::Refused, {}, fact + u", but clustd is stopped and cannot start"_s,
                           u"'clustd%1 doctor' says why"_s.arg(start.instanceOption())},
             arguments);

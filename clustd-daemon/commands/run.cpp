@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/load_config.h"
+#include "commands/own_gate.h"
 #include "config/config_text.h"
 #include "config_warnings.h"
 #include "daemon.h"
@@ -214,6 +215,9 @@ ExitCode executeRun(const Arguments &arguments)
     options.watchdog = {
         QFile::encodeName(config->watchdog).toStdString(), config::watchdogTimeout(config->timing)};
     const QByteArray program = Renewal::installedProgram();
+    const auto gate = arguments.isSet(u"advise"_s) ? std::nullopt : gateOfThisRun(*file, program);
+    if (gate)
+        options.startPermit = runner::startPermitOf(gate->instance).toStdString();
     const int code = guard::runGuarded(
         options, [&](guard::GuardClient client, const guard::ChildStart &start) {
             Runner::Setup setup;
@@ -224,10 +228,13 @@ ExitCode executeRun(const Arguments &arguments)
             setup.start = start;
             setup.argv = arguments.argv();
             setup.program = program;
+            setup.gate = gate;
             return runServices(arguments, std::move(setup));
         });
     if (code != Renewal::kBeginAnew)
         return static_cast<ExitCode>(code);
+    if (gate)
+        openGateForDowngrade(gate->instance, program);
     Renewal::beginAnew(program, arguments.argv());
     return report({ErrorCode::System, QFile::decodeName(program),
         errnoText(u"cannot be started"_s, errno), u"install clustd again"_s});

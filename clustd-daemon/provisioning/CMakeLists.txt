@@ -32,6 +32,7 @@ add_library(clustd_provisioning STATIC
     service_ports.cpp
     service_takeover.cpp
     ssh_command.cpp
+    start_gates.cpp
     system_unit.cpp
     unfinished.cpp
     web_page.cpp)

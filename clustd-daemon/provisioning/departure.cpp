@@ -8,6 +8,7 @@
 #include "provisioning/keepalived_restart_policy.h"
 #include "provisioning/membership.h"
 #include "provisioning/new_config_file.h"
+#include "provisioning/start_gates.h"
 #include "provisioning/system_unit.h"
 
 #include <QFile>
@@ -567,6 +568,14 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
     // mistake during the clean-up.
     if (const Result<void> left = markAsLeftAndRemoveState(m_config); !left)
         return fail(m_progressFile.failure(left.error()));
+    if (const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file)) {
+        const Result<void> removed
+            = removeStartGates(*instance, isLast ? GateRemoval::HandBack : GateRemoval::Disable);
+        if (!removed && m_options.force != ForcedLeaveMode::EvenWithoutApproval)
+            return fail(m_progressFile.failure(removed.error()));
+        if (!removed)
+            m_options.reportProgress(u"a start gate remains: "_s + removed.error().text());
+    }
     closeDatabaseToCluster(m_config, m_options.reportProgress);
     Outcome outcome{.wasLastMachine = isLast, .renamedConfigPath = m_config.file + u".left"_s};
     const Unfinished init(m_config.file, Unfinished::Kind::Init);

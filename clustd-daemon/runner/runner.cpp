@@ -285,6 +285,7 @@ void Runner::answer(const runner::AcceptConfig &order)
     logWarnings(loaded);
     setLogLevel(loaded.config->log.level);
     m_services.noteRole(loaded.config->cluster.role);
+    m_services.startGate().updateDropIns();
     followConfig();
     m_machines.follow();
 }
@@ -334,6 +335,8 @@ Result<void> Runner::start()
             m_guard.sayLeaving();
         return alone;
     }
+    if (m_setup.gate)
+        m_services.startGate().begin(*m_setup.gate, m_services.configuredDrivers());
     return startDaemon(QString::fromStdString(m_setup.start.lastEnd));
 }
 
@@ -571,6 +574,7 @@ void Runner::beginAnew()
 
 void Runner::askToLeave()
 {
+    m_services.startGate().step(runner::GateEvent::Exiting);
     m_line.say(runner::Leave{});
     m_leave.start();
 }

@@ -47,6 +47,7 @@ public:
         guard::ChildStart start;
         char **argv = nullptr; ///< Of main()
         QByteArray program; ///< Renewal::installedProgram()
+        std::optional<runner::StartGate::Setup> gate;
     };
     explicit Runner(Setup setup);
 

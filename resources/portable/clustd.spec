@@ -59,6 +59,7 @@ if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
     for file in /etc/clustd/*.yml; do
         [ ! -e "$file" ] || /usr/bin/clustd stop --config "$file" --keep-units 2>/dev/null || true
     done
+    /usr/bin/clustd gate remove --all || true
     find /etc/systemd/system/multi-user.target.wants -name 'clustd*.service' -printf '%%f\n' | xargs -r systemctl --quiet disable
 fi
 

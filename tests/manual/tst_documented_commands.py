@@ -69,6 +69,7 @@ ELSEWHERE = {
     "systemctl enable --now redis-server": "tst_services",
     "systemctl daemon-reload": "tst_services",
     "ip address add": "tst_services",
+    "clustd gate remove --all": "tst_systemd_gate",
     "systemctl reload": "tst_systemd_suspension",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials or tst_wordpress")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}

@@ -302,12 +302,13 @@ def log_excerpt(log):
     return "\n".join(line for _, line in sorted(output[-8:] + own[-25:]))
 
 
-def play(story, options, subject=lambda lab: lab, has_postgresql=False):
+def play(story, options, subject=lambda lab: lab, has_postgresql=False, host_type=Host):
     """Runs the story on subject(lab) in a new lab for options.program, and returns the exit code."""
     skip_without_sandboxes()
     steps.skip_unless(VERSION or not has_postgresql, "PostgreSQL")
     steps.exit_on_signals()
-    with tempfile.TemporaryDirectory(prefix="clustd-lab-") as directory, contextlib.closing(Lab(pathlib.Path(directory), options.program, has_postgresql)) as lab:
+    with tempfile.TemporaryDirectory(prefix="clustd-lab-") as directory, \
+            contextlib.closing(Lab(pathlib.Path(directory), options.program, has_postgresql, host_type)) as lab:
         if code := steps.run(story, options, subject(lab)):
             for host in lab.hosts:
                 print(f"---- {host} ----\n{host.box.read('exchange/console')[-1000:]}{log_excerpt(host.box.read('exchange/log'))}")

@@ -1,7 +1,7 @@
 # The unit under a real systemd in namespaces of its own. Sanitizers need what the unit forbids.
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
-    foreach(name tst_systemd tst_systemd_container tst_systemd_driver tst_systemd_fence tst_systemd_growing tst_systemd_init tst_systemd_instances tst_systemd_names tst_systemd_postgresql tst_systemd_suspension)
+    foreach(name tst_systemd tst_systemd_container tst_systemd_driver tst_systemd_fence tst_systemd_gate tst_systemd_growing tst_systemd_init tst_systemd_instances tst_systemd_names tst_systemd_postgresql tst_systemd_suspension)
         add_test(NAME ${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py
             --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
         set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 600)

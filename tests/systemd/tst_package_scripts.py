@@ -34,7 +34,7 @@ class PackageScripts(unittest.TestCase):
         """@return what it printed, and the calls that it made"""
         self.write("calls", "")
         script = re.sub(r"(?<=\s)/(etc|run|usr|var)/", rf"{self.root}/\1/", text)
-        done = subprocess.run(["sh", "-c", script, "script", argument], env={"PATH": f"{self.root}/bin:/usr/bin:/bin", "WANT": want},
+        done = subprocess.run(["sh", "-c", script, "script", *argument.split()], env={"PATH": f"{self.root}/bin:/usr/bin:/bin", "WANT": want},
             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30, check=True)
         return done.stdout, (self.root / "calls").read_text()
 
@@ -54,6 +54,19 @@ class PackageScripts(unittest.TestCase):
         self.assertIn("still a member", said)
         self.assertIn(f"clustd leave --config {self.root}/etc/clustd/db.yml", said)
         self.assertNotIn("clustd leave", calls)
+
+    def test_the_start_gates_go_with_the_last_release_that_knows_them(self):
+        self.assertRegex(self.prerm("remove", "deinstall")[1], r"(?s)stop clustd.service.*clustd gate remove --all")
+        self.assertIn("clustd gate remove --all", self.prerm("upgrade 0.9.0+20261230", "install")[1])
+        self.assertEqual(self.prerm("upgrade 0.10.0+20270101", "install")[1], "")
+
+    def test_a_broken_program_leaves_no_start_gate(self):
+        gate = "etc/systemd/system/my.data.service.d/zz-clustd-start-gate.conf"
+        self.write(gate, "[Unit]\n")
+        self.write("bin/systemctl", f'#!/bin/sh\ncase $1 in show) echo my.socket;; is-enabled) echo enabled;; *) echo "$*" >>{self.root}/calls;; esac\n')
+        _, calls = self.run_script((SOURCE / "debian/clustd.postrm").read_text(), "remove")
+        self.assertEqual(calls.splitlines(), ["disable --now my.socket", "disable my.data.service", "--system daemon-reload"])
+        self.assertFalse((self.root / gate).exists())
 
     def test_a_purge_leaves(self):
         self.write("etc/clustd/db.yml", "")

@@ -2,6 +2,7 @@
 """Does a driver of type systemd start and stop a unit of a real systemd, and is there never a second
 one, whatever dies? The unit bears SIGTERM, so that it takes five seconds to stop, and has
 Restart=always without a pause: the worst there is. In namespaces of its own (see rig/sandbox).
+The unit has no start gate, because the configuration is not in /etc/clustd.
 
     tst_systemd_driver.py --program build/dev/bin/clustd --service build/dev/tests/stamp_service
 

@@ -2,6 +2,7 @@
 
 #include "drivers/systemd/docker_unit.h"
 #include "drivers/systemd/freeze_obstacle.h"
+#include "drivers/systemd/gated_unit.h"
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/systemd_settings.h"
 #include "drivers/systemd/unit_names.h"
@@ -61,6 +62,34 @@ UnitsExamined examineUnitsAndWait(SystemdBus &bus, const DriverConfig &driver)
     return examined;
 }
 
+/// Reports the gated units that something other than clustd tries to start.
+QList<Finding> examineGatedFaults(
+    SystemdBus &bus, const QString &driver, const UnitsExamined &examined)
+{
+    QList<Finding> findings;
+    for (const UnitState &unit : examined.units) {
+        const auto fault = examined.gatedFaults.constFind(unit.unit());
+        if (fault == examined.gatedFaults.cend())
+            continue;
+        QStringList ungated = dependenciesOf(unit);
+        ungated.removeIf([&](const QString &name) {
+            return !escapesStartGate(
+                unit, readUnit(bus, {name, {}}, kWithin).value_or(UnitState()));
+        });
+        const QString effect = ungated.isEmpty()
+            ? u"only its start gate keeps it stopped on a non-master"_s
+            : u"it pulls in %1 without a start gate, even on a non-master"_s.arg(
+                ungated.join(u", "_s));
+        findings += {.subject = u"driver"_s,
+            .health = ungated.isEmpty() ? Health::Warning : Health::Fault,
+            .what = u"%1: %2 is enabled or started by another unit, and %3"_s.arg(
+                driver, unit.unit(), effect),
+            .remedy = fault->remedy,
+            .enabledUnit = fault->enabledUnit};
+    }
+    return findings;
+}
+
 } // namespace
 
 QString inspectFreezeObstacle(const DriverConfig &driver, const QList<ExclusiveResource> &suspended)
@@ -98,7 +127,7 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             .what = name + u": "_s + examined.fault->what,
             .remedy = examined.fault->remedy,
             .enabledUnit = examined.fault->enabledUnit}};
-    QList<Finding> list;
+    QList<Finding> list = examineGatedFaults(bus, name, examined);
     const UnitState &unit = examined.units.first();
     if (isMountUnit(unit.unit()) || unit.remainsAfterExit())
         list += {.subject = subject,
@@ -125,11 +154,13 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
     const QString restart = examined.units.last().text(u"Restart"_s);
     const bool restartsAfterKill = !restart.isEmpty() && restart != u"no"
         && restart != u"on-success" && restart != u"on-watchdog";
-    if (driver.runOn == RunOn::Master && restartsAfterKill)
+    // For a system unit, `clustd doctor` reports this with the start gate.
+    if (driver.runOn == RunOn::Master && restartsAfterKill && own.isOfUser)
         list += {subject, Health::Warning,
             u"%1: if clustd crashes and its guard kills %2, Restart=%3 can bring the unit "
             u"back for a moment"_s.arg(name, examined.units.last().unit(), restart),
-            u"run 'systemctl edit %1' and add the lines '[Service]' and 'Restart=no', on every "
+            u"run 'systemctl --user edit %1' and add the lines '[Service]' and 'Restart=no', on "
+            u"every "
             u"machine"_s.arg(examined.units.last().unit())};
     else
         list += {subject, Health::Ok,

@@ -1,6 +1,7 @@
 #include "drivers/systemd/unit_state.h"
 
 #include "drivers/processes/control_group.h"
+#include "drivers/systemd/gated_unit.h"
 #include "drivers/systemd/unit_names.h"
 
 #include <QDBusArgument>
@@ -294,8 +295,11 @@ void examineUnits(SystemdBus &bus, const UnitUse &use, Duration within,
                 QList<UnitState> own = pullers.value_or(QList<UnitState>());
                 own.removeIf([wanted = pullersOf(unit)](
                                  const UnitState &one) { return !wanted.contains(one.unit()); });
-                if (!result.fault)
-                    result.fault = unitFault(unit, own, use);
+                const std::optional<UnitFault> fault = unitFault(unit, own, use);
+                if (fault && unit.text(u"LoadState"_s) == u"loaded" && hasStartGate(unit))
+                    result.gatedFaults.insert(unit.unit(), *fault);
+                else if (!result.fault)
+                    result.fault = fault;
             }
             then(result);
         };

@@ -103,6 +103,8 @@ struct UnitsExamined
 {
     QList<UnitState> units; ///< Under their own names; empty: systemd did not answer
     std::optional<UnitFault> fault;
+    /// The faults that do not prevent a start, because the unit has a start gate; by unit.
+    QMap<QString, UnitFault> gatedFaults = {};
 };
 /// Asks for the unit, for what it triggers, and for what can start them.
 void examineUnits(SystemdBus &bus, const UnitUse &use, Duration within,

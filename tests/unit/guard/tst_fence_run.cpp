@@ -95,6 +95,18 @@ private:
     FenceRun m_run;
 
 private Q_SLOTS:
+    void closesTheStartGateFirstAndLast()
+    {
+        const QByteArray permit = path(u"permit"_s).toLocal8Bit();
+        QVERIFY(QFile(path(u"permit"_s)).open(QIODevice::WriteOnly));
+        addShell("a dying runner", "test ! -e " + permit + " && : >" + permit);
+        m_run.setStartPermit(permit.constData());
+        const FenceRun::State state = carryOut();
+        m_run.setStartPermit("");
+        QCOMPARE(state, FenceRun::State::Stopped);
+        QVERIFY(!QFile::exists(path(u"permit"_s)));
+    }
+
     void init()
     {
         QVERIFY(m_folder.isValid());

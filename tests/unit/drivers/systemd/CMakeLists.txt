@@ -8,6 +8,7 @@ add_test(NAME tst_systemd_model COMMAND tst_systemd_model)
 set_tests_properties(tst_systemd_model PROPERTIES LABELS "unit;unit/drivers/systemd/" TIMEOUT 300)
 clustd_everyday(TESTS tst_systemd_model TARGETS tst_systemd_model)
 
+clustd_test(NAME tst_gate_drop_in LABEL unit SOURCES tst_gate_drop_in.cpp LIBS clustd_driver_systemd)
 clustd_test(NAME tst_unit_names LABEL unit SOURCES tst_unit_names.cpp LIBS clustd_config clustd_driver_systemd)
 clustd_test(NAME tst_systemd_driver LABEL unit SOURCES tst_systemd_driver.cpp fake_systemd.h LIBS clustd_drivers clustd_driver_systemd
     clustd_guard)

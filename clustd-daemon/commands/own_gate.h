@@ -1,0 +1,34 @@
+#pragma once
+
+#include "runner/start_gate.h"
+
+#include <optional>
+
+/// G16: how `run`, `fence` and `driver test` operate the start gate. Thread: main.
+namespace clustd::daemon {
+
+/// Returns the gate that `clustd run` must operate for the configuration @p file, if any.
+[[nodiscard]] std::optional<runner::StartGate::Setup> gateOfThisRun(
+    const QString &file, const QByteArray &program);
+
+/// Call this before the guard's process becomes @p program, which may be an earlier release.
+void openGateForDowngrade(const config::Instance &instance, const QByteArray &program);
+
+// These two do nothing unless this process is the ExecStopPost= command of clustd's unit.
+void closeGateOfEndedUnit();
+void openGateAfterDeliberateStop();
+
+/// Opens the gate of a driver that is started by hand, for the lifetime of this object.
+class TrialPermit
+{
+public:
+    explicit TrialPermit(const drivers::DriverConfig &driver);
+    ~TrialPermit();
+    TrialPermit(const TrialPermit &) = delete;
+    TrialPermit &operator=(const TrialPermit &) = delete;
+
+private:
+    QString m_createdPermit;
+};
+
+} // namespace clustd::daemon

@@ -1,0 +1,179 @@
+#include "provisioning/start_gates.h"
+
+#include "drivers/systemd/wrapper_unit.h"
+#include "provisioning/programs.h"
+#include "provisioning/system_unit.h"
+#include "runner/start_gate.h"
+#include "util/descriptor.h"
+#include "util/replace_file.h"
+#include "util/shell_quoted.h"
+
+#include <QDir>
+#include <QFileInfo>
+
+#include <fcntl.h>
+#include <sys/file.h>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+using drivers::UnitProperties;
+
+namespace {
+
+/// This drop-in of clustd's own unit is written before the first gate and removed after the last.
+QString downgradeDropInPath(const config::Instance &instance)
+{
+    return u"/etc/systemd/system/%1.d/start-gate.conf"_s.arg(instance.systemdUnitName());
+}
+
+QByteArray downgradeDropIn(const config::Instance &instance, const QString &program)
+{
+    QString command = downgradeCommand(instance, program);
+    for (const QChar special : {u'\\', u'%', u'$'})
+        command.replace(special, QString(2, special));
+    return u"# Written by clustd: opens the start gates after a downgrade to a release without "
+           u"them.\n"
+           "[Service]\nExecStartPre=-/bin/sh -c \"%1\"\n"_s.arg(command.replace(u'"', u"\\\""_s))
+               .toUtf8();
+}
+
+/// Two instances may change the same gate when a unit moves from one to the other.
+Descriptor lockStartGates()
+{
+    Descriptor lock(::open("/run/clustd-gate.lock", O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+    ::flock(lock.get(), LOCK_EX);
+    return lock;
+}
+
+Result<void> writeGateFile(const QString &path, const QByteArray &text)
+{
+    static_cast<void>(QDir().mkpath(QFileInfo(path).path()));
+    return replaceFile(path, text, {.mode = 0644});
+}
+
+Result<void> deleteGateFile(const QString &path)
+{
+    if (QFile file(path); file.exists() && !file.remove())
+        return fail(ErrorCode::System, path, u"cannot be deleted: "_s + file.errorString());
+    QDir().rmdir(QFileInfo(path).path());
+    return {};
+}
+
+Result<void> trySystemctl(const QStringList &arguments)
+{
+    const Result<QString> done = systemctl(arguments);
+    return done ? Result<void>() : fail(done.error());
+}
+
+/// Makes sure that neither a boot nor a trigger starts the units that are about to be retired.
+Result<void> disableRetiredUnits(const drivers::GateChanges &changes, GateRemoval how)
+{
+    const auto retired = drivers::showUnits(changes.toRetire);
+    if (!retired)
+        return fail(retired.error());
+    QStringList starters;
+    QStringList toStop;
+    for (const UnitProperties &unit : *retired) {
+        const QString id = unit.value(u"Id"_s);
+        if (changes.managed.contains(id))
+            continue; // The gate was installed under what has since become an alias.
+        QStringList triggers = drivers::listedIn(unit, u"TriggeredBy"_s);
+        // A trigger with a driver of its own is stopped by that driver.
+        triggers.removeIf([&changes](const QString &trigger) {
+            return changes.managed.contains(trigger) || changes.toRetire.contains(trigger);
+        });
+        starters += triggers + QStringList{id, drivers::soleWrapperOf(id)};
+        if (how == GateRemoval::Disable || unit.value(u"ActiveState"_s) != u"active")
+            toStop += triggers;
+    }
+    starters.removeAll(QString());
+    const auto shown = drivers::showUnits(starters);
+    if (!shown)
+        return fail(shown.error());
+    QStringList enabled;
+    for (const UnitProperties &unit : *shown) {
+        if (unit.value(u"UnitFileState"_s) == u"enabled")
+            enabled += unit.value(u"Id"_s);
+    }
+    Result<void> done = enabled.isEmpty() ? Result<void>() : disableUnits(enabled);
+    // A trigger with a pending stop starts nothing.
+    if (done && !toStop.isEmpty())
+        done = trySystemctl(QStringList{u"stop"_s, u"--no-block"_s} + toStop);
+    return done;
+}
+
+Result<void> applyGateChanges(
+    const config::Instance &instance, const drivers::GateChanges &changes, GateRemoval how)
+{
+    Result<void> done
+        = how == GateRemoval::HandBack ? Result<void>() : disableRetiredUnits(changes, how);
+    // A failure keeps the gates of the retired units, but must not hold up the other changes.
+    const QStringList toDelete = done ? changes.toRelease + changes.toRetire : changes.toRelease;
+    const auto record = [&done](const Result<void> &result) {
+        if (done)
+            done = result;
+    };
+    for (auto gate = changes.toWrite.begin(); gate != changes.toWrite.end(); ++gate)
+        record(writeGateFile(drivers::gateDropInPath(gate.key()), gate.value()));
+    for (const QString &unit : toDelete)
+        record(deleteGateFile(drivers::gateDropInPath(unit)));
+    record(trySystemctl({u"daemon-reload"_s}));
+    if (done
+        && drivers::unitsGatedBy(runner::startPermitOf(instance), drivers::installedGates())
+               .isEmpty()) {
+        record(deleteGateFile(downgradeDropInPath(instance)));
+        record(trySystemctl({u"daemon-reload"_s}));
+    }
+    return done;
+}
+
+} // namespace
+
+Result<void> installStartGates(
+    const config::Instance &instance, const drivers::ConfiguredUnits &units, const QString &program)
+{
+    const Descriptor lock = lockStartGates();
+    const auto changes = drivers::findGateChanges(runner::startPermitOf(instance), units);
+    if (!changes)
+        return fail(changes.error());
+    const Result<void> written
+        = writeGateFile(downgradeDropInPath(instance), downgradeDropIn(instance, program));
+    return written ? applyGateChanges(instance, *changes, GateRemoval::Disable) : written;
+}
+
+Result<void> removeStartGates(const config::Instance &instance, GateRemoval how)
+{
+    if (!instancesWithStartGates().contains(instance)
+        && !QFileInfo::exists(downgradeDropInPath(instance)))
+        return {};
+    const Descriptor lock = lockStartGates();
+    return applyGateChanges(instance,
+        drivers::planGateChanges(
+            runner::startPermitOf(instance), {}, {}, drivers::installedGates()),
+        how);
+}
+
+QList<config::Instance> instancesWithStartGates()
+{
+    QList<config::Instance> instances;
+    const drivers::GateTexts gates = drivers::installedGates();
+    for (const QByteArray &text : gates) {
+        const QString permit = drivers::permitOfGate(text);
+        for (const config::Instance &one :
+            {config::Instance(), config::Instance(permit.section(u'/', -2, -2))}) {
+            if (runner::startPermitOf(one) == permit && !instances.contains(one))
+                instances += one;
+        }
+    }
+    return instances;
+}
+
+QString downgradeCommand(const config::Instance &instance, const QString &program)
+{
+    // The exit code 2 means that the command is unknown. A broken program opens nothing.
+    return u"%1 gate --help >/dev/null 2>&1; [ $? != 2 ] || touch %2"_s.arg(
+        shellQuoted(program), shellQuoted(runner::startPermitOf(instance)));
+}
+
+} // namespace clustd::provisioning

@@ -1,0 +1,30 @@
+#pragma once
+
+#include "config/instance.h"
+#include "drivers/systemd/gate_drop_in.h"
+
+/// G16: installs and removes the start gates of systemd units. Repeating an interrupted call
+/// completes it. Thread: main; all functions block. Errors: System.
+namespace clustd::provisioning {
+
+/// What happens to a unit before it loses its gate.
+enum class GateRemoval {
+    HandBack, ///< Nothing happens, because the service stays on this machine.
+    Disable, ///< The unit and its triggers are disabled, and the triggers are stopped.
+    DisableAndKeepRunning ///< The same, but an active unit keeps the triggers that it may need.
+};
+
+/// Gives @p instance exactly the gates that @p units need.
+/// @param program the path of clustd
+[[nodiscard]] Result<void> installStartGates(const config::Instance &instance,
+    const drivers::ConfiguredUnits &units, const QString &program);
+[[nodiscard]] Result<void> removeStartGates(const config::Instance &instance, GateRemoval how);
+
+/// Includes the instances whose configuration has been deleted.
+[[nodiscard]] QList<config::Instance> instancesWithStartGates();
+
+/// Returns a shell command that creates the start permit if @p program is a release that knows no
+/// gates. That release could otherwise never start its units.
+[[nodiscard]] QString downgradeCommand(const config::Instance &instance, const QString &program);
+
+} // namespace clustd::provisioning

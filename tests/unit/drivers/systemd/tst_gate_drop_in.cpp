@@ -1,0 +1,81 @@
+// Which units gain or lose a start gate, and which dependencies get past one?
+
+#include "drivers/systemd/gate_drop_in.h"
+#include "drivers/systemd/gated_unit.h"
+
+#include <QTest>
+
+using namespace clustd::drivers;
+using namespace Qt::Literals::StringLiterals;
+
+class TestGateDropIn : public QObject
+{
+    Q_OBJECT
+
+    const QString m_permit = startPermitIn(u"/run/clustd"_s);
+    const QString m_name = u"web.service"_s;
+    const UnitProperties m_web{{u"Id"_s, m_name}, {u"LoadState"_s, u"loaded"_s}};
+    const GateTexts m_installed = planGateChanges(m_permit, {m_web}, {}, {}).toWrite;
+
+private Q_SLOTS:
+    void onlyAServiceThatCanSeeThePermitRunsACommand()
+    {
+        QVERIFY(m_installed.value(m_name).contains("ExecCondition=+"));
+        const QList<UnitProperties> others{
+            {{u"Id"_s, u"job.timer"_s}}, {{u"Id"_s, m_name}, {u"RootDirectory"_s, u"/srv/jail"_s}}};
+        const GateTexts texts = planGateChanges(m_permit, others, {}, m_installed).toWrite;
+        QCOMPARE(unitsGatedBy(m_permit, texts).size(), 2);
+        QVERIFY(
+            !texts.first().contains("ExecCondition") && !texts.last().contains("ExecCondition"));
+    }
+
+    void reloadsOnlyUntilSystemdAgrees()
+    {
+        UnitProperties loaded = m_web;
+        loaded.insert(u"DropInPaths"_s, gateDropInPath(m_name));
+        QVERIFY(planGateChanges(m_permit, {m_web}, {}, m_installed).needsReload);
+        QVERIFY(!planGateChanges(m_permit, {loaded}, {}, m_installed).needsReload);
+        QVERIFY(planGateChanges(m_permit, {}, {loaded}, {}).needsReload);
+        QVERIFY(!planGateChanges(m_permit, {}, {m_web}, {}).needsReload);
+    }
+
+    void retiresOnlyAUnitWithoutADriver()
+    {
+        QCOMPARE(planGateChanges(m_permit, {}, {}, m_installed).toRetire, QStringList{m_name});
+        const GateChanges everywhere = planGateChanges(m_permit, {}, {m_web}, m_installed);
+        QCOMPARE(everywhere.toRelease, QStringList{m_name});
+        QVERIFY(everywhere.toRetire.isEmpty());
+    }
+
+    void takesAnotherInstancesGateOnlyWithItsUnit()
+    {
+        const QString other = startPermitIn(u"/run/clustd/db"_s);
+        QVERIFY(!planGateChanges(other, {}, {}, m_installed).needsReload);
+        const GateChanges moved = planGateChanges(other, {m_web}, {}, m_installed);
+        QCOMPARE(permitOfGate(moved.toWrite.value(m_name)), other);
+    }
+
+    void leavesAMaskedGateAlone()
+    {
+        const GateTexts masked{{m_name, QByteArray()}};
+        QVERIFY(!planGateChanges(m_permit, {m_web}, {}, masked).needsReload);
+        QVERIFY(!planGateChanges(m_permit, {}, {}, masked).needsReload);
+    }
+
+    void aDependencyEscapesUnlessItRunsAnyway()
+    {
+        const auto escapes = [this](const QString &name, const QString &wantedBy) {
+            return escapesStartGate({m_name, {}},
+                {name,
+                    {{u"LoadState"_s, u"loaded"_s}, {u"FragmentPath"_s, u"/lib/unit"_s},
+                        {u"WantedBy"_s, QStringList{wantedBy}}}});
+        };
+        QVERIFY(escapes(u"worker.service"_s, m_name));
+        QVERIFY(escapes(u"srv.mount"_s, m_name));
+        QVERIFY(!escapes(u"srv.mount"_s, u"local-fs.target"_s));
+        QVERIFY(!escapes(u"network-online.target"_s, m_name));
+    }
+};
+
+QTEST_GUILESS_MAIN(TestGateDropIn)
+#include "tst_gate_drop_in.moc"
