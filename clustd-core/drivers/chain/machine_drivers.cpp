@@ -135,6 +135,8 @@ void MachineDrivers::connectChain(RunOn place)
             Term, const QString &driver, const QString &why) { sayFailure(driver, why, false); });
     connect(chain, &DriverChain::shutDown, this, [this, place] { onShutDown(place); });
     connect(chain, &DriverChain::checked, this, [this, place] { onChecked(place); });
+    // A reload may have removed the last driver of this chain, so that none reports the change.
+    connect(chain, &DriverChain::planDue, this, [this] { m_rowsTimer.start(0); });
     // From the event loop: it may change what is where.
     connect(
         chain, &DriverChain::progressed, this, &MachineDrivers::onProgress, Qt::QueuedConnection);
