@@ -5,6 +5,7 @@
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/processes/command_run.h"
+#include "drivers/systemd/docker_unit.h"
 #include "drivers/systemd/frozen_unit.h"
 #include "drivers/systemd/rules/unit_rules.h"
 #include "drivers/systemd/systemd_bus.h"
@@ -130,6 +131,7 @@ private:
     UnitControl m_control;
     mutable std::optional<UnitsToStop> m_planned; ///< As the guard's last plan has them
     QPointer<CommandRun> m_command; ///< systemctl; our child
+    DockerUnitWatch m_dockerWatch{this};
     ServiceProbe m_probe;
     TimerWatch m_timerWatch;
 

@@ -126,6 +126,7 @@ void SystemdDriver::handleSnapshot(
             updateDependencies();
         }
     }
+    m_dockerWatch.update(config().runOn == RunOn::Master ? units : QList<UnitState>());
     if (haveUnitsChanged || haveClientsChanged)
         Q_EMIT runningChanged();
     advance();
