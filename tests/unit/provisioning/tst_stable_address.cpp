@@ -22,11 +22,11 @@ private Q_SLOTS:
         if (::unshare(CLONE_NEWNET) != 0)
             QSKIP("needs root");
         const QString setUp
-            = u"ip link add a type veth peer name b\n"
-              u"cd /proc/sys/net/ipv6/conf/a; echo 2 >use_tempaddr; echo 0 >accept_dad\n"
-              u"ip link set a up; ip link set b up\n"
-              u"ip address add 2001:db8::1/64 dev a mngtmpaddr valid_lft 900 preferred_lft 900\n"
-              u"ip address add 2001:db8::100/64 dev a"_s;
+            = u"ip link add x type veth peer name y\n"
+              u"cd /proc/sys/net/ipv6/conf/x; echo 2 >use_tempaddr; echo 0 >accept_dad\n"
+              u"ip link set x up; ip link set y up\n"
+              u"ip address add 2001:db8::1/64 dev x mngtmpaddr valid_lft 900 preferred_lft 900\n"
+              u"ip address add 2001:db8::100/64 dev x"_s;
         QCOMPARE(QProcess::execute(u"sh"_s, {u"-ec"_s, setUp}), 0);
         const QUrl other(u"ws://[2001:db8::2]:3001"_s);
         const auto isSourceTemporary = [&other] {
