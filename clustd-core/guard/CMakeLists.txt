@@ -18,6 +18,7 @@ add_library(clustd_guard STATIC
     kill_timer.cpp
     last_resort.cpp
     lease_page.cpp
+    memory_release.cpp
     passed_descriptor.cpp
     plan_file.cpp
     process_scan.cpp

@@ -1,9 +1,11 @@
 #include "guard/cgroup_kill.h"
 
 #include "guard/directory_entries.h"
+#include "guard/memory_release.h"
 #include "guard/process_scan.h"
 #include "util/descriptor.h"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -23,6 +25,7 @@ constexpr int kPassesBeforeFreezing = 3;
 constexpr int kCgroupPassesMax = 8;
 /// The limit protects the stack.
 constexpr int kCgroupDepthMax = 32;
+constexpr int kAncestorsMax = 64;
 
 Descriptor openCgroup(int parent, const char *name)
 {
@@ -43,89 +46,120 @@ bool setCgroupFlag(const Descriptor &cgroup, const char *name, bool isOn)
     return file.isOpen() && write(file.get(), isOn ? "1" : "0", 1) == 1;
 }
 
-/// One pass over a tree of cgroups.
+/// Calls @p visit with each process that the cgroup lists. Returns false if one may be missing.
+template <typename Visit> bool forEachMember(const Descriptor &cgroup, Visit &visit)
+{
+    const Descriptor list(openat(cgroup.get(), "cgroup.procs", O_RDONLY | O_CLOEXEC));
+    std::array<char, 4096> text{};
+    ssize_t size = -1;
+    pid_t pid = 0;
+    while (list.isOpen() && (size = read(list.get(), text.data(), text.size())) > 0) {
+        for (const char digit : std::string_view(text.data(), std::size_t(size))) {
+            if (digit == '\n')
+                visit(std::exchange(pid, 0));
+            else
+                pid = pid * 10 + (digit - '0');
+        }
+    }
+    // ENODEV: the cgroup was removed. EOPNOTSUPP: it holds threads, which its parent lists.
+    return size == 0 || errno == ENOENT || errno == ENODEV || errno == EOPNOTSUPP;
+}
+
+/// Like forEachMember(), including nested cgroups.
+template <typename Visit>
+bool forEachMemberOfTree(int parent, const char *name, Visit &visit, int depth = 0)
+{
+    const Descriptor cgroup = openCgroup(parent, name);
+    if (!cgroup.isOpen())
+        return errno == ENOENT;
+    bool isComplete = forEachMember(cgroup, visit);
+    const auto descend = [&](const char *child, int type) {
+        const std::string_view entry = child;
+        if (type == DT_DIR && entry != "." && entry != "..")
+            isComplete = forEachMemberOfTree(cgroup.get(), child, visit, depth + 1) && isComplete;
+    };
+    return depth < kCgroupDepthMax && (forEachEntry(cgroup.get(), descend) || errno == ENOENT)
+        && isComplete;
+}
+
+bool isLiveProcess(pid_t pid)
+{
+    const std::optional<ProcessStat> process = readProcessStat(pid);
+    return process && !process->isEnding && !process->isDead();
+}
+
+/// systemd gives each command a session, which also identifies descendants that were orphaned.
+bool descendsFromCommand(std::optional<ProcessStat> process, pid_t command)
+{
+    for (int depth = 0; process && depth < kAncestorsMax; ++depth) {
+        if (process->pid == command || process->session == command)
+            return true;
+        process = readProcessStat(process->parent);
+    }
+    return false;
+}
+
+bool belongsToCleanUp(const ProcessStat &process, SparedCleanUp spared)
+{
+    if (spared.since == 0)
+        return false;
+    // A unit has only one control process at a time.
+    if (spared.controlProcess != 0 && isLiveProcess(spared.controlProcess))
+        return descendsFromCommand(process, spared.controlProcess);
+    // A command is in systemd's own session at first, whose leader may be invisible. The leader of
+    // an older session is killed, and its members follow in the next pass.
+    return process.start >= spared.since
+        && (process.session == 0 || isLiveProcess(process.session));
+}
+
+/// Kills the processes that it is called with, in one or more passes over a tree of cgroups.
 struct CgroupKillPass
 {
-    std::uint64_t sparedSince = 0;
+    SparedCleanUp spared{};
     bool hasMembers = false;
     bool mayHaveForked = false; ///< A process was not known to be dying before this pass.
     bool isIncomplete = false; ///< A process could not be listed or signalled.
+    bool hadLiveProcess = false; ///< This covers all passes.
+    /// These are not inspected again. If a process exits during a read of its stat file, the kernel
+    /// makes the reader free its memory.
+    std::array<pid_t, 64> killed{};
+    std::size_t killedCount = 0;
 
-    [[nodiscard]] bool isSpared(const ProcessStat &process) const
-    {
-        if (sparedSince == 0 || process.start < sparedSince)
-            return false;
-        // A command is in systemd's own session at first, whose leader may be invisible.
-        if (process.session == 0)
-            return true;
-        // The leader of an older session is killed, and its members follow in the next pass.
-        const std::optional<ProcessStat> leader = readProcessStat(process.session);
-        return leader && !leader->isEnding && !leader->isDead();
-    }
-
-    void killMember(pid_t pid)
+    void operator()(pid_t pid)
     {
         hasMembers = true;
+        if (pid != 0 && std::ranges::find(killed, pid) != killed.end())
+            return;
         const std::optional<ProcessStat> process = readProcessStat(pid);
-        if (pid == getpid() || (process && isSpared(*process)))
+        hadLiveProcess = hadLiveProcess || (process && !process->isKilled && !process->isExiting);
+        if (pid == getpid() || (process && belongsToCleanUp(*process, spared)))
             return;
         // A process in another PID namespace is listed as 0.
-        if (pid == 0 || (kill(pid, SIGKILL) != 0 && errno != ESRCH))
+        if (pid == 0 || (kill(pid, SIGKILL) != 0 && errno != ESRCH)) {
             isIncomplete = true;
-        else if (!process || !process->isKilled)
+        } else if (!process || !process->isKilled) {
             mayHaveForked = true;
-    }
-
-    void killMembers(const Descriptor &cgroup)
-    {
-        const Descriptor list(openat(cgroup.get(), "cgroup.procs", O_RDONLY | O_CLOEXEC));
-        std::array<char, 4096> text{};
-        ssize_t size = -1;
-        pid_t pid = 0;
-        while (list.isOpen() && (size = read(list.get(), text.data(), text.size())) > 0) {
-            for (const char digit : std::string_view(text.data(), std::size_t(size))) {
-                if (digit == '\n')
-                    killMember(std::exchange(pid, 0));
-                else
-                    pid = pid * 10 + (digit - '0');
-            }
+            killed[killedCount++ % killed.size()] = pid;
         }
-        // ENODEV: the cgroup was removed. EOPNOTSUPP: it holds threads, which its parent lists.
-        if (size < 0 && errno != ENOENT && errno != ENODEV && errno != EOPNOTSUPP)
-            isIncomplete = true;
-    }
-
-    void killTree(int parent, const char *name, int depth)
-    {
-        const Descriptor cgroup = openCgroup(parent, name);
-        const auto descend = [&](const char *child, int type) {
-            const std::string_view entry = child;
-            if (type == DT_DIR && entry != "." && entry != "..")
-                killTree(cgroup.get(), child, depth + 1);
-        };
-        if (cgroup.isOpen())
-            killMembers(cgroup);
-        if (depth == kCgroupDepthMax
-            || (!(cgroup.isOpen() && forEachEntry(cgroup.get(), descend)) && errno != ENOENT))
-            isIncomplete = true;
     }
 };
 
-UnitKillResult killAndThaw(const Descriptor &cgroup, std::uint64_t sparedSince)
+UnitKillResult killAndThaw(const Descriptor &cgroup, SparedCleanUp spared)
 {
     bool hadMembers = false;
     bool isFrozenHere = false;
-    CgroupKillPass pass;
+    CgroupKillPass pass{spared};
     for (int count = 0; count < kCgroupPassesMax; ++count) {
         if (count == kPassesBeforeFreezing && cgroupFileContains(cgroup, "cgroup.freeze", "0"))
             isFrozenHere = setCgroupFlag(cgroup, "cgroup.freeze", true);
-        pass = {sparedSince};
-        pass.killTree(cgroup.get(), ".", 0);
+        pass.hasMembers = pass.mayHaveForked = pass.isIncomplete = false;
+        if (!forEachMemberOfTree(cgroup.get(), ".", pass))
+            pass.isIncomplete = true;
         hadMembers = hadMembers || pass.hasMembers;
         if (!pass.mayHaveForked)
             break;
     }
-    if (pass.isIncomplete && sparedSince == 0)
+    if (pass.isIncomplete && spared.since == 0)
         setCgroupFlag(cgroup, "cgroup.kill", true);
     // A process with a pending SIGKILL runs none of its code when it is thawed.
     if ((isFrozenHere || (!pass.isIncomplete && !pass.mayHaveForked))
@@ -133,33 +167,53 @@ UnitKillResult killAndThaw(const Descriptor &cgroup, std::uint64_t sparedSince)
         setCgroupFlag(cgroup, "cgroup.freeze", false);
     if (pass.hasMembers || pass.isIncomplete
         || cgroupFileContains(cgroup, "cgroup.events", "populated 1"))
-        return {false, true};
+        return {false, true, false, pass.hadLiveProcess};
     unlinkat(cgroup.get(), kFrozenChildCgroup, AT_REMOVEDIR);
-    return {true, hadMembers};
+    return {true, hadMembers, false, pass.hadLiveProcess};
 }
 
 } // namespace
 
-bool killCgroupOnce(const char *directory, std::uint64_t sparedSince)
+bool killCgroupOnce(const char *directory, SparedCleanUp spared)
 {
     const Descriptor cgroup = openCgroup(AT_FDCWD, directory);
-    return cgroup.isOpen() ? killAndThaw(cgroup, sparedSince).isEmpty : errno == ENOENT;
+    return cgroup.isOpen() ? killAndThaw(cgroup, spared).isEmpty : errno == ENOENT;
 }
 
-UnitKillResult killUnitOnce(const char *directory, std::uint64_t sparedSince, bool sparesFrozen)
+UnitKillResult killUnitOnce(const char *directory, SparedCleanUp spared, bool sparesFrozen)
 {
     const Descriptor cgroup = openCgroup(AT_FDCWD, directory);
     if (!cgroup.isOpen())
         return {errno == ENOENT, errno != ENOENT, errno == ENOENT};
     // The child's own freezer must be set. It also appears frozen while only its parent is.
     if (!cgroupFileContains(openCgroup(cgroup.get(), kFrozenChildCgroup), "cgroup.freeze", "1"))
-        return killAndThaw(cgroup, sparedSince);
+        return killAndThaw(cgroup, spared);
     // A suspended unit has no other nested cgroups. systemd may have started a command beside it.
     CgroupKillPass beside;
-    beside.killMembers(cgroup);
+    const bool isListed = forEachMember(cgroup, beside);
     setCgroupFlag(cgroup, "cgroup.freeze", false);
-    return {!sparesFrozen && killAndThaw(cgroup, sparedSince).isEmpty,
-        beside.hasMembers || beside.isIncomplete};
+    return {!sparesFrozen && killAndThaw(cgroup, spared).isEmpty, beside.hasMembers || !isListed,
+        false, beside.hadLiveProcess};
+}
+
+bool isCgroupOnlyReleasingMemory(const char *directory)
+{
+    bool isAnyFound = false;
+    bool mayWork = false;
+    const auto inspect = [&](pid_t pid) {
+        isAnyFound = true;
+        mayWork = mayWork || pid == 0 || !isOnlyReleasingMemory(pid);
+    };
+    const auto isPopulated = [directory] {
+        return cgroupFileContains(openCgroup(AT_FDCWD, directory), "cgroup.events", "populated 1");
+    };
+    if (!forEachMemberOfTree(AT_FDCWD, directory, inspect) || mayWork)
+        return false;
+    if (!isPopulated())
+        return true;
+    // With std::cref(), std::function does not allocate.
+    return forEachExitingMember(directory, std::cref(inspect)) && !mayWork
+        && (isAnyFound || !isPopulated());
 }
 
 bool isCgroupFrozen(const char *directory)

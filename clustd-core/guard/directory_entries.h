@@ -1,10 +1,14 @@
 #pragma once
 
+#include "util/descriptor.h"
+
 #include <array>
+#include <charconv>
 #include <cstddef>
 #include <cstring>
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -25,6 +29,19 @@ template <typename Visit> bool forEachEntry(int directory, Visit visit)
         }
     }
     return size == 0;
+}
+
+/// Calls @p visit with each process or thread ID in a directory of /proc. Returns false if one may
+/// have been missed.
+template <typename Visit> bool forEachNumberedEntry(const char *path, Visit visit)
+{
+    const Descriptor proc(::open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    return proc.isOpen() && forEachEntry(proc.get(), [&visit](const char *name, int) {
+        pid_t pid = 0;
+        const auto [end, error] = std::from_chars(name, name + std::strlen(name), pid);
+        if (error == std::errc{} && *end == '\0' && pid > 0)
+            visit(pid);
+    });
 }
 
 } // namespace clustd::guard

@@ -147,6 +147,7 @@ void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant dead
     // connections.
     m_earlyRemovalAt = areUnitsStopping() ? now + kKillWaitMin : kNever;
     m_areAddressesGone = false;
+    m_release = {};
     m_state = State::Running;
     m_step = 0;
     m_running = nullptr;
@@ -212,10 +213,20 @@ bool FenceRun::areUnitsStopping() const
     return std::ranges::any_of(m_units, &UnitBatch::isRunning);
 }
 
-bool FenceRun::awaitsOnlySystemd() const
+bool FenceRun::isNothingRunning() const
 {
-    return m_state == State::Running && m_phase == Phase::KillLast && m_areProcessesGone
+    return m_state == State::Running && m_phase == Phase::KillLast && !mayProcessesWork()
         && !m_hasFailed && !m_wasStuck && std::ranges::all_of(m_units, &UnitBatch::isQuiet);
+}
+
+bool FenceRun::isServiceDownForGood() const
+{
+    return isNothingRunning() && std::ranges::all_of(m_units, &UnitBatch::hasStopJobs);
+}
+
+bool FenceRun::mayProcessesWork() const
+{
+    return !m_areProcessesGone && !m_release.isReleasing();
 }
 
 std::string_view FenceRun::obstacle() const
@@ -234,27 +245,29 @@ std::string_view FenceRun::obstacle() const
     return name[0];
 }
 
-bool FenceRun::killOnce(bool isChildless) const
+bool FenceRun::killOnce(bool isChildless, Awaited awaited) const
 {
     const std::array own{m_units[0].command(), m_units[1].command(), m_earlyRemoval};
-    bool isDone
-        = isChildless || (killDescendantsOnce(0, own) == 0 && areAllChildrenHungChecks(own));
+    bool isDone = isChildless
+        || (killDescendantsOnce(0, own, awaited) == 0 && areAllChildrenHungChecks(own, awaited));
     if (m_orphans.guard != 0) {
         const std::optional<ProcessStat> guard = readProcessStat(m_orphans.guard);
         if (guard && guard->start == m_orphans.guardStart && !guard->isDead())
-            isDone = killDescendantsOnce(m_orphans.guard) == 0 && isDone;
+            isDone = killDescendantsOnce(m_orphans.guard, {}, awaited) == 0 && isDone;
     }
     if (!m_orphans.mark.empty())
         isDone = killMarkedOnce(m_orphans.mark, m_orphans.start, own) == 0 && isDone;
     for (const FencePlan::Step &step : m_plan->steps()) {
         if (step.kind == FencePlan::StepKind::KillGroup) {
-            isDone = killGroupOnce(step.pid, step.number) && isDone;
+            isDone = killGroupOnce(step.pid, step.number, awaited) && isDone;
         } else if (step.kind == FencePlan::StepKind::KillProcess) {
-            isDone = killProcessOnce(step.pid, step.number) && isDone;
+            isDone = killProcessOnce(step.pid, step.number, awaited) && isDone;
         } else if (step.kind == FencePlan::StepKind::KillCgroup) {
             std::array<const char *, 1> directory{};
             m_plan->words(step, directory);
-            isDone = killCgroupOnce(directory[0]) && isDone;
+            isDone = (awaited == Awaited::Exit ? killCgroupOnce(directory[0])
+                                               : isCgroupOnlyReleasingMemory(directory[0]))
+                && isDone;
         }
     }
     return isDone;
@@ -278,6 +291,7 @@ Duration FenceRun::shareOf(const FencePlan::Step &first, Instant now) const
 void FenceRun::startCommand(const FencePlan::Step &step, Instant now)
 {
     m_running = &step;
+    m_release = {};
     const auto own = Duration(static_cast<Duration::rep>(step.number));
     startChild(std::min({own == Duration::zero() ? kCommandDefault : own, kCommandMost,
                    shareOf(step, now)}),
@@ -396,7 +410,9 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
     for (UnitBatch &batch : m_units)
         batch.advance(now);
     if (isKilling && !m_areProcessesGone)
-        m_areProcessesGone = killOnce(isChildless) && isRunnerGone;
+        m_areProcessesGone = killOnce(isChildless, Awaited::Exit) && isRunnerGone;
+    if (isKilling && !m_areProcessesGone && m_release.isSampleDue(now))
+        m_release.recordSample(isRunnerGone && killOnce(isChildless, Awaited::EndOfWork), now);
     if (now >= m_earlyRemovalAt && m_phase <= Phase::Commands)
         removeAddressesEarly();
 
@@ -436,7 +452,7 @@ void FenceRun::removeAddressesEarly()
 void FenceRun::advanceKilling(Instant now)
 {
     const bool hasSurvivors
-        = !m_areProcessesGone || std::ranges::any_of(m_units, &UnitBatch::hasSurvivors);
+        = mayProcessesWork() || std::ranges::any_of(m_units, &UnitBatch::hasSurvivors);
     const bool repeatsCommands = m_phase == Phase::KillLast && m_wasStuck && !hasSurvivors;
     // Before the last phase, only commands have a reason to wait for systemd.
     const bool hasCommands = std::ranges::any_of(m_plan->steps(),
@@ -444,7 +460,14 @@ void FenceRun::advanceKilling(Instant now)
     const bool waitsForUnits = areUnitsStopping()
         && (m_phase == Phase::KillLast ? !repeatsCommands
                                        : now < m_killUntil && (hasCommands || hasSurvivors));
-    if (waitsForUnits || (!m_areProcessesGone && now < m_killUntil)) {
+    // G15: a process closes its files after it has returned its memory, and may still hang then.
+    // Commands wait for that as long as they can, because an open file keeps a mount busy.
+    bool waitsForProcesses = now < m_killUntil;
+    if (m_release.isReleasing() && m_phase == Phase::KillFirst)
+        waitsForProcesses = waitsForProcesses && hasCommands;
+    else if (m_release.isReleasing() && !m_hasFailed)
+        waitsForProcesses = !repeatsCommands;
+    if (waitsForUnits || (!m_areProcessesGone && waitsForProcesses)) {
         m_nextStep = now + m_pause;
         m_pause = std::min(m_pause * 2, kPauseMax);
         return;

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "guard/fence_plan.h"
+#include "guard/memory_release.h"
+#include "guard/process_scan.h"
 #include "guard/unit_batch.h"
 #include "util/instant.h"
 
@@ -76,15 +78,19 @@ public:
     [[nodiscard]] const char *how() const { return m_how.data(); }
     /// The driver, process or address that keeps the attempt from succeeding at present.
     [[nodiscard]] std::string_view obstacle() const;
-    /// G14: the last advance() found nothing running, and only an answer from systemd is missing.
-    [[nodiscard]] bool awaitsOnlySystemd() const;
+    /// The last advance() found nothing running. The attempt only waits for an answer from systemd
+    /// (G14), or for killed processes to return their memory (G15).
+    [[nodiscard]] bool isNothingRunning() const;
+    /// Like isNothingRunning(), and systemd will not restart anything either.
+    [[nodiscard]] bool isServiceDownForGood() const;
 
 private:
     enum class Phase { KillFirst, Commands, Addresses, KillLast };
 
     void closeStartGate() const;
     void enterKilling(Phase phase, Instant now);
-    [[nodiscard]] bool killOnce(bool isChildless) const;
+    [[nodiscard]] bool killOnce(bool isChildless, Awaited awaited) const;
+    [[nodiscard]] bool mayProcessesWork() const;
     void advanceKilling(Instant now);
     void removeAddressesEarly();
     [[nodiscard]] bool areUnitsStopping() const;
@@ -111,6 +117,7 @@ private:
     pid_t m_earlyRemoval = 0; ///< Running now, 0 if none
     bool m_areAddressesGone = false;
     bool m_areProcessesGone = false; ///< In this phase, and apart from those of the units
+    MemoryReleaseWatch m_release; ///< Covers the same processes.
     Duration m_pause{};
     std::size_t m_step = 0; ///< The next of the plan to look at for a command
     const FencePlan::Step *m_running = nullptr;

@@ -222,10 +222,10 @@ private:
                 return FenceRun::State::Idle;
             }
             const FenceRun::State state = m_run.advance(m_run.reapChildren(), clusterNow());
-            if (m_run.awaitsOnlySystemd())
+            if (m_run.isNothingRunning())
                 patientUntil = deadline;
             if (state != FenceRun::State::Stopped && clusterNow() >= deadline
-                && !m_run.awaitsOnlySystemd()) {
+                && !m_run.isNothingRunning()) {
                 if ((state == FenceRun::State::Failed || clusterNow() >= patientUntil)
                     && !std::exchange(m_isResortTaken, true))
                     m_lastResort.take("fencer: ", m_held.owner.token);

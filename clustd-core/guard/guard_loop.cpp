@@ -154,7 +154,8 @@ void GuardLoop::publish(Instant now)
     m_page->looked(now);
     if (m_rules.isActive()) {
         m_page->renew(m_rules.deadline());
-        m_watchdog.feed(m_rules.deadline(), now);
+        const bool needsNoReset = m_fence.isServiceDownForGood() && !m_rules.isLastResortTaken();
+        m_watchdog.feed(needsNoReset ? kNever : m_rules.deadline(), now);
     } else {
         m_page->drop();
         if (now >= m_watchdog.nextFeed())
@@ -219,7 +220,7 @@ int GuardLoop::run()
             && now >= m_rules.deadline() && m_options.lastResort.file.empty();
         if (advancesFirst)
             advanceFence(isChildless);
-        perform(m_rules.step(Look{m_fence.awaitsOnlySystemd()}, now), "has not renewed the lease");
+        perform(m_rules.step(Look{m_fence.isNothingRunning()}, now), "has not renewed the lease");
         if (!advancesFirst)
             advanceFence(isChildless);
         if (!m_endWith && now >= m_restartAt) {

@@ -93,7 +93,7 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
                 former->push_back(owner.incarnation);
             return true;
         }
-        if (now >= lateAt && !run.awaitsOnlySystemd()) {
+        if (now >= lateAt && !run.isNothingRunning()) {
             lateAt = kNever;
             logLine(LogLevel::Critical,
                 "lease of term %llu has ended, but not everything has stopped -> still trying; two "

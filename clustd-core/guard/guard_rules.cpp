@@ -59,7 +59,7 @@ GuardAction GuardRules::takePlan(const PlanGiven &given, Instant now)
 GuardAction GuardRules::step(const GuardEvent &event, Instant now)
 {
     noteStall(now);
-    m_awaitsOnlySystemd = false;
+    m_isNothingRunning = false;
     const auto act = [this] {
         m_acting = true;
         m_lastResortTaken = false;
@@ -110,8 +110,8 @@ GuardAction GuardRules::step(const GuardEvent &event, Instant now)
                               return GuardAction::RestartChild;
                           },
                           [&](const Look &look) {
-                              m_awaitsOnlySystemd = look.awaitsOnlySystemd;
-                              return m_acting && isOverdue() && !m_awaitsOnlySystemd
+                              m_isNothingRunning = look.isNothingRunning;
+                              return m_acting && isOverdue() && !m_isNothingRunning
                                   ? lastResort()
                                   : GuardAction::None;
                           },
@@ -131,7 +131,7 @@ Instant GuardRules::nextLook(Instant now) const
             return first;
         return now < m_graceUntil ? std::min(regular, m_graceUntil) : regular;
     }
-    return m_token && !m_lastResortTaken && !m_awaitsOnlySystemd
+    return m_token && !m_lastResortTaken && !m_isNothingRunning
         ? std::max(now, std::min(regular, m_deadline))
         : regular;
 }

@@ -50,8 +50,8 @@ struct FenceEnded
 /// (G4).
 struct Look
 {
-    /// G14: nothing runs any more, and the fence lacks only an answer from systemd.
-    bool awaitsOnlySystemd = false;
+    /// The fence only waits for systemd (G14), or for the memory of killed processes (G15).
+    bool isNothingRunning = false;
 };
 using GuardEvent = std::variant<PlanGiven, DeadlineGiven, SuspendedSaid, StoppedSaid, ChildDied,
     FenceEnded, Look>;
@@ -86,6 +86,7 @@ public:
 
     [[nodiscard]] bool isActive() const { return m_token.has_value(); }
     [[nodiscard]] bool isActing() const { return m_acting; }
+    [[nodiscard]] bool isLastResortTaken() const { return m_lastResortTaken; }
     [[nodiscard]] std::optional<Term> token() const { return m_token; }
     [[nodiscard]] Instant deadline() const { return m_deadline; }
 
@@ -99,7 +100,7 @@ private:
     Instant m_deadline{};
     bool m_acting = false; ///< From the decision to fence until the child is restarted
     bool m_lastResortTaken = false;
-    bool m_awaitsOnlySystemd = false;
+    bool m_isNothingRunning = false;
     bool m_isSuspendable = false;
     bool m_isSuspended = false;
     Instant m_steppedAt{};

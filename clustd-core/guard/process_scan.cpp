@@ -1,11 +1,11 @@
 #include "guard/process_scan.h"
 
 #include "guard/directory_entries.h"
+#include "guard/memory_release.h"
 #include "util/descriptor.h"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdio>
 #include <cstring>
 #include <ctime>
@@ -39,13 +39,14 @@ bool isUnknown(int error)
 /// @return all were named
 template <typename Visit> bool forEachProcess(Visit visit)
 {
-    const Descriptor proc(::open("/proc", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    return proc.isOpen() && forEachEntry(proc.get(), [&visit](const char *name, int) {
-        pid_t pid = 0;
-        const auto [end, error] = std::from_chars(name, name + std::strlen(name), pid);
-        if (error == std::errc{} && *end == '\0' && pid > 0)
-            visit(pid);
-    });
+    return forEachNumberedEntry("/proc", visit);
+}
+
+bool isExcused(const ProcessStat &stat, Awaited awaited)
+{
+    return stat.isHungCheck()
+        || (awaited == Awaited::EndOfWork && stat.isExiting && !stat.isDead()
+            && isOnlyReleasingMemory(stat.pid));
 }
 
 bool isInGroups(const ProcessStat &stat, SparedGroups groups)
@@ -97,10 +98,25 @@ ssize_t readWhole(const char *path, std::span<char> buffer)
     return size;
 }
 
+std::string_view valueAfter(std::string_view text, std::string_view key)
+{
+    const std::size_t at = text.find(key);
+    text.remove_prefix(at == std::string_view::npos ? text.size() : at + key.size());
+    return text.substr(0, text.find('\n'));
+}
+
 std::optional<ProcessStat> readProcessStat(pid_t pid)
 {
+    return readThreadStat(pid, pid);
+}
+
+std::optional<ProcessStat> readThreadStat(pid_t pid, pid_t thread)
+{
     std::array<char, 64> path{};
-    std::snprintf(path.data(), path.size(), "/proc/%d/stat", pid);
+    if (thread == pid)
+        std::snprintf(path.data(), path.size(), "/proc/%d/stat", pid);
+    else
+        std::snprintf(path.data(), path.size(), "/proc/%d/task/%d/stat", pid, thread);
     std::array<char, 1024> buffer{};
     const ssize_t size = readWhole(path.data(), std::span(buffer).first(buffer.size() - 1));
     if (size == 0)
@@ -113,24 +129,27 @@ std::optional<ProcessStat> readProcessStat(pid_t pid)
     if (!at)
         return {};
     ProcessStat stat;
-    stat.pid = pid;
+    stat.pid = thread;
     unsigned long long start = 0;
+    unsigned long long memory = 0;
     unsigned long long rssLimit = 0;
     unsigned long long pending = 0;
     unsigned flags = 0;
     const int fields = std::sscanf(at, // NOLINT(cert-err34-c): the kernel writes these numbers
         ") %c %d %d %d %*d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %d %*d %llu "
-        "%*s %*s %llu %*s %*s %*s %*s %*s %llu",
+        "%llu %*s %llu %*s %*s %*s %*s %*s %llu",
         &stat.state, &stat.parent, &stat.group, &stat.session, &flags, &stat.threads, &start,
-        &rssLimit, &pending);
-    if (fields != 9)
+        &memory, &rssLimit, &pending);
+    if (fields != 10)
         return {};
     stat.start = start;
     stat.checkTag = isCheckTag(rssLimit) ? static_cast<CheckTag>(rssLimit) : 0;
     constexpr unsigned kExiting = 0x4; // PF_EXITING
     constexpr unsigned kSignaled = 0x400; // PF_SIGNALED
     stat.isKilled = (pending & (1ULL << unsigned(SIGKILL - 1))) != 0 || (flags & kSignaled) != 0;
-    stat.isEnding = stat.isKilled || ((flags & kExiting) != 0 && stat.threads <= 1);
+    stat.isExiting = (flags & kExiting) != 0;
+    stat.hasMemory = memory != 0;
+    stat.isEnding = stat.isKilled || (stat.isExiting && stat.threads <= 1);
     return stat;
 }
 
@@ -143,7 +162,7 @@ std::uint64_t clockTicksNow()
         + std::uint64_t(now.tv_nsec) * perSecond / 1'000'000'000;
 }
 
-std::size_t killDescendantsOnce(pid_t root, SparedGroups spared)
+std::size_t killDescendantsOnce(pid_t root, SparedGroups spared, Awaited awaited)
 {
     // A child has mostly a higher number than its parent, so one pass in /proc's order finds nearly
     // all; numbers that have wrapped round are found by the next one. What does not fit is found
@@ -166,21 +185,21 @@ std::size_t killDescendantsOnce(pid_t root, SparedGroups spared)
             return;
         if (count < found.size())
             found[count++] = pid;
-        if (!stat->isHungCheck())
+        if (!isExcused(*stat, awaited))
             ++alive;
         killExactly(*stat);
     });
     return alive + unknown + (areAllNamed ? 0 : 1);
 }
 
-bool areAllChildrenHungChecks(SparedGroups spared)
+bool areAllChildrenHungChecks(SparedGroups spared, Awaited awaited)
 {
     bool hasHung = false;
     bool hasOther = false;
     const bool areAllNamed = forEachProcess([&, self = getpid()](pid_t pid) {
         const std::optional<ProcessStat> stat = readProcessStat(pid);
         if (stat ? stat->parent == self : isUnknown(errno))
-            (stat && (stat->isHungCheck() || isInGroups(*stat, spared)) ? hasHung : hasOther)
+            (stat && (isExcused(*stat, awaited) || isInGroups(*stat, spared)) ? hasHung : hasOther)
                 = true;
     });
     return areAllNamed && hasHung && !hasOther;
@@ -212,15 +231,16 @@ void moveHungChecksOutOfUnit()
     });
 }
 
-bool killProcessOnce(pid_t pid, std::uint64_t start)
+bool killProcessOnce(pid_t pid, std::uint64_t start, Awaited awaited)
 {
     const std::optional<ProcessStat> stat = readProcessStat(pid);
     if (!stat)
         return isGone(errno);
-    return stat->start != start || stat->isDead() || stat->isHungCheck() || killExactly(*stat);
+    return stat->start != start || stat->isDead() || isExcused(*stat, awaited)
+        || killExactly(*stat);
 }
 
-bool killGroupOnce(pid_t leader, std::uint64_t start)
+bool killGroupOnce(pid_t leader, std::uint64_t start, Awaited awaited)
 {
     const std::optional<ProcessStat> stat = readProcessStat(leader);
     if (!stat)
@@ -230,7 +250,7 @@ bool killGroupOnce(pid_t leader, std::uint64_t start)
     // A dead leader that nobody has reaped still keeps the number from being given away, so the
     // group is meant.
     kill(-leader, SIGKILL);
-    return stat->isDead() || stat->isHungCheck();
+    return stat->isDead() || isExcused(*stat, awaited);
 }
 
 int openOfProcess(pid_t pid, const char *name, int flags)

@@ -6,10 +6,10 @@
 #include "util/process_start.h"
 
 #include <algorithm>
+#include <charconv>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <cstring>
 #include <functional>
 #include <optional>
 #include <string_view>
@@ -64,6 +64,7 @@ void UnitBatch::begin(
     m_areJobsQueued = false;
     m_failure = nullptr;
     m_begunAt = m_askAgainAt = now;
+    m_giveUpAt = now + kBatchTimeout;
     m_overdueAt = now < deadline ? deadline : now + kLateReportTimeout;
     for (const FencePlan::Step &step : plan.steps()) {
         if (step.kind != kind)
@@ -117,11 +118,14 @@ void UnitBatch::advance(Instant now)
     const bool isOverdue = now >= m_overdueAt;
     if (isOverdue)
         m_overdueAt = kNever;
-    for (Entry &entry : entries())
-        killProcesses(entry, isOverdue);
+    for (Entry &entry : entries()) {
+        killProcesses(entry, isOverdue, now);
+        if (m_areJobsQueued && entry.hasProcesses && entry.release.isReleasing())
+            m_giveUpAt = now + kBatchTimeout;
+    }
     if (!isRunning())
         return;
-    if (now >= m_begunAt + kBatchTimeout) {
+    if (now >= m_giveUpAt) {
         abandon();
         m_failure = "timed out";
     } else if (m_command == 0 && now >= m_askAgainAt
@@ -131,22 +135,30 @@ void UnitBatch::advance(Instant now)
     }
     // The attempt ends here, and no report will tell which processes to spare.
     if (m_failure)
-        std::ranges::for_each(entries(), [this](Entry &entry) { killProcesses(entry, true); });
+        std::ranges::for_each(entries(), [&](Entry &entry) { killProcesses(entry, true, now); });
 }
 
-void UnitBatch::killProcesses(Entry &entry, bool isOverdue) const
+void UnitBatch::killProcesses(Entry &entry, bool isOverdue, Instant now) const
 {
-    // Only a process that is known to belong to ExecStopPost= may outlast the lease.
-    const std::uint64_t sparedSince
-        = (isOverdue || m_failure) && !entry.isCleaningUp ? 0 : entry.sparedSince;
     entry.hasProcesses = entry.wasRunning = entry.hasCgroup = false;
-    for (const char *cgroup : entry.cgroups) {
+    for (std::size_t i = 0; i < entry.cgroups.size(); ++i) {
+        SparedCleanUp spared{entry.sparedSince, entry.controlProcesses[i]};
+        // Only a process that is known to belong to ExecStopPost= may outlast the lease.
+        if ((isOverdue || m_failure) && spared.controlProcess == 0)
+            spared = {};
         // G10: a suspended unit has no lease, so systemd must not restart it even for a moment.
-        const UnitKillResult result = killUnitOnce(cgroup, sparedSince, !m_areJobsQueued);
+        const UnitKillResult result = killUnitOnce(entry.cgroups[i], spared, !m_areJobsQueued);
         entry.hasCgroup = entry.hasCgroup || !result.isRemoved;
         entry.wasRunning = entry.wasRunning || result.wasRunning;
         entry.hasProcesses = entry.hasProcesses || entry.wasRunning || !result.isEmpty;
+        // Under a stop job, a new process is a stop command. Otherwise it may be the service.
+        if (result.hadLiveProcess && !hasStopJobs())
+            entry.release = {};
     }
+    if (entry.wasRunning && entry.release.isSampleDue(now))
+        entry.release.recordSample(
+            std::ranges::all_of(entry.cgroups, isCgroupOnlyReleasingMemory), now);
+    entry.wasRunning = entry.wasRunning && !entry.release.isReleasing();
 }
 
 void UnitBatch::startCommand()
@@ -182,7 +194,8 @@ void UnitBatch::becomeSystemctl(int output)
 
     std::array<const char *, 8 + FencePlan::kMaxSteps * FencePlan::kMaxUnitsPerStep> argv{
         "systemctl", "--no-ask-password", "--quiet", m_isOfUser ? "--user" : "--system",
-        m_areJobsQueued ? "--property=SubState" : "--no-block", m_areJobsQueued ? "show" : "stop"};
+        m_areJobsQueued ? "--property=SubState,ControlPID" : "--no-block",
+        m_areJobsQueued ? "show" : "stop"};
     auto *next = std::ranges::find(argv, nullptr);
     auto *const firstUnit = next;
     for (const Entry &entry : entries()) {
@@ -214,32 +227,36 @@ void UnitBatch::childReaped(pid_t pid, int status)
     m_output.reset();
 }
 
-/// `systemctl show` prints one state per unit, in the order of its arguments.
+/// `systemctl show` prints one paragraph per unit, in the order of its arguments.
 void UnitBatch::readReport()
 {
-    constexpr const char *kKey = "SubState=";
-    std::array<char, 8192> text{};
-    const char *next = read(m_output.get(), text.data(), text.size() - 1) > 0 ? text.data() : "";
+    std::array<char, 16384> text{};
+    std::string_view rest
+        = read(m_output.get(), text.data(), text.size() - 1) > 0 ? text.data() : "";
     for (Entry &entry : entries()) {
         if (!entry.needsReport)
             continue;
         bool isStopped = true;
-        entry.isCleaningUp = false;
+        entry.controlProcesses = {};
         for (const char *unit : entry.units) {
-            next = std::strstr(next, kKey);
-            if (!next)
+            const std::string_view paragraph = rest.substr(0, rest.find("\n\n"));
+            rest.remove_prefix(std::min(rest.size(), paragraph.size() + 2));
+            const std::string_view state = valueAfter(paragraph, "SubState=");
+            if (state.empty())
                 return;
-            next += std::strlen(kKey);
-            const std::string_view state(next, std::strcspn(next, "\n"));
             isStopped = isStopped
                 && (state.starts_with("dead") || state.starts_with("failed")
                     || (isIdleState(unit, state) && !m_mayLackJobs));
-            entry.isCleaningUp = entry.isCleaningUp || state.starts_with("stop-post");
+            const std::string_view pid = valueAfter(paragraph, "ControlPID=");
+            for (std::size_t i = 0; i < entry.cgroups.size(); ++i) {
+                if (state == "stop-post" && std::string_view(entry.cgroups[i]).ends_with(unit))
+                    std::from_chars(pid.data(), pid.data() + pid.size(), entry.controlProcesses[i]);
+            }
         }
         entry.needsReport = !isStopped;
         if (isStopped)
             entry.sparedSince = 0;
-        else if (entry.sparedSince != 0 && !entry.isCleaningUp)
+        else if (entry.sparedSince != 0)
             entry.sparedSince = m_askedAt;
     }
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "guard/fence_plan.h"
+#include "guard/memory_release.h"
 #include "util/descriptor.h"
 #include "util/instant.h"
 
@@ -44,6 +45,11 @@ public:
     [[nodiscard]] bool hasSurvivors() const;
     /// Whether no process of the units can run at present, and no ExecStopPost= is outstanding.
     [[nodiscard]] bool isQuiet() const;
+    /// Whether systemd has accepted all stop jobs, so that it restarts none of the units.
+    [[nodiscard]] bool hasStopJobs() const
+    {
+        return m_count == 0 || (m_areJobsQueued && !m_mayLackJobs);
+    }
     /// The name of a driver whose units are not known to have stopped, or null.
     [[nodiscard]] const char *pendingDriver() const;
     /// Why the batch has given up, or null.
@@ -58,19 +64,21 @@ private:
         std::array<const char *, 1 + 2 * FencePlan::kMaxUnitsPerStep> words{};
         std::span<const char *const> units;
         std::span<const char *const> cgroups;
-        std::uint64_t sparedSince = 0; ///< See killCgroupOnce().
+        std::uint64_t sparedSince = 0; ///< See SparedCleanUp::since.
+        /// For each cgroup, the process of ExecStopPost= in systemd's last report, or 0.
+        std::array<pid_t, FencePlan::kMaxUnitsPerStep> controlProcesses{};
+        MemoryReleaseWatch release;
         bool hasCgroup = true;
         bool hasProcesses = true;
-        bool wasRunning = true; ///< The last pass found a process that was not suspended.
+        bool wasRunning = true; ///< The last pass found a process that could do work.
         bool needsReport = false; ///< systemd has yet to report the units as stopped.
-        bool isCleaningUp = false; ///< In systemd's last report, ExecStopPost= was running.
 
         /// Whether a process runs, or ExecStopPost= may have yet to run.
         [[nodiscard]] bool isBusy() const { return wasRunning || (sparedSince != 0 && hasCgroup); }
     };
 
     [[nodiscard]] std::span<Entry> entries() { return std::span(m_entries).first(m_count); }
-    void killProcesses(Entry &entry, bool isOverdue) const;
+    void killProcesses(Entry &entry, bool isOverdue, Instant now) const;
     void startCommand();
     [[noreturn]] void becomeSystemctl(int output);
     void readReport();
@@ -85,6 +93,7 @@ private:
     Descriptor m_output;
     std::uint64_t m_askedAt = 0; ///< When m_command was started, in clock ticks.
     Instant m_begunAt{};
+    Instant m_giveUpAt{};
     Instant m_askAgainAt{};
     Instant m_overdueAt = kNever;
 };

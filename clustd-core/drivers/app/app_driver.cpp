@@ -2,6 +2,7 @@
 
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/driver_processes.h"
+#include "drivers/processes/exiting_processes.h"
 #include "util/log_categories.h"
 #include "util/trusted_file.h"
 #include "util/trusted_path.h"
@@ -320,7 +321,8 @@ void AppDriver::look()
                         spanText(config().timeouts.start), socketPath())));
         return;
     }
-    if (hasStopped()) {
+    const bool isKilledByFence = now >= m_killAt && m_giveUpAt - m_killAt < kKillWithin;
+    if (hasStopped() || (isKilledByFence && dismissIfOnlyReleasingMemory({m_program->pid}, {}))) {
         finish(Outcome::ok());
     } else if (now >= m_giveUpAt) {
         finish(Outcome::failed(u"pid %1 survived SIGKILL"_s.arg(m_program->pid)));

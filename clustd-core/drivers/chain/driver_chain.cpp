@@ -1,6 +1,7 @@
 #include "drivers/chain/driver_chain.h"
 
 #include "drivers/contract/driver_type.h"
+#include "drivers/processes/exiting_processes.h"
 #include "drivers/processes/process_table.h"
 
 #include <algorithm>
@@ -99,7 +100,10 @@ void DriverChain::advanceUp()
     const bool isServing = std::all_of(all.begin(), all.end(),
         [](const ManagedDriver *driver) { return driver->isTried() || !driver->isVital(); });
     m_isHeldByMount = next != all.end() && !m_list.areMountsUsableFor(**next);
-    if (next != all.end() && !m_isHeldByMount)
+    constexpr std::chrono::milliseconds kExitPollInterval{20};
+    if (next != all.end() && isDismissedProcessLeft())
+        m_retryTimer.start(kExitPollInterval);
+    else if (next != all.end() && !m_isHeldByMount)
         begin(**next, Action::Start);
     // Nobody waits for what nothing rests on.
     if (isServing && !std::exchange(m_isUpTold, true)) {

@@ -439,8 +439,9 @@ bool ContainerDriver::keepRunningAfterFailedStart()
 void ContainerDriver::pollContainerProcesses()
 {
     if (m_step == Step::Stopping) {
+        const bool isKilledByFence = m_wasSigkillSent && m_killTimeout < kKillWithin;
         if (m_isDockerStartInFlight || m_isWaitingForDockerDuringStop || m_isRefreshingContainers
-            || m_processes.isAnyAlive())
+            || (m_processes.isAnyAlive() && !(isKilledByFence && m_processes.dismissIfExiting())))
             return;
         if (std::exchange(m_sawNewContainerDuringStop, false))
             stopNewlyStartedContainers();

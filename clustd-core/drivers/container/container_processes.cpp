@@ -1,6 +1,7 @@
 #include "drivers/container/container_processes.h"
 
 #include "drivers/processes/control_group.h"
+#include "drivers/processes/exiting_processes.h"
 #include "drivers/processes/process_table.h"
 
 #include <algorithm>
@@ -55,6 +56,18 @@ bool ContainerProcesses::isAlive(const InitProcess &init)
 bool ContainerProcesses::isAnyAlive() const
 {
     return std::any_of(m_initProcesses.begin(), m_initProcesses.end(), isAlive);
+}
+
+bool ContainerProcesses::dismissIfExiting() const
+{
+    // Without a cgroup, the container's other processes are unknown.
+    const QList<QByteArray> groups = cgroups();
+    QList<pid_t> processes;
+    for (const InitProcess &init : m_initProcesses) {
+        if (isAlive(init))
+            processes += init.pid;
+    }
+    return !groups.contains(QByteArray()) && dismissIfOnlyReleasingMemory(processes, groups);
 }
 
 bool ContainerProcesses::isContainerAlive(const QString &id) const

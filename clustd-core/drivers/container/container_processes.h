@@ -23,6 +23,8 @@ public:
     void trackByScanningProc(const QStringList &ids);
 
     [[nodiscard]] bool isAnyAlive() const;
+    /// Applies dismissIfOnlyReleasingMemory() to all containers.
+    [[nodiscard]] bool dismissIfExiting() const;
     [[nodiscard]] bool isContainerAlive(const QString &id) const;
     /// Sends each container's stop signal to its init process.
     void sendStopSignal() const;

@@ -1,6 +1,8 @@
 #include "drivers/processes/process_sweep.h"
 
+#include "drivers/contract/timer_limits.h"
 #include "drivers/processes/command_run.h"
+#include "drivers/processes/exiting_processes.h"
 #include "util/log_categories.h"
 
 #include <algorithm>
@@ -16,6 +18,13 @@ constexpr std::chrono::milliseconds kPauseMin = 2ms;
 constexpr std::chrono::milliseconds kPauseMax = 100ms;
 /// SIGKILL takes effect within microseconds; a process that is still there is in the kernel.
 constexpr std::chrono::milliseconds kKillPauseMax = 20ms;
+
+QList<pid_t> processIdsOf(const QList<FoundProcess> &processes)
+{
+    QList<pid_t> ids(processes.size());
+    std::ranges::transform(processes, ids.begin(), &FoundProcess::pid);
+    return ids;
+}
 
 } // namespace
 
@@ -79,6 +88,11 @@ void ProcessSweep::look()
         m_pause = kPauseMin;
         qCWarning(lcDrivers).noquote() << u"%1: still up %2 after stop: %3 -> SIGKILL"_s.arg(
             m_name, spanText(now - m_startedAt), toText(found));
+    } else if (m_limits.killWithin < kKillWithin
+        && dismissIfOnlyReleasingMemory(processIdsOf(found), {m_processes.cgroup().path()})) {
+        // G15: only a fence has too little time to wait for the memory.
+        m_action.answer(Outcome::ok());
+        return;
     } else if (now - m_killingSince >= m_limits.killWithin) {
         m_action.answer(Outcome::failed(u"%1 survived SIGKILL"_s.arg(toText(found))));
         return;

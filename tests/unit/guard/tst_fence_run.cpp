@@ -8,6 +8,8 @@
 
 #include <QDir>
 #include <QFile>
+#include <QProcess>
+#include <QScopeGuard>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -210,6 +212,31 @@ private Q_SLOTS:
                 + "; echo populated 0 > " + events);
         QCOMPARE(carryOut(), FenceRun::State::Stopped);
         QVERIFY(!QFile::exists(path(u"mounted"_s)));
+    }
+
+    /// G15. The first process of a PID namespace cannot finish its exit while another is not
+    /// reaped.
+    void aSlowExitIsAwaitedButIsNotRunning()
+    {
+        if (QProcess::execute(u"unshare"_s, {u"-rp"_s, u"true"_s}) != 0)
+            QSKIP("this user cannot create a PID namespace");
+        QFile pidFile(path(u"init"_s));
+        const pid_t parent = stranger(m_folder.path(),
+            R"(exec unshare -rp sh -c "sleep 300 & init=\$!; sleep 300 & echo \$init >)"
+                + QFile::encodeName(pidFile.fileName()) + "; exec sleep 300\"");
+        QVERIFY(parent > 0);
+        {
+            const auto endParent = qScopeGuard([parent] { kill(-parent, SIGKILL); });
+            QTRY_VERIFY(QFile::symLinkTarget(u"/proc/%1/exe"_s.arg(parent)).endsWith(u"sleep"));
+            QVERIFY(pidFile.open(QIODevice::ReadOnly));
+            const pid_t init = pidFile.readAll().trimmed().toInt();
+            QVERIFY(m_plan.killProcess(init, readProcessStat(init).value().start));
+            m_run.begin(m_plan, {}, kNever, clusterNow());
+            QTRY_VERIFY(m_run.advance(true, clusterNow()) == FenceRun::State::Running
+                && m_run.isServiceDownForGood());
+            QCOMPARE(m_run.advance(true, clusterNow() + 1min), FenceRun::State::Running);
+        }
+        QCOMPARE(goOn(), FenceRun::State::Stopped);
     }
 
     void whatIsNamedIsKilledThoughItIsNoDescendant()

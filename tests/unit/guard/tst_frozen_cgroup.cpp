@@ -28,10 +28,10 @@ private Q_SLOTS:
     {
         const ScratchDirectory cgroup;
         cgroup.write("clustd-frozen/cgroup.freeze", "0");
-        QVERIFY(killUnitOnce(cgroup.path().c_str(), 0, true).isEmpty);
+        QVERIFY(killUnitOnce(cgroup.path().c_str(), {}, true).isEmpty);
         cgroup.write("cgroup.freeze", "1");
         cgroup.write("clustd-frozen/cgroup.freeze", "1");
-        QVERIFY(!killUnitOnce(cgroup.path().c_str(), 0, true).isEmpty);
+        QVERIFY(!killUnitOnce(cgroup.path().c_str(), {}, true).isEmpty);
         QCOMPARE(cgroup.read("cgroup.freeze"), "0");
         QCOMPARE(cgroup.read("clustd-frozen/cgroup.freeze"), "1");
     }

@@ -1,6 +1,7 @@
 // Does the guard kill the right processes, all of them, and no other?
 
 #include "guard/cgroup_kill.h"
+#include "guard/memory_release.h"
 #include "guard/process_scan.h"
 
 #include <QDir>
@@ -97,9 +98,11 @@ private Q_SLOTS:
         QTRY_COMPARE(readProcessStat(pid).value().state, 'Z');
         QVERIFY(!readProcessStat(pid)->isDead());
         const std::uint64_t start = readProcessStat(pid)->start;
-        QVERIFY(!killProcessOnce(pid, start));
+        QVERIFY(!isOnlyReleasingMemory(pid));
+        QVERIFY(!killProcessOnce(pid, start, Awaited::EndOfWork));
         QTRY_VERIFY(killProcessOnce(pid, start));
         QTRY_VERIFY(readProcessStat(pid)->isDead()); // Not reaped yet
+        QVERIFY(isOnlyReleasingMemory(pid));
         QCOMPARE(waitpid(pid, nullptr, 0), pid);
     }
 

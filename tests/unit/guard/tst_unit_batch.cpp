@@ -64,6 +64,11 @@ class TestUnitBatch : public QObject
         m_files->write(cgroup + "/cgroup.procs", std::to_string(m_member.processId()) + '\n');
     }
 
+    static std::string cleanUpReport(qint64 controlProcess)
+    {
+        return "ControlPID=" + std::to_string(controlProcess) + "\nSubState=stop-post\n";
+    }
+
     [[nodiscard]] bool isMemberKilled() const
     {
         const std::optional<ProcessStat> stat = readProcessStat(pid_t(m_member.processId()));
@@ -232,13 +237,31 @@ private Q_SLOTS:
         addDriver({"web.service"}, clockTicksNow());
         startMember("web.service");
         begin();
-        finishCommand("SubState=stop-post\n");
+        finishCommand(cleanUpReport(m_member.processId()));
         finishCommand();
         m_batch.advance(kDeadline);
         QVERIFY(!isMemberKilled());
         begin();
         m_batch.advance(kDeadline);
         QTRY_VERIFY(isMemberKilled());
+    }
+
+    void onlyDescendantsOfTheControlProcessAreSpared()
+    {
+        QProcess other;
+        other.start(u"sleep"_s, {u"300"_s});
+        QVERIFY(other.waitForStarted());
+        addDriver({"job.timer", "job.service"}, clockTicksNow());
+        startMember("job.service");
+        begin();
+        finishCommand("SubState=dead\n\n" + cleanUpReport(getpid()));
+        finishCommand("SubState=dead\n\n" + cleanUpReport(other.processId()));
+        m_batch.advance(kDeadline);
+        QVERIFY(!isMemberKilled());
+        finishCommand();
+        QTRY_VERIFY(isMemberKilled());
+        other.kill();
+        QVERIFY(other.waitForFinished());
     }
 
     void nothingIsSparedIfSystemctlFails()

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <QByteArray>
+#include <QList>
+
+#include <sys/types.h>
+
+/// G15: lets the runner's fence end while killed processes still return their memory. Thread: any.
+namespace clustd::drivers {
+
+/// Returns true if a fence need not wait for @p processes and the members of @p cgroups, and then
+/// remembers them for isDismissedProcessLeft().
+///
+/// With a network or FUSE mount, the result is false. A process can hang when it closes its files
+/// there, so the guard must keep watching it.
+[[nodiscard]] bool dismissIfOnlyReleasingMemory(
+    QList<pid_t> processes, const QList<QByteArray> &cgroups);
+
+/// Whether a dismissed process may still hold ports and locks that a start needs. A process is
+/// forgotten after a minute, so that the start can report what blocks it.
+[[nodiscard]] bool isDismissedProcessLeft();
+
+} // namespace clustd::drivers

@@ -1,0 +1,45 @@
+#pragma once
+
+#include "util/instant.h"
+
+#include <functional>
+#include <string_view>
+
+#include <sys/types.h>
+
+/// G15: recognises killed processes that only return their memory, which can take seconds. Such a
+/// process does no more work, but still holds its files, locks and ports. Nothing here allocates.
+namespace clustd::guard {
+
+/// Whether the process is gone, or all of its threads have exited and none of them waits for I/O.
+[[nodiscard]] bool isOnlyReleasingMemory(pid_t pid);
+
+/// Calls @p visit with each process in or below a cgroup whose main thread has exited. Most kernels
+/// omit exiting processes from cgroup.procs. Returns false if one may have been missed.
+bool forEachExitingMember(std::string_view directory, const std::function<void(pid_t)> &visit);
+
+/// Decides from repeated samples whether the processes of a fence only return their memory.
+///
+/// An exiting process also sleeps briefly on kernel locks, which /proc does not distinguish from
+/// I/O. After a positive sample, negative ones are therefore tolerated for a limited total time.
+class MemoryReleaseWatch
+{
+public:
+    static constexpr Duration kSampleInterval = std::chrono::milliseconds(10);
+    static constexpr Duration kInterruptionsMax = std::chrono::milliseconds(100);
+    static constexpr Duration kReleaseTimeout = std::chrono::minutes(5);
+
+    /// A sample scans /proc. The first call returns false, because most processes end at once.
+    [[nodiscard]] bool isSampleDue(Instant now);
+    void recordSample(bool isPositive, Instant now);
+    [[nodiscard]] bool isReleasing() const { return m_isReleasing; }
+
+private:
+    Instant m_sampledAt = kNever;
+    Instant m_firstPositiveAt = kNever;
+    Duration m_interruptions{};
+    bool m_wasPositive = false;
+    bool m_isReleasing = false;
+};
+
+} // namespace clustd::guard
