@@ -81,12 +81,12 @@ class Story:
 
         return until("a master that serves", lambda: next(filter(serves, among or self.hosts), None))
 
-    def configure(self, unit=f"ExecStart={WRITER}", driver="", suspend="false"):
+    def configure(self, unit=f"ExecStart={WRITER}", driver="", suspend="false", cleanup="essential"):
         master = self.await_master()
         for host in self.hosts:
             change_unit(host, unit)
             expect(host, "systemctl daemon-reload")
-        drivers = "".join(f"  - {{name: {part}, type: systemd, unit: {part}, suspend: {suspend}, timeouts: {{stop: 300ms}}}}\n" for part in PARTS)
+        drivers = "".join(f"  - {{name: {part}, type: systemd, unit: {part}, suspend: {suspend}, cleanup: {cleanup}, timeouts: {{stop: 300ms}}}}\n" for part in PARTS)
         master.write(CONFIG, master.read(CONFIG).split("  - {name: part0")[0].rstrip() + f"\n{drivers}{driver}\n")
         expect(master, "clustd apply --yes && clustd switchover")
         self.has_units = True
@@ -159,6 +159,12 @@ class Story:
                 expect(old, "test -e /run/cleaned")
                 self.check_no_deadline_was_missed()
 
+    def a_dispensable_clean_up_is_killed(self):
+        self.configure(f"ExecStart={WRITER}\nExecStopPost=-sleep 100\nExecStopPost=-sleep 100", cleanup="dispensable")
+        with self.lost_master() as old:
+            until("all units have stopped", lambda: has_stopped(old))
+            self.check_no_deadline_was_missed()
+
     def a_slow_command_revives_no_unit_and_raises_an_alarm(self):
         self.configure(driver="  - {name: slow, type: exec, start: 'true', stop: 'while test -e /run/slow; do sleep 0.1; done'}")
         for command in (KILLS["runner"], KILLS["all of clustd"]):
@@ -173,7 +179,7 @@ class Story:
             expect(old, "systemctl restart clustd; clustd status --wait 60s")
 
     STEPS = [set_up, eight_units_stop_in_time, a_slow_systemd_is_no_missed_deadline, an_evasive_service_is_killed_and_cleaned_up,
-             a_slow_command_revives_no_unit_and_raises_an_alarm]
+             a_dispensable_clean_up_is_killed, a_slow_command_revives_no_unit_and_raises_an_alarm]
 
 
 def main():

@@ -321,7 +321,8 @@ void AppDriver::look()
                         spanText(config().timeouts.start), socketPath())));
         return;
     }
-    const bool isKilledByFence = now >= m_killAt && m_giveUpAt - m_killAt < kKillWithin;
+    const bool isKilledByFence = now >= std::min(m_killAt + kDismissalDelay, m_giveUpAt)
+        && m_giveUpAt - m_killAt < kKillWithin;
     if (hasStopped() || (isKilledByFence && dismissIfOnlyReleasingMemory({m_program->pid}, {}))) {
         finish(Outcome::ok());
     } else if (now >= m_giveUpAt) {

@@ -3,10 +3,15 @@
 #include <QByteArray>
 #include <QList>
 
+#include <chrono>
+
 #include <sys/types.h>
 
 /// G15: lets the runner's fence end while killed processes still return their memory. Thread: any.
 namespace clustd::drivers {
+
+/// Most processes are gone this long after SIGKILL, so a fence first waits for that.
+inline constexpr std::chrono::milliseconds kDismissalDelay{20};
 
 /// Returns true if a fence need not wait for @p processes and the members of @p cgroups, and then
 /// remembers them for isDismissedProcessLeft().

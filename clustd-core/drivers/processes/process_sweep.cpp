@@ -89,6 +89,7 @@ void ProcessSweep::look()
         qCWarning(lcDrivers).noquote() << u"%1: still up %2 after stop: %3 -> SIGKILL"_s.arg(
             m_name, spanText(now - m_startedAt), toText(found));
     } else if (m_limits.killWithin < kKillWithin
+        && now - m_killingSince >= std::min<Duration>(kDismissalDelay, m_limits.killWithin)
         && dismissIfOnlyReleasingMemory(processIdsOf(found), {m_processes.cgroup().path()})) {
         // G15: only a fence has too little time to wait for the memory.
         m_action.answer(Outcome::ok());

@@ -1,6 +1,6 @@
 add_subdirectory(rules)
 
-add_library(clustd_driver_systemd STATIC docker_unit.cpp package_work.cpp shutdown_order.cpp stop_command.cpp systemd_bus.cpp systemd_driver.cpp
+add_library(clustd_driver_systemd STATIC clean_up.cpp docker_unit.cpp package_work.cpp shutdown_order.cpp stop_command.cpp systemd_bus.cpp systemd_driver.cpp
     systemd_driver_actions.cpp systemd_driver_reports.cpp unit_control.cpp
     systemd_examination.cpp systemd_type.cpp timer_watch.cpp unit_names.cpp unit_reason.cpp unit_state.cpp
     freeze_obstacle.cpp frozen_unit.cpp gate_drop_in.cpp gated_unit.cpp systemd_driver_suspension.cpp systemd_provisioning.cpp wrapper_unit.cpp)

@@ -1,6 +1,7 @@
 #include "drivers/systemd/systemd_driver.h"
 
 #include "drivers/contract/timer_limits.h"
+#include "drivers/processes/exiting_processes.h"
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/unit_names.h"
 #include "util/clock.h"
@@ -41,7 +42,12 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
         this, [this] { m_timerWatch.setAddedDuringTenure(isAwaited()); }, Qt::QueuedConnection);
     m_wake.setSingleShot(true);
     m_wake.setTimerType(Qt::PreciseTimer);
-    connect(&m_wake, &QTimer::timeout, this, [this] { advance(); });
+    connect(&m_wake, &QTimer::timeout, this, [this] {
+        // After a reload, the next snapshot updates the guard's plan.
+        if (m_control.wasCleanUpDispensable() != own().isCleanUpDispensable)
+            m_rules.recordChange();
+        advance();
+    });
     const auto handleConnectionChange = [this] {
         m_rules.recordConnectionChange(clusterNow());
         advance();
@@ -76,6 +82,10 @@ unit_rules::Facts SystemdDriver::facts() const
     const bool hasGuard = isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged));
     return {.isBusReady = m_bus.isReady(),
         .hasProcesses = m_control.hasProcesses(),
+        .isOnlyReleasingMemory = isFenceAwaitingExit(m_rules.state(), kKillWithin, clusterNow())
+            && m_control.hasProcesses()
+            && dismissIfOnlyReleasingMemory({}, m_control.units().groups),
+        .hasEssentialCleanUp = m_control.units().cleanUpSince != 0,
         .isPlanCurrent = !hasGuard || m_planned == m_control.units(),
         .isPaused = isPaused(),
         .killsWrongStart = config().needsLease() && !isAwaited(),

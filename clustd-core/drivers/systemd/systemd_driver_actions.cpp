@@ -115,7 +115,10 @@ void SystemdDriver::handleSnapshot(
         return handleReply(ticket, RequestStatus::Lost);
     const Goal goal = m_rules.goal();
     const QStringList names = m_control.units().units;
-    const bool haveUnitsChanged = m_control.learn(units);
+    const bool haveUnitsChanged = m_control.learn(units, own().isCleanUpDispensable);
+    // G15: a killed unit may end only after its stop was reported.
+    if (goal == Goal::KeepDown && m_rules.state().requests[unit_rules::Action::Kill].isSent())
+        m_control.resetKilledUnits(false);
     const bool haveClientsChanged = goal != Goal::Stop && m_control.updateMountClients();
     if (m_control.units().units != names) {
         m_rules.recordUnitsReplaced(clusterNow());
@@ -148,7 +151,7 @@ Outcome SystemdDriver::handleExamination(const UnitsExamined &examined)
     if (examined.fault)
         return Outcome::failed(
             u"%1; remedy: %2"_s.arg(examined.fault->what, examined.fault->remedy));
-    m_control.learnAnew(examined.units);
+    m_control.learnAnew(examined.units, own().isCleanUpDispensable);
     m_wasFoundRunning = !m_control.last().isDown();
     if (config().runOn == RunOn::Master)
         m_timerWatch.expectStart(m_activation, m_control.last());

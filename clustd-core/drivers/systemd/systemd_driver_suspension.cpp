@@ -127,7 +127,7 @@ Outcome SystemdDriver::stopTimerAndJob()
             // The job's own stop commands must finish, as in an ordinary stop.
             const QString phase = unit->text(u"SubState"_s);
             if (isJob && clusterNow() >= begin + kJobKillDelay && phase != u"stop"
-                && phase != u"stop-post")
+                && (phase != u"stop-post" || m_control.units().cleanUpSince == 0))
                 std::ranges::for_each(m_control.units().groups, killControlGroup);
         }
     }

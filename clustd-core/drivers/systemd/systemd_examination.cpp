@@ -1,5 +1,6 @@
 #include "drivers/systemd/systemd_examination.h"
 
+#include "drivers/systemd/clean_up.h"
 #include "drivers/systemd/docker_unit.h"
 #include "drivers/systemd/freeze_obstacle.h"
 #include "drivers/systemd/gated_unit.h"
@@ -140,6 +141,7 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
     if (const std::optional<Finding> docker = findDockerUnit(UnitCommands::of(examined.units));
         docker && driver.runOn == RunOn::Master)
         list += *docker;
+    list += examineCleanUp(driver, examined.units);
     if (isContainerOutside(examined.units.last()))
         list += {subject, Health::Warning,
             u"%1: the container runs outside %2, so it would survive a kill"_s.arg(

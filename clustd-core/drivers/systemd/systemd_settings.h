@@ -13,6 +13,7 @@ struct SystemdSettings
     bool isStartTimeGiven
         = false; ///< timeouts.start stands in the file; else the unit's own counts
     bool isStopTimeGiven = false;
+    bool isCleanUpDispensable = false; ///< A fence may kill the unit's ExecStopPost=.
 
     friend bool operator==(const SystemdSettings &, const SystemdSettings &) = default;
 };

@@ -25,6 +25,8 @@ public:
             {u"bus"_s, u"`system`, `user`"_s, u"system"_s,
                 u"`system` for a system unit, or `user` for a unit of clustd's own user "
                 u"(`systemctl --user`)"_s},
+            {u"cleanup"_s, u"`essential`, `dispensable`"_s, u"essential"_s,
+                u"whether a forced stop waits for the unit's `ExecStopPost=`, or kills it"_s},
             {u"check"_s, u"command or URL"_s, u"none"_s,
                 u"a health check: a command, `http://127.0.0.1/` or `tcp://127.0.0.1:5432`"_s}};
     }
@@ -42,6 +44,10 @@ public:
         }
         own.isOfUser = section.choice<bool>(u"bus"_s, {{u"system"_s, false}, {u"user"_s, true}})
                            .value_or(false);
+        own.isCleanUpDispensable
+            = section
+                  .choice<bool>(u"cleanup"_s, {{u"essential"_s, false}, {u"dispensable"_s, true}})
+                  .value_or(false);
         own.check = readServiceCheck(section, reading);
         own.isStartTimeGiven = reading.lines.contains(section.path(u"timeouts.start"_s));
         own.isStopTimeGiven = reading.lines.contains(section.path(u"timeouts.stop"_s));

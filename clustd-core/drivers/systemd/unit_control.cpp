@@ -2,6 +2,7 @@
 
 #include "drivers/processes/control_group.h"
 #include "drivers/processes/process_table.h"
+#include "drivers/systemd/clean_up.h"
 #include "drivers/systemd/shutdown_order.h"
 #include "drivers/systemd/unit_names.h"
 #include "guard/cgroup_kill.h"
@@ -75,12 +76,24 @@ void UnitControl::query(bool needsJobType, const Queried &then)
             const std::optional<QList<UnitState>> &states) {
             if (!states)
                 return then({}, {});
-            if (std::ranges::none_of(*states, &UnitState::isCleaningUp))
-                m_noCleanUpBefore = std::max<quint64>(m_noCleanUpBefore, askedAt);
+            recordCleanUps(*states, askedAt);
             if (needsJobType && !states->first().isUp() && !states->first().job().isEmpty())
                 return queryJobType(*states, then);
             then(*states, snapshotOf(*states));
         });
+}
+
+void UnitControl::recordCleanUps(const QList<UnitState> &states, quint64 askedAt)
+{
+    if (askedAt < m_cleanUpsAskedAt)
+        return;
+    m_cleanUpsAskedAt = askedAt;
+    m_cleanUps.clear();
+    for (const UnitState &unit : states) {
+        if (unit.isCleaningUp())
+            m_cleanUps[unit.controlGroup(m_units.isOfUser)]
+                = unit.properties().value(u"ControlPID"_s).toInt();
+    }
 }
 
 void UnitControl::queryJobType(const QList<UnitState> &states, const Queried &then)
@@ -118,7 +131,7 @@ void UnitControl::refresh(Duration timeout)
         m_states.first() = *unit;
 }
 
-bool UnitControl::learn(const QList<UnitState> &states)
+bool UnitControl::learn(const QList<UnitState> &states, bool isCleanUpDispensable)
 {
     const UnitsToStop before = m_units;
     m_previous = last();
@@ -126,12 +139,15 @@ bool UnitControl::learn(const QList<UnitState> &states)
     if (const QStringList names = last().names(); !names.isEmpty())
         m_units.units = names;
     m_bus.follow(m_units.units);
+    m_wasCleanUpDispensable = isCleanUpDispensable;
+    if (isCleanUpDispensable)
+        m_units.cleanUpSince = 0;
     for (const UnitState &unit : states) {
         const QByteArray group = unit.controlGroup(m_units.isOfUser);
         if (!group.isEmpty() && !m_units.groups.contains(group))
             m_units.groups += group;
         // ExecStopPost= begins only after the main process has ended.
-        if (!unit.list(u"ExecStopPost"_s).isEmpty()) {
+        if (hasEssentialCleanUp(unit, isCleanUpDispensable)) {
             m_units.mainProcess = unit.properties().value(u"MainPID"_s).toInt();
             m_units.cleanUpSince = std::max(
                 m_units.cleanUpSince, DriverProcesses::startTicks(m_units.mainProcess) + 1);
@@ -144,10 +160,10 @@ bool UnitControl::learn(const QList<UnitState> &states)
     return m_units != before;
 }
 
-void UnitControl::learnAnew(const QList<UnitState> &states)
+void UnitControl::learnAnew(const QList<UnitState> &states, bool isCleanUpDispensable)
 {
     m_units = unitsToStop(m_configuredName, m_units.isOfUser);
-    learn(states);
+    learn(states, isCleanUpDispensable);
 }
 
 /// Only the end of a FUSE client releases the processes that wait for it. The fence cannot kill the
@@ -213,10 +229,10 @@ void UnitControl::killProcesses(KillScope scope) const
     if (scope == KillScope::Nothing)
         return;
     const quint64 sparedSince = scope == KillScope::Service && sparesCleanUp()
-        ? std::max(m_units.cleanUpSince, m_noCleanUpBefore)
+        ? std::max(m_units.cleanUpSince, m_cleanUpsAskedAt)
         : 0;
     for (const QByteArray &group : m_units.groups)
-        guard::killCgroupOnce(group.constData(), sparedSince);
+        guard::killCgroupOnce(group.constData(), {sparedSince, m_cleanUps.value(group)});
 }
 
 /// Whether SIGKILL must not reach the unit's ExecStopPost=, which may remove what the next master

@@ -6,6 +6,8 @@
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/unit_state.h"
 
+#include <QHash>
+
 #include <functional>
 #include <optional>
 
@@ -35,15 +37,17 @@ public:
     [[nodiscard]] const QList<FoundProcess> &mountClients() const { return m_mountClients; }
     [[nodiscard]] bool hasProcesses() const;
     [[nodiscard]] bool sparesCleanUp() const;
+    /// The setting with which learn() was last called.
+    [[nodiscard]] bool wasCleanUpDispensable() const { return m_wasCleanUpDispensable; }
 
     /// @param needsJobType whether a unit that is not up is worth another call for its job's type
     void query(bool needsJobType, const Queried &then);
     /// Updates last(), and blocks for at most @p timeout.
     void refresh(Duration timeout);
     /// Takes the names and control groups from @p states. Returns true if units() has changed.
-    bool learn(const QList<UnitState> &states);
+    bool learn(const QList<UnitState> &states, bool isCleanUpDispensable);
     /// Like learn(), but first forgets what applied to the unit's previous run.
-    void learnAnew(const QList<UnitState> &states);
+    void learnAnew(const QList<UnitState> &states, bool isCleanUpDispensable);
     /// Returns true if mountClients() has changed.
     bool updateMountClients();
 
@@ -59,6 +63,7 @@ public:
     void resetKilledUnits(bool hasDriverKilled);
 
 private:
+    void recordCleanUps(const QList<UnitState> &states, quint64 askedAt);
     void queryJobType(const QList<UnitState> &states, const Queried &then);
     [[nodiscard]] unit_rules::Snapshot snapshotOf(const QList<UnitState> &states) const;
 
@@ -67,7 +72,9 @@ private:
     UnitsToStop m_units;
     QList<UnitState> m_states = {UnitState()}; ///< Never empty.
     UnitState m_previous;
-    quint64 m_noCleanUpBefore = 0; ///< No process older than this clock tick runs ExecStopPost=.
+    bool m_wasCleanUpDispensable = false;
+    quint64 m_cleanUpsAskedAt = 0; ///< When m_cleanUps was requested, in clock ticks.
+    QHash<QByteArray, pid_t> m_cleanUps; ///< The process of ExecStopPost= in each control group.
     QList<FoundProcess> m_mountClients; ///< The processes that serve a FUSE mount unit.
 };
 

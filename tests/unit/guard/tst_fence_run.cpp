@@ -222,7 +222,7 @@ private Q_SLOTS:
             QSKIP("this user cannot create a PID namespace");
         QFile pidFile(path(u"init"_s));
         const pid_t parent = stranger(m_folder.path(),
-            R"(exec unshare -rp sh -c "sleep 300 & init=\$!; sleep 300 & echo \$init >)"
+            "exec unshare -rp sh -c \"sleep 300 & init=\\$!; sleep 300 & echo \\$init >"
                 + QFile::encodeName(pidFile.fileName()) + "; exec sleep 300\"");
         QVERIFY(parent > 0);
         {

@@ -23,6 +23,7 @@ constexpr Duration kCheckRetryDelay = 50ms;
 constexpr Duration kUnblockDelay = 1s;
 /// systemd gets this time to queue the stop job, which keeps Restart= from undoing the kill.
 constexpr Duration kWrongStartKillDelay = 20ms;
+constexpr Duration kUsualExitTime = 20ms;
 
 bool isAtRest(const UnitView &unit)
 {
@@ -62,6 +63,7 @@ public:
         , m_requests(state.requests)
         , m_facts(facts)
         , m_now(now)
+        , m_isFenceAwaitingExit(isFenceAwaitingExit(state, facts.ordinaryStop.killWithin, now))
         , m_wakeAt(now + kFactsPollInterval)
     {
     }
@@ -224,12 +226,33 @@ private:
             && m_observed.latest->receivedAt
                 > std::max(kill.sentAt, m_requests[Action::KillAgain].sentAt))
             return {Action::KillAgain};
+        if (isOnlyMemoryLeft())
+            return {Action::ReportStopped};
+        if (m_facts.hasProcesses && m_wanted.limits.killWithin < m_facts.ordinaryStop.killWithin)
+            m_wakeAt = std::min(m_wakeAt, m_now + kUrgentPollInterval);
         // The early kill of a wrong start does not shorten the time for the unit's clean-up.
         if (hasReached(std::max(kill.sentAt, m_wanted.since + m_wanted.limits.killAfter)
                 + m_wanted.limits.killWithin))
             return {
                 Action::ReportStopFailed, isDown ? Failure::LeftoversSurvived : Failure::StopLate};
         return poll(kBusyPollInterval);
+    }
+
+    /// G15: systemd waits for a killed process to return its memory, but a fence need not.
+    [[nodiscard]] bool isOnlyMemoryLeft() const
+    {
+        const bool skipsCleanUp
+            = !m_facts.hasEssentialCleanUp || mutated(Mutation::CleanUpNotAwaited);
+        // Without a job, Restart= could still apply.
+        const auto isEnding = [skipsCleanUp](const UnitView &unit) {
+            return isAtRest(unit)
+                || (skipsCleanUp && unit.activity == Activity::Deactivating
+                    && unit.job == Job::Other);
+        };
+        return m_isFenceAwaitingExit && m_facts.endsBy == EndsBy::Kill
+            && (m_facts.isOnlyReleasingMemory || mutated(Mutation::SurvivorDismissed))
+            && m_requests[Action::StopUnits].hasSucceeded() && m_observed.latest
+            && std::ranges::all_of(m_observed.latest->units, isEnding);
     }
 
     /// For systemd, the units have stopped. KillMode=process may have left processes behind.
@@ -346,6 +369,7 @@ private:
     const RequestLog<Action> &m_requests;
     const Facts &m_facts;
     const Instant m_now;
+    const bool m_isFenceAwaitingExit;
     Instant m_wakeAt;
 };
 
@@ -354,6 +378,13 @@ private:
 Decision decide(const State &state, const Facts &facts, Instant now)
 {
     return Evaluation(state, facts, now).result();
+}
+
+bool isFenceAwaitingExit(const State &state, Duration ordinaryKillWithin, Instant now)
+{
+    const auto kill = state.requests[Action::Kill];
+    return state.wanted.goal == Goal::Stop && state.wanted.limits.killWithin < ordinaryKillWithin
+        && kill.isSent() && now >= kill.sentAt + kUsualExitTime;
 }
 
 KillScope killScope(const State &state, EndsBy endsBy)

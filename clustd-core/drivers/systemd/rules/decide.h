@@ -17,6 +17,10 @@ struct Decision
 /// Returns the next action that brings the unit closer to the wanted state. It is a pure function.
 [[nodiscard]] Decision decide(const State &state, const Facts &facts, Instant now);
 
+/// Returns true if a fence has sent SIGKILL so long ago that a small process would have exited.
+[[nodiscard]] bool isFenceAwaitingExit(
+    const State &state, Duration ordinaryKillWithin, Instant now);
+
 enum class KillScope {
     Nothing, ///< Only the unit's ExecStop= can end it, so that command must survive.
     Service, ///< The unit's clean-up is spared.

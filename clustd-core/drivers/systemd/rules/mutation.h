@@ -19,6 +19,8 @@ enum class Mutation {
     TriggeredUnitIgnored,
     FailedExecStopIgnored,
     StopNotRepeated,
+    CleanUpNotAwaited,
+    SurvivorDismissed,
     NeverKills,
     KillsExecStop,
     NoStopWithoutBus,

@@ -160,6 +160,9 @@ struct Facts
 {
     bool isBusReady = false;
     bool hasProcesses = false; ///< According to the kernel.
+    /// G15: there are processes, but none can do work. This matters only if isFenceAwaitingExit().
+    bool isOnlyReleasingMemory = false;
+    bool hasEssentialCleanUp = false; ///< A fence must wait for ExecStopPost=.
     bool isPlanCurrent = false; ///< The guard's plan covers the unit, or there is no guard.
     bool isPaused = false;
     bool killsWrongStart = false; ///< If false, a wrong start gets an ordinary stop.

@@ -13,6 +13,7 @@ clustd_test(NAME tst_unit_names LABEL unit SOURCES tst_unit_names.cpp LIBS clust
 clustd_test(NAME tst_systemd_driver LABEL unit SOURCES tst_systemd_driver.cpp fake_systemd.h LIBS clustd_drivers clustd_driver_systemd
     clustd_guard)
 clustd_test(NAME tst_docker_unit LABEL unit SOURCES tst_docker_unit.cpp LIBS clustd_driver_systemd)
+clustd_test(NAME tst_clean_up LABEL unit SOURCES tst_clean_up.cpp LIBS clustd_driver_systemd)
 clustd_test(NAME tst_freeze_obstacle LABEL unit SOURCES tst_freeze_obstacle.cpp LIBS clustd_driver_systemd)
 clustd_test(NAME tst_systemd_bus LABEL unit SOURCES tst_systemd_bus.cpp fake_systemd.h LIBS clustd_driver_systemd)
 clustd_test(NAME tst_systemd_timer LABEL unit SOURCES tst_systemd_timer.cpp fake_systemd.h LIBS clustd_drivers clustd_driver_systemd)

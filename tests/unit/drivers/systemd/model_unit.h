@@ -16,6 +16,7 @@ struct UnitFile
     bool leavesChild = false; ///< KillMode=process
     bool restartsAlways = false;
     bool hasCondition = false; ///< ExecCondition=
+    bool hasLargeHeap = false;
 
     [[nodiscard]] bool needsStopCommand() const
     {
@@ -50,6 +51,11 @@ public:
         return m_hasMain || m_hasChild || m_activity == Activity::TestingCondition
             || m_activity == Activity::RunningStopCommand;
     }
+    /// The main process was killed, but systemd has not seen it exit.
+    [[nodiscard]] bool isReleasingMemory() const
+    {
+        return m_file.hasLargeHeap && m_activity == Activity::Deactivating && !hasProcesses();
+    }
     /// The unit holds nothing, and stays down until somebody starts it. A child may still run.
     [[nodiscard]] bool isStopped() const
     {
@@ -66,7 +72,7 @@ public:
     void crash()
     {
         if (std::exchange(m_hasMain, false))
-            later(m_world.delay(2ms, 300ms), [this] { handleExit(); });
+            later(m_world.delay(m_file.hasLargeHeap ? 60ms : 2ms, 300ms), [this] { handleExit(); });
     }
     void terminate()
     {

@@ -30,6 +30,7 @@ struct History
     bool wasStopped = false;
     bool hasRun = false;
     bool wasStartedAgain = false; ///< Somebody else has started a unit after wasStopped.
+    bool wasStartedByHand = false;
     bool hasCheckPassed = false;
     bool wasStopRequested = false;
 };
@@ -50,10 +51,11 @@ public:
         if (type == Type::Service || type == Type::Timer)
             m_units.emplace_back(world,
                 UnitFile{Type::Service, world.chance(40), world.chance(30), world.chance(50),
-                    world.chance(40)},
+                    world.chance(40), world.chance(30)},
                 onChange);
         m_facts.killsWrongStart = true;
         m_facts.hasCheck = world.chance(50);
+        m_facts.hasEssentialCleanUp = world.chance(30);
         m_facts.isMount = type == Type::Mount;
         m_facts.endsBy = m_units.front().file().needsStopCommand() ? EndsBy::ItsStop : EndsBy::Kill;
         m_facts.startTimeout = m_facts.activationTimeout = 3s;
@@ -117,6 +119,7 @@ private:
     void startByHand(ModelUnit &unit, JobType job)
     {
         m_history.wasStartedAgain = m_history.wasStopped;
+        m_history.wasStartedByHand = true;
         unit.enqueue(job);
     }
 
@@ -295,7 +298,7 @@ private:
         case Action::ReportStopped:
             m_world.require(!hasProcesses(), "no process runs when a stop is reported");
             // No driver can know of a start that follows systemd's last reply.
-            m_world.require(areStopped() || m_history.wasStartedAgain,
+            m_world.require(areStopped() || isOnlyMemoryLeft() || m_history.wasStartedAgain,
                 "the units are down when a stop is reported");
             return concludeStop(Belief::Stopped);
         case Action::ReportStopFailed:
@@ -414,7 +417,8 @@ private:
     {
         Facts present = m_facts;
         present.isBusReady = m_bus.isOpen();
-        present.hasProcesses = hasProcesses();
+        present.isOnlyReleasingMemory = m_units.back().isReleasingMemory();
+        present.hasProcesses = hasProcesses() || present.isOnlyReleasingMemory;
         return present;
     }
     [[nodiscard]] bool isBusy() const
@@ -422,6 +426,12 @@ private:
         return m_belief == Belief::Starting || m_belief == Belief::Stopping;
     }
     [[nodiscard]] bool isUp() const { return m_units.front().activity() == Activity::Up; }
+    /// G15: the triggering unit, if any, is down, and no clean-up has yet to run.
+    [[nodiscard]] bool isOnlyMemoryLeft() const
+    {
+        return m_units.back().isReleasingMemory() && !m_facts.hasEssentialCleanUp
+            && (m_units.size() == 1 || m_units.front().isStopped() || m_history.wasStartedByHand);
+    }
     [[nodiscard]] bool areStopped() const
     {
         return std::ranges::all_of(m_units, &ModelUnit::isStopped);
