@@ -80,7 +80,7 @@ QList<UnitCommands> UnitCommands::of(const QList<UnitState> &units)
     for (const UnitState &one : units)
         all += UnitCommands{one.unit(),
             one.list(u"ExecStartPre"_s) + one.list(u"ExecStart"_s) + one.list(u"ExecStartPost"_s),
-            one.text(u"ControlGroup"_s)};
+            one.text(u"ControlGroup"_s), one.text(u"MainPID"_s).toUInt()};
     return all;
 }
 

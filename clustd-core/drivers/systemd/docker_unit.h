@@ -20,6 +20,7 @@ struct UnitCommands
     QString unit;
     QStringList lines; ///< ExecStartPre=, ExecStart= and ExecStartPost=.
     QString controlGroup; ///< Empty unless the unit is running.
+    uint mainPid = 0; ///< Reveals a restart, after which scripts and processes may differ.
 
     [[nodiscard]] static QList<UnitCommands> of(const QList<UnitState> &units);
     /// Asks systemctl about the system unit @p name and the units that it triggers. Blocks.
@@ -40,7 +41,7 @@ class DockerUnitWatch : public QObject
 public:
     explicit DockerUnitWatch(QObject *parent);
 
-    /// Examines the units again if their commands have changed, or if they have started or stopped.
+    /// Examines the units again if their commands or their main processes have changed.
     void update(const QList<UnitState> &units);
 
 Q_SIGNALS:

@@ -171,18 +171,15 @@ private Q_SLOTS:
         std::atomic<int> starts = 0;
         std::atomic<int> stops = 0;
         QSemaphore mayReturn;
-        connect(&server, &QLocalServer::newConnection, &server, [&] {
-            QLocalSocket *socket = server.nextPendingConnection();
-            connect(socket, &QLocalSocket::readyRead, socket, [&, socket] {
-                while (socket->canReadLine() && (starts == 0 || outcome != u"unanswered")) {
-                    const QByteArray ask = socket->readLine().split(',').at(0).split(':').at(1);
-                    const int leaseMs = starts == 0 ? 600 : outcome == u"renewed" ? 60000 : 0;
-                    socket->write("{\"answer\":" + ask
-                        + ",\"token\":7,\"lease_ms\":" + QByteArray::number(leaseMs) + "}\n");
-                    socket->flush();
-                }
-            });
-        });
+        const auto answer = [&](QLocalSocket *socket) {
+            while (socket->canReadLine() && (starts == 0 || outcome != u"unanswered")) {
+                const QByteArray ask = socket->readLine().split(',').at(0).split(':').at(1);
+                const int leaseMs = starts == 0 ? 600 : outcome == u"renewed" ? 60000 : 0;
+                socket->write("{\"answer\":" + ask
+                    + ",\"token\":7,\"lease_ms\":" + QByteArray::number(leaseMs) + "}\n");
+                socket->flush();
+            }
+        };
         App::Events events;
         events.start = [&](std::uint64_t) {
             ++starts;
@@ -190,6 +187,9 @@ private Q_SLOTS:
         };
         events.stop = [&] { ++stops; };
         const App app(server.fullServerName().toStdString(), events);
+        QVERIFY(server.waitForNewConnection(10000));
+        QLocalSocket *socket = server.nextPendingConnection();
+        connect(socket, &QLocalSocket::readyRead, socket, [answer, socket] { answer(socket); });
         QTRY_COMPARE(starts.load(), 1);
         QTRY_VERIFY(!app.isMaster());
         mayReturn.release();

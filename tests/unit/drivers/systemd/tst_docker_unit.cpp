@@ -14,9 +14,10 @@ class TestDockerUnit : public QObject
 {
     Q_OBJECT
 
-    static QList<UnitState> unitRunning(const QString &command)
+    static QList<UnitState> unitRunning(const QString &command, uint pid = 0)
     {
-        return {UnitState(u"web.service"_s, {{u"ExecStart"_s, QStringList{command}}})};
+        return {UnitState(
+            u"web.service"_s, {{u"ExecStart"_s, QStringList{command}}, {u"MainPID"_s, pid}})};
     }
 
 private Q_SLOTS:
@@ -48,11 +49,14 @@ private Q_SLOTS:
     void theAlarmFollowsTheUnit()
     {
         DockerUnitWatch watch(nullptr);
-        const QSignalSpy alarms(&watch, &DockerUnitWatch::alarmed);
-        watch.update(unitRunning(u"docker compose up"_s));
+        QSignalSpy alarms(&watch, &DockerUnitWatch::alarmed);
+        QTemporaryFile script;
+        QVERIFY(script.open() && script.write("#!/bin/sh\ndocker run app") > 0 && script.flush());
+        watch.update(unitRunning(script.fileName(), 1));
         QTRY_COMPARE(alarms.size(), 1);
         QVERIFY(alarms.last().at(1).toString().contains(u"--compose"));
-        watch.update(unitRunning(u"worker"_s));
+        QVERIFY(script.resize(0));
+        watch.update(unitRunning(script.fileName(), 2));
         QTRY_COMPARE(alarms.size(), 2);
         QVERIFY(alarms.last().at(1).toString().isEmpty());
     }
