@@ -43,6 +43,7 @@ public:
 
     /// Examines the units again if their commands or their main processes have changed.
     void update(const QList<UnitState> &units);
+    [[nodiscard]] bool startsContainers() const { return !m_alarmText.isEmpty(); }
 
 Q_SIGNALS:
     void alarmed(const QString &code, const QString &what);

@@ -88,7 +88,9 @@ unit_rules::Facts SystemdDriver::facts() const
         .hasEssentialCleanUp = m_control.units().cleanUpSince != 0,
         .isPlanCurrent = !hasGuard || m_planned == m_control.units(),
         .isPaused = isPaused(),
-        .killsWrongStart = config().needsLease() && !isAwaited(),
+        // A kill would end only Docker's client, and leave the container running.
+        .killsWrongStart
+        = config().needsLease() && !isAwaited() && !m_dockerWatch.startsContainers(),
         .hasCheck = hasCheck(),
         .isMount = isMountUnit(own().unit),
         .endsBy = m_control.units().endsBy,

@@ -683,6 +683,22 @@ private Q_SLOTS:
         QVERIFY2(m_intruders[0].endsWith(u"-> stopped"), qPrintable(m_intruders[0]));
     }
 
+    void aWrongStartOfDockerMayStopItsContainer()
+    {
+        make([](DriverConfig &config, SystemdSettings &) { config.timeouts.stop = 1h; });
+        const QSignalSpy alarmed(m_driver.get(), &Driver::alarmed);
+        m_systemd->unit(m_unit)[u"ExecStart"_s] = QStringList{u"/usr/bin/docker run nginx"_s};
+        QVERIFY(stop().isOk);
+        QTRY_VERIFY(!alarmed.isEmpty());
+        m_systemd->onStop = [this, finish = m_systemd->onStop](const QString &name) {
+            m_systemd->become(name, u"deactivating"_s, u"stop"_s);
+            QTimer::singleShot(200ms, m_systemd.get(), [finish, name] { finish(name); });
+        };
+        m_systemd->become(m_unit, u"active"_s, u"running"_s);
+        QTRY_COMPARE(m_intruders.size(), 1);
+        QCOMPARE(m_systemd->calls.filter(u"KillUnit"_s), QStringList());
+    }
+
     void aConditionThatIsBeingTestedIsNoWrongStart()
     {
         QVERIFY(stop().isOk);
