@@ -519,8 +519,11 @@ private Q_SLOTS:
         QVERIFY(examined[0].isForLastResort);
     }
 
+    /// For a system unit, this warning is part of the one about a missing start gate.
     void doctorWarnsOfRestartOnlyIfTheUnitIsFenced()
     {
+        qputenv("DBUS_SESSION_BUS_ADDRESS", qgetenv("DBUS_SYSTEM_BUS_ADDRESS"));
+        make([](DriverConfig &, SystemdSettings &own) { own.isOfUser = true; });
         m_systemd->unit(m_unit) = {{u"Restart"_s, u"on-failure"_s}};
         DriverConfig config = m_driver->config();
         QCOMPARE(systemdType()->examine(config, m_driver->scope()).last().health, Health::Warning);
