@@ -1,3 +1,4 @@
+#include "arguments.h"
 #include "commands/command_table.h"
 #include "config/config_text.h"
 #include "control/control_api.h"

@@ -162,8 +162,7 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             u"%1: if clustd crashes and its guard kills %2, Restart=%3 can bring the unit "
             u"back for a moment"_s.arg(name, examined.units.last().unit(), restart),
             u"run 'systemctl --user edit %1' and add the lines '[Service]' and 'Restart=no', on "
-            u"every "
-            u"machine"_s.arg(examined.units.last().unit())};
+            u"every machine"_s.arg(examined.units.last().unit())};
     else
         list += {subject, Health::Ok,
             u"%1: %2 is installed, and clustd may start it (its own configuration is not checked)"_s
