@@ -66,6 +66,37 @@ Result<void> trySystemctl(const QStringList &arguments)
     return done ? Result<void>() : fail(done.error());
 }
 
+/// Fails if an enabled unit or an active target would start a retired unit once its gate is gone.
+/// Disabling does not undo such a dependency.
+Result<void> checkNothingPullsIn(const drivers::GateChanges &changes)
+{
+    const auto retired = drivers::showUnits(changes.toRetire);
+    if (!retired)
+        return fail(retired.error());
+    for (const UnitProperties &unit : *retired) {
+        const QString id = unit.value(u"Id"_s);
+        if (changes.managed.contains(id) || unit.value(u"LoadState"_s) != u"loaded")
+            continue;
+        QStringList names;
+        for (const QString &property :
+            {u"WantedBy"_s, u"RequiredBy"_s, u"BoundBy"_s, u"UpheldBy"_s})
+            names += drivers::listedIn(unit, property);
+        names.removeIf([&changes](const QString &name) { return changes.toRetire.contains(name); });
+        const auto pullers = drivers::showUnits(names);
+        if (!pullers)
+            return fail(pullers.error());
+        for (const UnitProperties &puller : *pullers) {
+            const QString name = puller.value(u"Id"_s);
+            if (puller.value(u"UnitFileState"_s) == u"enabled"
+                || (name.endsWith(u".target") && puller.value(u"ActiveState"_s) == u"active"))
+                return fail(ErrorCode::Refused, id,
+                    u"without its start gate, %1 would start it beside the master"_s.arg(name),
+                    u"remove that dependency, and run 'systemctl daemon-reload'"_s);
+        }
+    }
+    return {};
+}
+
 /// Makes sure that neither a boot nor a trigger starts the units that are about to be retired.
 Result<void> disableRetiredUnits(const drivers::GateChanges &changes, GateRemoval how)
 {
@@ -100,7 +131,7 @@ Result<void> disableRetiredUnits(const drivers::GateChanges &changes, GateRemova
     // A trigger with a pending stop starts nothing.
     if (done && !toStop.isEmpty())
         done = trySystemctl(QStringList{u"stop"_s, u"--no-block"_s} + toStop);
-    return done;
+    return done ? checkNothingPullsIn(changes) : done;
 }
 
 Result<void> applyGateChanges(

@@ -4,7 +4,7 @@
 #include "drivers/systemd/gate_drop_in.h"
 
 /// G16: installs and removes the start gates of systemd units. Repeating an interrupted call
-/// completes it. Thread: main; all functions block. Errors: System.
+/// completes it. Thread: main; all functions block. Errors: System, Refused.
 namespace clustd::provisioning {
 
 /// What happens to a unit before it loses its gate.

@@ -108,6 +108,12 @@ class Story:
         expect(follower, "systemctl status worker", 3, "clustd")
         expect(master, f"rm {PERMIT}")
         until("the master restores its permit", lambda: is_open(master))
+        target = "multi-user.target" if self.options.root else "clustd-test.target"
+        wants = f"/run/systemd/system/{target}.d/worker.conf"
+        expect(follower, f"mkdir -p $(dirname {wants}); printf '[Unit]\\nWants=worker.service' >{wants}; systemctl daemon-reload")
+        expect(follower, "clustd gate remove --all", 1, f"{target} would start it")
+        check("a unit that a boot would start has lost its gate", has_gate(follower, "worker"))
+        expect(follower, f"rm {wants}; systemctl daemon-reload")
         expect(follower, "clustd gate remove --all; clustd doctor | grep ^warning", text="worker.service has no start gate")
         expect(follower, "clustd reload")
         until("the gate is back", lambda: has_gate(follower, "worker"))

@@ -62,6 +62,7 @@ Result<QList<UnitProperties>> showUnits(const QStringList &units)
         return shown;
     const QString properties
         = u"--property=Id,LoadState,ActiveState,UnitFileState,DropInPaths,Triggers,TriggeredBy,"
+          "WantedBy,RequiredBy,BoundBy,UpheldBy,"
           "Restart,RootDirectory,RootImage,TemporaryFileSystem"_s;
     const ProgramResult result
         = runToEnd(QStringList{u"systemctl"_s, u"show"_s, properties, u"--"_s} + units,

@@ -78,7 +78,7 @@ QList<Finding> examineGatedFaults(
                 unit, readUnit(bus, {name, {}}, kWithin).value_or(UnitState()));
         });
         const QString effect = ungated.isEmpty()
-            ? u"only its start gate keeps it stopped on a non-master"_s
+            ? u"only its start gate keeps it stopped on a non-master, but not in a pause"_s
             : u"it pulls in %1 without a start gate, even on a non-master"_s.arg(
                 ungated.join(u", "_s));
         findings += {.subject = u"driver"_s,
@@ -141,7 +141,8 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
     if (const std::optional<Finding> docker = findDockerUnit(UnitCommands::of(examined.units));
         docker && driver.runOn == RunOn::Master)
         list += *docker;
-    list += examineCleanUp(driver, examined.units);
+    else if (!isContainerOutside(examined.units.last())) // A clean-up may end the container.
+        list += examineCleanUp(driver, examined.units);
     if (isContainerOutside(examined.units.last()))
         list += {subject, Health::Warning,
             u"%1: the container runs outside %2, so it would survive a kill"_s.arg(
