@@ -65,7 +65,7 @@ class PackageScripts(unittest.TestCase):
         self.write(gate, "[Unit]\n")
         self.write("bin/systemctl", f'#!/bin/sh\ncase $1 in show) echo my.socket;; is-enabled) echo enabled;; *) echo "$*" >>{self.root}/calls;; esac\n')
         _, calls = self.run_script((SOURCE / "debian/clustd.postrm").read_text(), "remove")
-        self.assertEqual(calls.splitlines(), ["disable --now my.socket", "disable my.data.service", "--system daemon-reload"])
+        self.assertEqual(calls.splitlines(), ["disable my.socket", "deb-systemd-invoke stop my.socket", "disable my.data.service", "--system daemon-reload"])
         self.assertFalse((self.root / gate).exists())
 
     def test_a_purge_leaves(self):
