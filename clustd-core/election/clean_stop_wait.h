@@ -60,7 +60,7 @@ private:
     struct PeerReport
     {
         Term term;
-        bool hasPlaceholder = false; ///< Its position is a master's token without an offset.
+        bool hasPlaceholder = false; ///< The peer has reported its tenure, but no data offset.
     };
 
     [[nodiscard]] bool hasAsynchronousData() const;

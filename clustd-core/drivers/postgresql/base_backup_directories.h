@@ -43,8 +43,8 @@ public:
         QString tablespaceSubdirectoryName;
     };
 
-    /// Who could choose the path of the data directory. Root creates only a path that it has
-    /// chosen.
+    /// The data directory is created as root only if clustd's own configuration names it, because
+    /// the database's user can edit postgresql.conf.
     enum class PathChosenBy { DatabaseUser, Root };
 
     /// Determines the local directories that a base backup will use, and creates missing ones. It

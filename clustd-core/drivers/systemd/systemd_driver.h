@@ -37,7 +37,7 @@ namespace clustd::drivers {
 /// While it is up, whatever else becomes of it is ended(): also "activating (auto-restart)", since
 /// clustd counts restarts itself and its stop cancels that one. A Restart= that was quicker is
 /// borne as often as `restarts` says. Only somebody's `systemctl restart` is given the time of a
-/// start. While it is to be down, whoever starts it sees it killed, and that is
+/// start. If the unit starts while it should be stopped, the driver kills it and emits
 /// intruderStopped(). What a package has stopped to change its files is not started before that is
 /// done: a start fails at once, so that another machine can go on.
 ///

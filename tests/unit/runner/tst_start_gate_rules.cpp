@@ -1,4 +1,4 @@
-// Is the start gate open exactly when rule G16 says so, after every short history of events?
+// Is the start gate open only in a guarded tenure or a pause, for any order of events? (G16)
 
 #include "runner/start_gate_rules.h"
 

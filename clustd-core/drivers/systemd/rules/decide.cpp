@@ -297,7 +297,7 @@ private:
         if (!command.isSent() && !mutated(Mutation::NoStopWithoutBus)
             && hasReached(m_wanted.since + std::min(killDelay() / 4, kBusWaitMax)))
             return Decision{Action::StopByCommand};
-        // If the bus has worked during this stop, systemd is probably only executing itself anew.
+        // If the bus has worked during this stop, systemd is probably only in a daemon-reexec.
         if (command.hasFailed() && !m_requests[Action::StopUnits].isSent())
             return Decision{Action::ReportStopFailed, Failure::Refused};
         return std::nullopt;

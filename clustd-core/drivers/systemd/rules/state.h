@@ -155,7 +155,7 @@ struct State
     Failure failure = Failure::None; ///< The latest failure since then.
 };
 
-/// What the driver can find out without waiting. It reads these values anew for each decision.
+/// The driver reads these values before each decision. None of them needs a reply from systemd.
 struct Facts
 {
     bool isBusReady = false;
