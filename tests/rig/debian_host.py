@@ -12,7 +12,7 @@ PACKAGES = ["python3-minimal"]  # For the stand-in of ssh.
 FILES = {
     "resources/systemd/clustd.service": "usr/lib/systemd/system/clustd.service",
     "resources/systemd/vip.conf": "usr/lib/systemd/system/clustd.service.d/vip.conf",
-    "debian/clustd.sysusers": "usr/lib/sysusers.d/clustd.conf",
+    "resources/systemd/clustd.sysusers": "usr/lib/sysusers.d/clustd.conf",
 }
 
 
