@@ -3,6 +3,7 @@
 #include "control/problem_finder.h"
 #include "control/remedy.h"
 #include "util/find_by.h"
+#include "util/manual_path.h"
 #include "util/shell_quoted.h"
 
 #include <QRegularExpression>
@@ -37,7 +38,7 @@ QString withoutMarkdown(QString text)
 {
     static const QRegularExpression pageLink(uR"(\[([\w/-]+\.md)\]\([^)]*\))"_s);
     static const QRegularExpression otherLink(uR"(\[([^][]+)\]\([^)]*\))"_s);
-    return text.replace(pageLink, u"/usr/share/doc/clustd/\\1"_s)
+    return text.replace(pageLink, withManualPath(u"/usr/share/doc/clustd/\\1"_s))
         .replace(otherLink, u"\\1"_s)
         .remove(u"**"_s)
         .replace(u'`', u'\'');

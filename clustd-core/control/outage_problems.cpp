@@ -3,6 +3,7 @@
 #include "control/election_text.h"
 #include "control/problem_finder.h"
 #include "util/find_by.h"
+#include "util/manual_path.h"
 
 #include <algorithm>
 
@@ -121,7 +122,7 @@ void ProblemFinder::addLostQuorum()
         : tr("%1; if they are permanently lost, see 'Recover from lost quorum' in "
              "/usr/share/doc/clustd/TROUBLESHOOTING.md");
     add(Level::Critical, u"no-quorum"_s, missing, withMinorityDoubt(count, m_status),
-        recovery.arg(action));
+        withManualPath(recovery).arg(action));
 }
 
 void ProblemFinder::addMissingMaster()

@@ -4,6 +4,7 @@
 #include "drivers/chain/readiness.h"
 #include "drivers/contract/interface_address.h"
 #include "util/duration_text.h"
+#include "util/manual_path.h"
 #include "util/words.h"
 
 #include <QHash>
@@ -348,8 +349,9 @@ std::vector<DriverConfig> readDrivers(const Section &top, DriverTypes types, Rea
                 u"uses DRBD, and clustd does not know which DRBD copy is up to date: if "
                 u"replication breaks and the master then fails, it promotes a stale copy, and "
                 u"the writes in between are lost"_s,
-                u"enable DRBD's own quorum, which prevents this; see 'DRBD and shared disks' in "
-                u"/usr/share/doc/clustd/drivers/ocf.md"_s});
+                withManualPath(
+                    u"enable DRBD's own quorum, which prevents this; see 'DRBD and shared disks' "
+                    u"in /usr/share/doc/clustd/drivers/ocf.md"_s)});
         firstLines.insert(driver->name, elements[i].line);
         drivers.push_back(*driver);
     }

@@ -25,7 +25,7 @@ void ElectionEngine::onForeigner(const Received &event, const SharedVoterSet &it
               "give up one of the two clusters. The data that only that cluster has written will "
               "be LOST, and may be the newest: save them first. Then stop clustd on its machines, "
               "delete 'vote' and 'commitment' in their state_dir and start clustd again. See 'A "
-              "lost machine has come back' in /usr/share/doc/clustd/TROUBLESHOOTING.md");
+              "lost machine has come back' in the troubleshooting guide");
     const auto isOfFile = [this](const NodeId &id) {
         return id == m_self.machine
             || std::find(

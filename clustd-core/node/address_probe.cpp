@@ -3,6 +3,7 @@
 #include "drivers/contract/driver_type.h"
 #include "link/source_address.h"
 #include "node/node_text.h"
+#include "util/manual_path.h"
 
 #include <QNetworkInterface>
 #include <QNetworkProxy>
@@ -281,15 +282,15 @@ void AddressProbe::updateAlarm()
         return;
     }
     m_alarms.set(true, code, master,
-        u"%1 has the virtual IP %2, but %3 gets no answer from that address, so clients probably "
-        u"get none either. To fix: check that the firewall of %1 allows the service's ports and "
-        u"port %4 at "
-        u"this address, and that %1 and %3 have a link to the clients' network. Otherwise the "
-        u"network probably filters ARP or ties the address to one server, as most hosting "
-        u"providers do: move the address with the provider's API "
-        u"(/usr/share/doc/clustd/PROVIDERS.md)"_s.arg(master,
-            m_targetsToProbe[m_schedule.currentAddressIndex()].address.toString(), m_self.id(),
-            QString::number(m_masterPort)));
+        withManualPath(
+            u"%1 has the virtual IP %2, but %3 gets no answer from that address, so clients "
+            u"probably get none either. To fix: check that the firewall of %1 allows the "
+            u"service's ports and port %4 at this address, and that %1 and %3 have a link to the "
+            u"clients' network. Otherwise the network probably filters ARP or ties the address to "
+            u"one server, as most hosting providers do: move the address with the provider's API "
+            u"(/usr/share/doc/clustd/PROVIDERS.md)"_s)
+            .arg(master, m_targetsToProbe[m_schedule.currentAddressIndex()].address.toString(),
+                m_self.id(), QString::number(m_masterPort)));
 }
 
 } // namespace clustd::node

@@ -2,6 +2,7 @@
 
 #include "crypto/key_schedule.h"
 #include "election/timing.h"
+#include "util/manual_path.h"
 
 #include <QCryptographicHash>
 #include <QList>
@@ -27,10 +28,11 @@ QByteArray checksum(const QByteArray &lines)
 tl::unexpected<Error> damaged(int line, const QString &what)
 {
     return fail(ErrorCode::Storage, u"line %1"_s.arg(line), what,
-        u"the file is damaged. It holds this machine's votes, and none of the service's data: "
-        u"repair the disk, or delete the file so that this machine asks the "
-        u"others for the state (see 'The state file is lost or damaged' in "
-        u"/usr/share/doc/clustd/TROUBLESHOOTING.md)"_s);
+        withManualPath(
+            u"the file is damaged. It holds this machine's votes, and none of the service's data: "
+            u"repair the disk, or delete the file so that this machine asks the others for the "
+            u"state (see 'The state file is lost or damaged' in "
+            u"/usr/share/doc/clustd/TROUBLESHOOTING.md)"_s));
 }
 
 std::optional<std::uint64_t> number(const QByteArray &text)

@@ -5,7 +5,7 @@ target_link_libraries(clustd_std PUBLIC tl::expected PRIVATE clustd_warnings)
 
 # With Qt Core: errors and logging for people.
 add_library(clustd_util STATIC ipv6_brackets.cpp error.cpp expiry.cpp log_categories.cpp secret_form.cpp trusted_file.cpp escaped_text.cpp duration_text.cpp words.cpp
-    mount_table.cpp process_stat.cpp read_file.cpp replace_file.cpp run_to_end.cpp)
+    mount_table.cpp process_stat.cpp read_file.cpp replace_file.cpp run_to_end.cpp manual_path.cpp)
 target_link_libraries(clustd_util PUBLIC clustd_std Qt6::Core)
 clustd_qt_target(clustd_util WITHOUT_MOC)
 

@@ -2,6 +2,7 @@
 
 #include "control/event_names.h"
 #include "util/duration_text.h"
+#include "util/manual_path.h"
 #include "util/words.h"
 
 #include <QRegularExpression>
@@ -44,8 +45,9 @@ Result<QStringList> knownWords(const Arguments &arguments, const QString &option
             continue;
         const QString meant = nearestWord(word, known);
         return fail(ErrorCode::Usage, u"--"_s + option, quoted(word) + u" is not "_s + what,
-            meant.isEmpty() ? u"see EVENTS.md and ALARMS.md in /usr/share/doc/clustd"_s
-                            : u"did you mean '%1'?"_s.arg(meant));
+            meant.isEmpty()
+                ? withManualPath(u"see EVENTS.md and ALARMS.md in /usr/share/doc/clustd"_s)
+                : u"did you mean '%1'?"_s.arg(meant));
     }
     return words;
 }

@@ -15,6 +15,7 @@
 #include "runner/control_socket.h"
 #include "runner/instance_conflicts.h"
 #include "util/find_by.h"
+#include "util/manual_path.h"
 #include "util/shell_quoted.h"
 
 namespace clustd::daemon {
@@ -204,10 +205,11 @@ bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)
     m_addressOfKeepalived = address;
     if (m_startsClustd && (mayAsk || isRequested))
         return true;
-    printNote(u"keepalived manages %1 here, and would conflict with clustd. Run 'systemctl disable "
-              u"--now keepalived' on the BACKUP nodes first, then add --replace-keepalived on the "
-              u"machine that has the virtual IP (/usr/share/doc/clustd/KEEPALIVED.md)"_s.arg(
-                  m_addressOfKeepalived));
+    printNote(withManualPath(
+        u"keepalived manages %1 here, and would conflict with clustd. Run 'systemctl disable "
+        u"--now keepalived' on the BACKUP nodes first, then add --replace-keepalived on the "
+        u"machine that has the virtual IP (/usr/share/doc/clustd/KEEPALIVED.md)"_s)
+                  .arg(m_addressOfKeepalived));
     return false;
 }
 

@@ -11,6 +11,7 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/host_setup.h"
 #include "provisioning/membership.h"
+#include "util/manual_path.h"
 
 #include <QFile>
 
@@ -32,9 +33,10 @@ ExitCode printLeaveOutcome(
     if (!outcome)
         return report(outcome.error(), arguments);
     if (!outcome->wasLastMachine)
-        printNote(u"this machine still has the secret, which controls the cluster. If the machine "
-                  u"leaves your control, "
-                  u"rotate the secret on the others (/usr/share/doc/clustd/SECURITY.md)"_s);
+        printNote(withManualPath(
+            u"this machine still has the secret, which controls the cluster. If the machine "
+            u"leaves your control, rotate the secret on the others "
+            u"(/usr/share/doc/clustd/SECURITY.md)"_s));
     const QString earlier = file + u".old"_s;
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->doServicesWorkWithoutClustd},

@@ -5,6 +5,7 @@
 #include "provisioning/membership.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/own_address.h"
+#include "util/manual_path.h"
 
 #include <algorithm>
 
@@ -94,8 +95,8 @@ Result<void> checkListedAddresses(const config::Config &config, const QUrl &invi
         others.size() == 1
             ? u"if that machine is behind NAT, repeat its 'clustd init' command with --force %1, "
               u"and use a new join command"_s.arg(addressOptionFor(inviter))
-            : u"list the machines at addresses that this one can reach "
-              u"(/usr/share/doc/clustd/MACHINES.md)"_s);
+            : withManualPath(u"list the machines at addresses that this one can reach "
+                             u"(/usr/share/doc/clustd/MACHINES.md)"_s));
 }
 
 Result<QString> checkAdmission(DaemonAccess &daemon)

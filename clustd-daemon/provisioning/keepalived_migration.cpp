@@ -1,5 +1,7 @@
 #include "provisioning/keepalived_migration.h"
 
+#include "util/manual_path.h"
+
 #include <QHostAddress>
 #include <QRegularExpression>
 #include <QSet>
@@ -53,7 +55,7 @@ QString remedyForKeyword(const QString &keyword)
         if (keyword.contains(QRegularExpression(QRegularExpression::anchoredPattern(pattern))))
             return remedy;
     }
-    return u"check whether you need it (see /usr/share/doc/clustd/KEEPALIVED.md)"_s;
+    return withManualPath(u"check whether you need it (see /usr/share/doc/clustd/KEEPALIVED.md)"_s);
 }
 
 QString optionOfEntry(const Directive &entry, const QString &option)

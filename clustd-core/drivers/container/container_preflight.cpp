@@ -8,6 +8,7 @@
 #include "drivers/processes/program_fault.h"
 #include "util/clock.h"
 #include "util/find_by.h"
+#include "util/manual_path.h"
 
 #include <QDir>
 #include <QEventLoop>
@@ -130,7 +131,8 @@ private:
         m_isInSwarm = text.contains(u"] active"_s);
         if (text.contains(u"podman"_s, Qt::CaseInsensitive))
             addFault(u"'docker' is Podman here"_s,
-                u"use 'type: systemd' with a Quadlet unit, see /usr/share/doc/clustd/drivers/container.md"_s);
+                withManualPath(u"use 'type: systemd' with a Quadlet unit, see "
+                               u"/usr/share/doc/clustd/drivers/container.md"_s));
         else if (text.contains(u"name=rootless"_s))
             addFault(
                 u"Docker runs in rootless mode here"_s, u"use the system-wide docker.service"_s);
@@ -145,9 +147,10 @@ private:
                 u"run 'apt-get install docker-compose'"_s);
         else if (!directoryInfo.isDir() || !directoryInfo.isReadable())
             addFault(u"clustd cannot read the directory %1"_s.arg(m_settings.projectDirectory),
-                u"copy the project's files to this machine, and again after each change; if they "
-                u"are there, add container.conf to clustd's unit "
-                u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)
+                withManualPath(
+                    u"copy the project's files to this machine, and again after each change; if "
+                    u"they are there, add container.conf to clustd's unit "
+                    u"(/usr/share/doc/clustd/SYSTEMD.md)"_s))
                 .isMissingFile
                 = true;
         return m_findings.isEmpty();

@@ -2,6 +2,7 @@
 
 #include "util/clock.h"
 #include "util/log_categories.h"
+#include "util/manual_path.h"
 
 #include <algorithm>
 #include <csignal>
@@ -263,12 +264,13 @@ void CommitProtection::reportHold(const QString &reason)
 {
     const QString text = reason.isEmpty()
         ? QString()
-        : u"%1 -> clustd leaves the data on %2 untouched. That machine does not replicate, so "
-          u"commits that need it wait. To fix: save both databases, then choose one. To lose the "
-          u"commits that only %3 has, run 'clustd switchover --to %2 --accept-loss'. To lose "
-          u"those that only %2 has, run 'clustd rebuild %2'. See 'The primary lacks commits' in "
-          u"/usr/share/doc/clustd/TROUBLESHOOTING.md"_s.arg(
-              reason, m_localMachine, m_topology.master);
+        : withManualPath(
+            u"%1 -> clustd leaves the data on %2 untouched. That machine does not replicate, so "
+            u"commits that need it wait. To fix: save both databases, then choose one. To lose "
+            u"the commits that only %3 has, run 'clustd switchover --to %2 --accept-loss'. To "
+            u"lose those that only %2 has, run 'clustd rebuild %2'. See 'The primary lacks "
+            u"commits' in /usr/share/doc/clustd/TROUBLESHOOTING.md"_s)
+              .arg(reason, m_localMachine, m_topology.master);
     reportAlarm(u"commits-missing"_s, text);
 }
 

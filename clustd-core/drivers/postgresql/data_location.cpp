@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/data_stamp.h"
 #include "drivers/postgresql/server_config.h"
+#include "util/manual_path.h"
 
 #include <QDir>
 #include <QFile>
@@ -58,9 +59,10 @@ Result<void> refuseStaleDirectory(const DataDirectory &own, const DataDirectory 
     return fail(ErrorCode::Refused, {},
         u"the data directory %1 may lack commits, because a server has also used %2"_s.arg(
             own.path(), other.path()),
-        u"stop clustd here, set data_directory (or the driver's data_dir) to the directory with "
-        u"the current data, rename the other one, and start clustd. See 'Move the data to another "
-        u"disk' in /usr/share/doc/clustd/POSTGRESQL.md"_s);
+        withManualPath(
+            u"stop clustd here, set data_directory (or the driver's data_dir) to the directory "
+            u"with the current data, rename the other one, and start clustd. See 'Move the data "
+            u"to another disk' in /usr/share/doc/clustd/POSTGRESQL.md"_s));
 }
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "drivers/postgresql/server_parameters.h"
 #include "drivers/processes/command_environment.h"
 #include "util/log_categories.h"
+#include "util/manual_path.h"
 
 #include <QDir>
 #include <QFile>
@@ -115,10 +116,11 @@ void LocalServer::checkConfigFiles(bool isSynchronous)
     reportAlarm(u"data-directory-differs"_s,
         other.isEmpty()
             ? QString()
-            : u"%1 sets data_directory to %2, but clustd runs the server in %3. To fix: undo that "
-              u"change, or follow 'Move the data to another disk' in "
-              u"/usr/share/doc/clustd/POSTGRESQL.md"_s.arg(
-                  settings().postgresqlConfPath(), other, m_dataDirectory.path()));
+            : withManualPath(
+                u"%1 sets data_directory to %2, but clustd runs the server in %3. To fix: undo "
+                u"that change, or follow 'Move the data to another disk' in "
+                u"/usr/share/doc/clustd/POSTGRESQL.md"_s)
+                  .arg(settings().postgresqlConfPath(), other, m_dataDirectory.path()));
     restoreParametersIfReset(isSynchronous);
 }
 

@@ -1,5 +1,7 @@
 #include "drivers/postgresql/network_exposure.h"
 
+#include "util/manual_path.h"
+
 #include <QNetworkProxy>
 #include <QRegularExpression>
 #include <QTcpSocket>
@@ -48,8 +50,9 @@ QList<Finding> examineListenAddresses(
     if (effective != u"*")
         return {{u"access"_s, Health::Warning, what + u" from the driver's parameters"_s, {}}};
     return {{u"access"_s, Health::Warning, what + u", so the server listens on ALL addresses"_s,
-        u"restrict port %1 with a firewall, or set listen_addresses in the driver's parameters "
-        u"(/usr/share/doc/clustd/SECURITY.md)"_s.arg(settings.port)}};
+        withManualPath(u"restrict port %1 with a firewall, or set listen_addresses in the driver's "
+                       u"parameters (/usr/share/doc/clustd/SECURITY.md)"_s)
+            .arg(settings.port)}};
 }
 
 QMap<QString, bool> probeTlsSupport(const QStringList &hosts, quint16 port)
@@ -95,7 +98,8 @@ QList<Finding> examineReplicationEncryption(
     const QString reason = mode == u"prefer" ? u"ssl is off on "_s + withoutTls.join(u", "_s)
                                              : u"the driver's connection has sslmode="_s + mode;
     return {{u"access"_s, Health::Warning, u"replication is unencrypted, because "_s + reason,
-        u"unless you trust the network, require TLS (/usr/share/doc/clustd/SECURITY.md)"_s}};
+        withManualPath(
+            u"unless you trust the network, require TLS (/usr/share/doc/clustd/SECURITY.md)"_s)}};
 }
 
 } // namespace clustd::drivers

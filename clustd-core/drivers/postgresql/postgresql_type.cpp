@@ -13,6 +13,7 @@
 #include "drivers/postgresql/wal_archive_directories.h"
 #include "drivers/processes/fence_command.h"
 #include "drivers/processes/read_commands.h"
+#include "util/manual_path.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -248,8 +249,8 @@ public:
                 && !path.startsWith(u"/etc/postgresql/"_s))
                 return {finding(Health::Fault, what, writeAccessRemedy(path))};
             return {finding(Health::Fault, what,
-                u"under systemd, add the drop-in postgresql.conf to clustd's unit "
-                u"(/usr/share/doc/clustd/SYSTEMD.md)"_s)};
+                withManualPath(u"under systemd, add the drop-in postgresql.conf to clustd's unit "
+                               u"(/usr/share/doc/clustd/SYSTEMD.md)"_s))};
         }
         QList<Finding> found{
             finding(Health::Ok, u"PostgreSQL is installed in "_s + pgSettings.binDirectory)};
