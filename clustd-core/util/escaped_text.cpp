@@ -39,7 +39,7 @@ QString visible(QStringView text, Tabs tabs)
             shown += tabs == Tabs::Kept ? u"\t"_s : u"\\t"_s;
         else
             for (const QChar unit : letter)
-                shown += u"\\u%1"_s.arg(unit.unicode(), 4, 16, QChar(u'0'));
+                shown += u"\\u%1"_s.arg(int(unit.unicode()), 4, 16, QChar(u'0'));
     });
     return shown;
 }

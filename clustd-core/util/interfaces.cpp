@@ -59,7 +59,7 @@ std::optional<AddressEntry> addressIn(const RouteReply &reply)
     if (const auto flags = reply.attribute<ifaddrmsg>(IFA_FLAGS);
         flags.size() == sizeof result.flags)
         std::memcpy(&result.flags, flags.data(), sizeof result.flags);
-    if (const auto origin = reply.attribute<ifaddrmsg>(IFA_PROTO); !origin.empty())
+    if (const auto origin = reply.attribute<ifaddrmsg>(kAddressOriginAttribute); !origin.empty())
         result.origin = std::to_integer<std::uint8_t>(origin.front());
     copy(reply.attribute<ifaddrmsg>(IFA_LABEL), result.label);
     result.label.back() = '\0';

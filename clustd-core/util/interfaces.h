@@ -14,6 +14,9 @@
 /// Network interfaces and their addresses, as the kernel lists them. Allocates nothing.
 namespace clustd {
 
+/// IFA_PROTO, which the headers of Linux before 5.18 lack. Those kernels ignore the attribute.
+inline constexpr std::uint16_t kAddressOriginAttribute = 11;
+
 using MacAddress = std::array<std::uint8_t, 6>;
 
 struct NetworkInterface

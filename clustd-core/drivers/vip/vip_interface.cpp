@@ -377,7 +377,7 @@ QString VipInterface::add(const std::vector<InterfaceAddress> &addresses)
         RouteRequest request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, body);
         request.add(IFA_LOCAL, bytesOf(prefix));
         request.add(IFA_ADDRESS, bytesOf(prefix));
-        request.add(IFA_PROTO, kOrigin);
+        request.add(kAddressOriginAttribute, kOrigin);
         if (prefix.isV6) {
             // Nobody else may have it, and the service cannot wait a second to find out (RFC 4862).
             request.add(IFA_FLAGS, std::uint32_t{IFA_F_NODAD});

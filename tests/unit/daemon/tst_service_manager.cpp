@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstring>
 
+#include <linux/sched.h>
 #include <sched.h>
 #include <sys/socket.h>
 #include <sys/un.h>
