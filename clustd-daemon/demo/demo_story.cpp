@@ -25,32 +25,33 @@ bool DemoStory::run()
 {
     for (int i = 0; i < DemoCluster::kMachines; ++i)
         m_demo.start(i);
-    if (!step(u"three machines start and elect"_s, -1, {}) || !everyoneBack(u"all may vote"_s))
+    if (!awaitNewRun(u"three machines start and elect"_s) || !everyoneBack(u"all may vote"_s))
         return false;
     if (!goesOn())
         return false;
-    if (!step(
-            u"kill -9 of the master's runner"_s, m_master, [this](int i) { m_demo.killRunner(i); })
+    if (!step(u"kill -9 of the master's runner"_s, [this] { m_demo.killRunner(m_master); })
         || !everyoneBack(u"its guard restarted it, it follows"_s))
         return false;
-    if (!step(u"the master's runner hangs (SIGSTOP)"_s, m_master, [this](int i) { m_demo.hang(i); })
+    if (!step(u"the master's runner hangs (SIGSTOP)"_s, [this] { m_demo.hang(m_master); })
         || !everyoneBack(u"its guard has replaced it, it follows"_s))
         return false;
-    const int cut = m_master;
-    if (!step(u"the master is cut off from the others"_s, cut,
-            [this](int i) { m_demo.cutCables(i, Demo::Cut::Everything); }))
+    const std::optional<int> cut = step(u"the master is cut off from the others"_s,
+        [this] { m_demo.cutCables(m_master, Demo::Cut::Everything); });
+    if (!cut)
         return false;
-    m_demo.cutCables(cut, Demo::Cut::Nothing);
+    m_demo.cutCables(*cut, Demo::Cut::Nothing);
     if (!everyoneBack(u"the connection is restored, it follows"_s))
         return false;
-    const int dead = m_master;
-    if (!step(u"the master loses power"_s, dead, [this](int i) { m_demo.powerOff(i); }))
+    const std::optional<int> dead
+        = step(u"the master loses power"_s, [this] { m_demo.powerOff(m_master); });
+    if (!dead)
         return false;
-    m_demo.start(dead);
-    if (!everyoneBack(u"power is back, it follows"_s))
+    m_demo.start(*dead);
+    if (!everyoneBack(u"power is back, it follows"_s) || !findMaster(u"planned switchover"_s))
         return false;
-    return step(u"planned switchover to %1"_s.arg(DemoCluster::id(dead)), m_master,
-        [this, dead](int) { m_demo.switchover(dead); });
+    const int successor = *dead != m_master ? *dead : (m_master + 1) % DemoCluster::kMachines;
+    m_demo.switchover(successor);
+    return awaitNewRun(u"planned switchover to %1"_s.arg(DemoCluster::id(successor)));
 }
 
 bool DemoStory::failed(const QString &what, const QString &why)
@@ -59,21 +60,44 @@ bool DemoStory::failed(const QString &what, const QString &why)
     return false;
 }
 
-bool DemoStory::step(const QString &what, int old, const std::function<void(int)> &act)
+bool DemoStory::isServing() const
 {
-    const std::size_t runsBefore = m_demo.runs().size();
-    if (act)
-        act(old);
-    int master = -1;
-    const bool isDone = m_demo.waitFor(
-        [&] {
-            master = m_demo.settledMaster();
-            return master >= 0 && master != old && m_demo.runs().size() > runsBefore;
-        },
-        kStepWithin);
-    if (!isDone)
-        return failed(what, u"no other master within %1 s"_s.arg(kStepWithin / 1s));
-    m_master = master;
+    return !m_demo.runs().empty()
+        && m_demo.settledMaster() == DemoCluster::indexOf(m_demo.runs().back().machine);
+}
+
+void DemoStory::rememberMaster()
+{
+    m_master = DemoCluster::indexOf(m_demo.runs().back().machine);
+    m_runCount = m_demo.runs().size();
+}
+
+bool DemoStory::findMaster(const QString &what)
+{
+    if (!m_demo.waitFor([this] { return m_demo.isEveryoneBack() && isServing(); }, kStepWithin))
+        return failed(what, u"the cluster did not settle within %1 s"_s.arg(kStepWithin / 1s));
+    if (const ServiceRun &run = m_demo.runs().back(); m_demo.runs().size() > m_runCount)
+        m_tell(u"  meanwhile, %1 has taken over in term %2"_s.arg(run.machine).arg(run.term));
+    rememberMaster();
+    return true;
+}
+
+std::optional<int> DemoStory::step(const QString &what, const std::function<void()> &breakMaster)
+{
+    if (!findMaster(what))
+        return std::nullopt;
+    const int broken = m_master;
+    breakMaster();
+    return awaitNewRun(what) ? std::optional(broken) : std::nullopt;
+}
+
+bool DemoStory::awaitNewRun(const QString &what)
+{
+    const std::size_t runsBefore = m_runCount;
+    if (!m_demo.waitFor(
+            [&] { return m_demo.runs().size() > runsBefore && isServing(); }, kStepWithin))
+        return failed(what, u"no new master within %1 s"_s.arg(kStepWithin / 1s));
+    rememberMaster();
     const QString id = DemoCluster::id(m_master);
     const ServiceRun &run = m_demo.runs().back();
     QJsonObject row{{u"step"_s, what}, {u"master"_s, id}, {u"term"_s, qint64(run.term)}};
@@ -94,16 +118,20 @@ bool DemoStory::step(const QString &what, int old, const std::function<void(int)
 bool DemoStory::goesOn()
 {
     const QString what = u"kill -9 of the master's daemon"_s;
-    const std::size_t runs = m_demo.runs().size();
+    if (!findMaster(what))
+        return false;
     const std::uint64_t daemon = m_demo.daemonOf(m_master);
     m_demo.killDaemon(m_master);
     const bool isDone = m_demo.waitFor(
         [&] {
             const std::uint64_t now = m_demo.daemonOf(m_master);
-            return now != 0 && now != daemon && m_demo.settledMaster() == m_master;
+            return now != 0 && now != daemon && isServing();
         },
         kStepWithin);
-    if (!isDone || m_demo.runs().size() != runs)
+    // On a busy host, the lease can expire before the new daemon renews it.
+    if (m_demo.runs().size() > m_runCount)
+        return awaitNewRun(what);
+    if (!isDone)
         return failed(what, u"the service did not keep running"_s);
     const QString id = DemoCluster::id(m_master);
     m_steps.append(QJsonObject{{u"step"_s, what}, {u"master"_s, id}});

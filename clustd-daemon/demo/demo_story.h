@@ -26,7 +26,15 @@ public:
     [[nodiscard]] const QJsonArray &steps() const { return m_steps; }
 
 private:
-    bool step(const QString &what, int old, const std::function<void(int)> &act);
+    /// Whether the machines and the client agree on the master that started the service last.
+    [[nodiscard]] bool isServing() const;
+    void rememberMaster();
+    /// Waits for a settled cluster before the step @p what. On a busy host, the master can have
+    /// changed since the previous step.
+    bool findMaster(const QString &what);
+    /// Returns the machine that was broken, or nothing if the service did not recover.
+    std::optional<int> step(const QString &what, const std::function<void()> &breakMaster);
+    bool awaitNewRun(const QString &what);
     /// The daemon dies alone, and the service does not notice.
     bool goesOn();
     bool everyoneBack(const QString &what);
@@ -36,6 +44,7 @@ private:
     std::function<void(const QString &)> m_tell;
     std::chrono::milliseconds m_pause;
     int m_master = -1;
+    std::size_t m_runCount = 0; ///< The number of service runs when m_master was determined
     QJsonArray m_steps;
 };
 

@@ -73,9 +73,11 @@ clustd_test(NAME tst_daemon_read_only LABEL integration TIMEOUT 300 SOURCES tst_
 clustd_test(NAME tst_daemon_suspension LABEL integration TIMEOUT 900 SOURCES tst_daemon_suspension.cpp LIBS clustd_daemon_cluster)
 
 add_test(NAME demo_auto COMMAND clustd demo --auto)
-set_tests_properties(demo_auto PROPERTIES LABELS integration TIMEOUT 240 PROCESSORS 3
+set_tests_properties(demo_auto PROPERTIES LABELS integration TIMEOUT 240 PROCESSORS 3 COST 200 FAIL_REGULAR_EXPRESSION "daemon +-> +cm-. serves in term"
     ENVIRONMENT "http_proxy=http://127.0.0.1:9;all_proxy=socks5://127.0.0.1:9") # As in many a company, where none leads to the machines
 clustd_everyday(TESTS demo_auto TARGETS clustd)
+add_test(NAME tst_demo_story COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_demo_story.py $<TARGET_FILE:clustd>)
+set_tests_properties(tst_demo_story PROPERTIES LABELS integration TIMEOUT 240 PROCESSORS 2)
 
 add_test(NAME tst_terminal_views COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_terminal_views.py $<TARGET_FILE:clustd>)
 set_tests_properties(tst_terminal_views PROPERTIES LABELS integration TIMEOUT 120)
