@@ -96,10 +96,11 @@ endfunction()
 # clustd_test(NAME tst_x LABEL unit TIMEOUT 60 SOURCES tst_x.cpp LIBS clustd_election)
 # One QtTest. A fixed TIMEOUT bounds every wait in it.
 # Integration tests are in the everyday suite only with EVERYDAY. All others are in it unless they say NEEDS_SERVER.
+# SLOW starts a test early, so that the suite does not end by waiting for it.
 # SHARDS N spreads the functions of a slow test over N tests, NAME_1 to NAME_N, which run in parallel and start first.
 # It is a program of its own or, where CLUSTD_TEST_PROGRAM names one, another name of that: see support/test_program.h.
 function(clustd_test)
-    cmake_parse_arguments(T "EVERYDAY;NEEDS_SERVER" "NAME;LABEL;TIMEOUT;SHARDS" "SOURCES;LIBS;DEPENDS" ${ARGN})
+    cmake_parse_arguments(T "EVERYDAY;NEEDS_SERVER;SLOW" "NAME;LABEL;TIMEOUT;SHARDS" "SOURCES;LIBS;DEPENDS" ${ARGN})
     if(NOT T_TIMEOUT)
         set(T_TIMEOUT 120)
     endif()
@@ -150,10 +151,12 @@ function(clustd_test)
             list(APPEND tests ${T_NAME}_${shard})
             add_test(NAME ${T_NAME}_${shard} COMMAND ${CMAKE_SOURCE_DIR}/.dev/run-shard ${folder}/${T_NAME} ${shard} ${T_SHARDS})
         endforeach()
-        set_tests_properties(${tests} PROPERTIES COST 100)
     else()
         set(tests ${T_NAME})
         add_test(NAME ${T_NAME} COMMAND ${folder}/${T_NAME})
+    endif()
+    if(T_SHARDS OR T_SLOW)
+        set_tests_properties(${tests} PROPERTIES COST 100)
     endif()
     # `./dev quick` selects tests by their directory.
     file(RELATIVE_PATH directory ${CMAKE_SOURCE_DIR}/tests ${CMAKE_CURRENT_SOURCE_DIR})

@@ -6,24 +6,22 @@ set(CLUSTD_TEST_PROGRAM gui_tests)
 include(timeline.cmake)
 include(tables.cmake)
 clustd_test(NAME tst_monitor_options LABEL gui SOURCES tst_monitor_options.cpp LIBS clustd_monitor_window)
-find_package(Qt6 6.4 REQUIRED COMPONENTS DBus)
 clustd_test(NAME tst_monitor_menus LABEL gui SOURCES tst_monitor_menus.cpp LIBS clustd_monitor_window)
 clustd_test(NAME tst_monitor_glance LABEL gui SOURCES tst_monitor_glance.cpp LIBS clustd_monitor_window)
 clustd_test(NAME tst_monitor_plain_text LABEL gui SOURCES tst_monitor_plain_text.cpp LIBS clustd_monitor_window)
 clustd_test(NAME tst_monitor_overview LABEL gui SOURCES tst_monitor_overview.cpp LIBS clustd_monitor_window)
-clustd_test(NAME tst_monitor_window LABEL gui TIMEOUT 240 SOURCES tst_monitor_window.cpp
+clustd_test(NAME tst_monitor_window SLOW LABEL gui TIMEOUT 240 SOURCES tst_monitor_window.cpp
     LIBS clustd_monitor_window clustd_daemon_cluster)
 
-clustd_test(NAME tst_monitor_trouble LABEL gui TIMEOUT 240 SOURCES tst_monitor_trouble.cpp
+clustd_test(NAME tst_monitor_trouble SLOW LABEL gui TIMEOUT 240 SOURCES tst_monitor_trouble.cpp
     LIBS clustd_monitor_window clustd_daemon_cluster)
 
 set(CLUSTD_TEST_PROGRAM) # These call their machines as others call theirs, and the last one begins on a message bus of its own.
-clustd_test(NAME tst_monitor_replay LABEL gui SOURCES tst_monitor_replay.cpp LIBS clustd_monitor_timeline)
+clustd_test(NAME tst_monitor_replay SLOW LABEL gui SOURCES tst_monitor_replay.cpp LIBS clustd_monitor_timeline)
 clustd_test(NAME tst_monitor_events LABEL gui SOURCES tst_monitor_events.cpp LIBS clustd_monitor_timeline)
 clustd_test(NAME tst_monitor_notices LABEL gui SOURCES tst_monitor_notices.cpp LIBS clustd_monitor_window Qt6::DBus)
 set_tests_properties(tst_monitor_notices PROPERTIES SKIP_RETURN_CODE 77)
 
-find_package(Qt6 6.4 REQUIRED COMPONENTS LinguistTools)
 add_test(NAME tst_translations COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_translations.py $<TARGET_FILE:Qt6::lupdate>)
 set_tests_properties(tst_translations PROPERTIES LABELS gui TIMEOUT 120)
 

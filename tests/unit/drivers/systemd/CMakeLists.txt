@@ -10,7 +10,7 @@ clustd_everyday(TESTS tst_systemd_model TARGETS tst_systemd_model)
 
 clustd_test(NAME tst_gate_drop_in LABEL unit SOURCES tst_gate_drop_in.cpp LIBS clustd_driver_systemd)
 clustd_test(NAME tst_unit_names LABEL unit SOURCES tst_unit_names.cpp LIBS clustd_config clustd_driver_systemd)
-clustd_test(NAME tst_systemd_driver LABEL unit SOURCES tst_systemd_driver.cpp fake_systemd.h LIBS clustd_drivers clustd_driver_systemd
+clustd_test(NAME tst_systemd_driver SLOW LABEL unit SOURCES tst_systemd_driver.cpp fake_systemd.h LIBS clustd_drivers clustd_driver_systemd
     clustd_guard)
 clustd_test(NAME tst_docker_unit LABEL unit SOURCES tst_docker_unit.cpp LIBS clustd_driver_systemd)
 clustd_test(NAME tst_clean_up LABEL unit SOURCES tst_clean_up.cpp LIBS clustd_driver_systemd)
