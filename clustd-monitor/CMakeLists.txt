@@ -1,16 +1,16 @@
 # The desktop monitor. It stands on clustd-core's control part alone: it watches, asks and never votes.
 # Each folder is a library, so that a view cannot reach into another and models know no widget.
-find_package(Qt6 6.4 REQUIRED COMPONENTS DBus Gui Widgets Svg)
 
 configure_file(${CMAKE_SOURCE_DIR}/clustd-daemon/version.h.in ${CMAKE_CURRENT_BINARY_DIR}/version.h @ONLY)
 
 add_library(clustd_monitor_pch STATIC precompiled.cpp)
-target_link_libraries(clustd_monitor_pch PUBLIC Qt6::Widgets Qt6::Svg PRIVATE clustd_warnings clustd_qt_rules)
+target_link_libraries(clustd_monitor_pch PUBLIC Qt6::Widgets Qt6::Svg PRIVATE tl::expected clustd_warnings clustd_qt_rules)
+target_include_directories(clustd_monitor_pch PRIVATE ${CMAKE_SOURCE_DIR}/clustd-core)
 if(CLUSTD_PCH)
     target_compile_options(clustd_monitor_pch PRIVATE ${clustd_pch_options} -Winvalid-pch)
     target_precompile_headers(clustd_monitor_pch PRIVATE <QApplication> <QBoxLayout> <QComboBox> <QDateTime> <QDialog> <QHash> <QHeaderView>
         <QLabel> <QLineEdit> <QMenu> <QPainter> <QPointer> <QScrollBar> <QStyledItemDelegate> <QTableView> <QTimer> <QToolButton>
-        <chrono> <map> <memory> <optional> <vector>)
+        <chrono> <map> <memory> <optional> <vector> [["control/control_api.h"]] [["wire/messages.h"]])
 endif()
 
 # A library of views: widgets, moc, the widgets' precompiled header.
@@ -35,7 +35,6 @@ target_include_directories(clustd_monitor_options PUBLIC ${CMAKE_CURRENT_SOURCE_
 target_link_libraries(clustd_monitor_options PUBLIC clustd_commit clustd_util Qt6::Core)
 clustd_qt_target(clustd_monitor_options WITHOUT_MOC)
 
-find_package(Qt6Keychain REQUIRED)
 clustd_monitor_library(clustd_monitor_window
     window/action_dialog.cpp
     window/cluster_menus.cpp
@@ -60,7 +59,6 @@ target_link_libraries(clustd-monitor PRIVATE clustd_monitor_window clustd_warnin
 target_include_directories(clustd-monitor PRIVATE ${CMAKE_BINARY_DIR}/clustd-monitor)
 
 # Translations live in the program, so that one file is all that is to be installed.
-find_package(Qt6 6.4 REQUIRED COMPONENTS LinguistTools)
 qt_add_translation(clustd_monitor_qm
     ${PROJECT_SOURCE_DIR}/resources/translations/clustd-monitor_de.ts
     ${PROJECT_SOURCE_DIR}/resources/translations/clustd-monitor_zh.ts)

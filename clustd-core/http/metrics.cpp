@@ -309,6 +309,11 @@ std::string metricsText(const control::ClusterStatus &status,
     return serialized(all);
 }
 
+bool hasMetrics()
+{
+    return true;
+}
+
 std::string stalledMetricsText(const Tally &tally)
 {
     Snapshot shot(tally.cluster());

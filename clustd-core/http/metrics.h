@@ -11,6 +11,9 @@ namespace clustd::http {
 
 inline constexpr char kMetricsType[] = "text/plain; version=0.0.4; charset=utf-8";
 
+/// Returns false in a build without prometheus-cpp, which counts nothing.
+[[nodiscard]] bool hasMetrics();
+
 /// Counts what happens on this machine from its events, since the daemon's start.
 /// Thread: the one that decides.
 class Tally

@@ -241,6 +241,10 @@ void Pages::showSummary(Take take)
 
 void Pages::showMetrics(Take take)
 {
+    if (!hasMetrics())
+        return take(refusal(501,
+            "This clustd was built without prometheus-cpp, so it has no metrics. "
+            "Install that library and build clustd again.\n"));
     const auto make = [this] {
         return [text = metricsText(m_backend.clusterStatus(), m_backend.clusterLinks(), m_tally)] {
             return text;

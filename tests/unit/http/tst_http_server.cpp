@@ -2,6 +2,7 @@
 // to the same port?
 
 #include "http/event_stream.h"
+#include "http/metrics.h"
 #include "http/server.h"
 #include "support/patience.h"
 #include "unit/control/sample_status.h"
@@ -196,7 +197,8 @@ private Q_SLOTS:
             }
             row(Standing::Follower, "/health", 200);
             row(Standing::Follower, "/cluster", 200);
-            row(Standing::Follower, "/metrics", 200);
+            if (hasMetrics())
+                row(Standing::Follower, "/metrics", 200);
             row(Standing::Follower, "/index.html", 404);
             row(Standing::Follower, "/master/", 404);
         }
@@ -257,7 +259,9 @@ private Q_SLOTS:
         Client metrics(m_server->webPort());
         metrics.say(request("/metrics"));
         const Answer stalled = parsed(metrics.allWhileStalled());
-        QVERIFY2(stalled.body.contains("clustd_up{cluster=\"web\"} 0"), stalled.body);
+        QVERIFY2(stalled.body.contains(hasMetrics() ? "clustd_up{cluster=\"web\"} 0"
+                                                    : "built without prometheus-cpp"),
+            stalled.body);
         Client cluster(m_server->webPort());
         cluster.say(request("/cluster"));
         QCOMPARE(parsed(cluster.allWhileStalled()).status, 503);
@@ -295,7 +299,7 @@ private Q_SLOTS:
             for (QByteArray word : {"Bearer"_ba, "bearer"_ba}) // RFC 7235, section 2.1
                 QCOMPARE(
                     ask(path, "HEAD", QByteArray(right).replace("Bearer", word) + "\r\n").status,
-                    200);
+                    path == "/metrics" && !hasMetrics() ? 501 : 200);
         }
         QCOMPARE(ask("/master").status, 200);
         QCOMPARE(ask("/health").status, 200);
@@ -512,6 +516,8 @@ private Q_SLOTS:
 
     void countersSurviveAReload()
     {
+        if (!hasMetrics())
+            QSKIP("needs prometheus-cpp");
         m_server->count({1, {}, 0, u"cm-1"_s, 1, u"promoting"_s, {}});
         QVERIFY(m_server->start(settings()));
         publish(Standing::Active);
