@@ -137,6 +137,16 @@ class Network:
     def unplug(self, machine: int, is_plugged: bool) -> None:
         run("ip", "-n", self.bridge, "link", "set", f"p{machine}", "up" if is_plugged else "down")
 
+    @contextlib.contextmanager
+    def outage(self) -> Iterator[None]:
+        """The bridge drops every frame, and the machines keep their carrier. It needs nftables on bridges."""
+        nft = ["nsenter", f"--net=/run/netns/{self.bridge}", "--", "nft"]
+        run(*nft, "add table bridge outage; add chain bridge outage frames { type filter hook prerouting priority 0; policy drop; }")
+        try:
+            yield
+        finally:
+            run(*nft, "delete table bridge outage")
+
     def heal(self, fault):
         self._dropped.pop(fault, None)
         lost = self._loss.pop(fault, None)

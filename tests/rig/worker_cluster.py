@@ -36,30 +36,37 @@ def cut_power(network: Network, machine: int) -> None:
 
 
 class WorkerCluster:
-    """Use open_workers(). Machine 0 has the id cm-1."""
+    """Use open_workers(). Machine 0 has the id cm-1. With `voters`, the machines after that many are standbys."""
 
-    def __init__(self, network: Network, directory: pathlib.Path, program: str, service: str, failover_within: str) -> None:
+    def __init__(self, network: Network, directory: pathlib.Path, program: str, service: str, failover_within: str,
+                 voters: int | None = None, suspend: bool = False) -> None:
         self.network, self.directory, self._program = network, directory, program
         self.name = f"workers-{os.getpid()}"
         self.machines = range(network.machines)
         self._daemons: dict[int, subprocess.Popen[bytes]] = {}
         self._runs: dict[tuple[int, bytes], ServiceRun] = {}
         self._offsets = [0] * network.machines
+        self.booted_at = 0.0  # Seconds of the boot clock
         secret = run(program, "keygen").split()[-1]
-        members = "".join(f"    - {{id: cm-{i + 1}, uri: 'ws://{network.address(i)}:3001'}}\n" for i in self.machines)
+        roles = ["standby" if voters and i >= voters else "voter" for i in self.machines]
+        options = ", suspend: true" if suspend else ""
+        members = "".join(f"    - {{id: cm-{i + 1}, uri: 'ws://{network.address(i)}:3001', role: {roles[i]}}}\n" for i in self.machines)
         for i in self.machines:
             self.path(i, "stamps").touch()
             self.path(i, "yml").touch(0o600)
             self.path(i, "yml").write_text(
                 f"cluster:\n  name: {self.name}\n  id: cm-{i + 1}\n  secret: '{secret}'\n  failover_within: {failover_within}\n"
-                f"  machines:\n{members}state_dir: {self.path(i, 'state')}\n"
-                f"drivers:\n  - {{name: worker, type: exec, run: ['{service}', '{self.path(i, 'stamps')}']}}\n")
+                f"  role: {roles[i]}\n  machines:\n{members}state_dir: {self.path(i, 'state')}\n"
+                f"drivers:\n  - {{name: worker, type: exec, run: ['{service}', '{self.path(i, 'stamps')}']{options}}}\n")
 
     def path(self, machine: int, suffix: str) -> pathlib.Path:
         return self.directory / f"cm-{machine + 1}.{suffix}"
 
     def boot(self, machine: int) -> None:
         self.network.unplug(machine, True)
+        self.start(machine)
+
+    def start(self, machine: int) -> None:
         with open(self.path(machine, "log"), "ab") as log:
             self._daemons[machine] = subprocess.Popen(self._words(machine, "run"), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                                                       start_new_session=True)
@@ -96,6 +103,12 @@ class WorkerCluster:
         now = boot_ns() / 1e9
         return until("the service runs", lambda: next((one for one in self.runs() if one.last > max(now, one.first + seconds)), None), PATIENCE, 0.1)
 
+    def first_stamp_after(self, moment: float) -> float:
+        """Waits until the service runs. Both times are seconds of the boot clock."""
+        self.serving()
+        lines = (line for machine in self.machines for line in self.path(machine, "stamps").read_bytes().split(b"\n")[:-1])
+        return min(stamp for line in lines if (stamp := int(line.split()[-1]) / 1e9) > moment)
+
     def wait_until_redundant(self) -> None:
         for machine in self.machines:
             until(f"cm-{machine + 1} reports that a machine may fail", lambda: self.status(machine).get("can_lose"), PATIENCE, 1)
@@ -109,14 +122,18 @@ class WorkerCluster:
 
 
 @contextlib.contextmanager
-def open_workers(network: Network, program: str, service: str, failover_within: str = "2s") -> Iterator[WorkerCluster]:
-    """Boots all machines, and removes everything afterwards. After a Failure, it prints the logs."""
+def open_workers(network: Network, program: str, service: str, failover_within: str = "2s",
+                 voters: int | None = None, suspend: bool = False) -> Iterator[WorkerCluster]:
+    """Boots all machines at once, and removes everything afterwards. After a Failure, it prints the logs."""
     with tempfile.TemporaryDirectory(prefix="clustd-workers-") as directory, contextlib.ExitStack() as stack:
-        cluster = WorkerCluster(network, pathlib.Path(directory), os.path.abspath(program), os.path.abspath(service), failover_within)
+        cluster = WorkerCluster(network, pathlib.Path(directory), os.path.abspath(program), os.path.abspath(service), failover_within, voters, suspend)
         stack.callback(remove_cgroups, cluster.name)
         for machine in cluster.machines:
             stack.callback(cluster.power_off, machine)
-            cluster.boot(machine)
+            network.unplug(machine, True)
+        cluster.booted_at = boot_ns() / 1e9
+        for machine in cluster.machines:
+            cluster.start(machine)
         try:
             yield cluster
         except Failure:
