@@ -18,7 +18,7 @@ namespace {
 
 /// The first moment that is ours: the constructors of all libraries take some milliseconds, and
 /// come after it. (Sanitizers must be the first themselves.)
-#if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
+#ifndef __SANITIZE_ADDRESS__
 [[gnu::section(".preinit_array"), gnu::used]] void (*const s_first)() = clustd::holdHarmlessSignals;
 #endif
 

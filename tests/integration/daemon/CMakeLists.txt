@@ -11,10 +11,8 @@ foreach(name hung_disk hung_reads wrong_clock)
 endforeach()
 # A sanitizer's runtime must be loaded before whatever else is preloaded.
 set(preloaded_first "")
-if(CLUSTD_SANITIZER MATCHES "address|thread")
-    string(REPLACE "address" "libasan.so" runtime ${CMAKE_MATCH_0})
-    string(REPLACE "thread" "libtsan.so" runtime ${runtime})
-    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${runtime} OUTPUT_VARIABLE preloaded_first
+if(CLUSTD_SANITIZER MATCHES "address")
+    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=libasan.so OUTPUT_VARIABLE preloaded_first
         OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
 endif()
 set_target_properties(hung_disk hung_reads wrong_clock PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)

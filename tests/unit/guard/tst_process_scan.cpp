@@ -87,9 +87,6 @@ class TestProcessScan : public QObject
 private Q_SLOTS:
     void aProcessWhoseMainThreadHasEndedIsAlive()
     {
-#ifdef __SANITIZE_THREAD__
-        QSKIP("its own thread does not go with a fork");
-#endif
         const pid_t pid = fork();
         if (pid == 0) {
             std::thread([] { poll(nullptr, 0, 300'000); }).detach();

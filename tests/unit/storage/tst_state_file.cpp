@@ -152,13 +152,10 @@ private Q_SLOTS:
         QVERIFY(!parseState(kOwner, formatState(kOwner, state)));
     }
 
-    // Stores live on the heap: ThreadSanitizer does not see QThread::wait(), and takes the next one
-    // in the same place of the stack for a race.
     void theStoreWritesLoadsAndLocks()
     {
         const QTemporaryDir folder;
-        const auto storeOwner = std::make_unique<VoteStore>(folder.path() + u"/state"_s, kOwner);
-        VoteStore &store = *storeOwner;
+        VoteStore store(folder.path() + u"/state"_s, kOwner);
         QVERIFY(store.open());
         QVERIFY(!store.load()->has_value());
 
@@ -167,8 +164,7 @@ private Q_SLOTS:
         QTRY_COMPARE(heard.written.size(), 1U);
         QCOMPARE(store.load()->value().term, Term{7});
 
-        const auto secondOwner = std::make_unique<VoteStore>(folder.path() + u"/state"_s, kOwner);
-        VoteStore &second = *secondOwner;
+        VoteStore second(folder.path() + u"/state"_s, kOwner);
         const auto refused = second.open();
         QVERIFY(!refused);
         QVERIFY(refused.error().what.contains(u"another clustd"_s));
@@ -191,8 +187,7 @@ private Q_SLOTS:
     void theNewestOfSeveralWaitingWritesIsWhatTheDiskHolds()
     {
         const QTemporaryDir folder;
-        const auto storeOwner = std::make_unique<VoteStore>(folder.path(), kOwner);
-        VoteStore &store = *storeOwner;
+        VoteStore store(folder.path(), kOwner);
         QVERIFY(store.open());
         const Heard heard(store);
         for (std::uint64_t n = 1; n <= 50; ++n) {
