@@ -2,6 +2,7 @@
 """Does the release checklist repeat exactly the steps that it must, and publish only when all of them have passed?"""
 
 import pathlib
+import re
 import shutil
 import subprocess
 import tempfile
@@ -30,6 +31,7 @@ class TestReleaseCheck(unittest.TestCase):
     def shell(self, line, code=0):
         done = subprocess.run(["sh", "-ec", line], cwd=self.top, capture_output=True, text=True)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done.stdout
 
     def steps_run(self, names="", code=0):
         self.shell(f": >build/ran; .dev/release-check {names}", code)
@@ -80,11 +82,55 @@ class TestReleaseCheck(unittest.TestCase):
             self.shell(f"{change}; {COMMIT}")
             self.assertEqual(self.steps_run("code"), ["code"])
 
-    def test_a_failed_step_is_not_saved(self):
+    def test_a_failed_step_is_not_saved_as_passed(self):
         self.shell(f"echo bad >code; {COMMIT}")
         self.steps_run(code=1)
         self.save_and_lose_the_build_directory()
         self.assertEqual(self.steps_run(code=1), ["code"])
+
+    def use_step(self, command):
+        (self.top / ".dev/release-steps").write_text(f"step code code '{command}'\n")
+        self.shell(COMMIT)
+
+    def test_a_result_names_the_failed_attempts_of_all_checkouts(self):
+        self.use_step("test -e build/lucky")
+        commit = self.shell(".dev/commit").split()[0]
+        self.steps_run("code", code=1)
+        self.steps_run("code", code=1)
+        self.assertEqual(len(list(self.top.glob("build/release-check/code.*.log"))), 2)
+        self.save_and_lose_the_build_directory()
+        self.assertEqual(self.shell(".dev/release-check --list").count(f"failed attempt at {commit}"), 2)
+        self.steps_run("code", code=1)
+        result = self.shell("touch build/lucky; .dev/release-check code")
+        self.assertRegex(result, r"passed in .*\n(    failed attempt .*\n){3}$")
+        self.shell(".dev/release-check --save")
+        self.save_and_lose_the_build_directory()
+        self.assertEqual(self.shell(".dev/release-check code"), result)
+
+    def test_an_interrupted_attempt_counts_as_failed(self):
+        self.use_step("test -e build/lucky || kill -9 $PPID")
+        self.shell("! .dev/release-check code")
+        self.assertEqual(self.shell("touch build/lucky; .dev/release-check code").count("failed attempt"), 1)
+
+    def test_a_result_names_the_skips_of_its_own_run(self):
+        (self.top / "code").write_text('<testcase name="tst_slow" status="notrun"><system-out>needs TAP</system-out></testcase>')
+        self.use_step(f'"{TOP}/.dev/skips" code; echo done; echo "  indented"; echo "skipped: needs KVM"')
+        result = self.shell(".dev/release-check code")
+        self.assertEqual(result.splitlines()[1:], ["    skipped needs KVM", "    skipped tst_slow: needs TAP"])
+        self.save_and_lose_the_build_directory()
+        self.assertEqual(self.shell(".dev/release-check code"), result)
+        self.use_step("true")
+        self.assertNotIn("skipped", self.shell(".dev/release-check code"))
+
+    def test_the_seed_follows_the_commit_but_does_not_expire_a_result(self):
+        self.use_step("echo $COMMIT_SEED >>build/ran; test -e build/lucky")
+        seed = self.steps_run("code", code=1)
+        self.shell("touch build/lucky")
+        self.assertEqual(self.steps_run("code"), seed)
+        self.shell(f"echo text >manual; {COMMIT}")
+        self.assertEqual(re.findall(r"with seed (\d+)", self.shell(".dev/release-check code")), seed * 2)
+        self.shell(f"echo more >>code; {COMMIT}")
+        self.assertNotIn(self.steps_run("code"), ([], seed))
 
     def test_a_commit_during_the_run_prevents_the_release(self):
         (self.top / ".dev/release-steps").write_text(f"{STEPS}step last manual 'echo more >>code; {COMMIT}'\n")

@@ -10,11 +10,13 @@ Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
 import functools
 import os
+import pathlib
+import re
 import signal
 import sys
 
 from cluster import CONFIG, DROP_IN, all_at_once, config_of, package_parser, play, repacked
-from rig import steps
+from rig import ROOT, steps
 from rig.checks import check, until
 
 VERSION = "0.0.1"  # Lower than any
@@ -63,9 +65,15 @@ def the_role_moves_between_releases(cluster):
     cluster.moves("switchover to the old one again", lambda new: new.done("switchover", "--to", last.name))
 
 
-def the_master_is_upgraded(cluster):
-    """The new program asks the old daemon to hand over."""
-    cluster.moves("upgrade of the old master", lambda old: old.upgrade(cluster.package))
+def runner_protocol(sources):
+    header = pathlib.Path(sources, "clustd-core/runner/protocol_version.h")
+    return re.search(r"kProtocolVersion = (.*);", header.read_text())[1] if header.exists() else None
+
+
+def the_master_is_upgraded(earlier, cluster):
+    """The service keeps running if the old runner understands the new daemon. Otherwise the master hands over."""
+    expect = cluster.stays if runner_protocol(earlier) == runner_protocol(ROOT) else cluster.moves
+    expect("upgrade of the old master", lambda old: old.upgrade(cluster.package))
     agree(cluster)
 
 
@@ -74,6 +82,5 @@ if __name__ == "__main__":
     parser = package_parser(__doc__, story)
     parser.add_argument("--earlier", required=True, help="folder with the sources and the program of an earlier release")
     options = parser.parse_args()
-    start = functools.partial(starts_with_the_earlier_release, options.earlier)
-    functools.update_wrapper(start, starts_with_the_earlier_release)
-    sys.exit(play([start, *story[1:]], options))
+    first, last = (functools.update_wrapper(functools.partial(step, options.earlier), step) for step in (story[0], story[-1]))
+    sys.exit(play([first, *story[1:-1], last], options))
