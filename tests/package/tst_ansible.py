@@ -110,7 +110,7 @@ class Site:
             self.folder / "unpacked/usr/share/clustd/ansible/clustd.yml"], env=environment, stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=900, check=False)
 
-    def apply(self, what, *options, fails_with=None, changes=True, downtime_max=0):
+    def apply(self, what, *options, fails_with=None, changes=True, downtime_max=0, failures_max=None):
         """Runs the playbook under the eyes of the client. @param downtime_max seconds; 0: no request may fail @return its output"""
         begun = time.monotonic()
         with self.client() as requests:
@@ -129,6 +129,7 @@ class Site:
         self.cluster.rows.append(row)
         print("  " + ", ".join(row), flush=True)
         check(", ".join(row), longest < downtime_max if downtime_max else failed == 0)
+        check(", ".join(row), failures_max is None or failed <= failures_max)
         return output
 
     def check_secrets(self, what, output):
@@ -164,7 +165,8 @@ def takes_over_a_web_server(cluster):
     before = nginx().stdout
     site.machines["cm-3"].systemctl("mask", "--now", "nginx")
     # A starting clustd has no lease, so the virtual IP is absent until the first election has ended.
-    site.apply("set-up that fails on cm-3", fails_with="nginx", downtime_max=2)
+    # A busy host also causes pauses, but no failed requests, so their number is the tighter limit: 20 requests take 0.4 s.
+    site.apply("set-up that fails on cm-3", fails_with="nginx", downtime_max=2, failures_max=20)
     site.machines["cm-3"].systemctl("unmask", "nginx")
     site.apply("the same run again")
     site.expect_members("cm-1", "cm-2", "cm-3")
