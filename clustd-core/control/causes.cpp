@@ -120,7 +120,7 @@ std::vector<Clue> cluesOf(const TimelineEvent &event)
         if (!by.isEmpty())
             return {};
         return {{.wanted = kinds(K::MaintenanceOn), .node = node, .withinMs = kLookBackMs}};
-    // Whoever was not asked names the machine from which it knows.
+    // On a machine that did not receive the command itself, `by` names the peer that passed it on.
     case K::Paused:
     case K::Resumed:
         if (by.contains(u'/') || by.contains(u' '))

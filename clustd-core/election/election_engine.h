@@ -247,7 +247,7 @@ private:
     };
     std::optional<HeldQuestion> m_heldQuestion; ///< The same
 
-    // C
+    // This machine's campaign (the C rules)
     std::optional<Candidacy> m_candidacy;
     Term m_highestAnswer; ///< Of all answers to questions and requests (C2)
     std::string m_heldUpBy; ///< D1, D2: who last refused this machine for its data, and why

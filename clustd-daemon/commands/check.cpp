@@ -70,7 +70,7 @@ QString roughly(Duration span)
 
 QString failoverText(const election::Timing &timing)
 {
-    return u"at worst %1 (failover_within: %2)"_s.arg(
+    return u"at worst %1 (failover_within: %2) if the master loses power"_s.arg(
         roughly(timing.worstCaseFailover()), durationText(timing.failoverWithin));
 }
 
@@ -118,6 +118,7 @@ QString summary(const config::Config &config, const Lacks &lacks)
     }
     line(u"quorum"_s, toleranceText(cluster));
     line(u"failover"_s, failoverText(config.timing));
+    line({}, u"a split vote, a slow link, a partial partition or a hung daemon can add to that"_s);
     if (cluster.election != config::ElectionMode::Naive) {
         line({}, tradeOffOf(config));
         const QString why = whyNotSuspended(config);

@@ -142,7 +142,7 @@ QList<Finding> examineServer(const QString &what, const QString &program, const 
                     : u"make %1 listen there too, or remove this address from DNS"_s.arg(program)});
         else
             list.push_back({what, took <= rtt ? Health::Ok : Health::Warning,
-                u"%1 accepted a connection after %2; the timing allows %3"_s.arg(
+                u"%1 accepted a connection after %2; a round trip should take at most %3"_s.arg(
                     where, roundedUp(took), roundedUp(rtt)),
                 took <= rtt    ? QString()
                     : isQuorum ? control::slowLinkAdvice(took)
@@ -296,7 +296,7 @@ QList<Finding> examineTiming(const config::Config &config)
 {
     // A file whose times do not fit is refused before we come here.
     QList<Finding> list{{u"timing"_s, Health::Ok,
-        u"a failover takes at most %1, failover_within is %2"_s.arg(
+        u"a failover after a power cut takes at most %1, failover_within is %2"_s.arg(
             roundedUp(config.timing.worstCaseFailover()),
             durationText(config.timing.failoverWithin)),
         {}}};

@@ -237,7 +237,7 @@ void Sidebar::refresh(Cluster *cluster)
     const QString name = printable(cluster->title());
     const QString summary = summaryOf(*cluster);
     item->setText(name);
-    // The header has the details in parentheses.
+    // The sidebar omits the summary's details in parentheses, which the window's header shows.
     if (const QString brief = shortened(summary.section(u" ("_s, 0, 0), 70);
         brief != item->data(SummaryRole).toString()) {
         item->setData(SummaryRole, brief);

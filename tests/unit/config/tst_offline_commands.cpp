@@ -27,7 +27,8 @@ private Q_SLOTS:
         QCOMPARE(good.exitCode, 0);
         QCOMPARE(good.err, QByteArray());
         QVERIFY(good.out.contains("2 of 3 voters are needed; 1 may fail"));
-        QVERIFY(good.out.contains("at worst 1880ms (failover_within: 2s)"));
+        QVERIFY(good.out.contains("at worst 1880ms (failover_within: 2s) if the master loses"));
+        QVERIFY(good.out.contains("a partial partition or a hung daemon can add to that"));
         QVERIFY(good.out.contains("lease (L) 1200ms"));
         QVERIFY(!good.out.contains(kGoodSecret));
     }
