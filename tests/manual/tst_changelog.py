@@ -1,0 +1,27 @@
+#!/usr/bin/env python3
+"""Does each version in the changelog have a few short bullets, with those about security first?"""
+
+import pathlib
+import re
+import unittest
+
+CHANGELOG = pathlib.Path(__file__).resolve().parents[2] / "CHANGELOG.md"
+BULLETS_MAX = 15
+WORDS_MAX = 45
+
+
+class TestChangelog(unittest.TestCase):
+    def test_each_version_is_a_summary(self):
+        versions = CHANGELOG.read_text(encoding="utf-8").split("\n## ")[1:]
+        self.assertTrue(versions)
+        for text in versions:
+            with self.subTest(version=text.split()[0]):
+                bullets = re.split(r"^ *[-*] ", text, flags=re.M)[1:]
+                self.assertLessEqual(len(bullets), BULLETS_MAX)
+                self.assertEqual([bullet for bullet in bullets if len(bullet.split()) > WORDS_MAX], [])
+                security = [bullet for bullet in bullets if bullet.startswith("**Security")]
+                self.assertEqual(bullets[:len(security)], security)
+
+
+if __name__ == "__main__":
+    unittest.main()
