@@ -3,10 +3,11 @@
 import contextlib
 import os
 import pathlib
+import re
 import tempfile
 from collections.abc import Iterator
 
-from rig import steps
+from rig import ROOT, steps
 from rig.checks import check, run, until
 from rig.network import Network
 from rig.postgresql import PATIENCE, Machine, bin_dir, run_apart, start_pooler
@@ -14,6 +15,8 @@ from rig.postgresql import PATIENCE, Machine, bin_dir, run_apart, start_pooler
 CLIENT = 3
 ADDRESS = Network.address(99)
 POOLER = f"host={Network.address(CLIENT)} port=6432 user=app"
+[MANUAL_PARAMETERS] = re.findall(r"^host=10\.0\.0\.100 (.*)$", (ROOT / "docs/drivers/postgresql.md").read_text(encoding="utf-8"), re.M)
+CONNECTION = f"host={ADDRESS} user=app dbname=postgres {MANUAL_PARAMETERS}"
 
 
 class DatabaseCluster:

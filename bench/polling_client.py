@@ -4,6 +4,7 @@
 import asyncio
 import contextlib
 import os
+import pathlib
 import sys
 import time
 
@@ -13,10 +14,11 @@ PERIOD = 0.01
 TIMEOUT = 0.3
 
 
-class PollingClient:
-    def __init__(self, lan: lans.Lan, number: int) -> None:
-        self._log = lan.folder / f"{lans.CLIENT}-poll{number}.log"
-        lan.start(lans.CLIENT, f"poll{number}", [sys.executable, "-B", __file__, f"{lans.PREFIX}{number}"])
+class AnswerLog:
+    """Reads the output of this program."""
+
+    def __init__(self, log: pathlib.Path) -> None:
+        self._log = log
 
     def answers(self, since: float) -> list[float]:
         lines = self._log.read_text().split("\n")[:-1]
@@ -29,6 +31,12 @@ class PollingClient:
     def longest_gap(self, since: float) -> float:
         moments = [since, *self.answers(since), time.monotonic()]
         return max(later - earlier for earlier, later in zip(moments, moments[1:]))
+
+
+class PollingClient(AnswerLog):
+    def __init__(self, lan: lans.Lan, number: int) -> None:
+        super().__init__(lan.folder / f"{lans.CLIENT}-poll{number}.log")
+        lan.start(lans.CLIENT, f"poll{number}", [sys.executable, "-B", __file__, f"{lans.PREFIX}{number}"])
 
 
 async def request(address: str) -> None:

@@ -17,11 +17,11 @@ import sys
 import threading
 import time
 
-from database_cluster import ADDRESS, CLIENT, POOLER, DatabaseCluster, open_cluster
+from database_cluster import CLIENT, CONNECTION, POOLER, DatabaseCluster, open_cluster
 from patroni_cluster import DefaultPatroni, FastestPatroni
 from rig.checks import until
 from rig.network import Network
-from rig.postgresql import PATIENCE, WHERE, bin_dir
+from rig.postgresql import PATIENCE, bin_dir
 
 INTERVAL = 0.01
 PATRONI: dict[str, type[DatabaseCluster]] = {"default": DefaultPatroni, "fastest": FastestPatroni}
@@ -123,7 +123,7 @@ def main() -> int:
     group.add_argument("--patroni", choices=PATRONI, help="measure Patroni with these settings instead of clustd")
     options = parser.parse_args()
     with open_cluster(options.build / "bin/clustd", options.synchronous, options.pooler, PATRONI.get(options.patroni, DatabaseCluster)) as cluster:
-        client = Client(cluster.network, f"{POOLER} dbname=postgres" if options.pooler else f"host={ADDRESS} {WHERE}")
+        client = Client(cluster.network, f"{POOLER} dbname=postgres" if options.pooler else CONNECTION)
         client.start()
         try:
             measure(cluster, client, options.rounds)

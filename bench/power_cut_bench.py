@@ -15,10 +15,10 @@ import subprocess
 import sys
 import tempfile
 
-from database_cluster import ADDRESS, CLIENT, DatabaseCluster, open_cluster
+from database_cluster import ADDRESS, CLIENT, CONNECTION, DatabaseCluster, open_cluster
 from postgresql_bench import Client, power_cut
 from rig.checks import Failure, check, run, until
-from rig.postgresql import PATIENCE, WHERE, bin_dir
+from rig.postgresql import PATIENCE, bin_dir
 
 LOAD_SECONDS = 8  # clustd protects commits once they are 5 s old, so each tenure must have older ones.
 
@@ -78,7 +78,7 @@ def main() -> int:
     if min(options.rounds, options.rate) < 1:
         parser.error("--rounds and --rate must be at least 1")
     with open_cluster(options.program, is_synchronous=False, has_pooler=False) as cluster:
-        client = Client(cluster.network, f"host={ADDRESS} {WHERE}")
+        client = Client(cluster.network, CONNECTION)
         client.start()
         try:
             measure(cluster, client, options.rounds, options.rate)

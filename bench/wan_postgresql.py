@@ -13,11 +13,11 @@ import statistics
 import sys
 import time
 
-from database_cluster import ADDRESS, CLIENT, DatabaseCluster, open_cluster
+from database_cluster import CLIENT, CONNECTION, DatabaseCluster, open_cluster
 from postgresql_bench import INTERVAL, Client, power_cut, switchover
 from power_cut_bench import has_recovered, keep_logs
 from rig.checks import Failure, check, until
-from rig.postgresql import PATIENCE, WHERE
+from rig.postgresql import PATIENCE
 from rig.wan import Wan
 from wan_bench import summarize
 
@@ -26,7 +26,7 @@ class RecordingClient(Client):
     steady_commits = 30
 
     def __init__(self, wan: Wan) -> None:
-        super().__init__(wan, f"host={ADDRESS} {WHERE}")
+        super().__init__(wan, CONNECTION)
         self.committed: list[int] = []
         self._durations: list[float] = []
 

@@ -107,7 +107,7 @@ class Host:
     def __str__(self):
         return f"{self.name}/{self.serial}"
 
-    def boot(self):
+    def boot(self) -> None:
         self.box.start()
         self.boots += 1
         self.lab.switches[self.is_cut_off].connect(self.port, f"/proc/{self.box.init}/ns/net", self.address)
@@ -125,7 +125,7 @@ class Host:
         """Runs at each boot, after the disk is mounted and before the enabled units start."""
         self.set_up("systemctl start dbus")
 
-    def install(self, unit, *paths):
+    def install(self, unit: str, *paths: str) -> None:
         """Makes a packaged unit usable on the running host, and copies these paths below /etc and /var from the real host."""
         for path in paths:
             run("cp", "-a", "--parents", path, self.disk)
@@ -141,7 +141,7 @@ class Host:
             self.set_up(CREATE_DATABASE)
             run("tar", "-C", self.disk, "-cf", template, SETTINGS[1:], DATA[1:])
 
-    def power_off(self):
+    def power_off(self) -> None:
         was_on, self.is_on = self.is_on, False
         if not was_on:
             self.box.power_off()
@@ -180,7 +180,7 @@ class Host:
         """Starts a shell line as root. SIGINT or SIGHUP to the process group reaches the command, while nsenter goes on waiting for it."""
         return subprocess.Popen(["env", "--ignore-signal=INT,HUP", *self.box.nsenter(), *ROOT_SHELL, "-ec", line], stdin=stdin, start_new_session=True, **streams)
 
-    def set_up(self, line):
+    def set_up(self, line: str) -> str:
         """Runs a step that must succeed, and returns its output."""
         process = self.start(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         output = process.communicate(timeout=SETUP_TIMEOUT)[0]
@@ -244,7 +244,7 @@ class Host:
 class Lab:
     """The switch and the hosts. Create it before any thread, because it moves this process into new namespaces."""
 
-    def __init__(self, directory, program, has_postgresql=False, host_type=Host):
+    def __init__(self, directory: pathlib.Path, program: str | pathlib.Path, has_postgresql: bool = False, host_type: type[Host] = Host) -> None:
         if LIBC.unshare(CLONE_NEWNS | CLONE_NEWNET) != 0:
             raise PermissionError("namespaces cannot be created here")
         os.umask(0o022)
@@ -252,7 +252,7 @@ class Lab:
         self.program = self.memory / "clustd"
         self.has_postgresql = has_postgresql  # Each host boots with an empty database.
         self._host_type = host_type
-        self.hosts = []
+        self.hosts: list[Host] = []
         self._serial = 0
         self.memory.mkdir()
         run("mount", "--make-rprivate", "/")
@@ -260,7 +260,7 @@ class Lab:
         shutil.copy(program, self.program)
         self.switches = Switch("side0"), Switch("side1")  # The second is for the hosts that are cut off.
 
-    def add_host(self, name=None, address=None, host_type=None):
+    def add_host(self, name: str | None = None, address: str | None = None, host_type: type[Host] | None = None) -> Host:
         """Returns a new host that is still off. By default, it gets a name and an address that no other host has."""
         unused = self.new_address()
         self.hosts.append((host_type or self._host_type)(self, self._serial, name or f"cm-{self._serial}", address or unused))

@@ -19,7 +19,7 @@ PATIENCE = 60  # seconds: the bound of whatever is waited for, far more than it 
 PORT = 5432
 # What an administrator's shell may have, in which clustd is started
 FOR_CLIENTS = {"PGTARGETSESSIONATTRS": "read-write", "PGPORT": "1", "PGHOSTADDR": "127.0.0.9", "PGOPTIONS": "--no-such-option=1"}
-# As docs/drivers/postgresql.md has it
+# The tests' client lists all machines instead of a virtual IP, so it needs tcp_user_timeout to notice a power cut.
 WHERE = (f"port={PORT} user=app dbname=postgres target_session_attrs=read-write connect_timeout=2 tcp_user_timeout=1000 "
          "keepalives_idle=1 keepalives_interval=1 options='-c default_transaction_read_only=off -c client_min_messages=error'")
 
@@ -172,7 +172,7 @@ class Machine:
 
 
 # As docs/drivers/pgbouncer.md has it
-FOR_POOLERS = "server_login_retry = 0.1\ntcp_keepidle = 1\ntcp_keepintvl = 1\ntcp_user_timeout = 1000\n"
+FOR_POOLERS = "server_login_retry = 0.1\ntcp_keepidle = 1\ntcp_keepintvl = 1\ntcp_keepcnt = 35\n"
 
 
 def start_pooler(folder: pathlib.Path, enter: list[str], address: str, settings: str = FOR_POOLERS) -> subprocess.Popen[bytes]:

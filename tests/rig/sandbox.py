@@ -16,7 +16,7 @@ from .units import CONFIG, DROP_IN, NO_EARLY_UNITS, UNIT
 ROOT_SHELL = ["env", "-i", "--default-signal=INT,HUP", "-C", "/root", "HOME=/root", "TERM=dumb", "PATH=/programs:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "sh"]
 
 
-def skip_without_sandboxes():
+def skip_without_sandboxes() -> None:
     probe = "test -x /lib/systemd/systemd && unshare --mount --pid --fork --uts --ipc --net --cgroup true && findmnt -t cgroup2 -O rw"
     steps.skip_unless(os.geteuid() == 0 and subprocess.run(probe, shell=True, capture_output=True, check=False).returncode == 0,
                       "root, systemd, namespaces and a writable cgroup2 tree")
