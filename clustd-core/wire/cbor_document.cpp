@@ -98,7 +98,7 @@ public:
     explicit CborParser(const QByteArray &bytes)
         : m_bytes(bytes)
     {
-        m_nodes.reserve(48);
+        m_nodes.reserve(std::size_t(std::clamp<qsizetype>(bytes.size() / 4, 32, 1024)));
     }
     bool whole() { return one(0) && m_at == m_bytes.size(); }
     std::vector<Node> take() { return std::move(m_nodes); }
@@ -191,10 +191,22 @@ private:
             return false;
         const std::size_t self = m_nodes.size();
         add(isMap ? Type::Map : Type::Array, std::int64_t(count));
+        // Keys in the order of the deterministic encoding cannot repeat, which saves the search.
+        bool isAscending = true;
+        std::string_view previous;
         for (std::uint64_t i = 0; i < count; ++i) {
-            const std::size_t key = m_nodes.size();
-            if (isMap && (!one(depth) || m_nodes[key].type != Type::Text || isTwice(self, key)))
-                return false;
+            if (isMap) {
+                const std::size_t key = m_nodes.size();
+                if (!one(depth) || m_nodes[key].type != Type::Text)
+                    return false;
+                const std::string_view text = CborItem(&m_nodes[key]).toText();
+                isAscending = isAscending
+                    && (previous.size() != text.size() ? previous.size() < text.size()
+                                                       : previous < text);
+                previous = text;
+                if (!isAscending && isTwice(self, key))
+                    return false;
+            }
             if (!one(depth))
                 return false;
         }

@@ -42,9 +42,13 @@ CborBytes cbor(const std::vector<Member> &members)
         entries.emplace_back(member.id.value(), member.isWitness ? "witness" : "voter");
     return CborBytes::map(std::move(entries));
 }
+/// Every status repeats the list, so the last encoding is kept.
 CborBytes cbor(const WantedMembers &members)
 {
-    return members ? cbor(*members) : nullptr;
+    thread_local std::pair<WantedMembers, CborBytes> s_last{WantedMembers(), nullptr};
+    if (s_last.first != members)
+        s_last = {members, members ? cbor(*members) : nullptr};
+    return s_last.second;
 }
 CborBytes cbor(const DataPosition &position)
 {
@@ -71,7 +75,7 @@ CborBytes cbor(const election::Membership &membership)
     addFlag(entries, "lacks_writes", membership.lacksOnlyWrites);
     return CborBytes::map(std::move(entries));
 }
-CborBytes cbor(const SharedVoterSet &set)
+CborBytes encodeSet(const SharedVoterSet &set)
 {
     if (!set)
         return nullptr;
@@ -87,6 +91,14 @@ CborBytes cbor(const SharedVoterSet &set)
         entries.emplace_back("floor", cbor(policy.floor));
     addFlag(entries, "transitional", policy.isTransitional);
     return CborBytes::map(std::move(entries));
+}
+/// Nearly every message repeats the set, which is immutable, so the last encoding is kept.
+CborBytes cbor(const SharedVoterSet &set)
+{
+    thread_local std::pair<SharedVoterSet, CborBytes> s_last{nullptr, nullptr};
+    if (s_last.first != set)
+        s_last = {set, encodeSet(set)};
+    return s_last.second;
 }
 CborBytes upTo(const Term &term)
 {
@@ -308,6 +320,25 @@ CborBytes toMap(const Unknown &m)
 
 // ---- reading
 
+/// The last valid list of members that was decoded. Peers nearly always send the same one.
+struct DecodedMembers
+{
+    std::vector<Member> inWireOrder;
+    WantedMembers sorted;
+
+    [[nodiscard]] bool matches(const CborItem &map) const
+    {
+        bool isSame = sorted && map.size() == inWireOrder.size();
+        std::size_t index = 0;
+        map.forEachEntry([&](std::string_view id, const CborItem &role) {
+            isSame = isSame && id == inWireOrder[index].id.value()
+                && role.toText() == (inWireOrder[index].isWitness ? "witness" : "voter");
+            ++index;
+        });
+        return isSame;
+    }
+};
+
 /// Takes fields out of a map; after the first that is missing or of another type, isOk() is false
 /// and values mean nothing.
 class Fields
@@ -391,23 +422,29 @@ public:
             return std::nullopt;
         return Nomination{asId(t("successor")), flag("accept_loss")};
     }
-    std::vector<Member> members(const CborItem &item)
+    WantedMembers members(const CborItem &item, DecodedMembers &last)
     {
         std::vector<Member> members;
         if (!check(item.isMap()))
             return members;
+        if (last.matches(item))
+            return last.sorted;
         members.reserve(item.size());
         item.forEachEntry([&](std::string_view id, const CborItem &role) {
             const bool isWitness = role.toText() == "witness";
             check(isWitness || role.toText() == "voter");
             members.push_back({asId(id), isWitness});
         });
-        return VoterSet({}, std::move(members)).members();
+        WantedMembers sorted = VoterSet({}, members).members();
+        if (isOk())
+            last = {std::move(members), sorted};
+        return sorted;
     }
     WantedMembers wanted()
     {
         const CborItem item = present("wanted");
-        return item.isNull() ? WantedMembers{} : WantedMembers(members(item));
+        thread_local DecodedMembers s_wanted;
+        return item.isNull() ? WantedMembers{} : members(item, s_wanted);
     }
     /// S6; releases before it write neither key.
     election::Identity identity(const CborItem &set)
@@ -463,19 +500,21 @@ public:
         if (item.isNull() || !check(item.isMap()))
             return nullptr;
         const Epoch epoch{Term{asU(item.find("term"))}, asU(item.find("n"))};
-        auto set = std::make_shared<const VoterSet>(
-            epoch, members(item.find("voters")), identity(item), policy(item));
+        thread_local DecodedMembers s_voters;
+        const WantedMembers voters = members(item.find("voters"), s_voters);
+        const election::Identity setIdentity = identity(item);
+        const election::SetPolicy setPolicy = policy(item);
         // No rule makes a set in which nobody could be master, and a state file does not hold one.
-        if (!check(std::any_of(set->members().begin(), set->members().end(),
-                [](const Member &member) { return !member.isWitness; })))
+        if (!check(std::ranges::any_of(
+                *voters, [](const Member &member) { return !member.isWitness; })))
             return nullptr;
         // Every message of every peer carries the set, nearly always the same one: all then share
         // one copy.
         thread_local SharedVoterSet s_last;
-        if (s_last && *s_last == *set)
-            return s_last;
-        s_last = set;
-        return set;
+        if (!s_last || s_last->epoch() != epoch || s_last->identity() != setIdentity
+            || s_last->policy() != setPolicy || s_last->members() != *voters)
+            s_last = std::make_shared<const VoterSet>(epoch, *voters, setIdentity, setPolicy);
+        return s_last;
     }
     std::optional<DataPosition> data(std::string_view key = "data")
     {
@@ -721,13 +760,13 @@ crypto::Outcome<Content> decode(const QByteArray &plaintext, PeerRole sender, bo
     const int kinds = int(isMessage) + int(isEvent) + int(isRequest) + int(fields.has("res_id"));
     if (kinds != 1 || (isFirst && !isEvent))
         return malformed;
-    const std::optional<Content> content = isMessage ? readMessage(sender, fields)
-        : isEvent                                    ? readEvent(map, sender, isFirst, fields)
-        : isRequest                                  ? readRequest(fields)
-                                                     : readResponse(map, fields);
+    std::optional<Content> content = isMessage ? readMessage(sender, fields)
+        : isEvent                              ? readEvent(map, sender, isFirst, fields)
+        : isRequest                            ? readRequest(fields)
+                                               : readResponse(map, fields);
     if (!fields.isOk() || !content)
         return malformed;
-    return *content;
+    return std::move(*content);
 }
 
 } // namespace clustd::wire
