@@ -2,6 +2,7 @@
 
 #include "link/address.h"
 #include "link/limits.h"
+#include "link/read_grace.h"
 #include "link/tcp_socket.h"
 
 #include <QHostInfo>
@@ -25,6 +26,8 @@ struct ConnectionRace::Attempt
     QHostAddress address;
     QWebSocket *socket = nullptr; ///< Child of the race; null before the attempt and after its end
     Instant since{};
+    Instant deadline{};
+    ReadGrace grace;
     bool isSilent = false; ///< Given up without an answer
     QString failure;
 
@@ -32,7 +35,7 @@ struct ConnectionRace::Attempt
     [[nodiscard]] bool isAccepted() const
     {
         const auto *tcp = socket == nullptr ? nullptr : socket->findChild<QTcpSocket *>();
-        return tcp != nullptr && tcp->state() == QAbstractSocket::ConnectedState;
+        return tcp != nullptr && isEstablished(tcp->socketDescriptor());
     }
 };
 
@@ -85,8 +88,12 @@ void ConnectionRace::goOn()
             u"looking up the name '%1' timed out"_s.arg(m_uri.host())});
     const Instant now = m_clock.now();
     for (const auto &attempt : m_attempts) {
-        if (attempt->socket == nullptr || now - attempt->since < kHandshakeTime)
+        if (attempt->socket == nullptr || now < attempt->deadline)
             continue;
+        if (attempt->grace.postpones(hasUnreadBytes(attempt->socket->findChild<QTcpSocket *>()))) {
+            attempt->deadline = now + ReadGrace::kTime;
+            continue;
+        }
         attempt->isSilent = true;
         attempt->failure = attempt->isAccepted() ? u"accepts connections, but does not respond"_s
                                                  : u"no answer"_s;
@@ -98,7 +105,7 @@ void ConnectionRace::goOn()
     Instant wakeAt = m_begun < m_attempts.size() ? nextIsDue() : kNever;
     for (const auto &attempt : m_attempts) {
         if (attempt->socket != nullptr)
-            wakeAt = std::min(wakeAt, attempt->since + kHandshakeTime);
+            wakeAt = std::min(wakeAt, attempt->deadline);
     }
     if (wakeAt == kNever) {
         const bool isSilent = std::all_of(m_attempts.begin(), m_attempts.end(),
@@ -108,6 +115,12 @@ void ConnectionRace::goOn()
     }
     const Duration wait = std::max(wakeAt - m_clock.now(), Duration::zero());
     m_timer.start(std::chrono::ceil<std::chrono::milliseconds>(wait));
+}
+
+bool ConnectionRace::isAccepted() const
+{
+    return std::ranges::any_of(
+        m_attempts, [](const auto &attempt) { return attempt->isAccepted(); });
 }
 
 Instant ConnectionRace::nextIsDue() const
@@ -121,6 +134,7 @@ Instant ConnectionRace::nextIsDue() const
 void ConnectionRace::open(Attempt &attempt)
 {
     attempt.since = m_clock.now();
+    attempt.deadline = attempt.since + kHandshakeTime;
     auto *socket = new QWebSocket(QString(), QWebSocketProtocol::VersionLatest, this);
     attempt.socket = socket;
     connect(

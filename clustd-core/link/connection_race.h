@@ -38,6 +38,9 @@ public:
     /// Begins with these addresses of the host, in this order.
     void startWith(const std::vector<QHostAddress> &addresses);
 
+    /// Whether an address has accepted the TCP connection.
+    [[nodiscard]] bool isAccepted() const;
+
     /// Without the one that won.
     enum class Whose { AllOthers, Failed };
     [[nodiscard]] std::vector<QHostAddress> addressesOf(Whose whose) const;

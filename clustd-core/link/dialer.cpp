@@ -19,7 +19,7 @@ Dialer::Dialer(Settings settings, Gatekeeper *gatekeeper, const Clock &clock, st
 {
     CLUSTD_ASSERT(!m_settings.credentials.empty());
     m_again.setSingleShot(true);
-    connect(&m_again, &QTimer::timeout, this, &Dialer::dial);
+    connect(&m_again, &QTimer::timeout, this, &Dialer::becomeDue);
 }
 
 void Dialer::setSettings(Settings settings)
@@ -34,8 +34,7 @@ void Dialer::start()
     if (!std::exchange(m_isPaused, false))
         return;
     m_again.stop();
-    if (!m_link)
-        dial();
+    becomeDue();
 }
 
 void Dialer::startLater()
@@ -49,12 +48,21 @@ void Dialer::startLater()
 void Dialer::pause()
 {
     m_isPaused = true;
+    m_isDue = false;
     m_again.stop();
+}
+
+void Dialer::becomeDue()
+{
+    if (m_isPaused || m_link)
+        return;
+    m_isDue = true;
+    Q_EMIT becameDue();
 }
 
 void Dialer::dial()
 {
-    if (m_isPaused || m_link)
+    if (!std::exchange(m_isDue, false))
         return;
     Link::ClientSide self{m_settings.uri, m_settings.self,
         m_settings.credentials[m_credential].clone(), m_settings.ready, m_settings.liveness,

@@ -11,7 +11,8 @@
 namespace clustd::link {
 
 /// Dials one URI again and again, with backoff and jitter, a fresh link for each attempt. One
-/// attempt or link of its own at a time.
+/// attempt or link of its own at a time. The owner starts each attempt with dial(), after
+/// becameDue().
 ///
 /// Thread: the one that made it.
 /// Owner:  its links are its children; they delete themselves after lost().
@@ -39,7 +40,7 @@ public:
     /// For the next attempts; a link that stands stays.
     void setSettings(Settings settings);
 
-    /// Dials at once, and from then on whenever its link is lost. No change if it does so already.
+    /// An attempt is due at once, and again whenever the link is lost. No effect unless paused.
     void start();
     /// Dials after the backoff. For a link to the same machine that was lost, but was not ours.
     void startLater();
@@ -48,16 +49,21 @@ public:
     /// A link to this machine was up for so long, ours or not: the backoff starts anew.
     void settled() { m_backoff.reset(); }
 
+    [[nodiscard]] bool isDue() const { return m_isDue; }
+    /// Starts the attempt that is due, if there is one.
+    void dial();
+
     /// The attempt under way or the link that stands, or null.
     [[nodiscard]] Link *link() const { return m_link; }
     [[nodiscard]] const FailedAddresses &failedAddresses() const { return m_failed; }
 
 Q_SIGNALS:
+    void becameDue();
     /// An attempt begins; to connect to the link's signals.
     void linkMade(clustd::link::Link *link);
 
 private:
-    void dial();
+    void becomeDue();
     void onLost(Link *link, const Disconnection &ending);
 
     Settings m_settings;
@@ -69,6 +75,7 @@ private:
     FailedAddresses m_failed;
     std::size_t m_credential = 0;
     bool m_isPaused = true;
+    bool m_isDue = false;
 };
 
 } // namespace clustd::link

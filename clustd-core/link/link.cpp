@@ -317,12 +317,22 @@ void Link::write(const QByteArray &bytes)
 
 void Link::armDeadline(Duration span)
 {
+    m_grace = {};
     m_deadlineDue = m_clock.now() + span;
     m_deadline.start(ceilMs(span));
 }
 
+bool Link::hasUnreadData() const
+{
+    return m_socket != nullptr && hasUnreadBytes(m_socket->findChild<QTcpSocket *>());
+}
+
 void Link::onDeadline()
 {
+    const bool isReading
+        = m_stage < Stage::Closing || m_ending.reason == CloseReason::DuplicateLink;
+    if (isReading && m_grace.postpones(hasUnreadData()))
+        return m_deadline.start(ReadGrace::kTime);
     switch (m_stage) {
     case Stage::Connecting:
     case Stage::Handshake:

@@ -6,6 +6,7 @@
 #include "link/loss_meter.h"
 #include "link/ping_meter.h"
 #include "link/rate_limit.h"
+#include "link/read_grace.h"
 #include "link/source_address.h"
 #include "link/tcp_socket.h"
 #include "util/clock.h"
@@ -117,6 +118,12 @@ public:
     [[nodiscard]] bool isStalled() const;
     /// The side that dials has no WebSocket yet.
     [[nodiscard]] bool isConnecting() const { return m_stage == Stage::Connecting; }
+    /// The link is not up yet, and has not failed.
+    [[nodiscard]] bool isOpening() const { return m_stage < Stage::Up; }
+    /// The dialled host has not accepted the TCP connection yet.
+    [[nodiscard]] bool isUnanswered() const;
+    /// Data have arrived that this process has not handled yet. They may not be authentic.
+    [[nodiscard]] bool hasUnreadData() const;
 
     [[nodiscard]] wire::Side side() const { return m_side; }
     [[nodiscard]] bool isUp() const { return m_stage == Stage::Up; }
@@ -215,8 +222,9 @@ private:
     PingMeter m_meter;
     Duration m_initialRoundTrip{};
     std::shared_ptr<LossMeter> m_loss; ///< Shared by the links to one machine; null for a client.
-    TcpCounters m_counters; ///< At m_checkedAt.
-    Instant m_checkedAt{};
+    TcpCounters m_counters; ///< At the last check of the progress.
+    Instant m_checkedAt{}; ///< That check, or the first write to the kernel after it.
+    bool m_hasWrittenSinceCheck = false;
     bool m_isStalled = false;
     Instant m_upSince{};
     Instant m_lastOpened{};
@@ -225,6 +233,7 @@ private:
     quint64 m_receivedBefore = 0; ///< Those of the upgrade
     QTimer m_deadline; ///< Of the handshake, then of silence, then of closing
     Instant m_deadlineDue{};
+    ReadGrace m_grace;
     QTimer m_ping;
     Disconnection m_ending;
 };

@@ -42,6 +42,11 @@ void Link::connectToHost()
     m_race->start(m_client->failed);
 }
 
+bool Link::isUnanswered() const
+{
+    return m_race != nullptr && !m_race->isAccepted();
+}
+
 void Link::endRace()
 {
     if (m_race == nullptr)

@@ -28,6 +28,7 @@ struct Listener::Stranger
     QHostAddress from;
     QString address;
     Instant since;
+    ReadGrace grace;
     bool hasOrigin = false;
     bool hasSpoken = false;
 };
@@ -57,7 +58,7 @@ Listener::Listener(Gatekeeper &gatekeeper, const Clock &clock, QObject *parent)
         m_acceptAgain.start();
     });
 
-    m_sweep.setInterval(250ms);
+    m_sweep.setInterval(ReadGrace::kTime);
     connect(&m_sweep, &QTimer::timeout, this, &Listener::sweep);
 
     m_upgrader->setSupportedSubprotocols({QString::fromLatin1(kSubprotocol)});
@@ -191,7 +192,8 @@ void Listener::sweep()
     const Instant now = m_clock.now();
     std::vector<Admission::Number> late;
     for (const auto &[number, stranger] : m_strangers) {
-        if (!stranger->link && now - stranger->since >= kHandshakeTime)
+        if (!stranger->link && now - stranger->since >= kHandshakeTime
+            && !stranger->grace.postpones(hasUnreadBytes(stranger->tcp)))
             late.push_back(number);
     }
     for (const Admission::Number number : late)
@@ -220,7 +222,9 @@ void Listener::upgraded()
         Stranger &stranger = *found->second;
         QTcpSocket *tcp = stranger.tcp;
         tcp->disconnect(this);
-        const Duration timeLeft = kHandshakeTime - (m_clock.now() - stranger.since);
+        // If this process has read the request late, the client still needs time to answer.
+        const Duration timeLeft = std::max<Duration>(
+            kHandshakeTime - (m_clock.now() - stranger.since), ReadGrace::kTime);
         auto *link = new Link(socket, tcp, m_self, m_gatekeeper, timeLeft, m_clock, this);
         stranger.link = link;
         connect(link, &Link::authenticated, this, [this, number] { forget(number); });

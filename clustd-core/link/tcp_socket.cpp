@@ -46,6 +46,22 @@ qint64 unconfirmedBytes(qintptr socket)
     return ioctl(static_cast<int>(socket), SIOCOUTQ, &bytes) == 0 ? bytes : 0;
 }
 
+bool hasUnreadBytes(const QAbstractSocket *socket)
+{
+    if (socket == nullptr)
+        return false;
+    int bytes = 0;
+    return socket->bytesAvailable() > 0
+        || (ioctl(static_cast<int>(socket->socketDescriptor()), SIOCINQ, &bytes) == 0 && bytes > 0);
+}
+
+bool isEstablished(qintptr socket)
+{
+    sockaddr_storage peer = {};
+    socklen_t size = sizeof peer;
+    return getpeername(static_cast<int>(socket), reinterpret_cast<sockaddr *>(&peer), &size) == 0;
+}
+
 std::optional<TcpCounters> tcpCounters(qintptr socket)
 {
     tcp_info info = {};
@@ -53,8 +69,10 @@ std::optional<TcpCounters> tcpCounters(qintptr socket)
     if (getsockopt(static_cast<int>(socket), IPPROTO_TCP, TCP_INFO, &info, &size) != 0
         || size < offsetof(tcp_info, tcpi_dsack_dups) + sizeof info.tcpi_dsack_dups)
         return std::nullopt;
+    const bool hasWindow = size >= offsetof(tcp_info, tcpi_snd_wnd) + sizeof info.tcpi_snd_wnd;
     return TcpCounters{info.tcpi_bytes_acked, info.tcpi_data_segs_out,
-        info.tcpi_total_retrans - std::min(info.tcpi_dsack_dups, info.tcpi_total_retrans)};
+        info.tcpi_total_retrans - std::min(info.tcpi_dsack_dups, info.tcpi_total_retrans),
+        hasWindow && info.tcpi_snd_wnd < info.tcpi_snd_mss};
 }
 
 Duration shortestTcpRoundTrip(qintptr socket)

@@ -2,6 +2,7 @@
 
 #include "util/instant.h"
 
+#include <QAbstractSocket>
 #include <QHostAddress>
 
 #include <optional>
@@ -26,6 +27,13 @@ void limitSegments(qintptr socket);
 /// Thread: any.
 [[nodiscard]] qint64 unconfirmedBytes(qintptr socket);
 
+/// Whether received data are waiting in the kernel or in Qt's buffer. @p socket may be null.
+[[nodiscard]] bool hasUnreadBytes(const QAbstractSocket *socket);
+
+/// Whether the kernel has established the connection, which Qt may not have noticed yet.
+/// Thread: any.
+[[nodiscard]] bool isEstablished(qintptr socket);
+
 /// The kernel's counters for a TCP connection since it was opened.
 struct TcpCounters
 {
@@ -34,6 +42,7 @@ struct TcpCounters
     /// An estimate of the lost segments. Each retransmission counts as one loss, unless the
     /// receiver reports that it got the segment twice.
     quint32 segmentsLost = 0;
+    bool isPeerBufferFull = false; ///< The peer's receive window is closed (Linux 5.4).
 };
 /// Returns nothing if the kernel does not report the counters (TCP_INFO, Linux 4.19). Thread: any.
 [[nodiscard]] std::optional<TcpCounters> tcpCounters(qintptr socket);

@@ -59,8 +59,9 @@ Mesh::Private::Private(Mesh &mesh, MeshConfig meshConfig, const Clock &systemClo
             reconfigure(*std::exchange(nextConfig, std::nullopt));
     });
     renewAgain.setSingleShot(true);
-    redialTimer.setSingleShot(true);
-    connect(&redialTimer, &QTimer::timeout, this, [this] { redial(); });
+    dialTimer.setSingleShot(true);
+    dialTimer.setTimerType(Qt::PreciseTimer);
+    connect(&dialTimer, &QTimer::timeout, this, &Private::startDueDials);
     connect(&renewAgain, &QTimer::timeout, this, &Private::renewLinks);
     deriveKeys();
     configureTargets();
@@ -277,15 +278,14 @@ std::vector<PeerView> Mesh::peers() const
 {
     std::vector<PeerView> views;
     const Roster &known = d->roster.roster();
+    views.reserve(known.machines.size());
     for (std::size_t i = 0; i < known.machines.size(); ++i)
         views.push_back(
             d->viewOf(known.machines[i].uri, known.machines[i].id, d->targets[i].get()));
     // Machines that hold the secret but stand in no file of ours: seen, though they count for
     // nothing here.
     for (const auto &[id, peer] : d->machines) {
-        const bool isListed = std::any_of(views.begin(), views.end(),
-            [&, id = id](const PeerView &view) { return view.id == id; });
-        if (!isListed && !peer.links.empty())
+        if (!peer.links.empty() && !d->roster.contains(id))
             views.push_back(d->viewOf(
                 QUrl(peer.ready ? peer.ready->uri.value_or(QString()) : QString()), id, nullptr));
     }

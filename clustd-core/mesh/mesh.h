@@ -90,6 +90,8 @@ public:
     [[nodiscard]] quint16 port() const;
     /// Begins to dial.
     void start();
+    /// Names the last known master, which is dialled before all other machines.
+    void setMaster(const NodeId &master);
     /// After a reload: new machines are dialled, removed ones no longer (a link that stands stays:
     /// whoever leaves the set must be heard until it has changed, S2); links whose key or name is
     /// no longer accepted are closed. Name of the cluster, own id and bind address cannot change.

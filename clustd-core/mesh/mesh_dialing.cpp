@@ -56,6 +56,7 @@ void Mesh::Private::configureTargets()
             dialerSettings(machine.uri), this, clock, QRandomGenerator::global()->generate64());
         connect(target->dialer.get(), &link::Dialer::linkMade, this,
             [this, raw = target.get()](link::Link *made) { watch(made, raw); });
+        connect(target->dialer.get(), &link::Dialer::becameDue, this, &Private::scheduleDials);
         targets.push_back(std::move(target));
     }
     for (const auto &gone : former) {
@@ -98,10 +99,10 @@ void Mesh::Private::updateDialers()
         const bool isLinked = peer != machines.end() && !peer->second.links.empty();
         // Where two entries lead to one machine, one of them is wrong and must be dialled until it
         // leads elsewhere.
-        const bool isContested
-            = id && std::count_if(entries.begin(), entries.end(), [&](const MachineAddress &entry) {
-                  return entry.id == id;
-              }) > 1;
+        const bool isContested = id && !roster.problems().empty()
+            && std::count_if(entries.begin(), entries.end(),
+                   [&](const MachineAddress &entry) { return entry.id == id; })
+                > 1;
         // Only another dial can show that a renamed machine now has the configured id, even if that
         // machine has already connected to this one.
         const bool isIdDisputed

@@ -187,6 +187,10 @@ void Mesh::Private::resolveWaiting(Link *link)
         [&](const Waiting &one) { return one.link == link; });
     if (found == peer.waiting.end())
         return;
+    if (found->grace.postpones(std::ranges::any_of(peer.links, &Link::hasUnreadData))) {
+        QTimer::singleShot(link::ReadGrace::kTime, link, [this, link] { resolveWaiting(link); });
+        return;
+    }
     const Waiting waiting = *found;
     peer.waiting.erase(found);
 
@@ -288,6 +292,7 @@ void Mesh::Private::onMachineUp(Link *link)
     updateRoster();
     clearRefusals(node.machine);
     updateDialers();
+    scheduleDials();
     const wire::Ready ready = link->peerReady();
     if (replaced)
         Q_EMIT q.peerDown(*replaced, u"a newer daemon on that machine has connected"_s);
@@ -348,7 +353,8 @@ bool Mesh::Private::decideDuplicates(Peer &peer)
     // One side alone decides, so that never both links are closed; the other side reads both until
     // then.
     while (config.self.machine < peer.node.machine && peer.links.size() > 1) {
-        const bool isOlderAlive = clock.now() - peer.links[0]->lastOpened() <= 2 * config.heartbeat
+        const bool isOlderAlive = (clock.now() - peer.links[0]->lastOpened() <= 2 * config.heartbeat
+                                      || peer.links[0]->hasUnreadData())
             && !peer.links[0]->isStalled();
         auto goes = peer.links.begin() + (isOlderAlive ? 1 : 0);
         const bool isOneOfOldSecret
@@ -374,6 +380,7 @@ void Mesh::Private::onLost(Link *link, const link::Disconnection &ending)
     const bool wasUp = link->upSince() != Instant{};
 
     if (note.target != nullptr && !wasUp) {
+        scheduleDials();
         note.target->lastEnding = ending;
         if (ending.reason && !isClosing)
             noteRefusal({link->address(), link->isAuthenticated() ? nameOf(*link) : QString(),

@@ -5,6 +5,7 @@
 #include "link/refusal_reports.h"
 #include "link/round_trip_window.h"
 #include "mesh/client_limit.h"
+#include "mesh/dial_slots.h"
 #include "mesh/mesh.h"
 #include "mesh/mesh_alarms.h"
 #include "mesh/roster.h"
@@ -18,9 +19,9 @@
 
 namespace clustd::mesh {
 
-/// Behind Mesh. Five concerns, a file each: what it is told (mesh.cpp), which links may be and
-/// stay (mesh_links.cpp), whom it dials (mesh_dialing.cpp), stalled links
-/// (mesh_redialing.cpp), strangers (mesh_strangers.cpp).
+/// Behind Mesh. Six concerns, a file each: what it is told (mesh.cpp), which links may be and
+/// stay (mesh_links.cpp), whom it dials (mesh_dialing.cpp) and when (mesh_scheduling.cpp),
+/// stalled links (mesh_redialing.cpp), strangers (mesh_strangers.cpp).
 class Mesh::Private final : public QObject, public link::Gatekeeper
 {
 public:
@@ -30,13 +31,26 @@ public:
     /// An entry of the file with what dials it.
     struct Target
     {
+        struct Attempt
+        {
+            QPointer<link::Link> link;
+            Instant expiresAt; ///< It is closed if it is still unanswered by then.
+        };
+
+        [[nodiscard]] bool isRedialing() const { return redialUntil != Instant{}; }
+        [[nodiscard]] bool isRedialDue(Instant now) const
+        {
+            return isRedialing() && now >= redialAt;
+        }
+
         QUrl uri;
         std::unique_ptr<link::Dialer> dialer;
         std::optional<link::Disconnection> lastEnding; ///< Of an attempt since the last link
         QHostAddress lastAddress; ///< Where its last link led. A name may not resolve in an outage.
         Instant redialUntil{}; ///< While its link is stalled; else 0.
         Instant redialAt{};
-        std::vector<QPointer<link::Link>> attempts; ///< Those of the fast redial, oldest first.
+        Instant dialledAt{}; ///< The start of the latest attempt of either kind.
+        std::vector<Attempt> attempts; ///< Those of the fast redial, oldest first.
     };
 
     /// A link whose incarnation differs from the one linked, until we know whether that one is
@@ -46,6 +60,7 @@ public:
         link::Link *link = nullptr;
         Incarnation linkedIncarnation;
         Instant askedAt;
+        link::ReadGrace grace = {};
     };
 
     /// A machine that was met.
@@ -121,9 +136,19 @@ public:
 
     // mesh_redialing.cpp
     void onStalled(const link::Link &link);
-    void redial();
-    void redial(Target &target, const Peer &peer);
-    static void endRedialing(Target &target);
+    /// Closes the expired attempts, and ends the fast redial if it is no longer needed.
+    void updateRedialing(Target &target, const MachineAddress &entry, Instant now);
+    void redial(Target &target, const Peer &peer, Instant now);
+    void endRedialing(Target &target);
+    /// Closes @p attempt, which may be null, without reporting a failure.
+    void cancelIfUnanswered(link::Link *attempt);
+
+    // mesh_scheduling.cpp
+    /// Runs startDueDials() from the event loop, once for all changes until then.
+    void scheduleDials();
+    void startDueDials();
+    [[nodiscard]] DialState dialStateOf(
+        const Target &target, const MachineAddress &entry, Instant now) const;
 
     // mesh_strangers.cpp
     [[nodiscard]] bool isNamed(const NodeId &machine) const;
@@ -181,7 +206,8 @@ public:
     bool isClosing = false;
     bool isFinished = false;
     QTimer renewAgain;
-    QTimer redialTimer;
+    QTimer dialTimer;
+    NodeId lastMaster; ///< Empty until a master is known.
     MeshAlarms alarms;
     link::RefusalReports reports{{std::chrono::seconds(1)}};
     link::Listener listener; ///< After what its links refer to

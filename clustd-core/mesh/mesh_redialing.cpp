@@ -26,51 +26,48 @@ void Mesh::Private::onStalled(const Link &link)
         if (entries[i].id == machine && targets[i]->redialUntil == Instant{})
             targets[i]->redialUntil = clock.now() + config.fastRedialTime;
     }
-    if (!redialTimer.isActive())
-        redial();
+    scheduleDials();
 }
 
-void Mesh::Private::redial()
+void Mesh::Private::updateRedialing(Target &target, const MachineAddress &entry, Instant now)
 {
-    bool isAnyLeft = false;
-    const std::vector<MachineAddress> &entries = roster.roster().machines;
-    for (std::size_t i = 0; i < targets.size(); ++i) {
-        Target &target = *targets[i];
-        if (target.redialUntil == Instant{})
-            continue;
-        const auto peer = entries[i].id ? machines.find(*entries[i].id) : machines.end();
-        const bool isOver = isClosing || peer == machines.end() || clock.now() >= target.redialUntil
-            || (!peer->second.links.empty() && !peer->second.links.back()->isStalled());
-        if (isOver)
-            endRedialing(target);
-        else if (clock.now() >= target.redialAt)
-            redial(target, peer->second);
-        isAnyLeft = isAnyLeft || !isOver;
+    for (const Target::Attempt &attempt : target.attempts) {
+        if (now >= attempt.expiresAt)
+            cancelIfUnanswered(attempt.link);
     }
-    if (isAnyLeft)
-        redialTimer.start(link::kFastRedialInterval);
+    std::erase_if(target.attempts,
+        [](const Target::Attempt &one) { return !one.link || !one.link->isOpening(); });
+    if (!target.isRedialing())
+        return;
+    const auto peer = entry.id ? machines.find(*entry.id) : machines.end();
+    if (isClosing || peer == machines.end() || now >= target.redialUntil)
+        return endRedialing(target);
+    if (!peer->second.links.empty() && !peer->second.links.back()->isStalled()) {
+        endRedialing(target);
+        // The next retransmission of its SYN would only create a duplicate link.
+        cancelIfUnanswered(target.dialer->link());
+    }
 }
 
-void Mesh::Private::redial(Target &target, const Peer &peer)
+void Mesh::Private::redial(Target &target, const Peer &peer, Instant now)
 {
+    const Duration interval = std::max<Duration>(link::kFastRedialInterval, 2 * peer.rtt);
+    target.redialAt = now + interval;
     link::Dialer::Settings settings = dialerSettings(target.uri);
     if (peer.keyIndex >= settings.credentials.size())
         return;
     if (!target.lastAddress.isNull())
         settings.uri.setHost(target.lastAddress.toString());
     link::refreshNeighbourCacheEntry(QHostAddress(settings.uri.host()));
-    target.redialAt = clock.now() + 2 * peer.rtt;
 
-    // Forget the finished attempts. The peer accepts only a limited number of concurrent handshakes
-    // from this machine. If the remaining attempts reach that limit, close the oldest one that is
-    // still waiting for its connection to open.
-    std::erase_if(target.attempts, [](const QPointer<Link> &one) { return !one || one->isUp(); });
+    // The peer accepts only a limited number of concurrent handshakes from this machine. At that
+    // limit, close the oldest attempt that is still waiting for its connection to open.
     if (target.attempts.size() >= std::size_t(link::kUnauthenticatedMaxPerMachine)) {
         const auto oldest = std::ranges::find_if(
-            target.attempts, [](const QPointer<Link> &one) { return one->isConnecting(); });
+            target.attempts, [](const Target::Attempt &one) { return one.link->isConnecting(); });
         if (oldest == target.attempts.end())
             return;
-        (*oldest)->close(crypto::CloseReason::GoingAway);
+        oldest->link->close(crypto::CloseReason::GoingAway);
         target.attempts.erase(oldest);
     }
     auto *attempt = new Link(Link::ClientSide{settings.uri, settings.self,
@@ -81,22 +78,30 @@ void Mesh::Private::redial(Target &target, const Peer &peer)
     // Stop the rapid reconnection attempts if the peer refuses one, because a refusal shows that
     // the network works again. The regular dialer then reports the refusal and retries with
     // back-off.
-    connect(
-        attempt, &Link::lost, target.dialer.get(), [&target](const link::Disconnection &ending) {
+    connect(attempt, &Link::lost, target.dialer.get(),
+        [this, &target](const link::Disconnection &ending) {
             if (ending.isRefusal())
                 endRedialing(target);
         });
-    target.attempts.emplace_back(attempt);
+    target.attempts.push_back({attempt, now + link::kUnauthenticatedMaxPerMachine * interval});
     attempt->start();
 }
 
 void Mesh::Private::endRedialing(Target &target)
 {
     target.redialUntil = {};
-    for (const QPointer<Link> &attempt : std::exchange(target.attempts, {})) {
-        if (attempt && attempt->isConnecting())
-            attempt->close(crypto::CloseReason::GoingAway);
-    }
+    // An accepted attempt continues, because the peer would report its end as a failed handshake.
+    for (const Target::Attempt &attempt : target.attempts)
+        cancelIfUnanswered(attempt.link);
+}
+
+void Mesh::Private::cancelIfUnanswered(Link *attempt)
+{
+    if (attempt == nullptr || !attempt->isUnanswered())
+        return;
+    if (const auto note = links.find(attempt); note != links.end())
+        note->second.target = nullptr;
+    attempt->close(crypto::CloseReason::GoingAway);
 }
 
 } // namespace clustd::mesh

@@ -14,10 +14,7 @@ constexpr std::size_t kStrangersMax = 16;
 
 bool Mesh::Private::isNamed(const NodeId &machine) const
 {
-    const std::vector<MachineAddress> &entries = roster.roster().machines;
-    return std::any_of(entries.begin(), entries.end(), [&](const MachineAddress &entry) {
-        return entry.id == machine;
-    }) || (isMember && isMember(machine));
+    return roster.contains(machine) || (isMember && isMember(machine));
 }
 
 /// Whoever holds the secret may name itself as it likes, but not without end. Machines of the file

@@ -28,10 +28,11 @@ void Roster::configure(NodeId self, std::vector<MachineAddress> machines)
 {
     m_self = std::move(self);
     m_machines = std::move(machines);
-    const auto isGone = [this](const auto &entry) {
-        return std::none_of(m_machines.begin(), m_machines.end(),
-            [&](const MachineAddress &machine) { return endpointOf(machine.uri) == entry.first; });
-    };
+    m_endpoints.clear();
+    m_endpoints.reserve(std::ssize(m_machines));
+    for (const MachineAddress &machine : m_machines)
+        m_endpoints.push_back(endpointOf(machine.uri));
+    const auto isGone = [this](const auto &entry) { return !m_endpoints.contains(entry.first); };
     std::erase_if(m_idAt, isGone);
     std::erase_if(m_claimedAt, isGone);
     derive();
@@ -51,9 +52,7 @@ void Roster::heard(const NodeId &id, const wire::Ready &ready)
     std::erase_if(m_claimedAt, [&](const auto &entry) { return entry.second == id; });
     if (ready.uri) {
         const QString endpoint = endpointOf(QUrl(*ready.uri));
-        const bool isConfigured = std::any_of(m_machines.begin(), m_machines.end(),
-            [&](const MachineAddress &machine) { return endpointOf(machine.uri) == endpoint; });
-        if (isConfigured)
+        if (m_endpoints.contains(endpoint))
             m_claimedAt[endpoint] = id;
     }
     derive();
@@ -79,8 +78,9 @@ void Roster::derive()
             [&](const MachineAddress &machine) { return machine.id == id; });
     };
     // What the file or a dial says comes first, for all entries; then claims fill what is left.
-    for (MachineAddress &machine : m_roster.machines) {
-        const auto met = m_idAt.find(endpointOf(machine.uri));
+    for (std::size_t i = 0; i < m_machines.size(); ++i) {
+        MachineAddress &machine = m_roster.machines[i];
+        const auto met = m_idAt.find(m_endpoints.at(qsizetype(i)));
         if (met == m_idAt.end())
             continue;
         if (machine.id && *machine.id != met->second)
@@ -90,13 +90,14 @@ void Roster::derive()
         else
             machine.id = met->second;
     }
-    for (MachineAddress &machine : m_roster.machines) {
-        const auto claimed = m_claimedAt.find(endpointOf(machine.uri));
+    for (std::size_t i = 0; i < m_machines.size(); ++i) {
+        MachineAddress &machine = m_roster.machines[i];
+        const auto claimed = m_claimedAt.find(m_endpoints.at(qsizetype(i)));
         if (!machine.id && claimed != m_claimedAt.end() && !isAlreadyKnown(claimed->second))
             machine.id = claimed->second;
     }
 
-    std::map<NodeId, QUrl> seen;
+    m_uriOf.clear();
     for (const MachineAddress &machine : m_roster.machines) {
         if (!machine.id) {
             m_roster.complete = false;
@@ -106,7 +107,7 @@ void Roster::derive()
         if (*machine.id == m_self)
             m_problems.push_back({u"own-id"_s, machine.uri.toString(),
                 u"the machine at %1 has our own id %2"_s.arg(machine.uri.toString(), id)});
-        const auto [other, isFirst] = seen.emplace(*machine.id, machine.uri);
+        const auto [other, isFirst] = m_uriOf.emplace(*machine.id, machine.uri);
         if (!isFirst)
             m_problems.push_back({u"duplicate-entry"_s, id,
                 u"%1 and %2 are both addresses of %3"_s.arg(
@@ -118,7 +119,7 @@ void Roster::derive()
                     id, roleText(machine.role), role->second)});
     }
     // Of others nothing is kept: there may be any number of them.
-    std::erase_if(m_roles, [&](const auto &role) { return !isAlreadyKnown(role.first); });
+    std::erase_if(m_roles, [&](const auto &role) { return !contains(role.first); });
     if (!m_problems.empty())
         m_roster.complete = false;
 }

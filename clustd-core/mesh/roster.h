@@ -38,12 +38,15 @@ public:
     /// Entries in the file's order; ids filled in where known.
     [[nodiscard]] const Mesh::Roster &roster() const { return m_roster; }
     [[nodiscard]] const std::vector<Problem> &problems() const { return m_problems; }
+    [[nodiscard]] bool contains(const NodeId &id) const { return m_uriOf.contains(id); }
 
 private:
     void derive();
 
     NodeId m_self;
     std::vector<MachineAddress> m_machines;
+    QStringList m_endpoints; ///< One for each entry of m_machines.
+    std::map<NodeId, QUrl> m_uriOf; ///< The first entry of m_roster with each id.
     std::map<QString, NodeId> m_idAt; ///< By endpoint, from dialling
     std::map<QString, NodeId> m_claimedAt; ///< By endpoint, from what machines say of themselves
     std::map<NodeId, QString> m_roles; ///< As their frame 0 says

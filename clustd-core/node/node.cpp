@@ -177,6 +177,8 @@ void Node::onStep()
     if (situation.phase == Phase::Fencing
         && (before == Phase::Active || before == Phase::Suspended))
         p.failures.noteLoss();
+    if (situation.master)
+        p.mesh.setMaster(*situation.master);
     p.change.note(situation);
     updateCleanStop(situation.cleanStop);
     const bool isOtherMaster = p.history.note(situation);
