@@ -34,7 +34,7 @@ def set_up(servers: list[Host]) -> None:
     [init] = re.findall(r"^ *(clustd init .*)$", (ROOT / "README.md").read_text(encoding="utf-8"), re.M)
     print(init, flush=True)
     output = servers[0].set_up(init.replace("10.0.0.100", VIP) + " --yes")
-    for host, join in zip(servers[1:], re.findall(r"clustd join \S{20}.*", output), strict=True):
+    for host, join in zip(servers[1:], re.findall(r"clustd join ws://.*", output), strict=True):
         host.set_up(join)
 
 
@@ -56,7 +56,7 @@ def holds_address(host: Host) -> bool:
 
 def measure(servers: list[Host], client: AnswerLog, fault: str) -> float:
     """Returns the longest time between two answers, in seconds."""
-    master = until("a host has the virtual IP", lambda: next(filter(holds_address, servers), None))
+    master = until("a host has the virtual IP", lambda: [host for host in servers if holds_address(host)])[0]
     until("a machine may fail", lambda: re.match(r"OK: .*can lose 1", master.set_up("clustd status || true")), 60, 0.3)
     time.sleep(1.5)  # A machine that has just started does not vote yet (V3).
     until("steady service", lambda: client.is_steady(1))
