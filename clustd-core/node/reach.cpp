@@ -1,6 +1,7 @@
 #include "node/reach.h"
 
 #include <algorithm>
+#include <functional>
 
 namespace clustd::node {
 
@@ -9,41 +10,54 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Tests whether a master can be elected after every possible combination of machine failures. The
-/// search must not delay lease renewal, which runs on the same thread, so it tests a limited number
-/// of combinations. If it reaches that limit, it assumes that no master could be elected.
-struct FaultToleranceSearch
+/// search must not delay lease renewal, which runs on the same thread, so it takes a limited number
+/// of steps. If it reaches that limit, it assumes that no master could be elected.
+class FaultToleranceSearch
 {
-    const Reach &reachability;
-    const QStringList &eligibleMasters;
-    QStringList assumedDownMachines = {};
-    int combinationsLeft = 2000;
+public:
+    FaultToleranceSearch(const Reach &reach, const QStringList &candidates)
+    {
+        m_spareVotes.assign(std::size_t(candidates.size()), -reach.quorumSize);
+        for (const QString &machine : reach.liveMachines) {
+            const bool isVoter = reach.allVoterIds.contains(machine);
+            if (!isVoter && !candidates.contains(machine))
+                continue;
+            std::vector<int> &losses = m_losses.emplace_back();
+            for (const QString &candidate : candidates) {
+                const int votes = isVoter && reach.canUseLink(candidate, machine) ? 1 : 0;
+                m_spareVotes[losses.size()] += votes;
+                losses.push_back(candidate == machine ? int(reach.liveMachines.size()) + 1 : votes);
+            }
+        }
+    }
 
     /// Whether a master can still be elected if @p more additional machines fail, no matter which.
-    /// @param first Only the machines from this index of `liveMachines` onwards may fail. The
-    /// recursion uses it to test each combination only once.
-    bool survivesMoreFailures(int more, qsizetype first)
+    /// @param first Only the machines from this index onwards may fail. The recursion uses it to
+    /// test each combination only once.
+    bool survivesMoreFailures(int more, std::size_t first)
     {
-        if (more == 0) {
-            return combinationsLeft-- > 0
-                && std::any_of(
-                    eligibleMasters.begin(), eligibleMasters.end(), [this](const QString &one) {
-                        return reachability.hasMajority(one, assumedDownMachines);
-                    });
-        }
-        for (qsizetype i = first; i < reachability.liveMachines.size(); ++i) {
-            // Skip a machine that neither votes nor can become master, because its failure changes
-            // nothing.
-            const QString &machine = reachability.liveMachines[i];
-            if (!reachability.allVoterIds.contains(machine) && !eligibleMasters.contains(machine))
-                continue;
-            assumedDownMachines.append(machine);
+        // A candidate with enough spare votes is lost only if it fails itself.
+        if (std::ranges::count_if(m_spareVotes, [more](int spare) { return spare >= more; }) > more)
+            return true;
+        if (more == 0 || m_stepsLeft <= 0)
+            return false;
+        for (std::size_t i = first; i < m_losses.size(); ++i) {
+            --m_stepsLeft;
+            std::ranges::transform(m_spareVotes, m_losses[i], m_spareVotes.begin(), std::minus());
             const bool isSurvived = survivesMoreFailures(more - 1, i + 1);
-            assumedDownMachines.removeLast();
+            std::ranges::transform(m_spareVotes, m_losses[i], m_spareVotes.begin(), std::plus());
             if (!isSurvived)
                 return false;
         }
         return true;
     }
+
+private:
+    std::vector<int> m_spareVotes; ///< For each candidate, its votes beyond the quorum
+    /// For each machine, the votes that its failure costs each candidate. Its own failure costs a
+    /// candidate more than it has.
+    std::vector<std::vector<int>> m_losses;
+    int m_stepsLeft = 4000;
 };
 
 } // namespace
@@ -69,14 +83,18 @@ int Reach::votersLeft(const QStringList &down) const
         [&](const QString &one) { return allVoterIds.contains(one) && !down.contains(one); }));
 }
 
+bool Reach::canUseLink(const QString &candidate, const QString &voter) const
+{
+    return !broken.contains(std::minmax(candidate, voter)) && !slow.contains({candidate, voter});
+}
+
 bool Reach::hasMajority(const QString &machine, const QStringList &down) const
 {
     return !down.contains(machine)
         && std::count_if(allVoterIds.begin(), allVoterIds.end(),
                [&](const QString &one) {
                    return liveMachines.contains(one) && !down.contains(one)
-                       && !broken.contains(std::minmax(machine, one))
-                       && !slow.contains({machine, one});
+                       && canUseLink(machine, one);
                })
         >= quorumSize;
 }
@@ -92,7 +110,8 @@ int Reach::toleratedFailureCount(const QStringList &eligible, int limit) const
         if (allVoterIds.contains(machine) || standbys++ <= limit)
             counted.append(machine);
     }
-    FaultToleranceSearch search{*this, counted};
+    counted.removeDuplicates();
+    FaultToleranceSearch search(*this, counted);
     int lost = 0;
     while (lost < limit && search.survivesMoreFailures(lost + 1, 0))
         ++lost;

@@ -30,6 +30,7 @@ struct Reach
 
     /// Returns how many voters would still be up if the given machines were down.
     [[nodiscard]] int votersLeft(const QStringList &down) const;
+    [[nodiscard]] bool canUseLink(const QString &candidate, const QString &voter) const;
     [[nodiscard]] bool hasMajority(const QString &machine, const QStringList &down) const;
     /// Returns the largest N for which a master can still be elected after any N machines fail.
     /// @param eligible the machines that are allowed to become master

@@ -2,7 +2,10 @@
 
 #include "node/reach.h"
 
+#include <QRandomGenerator>
 #include <QTest>
+
+#include <algorithm>
 
 using clustd::node::Reach;
 using namespace Qt::Literals::StringLiterals;
@@ -26,6 +29,8 @@ private Q_SLOTS:
         QTest::newRow("five, three of them apart") << u"abcde"_s << u"abcde"_s << u"ab ac"_s << 1;
         QTest::newRow("only witnesses hear both") << u"abcde"_s << u"abc"_s << u"ab"_s << 1;
         QTest::newRow("a standby hears both followers") << u"abc"_s << u"abcs"_s << u"bc"_s << 1;
+        const QString many = u"abcdefghijklmnopqrstuvwxyz01234"_s;
+        QTest::newRow("one cut among 31") << many << many << u"ab"_s << 15;
     }
     void tolerance()
     {
@@ -42,6 +47,28 @@ private Q_SLOTS:
         for (const QString &pair : pairs)
             reach.markLinkBroken(pair.first(1), pair.last(1));
         QCOMPARE(reach.toleratedFailureCount(serving, int(voting.size() / 2)), expected);
+    }
+
+    void theSearchAgreesWithTryingEveryCombination()
+    {
+        QRandomGenerator random(1);
+        const QStringList all = u"a b c d e f g s"_s.split(u' ');
+        for (int round = 0; round < 100; ++round) {
+            Reach reach{all, {all.begin(), all.end() - 1}, 4, {}};
+            for (int cuts = random.bounded(16); cuts > 0; --cuts)
+                reach.markLinkBroken(all[cuts % 8], all[random.bounded(8)]);
+            const QStringList eligible = all.mid(random.bounded(6));
+            int expected = 3;
+            for (int combination = 1; combination < 256; ++combination) {
+                QStringList down = all;
+                down.removeIf(
+                    [&](const QString &one) { return (combination >> all.indexOf(one)) % 2 == 0; });
+                if (std::ranges::none_of(
+                        eligible, [&](const QString &one) { return reach.hasMajority(one, down); }))
+                    expected = std::min(expected, int(down.size()) - 1);
+            }
+            QCOMPARE(reach.toleratedFailureCount(eligible, 3), expected);
+        }
     }
 
     void aSlowLinkCountsOnlyAgainstItsCandidate()
