@@ -204,6 +204,8 @@ QString DriverRollout::driverMoveWaitReason() const
 void DriverRollout::updateDriversMismatchAlarm()
 {
     const QString code = u"drivers-mismatch"_s;
+    if (m_election.situation().role != election::Role::Master || m_pendingDriverConfigs)
+        return m_alarms.set(false, code, m_self.id(), {});
     QString differs;
     for (const auto &[id, peerState] : m_peers.all()) {
         for (const drivers::DriverConfig &driver : m_self.config.drivers) {
@@ -219,9 +221,7 @@ void DriverRollout::updateDriversMismatchAlarm()
                               toText(driver.runOn), m_self.id());
         }
     }
-    const bool isMaster = m_election.situation().role == election::Role::Master;
-    m_alarms.set(
-        isMaster && !m_pendingDriverConfigs && !differs.isEmpty(), code, m_self.id(), differs);
+    m_alarms.set(!differs.isEmpty(), code, m_self.id(), differs);
 }
 
 } // namespace clustd::node

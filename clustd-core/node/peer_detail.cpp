@@ -44,13 +44,10 @@ QCborMap toCbor(const PeerDetail &detail, const QDateTime &now)
 {
     QCborMap map = control::cborOf(detail);
     QCborArray links;
-    for (const control::LinkRow &row : detail.links) {
-        QCborMap link = control::cborOf(row);
-        link.remove(u"from"_s);
-        link.remove(u"to"_s);
-        link[u"id"_s] = row.to;
-        links.append(link);
-    }
+    // Each machine reads each link of the cluster, so these rows avoid the general codec.
+    for (const control::LinkRow &row : detail.links)
+        links.append(QCborMap{{"state"_L1, row.state}, {"rtt_us"_L1, qint64(row.rttUs)},
+            {"loss_ppm"_L1, qint64(row.lossPpm)}, {"id"_L1, row.to}});
     map[u"links"_s] = links;
     map[u"access_hash"_s] = detail.accessHash;
     map[u"pause"_s]
@@ -77,12 +74,9 @@ QCborMap toCbor(const PeerDetail &detail, const QDateTime &now)
 PeerDetail detailFromCbor(const QCborMap &map, const QString &sender, const QDateTime &now)
 {
     auto detail = control::fromCbor<PeerDetail>(map);
-    for (const QCborValue row : map[u"links"_s].toArray()) {
-        auto link = control::fromCbor<control::LinkRow>(row.toMap());
-        link.from = sender;
-        link.to = row[u"id"_s].toString();
-        detail.links.push_back(link);
-    }
+    for (const QCborValue row : map[u"links"_s].toArray())
+        detail.links.push_back({sender, row["id"_L1].toString(), row["state"_L1].toString(),
+            row["rtt_us"_L1].toInteger(), row["loss_ppm"_L1].toInteger()});
     const QCborValue hash = map[u"access_hash"_s];
     // JSON, as etcd holds it, knows no bytes.
     detail.accessHash = hash.isString()

@@ -49,8 +49,10 @@ bool Peers::isUp(const NodeId &machine) const
 /// election (rule S5).
 bool Peers::isNonMember(const election::NodeIncarnation &machine) const
 {
+    if (counts(machine))
+        return false;
     const std::vector<mesh::MachineAddress> machines = m_mesh.roster().machines;
-    return !counts(machine) && !findBy(machines, &mesh::MachineAddress::id, machine.machine);
+    return !findBy(machines, &mesh::MachineAddress::id, machine.machine);
 }
 
 std::vector<mesh::PeerView> Peers::machinesWithLinkState() const
