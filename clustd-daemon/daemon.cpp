@@ -17,27 +17,11 @@ namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
 
-namespace {
-
-constexpr std::chrono::milliseconds kStatusDelay{100};
-constexpr std::chrono::milliseconds kStatusRefreshInterval{5000};
-
-} // namespace
-
 Daemon::Daemon(Setup setup)
     : m_setup(std::move(setup))
     , m_runner(std::move(m_setup.runner))
     , m_config(m_runner, m_setup.config.file)
 {
-    m_statusTimer.setSingleShot(true);
-    connect(&m_statusTimer, &QTimer::timeout, this, [this] {
-        // Some changes are not signalled, such as an alarm of another machine.
-        m_statusTimer.start(kStatusRefreshInterval);
-        if (const QString line = m_node->statusLine(); line != m_lastStatus) {
-            m_lastStatus = line;
-            tellManager(runner::TellManager::What::Status, line);
-        }
-    });
 }
 
 Result<void> Daemon::start()
@@ -101,7 +85,8 @@ Result<void> Daemon::start()
         std::_Exit(static_cast<int>(ExitCode::Failed));
     });
     connect(m_node.get(), &node::Node::worked, this, &Daemon::onWorked);
-    connect(m_node.get(), &node::Node::changed, this, &Daemon::onChanged);
+    connect(m_node.get(), &node::Node::statusLineChanged, this,
+        [this](const QString &line) { tellManager(runner::TellManager::What::Status, line); });
     connect(&m_signals, &SignalWatcher::terminateAsked, this, &Daemon::leave);
     connect(&m_signals, &SignalWatcher::reloadAsked, this, &Daemon::onReload);
     connect(&m_runner, &runner::RunnerLine::heard, this, [this](const runner::FromRunner &news) {
@@ -126,7 +111,6 @@ Result<void> Daemon::start()
     if (!begin.lastEnd.isEmpty())
         qCWarning(lcDaemon).noquote() << "the previous daemon ended:" << begin.lastEnd;
     tellManager(runner::TellManager::What::Ready);
-    onChanged();
     return {};
 }
 
@@ -174,12 +158,6 @@ void Daemon::onWorked()
         m_lastWatchdog = now;
         tellManager(runner::TellManager::What::Watchdog);
     }
-}
-
-void Daemon::onChanged()
-{
-    if (!m_statusTimer.isActive() || m_statusTimer.intervalAsDuration() != kStatusDelay)
-        m_statusTimer.start(kStatusDelay);
 }
 
 void Daemon::onReload()

@@ -8,7 +8,6 @@
 #include "signal_watcher.h"
 
 #include <QObject>
-#include <QTimer>
 
 #include <memory>
 
@@ -40,7 +39,6 @@ public:
 
 private:
     void onWorked();
-    void onChanged();
     void onReload();
     void leave();
     void tellManager(runner::TellManager::What what, const QString &status = {});
@@ -53,8 +51,6 @@ private:
     RemoteConfig m_config;
     std::unique_ptr<node::Node> m_node;
     Instant m_lastWatchdog{};
-    QString m_lastStatus;
-    QTimer m_statusTimer; ///< Gathers several changes into one status line
 };
 
 } // namespace clustd::daemon

@@ -50,6 +50,8 @@ add_library(clustd_node STATIC
     role_requests.cpp
     own_machine.cpp
     status_sender.cpp
+    report_schedule.cpp
+    reporter.cpp
     master_suitability.cpp)
 target_link_libraries(clustd_node PUBLIC clustd_commit clustd_control clustd_etcd clustd_http clustd_mastership clustd_notify clustd_serving clustd_storage clustd_mesh)
 clustd_qt_target(clustd_node)

@@ -257,15 +257,26 @@ bool AvailabilityTracker::updateConnectivityReport()
         return true;
     // Keep sending status reports while a peer cannot hear the master but this machine can. The
     // reports tell that peer that the master is still alive.
-    const auto missesMaster = [this](const auto &entry) {
-        const std::optional<ConnectivityReport> &connectivity = entry.second.detail.connectivity;
-        return connectivity
-            && connectivity->unreachableVoters.contains(m_reportedConnectivity.reachableMaster)
-            && m_peers.isUp(entry.first)
-            && !m_reportedConnectivity.unreachableVoters.contains(text(entry.first));
-    };
-    return !m_reportedConnectivity.reachableMaster.isEmpty()
-        && std::any_of(m_peers.all().begin(), m_peers.all().end(), missesMaster);
+    return std::ranges::any_of(m_peers.all(),
+        [this](const auto &entry) { return missesOurMaster(entry.first, entry.second); });
+}
+
+bool AvailabilityTracker::missesOurMaster(const NodeId &id, const HeardPeer &peer) const
+{
+    const std::optional<ConnectivityReport> &connectivity = peer.detail.connectivity;
+    return connectivity && !m_reportedConnectivity.reachableMaster.isEmpty()
+        && connectivity->unreachableVoters.contains(m_reportedConnectivity.reachableMaster)
+        && m_peers.isUp(id) && !m_reportedConnectivity.unreachableVoters.contains(text(id));
+}
+
+std::vector<NodeId> AvailabilityTracker::peersRelyingOnHearsay() const
+{
+    std::vector<NodeId> ids;
+    for (const auto &[id, peer] : m_peers.all()) {
+        if (!peer.status.master && missesOurMaster(id, peer))
+            ids.push_back(id);
+    }
+    return ids;
 }
 
 std::optional<NodeId> AvailabilityTracker::peerThatHearsMaster() const

@@ -51,6 +51,8 @@ public:
     [[nodiscard]] std::optional<control::OutageRow> currentOutage() const;
     /// Returns the master if this machine cannot hear it but a peer can. Otherwise returns nothing.
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
+    /// Returns the peers that know of the master only from a steady flow of others' reports.
+    [[nodiscard]] std::vector<NodeId> peersRelyingOnHearsay() const;
     /// Returns which machines can reach each other. Call it only if the election method is `quorum`
     /// and @p view has a voter set.
     [[nodiscard]] Reach reach(const election::View &view) const;
@@ -79,6 +81,7 @@ private:
     [[nodiscard]] election::Pace heartbeatTimingOf(const HeardPeer &peer) const;
     /// If this machine cannot hear the master, returns a peer that can. Otherwise returns nothing.
     [[nodiscard]] std::optional<NodeId> peerThatHearsMaster() const;
+    [[nodiscard]] bool missesOurMaster(const NodeId &id, const HeardPeer &peer) const;
 
     const OwnMachine &m_self;
     const Peers &m_peers;

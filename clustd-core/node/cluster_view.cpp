@@ -549,9 +549,8 @@ control::ClusterStatus ClusterView::status() const
     return status;
 }
 
-QString ClusterView::line() const
+QString ClusterView::line(const control::ClusterStatus &now)
 {
-    const control::ClusterStatus now = status();
     QString line = now.master ? u"master %1%2, term %3"_s
                                     .arg(*now.master,
                                         now.active                      ? QString()

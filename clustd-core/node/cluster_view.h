@@ -27,7 +27,7 @@ public:
     [[nodiscard]] control::ClusterStatus status() const;
     /// Returns a one-line summary, such as "master cm-1, term 7; ...", for the service manager and
     /// `clustd status`.
-    [[nodiscard]] QString line() const;
+    [[nodiscard]] static QString line(const control::ClusterStatus &now);
     /// Returns the network connections between machines: this machine's own, and the ones that its
     /// peers report.
     [[nodiscard]] std::vector<control::LinkRow> links() const;

@@ -119,6 +119,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
               : nullptr)
     , control(requests, mesh, localClients.get())
     , http(clusterViewSources, clusterView, control, alarms, std::move(setup.httpPorts))
+    , reporter({clusterViewSources, election, sender, control, events, notifications})
 {
     events.setTermSource(election);
     // Update the mastership policy as soon as the persistent settings change, because they include

@@ -9,10 +9,10 @@
 #include "node/http_front.h"
 #include "node/near_miss_detector.h"
 #include "node/replication_topology_sender.h"
+#include "node/reporter.h"
 #include "node/request_router.h"
 #include "node/setup.h"
 #include "node/status_sender.h"
-#include "node/verdict_recorder.h"
 #include "serving/local_clients.h"
 
 namespace clustd::node {
@@ -64,7 +64,6 @@ struct Components
     ReplicationTopologySender topology;
     DiskHealth disk;
     NearMissDetector nearMiss;
-    VerdictRecorder verdicts;
     PauseOrders pause;
     ConfigReloader file;
     RoleRequests role;
@@ -77,6 +76,7 @@ struct Components
     std::unique_ptr<serving::LocalClients> localClients;
     serving::ControlServer control;
     HttpFront http;
+    Reporter reporter;
 };
 
 } // namespace clustd::node

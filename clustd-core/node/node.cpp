@@ -36,11 +36,6 @@ serving::ControlBackend &Node::requests() const
     return m_parts->requests;
 }
 
-QString Node::statusLine() const
-{
-    return m_parts->clusterView.line();
-}
-
 Result<void> Node::start()
 {
     const auto stored = m_setup.store->load();
@@ -106,6 +101,7 @@ Result<void> Node::start()
     connect(&m_tick, &QTimer::timeout, this, &Node::tick);
     m_tick.setTimerType(Qt::VeryCoarseTimer);
     m_tick.start(1s);
+    p.reporter.noteStatusChange();
     return {};
 }
 
@@ -121,10 +117,8 @@ void Node::tick()
     p.checks.update();
     p.disk.look();
     p.probe.updateTargets();
-    if (p.lookout.updateClientOutage(p.alarms, p.probe.addressReport().proven)) {
-        renewDetail();
-        Q_EMIT changed();
-    }
+    if (p.lookout.updateClientOutage(p.alarms, p.probe.addressReport().proven))
+        p.reporter.noteFact();
     const QString nearMiss = p.nearMiss.alarmText(m_clock.now());
     p.alarms.set(!nearMiss.isEmpty(), u"near-miss"_s, p.self.id(), nearMiss);
     updateMissedDeadlineAlarm();
@@ -143,19 +137,7 @@ void Node::tick()
     p.joining.tell(p.election.view(), p.alarms);
     p.membership.updateAlarms();
     p.membershipChangeApprovals.updateReservations();
-    recordVerdict();
-    notifyPeople();
-}
-
-void Node::recordVerdict()
-{
-    Components &p = *m_parts;
-    const std::optional<NodeId> master = p.election.situation().master;
-    if (m_isLeaving || (master && master != p.self.nodeId()))
-        p.verdicts.reset();
-    else if (const std::optional<QCborMap> detail
-        = p.verdicts.update(p.clusterView.status(), m_clock.now()))
-        p.events.record(EventKind::VerdictChanged, *detail);
+    p.reporter.refresh();
 }
 
 void Node::updateMissedDeadlineAlarm()
@@ -186,10 +168,8 @@ void Node::onStep()
     if (p.suitability.setSynchronous(situation.commitRule != nullptr))
         p.policy.tell(p.suitability.now());
     if (std::exchange(m_areCommitsProtected, situation.areCommitsProtected)
-        != situation.areCommitsProtected) {
-        renewDetail();
-        Q_EMIT changed();
-    }
+        != situation.areCommitsProtected)
+        p.reporter.noteFact();
     if (situation.mayRestart) // Not within the election's step, which the reload would lengthen.
         QMetaObject::invokeMethod(
             this, [this] { rollOut(m_parts->rollout.look()); }, Qt::QueuedConnection);
@@ -209,10 +189,15 @@ void Node::onStep()
     if (isOtherMaster || situation.phase != before)
         p.probe.updateMaster();
     const bool isNews = p.lookout.look();
-    if (isNews)
-        renewDetail();
-    if (isNews || isOtherMaster || situation.phase != before)
-        Q_EMIT changed();
+    if (isNews && situation.phase != before) {
+        p.reporter.noteFact();
+    } else if (isNews) {
+        p.reporter.noteObservation();
+        for (const NodeId &peer : p.lookout.peersRelyingOnHearsay())
+            p.reporter.resendDetailTo(peer);
+    } else if (isOtherMaster || situation.phase != before) {
+        p.reporter.noteStatusChange();
+    }
     p.http.publish();
     continueLeaving();
     Q_EMIT worked();
@@ -229,25 +214,13 @@ void Node::updateCleanStop(const std::optional<election::CleanStop> &record)
         = record ? p.election.view().awaitedAfterCleanStop : std::vector<NodeId>();
     if (std::exchange(m_awaitedAfterCleanStop, awaited) == awaited)
         return;
-    renewDetail();
-    Q_EMIT changed();
+    p.reporter.noteFact();
 }
 
 void Node::updateSlowLinks()
 {
-    if (!m_parts->lookout.updateSlowLinks(m_parts->alarms))
-        return;
-    renewDetail();
-    Q_EMIT changed();
-}
-
-void Node::renewDetail()
-{
-    m_parts->sender.renew();
-    if (m_parts->fleet)
-        m_parts->fleet->publishSoon();
-    else
-        m_parts->election.feed(election::DetailChanged{});
+    if (m_parts->lookout.updateSlowLinks(m_parts->alarms))
+        m_parts->reporter.noteObservation();
 }
 
 // ---- orders from outside
@@ -282,7 +255,7 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
     }
     p.suitability.setDataDue(p.rollout.isDataDue());
     p.suitability.setRestartDue(p.rollout.isRestartDue());
-    renewDetail();
+    p.reporter.noteFact();
     p.notifications.reconfigure(c);
     p.mesh.reconfigure(meshConfig(p.self));
     p.election.feed(wantedMachines(p.self, p.mesh.roster()));
@@ -346,29 +319,15 @@ void Node::setRevision(const QString &fingerprint, Instant changedAt, bool isApp
 {
     m_parts->self.revision = Revision{fingerprint, 0, isApplied};
     m_parts->self.revisedAt = changedAt;
-    renewDetail();
+    m_parts->reporter.noteFact();
 }
 
 void Node::setAdmissions(const QStringList &lines, bool hasKey)
 {
     Components &p = *m_parts;
     if (p.joining.setAdmissions(lines, hasKey))
-        renewDetail();
+        p.reporter.noteFact();
     p.joining.tell(p.election.view(), p.alarms);
-}
-
-void Node::notifyPeople()
-{
-    Components &p = *m_parts;
-    // What is sent by a daemon that ends is killed with it; another machine tells it then.
-    if (m_isLeaving || p.notifications.readiness() == notify::Readiness::None)
-        return;
-    std::vector<notify::Notifier> others;
-    for (const auto &[id, heard] : p.peers.all()) {
-        if (p.peers.isUp(id) && p.peers.counts({id, heard.incarnation}))
-            others.push_back({text(id), heard.detail.notify});
-    }
-    p.notifications.look(p.control.status(), std::move(others));
 }
 
 // ---- the end
@@ -378,6 +337,7 @@ void Node::leave(const QString &why)
     if (std::exchange(m_isLeaving, true))
         return;
     Components &p = *m_parts;
+    p.reporter.noteLeaving();
     if (p.fleet)
         p.fleet->leave();
     p.events.record(EventKind::Stopping, {{u"reason"_s, why}});
@@ -394,6 +354,7 @@ void Node::onGuardLost()
 {
     qCCritical(lcCluster, "the guard is gone -> stopping everything by force, then exiting");
     m_isLeaving = true;
+    m_parts->reporter.noteLeaving();
     m_parts->events.record(EventKind::Stopping, {{u"reason"_s, kGuardLostReason}});
     m_parts->policy.tell(mastership::GuardLost{});
     continueLeaving();

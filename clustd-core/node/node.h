@@ -49,8 +49,6 @@ public:
     /// Who has joined or left, for the other machines: see runner/admissions.h.
     void setAdmissions(const QStringList &lines, bool hasKey);
 
-    /// "master cm-1 (term 7) ...": for the service manager.
-    [[nodiscard]] QString statusLine() const;
     /// What clients may ask and order.
     [[nodiscard]] serving::ControlBackend &requests() const;
 
@@ -59,7 +57,8 @@ Q_SIGNALS:
     void left();
     /// The daemon must end at once without an answer: the vote could not be stored.
     void failed(const QString &why);
-    void changed();
+    /// "master cm-1, term 7; ...": for the service manager.
+    void statusLineChanged(const QString &line);
     /// The election was stepped: what a watchdog of the work path waits for.
     void worked();
 
@@ -80,8 +79,6 @@ private:
     void onStep();
     void send(const election::Envelope &envelope);
     void order(const election::ServiceCommand &command);
-    /// What this machine says of itself has changed: the others are told with the next status.
-    void renewDetail();
     void updateSlowLinks();
     void updateCleanStop(const std::optional<election::CleanStop> &record);
     [[nodiscard]] bool takeFile(const config::Config &fresh, QStringList &lines);
@@ -90,8 +87,6 @@ private:
     void rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due);
     void tick();
     void updateMissedDeadlineAlarm();
-    void notifyPeople();
-    void recordVerdict();
     void continueLeaving();
 
     Setup m_setup; ///< Until start()

@@ -25,7 +25,8 @@ void Node::connectMesh()
     connect(&p.mesh, &mesh::Mesh::peerUp, this,
         [this, &p](const election::NodeIncarnation &peer, const wire::Ready &ready) {
             updateSlowLinks();
-            renewDetail(); // The others show who hears whom.
+            p.reporter.resendDetailTo(peer.machine);
+            p.reporter.noteObservation();
             if (p.peers.counts(peer))
                 p.events.record(EventKind::LinkUp,
                     {{u"peer"_s, text(peer.machine)}, {u"uri"_s, ready.uri.value_or(QString())}});
@@ -35,14 +36,13 @@ void Node::connectMesh()
     connect(&p.mesh, &mesh::Mesh::peerRecovered, this,
         [&p](const election::NodeIncarnation &peer) { p.election.feed(election::PeerUp{peer}); });
     connect(&p.mesh, &mesh::Mesh::peerDown, this,
-        [this, &p](const election::NodeIncarnation &peer, const QString &reason) {
+        [&p](const election::NodeIncarnation &peer, const QString &reason) {
             if (p.peers.counts(peer))
                 p.events.record(
                     EventKind::LinkDown, {{u"peer"_s, text(peer.machine)}, {u"reason"_s, reason}});
             p.checks.update();
-            renewDetail();
+            p.reporter.noteObservation();
             p.pause.answer();
-            Q_EMIT changed();
         });
     connect(&p.mesh, &mesh::Mesh::peerContent, this, &Node::onContent);
     connect(&p.mesh, &mesh::Mesh::refused, this,
@@ -82,7 +82,7 @@ void Node::connectMesh()
         if (const QString &role = p.peers.find(machine)->detail.role; !role.isEmpty())
             p.mesh.noteRole(machine, role);
     });
-    connect(&p.peers, &Peers::changed, this, &Node::changed);
+    connect(&p.peers, &Peers::changed, &p.reporter, &Reporter::noteStatusChange);
 }
 
 void Node::onContent(const election::NodeIncarnation &peer, const wire::Content &content)
@@ -202,8 +202,7 @@ void Node::onNotice(const election::Notice &notice)
     }
     if (notice.alarm) {
         // The election keeps its own list, see View::alarms; here they are only told.
-        renewDetail(); // The others show it too.
-        Q_EMIT changed();
+        p.reporter.noteObservation();
     }
     if (notice.kind == EventKind::QuorumRegained)
         p.policy.tell(mastership::QuorumRegained{});
@@ -265,19 +264,16 @@ void Node::onStall(Duration gap)
 void Node::connectServices()
 {
     Components &p = *m_parts;
-    const auto tell = [this] {
-        renewDetail();
-        Q_EMIT changed();
-    };
     connect(p.services.get(), &Services::said, this, &Node::onNews);
     connect(&p.policy, &PolicyLoop::alarmChanged, this,
         [&p](const QString &code, bool isRaised, const QString &what) {
             p.alarms.set(isRaised, code, p.self.id(), what);
         });
-    connect(&p.policy, &PolicyLoop::selfChanged, this, tell);
-    connect(&p.checks, &ClusterChecks::changed, this, tell);
+    connect(&p.policy, &PolicyLoop::selfChanged, &p.reporter, &Reporter::noteFact);
+    connect(&p.checks, &ClusterChecks::changed, &p.reporter, &Reporter::noteFact);
     // Queued, so that the election does not step before it has the report that caused the change.
-    connect(&p.failedStarts, &FailedStarts::changed, this, tell, Qt::QueuedConnection);
+    connect(&p.failedStarts, &FailedStarts::changed, &p.reporter, &Reporter::noteFact,
+        Qt::QueuedConnection);
     connect(&p.policy, &PolicyLoop::dataDue, this, [this, &p] { rollOut(p.rollout.take()); });
     connect(&p.policy, &PolicyLoop::unhealthy, this, [&p] { p.failures.noteUnhealthy(); });
     connect(&p.policy, &PolicyLoop::movingRole, this,
@@ -306,8 +302,7 @@ void Node::onNews(const drivers::News &news)
     } else if (const auto *known = drivers::newsOf<drivers::Rows>(news)) {
         p.alarms.setOfDrivers(known->rows, p.self.id());
         p.policy.tell(p.suitability.now());
-        renewDetail();
-        Q_EMIT changed();
+        p.reporter.noteFact();
     }
 }
 
@@ -338,7 +333,7 @@ void Node::onReport(const mastership::ServiceReport &report)
     p.lookout.noteReport(report);
     p.policy.tell(report);
     if (std::holds_alternative<drivers::SuspendableChanged>(report))
-        renewDetail();
+        p.reporter.noteFact();
     p.change.noteService(!p.policy.policy().service().vital().isEmpty());
     if (const auto *started = std::get_if<ServiceStarted>(&report))
         p.election.feed(election::ServiceStarted{started->token});
@@ -346,10 +341,8 @@ void Node::onReport(const mastership::ServiceReport &report)
         p.election.feed(election::ServiceStopped{ended->token});
     else if (const auto *running = std::get_if<ServiceNotStopped>(&report))
         p.election.feed(election::StopFailed{running->token});
-    if (p.lookout.look()) {
-        renewDetail();
-        Q_EMIT changed();
-    }
+    if (p.lookout.look())
+        p.reporter.noteFact();
 }
 
 // ---- people
@@ -357,30 +350,17 @@ void Node::onReport(const mastership::ServiceReport &report)
 void Node::connectPeople()
 {
     Components &p = *m_parts;
-    const auto tell = [this] {
-        renewDetail();
-        Q_EMIT changed();
-    };
-    connect(&p.alarms, &Alarms::raised, this, tell);
-    connect(&p.alarms, &Alarms::cleared, this, tell);
-    connect(&p.probe, &AddressProbe::resultChanged, this, tell);
+    connect(&p.alarms, &Alarms::raised, &p.reporter, &Reporter::noteFact);
+    connect(&p.alarms, &Alarms::cleared, &p.reporter, &Reporter::noteFact);
+    connect(&p.probe, &AddressProbe::resultChanged, &p.reporter, &Reporter::noteFact);
     connect(&p.events, &EventLog::recorded, this,
         [&p] { p.http.count(p.events.journal().entries().back()); });
-    connect(this, &Node::changed, &p.control, &serving::ControlServer::noteChanged);
-    // The delay lets related changes settle, and keeps this work out of a failover.
-    auto *verdictDelay = new QTimer(this);
-    verdictDelay->setSingleShot(true);
-    connect(verdictDelay, &QTimer::timeout, this, &Node::recordVerdict);
-    connect(this, &Node::changed, verdictDelay, [verdictDelay] {
-        if (!verdictDelay->isActive())
-            verdictDelay->start(200ms);
-    });
-    connect(&p.pause, &PauseOrders::changed, this, [this, &p](bool isOn) {
-        renewDetail();
+    connect(&p.reporter, &Reporter::statusLineChanged, this, &Node::statusLineChanged);
+    connect(&p.pause, &PauseOrders::changed, this, [&p](bool isOn) {
+        p.reporter.noteFact();
         p.services->tell(drivers::Pause{isOn});
         p.policy.tell(p.suitability.now());
         p.election.feed(election::PauseChanged{isOn});
-        Q_EMIT changed();
     });
     connect(&p.notifications, &notify::Notifications::notified, this,
         [&p](const QCborMap &detail) { p.events.record(EventKind::Notified, detail); });
@@ -388,8 +368,8 @@ void Node::connectPeople()
         [&p](const QString &why, const QString &output) {
             p.alarms.set(!why.isEmpty(), u"notify-failed"_s, p.self.id(), why, output);
         });
-    connect(&p.notifications, &notify::Notifications::readinessChanged, this,
-        [this] { renewDetail(); });
+    connect(&p.notifications, &notify::Notifications::readinessChanged, &p.reporter,
+        &Reporter::noteFact);
 }
 
 } // namespace clustd::node

@@ -21,6 +21,8 @@ public:
     void send(const election::NodeIncarnation &to, const election::NodeStatus &status);
     /// Makes the next send() to each peer attach a newly built PeerDetail. Sends nothing itself.
     void renew();
+    /// Makes the next send() to @p peer attach the PeerDetail.
+    void renewFor(const NodeId &peer) { m_ownDetailSentAt.erase(peer); }
 
 private:
     [[nodiscard]] const QCborMap &cachedOwnDetail(Instant now);

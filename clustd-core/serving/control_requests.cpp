@@ -208,7 +208,11 @@ void ControlServer::subscribe(const Call &call)
     if (!isWellFormed(call, reader))
         return;
     const quint64 last = m_backend.journal().lastSeq();
-    answer(call, QCborMap{{u"cluster"_s, statusFor(*call.requester)}, {u"next"_s, qint64(last)}});
+    QCborMap reply;
+    if (!call.requester->isMachine()) // A machine subscribes on each new link, only for events.
+        reply.insert(u"cluster"_s, statusFor(*call.requester));
+    reply.insert(u"next"_s, qint64(last));
+    answer(call, reply);
     // A number from before a lost journal file means: all that there is.
     const quint64 from = since ? static_cast<quint64>(*since) : last;
     call.requester->subscription

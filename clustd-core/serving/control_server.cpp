@@ -60,9 +60,9 @@ ControlServer::ControlServer(
     m_turn.setSingleShot(true);
     connect(&m_turn, &QTimer::timeout, this, &ControlServer::takeTurn);
     connect(&m_tick, &QTimer::timeout, this, &ControlServer::tick);
-    connect(&backend.journal(), &storage::Journal::grown, this, [this] { armFlush(false); });
+    connect(&backend.journal(), &storage::Journal::grown, this, &ControlServer::armFlush);
     m_tick.setTimerType(Qt::VeryCoarseTimer); // One wake-up for all that is regular
-    m_tick.start(kRefreshInterval);
+    m_tick.start(1s);
 }
 
 ControlServer::~ControlServer() = default;

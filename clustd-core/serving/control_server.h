@@ -46,7 +46,7 @@ public:
 /// other machines.
 ///
 /// Thread: the cluster thread.
-/// Owner:  Node, which must connect its changed() to noteChanged().
+/// Owner:  Node.
 /// Errors: every request is answered exactly once, with data or an error of the protocol.
 class ControlServer : public QObject
 {
@@ -78,8 +78,9 @@ public:
     [[nodiscard]] bool askApproval(
         const NodeId &master, const ApprovalRequest &request, const Reply &reply);
 
-    /// Something that status() shows has changed; subscribers hear of it within kClusterInterval.
-    void noteChanged();
+    [[nodiscard]] bool hasSubscribedClients() const;
+    /// Sends @p status to the subscribed clients. It replaces one that a client has not got yet.
+    void publish(const control::ClusterStatus &status);
     /// Whether all that was asked has had its turn.
     [[nodiscard]] bool isIdle() const { return m_queue.empty(); }
     /// What `get_cluster` answers: the backend's status, with `since` from the journal where it
@@ -87,10 +88,8 @@ public:
     [[nodiscard]] control::ClusterStatus status() const;
 
     static constexpr std::size_t kOpenRequestsMax = 64;
-    static constexpr std::chrono::milliseconds kClusterInterval{
-        100}; ///< Between two `cluster` events
-    static constexpr std::chrono::milliseconds kRefreshInterval{
-        1000}; ///< The same wait, when nothing was noted
+    /// New events are collected for so long.
+    static constexpr std::chrono::milliseconds kFlushInterval{100};
     static constexpr std::chrono::milliseconds kPassOnExtra{
         3000}; ///< Beyond the wait that was asked for
 
@@ -158,7 +157,7 @@ private:
 
     // control_subscriptions.cpp
     void askForJournal(const std::shared_ptr<Requester> &machine);
-    void armFlush(bool clusterChanged);
+    void armFlush();
     void flush();
     void tellNews(Requester &requester);
     void tick();
@@ -179,9 +178,7 @@ private:
     QTimer m_turn;
     QTimer m_flush;
     QTimer m_tick;
-    bool m_isClusterDue = false;
     Instant m_flushedAt{};
-    Instant m_clusterSentAt{};
 };
 
 } // namespace clustd::serving

@@ -72,19 +72,37 @@ void ControlServer::askForJournalAgain(const election::NodeIncarnation &machine)
         askForJournal(known->second);
 }
 
-void ControlServer::noteChanged()
+bool ControlServer::hasSubscribedClients() const
 {
-    armFlush(true);
+    return std::ranges::any_of(
+        m_clients, [](const auto &entry) { return entry.second->subscription.has_value(); });
 }
 
-void ControlServer::armFlush(bool clusterChanged)
+void ControlServer::publish(const control::ClusterStatus &status)
 {
-    m_isClusterDue = m_isClusterDue || clusterChanged;
+    // The status is encoded once for all clients that may see the same.
+    std::map<bool, std::optional<wire::Encoded>> encodings;
+    for (const auto &[id, client] : m_clients) {
+        if (!client->subscription)
+            continue;
+        std::optional<wire::Encoded> &encoded = encodings[client->maySeeOutput()];
+        if (!encoded) {
+            const QCborMap shown = control::toCbor(
+                client->maySeeOutput() ? status : control::withholdOutput(status));
+            encoded = wire::encodeEvent("cluster", "cluster", wire::CborBytes(QCborValue(shown)));
+        }
+        client->subscription->cluster = encoded;
+        queue(client);
+    }
+}
+
+void ControlServer::armFlush()
+{
     if (m_flush.isActive())
         return;
     const auto sinceLast = m_clock.now() - m_flushedAt;
     const Duration left
-        = sinceLast >= kClusterInterval ? Duration::zero() : kClusterInterval - sinceLast;
+        = sinceLast >= kFlushInterval ? Duration::zero() : kFlushInterval - sinceLast;
     // At the next turn at the earliest, so that what happens in one turn is told at once.
     m_flush.start(std::chrono::ceil<std::chrono::milliseconds>(left));
 }
@@ -92,31 +110,15 @@ void ControlServer::armFlush(bool clusterChanged)
 void ControlServer::flush()
 {
     m_flushedAt = m_clock.now();
-    const bool hasClients = std::any_of(m_clients.begin(), m_clients.end(),
-        [](const auto &entry) { return entry.second->subscription.has_value(); });
-    const bool isClusterDue = std::exchange(m_isClusterDue, false) && hasClients;
-    if (isClusterDue)
-        m_clusterSentAt = m_flushedAt;
-    // Encoded once for all who may see the same. Who was not told the last one yet gets this
-    // instead.
-    std::map<bool, wire::Encoded> clusters;
-    const auto clusterFor = [&](const Requester &requester) {
-        const auto known = clusters.find(requester.maySeeOutput());
-        return known != clusters.end()
-            ? known->second
-            : clusters
-                  .emplace(requester.maySeeOutput(),
-                      wire::encodeEvent(
-                          "cluster", "cluster", wire::CborBytes(QCborValue(statusFor(requester)))))
-                  .first->second;
-    };
-    const quint64 last = m_backend.journal().lastSeq();
+    const storage::Journal &journal = m_backend.journal();
     const auto tell = [&](const std::shared_ptr<Requester> &requester) {
         if (!requester->subscription)
             return;
-        requester->subscription->last = last;
-        if (isClusterDue && !requester->isMachine())
-            requester->subscription->cluster = clusterFor(*requester);
+        Requester::Subscription &subscription = *requester->subscription;
+        subscription.last = journal.lastSeq();
+        // A machine gets only this machine's own events.
+        if (requester->isMachine() && subscription.next >= journal.lastOwnSeq())
+            subscription.next = subscription.last;
         if (requester->hasNews())
             queue(requester);
     };
@@ -163,12 +165,6 @@ void ControlServer::tick()
         if (machine->journal == Requester::Journal::Wanted)
             askForJournal(machine);
     }
-    // Half, since a timer may come a little early.
-    const bool isOld = m_clock.now() - m_clusterSentAt >= kRefreshInterval / 2;
-    const bool hasSubscriber = std::any_of(m_clients.begin(), m_clients.end(),
-        [](const auto &entry) { return entry.second->subscription.has_value(); });
-    if (isOld && hasSubscriber)
-        armFlush(true);
 }
 
 } // namespace clustd::serving

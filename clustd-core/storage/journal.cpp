@@ -167,6 +167,8 @@ void Journal::keep(EventEntry entry, quint64 originSeq)
 
 void Journal::add(EventEntry entry)
 {
+    if (entry.node == m_node)
+        m_lastOwnSeq = entry.seq;
     m_keys.insert(keyOf(entry));
     m_encoded.emplace_back(QCborValue(control::toCbor(entry)));
     m_entries.push_back(std::move(entry));

@@ -72,6 +72,8 @@ public:
 
     [[nodiscard]] const std::deque<control::EventEntry> &entries() const { return m_entries; }
     [[nodiscard]] quint64 lastSeq() const { return m_lastSeq; }
+    /// The number of this machine's own latest event; 0: none.
+    [[nodiscard]] quint64 lastOwnSeq() const { return m_lastOwnSeq; }
     [[nodiscard]] const QString &node() const { return m_node; }
 
     enum class Whose { All, Own };
@@ -126,6 +128,7 @@ private:
     std::map<QString, quint64> m_heardUpTo;
     std::map<QString, std::int64_t> m_clockOffsetsMs;
     quint64 m_lastSeq = 0;
+    quint64 m_lastOwnSeq = 0;
     std::int64_t m_lastBootUs = 0;
     std::unique_ptr<LineSink> m_file;
 };

@@ -410,7 +410,7 @@ private Q_SLOTS:
             codeOf(f.ask(method, isSubscribing ? QCborMap{{u"since"_s, 0}} : QCborMap{})), u"ok"_s);
         if (isSubscribing) {
             fail();
-            f.server.noteChanged();
+            f.server.publish(f.server.status());
             QTRY_VERIFY(f.links.toClient<wire::ClientEvent>(kClient).size() >= 2);
         }
         QCOMPARE(f.links.bytesToClients.contains("hunter2"), isSeen);
@@ -473,7 +473,7 @@ private Q_SLOTS:
         f.server.handleClient(kClient, wire::Request{9, u"events"_s, {}, {}});
         for (int i = 0; i < 20; ++i) {
             f.backend.m_journal.append(u"e"_s, Term{1});
-            f.server.noteChanged();
+            f.server.publish(f.server.status());
             f.clock.advance(100ms);
             QCoreApplication::processEvents();
         }
@@ -690,19 +690,16 @@ private Q_SLOTS:
         QVERIFY(f.links.machines.empty());
     }
 
-    void subscribersHearOfChangesAtMostTenTimesASecond()
+    void aNewStatusReplacesOneThatIsStillWaiting()
     {
         Fixture f{PeerRole::Observer};
         const wire::Response subscribed = f.ask(u"subscribe"_s);
         QVERIFY(control::statusFromCbor(subscribed.data.value(u"cluster"_s).toMap()));
         QCOMPARE(subscribed.data.value(u"next"_s).toInteger(), 0);
-        f.server.noteChanged();
-        f.server.noteChanged();
+        f.server.publish(f.server.status());
+        f.server.publish(f.server.status());
         QTRY_COMPARE(f.links.toClient<wire::ClientEvent>(kClient).size(), 1U);
-        // The clock stands still, so the next one must wait for its whole interval.
-        f.server.noteChanged();
-        QCoreApplication::processEvents();
-        QCOMPARE(f.links.toClient<wire::ClientEvent>(kClient).size(), 1U);
+        f.server.publish(f.server.status());
         QTRY_COMPARE(f.links.toClient<wire::ClientEvent>(kClient).size(), 2U);
         QCOMPARE(f.links.toClient<wire::ClientEvent>(kClient)[0].name, u"cluster"_s);
     }
@@ -762,6 +759,8 @@ private Q_SLOTS:
             = f.links.toMachine<wire::ClientEvent>(u"cm-2"_s)[0].body.value(u"entries"_s).toArray();
         QCOMPARE(told.size(), 1);
         QCOMPARE(told.at(0).toMap().value(u"event"_s).toString(), u"mine"_s);
+        // A new link costs no status.
+        QVERIFY(!f.links.toMachine<wire::Response>(u"cm-2"_s).back().data.contains(u"cluster"_s));
     }
 
     /// S5: it may look, as whoever holds the secret may.
@@ -801,7 +800,7 @@ private Q_SLOTS:
         QVERIFY(again.id != asked.id);
         f.server.handleMachine(kPeer, wire::Response{again.id, {{u"next"_s, 0}}, {}});
         f.clock.advance(60s);
-        f.server.noteChanged();
+        f.server.publish(f.server.status());
         QTRY_COMPARE(f.links.toMachine<wire::Request>(u"cm-2"_s).size(), 2U);
     }
 
