@@ -23,8 +23,6 @@ if(NOT DEFINED CMAKE_UNITY_BUILD AND NOT BUILD_TESTING)
     set(CMAKE_UNITY_BUILD_BATCH_SIZE 12 CACHE STRING "The number of files that are compiled as one")
 endif()
 option(CMAKE_INSTALL_RPATH_USE_LINK_PATH "Let the installed programs find libraries outside the system's directories" ON)
-set(clustd_mode_755 OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
-set(CMAKE_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS ${clustd_mode_755}) # The installer's umask may be stricter.
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

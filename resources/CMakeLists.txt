@@ -30,7 +30,7 @@ install(CODE "clustd_install_etc([[${CMAKE_CURRENT_SOURCE_DIR}/needrestart]])")
 install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md TYPE DOC)
 install(DIRECTORY ${docs}/ TYPE DOC FILES_MATCHING PATTERN *.md PATTERN *.svg PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY examples/ prometheus DESTINATION ${examples} PATTERN __pycache__ EXCLUDE
-    REGEX "/(check-copies|rejoin-pool)$" PERMISSIONS ${clustd_mode_755})
+    REGEX "/(check-copies|rejoin-pool)$" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
 install(FILES systemd/container.conf systemd/instance.conf systemd/postgresql.conf systemd/vip.conf DESTINATION ${examples}/systemd)
 
 if(CLUSTD_MONITOR)

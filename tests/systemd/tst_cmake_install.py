@@ -29,7 +29,7 @@ def create_root(root, build):
     debian.unpack_base(debian.host_release(), ["cmake"], root)
     debian.add_libraries(build / "bin/clustd", root)
     sources = [ROOT / name for name in ("README.md", "CHANGELOG.md", "docs", "resources")]
-    run("cp", "-r", "--parents", *sources, build / "bin/clustd", build / "share", *build.rglob("cmake_install.cmake"), root)
+    run("cp", "-r", "--preserve=timestamps", "--parents", *sources, build / "bin/clustd", build / "share", *build.rglob("cmake_install.cmake"), root)
     (root / "build").symlink_to(build)
     (root / "etc/tmpfiles.d/tmp.conf").symlink_to("/dev/null")  # The checkout may be in /tmp.
     (root / "etc/systemd/system/tmp.mount").symlink_to("/dev/null")
@@ -63,7 +63,7 @@ def installs(lab):
         expect(host, f"{INSTALL} --prefix {prefix}")
         if not prefix.startswith("/usr"):
             expect(host, re.findall(rf"```sh\n(cd {prefix}.*?)```", (ROOT / "docs/INSTALLATION.md").read_text(), re.S)[0])
-        expect(host, f"setpriv --reuid=clustd --regid=clustd --clear-groups ls /etc/clustd {prefix}/share/doc/clustd/drivers")
+        expect(host, "setpriv --reuid=clustd --regid=clustd --clear-groups ls /etc/clustd")
         expect(host, f"cat {prefix}/share/man/man1/clustd.1", text=f"{prefix}/share/doc/clustd/")
 
 
