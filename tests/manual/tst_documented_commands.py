@@ -72,6 +72,10 @@ ELSEWHERE = {
     "systemctl enable --now redis-server": "tst_services",
     "systemctl daemon-reload": "tst_services",
     "ip address add": "tst_services",
+    "cp -r lib/systemd lib/sysusers.d /usr/local/lib/": "tst_cmake_install",
+    "cp -r etc/needrestart /etc/": "tst_cmake_install",
+    'ln -sf "$PWD/bin/clustd" /usr/local/bin/': "tst_cmake_install",
+    "clustd --version": "tst_cmake_install",
     "clustd gate remove --all": "tst_systemd_gate",
     "systemctl reload": "tst_systemd_suspension",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials or tst_wordpress")
@@ -79,6 +83,8 @@ ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if wher
 # Run by hand, and why.
 BY_HAND = {
     "./dev test": "continuous integration runs it before this",
+    "cmake -B build": "builds everything a second time; tst_cmake_install installs the existing build",
+    'cmake --build build --parallel "$(nproc)"': "as above",
     "./dev demo --monitor": "needs a desktop",
     "./dev package": "builds everything a second time; './dev package --test' tries the result on clean machines",
     "./dev package --portable": "as above",

@@ -63,6 +63,7 @@ def installs(lab):
         expect(host, f"{INSTALL} --prefix {prefix}")
         if not prefix.startswith("/usr"):
             expect(host, re.findall(rf"```sh\n(cd {prefix}.*?)```", (ROOT / "docs/INSTALLATION.md").read_text(), re.S)[0])
+        expect(host, "clustd --version", text="clustd ")
         expect(host, "setpriv --reuid=clustd --regid=clustd --clear-groups ls /etc/clustd")
         expect(host, f"cat {prefix}/share/man/man1/clustd.1", text=f"{prefix}/share/doc/clustd/")
 
