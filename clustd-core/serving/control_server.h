@@ -81,6 +81,8 @@ public:
     [[nodiscard]] bool hasSubscribedClients() const;
     /// Sends @p status to the subscribed clients. It replaces one that a client has not got yet.
     void publish(const control::ClusterStatus &status);
+    /// Sends the waiting events to the other machines at once, before the links are closed.
+    void sendLastEvents();
     /// Whether all that was asked has had its turn.
     [[nodiscard]] bool isIdle() const { return m_queue.empty(); }
     /// What `get_cluster` answers: the backend's status, with `since` from the journal where it

@@ -128,6 +128,16 @@ void ControlServer::flush()
         tell(requester);
 }
 
+void ControlServer::sendLastEvents()
+{
+    flush();
+    const auto machines = m_machines; // A failed send may remove one.
+    for (const auto &[id, machine] : machines) {
+        while (machine->hasNews())
+            tellNews(*machine);
+    }
+}
+
 /// One message of what @p requester does not know yet.
 void ControlServer::tellNews(Requester &requester)
 {

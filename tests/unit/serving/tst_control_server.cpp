@@ -761,6 +761,12 @@ private Q_SLOTS:
         QCOMPARE(told.at(0).toMap().value(u"event"_s).toString(), u"mine"_s);
         // A new link costs no status.
         QVERIFY(!f.links.toMachine<wire::Response>(u"cm-2"_s).back().data.contains(u"cluster"_s));
+
+        // A daemon that ends does not wait for the interval, and a peer's event hides none of ours.
+        f.backend.m_journal.append(u"stopping"_s, Term{1});
+        f.backend.m_journal.merge(u"cm-2"_s, {eventOfPeer(5)});
+        f.server.sendLastEvents();
+        QCOMPARE(f.links.toMachine<wire::ClientEvent>(u"cm-2"_s).size(), 2U);
     }
 
     /// S5: it may look, as whoever holds the secret may.
