@@ -193,8 +193,7 @@ void Node::onStep()
         p.reporter.noteFact();
     } else if (isNews) {
         p.reporter.noteObservation();
-        for (const NodeId &peer : p.lookout.peersRelyingOnHearsay())
-            p.reporter.resendDetailTo(peer);
+        p.reporter.resendDetailTo(p.lookout.peersRelyingOnHearsay());
     } else if (isOtherMaster || situation.phase != before) {
         p.reporter.noteStatusChange();
     }
@@ -380,7 +379,12 @@ void Node::continueLeaving()
         p.fleet->end();
     // After the step under way, whose last messages (Released) must be on the links first.
     QMetaObject::invokeMethod(
-        this, [this] { m_parts->mesh.shutdown(u"going-away"_s); }, Qt::QueuedConnection);
+        this,
+        [&p] {
+            p.control.sendLastEvents();
+            p.mesh.shutdown(u"going-away"_s);
+        },
+        Qt::QueuedConnection);
 }
 
 } // namespace clustd::node

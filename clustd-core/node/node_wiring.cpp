@@ -25,7 +25,7 @@ void Node::connectMesh()
     connect(&p.mesh, &mesh::Mesh::peerUp, this,
         [this, &p](const election::NodeIncarnation &peer, const wire::Ready &ready) {
             updateSlowLinks();
-            p.reporter.resendDetailTo(peer.machine);
+            p.reporter.resendDetailTo({peer.machine});
             p.reporter.noteObservation();
             if (p.peers.counts(peer))
                 p.events.record(EventKind::LinkUp,

@@ -29,6 +29,8 @@ void Reporter::noteFact()
 
 void Reporter::noteObservation()
 {
+    if (m_parts.sources.fleet) // EtcdFleet spreads its publications itself.
+        return noteFact();
     m_schedule.noteObservation(m_clock.now());
     noteStatusChange();
 }
@@ -41,10 +43,12 @@ void Reporter::noteStatusChange()
     armTimer();
 }
 
-void Reporter::resendDetailTo(const NodeId &peer)
+void Reporter::resendDetailTo(const std::vector<NodeId> &peers)
 {
-    m_parts.sender.renewFor(peer);
-    m_parts.election.feed(election::DetailChanged{});
+    for (const NodeId &peer : peers)
+        m_parts.sender.renewFor(peer);
+    if (!peers.empty())
+        m_parts.election.feed(election::DetailChanged{});
 }
 
 void Reporter::refresh()

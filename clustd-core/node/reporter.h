@@ -37,13 +37,13 @@ public:
     /// This machine's own state has changed, such as a driver, a check or the pause. Peers decide
     /// on such facts, so the next election status carries them.
     void noteFact();
-    /// This machine's view of the network has changed. Peers only display that. It changes on all
-    /// machines at once after an outage, so it waits for the schedule.
+    /// This machine's view of the network has changed. Only the peers' status depends on that. It
+    /// changes on all machines at once after an outage, so repeated changes wait for the schedule.
     void noteObservation();
     /// Something has changed that the status shows, but that this machine does not tell its peers.
     void noteStatusChange();
-    /// Sends the PeerDetail with the next election status to @p peer alone.
-    void resendDetailTo(const NodeId &peer);
+    /// Sends the PeerDetail with the next election status to @p peers alone.
+    void resendDetailTo(const std::vector<NodeId> &peers);
     /// Call once a second. Some changes are not signalled, such as an alarm of another machine.
     void refresh();
     /// Ends verdicts and notifications, which another machine takes over.
