@@ -7,10 +7,12 @@ Needs root, for network namespaces, and Debian's etcd-server and etcd-client. An
 Prints a Markdown table; --faults has one of its own (etcd_faults.py).
 
 Times are those of the services, which stamp the boot clock: from the last stamp on one machine to the first on another. With many
-machines a small host is busy with all of them at once.
+machines a small host is busy with all of them at once. The machines start together. The script fails if they do not reach `OK`,
+or if a power cut costs more than `failover_within`.
 """
 
 import argparse
+import json
 import os
 import pathlib
 import signal
@@ -26,10 +28,9 @@ from rig.checks import Failure, until
 from rig.processes import boot_ns
 
 INSIDE = "CLUSTD_FLEET_INSIDE"  # In the environment of who has a network of its own already
-STARTING_MAX = 4  # At a time; each is four processes that load their libraries
 IDLE_SECONDS = 20
 SAMPLE = 20  # Machines whose processor time and memory are looked at
-COLUMNS = ["machines", "`failover_within`", "first master", "all there", "power cut", "cut from etcd", "switchover", "leader of etcd killed",
+COLUMNS = ["machines", "`failover_within`", "first master", "`OK`", "power cut", "cut from etcd", "switchover", "leader of etcd killed",
            "processor: a machine",
            "the master", "etcd, all three", "after a failover: a machine", "etcd", "memory of a machine"]
 
@@ -66,16 +67,21 @@ class Measurement:
         self.etcd.close()
 
     def start(self):
-        """Seconds until the first service ran, and until all machines were there."""
+        """Starts all machines. Returns the seconds until the first service ran, and until the cluster was OK."""
         began = boot_ns()
-        limit = 60 + 2 * self.count
         for i in range(self.count):
-            until("a machine that was started tells of itself", lambda: i - self.etcd.machines() < STARTING_MAX, limit, 0.05)
             self.fleet.start(i)
         self.wait_complete()
+        until("the last machine reports OK", self.is_ok, 120, 0.5)
         there = (boot_ns() - began) / 1e9
         self.fleet.wait_served(60)
         return (self.stamps(began).all[0] - began) / 1e9, there
+
+    def is_ok(self):
+        done = subprocess.run([self.fleet.program, "status", "--json", "--config", self.fleet.config(self.count - 1)],
+                              capture_output=True, timeout=120, check=False)
+        status = json.loads(done.stdout or "{}")
+        return len(status.get("nodes", [])) == self.count and status["verdict"].upper() == "OK"
 
     def wait_complete(self):
         until("all machines are there", lambda: self.etcd.machines() == self.count, 60 + self.count, 0.2)
@@ -146,13 +152,15 @@ def measure(build, machines, rounds, within):
         it = Measurement(build, machines, within, folder)
         try:
             first, there = it.start()
-            note(f"{machines} machines are there after {there:.0f} s, the first master after {first:.1f} s")
+            note(f"{machines} machines are OK after {there:.0f} s, the first master after {first:.1f} s")
             time.sleep(5 + it.within)
             idle, memory = it.processor(IDLE_SECONDS), it.memory()
             note(f"idle: a machine {idle[0]:.2f} %, the master {idle[1]:.2f} %, etcd {idle[2]:.1f} %; {memory:.0f} MiB")
             failovers, cuts, switchovers, leaders, busy = [], [], [], [], []
             for _ in range(rounds):
                 gap, lost = it.move(it.fleet.power_off)
+                if gap > within:
+                    raise Failure(f"a power cut among {machines} machines cost {gap:.1f} s, more than failover_within")
                 failovers.append(gap)
                 busy.append(it.processor(it.within))
                 note(f"failover {gap:.2f} s, then: a machine {busy[-1][0]:.2f} %, etcd {busy[-1][2]:.1f} %")

@@ -88,7 +88,17 @@ std::size_t RegisterElection::rank(Instant now) const
 bool RegisterElection::canWait() const
 {
     constexpr std::size_t kNextInLine = 3;
-    return !m_mandate && !isReleaseDue() && rank(m_now) >= kNextInLine;
+    if (m_mandate || isReleaseDue())
+        return false;
+    // This runs in every step, so it stops counting as soon as the answer is known.
+    const Standing self = standing();
+    std::size_t ahead = 0;
+    for (const Peer &peer : m_peers.all()) {
+        if (peer.isEligible && peer.isHeardWithin(kUntilExpired, m_now)
+            && m_peers.precedes(peer, self) && ++ahead == kNextInLine)
+            return true;
+    }
+    return false;
 }
 
 void RegisterElection::considerTurn()

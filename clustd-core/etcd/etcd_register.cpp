@@ -115,6 +115,7 @@ void EtcdRegister::noteFound(const QList<KeyValue> &all)
     }
     for (const QByteArray &key : std::as_const(gone))
         noteChange({key, {}, 0, true});
+    Q_EMIT listed();
 }
 
 /// A deleted value has no revision of its own, so only an answer can show that it is missing (E10).

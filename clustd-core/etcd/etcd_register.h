@@ -57,6 +57,8 @@ Q_SIGNALS:
     /// A machine's word, this one's too, after heard() of it.
     void said(const clustd::election::NodeIncarnation &machine,
         const clustd::election::NodeStatus &status, const QJsonObject &detail);
+    /// Emitted after a full read, when said() has been emitted for every machine.
+    void listed();
     void gone(const clustd::NodeId &machine);
     /// @param remedy empty where none is known
     void troubleChanged(const QString &why, const QString &remedy);

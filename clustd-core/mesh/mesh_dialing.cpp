@@ -139,6 +139,16 @@ bool Mesh::Private::isOfPlainSecret(const link::Link &link) const
         [&](const crypto::ClusterKeys &one) { return one.keyId() == link.peer().keyId; });
 }
 
+std::vector<crypto::Credentials> Mesh::adminCredentials(const std::string &name) const
+{
+    std::vector<crypto::Credentials> all;
+    for (std::size_t i = d->keysToDial; i-- > 0;) {
+        if (auto credentials = d->keys->at(i).credentialsFor(crypto::PeerRole::Admin, name))
+            all.push_back(std::move(*credentials));
+    }
+    return all;
+}
+
 QByteArray Mesh::sharedKeyId() const
 {
     std::size_t shared = 0;

@@ -13,6 +13,7 @@ add_library(clustd_node STATIC
     cluster_checks.cpp
     cluster_identity.cpp
     cluster_plan.cpp
+    fleet_entry.cpp
     heartbeat_delay_statistics.cpp
     availability_tracker.cpp
     link_measurements.cpp

@@ -91,7 +91,14 @@ void ClusterChecks::update()
         expected.push_back(reportOfCheck(driver, {}));
     QString announcedGap;
     m_isAnyPeerWaiting = false;
-    for (const mesh::PeerView &peer : m_peers.machinesWithLinkState()) {
+    // Listing hundreds of machines every second is expensive, and pointless without any check.
+    const bool hasChecks = !expected.empty() || !m_announcedGap.isEmpty()
+        || std::ranges::any_of(m_peers.all(), [](const auto &peer) {
+               const PeerDetail &detail = peer.second.detail;
+               return !detail.checks.empty() || !detail.redundancyGap.isEmpty();
+           });
+    for (const mesh::PeerView &peer :
+        hasChecks ? m_peers.machinesWithLinkState() : std::vector<mesh::PeerView>()) {
         machines.push_back(checksOf(peer));
         for (const CheckReport &check : machines.back().checks) {
             if (std::ranges::count(expected, check.name, &CheckReport::name) == 0)

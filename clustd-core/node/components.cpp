@@ -86,7 +86,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , failedStarts(self, persistentSettings)
     , notifications(self.config, events.journal(), clock, setup.makeSender)
     , fleet(self.config.cluster.election == config::ElectionMode::Etcd
-              ? std::make_unique<EtcdFleet>(self, election, peers, events, alarms)
+              ? std::make_unique<EtcdFleet>(self, mesh, election, peers, events, alarms)
               : nullptr)
     , clusterViewSources{self, mesh, peers, election, policy, *services, persistentSettings,
           suitability, history, lookout, alarms, notifications, events.journal(), fleet, probe,

@@ -2,8 +2,8 @@
 
 #include "config/config_checks.h"
 #include "control/control_client.h"
-#include "control/event_names.h"
 #include "crypto/client_name.h"
+#include "node/fleet_entry.h"
 #include "node/node_text.h"
 #include "util/expiry.h"
 
@@ -12,6 +12,7 @@
 #include <QRandomGenerator>
 #include <QUdpSocket>
 
+#include <algorithm>
 #include <utility>
 
 namespace clustd::node {
@@ -21,7 +22,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::size_t kEventsTold = 10; ///< The newest of each machine
+/// In a larger fleet, only machines that have been master report Symptoms.
+constexpr std::size_t kSmallFleetMax = 30;
 /// What many machines want to tell at once, an etcd that was away for example, is spread: each word
 /// goes to all of them.
 constexpr int kTellAfterMs = 100;
@@ -36,25 +38,12 @@ QString ownAddressTowards(const QUrl &endpoint)
     return socket.waitForConnected(500) ? socket.localAddress().toString() : QString();
 }
 
-/// All but those that every machine sees for itself: else each change of the master would be told
-/// by all machines to all.
-const QStringList &eventsTold()
-{
-    static const QStringList names = [] {
-        QStringList all = control::eventNames();
-        for (const EventKind kind : {EventKind::TermChanged, EventKind::MasterElected,
-                 EventKind::MasterLost, EventKind::QuorumLost, EventKind::QuorumRegained})
-            all.removeOne(QString::fromLatin1(nameOf(kind).name));
-        return all;
-    }();
-    return names;
-}
-
 } // namespace
 
-EtcdFleet::EtcdFleet(const OwnMachine &self, mastership::ElectionLoop &election, Peers &peers,
-    EventLog &events, Alarms &alarms)
+EtcdFleet::EtcdFleet(const OwnMachine &self, const mesh::Mesh &mesh,
+    mastership::ElectionLoop &election, Peers &peers, EventLog &events, Alarms &alarms)
     : m_self(self)
+    , m_mesh(mesh)
     , m_election(election)
     , m_peers(peers)
     , m_events(events)
@@ -64,7 +53,7 @@ EtcdFleet::EtcdFleet(const OwnMachine &self, mastership::ElectionLoop &election,
     m_publish.setSingleShot(true);
     connect(&m_publish, &QTimer::timeout, this, &EtcdFleet::publish);
     connect(&events, &EventLog::recorded, this, [this](const QString &event) {
-        if (eventsTold().contains(event))
+        if (isSharedThroughEtcd(event))
             publishSoon(); // The others hear of it with that.
     });
 }
@@ -80,11 +69,6 @@ Result<void> EtcdFleet::connectTo(
         m_address.setHost(ownAddressTowards(etcd.endpoints.front()));
         m_address.setPort(port);
     }
-    Result<crypto::ClusterKeys> keys = crypto::keysOf(cluster.secret, cluster.name.toStdString());
-    if (!keys)
-        return fail(keys.error());
-    m_keys = std::move(*keys);
-
     Result<etcd::Credentials> credentials = etcd::credentialsOf(config::accessOf(etcd));
     if (!credentials)
         return fail(credentials.error());
@@ -94,9 +78,11 @@ Result<void> EtcdFleet::connectTo(
     connect(servers, &etcd::EtcdRegister::heard, this,
         [this](const election::Event &event) { m_election.feed(event); });
     connect(servers, &etcd::EtcdRegister::said, this, &EtcdFleet::onSaid);
+    connect(servers, &etcd::EtcdRegister::listed, this, &EtcdFleet::onListed);
     connect(servers, &etcd::EtcdRegister::gone, &m_peers, &Peers::expire);
     connect(servers, &etcd::EtcdRegister::troubleChanged, this,
         [this](const QString &why, const QString &remedy) {
+            m_troubleChangedAt = m_self.clock.now();
             m_alarms.set(!why.isEmpty(), u"etcd-unreachable"_s, m_self.id(),
                 u"etcd cannot be used: %1; without it the master stops at the end of its lease, "
                 u"and nobody takes over: %2"_s.arg(why,
@@ -110,6 +96,7 @@ Result<void> EtcdFleet::connectTo(
     connect(&m_election, &mastership::ElectionLoop::publish, this,
         [this](const election::NodeStatus &status) {
             m_status = status;
+            m_written = {};
             publish();
         });
     return {};
@@ -130,6 +117,12 @@ bool EtcdFleet::renew(const config::Etcd &fresh)
 /// there is no master, so people must hear of it before.
 void EtcdFleet::look()
 {
+    if (!m_isSizeKnown && m_register->trouble().isEmpty()
+        && std::max(m_listedAt, m_troubleChangedAt)
+            < m_self.clock.now() - m_self.config.timing.failoverWithin) {
+        m_isSizeKnown = true;
+        publishSoon();
+    }
     const auto isLeading = [this] { return m_election.situation().role == election::Role::Master; };
     if (!isLeading()) {
         m_lookAt = Instant::min();
@@ -166,6 +159,19 @@ void EtcdFleet::noteServers(const std::vector<etcd::ServerState> &servers)
         ending.join(u", "_s) + u": renew it, or no machine can connect to etcd"_s);
 }
 
+/// A daemon's status changes several times just after its start. The larger the fleet, the longer
+/// the daemon waits to combine these changes into its first write.
+void EtcdFleet::onListed()
+{
+    if (knowsMachines())
+        return;
+    m_listedAt = m_self.clock.now();
+    m_firstWriteAt = m_listedAt
+        + std::min<Duration>(m_self.config.timing.heartbeat, std::ssize(m_peers.all()) * 5ms);
+    publish();
+    Q_EMIT machinesListed();
+}
+
 void EtcdFleet::publishSoon()
 {
     const int spread = kTellAfterMsPerMachine * int(m_peers.all().size());
@@ -178,25 +184,23 @@ void EtcdFleet::publish()
     if (!m_status || m_hasLeft)
         return;
     m_publish.stop();
-    const QDateTime now = QDateTime::currentDateTimeUtc();
+    const election::Situation situation = m_election.situation();
+    const bool hasBeenMaster = situation.token != Term{};
+    if (const Instant now = m_self.clock.now(); !hasBeenMaster && now < m_firstWriteAt) {
+        if (knowsMachines())
+            m_publish.start(std::chrono::ceil<std::chrono::milliseconds>(m_firstWriteAt - now));
+        return;
+    }
+    const bool isSmall = m_isSizeKnown && m_peers.all().size() < kSmallFleetMax;
     PeerDetail own = m_detail();
-    // Whoever may read etcd need not be one who may act here.
-    for (control::DriverRow &driver : own.drivers)
-        control::withhold(driver.output);
-    for (control::AlarmRow &alarm : own.alarms)
-        control::withhold(alarm.output);
-    QCborMap detail = toCbor(own, now);
-    detail.remove(u"links"_s); // Each has one, to etcd.
-    using storage::Journal;
-    const Journal::Page newest = m_events.journal().newest({kEventsTold, 16 * 1024},
-        Journal::Whose::Own, Journal::Output::Withheld, {.names = eventsTold()});
-    QCborArray events;
-    for (const wire::CborBytes &entry : newest.entries)
-        events.append(QCborValue::fromCbor(entry.bytes()));
-    detail[u"events"_s] = events;
-    detail[u"leaving"_s] = m_isLeaving;
-    detail[u"written_at"_s] = now.toString(Qt::ISODateWithMs);
-    m_register->publish({m_self.nodeId(), m_self.incarnation}, *m_status, detail.toJsonObject());
+    own.isShuttingDown = m_isLeaving;
+    const QCborMap entry = buildFleetEntry(std::move(own), m_events.journal(),
+        isSmall || hasBeenMaster ? Symptoms::Reported : Symptoms::Omitted,
+        QDateTime::currentDateTimeUtc());
+    if (situation.role != election::Role::Master && !hasNewsForFleet(m_written, entry, m_self.id()))
+        return;
+    m_written = entry;
+    m_register->publish({m_self.nodeId(), m_self.incarnation}, *m_status, entry.toJsonObject());
 }
 
 void EtcdFleet::onSaid(const election::NodeIncarnation &machine, const election::NodeStatus &status,
@@ -204,7 +208,8 @@ void EtcdFleet::onSaid(const election::NodeIncarnation &machine, const election:
 {
     const QCborMap detail = QCborMap::fromJsonObject(told);
     if (machine.machine == m_self.nodeId()) {
-        const bool isOther = machine.incarnation != m_self.incarnation;
+        // The first read may find the entry from before a restart. A duplicate writes again.
+        const bool isOther = knowsMachines() && machine.incarnation != m_self.incarnation;
         if (isOther || m_alarms.find(u"duplicate-id"_s, m_self.id()))
             m_alarms.set(isOther, u"duplicate-id"_s, m_self.id(),
                 u"another machine has the id %1, too: give each its own (hostnamectl set-hostname "
@@ -244,13 +249,14 @@ bool EtcdFleet::ask(const QString &machine, const wire::Request &request,
     if (!serial)
         return false;
     const crypto::ClientName name{asker.section(u'/', 1).toStdString(), *serial, {}, true};
-    auto who = m_keys->credentialsFor(crypto::PeerRole::Admin, name.text());
     const QUrl uri(known->detail.uri);
-    if (!who || !uri.isValid())
+    if (!uri.isValid())
         return false;
     control::ControlClient::Setup setup;
     setup.uris.push_back(uri);
-    setup.credentials.push_back(std::move(*who));
+    setup.credentials = m_mesh.adminCredentials(name.text());
+    if (setup.credentials.empty())
+        return false;
     setup.software = u"clustd "_s + m_self.version;
     auto *client = new control::ControlClient(std::move(setup), this);
     client->request(request.method, request.params, timeout,

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "crypto/cluster_secret.h"
 #include "etcd/etcd_register.h"
 #include "node/event_log.h"
 #include "node/peers.h"
@@ -23,8 +22,8 @@ class EtcdFleet : public QObject
     Q_OBJECT
 public:
     /// All references must outlive this object.
-    EtcdFleet(const OwnMachine &self, mastership::ElectionLoop &election, Peers &peers,
-        EventLog &events, Alarms &alarms);
+    EtcdFleet(const OwnMachine &self, const mesh::Mesh &mesh, mastership::ElectionLoop &election,
+        Peers &peers, EventLog &events, Alarms &alarms);
 
     /// Sets up the connection to etcd. Errors: Config, System.
     /// @param port the port at which clients reach this machine
@@ -45,6 +44,8 @@ public:
     /// second.
     void look();
 
+    /// Returns false until this daemon has read the other machines' entries for the first time.
+    [[nodiscard]] bool knowsMachines() const { return m_listedAt != kNever; }
     /// Returns the address at which the other machines reach this one.
     [[nodiscard]] QUrl advertisedAddress() const { return m_address; }
     [[nodiscard]] control::LinkRow link() const;
@@ -54,13 +55,19 @@ public:
         const serving::Asker &asker, std::chrono::milliseconds timeout,
         const serving::Reply &reply);
 
+Q_SIGNALS:
+    /// Emitted when knowsMachines() becomes true.
+    void machinesListed();
+
 private:
+    void onListed();
     void publish();
     void onSaid(const election::NodeIncarnation &machine, const election::NodeStatus &status,
         const QJsonObject &detailJson);
     void noteServers(const std::vector<etcd::ServerState> &servers);
 
     const OwnMachine &m_self;
+    const mesh::Mesh &m_mesh;
     mastership::ElectionLoop &m_election;
     Peers &m_peers;
     EventLog &m_events;
@@ -70,7 +77,13 @@ private:
     std::optional<election::NodeStatus> m_status; ///< The election status to publish in etcd.
     QTimer m_publish; ///< Combines simultaneous changes into one write to etcd.
     QUrl m_address;
-    std::optional<crypto::ClusterKeys> m_keys; ///< The keys that authenticate forwarded requests.
+    /// The last entry that was written with `m_status`; empty if there is none yet.
+    QCborMap m_written;
+    Instant m_listedAt = kNever;
+    Instant m_firstWriteAt = kNever; ///< A follower writes nothing before this time.
+    /// False while machines that started together with this one may still be registering.
+    bool m_isSizeKnown = false;
+    Instant m_troubleChangedAt = Instant::min();
     /// The time at which this machine, if it is master, next checks the state of the etcd servers.
     Instant m_lookAt = Instant::min();
     bool m_isLeaving = false;
