@@ -104,7 +104,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , topology(self, mesh, peers, election, *services)
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , nearMiss(self.config.timing)
-    , pause(self, persistentSettings, peers, election, policy, events)
+    , pause(self, persistentSettings, peers, election, policy, events, fleet.get())
     , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig),
           [this] { return clusterView.status(); })
     , role({self, peers, explanations, persistentSettings, failures, change, events, election,

@@ -1,8 +1,12 @@
 #include "node/pause_orders.h"
 
+#include "control/event_names.h"
+#include "node/etcd_fleet.h"
 #include "node/node_text.h"
 
 #include <QCborArray>
+#include <QSet>
+#include <QTimer>
 
 #include <algorithm>
 #include <utility>
@@ -17,21 +21,41 @@ namespace {
 /// request timeout.
 constexpr std::chrono::seconds kPauseConfirmationTimeout{3};
 
+/// Returns the other machines that were running according to @p journal.
+QStringList peersInJournal(const storage::Journal &journal)
+{
+    QSet<QString> seen;
+    QSet<QString> stopped;
+    for (const control::EventEntry &event : journal.entries()) {
+        seen.insert(event.node);
+        const EventKind kind = control::kindOf(event);
+        if (kind == EventKind::Stopping)
+            stopped.insert(event.node);
+        else if (kind == EventKind::Started)
+            stopped.remove(event.node);
+    }
+    seen.remove(journal.node());
+    return seen.subtract(stopped).values();
+}
+
 } // namespace
 
 PauseOrders::PauseOrders(const OwnMachine &self, PersistentSettings &settings, Peers &peers,
     const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
-    EventLog &events)
+    EventLog &events, const EtcdFleet *fleet)
     : m_self(self)
     , m_persistentSettings(settings)
     , m_peers(peers)
     , m_election(election)
     , m_policy(policy)
     , m_events(events)
+    , m_fleet(fleet)
     , m_isPaused(settings.isPaused())
 {
     connect(&peers, &Peers::detailHeard, this, &PauseOrders::adoptPauseStateFromPeer);
     connect(&peers, &Peers::statusReceived, this, &PauseOrders::answer);
+    if (fleet != nullptr)
+        connect(fleet, &EtcdFleet::machinesListed, this, &PauseOrders::answer);
 }
 
 void PauseOrders::refuseAsNotMaster(
@@ -123,18 +147,70 @@ void PauseOrders::replyOncePeersConfirmPause(serving::Reply reply)
     const Duration timeout
         = std::min<Duration>(m_self.config.timing.failoverWithin, kPauseConfirmationTimeout);
     m_pendingReplies.push_back({std::move(reply), m_self.clock.now() + timeout});
+    // look() may come a second too late for a machine that has forwarded the request.
+    QTimer::singleShot(std::chrono::ceil<std::chrono::milliseconds>(timeout), Qt::PreciseTimer,
+        this, &PauseOrders::answer);
     answer();
+}
+
+/// Names a machine by its address if its id is unknown.
+QStringList PauseOrders::possibleSuccessors() const
+{
+    if (m_fleet != nullptr && !m_fleet->knowsMachines()) {
+        // Only etcd knows all machines, so the pause is unconfirmed even if none can be named.
+        const QStringList known = peersInJournal(m_events.journal());
+        return known.isEmpty() ? QStringList{u"etcd"_s} : known;
+    }
+    QStringList machines;
+    QStringList addresses;
+    for (const mesh::PeerView &peer : m_peers.machinesWithLinkState()) {
+        const bool isWitness = std::ranges::any_of(
+            m_self.config.cluster.machines, [&peer](const config::Machine &listed) {
+                return listed.uri == peer.uri && listed.role == election::MachineRole::Witness;
+            });
+        if (!isWitness && peer.id == NodeId{})
+            addresses += peer.uri.toString();
+        else if (!isWitness)
+            machines += text(peer.id);
+    }
+    const qsizetype configured = machines.size() + addresses.size();
+    // A voter can be elected even if this machine's configuration does not list it.
+    if (const election::SharedVoterSet voters = m_election.view().set) {
+        for (const election::Member &member : voters->members()) {
+            if (!member.isWitness && member.id != m_self.nodeId()
+                && !machines.contains(text(member.id)))
+                machines += text(member.id);
+        }
+    }
+    // The voter set usually supplies the ids that the links have not revealed yet.
+    return machines.size() < configured ? machines + addresses : machines;
+}
+
+QStringList PauseOrders::unconfirmedMachines() const
+{
+    QStringList machines = m_isPaused ? possibleSuccessors() : QStringList();
+    // A machine stores the pause, so its confirmation remains valid after it has disconnected.
+    machines.removeIf([this](const QString &name) {
+        const NodeId id{name.toStdString()};
+        const HeardPeer *peer = m_peers.find(id);
+        return peer != nullptr && peer->status.paused
+            && (m_peers.isUp(id)
+                || !m_persistentSettings.current().pause.isNewerThan(peer->detail.pause));
+    });
+    for (const auto &[id, peer] : m_peers.all()) {
+        if (m_peers.isUp(id) && peer.status.paused != m_isPaused)
+            machines += text(id);
+    }
+    machines.removeDuplicates();
+    machines.sort();
+    return machines;
 }
 
 void PauseOrders::answer()
 {
     if (m_pendingReplies.empty())
         return;
-    QCborArray unconfirmed;
-    for (const auto &[id, peer] : m_peers.all()) {
-        if (m_peers.isUp(id) && peer.status.paused != m_isPaused)
-            unconfirmed.append(text(id));
-    }
+    const QCborArray unconfirmed = QCborArray::fromStringList(unconfirmedMachines());
     const Instant now = m_self.clock.now();
     QCborMap answer{{u"paused"_s, m_isPaused}};
     if (!unconfirmed.isEmpty())

@@ -10,6 +10,8 @@
 
 namespace clustd::node {
 
+class EtcdFleet;
+
 /// Manages the pause of the cluster, during which clustd runs no elections and restarts no services
 /// (rule C4). An operator requests the pause on the master, and status messages propagate it to the
 /// other machines. The pause lasts until an operator resumes the cluster or the pause expires.
@@ -18,10 +20,10 @@ class PauseOrders : public QObject
 {
     Q_OBJECT
 public:
-    /// All references must outlive this object.
+    /// All references must outlive this object. @p fleet is null unless etcd elects the master.
     PauseOrders(const OwnMachine &self, PersistentSettings &settings, Peers &peers,
         const mastership::ElectionLoop &election, const mastership::PolicyLoop &policy,
-        EventLog &events);
+        EventLog &events, const EtcdFleet *fleet);
 
     [[nodiscard]] bool isOn() const { return m_isPaused; }
 
@@ -31,15 +33,19 @@ public:
     /// Ends the pause if it has expired. Then calls answer() to send any replies that are due. Call
     /// it about once a second.
     void look();
-    /// Replies to the pending pause and resume requests once all reachable peers have confirmed the
-    /// new state, or after a timeout.
+    /// Replies to the pending pause and resume requests once no machine is unconfirmed, or after a
+    /// timeout.
     void answer();
+    /// Returns the connected machines that have not confirmed the current state. During a pause,
+    /// it also returns the possible successors that are not connected.
+    [[nodiscard]] QStringList unconfirmedMachines() const;
 
 Q_SIGNALS:
     /// Emitted when the pause begins or ends, and when its reason or expiry time changes.
     void changed(bool isOn);
 
 private:
+    [[nodiscard]] QStringList possibleSuccessors() const;
     void refreshPauseState();
     void adoptPauseStateFromPeer(const NodeId &machine);
     void replyOncePeersConfirmPause(serving::Reply reply);
@@ -60,6 +66,7 @@ private:
     const mastership::ElectionLoop &m_election;
     const mastership::PolicyLoop &m_policy;
     EventLog &m_events;
+    const EtcdFleet *m_fleet;
     bool m_isPaused;
     std::vector<PendingReply> m_pendingReplies;
 };

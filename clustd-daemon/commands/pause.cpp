@@ -48,9 +48,9 @@ Command pauseCommand()
           u"restarted. A service that you stop stays stopped until you start it or run "
           u"'clustd resume'. Manual switchovers still work, and a master that loses its "
           u"lease still stops its services. Actions that have already begun are completed "
-          u"first. The command returns when every connected machine has confirmed the "
-          u"pause. After 3 s, it returns anyway and lists the machines that have not "
-          u"confirmed."_s,
+          u"first. The command returns when every machine that is connected or could "
+          u"take over has confirmed the pause. After at most 3 s, it succeeds anyway and lists "
+          u"the machines that have not confirmed."_s,
         .options = {{u"for"_s, u"Resume automatically after this time, e.g. 1h."_s, u"TIME"_s},
             {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s}},
         .run = executePause};

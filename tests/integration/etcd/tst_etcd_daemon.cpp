@@ -77,6 +77,16 @@ private Q_SLOTS:
         const int second = fleet.waitForMaster(std::chrono::milliseconds(kWait), other);
         QVERIFY(second >= 0);
         QTRY_VERIFY_WITH_TIMEOUT(states(fleet, second).contains(u"unreachable"_s), kWait);
+
+        // A request is forwarded under the current secret, and a dead machine fails no pause.
+        const int follower = 3 - other - second;
+        for (const int i : {second, follower}) {
+            fleet.replaceInConfig(i, kSecret, kOtherSecret);
+            QCOMPARE(fleet.command(i, {u"reload"_s}).code, 0);
+        }
+        const CommandResult paused = fleet.command(follower, {u"pause"_s, u"--json"_s});
+        QVERIFY2(paused.code == 0, paused.err.constData());
+        QVERIFY(paused.json().value(u"unconfirmed"_s).toArray().contains(fleet.id(other)));
         QCOMPARE(fleet.judge(), QString());
     }
 
@@ -189,8 +199,6 @@ private Q_SLOTS:
         QCOMPARE(fleet.waitForMaster(), master);
         QCOMPARE(fleet.runs().size(), std::size_t(1));
 
-        // A pause waits only for the machines that the new daemon has already heard of.
-        QTRY_COMPARE_WITH_TIMEOUT(states(fleet, master).count(u"follower"_s), 1, kWait);
         const CommandResult paused = fleet.command(1 - master, {u"pause"_s});
         QVERIFY2(paused.code == 0, paused.err.constData());
         QVERIFY(fleet.status(1 - master)[u"paused"_s].toBool());

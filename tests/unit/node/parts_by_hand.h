@@ -12,8 +12,8 @@ namespace clustd::node {
 class PartsByHand
 {
 public:
-    explicit PartsByHand(const QByteArray &settings = {})
-        : m_setup(setup(settings))
+    explicit PartsByHand(const QByteArray &settings = {}, const QByteArray &yaml = config::kSample)
+        : m_setup(setup(settings, yaml))
         , parts(
               m_setup, stored(), clock, [](const config::Config &, QStringList &) { return false; })
     {
@@ -43,10 +43,10 @@ public:
     test::HandClock clock;
 
 private:
-    static Setup setup(const QByteArray &settings)
+    static Setup setup(const QByteArray &settings, const QByteArray &yaml)
     {
         Setup setup;
-        setup.config = *config::parseConfig(config::kSample, QStringLiteral("/etc/c.yml")).config;
+        setup.config = *config::parseConfig(yaml, QStringLiteral("/etc/c.yml")).config;
         setup.incarnation = Incarnation{1};
         setup.services = std::make_unique<test::FakeServices>();
         auto store = std::make_unique<test::SilentStore>();

@@ -39,6 +39,35 @@ private Q_SLOTS:
         QCOMPARE(machine.events(), (QStringList{u"paused"_s, u"resumed"_s}));
     }
 
+    void aPauseAwaitsSuccessorsThatAreNotConnected()
+    {
+        node::PartsByHand machine;
+        const node::PauseOrders &pause = machine.parts.pause;
+        QCOMPARE(pause.unconfirmedMachines(), QStringList());
+        machine.hear("cm-2", "follower", pauseOf(Term{5}, true));
+        QCOMPARE(pause.unconfirmedMachines(), QStringList{u"cm-3"_s});
+        machine.hear("cm-3", "follower", pauseOf(Term{4}, true)); // It may have expired since.
+        QCOMPARE(pause.unconfirmedMachines(), QStringList{u"cm-3"_s});
+        machine.hear("cm-3", "follower", pauseOf(Term{5}, true));
+        QCOMPARE(pause.unconfirmedMachines(), QStringList());
+    }
+
+    void aPauseIsUnconfirmedUntilEtcdHasListedTheMachines()
+    {
+        node::PartsByHand machine({},
+            config::kSample.left(config::kSample.indexOf("  machines:"))
+                + "  election: etcd\n  etcd: {endpoints: ['http://127.0.0.1:2379']}\n");
+        node::Components &p = machine.parts;
+        p.persistentSettings.modifyAndSave(
+            [](storage::Settings &kept) { kept.pause = pauseOf(Term{5}, true); });
+        p.pause.look();
+        QCOMPARE(p.pause.unconfirmedMachines(), QStringList{u"etcd"_s});
+        storage::Journal other(u"cm-2"_s);
+        other.append(u"started"_s, Term{5});
+        p.events.journal().merge(other.node(), {other.entries().back()});
+        QCOMPARE(p.pause.unconfirmedMachines(), QStringList{u"cm-2"_s});
+    }
+
     void withoutAMasterNobodyPauses()
     {
         node::PartsByHand machine;
