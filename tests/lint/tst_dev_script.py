@@ -75,6 +75,14 @@ class TestDevScript(unittest.TestCase):
         self.assertRegex(self.demo(), r"(?s)sudo apt-get install .*the demo")
         self.assertNotIn("apt-get", self.calls())
 
+    def test_neither_a_failing_apt_nor_a_broken_clang_ends_the_build(self):
+        self.add_apt_and_sudo_with_password()
+        self.stand_in("id", "echo 0")
+        self.stand_in("apt-get", "echo no network; exit 100")
+        self.stand_in("clang++", "exit 1")
+        self.assertRegex(self.demo(), r"(?s)no network.*the demo")
+        self.assertIn("COMPILER=g++", self.calls())
+
     def test_cmake_names_all_missing_libraries(self):
         hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("Qt6", "OpenSSL", "yaml-cpp", "PkgConfig")]
         (self.top / "CMakeLists.txt").write_text(
