@@ -592,6 +592,7 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
         && m_options.force != ForcedLeaveMode::EvenWithoutApproval)
         return fail(m_progressFile.failure({ErrorCode::System, {}, u"a service does not work"_s,
             u"fix the service, or add --force to leave the cluster anyway"_s}));
+    releaseReplacedUnits(m_config);
     QFile::remove(NewConfigFile::joinNoteOf(m_config.file));
     if (QFile::exists(m_config.file)) {
         QFile::remove(outcome.renamedConfigPath);

@@ -1,6 +1,7 @@
 #include "provisioning/give_back.h"
 
 #include "drivers/check_only/check_settings.h"
+#include "drivers/contract/unit_replacement.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/keepalived.h"
 
@@ -25,6 +26,11 @@ QString describeHandBack(const drivers::DriverConfig &driver, const Result<QStri
 {
     return driver.type->describe(driver)
         + (result ? u' ' + *result : u" does NOT work: "_s + result.error().text());
+}
+
+const drivers::ReplacesSystemdUnit *unitReplacementOf(const drivers::DriverConfig &driver)
+{
+    return dynamic_cast<const drivers::ReplacesSystemdUnit *>(&driver.type->provisioning());
 }
 
 } // namespace
@@ -108,6 +114,26 @@ bool restoreServiceStates(const config::Config &config, const QJsonObject &state
         report(describeHandBack(driver, result));
     }
     return haveAllSucceeded;
+}
+
+Result<void> claimReplacedUnits(const config::Config &config)
+{
+    if (config.cluster.role == election::MachineRole::Witness)
+        return {};
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        const auto *hooks = unitReplacementOf(driver);
+        if (Result<void> claimed = hooks ? hooks->claimUnit(driver) : Result<void>(); !claimed)
+            return claimed;
+    }
+    return {};
+}
+
+void releaseReplacedUnits(const config::Config &config)
+{
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        if (const auto *hooks = unitReplacementOf(driver))
+            hooks->releaseUnit(driver);
+    }
 }
 
 void keepServicesStopped(const config::Config &config, const ProgressCallback &report)

@@ -36,4 +36,8 @@ void keepServicesStopped(const config::Config &config, const ProgressCallback &r
 /// every former member knows. Call it after clustd has stopped, and before the database starts.
 void closeDatabaseToCluster(const config::Config &config, const ProgressCallback &report);
 
+/// Claims the systemd units whose services the drivers run themselves. Errors: System.
+[[nodiscard]] Result<void> claimReplacedUnits(const config::Config &config);
+void releaseReplacedUnits(const config::Config &config);
+
 } // namespace clustd::provisioning

@@ -1,6 +1,7 @@
 #include "provisioning/host_setup.h"
 
 #include "provisioning/driver_hooks.h"
+#include "provisioning/give_back.h"
 #include "provisioning/keepalived_restart_policy.h"
 #include "provisioning/membership.h"
 #include "provisioning/programs.h"
@@ -167,6 +168,8 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
         // would stop the service.
         const bool isCurrent = m_progressRecord.value(u"starting"_s).toBool() && daemon.isRunning();
         Result<void> started = installDropIns(config, m_instance);
+        if (started)
+            started = claimReplacedUnits(config);
         if (started && !daemon.isRunning())
             started = m_progressRecord.saveProgress({{u"starting"_s, true}});
         if (started)
@@ -187,7 +190,9 @@ Result<void> HostSetup::start(const config::Config &config, DaemonAccess &daemon
 
 Result<void> HostSetup::startClustdAfterSetup(const config::Config &config) const
 {
-    const Result<void> installed = installDropIns(config, m_instance);
+    Result<void> installed = installDropIns(config, m_instance);
+    if (installed)
+        installed = claimReplacedUnits(config);
     return installed ? enableAndStartClustdUnit(m_instance, RestartIfRunning::No) : installed;
 }
 

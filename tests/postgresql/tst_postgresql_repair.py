@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Is a former primary repaired by the cheaper method, even if the archive has a newer timeline?
+"""Is a former primary repaired by the cheaper method, even if the archive has a newer timeline? Does it keep its log?
 
 tst_postgresql_repair.py CLUSTD    exit code 77: not without root, or without PostgreSQL"""
 
@@ -23,7 +23,8 @@ class TestRepair(ThreeMachines):
         subprocess.run(first.enter(first.programs / "pg_resetwal", "--wal-segsize=1", first.data, user="postgres"), check=True, capture_output=True)
         with open(first.data / "postgresql.auto.conf", "a", encoding="utf-8") as file:
             file.write(f"archive_mode = on\narchive_command = 'cp %p {self.archive}/new$$ && mv {self.archive}/new$$ {self.archive}/%f'\n"
-                       f"restore_command = 'cp {self.archive}/%f %p 2>/dev/null'\n")
+                       f"restore_command = 'cp {self.archive}/%f %p 2>/dev/null'\n"
+                       "logging_collector = on\nlog_directory = 'messages'\nlog_filename = 'server.log'\n")
         self.start()
 
     @staticmethod
@@ -34,6 +35,8 @@ class TestRepair(ThreeMachines):
     def diverge(self, primary, replica):
         """The primary writes a row and a checkpoint that the replica lacks, and loses power."""
         self.await_replica(primary)
+        for machine in primary, replica:
+            machine.ask(f"DO $$BEGIN RAISE LOG 'written in {machine.data}'; END$$")
         primary.refuse(replica)
         primary.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_replication")
         until("the end of replication", lambda: primary.follower_count() == 0)
@@ -50,6 +53,9 @@ class TestRepair(ThreeMachines):
         self.await_replica(primary)
         self.assertEqual(machine.ask("SELECT count(*) FROM written"), "0")
         self.assertEqual(machine.ask("SHOW recovery_target_timeline"), "latest")
+        server_log = "".join(file.read_text() for file in (machine.data / "messages").iterdir())
+        self.assertIn(f"written in {machine.data}", server_log)
+        self.assertNotIn(f"written in {primary.data}", server_log)
         return (machine.folder / "log").read_text()[logged:]
 
     def test_a_former_primary_rejoins(self):

@@ -112,8 +112,37 @@ def an_upgrade_replaces_only_an_unedited_drop_in(lab):
         check(f"the drop-in: {host.read(path)}", host.read(path) == after)
 
 
+def a_unit_of_any_name_is_replaced_and_restored(lab):
+    """A script hides the first host's data directory. The second host's unit is enabled, but stopped. Both provide the socket directory."""
+    first, second = lab.hosts
+    data, server = "/opt/db/moved", f"/usr/lib/postgresql/{hosts.VERSION}/bin/postgres"
+    first.write("/etc/start-store", f"exec {server} -D {data}\n")
+    second.write("/etc/store.env", f'PGDATA="{data}/"\n')
+    for host, start in (first, "/bin/sh /etc/start-store"), (second, f"{server}\nEnvironmentFile=/etc/store.env"):
+        host.write("/etc/systemd/system/store.service", f"{NO_EARLY_UNITS}[Service]\nType=notify\nUser=postgres\nRestart=always\nExecStart={start}\n"
+                                                        "RuntimeDirectory=postgresql store/sockets\nRuntimeDirectoryMode=2750\n[Install]\nWantedBy=multi-user.target\n")
+        expect(host, f"{PROGRAMS}/pg_ctl -D {DATA} stop || true; rm -rf /run/postgresql; systemctl enable store")
+    expect(first, f"{PROGRAMS}/initdb --no-sync --wal-segsize=1 {data}; chmod a+r /etc/start-store; systemctl start store; {PSQL} 'CREATE TABLE orders (id int)'")
+    is_released = "test ! -e /etc/systemd/system/store.service.d"
+    is_restored = f"{WRITE}; systemctl is-active store; systemctl is-enabled store; {is_released}"
+    make_read_only_for_clustd(first, data)
+    expect(first, f"{INIT} --postgresql {data} --yes", 1, "store.service will be started by clustd")
+    expect(first, is_restored)
+    remove_obstacle(first)
+
+    expect(first, f"{INIT} --postgresql {data} --yes; {WRITE}")
+    expect(second, invite(first) + " --yes")
+    until("the base backup", lambda: run(second, f"{PSQL} 'TABLE orders'").stdout)
+    expect(second, "stat -c %U:%a /run/postgresql /run/store /run/store/sockets | xargs", text="postgres:750 root:755 postgres:750")
+    for host in lab.hosts:
+        expect(host, "systemctl show -P ActiveState,UnitFileState store | xargs", text="inactive disabled")
+    expect(first, f"clustd leave --all --yes; {is_restored}")
+    expect(second, f"{is_released}; systemctl is-enabled store", 1, "disabled")
+
+
 STORY = [set_up, units_and_addresses_return_to_their_states, a_killed_init_resumes_and_returns_the_database_to_its_unit,
-         a_database_without_a_unit_gets_its_options_back, the_files_may_be_anywhere, an_upgrade_replaces_only_an_unedited_drop_in, leave_announces_the_restart]
+         a_database_without_a_unit_gets_its_options_back, the_files_may_be_anywhere, an_upgrade_replaces_only_an_unedited_drop_in, leave_announces_the_restart,
+         a_unit_of_any_name_is_replaced_and_restored]
 
 if __name__ == "__main__":
     parser = steps.parser(__doc__, STORY)

@@ -57,6 +57,7 @@ BaseBackupJob::BaseBackupJob(PostgresqlSettings settings,
     , m_childSpecFactory(std::move(spec))
     , m_applicationName(u"clustd-copy-"_s + scope.node)
     , m_driverName(std::move(driver))
+    , m_logKeeper(m_settings, persistentState, scope, m_driverName)
     , m_toolRunner(this)
     , m_oldDataCleanupRunner(this)
     , m_retryTimer(this)
@@ -157,6 +158,7 @@ void BaseBackupJob::prepareDirectories()
             {u"a PostgreSQL server is still running in "_s + m_settings.dataDirectory});
         return;
     }
+    m_logKeeper.restore();
     m_sessionToMaster.runQuery(queries::tablespaceLayout(), 30s,
         [this](const Result<BaseBackupDirectories::PrimaryLayout> &layout) {
             if (!m_isRunning || m_isCancelled)
@@ -280,6 +282,7 @@ void BaseBackupJob::detectChecksumFailure()
 
 void BaseBackupJob::installBackup()
 {
+    m_logKeeper.removeFromBackup(m_directories->stagingDirectory());
     if (!m_isOldDataMovedAway && !tryMoveOldDataAside(true))
         return;
     if (const Result<void> installed = m_directories->installStagedBackup(); !installed) {
@@ -320,6 +323,8 @@ bool BaseBackupJob::tryMoveOldDataAside(bool hasRoom)
     Result<void> done;
     if (hasRoom && m_localDataState != LocalDataState::MissingOrBehind
         && m_localDataState != LocalDataState::Absent && m_directories->canPreserveOldData()) {
+        // A log that cannot be set aside is preserved with the old data.
+        static_cast<void>(m_logKeeper.setAside());
         const Result<QString> preservedPath = m_directories->preserveOldData();
         if (preservedPath)
             m_preservedOldDataPath = *preservedPath;

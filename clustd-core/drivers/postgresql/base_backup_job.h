@@ -4,6 +4,7 @@
 #include "drivers/postgresql/base_backup_directories.h"
 #include "drivers/postgresql/postgresql_settings.h"
 #include "drivers/postgresql/repair_problem.h"
+#include "drivers/postgresql/server_log_keeper.h"
 #include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
@@ -120,6 +121,7 @@ private:
     /// The application_name by which this base backup is found in the master's statistics views.
     const QString m_applicationName;
     const QString m_driverName;
+    const ServerLogKeeper m_logKeeper;
     MasterEndpoint m_masterEndpoint;
     LocalDataState m_localDataState = LocalDataState::MissingOrBehind;
     std::optional<BaseBackupDirectories> m_directories;

@@ -15,14 +15,6 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-bool leadToSameDirectory(const QString &first, const QString &second)
-{
-    std::error_code ignored;
-    return QDir::cleanPath(first) == QDir::cleanPath(second)
-        || std::filesystem::equivalent(QFile::encodeName(first).toStdString(),
-            QFile::encodeName(second).toStdString(), ignored);
-}
-
 DataStamp readStampOrNone(const DataDirectory &data)
 {
     return DataStamp::read(data).value_or(DataStamp());
@@ -66,6 +58,14 @@ Result<void> refuseStaleDirectory(const DataDirectory &own, const DataDirectory 
 }
 
 } // namespace
+
+bool leadToSameDirectory(const QString &first, const QString &second)
+{
+    std::error_code ignored;
+    return QDir::cleanPath(first) == QDir::cleanPath(second)
+        || std::filesystem::equivalent(QFile::encodeName(first).toStdString(),
+            QFile::encodeName(second).toStdString(), ignored);
+}
 
 QString readDifferingDataDirectory(const PostgresqlSettings &settings)
 {

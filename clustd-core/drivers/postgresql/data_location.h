@@ -6,6 +6,9 @@
 
 namespace clustd::drivers {
 
+/// Whether the paths are equal, or reach one directory through links or mounts.
+[[nodiscard]] bool leadToSameDirectory(const QString &first, const QString &second);
+
 /// Guards against an incomplete move of the data directory. A move leaves two copies on one
 /// machine, and a start in the stale one would lose the commits that only the other has.
 ///

@@ -74,6 +74,11 @@ DirectoryEntries classifyEntries(
     return entries;
 }
 
+bool isDatabaseEntry(const QString &name)
+{
+    return isNameOfDatabaseEntry(name, StorageKind::Data);
+}
+
 QString findSeparateWalDirectory(const QString &dataDirectory)
 {
     const QFileInfo wal(dataDirectory + u"/pg_wal"_s);

@@ -24,6 +24,9 @@ struct DirectoryEntries
 [[nodiscard]] DirectoryEntries classifyEntries(
     const QString &directory, StorageKind kind, const std::optional<Account> &owner);
 
+/// Whether @p name, in a data directory, is one of PostgreSQL's own files or directories.
+[[nodiscard]] bool isDatabaseEntry(const QString &name);
+
 /// Returns the resolved path of pg_wal if it is a symbolic link or a mount point, and otherwise an
 /// empty string.
 [[nodiscard]] QString findSeparateWalDirectory(const QString &dataDirectory);

@@ -213,7 +213,10 @@ QStringList LocalServer::recentLogLines() const
                              .absoluteFilePath(current.section(u'\n', 0, 0).section(u' ', 1));
     const Result<QByteArray> tail
         = readUntrustedFileEnd(path, settings().ownerAccount, FileEnd::Tail, kLogTailBytes);
-    return QString::fromUtf8(tail.value_or(QByteArray())).split(u'\n', Qt::SkipEmptyParts);
+    // The file may also have the errors of earlier runs, such as those that led to a repair.
+    return QString::fromUtf8(tail.value_or(QByteArray()))
+        .section(u"starting PostgreSQL "_s, -1)
+        .split(u'\n', Qt::SkipEmptyParts);
 }
 
 /// Returns the last FATAL or PANIC line, which gives the reason why the server exited.

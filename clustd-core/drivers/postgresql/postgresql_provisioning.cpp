@@ -1,9 +1,11 @@
 #include "drivers/postgresql/postgresql_provisioning.h"
 
 #include "drivers/contract/system_programs.h"
+#include "drivers/contract/unit_replacement.h"
 #include "drivers/postgresql/data_location.h"
 #include "drivers/postgresql/local_database.h"
 #include "drivers/postgresql/network_exposure.h"
+#include "drivers/postgresql/server_units.h"
 #include "drivers/postgresql/standalone_server.h"
 #include "drop_in.h"
 #include "reload_drop_in.h"
@@ -48,7 +50,7 @@ QString disableRoleAndDescribe(const StandaloneServer &server)
               .arg(disabled.error().what);
 }
 
-class PostgresqlProvisioning final : public TypeProvisioning
+class PostgresqlProvisioning final : public TypeProvisioning, public ReplacesSystemdUnit
 {
 public:
     [[nodiscard]] std::optional<InitOption> initCommandOption() const override
@@ -97,6 +99,16 @@ public:
             = {"ec1de3a839fa740f776078a599d24541a2d6fcb5552cbdb685172483c6c9feab",
                 "e92995baa2e710710bf4222bcab0e64c5f77fbae363c58cc1767c566724387a5",
                 "07f2f5b12e27ed67dffa680ab644f16366c66b26aa8857b73c70f7747765410b"}};
+    }
+
+    [[nodiscard]] Result<void> claimUnit(const DriverConfig &driver) const override
+    {
+        return ServerUnits(driver.own.as<PostgresqlSettings>()).claim();
+    }
+
+    void releaseUnit(const DriverConfig &driver) const override
+    {
+        ServerUnits(driver.own.as<PostgresqlSettings>()).release();
     }
 
     void cleanUpAfterAdoptingService(const DriverConfig &driver) const override

@@ -8,6 +8,7 @@
 #include "drivers/postgresql/postgresql_provisioning.h"
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/server_units.h"
 #include "drivers/postgresql/settings_validator.h"
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/postgresql/wal_archive_directories.h"
@@ -171,7 +172,7 @@ public:
             = pgSettings.configFileOutsideDataDirectory.isEmpty() ? u"data_dir"_s : u"cluster"_s;
         QList<ExclusiveResource> resources{ownedPath(pgSettings.dataDirectory, key),
             {ExclusiveResource::Kind::Port, QString::number(pgSettings.port), u"port"_s}};
-        if (const QString unit = packagedSystemdUnit(pgSettings); !unit.isEmpty())
+        if (const QString unit = ServerUnits(pgSettings).packagedUnit(); !unit.isEmpty())
             resources += ExclusiveResource{ExclusiveResource::Kind::Unit, unit, key};
         return resources;
     }
@@ -211,8 +212,8 @@ public:
         for (const char *program : {"postgres", "psql", "pg_basebackup", "pg_rewind"}) {
             const QString path = pgSettings.binDirectory + u'/' + QString::fromLatin1(program);
             if (!QFileInfo(path).isExecutable())
-                return {finding(Health::Fault, path + u" is missing"_s,
-                    u"install PostgreSQL, such as with apt-get install postgresql"_s)};
+                return {finding(
+                    Health::Fault, path + u" is missing"_s, installationRemedy(pgSettings))};
         }
         if (const QString missing = pgSettings.pathValidationError(); !missing.isEmpty())
             return {finding(
@@ -231,14 +232,8 @@ public:
             if (const Result<void> checked = checkIsDatabaseOrEmpty(directory); !checked)
                 return {finding(Health::Fault, checked.error().what, checked.error().remedy)};
         }
-        if (const QString unit = packagedSystemdUnit(pgSettings);
-            !unit.isEmpty() && InstallationLocator().isUnitEnabled(unit)) {
-            Finding enabled = finding(Health::Fault,
-                unit + u" is enabled: systemd starts the server at boot, whoever is master"_s,
-                u"run 'systemctl disable %1' on every machine"_s.arg(unit));
-            enabled.enabledUnit = unit;
-            return {enabled};
-        }
+        if (QList<Finding> enabled = examineUnits(driver, scope); !enabled.isEmpty())
+            return enabled;
         for (const QString &path : pathsNeedingWriteAccess(pgSettings)) {
             if (!QFileInfo::exists(path)
                 || ::access(QFile::encodeName(path).constData(), W_OK) == 0)
@@ -305,15 +300,37 @@ private:
                u"restart clustd"_s.arg(path);
     }
 
-    /// Returns the systemd unit that would start this server without clustd; empty if none is
-    /// known.
-    static QString packagedSystemdUnit(const PostgresqlSettings &pgSettings)
+    static QString installationRemedy(const PostgresqlSettings &pgSettings)
     {
-        // The path has the form "/etc/postgresql/15/main/postgresql.conf".
-        return pgSettings.configFileOutsideDataDirectory.isEmpty()
-            ? InstallationLocator::redHatSystemdUnit(pgSettings.dataDirectory)
-            : u"postgresql@%1.service"_s.arg(
-                pgSettings.configFileOutsideDataDirectory.section(u'/', 3, 4).replace(u'/', u'-'));
+        if (pgSettings.configFileOutsideDataDirectory.isEmpty())
+            return u"install PostgreSQL's server package, or set the driver's bin_dir"_s;
+        if (QFileInfo::exists(u"/etc/debian_version"_s) && !QFileInfo::exists(u"/var/lib/pgsql"_s))
+            return u"install PostgreSQL, such as with apt-get install postgresql"_s;
+        return u"only Debian's packages have clusters named VERSION/NAME. Give the data directory, "
+               u"such as /var/lib/pgsql/%1/data, to --postgresql or as the driver's data_dir"_s.arg(
+                   pgSettings.configFileOutsideDataDirectory.section(u'/', 3, 3));
+    }
+
+    /// Returns a fault for each unit that starts the server at boot.
+    static QList<Finding> examineUnits(const DriverConfig &driver, const ProcessScope &scope)
+    {
+        const ServerUnits units(driver.own.as<PostgresqlSettings>());
+        // The runner's frequent checks do not search for units. One that an earlier release has
+        // left enabled everywhere would otherwise leave an upgraded cluster without a master.
+        if (scope.isInRunner && !units.isKnownUnitEnabled())
+            return {};
+        const QStringList enabled = units.findEnabledUnits();
+        QList<Finding> faults;
+        faults.reserve(enabled.size());
+        for (const QString &unit : enabled)
+            faults += Finding{.subject = u"driver"_s,
+                .health = Health::Fault,
+                .what
+                = u"%1: %2 is enabled: systemd starts the server at boot, whoever is master"_s.arg(
+                    driver.name, unit),
+                .remedy = u"run 'systemctl disable %1' on every machine"_s.arg(unit),
+                .enabledUnit = unit};
+        return faults;
     }
 
     static QString readArchiveCommand(const PostgresqlSettings &pgSettings)

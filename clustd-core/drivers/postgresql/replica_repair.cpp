@@ -36,6 +36,7 @@ ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirec
     , m_sessionToMaster(master)
     , m_childSpecFactory(spec)
     , m_driverName(driver)
+    , m_logKeeper(settings, persistentState, scope, driver)
     , m_rewindRunner(driver, this)
     , m_retryTimer(this)
     , m_baseBackup(settings, persistentState, master, spec, scope, driver, this)
@@ -68,8 +69,10 @@ void ReplicaRepair::cancel()
 void ReplicaRepair::finish(bool isRepaired)
 {
     m_retryTimer.stop();
-    if (std::exchange(m_isRunning, false))
-        Q_EMIT ended(isRepaired);
+    if (!std::exchange(m_isRunning, false))
+        return;
+    m_logKeeper.restore();
+    Q_EMIT ended(isRepaired);
 }
 
 void ReplicaRepair::retryAfter(std::chrono::milliseconds after, const std::function<void()> &what)
@@ -135,6 +138,10 @@ ChildSpec ReplicaRepair::rewindCommand() const
 /// records. pg_rewind must go back at least to this position.
 void ReplicaRepair::planRewind(quint64 divergence)
 {
+    // Even the dry run fails if the log directory is a symbolic link.
+    if (const Result<void> moved = m_logKeeper.setAside(); !moved)
+        return fallBackToBaseBackup(
+            u"it would delete the server's log, and "_s + moved.error().what);
     m_rewindRunner.start(
         rewindCommand(), RewindRun::Mode::Plan, [this, divergence](const Result<RewindPlan> &plan) {
             if (m_isCancelled) {
@@ -207,13 +214,17 @@ void ReplicaRepair::takeBaseBackupInPlaceOfRewind(const QString &reason)
 
 void ReplicaRepair::runRewind()
 {
-    if (const Result<void> marked = m_persistentState.markDataUnusable(); !marked) {
+    Result<void> marked = m_logKeeper.recordRewindStart();
+    if (marked)
+        marked = m_persistentState.markDataUnusable();
+    if (!marked) {
         Q_EMIT problemOccurred(RepairProblem::fromError(marked.error()));
         retryAfter(kRewindRetryDelay, [this] { runRewind(); });
         return;
     }
     m_rewindRunner.start(
         rewindCommand(), RewindRun::Mode::Rewind, [this](const Result<RewindPlan> &done) {
+            m_logKeeper.restore();
             if (m_isCancelled)
                 finish(false);
             else if (done)

@@ -73,6 +73,7 @@ private:
     SqlSession &m_sessionToMaster;
     const BaseBackupJob::ChildSpecFactory m_childSpecFactory;
     const QString m_driverName;
+    const ServerLogKeeper m_logKeeper;
     MasterEndpoint m_masterEndpoint;
     bool m_hasBegunAsRewind = false;
     bool m_isRunning = false;

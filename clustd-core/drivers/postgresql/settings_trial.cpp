@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/server_options.h"
 #include "drivers/postgresql/server_parameters.h"
+#include "drivers/postgresql/socket_directories.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/scoped_file_system_user.h"
 #include "util/read_file.h"
@@ -27,10 +28,10 @@ constexpr auto kSharedMemorySizeSetting = "shared_memory_size"_L1;
 /// Checks what the trial cannot, because the running server holds these resources.
 QString describeMissingResource(const ServerConfig &config, const DataDirectory &data)
 {
-    const QStringList sockets = config.value(u"unix_socket_directories"_s).split(u',');
-    for (const QString &entry : sockets) {
-        const QString directory = entry.trimmed();
-        if (directory.startsWith(u'/') && data.hasData() && !QFileInfo::exists(directory))
+    const QStringList sockets = listSocketDirectories(config);
+    for (const QString &directory : sockets) {
+        if (findReservedRuntimeDirectory(directory).isEmpty() && data.hasData()
+            && !QFileInfo::exists(directory))
             return u"unix_socket_directories names %1, which does not exist"_s.arg(directory);
     }
     if (config.value(u"huge_pages"_s).toLower() == u"on" && !config.contains(u"huge_page_size"_s)

@@ -1,10 +1,11 @@
 #include "drivers/postgresql/standalone_server.h"
 
-#include "drivers/contract/driver_type.h"
 #include "drivers/contract/system_programs.h"
 #include "drivers/contract/type_provisioning.h"
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_config.h"
+#include "drivers/postgresql/server_units.h"
+#include "drivers/postgresql/socket_directories.h"
 #include "drivers/postgresql/untrusted_files.h"
 #include "util/read_file.h"
 
@@ -38,12 +39,8 @@ QString serviceWithMainProcess(pid_t pid)
 StandaloneServer::StandaloneServer(const DriverConfig &driver)
     : m_settings(driver.own.as<PostgresqlSettings>())
     , m_directory(m_settings.dataDirectory, m_settings.ownerAccount)
+    , m_systemdUnit(ServerUnits(m_settings).findUnit())
 {
-    const QList<ExclusiveResource> resources = driver.type->owned(driver.own);
-    for (const ExclusiveResource &resource : resources) {
-        if (resource.kind == ExclusiveResource::Kind::Unit)
-            m_systemdUnit = resource.name;
-    }
 }
 
 QJsonObject StandaloneServer::captureState() const
@@ -128,6 +125,9 @@ Result<void> StandaloneServer::startAsPrimary() const
         done = enableDebianAutoStart();
     if (!done)
         return fail(done.error());
+    // A unit with RemainAfterExit= is still active, so a start would have no effect.
+    if (hasSystemdUnit() && startConfPath().isEmpty() && !m_directory.isServerRunning())
+        static_cast<void>(systemctl({u"stop"_s, m_systemdUnit}));
     if (!hasSystemdUnit())
         done = startWithPgCtl();
     else if (startConfPath().isEmpty())
@@ -214,6 +214,7 @@ Result<QString> StandaloneServer::startWithPgCtl(const QJsonObject &state) const
 {
     if (m_directory.isServerRunning())
         return {};
+    createSocketDirectories(m_settings, readServerConfig(m_settings));
     QString log = state[u"log"_s].toString();
     if (log.isEmpty() || !runAsOwner({u"test"_s, u"-w"_s, log}))
         log = m_directory.path() + u"/postmaster.log"_s;

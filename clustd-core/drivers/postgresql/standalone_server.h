@@ -17,7 +17,7 @@ class StandaloneServer
 public:
     explicit StandaloneServer(const DriverConfig &driver);
 
-    /// Whether the distribution has a systemd unit for this server.
+    /// Whether there is a systemd unit for this server.
     [[nodiscard]] bool hasSystemdUnit() const { return !m_systemdUnit.isEmpty(); }
 
     /// Returns how the server was started, if it runs, and whether it starts at boot.

@@ -200,6 +200,19 @@ private Q_SLOTS:
             timer.elapsed() > 2700); // The delays are 1 s and 2 s. A busy host only adds to them.
     }
 
+    void theLogDoesNotMoveAwayWithDivergedData()
+    {
+        QVERIFY(QDir().mkdir(at(u"data/log"_s)));
+        write(u"data/log/Mon.log"_s, "own");
+        write(u"data/PG_VERSION"_s, "15");
+        write(u"pg_rewind.error"_s, "failed");
+        write(u"pg_basebackup.go"_s, {});
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        QTRY_COMPARE(m_ended->size(), 1);
+        QCOMPARE(runsOf(u"pg_basebackup"_s), 1);
+        QCOMPARE(m_data->readFile(u"log/Mon.log"_s), "own"_ba);
+    }
+
     void aRewindShowsItsProgress()
     {
         m_repair->startRewind(source(u"cm-2"_s), 100);
