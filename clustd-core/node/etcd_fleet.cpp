@@ -63,6 +63,8 @@ Result<void> EtcdFleet::connectTo(
 {
     const config::Cluster &cluster = m_self.config.cluster;
     m_detail = std::move(detail);
+    // Even if it cannot read the other entries, a machine registers before it could take over.
+    m_firstWriteAt = m_self.clock.now() + m_self.config.timing.promise / 2;
     m_address = m_self.config.server.remoteAddress;
     if (m_address.isEmpty()) {
         m_address.setScheme(u"ws"_s);
@@ -166,8 +168,8 @@ void EtcdFleet::onListed()
     if (knowsMachines())
         return;
     m_listedAt = m_self.clock.now();
-    m_firstWriteAt = m_listedAt
-        + std::min<Duration>(m_self.config.timing.heartbeat, std::ssize(m_peers.all()) * 5ms);
+    m_firstWriteAt
+        = std::min<Instant>(m_firstWriteAt, m_listedAt + std::ssize(m_peers.all()) * 5ms);
     publish();
     Q_EMIT machinesListed();
 }
@@ -187,8 +189,7 @@ void EtcdFleet::publish()
     const election::Situation situation = m_election.situation();
     const bool hasBeenMaster = situation.token != Term{};
     if (const Instant now = m_self.clock.now(); !hasBeenMaster && now < m_firstWriteAt) {
-        if (knowsMachines())
-            m_publish.start(std::chrono::ceil<std::chrono::milliseconds>(m_firstWriteAt - now));
+        m_publish.start(std::chrono::ceil<std::chrono::milliseconds>(m_firstWriteAt - now));
         return;
     }
     const bool isSmall = m_isSizeKnown && m_peers.all().size() < kSmallFleetMax;

@@ -18,8 +18,10 @@ constexpr QLatin1StringView kEtcdUnreachable("etcd-unreachable");
 bool isOverloadSymptom(const control::EventEntry &event)
 {
     const EventKind kind = control::kindOf(event);
-    return kind == EventKind::Stalled || kind == EventKind::VerdictChanged
-        || event.detail[u"code"_s] == kEtcdUnreachable;
+    // Normally one machine records the verdict, but each one does while it knows of no other.
+    if (kind == EventKind::VerdictChanged)
+        return event.term == 0 || event.detail[u"cut_off"_s].toBool();
+    return kind == EventKind::Stalled || event.detail[u"code"_s] == kEtcdUnreachable;
 }
 
 QCborArray newestSharedEvents(const storage::Journal &journal, Symptoms symptoms)
@@ -47,9 +49,13 @@ QCborMap lastingFieldsOf(QCborMap entry, const QString &self)
     const QCborValue outage = entry.take(u"outage"_s);
     if (outage[u"failed_on"_s] == self)
         entry[u"outage"_s] = outage[u"driver"_s];
-    QCborMap revision = entry.take(u"revision"_s).toMap();
-    revision.remove(u"age_ms"_s);
-    entry[u"revision"_s] = revision;
+    // These times run by themselves. A new order or configuration also records an event.
+    for (const QString &key : {u"revision"_s, u"pause"_s, u"maintenance_order"_s}) {
+        QCborMap map = entry.take(key).toMap();
+        map.remove(u"age_ms"_s);
+        map.remove(u"left_ms"_s);
+        entry[key] = map;
+    }
     for (const QString &key : {u"written_at"_s, u"uptime_s"_s, u"client_outage"_s, u"events"_s})
         entry.remove(key);
     return entry;

@@ -20,6 +20,8 @@ namespace {
 /// How long to wait for the peers to confirm a pause or resume. It is shorter than the client's
 /// request timeout.
 constexpr std::chrono::seconds kPauseConfirmationTimeout{3};
+/// For this time after its start, a daemon expects the machines of its journal to register in etcd.
+constexpr std::chrono::minutes kFleetReturnTimeout{1};
 
 /// Returns the other machines that were running according to @p journal.
 QStringList peersInJournal(const storage::Journal &journal)
@@ -156,12 +158,14 @@ void PauseOrders::replyOncePeersConfirmPause(serving::Reply reply)
 /// Names a machine by its address if its id is unknown.
 QStringList PauseOrders::possibleSuccessors() const
 {
-    if (m_fleet != nullptr && !m_fleet->knowsMachines()) {
-        // Only etcd knows all machines, so the pause is unconfirmed even if none can be named.
-        const QStringList known = peersInJournal(m_events.journal());
-        return known.isEmpty() ? QStringList{u"etcd"_s} : known;
-    }
     QStringList machines;
+    const bool isUnlisted = m_fleet != nullptr && !m_fleet->knowsMachines();
+    if (isUnlisted
+        || (m_fleet != nullptr && m_self.clock.now() < m_self.startedAt + kFleetReturnTimeout))
+        machines = peersInJournal(m_events.journal());
+    // Only etcd knows all machines, so the pause is unconfirmed even if none can be named.
+    if (isUnlisted && machines.isEmpty())
+        return {u"etcd"_s};
     QStringList addresses;
     for (const mesh::PeerView &peer : m_peers.machinesWithLinkState()) {
         const bool isWitness = std::ranges::any_of(
@@ -210,8 +214,14 @@ void PauseOrders::answer()
 {
     if (m_pendingReplies.empty())
         return;
-    const QCborArray unconfirmed = QCborArray::fromStringList(unconfirmedMachines());
+    // This runs for every status message, so avoid the full list while a peer is plainly missing.
     const Instant now = m_self.clock.now();
+    if (now < m_pendingReplies.front().deadline
+        && std::ranges::any_of(m_peers.all(), [this](const auto &peer) {
+               return peer.second.status.paused != m_isPaused && m_peers.isUp(peer.first);
+           }))
+        return;
+    const QCborArray unconfirmed = QCborArray::fromStringList(unconfirmedMachines());
     QCborMap answer{{u"paused"_s, m_isPaused}};
     if (!unconfirmed.isEmpty())
         answer[u"unconfirmed"_s] = unconfirmed;

@@ -37,6 +37,7 @@ private Q_SLOTS:
     {
         Follower follower;
         follower.detail.configRevision = node::Revision{u"a"_s, 1, false};
+        follower.detail.pause.until = QDateTime::fromSecsSinceEpoch(3600);
         QVERIFY(follower.writes());
         follower.detail.configRevision->ageMs = 1000;
         follower.detail.currentServiceOutage = control::OutageRow{{}, 5, u"cm-2"_s, u"web"_s};
@@ -61,6 +62,10 @@ private Q_SLOTS:
         QVERIFY(!follower.writes());
         QVERIFY(follower.writes(Symptoms::Reported));
         QCOMPARE(follower.written[u"events"_s].toArray().size(), 2);
+        follower.journal.append(u"verdict-changed"_s, Term{1}, {{u"cut_off"_s, true}});
+        QVERIFY(!follower.writes());
+        follower.journal.append(u"verdict-changed"_s, Term{1});
+        QVERIFY(follower.writes());
     }
 
     void otherEventsAreWrittenOnce()
