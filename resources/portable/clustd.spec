@@ -8,6 +8,7 @@ Version: %{clustd_version}
 Release: 1
 Summary: Runs a service on exactly one of several machines
 License: MIT and others: see /usr/share/doc/clustd/libraries
+%{?homepage:URL: %{homepage}}
 Requires: systemd
 AutoReqProv: no
 Provides: %{bundled}
@@ -26,6 +27,9 @@ cp -a %{tree}/. %{buildroot}
 
 %files
 %defattr(-,root,root)
+%dir /etc/needrestart
+%dir /etc/needrestart/*.d
+%config(noreplace) /etc/needrestart/*.d/clustd.*
 /usr/bin/clustd
 /usr/libexec/clustd
 /usr/lib/firewalld/services/clustd.xml

@@ -57,7 +57,7 @@ class PortableMachine(Machine):
         line = "rpm --force-debian -e clustd" if self.has_rpm() else f"{OWN}/uninstall"
         done = self.enter("sh", "-c", line, timeout=300)
         check(f"{self.name}: {line}: {done.stdout}{done.stderr}", done.returncode == 0)
-        left = self.enter("sh", "-c", "cat /proc/[0-9]*/comm | grep -E '^(clustd|stamp|postgres)'; find /usr /etc/systemd/system/*.wants -name '*clustd*'").stdout
+        left = self.enter("sh", "-c", "cat /proc/[0-9]*/comm | grep -E '^(clustd|stamp|postgres)'; find /usr /etc/needrestart /etc/systemd/system/*.wants -name '*clustd*'").stdout
         check(f"{self.name}: something is left: {left}", not left)
         check("configuration or state are gone", self.enter("ls", CONFIG, "/var/lib/clustd/vote").returncode == 0)
 
@@ -117,7 +117,8 @@ def newer_rpm(archive, folder):
         os.remove(f"{tree}{OWN}/{name}")
     target = os.path.join(folder, "newer.rpm")
     run("rpmbuild", "-bb", "--define", f"_topdir {folder}/rpm", "--define", f"_rpmdir {folder}", "--define", "_build_name_fmt newer.rpm",
-        "--define", f"tree {tree}", "--define", "clustd_version 99.1", "--define", "bundled clustd-test", os.path.join(HERE, "../../resources/portable/clustd.spec"))
+        "--define", f"tree {tree}", "--define", "clustd_version 99.1", "--define", "bundled clustd-test", "--define", "_binary_payload w1.gzdio",
+        os.path.join(HERE, "../../resources/portable/clustd.spec"))
     return target
 
 
