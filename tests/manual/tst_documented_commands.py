@@ -31,6 +31,8 @@ ELSEWHERE = {
     "./dev demo --auto": "demo_auto",
     "clustd demo": "tst_demo",
     "clustd watch": "tst_terminal_views",
+    "./dev publish ../site --key 'clustd packages'": "tst_publish",
+    "apt upgrade": "tst_site",
     "./dev bench": "bench_link",
     "./dev application wordpress --program $clustd --step master_loses_power --repeat 5": "tst_wordpress",
     "./dev application patroni": "tst_patroni",

@@ -1,3 +1,6 @@
+add_test(NAME tst_publish COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tst_publish.py)
+set_tests_properties(tst_publish PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+
 # The Debian packages, for `./dev test --packaged`. `./dev package --test` has the longer stories.
 if(NOT CLUSTD_PACKAGES)
     return()
