@@ -41,6 +41,9 @@ struct DesktopApplication : QApplication
 
 } // namespace clustd::tests
 
+#if defined(__clang__) && __clang_major__ >= 22
+#pragma clang diagnostic ignored "-Wc2y-extensions" // __COUNTER__
+#endif
 #define CLUSTD_JOINED_AS(number) joined##number
 #define CLUSTD_JOIN(number, Application, Test)                                                     \
     static const clustd::tests::Joined CLUSTD_JOINED_AS(number)(                                   \
