@@ -252,6 +252,8 @@ bool AvailabilityTracker::updateConnectivityReport()
     m_connectivityUpdatedAt = now;
     const ConnectivityReport before
         = std::exchange(m_reportedConnectivity, buildConnectivityReport(m_election.view()));
+    if (before.reachableMaster != m_reportedConnectivity.reachableMaster)
+        m_masterHeardSince = now;
     if (before.unreachableVoters != m_reportedConnectivity.unreachableVoters
         || before.reachableMaster != m_reportedConnectivity.reachableMaster)
         return true;
@@ -272,6 +274,9 @@ bool AvailabilityTracker::missesOurMaster(const NodeId &id, const HeardPeer &pee
 std::vector<NodeId> AvailabilityTracker::peersRelyingOnHearsay() const
 {
     std::vector<NodeId> ids;
+    // Right after an election or an outage, the peers are about to hear the master themselves.
+    if (m_self.clock.now() < m_masterHeardSince + 3s)
+        return ids;
     for (const auto &[id, peer] : m_peers.all()) {
         if (!peer.status.master && missesOurMaster(id, peer))
             ids.push_back(id);

@@ -51,6 +51,12 @@ public:
     [[nodiscard]] std::optional<control::OutageRow> currentOutage() const;
     /// Returns the master if this machine cannot hear it but a peer can. Otherwise returns nothing.
     [[nodiscard]] std::optional<control::HearsayRow> hearsay() const;
+    /// Whether this machine is the active master, or receives a master's heartbeats.
+    [[nodiscard]] bool hearsMaster() const
+    {
+        return m_tenurePhase == election::Phase::Active
+            || !m_reportedConnectivity.reachableMaster.isEmpty();
+    }
     /// Returns the peers that know of the master only from a steady flow of others' reports.
     [[nodiscard]] std::vector<NodeId> peersRelyingOnHearsay() const;
     /// Returns which machines can reach each other. Call it only if the election method is `quorum`
@@ -105,6 +111,7 @@ private:
     Instant m_lastMasterFailureDowntimeStart{};
     ConnectivityReport m_reportedConnectivity;
     Instant m_connectivityUpdatedAt{};
+    Instant m_masterHeardSince{};
 };
 
 } // namespace clustd::node

@@ -193,7 +193,7 @@ void Node::onStep()
         p.reporter.noteFact();
     } else if (isNews) {
         p.reporter.noteObservation();
-        p.reporter.resendDetailTo(p.lookout.peersRelyingOnHearsay());
+        p.reporter.relayHearsay();
     } else if (isOtherMaster || situation.phase != before) {
         p.reporter.noteStatusChange();
     }

@@ -22,17 +22,20 @@ using mastership::Services;
 void Node::connectMesh()
 {
     Components &p = *m_parts;
-    connect(&p.mesh, &mesh::Mesh::peerUp, this,
-        [this, &p](const election::NodeIncarnation &peer, const wire::Ready &ready) {
+    const auto judgeRoundTrips = [this, &p] {
+        if (!p.reporter.isLargeCluster()) // Otherwise the tick does it, for all links at once.
             updateSlowLinks();
-            p.reporter.resendDetailTo({peer.machine});
-            p.reporter.noteObservation();
+    };
+    connect(&p.mesh, &mesh::Mesh::peerUp, this,
+        [judgeRoundTrips, &p](const election::NodeIncarnation &peer, const wire::Ready &ready) {
+            judgeRoundTrips();
+            p.reporter.noteLinkUp(peer.machine);
             if (p.peers.counts(peer))
                 p.events.record(EventKind::LinkUp,
                     {{u"peer"_s, text(peer.machine)}, {u"uri"_s, ready.uri.value_or(QString())}});
             p.election.feed(election::PeerUp{peer});
         });
-    connect(&p.mesh, &mesh::Mesh::distanceMeasured, this, &Node::updateSlowLinks);
+    connect(&p.mesh, &mesh::Mesh::distanceMeasured, this, judgeRoundTrips);
     connect(&p.mesh, &mesh::Mesh::peerRecovered, this,
         [&p](const election::NodeIncarnation &peer) { p.election.feed(election::PeerUp{peer}); });
     connect(&p.mesh, &mesh::Mesh::peerDown, this,
@@ -350,8 +353,8 @@ void Node::onReport(const mastership::ServiceReport &report)
 void Node::connectPeople()
 {
     Components &p = *m_parts;
-    connect(&p.alarms, &Alarms::raised, &p.reporter, &Reporter::noteFact);
-    connect(&p.alarms, &Alarms::cleared, &p.reporter, &Reporter::noteFact);
+    connect(&p.alarms, &Alarms::raised, &p.reporter, &Reporter::noteAlarm);
+    connect(&p.alarms, &Alarms::cleared, &p.reporter, &Reporter::noteAlarm);
     connect(&p.probe, &AddressProbe::resultChanged, &p.reporter, &Reporter::noteFact);
     connect(&p.events, &EventLog::recorded, this,
         [&p] { p.http.count(p.events.journal().entries().back()); });

@@ -24,11 +24,11 @@ void ReportSchedule::requestRefresh(Instant now)
     m_verdictDueAt = std::min(m_verdictDueAt, m_statusDueAt);
 }
 
-void ReportSchedule::noteObservation(Instant now)
+void ReportSchedule::noteObservation(Instant now, bool hasMaster)
 {
     const Duration interval = std::min<Duration>(m_peerCount * 50ms, 2s);
-    m_observationsDueAt
-        = std::min(m_observationsDueAt, std::max(now, m_observationsPublishedAt + interval));
+    const Instant start = isLargeCluster() && !hasMaster ? now : m_observationsPublishedAt;
+    m_observationsDueAt = std::min(m_observationsDueAt, std::max(now, start + interval));
 }
 
 ReportSchedule::Due ReportSchedule::takeDue(Instant now)

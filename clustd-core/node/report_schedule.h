@@ -19,11 +19,14 @@ public:
     };
 
     void setPeerCount(std::size_t count) { m_peerCount = int(count); }
+    /// Whether simultaneous reports of all machines could delay an election.
+    [[nodiscard]] bool isLargeCluster() const { return m_peerCount > 8; }
     /// The delay after a change lets related changes settle, and keeps the work out of a failover.
     void noteStatusChange(Instant now);
     /// Asks for the status and the verdict as soon as the rate allows.
     void requestRefresh(Instant now);
-    void noteObservation(Instant now);
+    /// In a large cluster without a master, the election gets one interval to itself.
+    void noteObservation(Instant now, bool hasMaster);
 
     /// Returns what is due, and treats it as published.
     [[nodiscard]] Due takeDue(Instant now);

@@ -31,20 +31,42 @@ void Reporter::noteObservation()
 {
     if (m_parts.sources.fleet) // EtcdFleet spreads its publications itself.
         return noteFact();
-    m_schedule.noteObservation(m_clock.now());
+    m_schedule.noteObservation(m_clock.now(), m_parts.sources.lookout.hearsMaster());
     noteStatusChange();
 }
 
 void Reporter::noteStatusChange()
 {
     m_statusLineValidUntil = {};
-    m_schedule.setPeerCount(m_parts.sources.peers.all().size());
+    const ViewSources &sources = m_parts.sources;
+    m_schedule.setPeerCount(
+        std::max(sources.peers.all().size(), sources.self.config.cluster.machines.size()));
+    // Commands wait for the events of a machine that starts or stops the service.
+    const bool isFollower = sources.election.situation().phase == election::Phase::None;
+    m_parts.control.setJournalPace({.spacesSubscriptions = isLargeCluster(),
+        .collectsOwnEvents = isLargeCluster() && isFollower});
     m_schedule.noteStatusChange(m_clock.now());
     armTimer();
 }
 
-void Reporter::resendDetailTo(const std::vector<NodeId> &peers)
+void Reporter::noteAlarm(const control::AlarmRow &alarm)
 {
+    // Overload raises these two on all machines at once.
+    if (alarm.code == u"link-slow" || alarm.code == u"slow-disk")
+        noteObservation();
+    else
+        noteFact();
+}
+
+void Reporter::noteLinkUp(const NodeId &peer)
+{
+    m_parts.sender.renewFor(peer);
+    noteObservation();
+}
+
+void Reporter::relayHearsay()
+{
+    const std::vector<NodeId> peers = m_parts.sources.lookout.peersRelyingOnHearsay();
     for (const NodeId &peer : peers)
         m_parts.sender.renewFor(peer);
     if (!peers.empty())
@@ -72,7 +94,9 @@ void Reporter::publish()
     const Instant now = m_clock.now();
     const ReportSchedule::Due due = m_schedule.takeDue(now);
     armTimer();
-    if (due.observations)
+    if (due.observations && isLargeCluster())
+        m_parts.sender.renew(); // This does not end the slow pace of a quiet machine (V7).
+    else if (due.observations)
         renewDetail();
 
     const bool isForJournal = due.verdict && mayRecordVerdict();

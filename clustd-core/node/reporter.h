@@ -42,8 +42,12 @@ public:
     void noteObservation();
     /// Something has changed that the status shows, but that this machine does not tell its peers.
     void noteStatusChange();
-    /// Sends the PeerDetail with the next election status to @p peers alone.
-    void resendDetailTo(const std::vector<NodeId> &peers);
+    void noteAlarm(const control::AlarmRow &alarm);
+    /// The first election status on a new link carries the PeerDetail.
+    void noteLinkUp(const NodeId &peer);
+    /// Keeps up the reports to peers that know of the master only through others.
+    void relayHearsay();
+    [[nodiscard]] bool isLargeCluster() const { return m_schedule.isLargeCluster(); }
     /// Call once a second. Some changes are not signalled, such as an alarm of another machine.
     void refresh();
     /// Ends verdicts and notifications, which another machine takes over.

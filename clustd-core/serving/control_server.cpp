@@ -57,6 +57,10 @@ ControlServer::ControlServer(
 {
     m_flush.setSingleShot(true);
     connect(&m_flush, &QTimer::timeout, this, &ControlServer::flush);
+    m_flushToMachines.setSingleShot(true);
+    connect(&m_flushToMachines, &QTimer::timeout, this, &ControlServer::flushToMachines);
+    m_nextSubscription.setSingleShot(true);
+    connect(&m_nextSubscription, &QTimer::timeout, this, &ControlServer::askForNextJournal);
     m_turn.setSingleShot(true);
     connect(&m_turn, &QTimer::timeout, this, &ControlServer::takeTurn);
     connect(&m_tick, &QTimer::timeout, this, &ControlServer::tick);
@@ -97,7 +101,7 @@ void ControlServer::addMachine(const election::NodeIncarnation &machine)
     requester->role = PeerRole::Node;
     requester->name = QString::fromStdString(machine.machine.value());
     m_machines[machine.machine] = requester;
-    askForJournal(requester);
+    askForWantedJournals();
 }
 
 void ControlServer::removeMachine(const election::NodeIncarnation &machine)

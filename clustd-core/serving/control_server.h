@@ -81,6 +81,15 @@ public:
     [[nodiscard]] bool hasSubscribedClients() const;
     /// Sends @p status to the subscribed clients. It replaces one that a client has not got yet.
     void publish(const control::ClusterStatus &status);
+    /// Slows the exchange of events between the machines, without leaving any out.
+    struct JournalPace
+    {
+        /// Asks newly connected machines for their events after a pause, and one at a time.
+        bool spacesSubscriptions = false;
+        /// Sends this machine's events to the others a second after they happen.
+        bool collectsOwnEvents = false;
+    };
+    void setJournalPace(JournalPace pace) { m_journalPace = pace; }
     /// Sends the waiting events to the other machines at once, before the links are closed.
     void sendLastEvents();
     /// Whether all that was asked has had its turn.
@@ -159,8 +168,12 @@ private:
 
     // control_subscriptions.cpp
     void askForJournal(const std::shared_ptr<Requester> &machine);
+    void askForWantedJournals();
+    void askForNextJournal();
     void armFlush();
     void flush();
+    void flushToMachines();
+    void offerEvents(const std::shared_ptr<Requester> &requester);
     void tellNews(Requester &requester);
     void tick();
 
@@ -179,7 +192,12 @@ private:
 
     QTimer m_turn;
     QTimer m_flush;
+    QTimer m_flushToMachines;
+    QTimer m_nextSubscription;
     QTimer m_tick;
+    JournalPace m_journalPace;
+    quint64 m_flushedOwnSeq = 0;
+    NodeId m_lastAskedMachine;
     Instant m_flushedAt{};
 };
 

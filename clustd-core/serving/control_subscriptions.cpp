@@ -27,6 +27,10 @@ constexpr std::size_t kBacklogClient = 1000;
 constexpr std::size_t kBacklogMachine = 300;
 /// How long a machine may take to begin telling its events before it is asked again.
 constexpr auto kJournalWait = 3s;
+// The times of JournalPace.
+constexpr auto kFirstSubscriptionDelay = 3s;
+constexpr auto kSubscriptionInterval = 400ms;
+constexpr auto kOwnEventsDelay = 1s;
 
 } // namespace
 
@@ -68,8 +72,44 @@ void ControlServer::askForJournal(const std::shared_ptr<Requester> &machine)
 void ControlServer::askForJournalAgain(const election::NodeIncarnation &machine)
 {
     const auto known = m_machines.find(machine.machine);
-    if (known != m_machines.end() && known->second->machine == machine)
+    if (known == m_machines.end() || known->second->machine != machine)
+        return;
+    // Events that arrive until the question is sent may follow a gap.
+    Requester &requester = *known->second;
+    requester.askedSince
+        = requester.askedSince.value_or(m_backend.journal().heardUpTo(requester.name));
+    if (requester.journal != Requester::Journal::Wanted || !m_journalPace.spacesSubscriptions)
         askForJournal(known->second);
+}
+
+void ControlServer::askForWantedJournals()
+{
+    for (const auto &[id, machine] : m_machines) {
+        if (machine->journal != Requester::Journal::Wanted)
+            continue;
+        if (!m_journalPace.spacesSubscriptions)
+            askForJournal(machine);
+        else if (!m_nextSubscription.isActive())
+            m_nextSubscription.start(kFirstSubscriptionDelay);
+    }
+}
+
+/// The machines take turns, beginning after this one, so that none is asked by all at once.
+void ControlServer::askForNextJournal()
+{
+    if (m_lastAskedMachine == NodeId{})
+        m_lastAskedMachine = NodeId{m_backend.journal().node().toStdString()};
+    const auto isWanted
+        = [](const auto &entry) { return entry.second->journal == Requester::Journal::Wanted; };
+    auto next
+        = std::find_if(m_machines.upper_bound(m_lastAskedMachine), m_machines.end(), isWanted);
+    if (next == m_machines.end())
+        next = std::ranges::find_if(m_machines, isWanted);
+    if (next == m_machines.end())
+        return;
+    m_lastAskedMachine = next->first;
+    m_nextSubscription.start(kSubscriptionInterval);
+    askForJournal(next->second);
 }
 
 bool ControlServer::hasSubscribedClients() const
@@ -110,27 +150,34 @@ void ControlServer::armFlush()
 void ControlServer::flush()
 {
     m_flushedAt = m_clock.now();
-    const storage::Journal &journal = m_backend.journal();
-    const auto tell = [&](const std::shared_ptr<Requester> &requester) {
-        if (!requester->subscription)
-            return;
-        Requester::Subscription &subscription = *requester->subscription;
-        subscription.last = journal.lastSeq();
-        // A machine gets only this machine's own events.
-        if (requester->isMachine() && subscription.next >= journal.lastOwnSeq())
-            subscription.next = subscription.last;
-        if (requester->hasNews())
-            queue(requester);
-    };
-    for (const auto &[id, requester] : m_clients)
-        tell(requester);
-    for (const auto &[id, requester] : m_machines)
-        tell(requester);
+    for (const auto &[id, client] : m_clients)
+        offerEvents(client);
+    if (m_flushedOwnSeq == m_backend.journal().lastOwnSeq())
+        return; // A machine gets only this machine's own events.
+    if (!m_journalPace.collectsOwnEvents)
+        flushToMachines();
+    else if (!m_flushToMachines.isActive())
+        m_flushToMachines.start(kOwnEventsDelay);
+}
+
+void ControlServer::flushToMachines()
+{
+    m_flushedOwnSeq = m_backend.journal().lastOwnSeq();
+    for (const auto &[id, machine] : m_machines)
+        offerEvents(machine);
+}
+
+void ControlServer::offerEvents(const std::shared_ptr<Requester> &requester)
+{
+    if (requester->subscription)
+        requester->subscription->last = m_backend.journal().lastSeq();
+    if (requester->hasNews())
+        queue(requester);
 }
 
 void ControlServer::sendLastEvents()
 {
-    flush();
+    flushToMachines();
     const auto machines = m_machines; // A failed send may remove one.
     for (const auto &[id, machine] : machines) {
         while (machine->hasNews())
@@ -153,8 +200,10 @@ void ControlServer::tellNews(Requester &requester)
                                                  : storage::Journal::Output::Withheld;
     const std::size_t backlog = requester.isMachine() ? kBacklogMachine : kBacklogClient;
     subscription.last = journal.lastSeq();
-    // Who is far behind gets the newest; that some are left out shows in their numbers.
-    if (subscription.last - subscription.next > backlog) {
+    // Who is far behind gets the newest; that some are left out shows in their numbers. Once a
+    // machine has begun to receive, it gets everything.
+    const bool maySkip = !std::exchange(subscription.hasBegun, true) || !requester.isMachine();
+    if (maySkip && subscription.last - subscription.next > backlog) {
         const storage::Journal::Page newest = journal.newest(
             {backlog}, whose, storage::Journal::Output::Shown, subscription.filter);
         if (newest.first > 0)
@@ -171,10 +220,7 @@ void ControlServer::tellNews(Requester &requester)
 void ControlServer::tick()
 {
     giveUpOverdue();
-    for (const auto &[id, machine] : m_machines) {
-        if (machine->journal == Requester::Journal::Wanted)
-            askForJournal(machine);
-    }
+    askForWantedJournals();
 }
 
 } // namespace clustd::serving

@@ -38,6 +38,7 @@ struct ControlServer::Requester
         quint64 last = 0; ///< And up to which there was something to tell
         std::optional<wire::Encoded> cluster; ///< To be told
         control::EventFilter filter; ///< Of the events
+        bool hasBegun = false; ///< Whether it has been sent any events
     };
     std::optional<Subscription> subscription;
 

@@ -157,9 +157,9 @@ void Journal::keep(EventEntry entry, quint64 originSeq)
         QJsonObject object = control::toJson(entry);
         if (originSeq != 0)
             object.insert(u"origin_seq"_s, qint64(originSeq));
-        m_file->write(
-            visible(QString::fromUtf8(QJsonDocument(object).toJson(QJsonDocument::Compact)))
-                .toUtf8());
+        const QByteArray line = QJsonDocument(object).toJson(QJsonDocument::Compact);
+        const bool isPlain = std::ranges::all_of(line, [](char c) { return c >= ' ' && c <= '~'; });
+        m_file->write(isPlain ? line : visible(QString::fromUtf8(line)).toUtf8());
     }
     add(std::move(entry));
     trim();

@@ -31,7 +31,7 @@ private Q_SLOTS:
         int observations = 0;
         for (Instant now{}; now < Instant{} + 10s; now += 1ms) {
             schedule.noteStatusChange(now);
-            schedule.noteObservation(now);
+            schedule.noteObservation(now, true);
             schedule.requestRefresh(now);
             const ReportSchedule::Due due = schedule.takeDue(now);
             statuses += due.status ? 1 : 0;
@@ -45,7 +45,19 @@ private Q_SLOTS:
         QVERIFY(schedule.nextDueAt() == clustd::kNever);
     }
 
-    void theStatusAndTheVerdictWaitUntilASwitchoverIsOver()
+    void onlyALargeClusterLetsTheElectionGoFirst()
+    {
+        for (const std::size_t peers : {2U, 30U}) {
+            ReportSchedule schedule;
+            schedule.setPeerCount(peers);
+            schedule.noteObservation(Instant{}, false);
+            QCOMPARE(schedule.takeDue(Instant{} + 1s).observations, peers == 2);
+            schedule.noteObservation(Instant{} + 1s, false);
+            QVERIFY(schedule.takeDue(Instant{} + 1500ms).observations);
+        }
+    }
+
+    void aChangeSettlesBeforeItIsPublished()
     {
         ReportSchedule schedule;
         schedule.setPeerCount(2);

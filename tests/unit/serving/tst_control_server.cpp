@@ -769,6 +769,20 @@ private Q_SLOTS:
         QCOMPARE(f.links.toMachine<wire::ClientEvent>(u"cm-2"_s).size(), 2U);
     }
 
+    void aPacedExchangeOfEventsIsLateButComplete()
+    {
+        Fixture f;
+        f.server.setJournalPace({true, true});
+        f.server.addMachine(kPeer);
+        f.server.askForJournalAgain(kPeer);
+        QVERIFY(f.links.toMachine<wire::Request>(u"cm-2"_s).empty());
+        f.server.handleMachine(kPeer, wire::Request{8, u"subscribe"_s, {{u"since"_s, 0}}, {}});
+        QTRY_VERIFY(f.server.isIdle());
+        f.backend.m_journal.append(u"mine"_s, Term{1});
+        QTRY_COMPARE(f.links.toMachine<wire::ClientEvent>(u"cm-2"_s).size(), 1U);
+        QTRY_COMPARE(f.links.toMachine<wire::Request>(u"cm-2"_s).size(), 1U);
+    }
+
     /// S5: it may look, as whoever holds the secret may.
     void aStrangerOrdersNothingAndTellsNoEvents()
     {
