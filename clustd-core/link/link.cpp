@@ -331,8 +331,10 @@ void Link::onDeadline()
 {
     const bool isReading
         = m_stage < Stage::Closing || m_ending.reason == CloseReason::DuplicateLink;
-    if (isReading && m_grace.postpones(hasUnreadData()))
+    if (isReading && m_grace.postpones(hasUnreadData())) {
+        m_deadlineDue += ReadGrace::kTime;
         return m_deadline.start(ReadGrace::kTime);
+    }
     switch (m_stage) {
     case Stage::Connecting:
     case Stage::Handshake:

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace clustd::mesh {
 namespace {
@@ -53,18 +54,23 @@ std::vector<std::size_t> selectDials(const std::vector<DialState> &machines, Ins
     std::sort(
         due.begin(), due.end(), [&](std::size_t a, std::size_t b) { return order(a) < order(b); });
 
-    std::size_t count = 0;
-    for (; count < due.size(); ++count) {
-        DialState &machine = planned[due[count]];
+    bool isPacedTurnTaken = std::ranges::any_of(machines, [now](const DialState &machine) {
+        return machine.isPaced && now < machine.dialledAt + kPacedDialInterval;
+    });
+    std::vector<std::size_t> selected;
+    for (const std::size_t i : due) {
+        DialState &machine = planned[i];
+        if (machine.isPaced && std::exchange(isPacedTurnTaken, true))
+            continue;
         machine.progress = DialState::Progress::Unanswered;
         machine.dialledAt = now;
         // Standbys leave one slot for a voter that becomes due.
         const int limit = machine.rank == DialState::Rank::Standby ? kDialSlots - 1 : kDialSlots;
         if (machine.rank != DialState::Rank::Master && occupiedDialSlots(planned, now) > limit)
             break;
+        selected.push_back(i);
     }
-    due.resize(count);
-    return due;
+    return selected;
 }
 
 } // namespace clustd::mesh

@@ -16,6 +16,10 @@ inline constexpr Duration kDialSlotTime = link::kFastRedialInterval;
 inline constexpr int kDialSlotsSlowMax = 2;
 /// One standby ranks as a voter this often, so that dead voters cannot starve the standbys.
 inline constexpr Duration kStandbyTurnInterval = 4 * kDialSlotTime;
+/// With more peers than this, the links that the election does not urgently need are paced.
+inline constexpr std::ptrdiff_t kUnpacedPeersMax = 8;
+/// One paced machine is dialled in this time. Both ends dial, so 30 links return in 2 to 3 s.
+inline constexpr Duration kPacedDialInterval = 3 * kDialSlotTime;
 
 /// The state of the outgoing connection attempts to one configured machine.
 struct DialState
@@ -27,6 +31,7 @@ struct DialState
     bool isDue = false; ///< A new attempt is waiting for a slot.
     Progress progress = Progress::Idle; ///< The furthest that an unfinished attempt has come.
     Instant dialledAt = {}; ///< The start of the latest attempt, or 0.
+    bool isPaced = false;
 };
 
 /// Returns the indexes of the machines to dial now, ordered by rank and then by the time of their

@@ -147,6 +147,9 @@ public:
     /// Runs startDueDials() from the event loop, once for all changes until then.
     void scheduleDials();
     void startDueDials();
+    /// Whether reconnecting to @p entry can wait. After an outage of a large cluster, hundreds of
+    /// simultaneous handshakes would delay the few that the master needs.
+    [[nodiscard]] bool isPaced(const MachineAddress &entry) const;
     [[nodiscard]] DialState dialStateOf(
         const Target &target, const MachineAddress &entry, Instant now) const;
 

@@ -17,11 +17,24 @@ void Mesh::Private::scheduleDials()
     dialTimer.start(0);
 }
 
+bool Mesh::Private::isPaced(const MachineAddress &entry) const
+{
+    if (std::ssize(targets) <= kUnpacedPeersMax || lastMaster == NodeId{}
+        || lastMaster == config.self.machine || entry.id == lastMaster || !entry.id
+        || !machines.contains(*entry.id))
+        return false;
+    const auto votes
+        = [](election::MachineRole role) { return role != election::MachineRole::Standby; };
+    return !votes(config.role) || !votes(entry.role)
+        || std::ranges::count_if(config.machines, votes, &MachineAddress::role) > kUnpacedPeersMax;
+}
+
 DialState Mesh::Private::dialStateOf(
     const Target &target, const MachineAddress &entry, Instant now) const
 {
     DialState state;
     state.dialledAt = target.dialledAt;
+    state.isPaced = isPaced(entry);
     if (entry.id == lastMaster)
         state.rank = DialState::Rank::Master;
     else if (entry.role == election::MachineRole::Standby)
@@ -41,9 +54,13 @@ DialState Mesh::Private::dialStateOf(
         include(attempt.link);
 
     // A second handshake helps if the first has lost a packet, but harms if the peer is busy. The
-    // peer may have to serve every other machine first.
-    const bool awaitsHandshake = state.progress == DialState::Progress::Accepted
-        && now < target.dialledAt + (std::ssize(targets) - 1) * kDialSlotTime;
+    // peer may have to serve every other machine first. A lease cannot wait that long.
+    Duration patience = (std::ssize(targets) - 1) * kDialSlotTime;
+    if (state.rank == DialState::Rank::Master
+        || (state.rank == DialState::Rank::Voter && lastMaster == config.self.machine))
+        patience = std::min(patience, 2 * config.heartbeat);
+    const bool awaitsHandshake
+        = state.progress == DialState::Progress::Accepted && now < target.dialledAt + patience;
     state.isDue = !awaitsHandshake && (target.dialer->isDue() || target.isRedialDue(now));
     return state;
 }
@@ -61,12 +78,12 @@ void Mesh::Private::startDueDials()
     for (const std::size_t i : selectDials(states, now)) {
         Target &target = *targets[i];
         target.dialledAt = now;
-        if (target.dialer->isDue()) {
+        // A regular dial replaces a fast one, unless it depends on a name server.
+        if (target.dialer->isDue() && !QHostAddress(target.uri.host()).isNull())
             target.redialAt = std::max(target.redialAt, now + kDialSlotTime);
-            target.dialer->dial();
-        } else {
+        target.dialer->dial();
+        if (target.isRedialDue(now))
             redial(target, machines.at(*entries[i].id), now);
-        }
     }
 
     bool isAnyWaiting = false;

@@ -112,7 +112,9 @@ void CborBytes::appendText(std::string_view text)
 void CborBytes::append(const QCborValue &value)
 {
     if (value.isInteger()) {
-        m_bytes += CborBytes(std::int64_t(value.toInteger())).m_bytes;
+        const std::int64_t number = value.toInteger();
+        appendHead(
+            number >= 0 ? Unsigned : Negative, std::uint64_t(number >= 0 ? number : -(number + 1)));
     } else if (value.isByteArray()) {
         const QByteArray data = value.toByteArray();
         appendHead(Bytes, std::uint64_t(data.size()));
@@ -127,6 +129,7 @@ void CborBytes::append(const QCborValue &value)
     } else if (value.isMap()) {
         std::vector<std::pair<QByteArray, QCborValue>> entries;
         const QCborMap map = value.toMap();
+        entries.reserve(std::size_t(map.size()));
         for (const auto &entry : map) {
             CLUSTD_ASSERT(entry.first.isString());
             entries.emplace_back(entry.first.toString().toUtf8(), entry.second);

@@ -21,11 +21,20 @@ QString decoded(std::string_view text)
     return decoder(QByteArrayView(text.data(), qsizetype(text.size())));
 }
 
+bool isAsciiText(std::string_view text)
+{
+    return std::all_of(text.begin(), text.end(), [](char c) { return std::uint8_t(c) < 0x80; });
+}
+
+/// QCborValue stores ASCII as it is, so this view saves two conversions.
+QLatin1StringView asciiView(std::string_view text)
+{
+    return QLatin1StringView(text.data(), qsizetype(text.size()));
+}
+
 bool isUtf8(std::string_view text)
 {
-    const auto isAscii = [](char c) { return std::uint8_t(c) < 0x80; };
-    return std::all_of(text.begin(), text.end(), isAscii)
-        || QByteArrayView(text.data(), qsizetype(text.size())).isValidUtf8();
+    return isAsciiText(text) || QByteArrayView(text.data(), qsizetype(text.size())).isValidUtf8();
 }
 
 } // namespace
@@ -69,7 +78,7 @@ QCborValue CborItem::toCbor() const
     case Type::Bytes:
         return QByteArray(m_node->data, qsizetype(m_node->number));
     case Type::Text:
-        return toString();
+        return isAsciiText(view()) ? QCborValue(asciiView(view())) : QCborValue(toString());
     case Type::Array: {
         QCborArray array;
         forEachItem([&](const CborItem &item) { array.append(item.toCbor()); });
@@ -78,7 +87,10 @@ QCborValue CborItem::toCbor() const
     case Type::Map: {
         QCborMap map;
         forEachEntry([&](std::string_view key, const CborItem &value) {
-            map.insert(decoded(key), value.toCbor());
+            if (isAsciiText(key))
+                map.insert(asciiView(key), value.toCbor());
+            else
+                map.insert(decoded(key), value.toCbor());
         });
         return map;
     }
