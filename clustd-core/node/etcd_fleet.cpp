@@ -28,6 +28,9 @@ constexpr std::size_t kSmallFleetMax = 30;
 /// goes to all of them.
 constexpr int kTellAfterMs = 100;
 constexpr int kTellAfterMsPerMachine = 20;
+/// After a longer outage, an operator may well have started the service by hand.
+constexpr Duration kBriefOutageMax = 1min;
+constexpr int kCleanUpSpreadMs = 60'000;
 constexpr Duration kLookEvery = 1h; ///< It fills up in days at the earliest
 
 /// The address by which this machine reaches @p endpoint. Nothing is sent.
@@ -49,7 +52,11 @@ EtcdFleet::EtcdFleet(const OwnMachine &self, const mesh::Mesh &mesh,
     , m_events(events)
     , m_alarms(alarms)
     , m_publish(this)
+    , m_cleanUp(this)
 {
+    m_cleanUp.setSingleShot(true);
+    connect(&m_cleanUp, &QTimer::timeout, this, &EtcdFleet::cleanUpDue);
+    connect(&election, &mastership::ElectionLoop::noticed, this, &EtcdFleet::onNotice);
     m_publish.setSingleShot(true);
     connect(&m_publish, &QTimer::timeout, this, &EtcdFleet::publish);
     connect(&events, &EventLog::recorded, this, [this](const QString &event) {
@@ -161,6 +168,25 @@ void EtcdFleet::noteServers(const std::vector<etcd::ServerState> &servers)
         ending.join(u", "_s) + u": renew it, or no machine can connect to etcd"_s);
 }
 
+bool EtcdFleet::isSmall() const
+{
+    return m_isSizeKnown && m_peers.all().size() < kSmallFleetMax;
+}
+
+/// A clean-up reads the whole process table. If hundreds of machines that share hardware with etcd
+/// do that together, they cause the next outage, and with it the next clean-up.
+void EtcdFleet::onNotice(const election::Notice &notice)
+{
+    if (notice.kind == EventKind::QuorumLost)
+        m_etcdLostAt = m_self.clock.now();
+    if (notice.kind != EventKind::QuorumRegained)
+        return;
+    if (isSmall() || m_self.clock.now() - m_etcdLostAt > kBriefOutageMax)
+        Q_EMIT cleanUpDue();
+    else if (!m_cleanUp.isActive())
+        m_cleanUp.start(QRandomGenerator::global()->bounded(kCleanUpSpreadMs));
+}
+
 /// A daemon's status changes several times just after its start. The larger the fleet, the longer
 /// the daemon waits to combine these changes into its first write.
 void EtcdFleet::onListed()
@@ -192,11 +218,10 @@ void EtcdFleet::publish()
         m_publish.start(std::chrono::ceil<std::chrono::milliseconds>(m_firstWriteAt - now));
         return;
     }
-    const bool isSmall = m_isSizeKnown && m_peers.all().size() < kSmallFleetMax;
     PeerDetail own = m_detail();
     own.isShuttingDown = m_isLeaving;
     const QCborMap entry = buildFleetEntry(std::move(own), m_events.journal(),
-        isSmall || hasBeenMaster ? Symptoms::Reported : Symptoms::Omitted,
+        isSmall() || hasBeenMaster ? Symptoms::Reported : Symptoms::Omitted,
         QDateTime::currentDateTimeUtc());
     if (situation.role != election::Role::Master && !hasNewsForFleet(m_written, entry, m_self.id()))
         return;

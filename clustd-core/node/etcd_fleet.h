@@ -58,8 +58,12 @@ public:
 Q_SIGNALS:
     /// Emitted when knowsMachines() becomes true.
     void machinesListed();
+    /// Emitted when it is time to look for a service that was started while etcd was unreachable.
+    void cleanUpDue();
 
 private:
+    [[nodiscard]] bool isSmall() const;
+    void onNotice(const election::Notice &notice);
     void onListed();
     void publish();
     void onSaid(const election::NodeIncarnation &machine, const election::NodeStatus &status,
@@ -76,6 +80,8 @@ private:
     std::unique_ptr<etcd::EtcdRegister> m_register;
     std::optional<election::NodeStatus> m_status; ///< The election status to publish in etcd.
     QTimer m_publish; ///< Combines simultaneous changes into one write to etcd.
+    QTimer m_cleanUp;
+    Instant m_etcdLostAt;
     QUrl m_address;
     /// The last entry that was written with `m_status`; empty if there is none yet.
     QCborMap m_written;

@@ -174,6 +174,9 @@ void Node::connectElection()
     connect(&p.election, &ElectionLoop::send, this, &Node::send);
     connect(&p.election, &ElectionLoop::service, this, &Node::order);
     connect(&p.election, &ElectionLoop::noticed, this, &Node::onNotice);
+    if (p.fleet)
+        connect(p.fleet.get(), &EtcdFleet::cleanUpDue, this,
+            [&p] { p.policy.tell(mastership::QuorumRegained{}); });
     connect(&p.election, &ElectionLoop::dataWanted, this,
         [this, &p] { p.services->tell(drivers::ReadData{m_clock.now()}); });
     connect(&p.election, &ElectionLoop::stepped, this, &Node::onStep);
@@ -207,7 +210,7 @@ void Node::onNotice(const election::Notice &notice)
         // The election keeps its own list, see View::alarms; here they are only told.
         p.reporter.noteObservation();
     }
-    if (notice.kind == EventKind::QuorumRegained)
+    if (notice.kind == EventKind::QuorumRegained && !p.fleet)
         p.policy.tell(mastership::QuorumRegained{});
 
     QCborMap detail = notice.kind == EventKind::Active ? p.change.detail() : QCborMap();

@@ -22,6 +22,12 @@ class TestOrders : public QObject
         return pause;
     }
 
+    static QByteArray fleetConfig()
+    {
+        return config::kSample.left(config::kSample.indexOf("  machines:"))
+            + "  election: etcd\n  etcd: {endpoints: ['http://127.0.0.1:2379']}\n";
+    }
+
 private Q_SLOTS:
     void aPauseOfAnotherMachineHoldsHereToo()
     {
@@ -52,11 +58,22 @@ private Q_SLOTS:
         QCOMPARE(pause.unconfirmedMachines(), QStringList());
     }
 
+    void onlyALongOutageMakesAWholeFleetCleanUpAtOnce()
+    {
+        node::PartsByHand machine({}, fleetConfig());
+        const QSignalSpy due(machine.parts.fleet.get(), &node::EtcdFleet::cleanUpDue);
+        for (const auto outage : {8s, 90s}) {
+            QCOMPARE(due.size(), 0);
+            Q_EMIT machine.parts.election.noticed({EventKind::QuorumLost, {}, {}, {}, {}});
+            machine.clock.advance(outage);
+            Q_EMIT machine.parts.election.noticed({EventKind::QuorumRegained, {}, {}, {}, {}});
+        }
+        QCOMPARE(due.size(), 1);
+    }
+
     void aPauseIsUnconfirmedUntilEtcdHasListedTheMachines()
     {
-        node::PartsByHand machine({},
-            config::kSample.left(config::kSample.indexOf("  machines:"))
-                + "  election: etcd\n  etcd: {endpoints: ['http://127.0.0.1:2379']}\n");
+        node::PartsByHand machine({}, fleetConfig());
         node::Components &p = machine.parts;
         p.persistentSettings.modifyAndSave(
             [](storage::Settings &kept) { kept.pause = pauseOf(Term{5}, true); });
