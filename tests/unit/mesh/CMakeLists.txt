@@ -1,3 +1,3 @@
-foreach(name tst_client_limit tst_roster)
+foreach(name tst_client_limit tst_dial_slots tst_roster)
     clustd_test(NAME ${name} LABEL unit SOURCES ${name}.cpp LIBS clustd_mesh)
 endforeach()

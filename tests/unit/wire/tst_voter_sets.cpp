@@ -40,6 +40,38 @@ private Q_SLOTS:
             QCOMPARE(content.error(), crypto::CloseReason::Malformed);
     }
 
+    void aSimilarSetIsNotTakenForThePreviousOne()
+    {
+        const Member n1{NodeId{"n1"}}, n2{NodeId{"n2"}}, n10{NodeId{"n10"}};
+        const Epoch later{Term{1}, 1};
+        const std::vector<VoterSet> sets{{{}, {n1, n2}}, {{}, {n1, {n2.id, true}}},
+            {{}, {n1, n2, n10}}, {{}, {n1, n2, n10}}, {{}, {n1, n2}}, {{}, {n1, n10}},
+            {later, {n1, n10}}, {later, {n1, n10}, {7, true}},
+            {later, {n1, n10}, {7, true}, {Replication::Synchronous}}};
+        for (const VoterSet &set : sets) {
+            wire::NodeStatusMessage sent;
+            sent.status.set = std::make_shared<const VoterSet>(set);
+            sent.status.wanted = set.members();
+            const auto content = wire::decode(wire::encode(sent), crypto::PeerRole::Node, false);
+            QVERIFY(content);
+            const NodeStatus &received = std::get<wire::NodeStatusMessage>(*content).status;
+            QVERIFY(*received.set == set);
+            QVERIFY(*received.wanted == set.members());
+        }
+    }
+
+    void aMalformedListIsRefusedEveryTime()
+    {
+        const auto set = std::make_shared<const VoterSet>(
+            Epoch{}, std::vector<Member>{{NodeId{"n1"}}, {NodeId{"n2"}}, {NodeId{"n3"}}});
+        const QByteArray valid = wire::encode(HeartbeatAck{Term{1}, 1, true, set});
+        QVERIFY(wire::decode(valid, crypto::PeerRole::Node, false));
+        // The first byte is the head of a text: "b" for two characters, and "`" for none.
+        for (const char *id : {"bn1", "bn2", "bn!", "`", "`"})
+            QVERIFY(
+                !wire::decode(QByteArray(valid).replace("bn3", id), crypto::PeerRole::Node, false));
+    }
+
     void theNumberOfTheClusterTravelsWithIt_data()
     {
         QTest::addColumn<Identity>("identity");
