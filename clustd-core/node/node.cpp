@@ -99,9 +99,10 @@ Result<void> Node::start()
         p.fleet->begin();
     p.http.serve();
     connect(&m_tick, &QTimer::timeout, this, &Node::tick);
-    m_tick.setTimerType(Qt::VeryCoarseTimer);
-    m_tick.start(1s);
     p.reporter.noteStatusChange();
+    // A coarse timer saves wake-ups, but makes all daemons of a host probe its disk at once.
+    m_tick.setTimerType(p.reporter.isLargeCluster() ? Qt::PreciseTimer : Qt::VeryCoarseTimer);
+    m_tick.start(1s);
     return {};
 }
 

@@ -8,7 +8,9 @@ using namespace Qt::Literals::StringLiterals;
 
 bool DiskWatch::takeDue(Instant now)
 {
-    if (m_askedAt != kNever || now < m_dueAt)
+    // A slow vote makes the cluster DEGRADED, so a recovery should be seen soon.
+    const Instant dueAt = m_slowVote ? m_dueAt - kInterval + std::chrono::seconds(1) : m_dueAt;
+    if (m_askedAt != kNever || now < dueAt)
         return false;
     m_askedAt = now;
     return true;

@@ -63,8 +63,9 @@ private Q_SLOTS:
         QVERIFY(watch.takeDue(kStart));
         watch.done({}, kStart + 67ms);
         QVERIFY(watch.slowVote());
-        QVERIFY(watch.takeDue(kStart + 6s));
-        watch.done(u"No space left on device"_s, kStart + 6s);
+        QVERIFY(!watch.takeDue(kStart + 1s));
+        QVERIFY(watch.takeDue(kStart + 2s));
+        watch.done(u"No space left on device"_s, kStart + 2s);
         QVERIFY(watch.slowVote());
         QVERIFY(watch.takeDue(kStart + 12s));
         watch.done({}, kStart + 12s + 66ms);
