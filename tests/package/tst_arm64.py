@@ -27,7 +27,9 @@ drivers:
 
 
 def clustd(root, *words, succeeds=True):
-    done = subprocess.run(["qemu-aarch64", "-L", root, root / "usr/bin/clustd", *words], capture_output=True, text=True, timeout=300, check=False)
+    # qemu's option -L would find the loader too, but it also redirects "/", from which clustd opens its configuration.
+    loader, = root.glob("usr/libexec/clustd/ld-*")
+    done = subprocess.run(["qemu-aarch64", loader, loader.with_name("clustd"), *words], capture_output=True, text=True, timeout=300, check=False)
     check(str(done), done.returncode == 0 if succeeds else done.returncode > 0)
     return (done.stdout if succeeds else done.stdout + done.stderr).strip()
 
