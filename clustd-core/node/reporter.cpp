@@ -44,7 +44,8 @@ void Reporter::noteStatusChange()
     // Commands wait for the events of a machine that starts or stops the service.
     const bool isFollower = sources.election.situation().phase == election::Phase::None;
     m_parts.control.setJournalPace({.spacesSubscriptions = isLargeCluster(),
-        .collectsOwnEvents = isLargeCluster() && isFollower});
+        .collectsOwnEvents = isLargeCluster() && isFollower,
+        .awaitsElection = !sources.lookout.hearsMaster()});
     m_schedule.noteStatusChange(m_clock.now());
     armTimer();
 }
@@ -94,10 +95,12 @@ void Reporter::publish()
     const Instant now = m_clock.now();
     const ReportSchedule::Due due = m_schedule.takeDue(now);
     armTimer();
-    if (due.observations && isLargeCluster())
-        m_parts.sender.renew(); // This does not end the slow pace of a quiet machine (V7).
-    else if (due.observations)
+    // In a large cluster, observations do not end the slow pace of a quiet machine (V7). While the
+    // machine still waits for its state (V4), they go out with the regular details.
+    if (due.observations && !isLargeCluster())
         renewDetail();
+    else if (due.observations && !m_parts.election.view().isRecovering)
+        m_parts.sender.renew();
 
     const bool isForJournal = due.verdict && mayRecordVerdict();
     const bool isForSubscribers = due.status && m_parts.control.hasSubscribedClients();

@@ -1,5 +1,7 @@
 #include "node/status_sender.h"
 
+#include "wire/codec.h"
+
 #include <utility>
 
 namespace clustd::node {
@@ -8,7 +10,8 @@ using namespace std::chrono_literals;
 
 namespace {
 constexpr auto kPeerDetailSendInterval = 5s;
-}
+constexpr auto kClockAgeMax = 5ms;
+} // namespace
 
 StatusSender::StatusSender(
     const OwnMachine &self, mesh::Mesh &mesh, std::function<PeerDetail()> detail)
@@ -20,16 +23,22 @@ StatusSender::StatusSender(
 
 void StatusSender::send(const election::NodeIncarnation &to, const election::NodeStatus &status)
 {
-    wire::NodeStatusMessage message{status, {}};
     const Instant now = m_self.clock.now();
     const auto sent = m_ownDetailSentAt.find(to.machine);
-    if (sent == m_ownDetailSentAt.end() || now - sent->second >= kPeerDetailSendInterval) {
-        message.detail = cachedOwnDetail(now);
+    if (sent != m_ownDetailSentAt.end() && now - sent->second < kPeerDetailSendInterval) {
+        if (!m_plain || m_plain->status != status)
+            m_plain = Encoding{status, {wire::encode(wire::NodeStatusMessage{status, {}})}, now};
+        m_mesh.send(to, m_plain->message);
+        return;
+    }
+    if (!m_detailed || m_detailed->status != status || now - m_detailed->at > kClockAgeMax) {
+        wire::NodeStatusMessage message{status, cachedOwnDetail(now)};
         // Add the current time only now, because the cached status details may be up to one
         // heartbeat interval old.
         message.detail->insert(QLatin1StringView("clock_ms"), QDateTime::currentMSecsSinceEpoch());
+        m_detailed = Encoding{status, {wire::encode(message)}, now};
     }
-    if (m_mesh.send(to, message) && message.detail)
+    if (m_mesh.send(to, m_detailed->message))
         m_ownDetailSentAt[to.machine] = now;
 }
 
@@ -37,6 +46,7 @@ void StatusSender::renew()
 {
     m_ownDetailSentAt.clear();
     m_cachedOwnDetail.reset();
+    m_detailed.reset();
 }
 
 const QCborMap &StatusSender::cachedOwnDetail(Instant now)

@@ -25,6 +25,14 @@ public:
     void renewFor(const NodeId &peer) { m_ownDetailSentAt.erase(peer); }
 
 private:
+    /// The election sends the same status to all peers, so it is encoded once.
+    struct Encoding
+    {
+        election::NodeStatus status;
+        wire::Encoded message;
+        Instant at{};
+    };
+
     [[nodiscard]] const QCborMap &cachedOwnDetail(Instant now);
 
     const OwnMachine &m_self;
@@ -34,6 +42,8 @@ private:
     /// built only once for all peers.
     std::optional<QCborMap> m_cachedOwnDetail;
     Instant m_ownDetailBuiltAt{};
+    std::optional<Encoding> m_plain;
+    std::optional<Encoding> m_detailed;
     std::map<NodeId, Instant> m_ownDetailSentAt;
 };
 

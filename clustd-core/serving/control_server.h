@@ -88,6 +88,8 @@ public:
         bool spacesSubscriptions = false;
         /// Sends this machine's events to the others a second after they happen.
         bool collectsOwnEvents = false;
+        /// Pauses before each machine, not only before the first.
+        bool awaitsElection = false;
     };
     void setJournalPace(JournalPace pace) { m_journalPace = pace; }
     /// Sends the waiting events to the other machines at once, before the links are closed.

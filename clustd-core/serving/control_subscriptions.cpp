@@ -28,7 +28,7 @@ constexpr std::size_t kBacklogMachine = 300;
 /// How long a machine may take to begin telling its events before it is asked again.
 constexpr auto kJournalWait = 3s;
 // The times of JournalPace.
-constexpr auto kFirstSubscriptionDelay = 3s;
+constexpr auto kSubscriptionPause = 3000ms;
 constexpr auto kSubscriptionInterval = 400ms;
 constexpr auto kOwnEventsDelay = 1s;
 
@@ -90,7 +90,7 @@ void ControlServer::askForWantedJournals()
         if (!m_journalPace.spacesSubscriptions)
             askForJournal(machine);
         else if (!m_nextSubscription.isActive())
-            m_nextSubscription.start(kFirstSubscriptionDelay);
+            m_nextSubscription.start(kSubscriptionPause);
     }
 }
 
@@ -108,7 +108,8 @@ void ControlServer::askForNextJournal()
     if (next == m_machines.end())
         return;
     m_lastAskedMachine = next->first;
-    m_nextSubscription.start(kSubscriptionInterval);
+    m_nextSubscription.start(
+        m_journalPace.awaitsElection ? kSubscriptionPause : kSubscriptionInterval);
     askForJournal(next->second);
 }
 
