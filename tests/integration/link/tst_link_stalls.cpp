@@ -42,6 +42,10 @@ class TestLinkStalls : public QObject
 {
     Q_OBJECT
 
+public:
+    /// Uses the event loop of the daemon, because that of glib defers timers while data arrive.
+    static void initMain() { qputenv("QT_NO_GLIB", "1"); }
+
 private Q_SLOTS:
     void frozenPeersDoNotKeepAVoterWaiting()
     {
@@ -92,13 +96,17 @@ private Q_SLOTS:
         QWebSocketHandshakeOptions options;
         options.setSubprotocols({QString::fromLatin1(link::kSubprotocol)});
         client.open(MeshMachine::uriOf(a.port()), options);
-        QTRY_COMPARE(messages.size(), 1);
         crypto::ClientHandshake handshake({PeerRole::Node, "n2", Incarnation{1}, {}, {}},
             credentialsOf(kSecret, PeerRole::Node, "n2"), crypto::HandshakeRandom::draw().value());
-        client.sendBinaryMessage(handshake.hello(messages[0][0].toByteArray()).value());
-        client.flush();
-        std::this_thread::sleep_for(link::kHandshakeTime + 200ms);
-        QTRY_VERIFY(messages.size() > 1);
+        // After a stall in a socket's slot, the timers run before the next poll.
+        const auto answerAndStall = [&](const QByteArray &ticket) {
+            client.sendBinaryMessage(handshake.hello(ticket).value());
+            client.flush();
+            std::this_thread::sleep_for(link::kHandshakeTime + 200ms);
+        };
+        connect(&client, &QWebSocket::binaryMessageReceived, &client, answerAndStall,
+            Qt::SingleShotConnection);
+        QTRY_VERIFY_WITH_TIMEOUT(messages.size() > 1, 8000);
         QVERIFY(handshake.finish(messages[1][0].toByteArray()));
     }
 
