@@ -8,6 +8,9 @@ foreach(layer util drivers)
     if(CLUSTD_PCH)
         target_compile_options(clustd_${layer}_pch PRIVATE ${clustd_pch_options})
         target_precompile_headers(clustd_${layer}_pch PRIVATE ${layer}/precompiled.h)
+        if(CMAKE_CXX_COMPILER_ID STREQUAL Clang) # It loads only what a file uses, so the headers behind <QTest> cost the other files nothing.
+            target_precompile_headers(clustd_${layer}_pch PRIVATE <QAbstractItemModel> <QMetaMethod> <QRandomGenerator> <QTemporaryDir> <QThread> <QUuid>)
+        endif()
     endif()
 endforeach()
 

@@ -65,11 +65,12 @@ void Demo::lookAround()
 {
     m_runs.update();
     for (int i = 0; i < kMachines; ++i) {
-        // A master renews its lease five times a second and is asked as often; the others say what
-        // changes.
+        // A master renews its lease five times a second and is asked as often, and so is a machine
+        // that waits for the cluster to settle. The others say what changes.
         const ClusterWatch::View view = m_watch.view(i);
         const NodeRow *self = view.self();
-        if (self && view.isHeard && (self->state == u"active" || view.status->leaseMsLeft))
+        if (self && view.isHeard
+            && (self->state == u"active" || view.status->leaseMsLeft || !view.isSettled()))
             m_watch.refresh(i);
     }
     if (m_isMonitorRequested && m_watch.view(viewpoint()).isHeard) {

@@ -63,7 +63,10 @@ function(clustd_moc target)
     endforeach()
     file(CONFIGURE OUTPUT ${folder}/all.cpp CONTENT "${includes}")
     add_custom_command(OUTPUT ${made} DEPENDS ${headers} VERBATIM ${commands})
-    target_sources(${target} PRIVATE ${folder}/all.cpp ${made})
+    # As a part of the target, moc would wait until all the target's libraries are built.
+    add_custom_target(${target}_run_moc DEPENDS ${made})
+    add_dependencies(${target} ${target}_run_moc)
+    target_sources(${target} PRIVATE ${folder}/all.cpp)
 endfunction()
 
 # The precompiled header that clustd_qt_target() uses. A directory may choose a smaller one.
