@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """What do fleets with `election: etcd` cost, and how fast do they fail over?
 
-Usage: etcd_fleet.py BUILD_DIR [--machines 3,30,100,300] [--rounds 3]
+Usage: etcd_fleet.py BUILD_DIR [--machines 3,30,100,300] [--rounds 3] [--brief]
        etcd_fleet.py BUILD_DIR --faults [--rounds 3] [--kinds WORD,WORD] [--failover-within 10]
 Needs root, for network namespaces, and Debian's etcd-server and etcd-client. An etcd of three members and all machines run on this host.
 Prints a Markdown table; --faults has one of its own (etcd_faults.py).
@@ -147,7 +147,7 @@ class Measurement:
                        capture_output=True, timeout=60, check=False)
 
 
-def measure(build, machines, rounds, within):
+def measure(build, machines, rounds, within, is_brief):
     with Folder() as folder:
         it = Measurement(build, machines, within, folder)
         try:
@@ -162,6 +162,8 @@ def measure(build, machines, rounds, within):
                 if gap > within:
                     raise Failure(f"a power cut among {machines} machines cost {gap:.1f} s, more than failover_within")
                 failovers.append(gap)
+                if is_brief:
+                    return [str(machines), f"{within} s", f"{first:.1f} s", f"{there:.0f} s", f"{gap:.2f} s"]
                 busy.append(it.processor(it.within))
                 note(f"failover {gap:.2f} s, then: a machine {busy[-1][0]:.2f} %, etcd {busy[-1][2]:.1f} %")
                 it.fleet.start(lost)
@@ -189,6 +191,7 @@ def main():
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--machines", type=lambda text: [int(word) for word in text.split(",")], default=[3, 30, 100, 300])
     parser.add_argument("--rounds", type=int, default=3)
+    parser.add_argument("--brief", action="store_true", help="stop after the first power cut")
     parser.add_argument("--faults", action="store_true")
     parser.add_argument("--kinds", type=lambda text: text.split(","), default=list(etcd_faults.FAULTS), help=",".join(etcd_faults.FAULTS))
     parser.add_argument("--failover-within", type=int, default=10, help="seconds")
@@ -204,7 +207,7 @@ def main():
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True, timeout=20)
     print("| " + " | ".join(COLUMNS) + " |\n|" + "---|" * len(COLUMNS), flush=True)
     for machines in options.machines:
-        print("| " + " | ".join(measure(build, machines, options.rounds, options.failover_within)) + " |", flush=True)
+        print("| " + " | ".join(measure(build, machines, options.rounds, options.failover_within, options.brief)) + " |", flush=True)
 
 
 if __name__ == "__main__":

@@ -97,12 +97,15 @@ void Watch::expect(quint64 revision)
         return;
     m_expected = revision;
     m_hangs.start(std::chrono::ceil<std::chrono::milliseconds>(
-        kHangsAfter * m_servers.patience().giveUpAfter));
+        kHangsAfter * (1 << m_doublings) * m_servers.patience().giveUpAfter));
 }
 
 void Watch::read()
 {
     m_rest += m_stream->readAll();
+    // A stream that is catching up does not hang. A new one would make etcd send the backlog again.
+    if (m_hangs.isActive() && m_revision < m_expected)
+        m_hangs.start();
     const QPointer<QNetworkReply> stream = m_stream;
     while (stream && stream == m_stream) {
         const qsizetype end = m_rest.indexOf('\n');

@@ -6,6 +6,7 @@
 #include "node/fleet_entry.h"
 #include "node/node_text.h"
 #include "util/expiry.h"
+#include "util/words.h"
 
 #include <QCborArray>
 #include <QJsonObject>
@@ -127,7 +128,7 @@ bool EtcdFleet::renew(const config::Etcd &fresh)
 void EtcdFleet::look()
 {
     if (!m_isSizeKnown && m_register->trouble().isEmpty()
-        && std::max(m_listedAt, m_troubleChangedAt)
+        && std::max(m_registeredAt, m_troubleChangedAt)
             < m_self.clock.now() - m_self.config.timing.failoverWithin) {
         m_isSizeKnown = true;
         publishSoon();
@@ -218,11 +219,18 @@ void EtcdFleet::publish()
         m_publish.start(std::chrono::ceil<std::chrono::milliseconds>(m_firstWriteAt - now));
         return;
     }
+    const auto precedesSelf = [this](const auto &peer) {
+        return !peer.second.expiredAt && isBefore(text(peer.first), m_self.id());
+    };
+    Symptoms symptoms = Symptoms::Omitted;
+    if (isSmall() || hasBeenMaster)
+        symptoms = Symptoms::Reported;
+    else if (m_isSizeKnown && std::ranges::none_of(m_peers.all(), precedesSelf))
+        symptoms = Symptoms::VerdictsOnly;
     PeerDetail own = m_detail();
     own.isShuttingDown = m_isLeaving;
-    const QCborMap entry = buildFleetEntry(std::move(own), m_events.journal(),
-        isSmall() || hasBeenMaster ? Symptoms::Reported : Symptoms::Omitted,
-        QDateTime::currentDateTimeUtc());
+    const QCborMap entry = buildFleetEntry(
+        std::move(own), m_events.journal(), symptoms, QDateTime::currentDateTimeUtc());
     if (situation.role != election::Role::Master && !hasNewsForFleet(m_written, entry, m_self.id()))
         return;
     m_written = entry;
@@ -234,6 +242,8 @@ void EtcdFleet::onSaid(const election::NodeIncarnation &machine, const election:
 {
     const QCborMap detail = QCborMap::fromJsonObject(told);
     if (machine.machine == m_self.nodeId()) {
+        if (machine.incarnation == m_self.incarnation)
+            m_registeredAt = std::min(m_registeredAt, m_self.clock.now());
         // The first read may find the entry from before a restart. A duplicate writes again.
         const bool isOther = knowsMachines() && machine.incarnation != m_self.incarnation;
         if (isOther || m_alarms.find(u"duplicate-id"_s, m_self.id()))

@@ -86,6 +86,8 @@ private:
     /// The last entry that was written with `m_status`; empty if there is none yet.
     QCborMap m_written;
     Instant m_listedAt = kNever;
+    /// When etcd delivered this machine's own entry, and with it all that were written earlier.
+    Instant m_registeredAt = kNever;
     Instant m_firstWriteAt = kNever; ///< A follower writes nothing before this time.
     /// False while machines that started together with this one may still be registering.
     bool m_isSizeKnown = false;

@@ -15,12 +15,13 @@ constexpr qsizetype kFleetEventsMax = 10;
 constexpr qsizetype kFleetEventBytesMax = 16 * 1024;
 constexpr QLatin1StringView kEtcdUnreachable("etcd-unreachable");
 
-bool isOverloadSymptom(const control::EventEntry &event)
+bool isOmittedSymptom(const control::EventEntry &event, Symptoms symptoms)
 {
+    if (symptoms == Symptoms::Reported)
+        return false;
     const EventKind kind = control::kindOf(event);
-    // Normally one machine records the verdict, but each one does while it knows of no other.
     if (kind == EventKind::VerdictChanged)
-        return event.term == 0 || event.detail[u"cut_off"_s].toBool();
+        return symptoms == Symptoms::Omitted;
     return kind == EventKind::Stalled || event.detail[u"code"_s] == kEtcdUnreachable;
 }
 
@@ -31,7 +32,7 @@ QCborArray newestSharedEvents(const storage::Journal &journal, Symptoms symptoms
     const auto &all = journal.entries();
     for (auto it = all.rbegin(); it != all.rend() && events.size() < kFleetEventsMax; ++it) {
         if (it->node != journal.node() || !isSharedThroughEtcd(it->event)
-            || (symptoms == Symptoms::Omitted && isOverloadSymptom(*it)))
+            || isOmittedSymptom(*it, symptoms))
             continue;
         const QCborValue event(control::toCbor(control::withholdOutput(*it)));
         bytes += event.toCbor().size();
@@ -78,7 +79,7 @@ bool isSharedThroughEtcd(const QString &event)
 QCborMap buildFleetEntry(
     PeerDetail own, const storage::Journal &journal, Symptoms symptoms, const QDateTime &now)
 {
-    if (symptoms == Symptoms::Omitted)
+    if (symptoms != Symptoms::Reported)
         std::erase_if(own.alarms,
             [](const control::AlarmRow &alarm) { return alarm.code == kEtcdUnreachable; });
     // A user who may read etcd is not necessarily an administrator of this cluster.

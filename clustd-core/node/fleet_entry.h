@@ -9,7 +9,11 @@ namespace clustd::node {
 
 /// Whether an entry reports that the machine has stalled or could not reach etcd. An overload or
 /// outage causes these symptoms on all machines at once, and reporting them would prolong it.
-enum class Symptoms { Reported, Omitted };
+enum class Symptoms {
+    Reported,
+    VerdictsOnly, ///< For the one machine that records the verdict while there is no master.
+    Omitted ///< Also omits verdicts, which every machine records while it knows of no other.
+};
 
 /// Returns false for the events that every machine observes for itself.
 [[nodiscard]] bool isSharedThroughEtcd(const QString &event);

@@ -2,6 +2,7 @@
 // The real ones are asked in tests/integration/etcd.
 
 #include "etcd/servers.h"
+#include "etcd/watch.h"
 
 #include <QJsonDocument>
 #include <QTcpServer>
@@ -39,6 +40,8 @@ public:
     QByteArray token = "first";
     QByteArray refusal; ///< Of another token; empty: it hangs up
     int logins = 0;
+    int watches = 0;
+    QTcpSocket *stream = nullptr; ///< The connection of the latest watch.
     std::function<void()> onLogin; ///< Once
 
 private:
@@ -50,6 +53,12 @@ private:
         if (end < 0 || !asked.endsWith('}'))
             return;
         socket.setProperty("asked", QByteArray());
+        if (asked.startsWith("POST /v3/watch")) {
+            ++watches;
+            stream = &socket;
+            socket.write("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
+            return;
+        }
         const bool isLogin = asked.startsWith("POST /v3/auth/authenticate");
         logins += isLogin ? 1 : 0;
         if (const auto act = isLogin ? std::exchange(onLogin, {}) : nullptr)
@@ -118,6 +127,23 @@ private Q_SLOTS:
         const Result<QJsonObject> answer = answerOf(servers);
         QVERIFY2(answer, answer ? "" : qPrintable(answer.error().text()));
         QCOMPARE(gateway.logins, 2);
+    }
+
+    void aWatchThatIsCatchingUpIsKept()
+    {
+        Gateway gateway;
+        Servers servers(credentialsFor(gateway), {100ms, 300ms, 10ms});
+        Watch watch(servers, "/clustd/");
+        watch.begin();
+        QTRY_COMPARE_WITH_TIMEOUT(gateway.watches, 1, 30'000);
+        watch.expect(1000);
+        QTimer backlog;
+        connect(&backlog, &QTimer::timeout, gateway.stream,
+            [&gateway] { gateway.stream->write("3\r\n{}\n\r\n"); });
+        backlog.start(20ms);
+        QVERIFY(!QTest::qWaitFor([&gateway] { return gateway.watches > 1; }, 1300));
+        backlog.stop();
+        QTRY_COMPARE_WITH_TIMEOUT(gateway.watches, 2, 30'000);
     }
 
     /// Each login costs etcd dearly, and all machines have the same password.

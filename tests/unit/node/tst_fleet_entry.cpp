@@ -62,10 +62,10 @@ private Q_SLOTS:
         QVERIFY(!follower.writes());
         QVERIFY(follower.writes(Symptoms::Reported));
         QCOMPARE(follower.written[u"events"_s].toArray().size(), 2);
-        follower.journal.append(u"verdict-changed"_s, Term{1}, {{u"cut_off"_s, true}});
-        QVERIFY(!follower.writes());
+        QVERIFY(follower.writes()); // This withdraws the alarm.
         follower.journal.append(u"verdict-changed"_s, Term{1});
-        QVERIFY(follower.writes());
+        QVERIFY(!follower.writes());
+        QVERIFY(follower.writes(Symptoms::VerdictsOnly));
     }
 
     void otherEventsAreWrittenOnce()
