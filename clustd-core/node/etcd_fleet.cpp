@@ -131,6 +131,8 @@ void EtcdFleet::look()
         && std::max(m_registeredAt, m_troubleChangedAt)
             < m_self.clock.now() - m_self.config.timing.failoverWithin) {
         m_isSizeKnown = true;
+        if (isSmall() && m_cleanUp.isActive())
+            m_cleanUp.start(0);
         publishSoon();
     }
     const auto isLeading = [this] { return m_election.situation().role == election::Role::Master; };
