@@ -209,7 +209,7 @@ void findUnknownPreference(config::Loaded &loaded)
 
 /// A machine that differs is worse than one that does not answer. Whether the daemon of this
 /// machine runs is not asked.
-ExitCode exitCodeOf(const std::vector<PeerReport> &peers)
+ExitCode exitCodeForPeers(const std::vector<PeerReport> &peers)
 {
     ExitCode code = ExitCode::Done;
     for (const PeerReport &peer : peers) {
@@ -252,7 +252,7 @@ ExitCode executeCheck(const Arguments &arguments)
         peers = askPeers(*loaded.config);
     const Lacks lacks
         = loaded.config && !arguments.isSet(u"file-only"_s) ? lacksOf(*loaded.config) : Lacks();
-    const ExitCode exitCode = loaded.config ? exitCodeOf(peers) : ExitCode::Config;
+    const ExitCode exitCode = loaded.config ? exitCodeForPeers(peers) : ExitCode::Config;
     if (arguments.isJson()) {
         QJsonObject object = loaded.config ? toJson(*loaded.config) : faultsJson(loaded);
         object.insert(u"schema"_s, control::kSchema);
