@@ -60,7 +60,7 @@ private Q_SLOTS:
 
         QCOMPARE(cluster.command(1, {u"resume"_s}).code, 0);
         QVERIFY(cluster.waitForSuccessor(0) > 0);
-        const CommandResult paused = cluster.command(1, {u"pause"_s, u"--json"_s});
+        const auto paused = cluster.command(1, {u"pause"_s, u"--json"_s});
         QCOMPARE(paused.code, 0);
         QCOMPARE(paused.json().value(u"unconfirmed"_s)[0].toString(), u"cm-1"_s);
         QCOMPARE(cluster.judge(), QString());
