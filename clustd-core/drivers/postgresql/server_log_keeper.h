@@ -1,7 +1,7 @@
 #pragma once
 
 #include "drivers/contract/driver_state_file.h"
-#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/aside_directory.h"
 #include "drivers/postgresql/postgresql_settings.h"
 
 namespace clustd::drivers {
@@ -35,15 +35,12 @@ public:
     void removeFromBackup(const QString &stagingDirectory) const;
 
 private:
-    [[nodiscard]] QString resolvedDataPath() const;
-    [[nodiscard]] QString asidePath() const;
-    [[nodiscard]] bool hasAsideDirectory() const;
     [[nodiscard]] QStringList listEntriesSetAside() const;
     void removeCopiedLog() const;
-    [[nodiscard]] Result<void> moveBack() const;
 
     const PostgresqlSettings m_settings;
     const DataDirectory m_data;
+    const AsideDirectory m_aside;
     const PersistentReplicationState &m_persistentState;
     /// Holds the log's location, because an interrupted pg_rewind leaves postgresql.conf empty.
     const DriverStateFile m_rewindRecord;
