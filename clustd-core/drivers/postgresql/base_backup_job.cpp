@@ -74,8 +74,10 @@ BaseBackupJob::BaseBackupJob(PostgresqlSettings settings,
     });
 }
 
-void BaseBackupJob::start(const MasterEndpoint &source, LocalDataState existingData)
+void BaseBackupJob::start(
+    const MasterEndpoint &source, LocalDataState existingData, Purpose purpose)
 {
+    m_purpose = purpose;
     m_masterEndpoint = source;
     m_localDataState = existingData;
     m_isRunning = true;
@@ -107,13 +109,33 @@ void BaseBackupJob::cancel()
         finish(false);
 }
 
-void BaseBackupJob::finish(bool isBackupInstalled)
+/// Returns whether the job was running.
+bool BaseBackupJob::stopRunning()
 {
     m_retryTimer.stop();
     m_progressTimer.stop();
     setProgress({});
-    if (std::exchange(m_isRunning, false))
+    return std::exchange(m_isRunning, false);
+}
+
+void BaseBackupJob::finish(bool isBackupInstalled)
+{
+    if (stopRunning())
         Q_EMIT ended(isBackupInstalled);
+}
+
+bool BaseBackupJob::mustKeepOldData() const
+{
+    return m_purpose == Purpose::InPlaceOfRewind && !m_persistentState.isDataUnusable();
+}
+
+void BaseBackupJob::decline(const QString &reason)
+{
+    const auto report = [this, reason] {
+        if (stopRunning())
+            Q_EMIT declined(reason);
+    };
+    removePaths(m_directories->stagingAndTrashPaths(), report);
 }
 
 void BaseBackupJob::reportProblemAndRetry(const RepairProblem &problem)
@@ -197,7 +219,9 @@ void BaseBackupJob::freeDiskSpaceAndRunBackup()
         = !std::exchange(m_hasRunOutOfSpace, false) && m_directories->hasFreeSpaceForBackup();
     const bool mustClearFirst
         = !hasRoom || (shouldUseCustomCopyCommand() && m_directories->hasTablespaces());
-    if (m_localDataState == LocalDataState::UnrelatedDatabase
+    if (mustClearFirst && mustKeepOldData()) {
+        decline(u"there is no room for a base backup beside the old data"_s);
+    } else if (m_localDataState == LocalDataState::UnrelatedDatabase
         && !m_directories->canPreserveOldData()) {
         reportProblemAndRetry(
             {u"%1 holds a database that is unrelated to the master's, and cannot be moved "
@@ -238,7 +262,8 @@ void BaseBackupJob::reportDiskTooSmall()
 /// command is tried first. After failures, the two methods alternate.
 bool BaseBackupJob::shouldUseCustomCopyCommand() const
 {
-    return !m_settings.customCloneCommand.argv.isEmpty() && m_consecutiveFailures % 2 == 0;
+    return m_purpose == Purpose::Clone && !m_settings.customCloneCommand.argv.isEmpty()
+        && m_consecutiveFailures % 2 == 0;
 }
 
 void BaseBackupJob::runBackup()
@@ -265,15 +290,18 @@ void BaseBackupJob::runBackup()
         !isCustomCommand);
 }
 
-/// Turns off checksum verification if pg_basebackup failed on a bad checksum. Otherwise every retry
-/// would fail on the same damaged page of the master.
-///
 /// pg_basebackup keeps the copied files after a checksum failure, and deletes them after any other
 /// failure. A leftover pg_control file therefore indicates a checksum failure.
+bool BaseBackupJob::hasChecksumFailure() const
+{
+    return QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s);
+}
+
+/// Turns off checksum verification if pg_basebackup failed on a bad checksum. Otherwise every retry
+/// would fail on the same damaged page of the master.
 void BaseBackupJob::detectChecksumFailure()
 {
-    if (!QFile::exists(m_directories->stagingDirectory() + u"/global/pg_control"_s)
-        || std::exchange(m_shouldSkipChecksums, true))
+    if (!hasChecksumFailure() || std::exchange(m_shouldSkipChecksums, true))
         return;
     qCWarning(lcDrivers).noquote()
         << u"%1: the master's data have damaged pages, listed above -> repeat the base "
@@ -321,8 +349,11 @@ bool BaseBackupJob::tryMoveOldDataAside(bool hasRoom)
         return false;
     }
     Result<void> done;
-    if (hasRoom && m_localDataState != LocalDataState::MissingOrBehind
-        && m_localDataState != LocalDataState::Absent && m_directories->canPreserveOldData()) {
+    // The old data may have the only intact copy of a page that is damaged on the master.
+    const bool areWorthKeeping = m_localDataState == LocalDataState::MissingOrBehind
+        ? m_shouldSkipChecksums
+        : m_localDataState != LocalDataState::Absent;
+    if (hasRoom && areWorthKeeping && m_directories->canPreserveOldData()) {
         // A log that cannot be set aside is preserved with the old data.
         static_cast<void>(m_logKeeper.setAside());
         const Result<QString> preservedPath = m_directories->preserveOldData();
@@ -400,6 +431,8 @@ void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
                 finish(m_isLastBackupUnverified); // The backup may already be installed.
             } else if (lines) {
                 then();
+            } else if (isPgBasebackup && mustKeepOldData() && hasChecksumFailure()) {
+                decline(u"the master's data have damaged pages"_s);
             } else {
                 if (isPgBasebackup)
                     detectChecksumFailure();

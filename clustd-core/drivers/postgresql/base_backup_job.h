@@ -46,6 +46,14 @@ public:
         UnrelatedDatabase
     };
 
+    enum class Purpose {
+        Clone, ///< Only this purpose uses the user's `copy` command.
+        RewindImpossible,
+        /// The local data could be rewound, so they are deleted only for a complete backup without
+        /// a checksum failure. If that is impossible, the job emits declined().
+        InPlaceOfRewind
+    };
+
     /// @p master and @p persistentState must outlive this object.
     /// @param master a session with the master's PostgreSQL server
     BaseBackupJob(PostgresqlSettings settings, PersistentReplicationState &persistentState,
@@ -70,7 +78,7 @@ public:
                 + conninfo;
         }
     };
-    void start(const MasterEndpoint &source, LocalDataState existingData);
+    void start(const MasterEndpoint &source, LocalDataState existingData, Purpose purpose);
     /// Sets the master from which base backups are taken. A running backup continues, and the next
     /// attempt uses the new master.
     void setMasterEndpoint(const MasterEndpoint &source);
@@ -91,6 +99,8 @@ public:
 
 Q_SIGNALS:
     void ended(bool isBackupInstalled);
+    /// Emitted instead of ended() if the job has given up, and has left the local data unchanged.
+    void declined(const QString &reason);
     void progressChanged();
     void problemOccurred(const clustd::drivers::RepairProblem &problem);
 
@@ -101,7 +111,10 @@ private:
     void freeDiskSpaceAndRunBackup();
     void reportDiskTooSmall();
     void runBackup();
+    [[nodiscard]] bool hasChecksumFailure() const;
     void detectChecksumFailure();
+    [[nodiscard]] bool mustKeepOldData() const;
+    void decline(const QString &reason);
     void installBackup();
     [[nodiscard]] bool tryMoveOldDataAside(bool hasRoom);
     void removePaths(const QStringList &paths, const std::function<void()> &then);
@@ -111,6 +124,7 @@ private:
         const QList<QByteArray> &environment = {}, bool isPgBasebackup = false);
     void reportProblemAndRetry(const RepairProblem &problem);
     void retryAfterError(const Error &error);
+    [[nodiscard]] bool stopRunning();
     void finish(bool isBackupInstalled);
     [[nodiscard]] bool shouldUseCustomCopyCommand() const;
 
@@ -124,6 +138,7 @@ private:
     const ServerLogKeeper m_logKeeper;
     MasterEndpoint m_masterEndpoint;
     LocalDataState m_localDataState = LocalDataState::MissingOrBehind;
+    Purpose m_purpose = Purpose::Clone;
     std::optional<BaseBackupDirectories> m_directories;
     bool m_isRunning = false;
     bool m_isCancelled = false;

@@ -707,6 +707,8 @@ void Follower::onRepairFinished(bool isRepaired)
         m_persistentState.recordFinishedRepair(m_masterSystemId, m_masterWriteHistory);
         m_primarySettingsSync.recordAutoConfBaseline(m_topology.master);
         m_database.forgetInspection();
+    } else {
+        m_wasRewindAttempted = false;
     }
     if (m_actions.hasQueuedAction())
         m_actions.runQueuedAction();

@@ -1,7 +1,6 @@
 // Inspects the data directory and starts the server in the right role.
 
 #include "drivers/postgresql/postgresql_driver.h"
-#include "drivers/postgresql/server_log_keeper.h"
 #include "drivers/postgresql/server_parameters.h"
 #include "drivers/postgresql/socket_directories.h"
 #include "drivers/processes/command_environment.h"
@@ -155,7 +154,7 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
         return;
     generation.advanceStamp(m_server.directory());
     m_persistentState.volumes().record(m_server.directory());
-    ServerLogKeeper(settings(), m_persistentState, scope(), config().name).restore();
+    m_follower.repair().restoreFilesSetAside();
     createSocketDirectories(settings(), m_server.loadConfig());
     m_actions.setStep(Step::Launching);
     m_database.recordLaunch(as);

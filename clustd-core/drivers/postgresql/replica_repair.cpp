@@ -20,6 +20,8 @@ namespace {
 
 constexpr std::chrono::milliseconds kCheckpointPollInterval = 50ms;
 constexpr std::chrono::milliseconds kRewindRetryDelay = 1s;
+/// A rewind that waits for an operator is planned again at this interval.
+constexpr std::chrono::milliseconds kBlockedRewindRetryDelay = 10s;
 /// The master may have millions of files to list.
 constexpr Duration kSourceFilesTimeout = 10min;
 
@@ -37,6 +39,7 @@ ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirec
     , m_childSpecFactory(spec)
     , m_driverName(driver)
     , m_logKeeper(settings, persistentState, scope, driver)
+    , m_userFiles(dataDirectory, u".clustd-files"_s)
     , m_rewindRunner(driver, this)
     , m_retryTimer(this)
     , m_baseBackup(settings, persistentState, master, spec, scope, driver, this)
@@ -44,6 +47,12 @@ ReplicaRepair::ReplicaRepair(const PostgresqlSettings &settings, const DataDirec
     m_retryTimer.setSingleShot(true);
     connect(&m_rewindRunner, &RewindRun::progressChanged, this, &ReplicaRepair::progressChanged);
     connect(&m_baseBackup, &BaseBackupJob::ended, this, &ReplicaRepair::finish);
+    connect(&m_baseBackup, &BaseBackupJob::declined, this, [this](const QString &reason) {
+        qCWarning(lcDrivers).noquote()
+            << u"%1: %2 -> keep the local data, and rewind them"_s.arg(m_driverName, reason);
+        m_backupRefusal = reason;
+        planRewind();
+    });
     connect(&m_baseBackup, &BaseBackupJob::progressChanged, this, &ReplicaRepair::progressChanged);
     connect(&m_baseBackup, &BaseBackupJob::problemOccurred, this, &ReplicaRepair::problemOccurred);
 }
@@ -71,8 +80,21 @@ void ReplicaRepair::finish(bool isRepaired)
     m_retryTimer.stop();
     if (!std::exchange(m_isRunning, false))
         return;
-    m_logKeeper.restore();
+    // A reply that is still on its way must not continue the next repair.
+    if (!m_sessionToMaster.isIdle())
+        m_sessionToMaster.close(u"the repair has ended"_s);
+    restoreFilesSetAside();
     Q_EMIT ended(isRepaired);
+}
+
+void ReplicaRepair::restoreFilesSetAside() const
+{
+    m_logKeeper.restore();
+    if (!m_dataDirectory.hasData() || m_persistentState.isDataUnusable())
+        return;
+    if (const Result<void> moved = m_userFiles.moveBack(); !moved)
+        qCWarning(lcDrivers).noquote() << u"%1: %2 -> your files stay in %3"_s.arg(
+            m_driverName, moved.error().what, m_userFiles.path());
 }
 
 void ReplicaRepair::retryAfter(std::chrono::milliseconds after, const std::function<void()> &what)
@@ -86,7 +108,10 @@ void ReplicaRepair::startRewind(const MasterEndpoint &source, quint64 divergence
 {
     markRepairStarted(source);
     m_hasBegunAsRewind = true;
-    awaitMasterCheckpoint(divergence);
+    m_divergenceLsn = divergence;
+    m_backupRefusal.clear();
+    m_hasPlanFailed = false;
+    awaitMasterCheckpoint();
 }
 
 void ReplicaRepair::startBaseBackup(
@@ -94,7 +119,7 @@ void ReplicaRepair::startBaseBackup(
 {
     markRepairStarted(source);
     m_hasBegunAsRewind = false;
-    m_baseBackup.start(source, existingData);
+    m_baseBackup.start(source, existingData, BaseBackupJob::Purpose::Clone);
 }
 
 void ReplicaRepair::setMasterEndpoint(const MasterEndpoint &source)
@@ -107,17 +132,16 @@ void ReplicaRepair::setMasterEndpoint(const MasterEndpoint &source)
         cancel();
 }
 
-void ReplicaRepair::awaitMasterCheckpoint(quint64 divergence)
+void ReplicaRepair::awaitMasterCheckpoint()
 {
     m_sessionToMaster.runQuery(
-        queries::isReadyAsRewindSource(), 5s, [this, divergence](const Result<bool> &isReady) {
+        queries::isReadyAsRewindSource(), 5s, [this](const Result<bool> &isReady) {
             if (!m_isRunning || m_isCancelled)
                 return;
             if (isReady && *isReady)
-                planRewind(divergence);
+                planRewind();
             else
-                retryAfter(kCheckpointPollInterval,
-                    [this, divergence] { awaitMasterCheckpoint(divergence); });
+                retryAfter(kCheckpointPollInterval, [this] { awaitMasterCheckpoint(); });
         });
 }
 
@@ -134,19 +158,17 @@ ChildSpec ReplicaRepair::rewindCommand() const
 /// Runs pg_rewind with --dry-run, and starts the real run only if it would rewind far enough.
 /// pg_rewind can stop too early if two machines were promoted independently and chose the same
 /// timeline number, because it mistakes the two timelines for one.
-/// @param divergence the WAL position at which the replica diverged, according to clustd's own
-/// records. pg_rewind must go back at least to this position.
-void ReplicaRepair::planRewind(quint64 divergence)
+void ReplicaRepair::planRewind()
 {
     // Even the dry run fails if the log directory is a symbolic link.
     if (const Result<void> moved = m_logKeeper.setAside(); !moved)
-        return fallBackToBaseBackup(
-            u"it would delete the server's log, and "_s + moved.error().what);
+        return takeBaseBackupInPlaceOfRewind(
+            u"delete the server's log (%1)"_s.arg(moved.error().what));
     m_rewindRunner.start(
-        rewindCommand(), RewindRun::Mode::Plan, [this, divergence](const Result<RewindPlan> &plan) {
+        rewindCommand(), RewindRun::Mode::Plan, [this](const Result<RewindPlan> &plan) {
             if (m_isCancelled) {
                 finish(false);
-            } else if (plan && plan->divergenceLsn > 0 && plan->divergenceLsn <= divergence) {
+            } else if (plan && plan->divergenceLsn > 0 && plan->divergenceLsn <= m_divergenceLsn) {
                 // After the rewind, the replica needs the master's WAL from the divergence point
                 // on. Check that the master still has the segment that contains that point, unless
                 // a restore_command can fetch it.
@@ -159,11 +181,12 @@ void ReplicaRepair::planRewind(quint64 divergence)
                     takeBaseBackupIfMasterLacksWal(next.name().right(16), choose);
             } else if (plan) {
                 fallBackToBaseBackup(u"it would not go back to the divergence point"_s);
-            } else if (plan.error().what.contains("connection to server"_L1)) {
-                // pg_rewind could not connect to the master. Retry the rewind, because a base
-                // backup may have to copy terabytes.
+            } else if (plan.error().what.contains("connection to server"_L1)
+                || !std::exchange(m_hasPlanFailed, true)) {
+                // The connection may have failed, so one error does not prove that the data cannot
+                // be rewound.
                 Q_EMIT problemOccurred({plan.error().what + u"; clustd tries again"_s});
-                retryAfter(kRewindRetryDelay, [this, divergence] { planRewind(divergence); });
+                retryAfter(kRewindRetryDelay, [this] { planRewind(); });
             } else {
                 fallBackToBaseBackup(plan.error().what);
             }
@@ -180,7 +203,8 @@ void ReplicaRepair::chooseRewindOrBaseBackup(const RewindPlan &plan)
             // A file that the master cannot read would stop the rewind after it has changed the
             // data.
             if (!source && source.error().what.startsWith("ERROR:"_L1))
-                return fallBackToBaseBackup(source.error().what);
+                return takeBaseBackupInPlaceOfRewind(
+                    u"fail on the primary (%1)"_s.arg(source.error().what));
             if (!source) {
                 Q_EMIT problemOccurred({source.error().what + u"; clustd tries again"_s});
                 return retryAfter(
@@ -188,28 +212,55 @@ void ReplicaRepair::chooseRewindOrBaseBackup(const RewindPlan &plan)
             }
             const qint64 backupBytes
                 = source->baseBackupBytes + qint64(m_dataDirectory.walSegmentSize());
-            if (plan.bytesToFetch > backupBytes)
+            if (plan.bytesToFetch > backupBytes && m_backupRefusal.isEmpty())
                 takeBaseBackupInPlaceOfRewind(
                     u"fetch %1 MB instead of %2 MB"_s.arg(plan.bytesToFetch >> 20)
                         .arg(backupBytes >> 20));
-            else if (const QString entry
-                     = findEntryEndangeredByRewind(m_dataDirectory, source->otherPaths);
-                     !entry.isEmpty())
+            else if (const QString entry = setUserFilesAside(source->otherPaths); !entry.isEmpty())
                 takeBaseBackupInPlaceOfRewind(u"delete "_s + entry);
             else
                 runRewind();
         });
 }
 
+/// Moves the user's files that pg_rewind would delete out of the data directory.
+/// @return an entry that is still in danger, or an empty string
+QString ReplicaRepair::setUserFilesAside(const QStringList &primaryEntries) const
+{
+    FileTree tree = readFileTree(m_userFiles.resolvedDataPath(),
+        classifyEntries(m_dataDirectory.path(), StorageKind::Data, m_dataDirectory.owner())
+            .foreign);
+    // pg_rewind needs the certificates that the key `connection` names.
+    const auto mustStay = [&](const QString &entry) {
+        return primaryEntries.contains(entry) || m_settings.extraConninfo.contains(u'/' + entry);
+    };
+    for (QStringList *entries : {&tree.directories, &tree.files, &tree.links})
+        entries->removeIf(mustStay);
+    if (!(tree.directories + tree.files + tree.links).isEmpty()) {
+        if (const Result<void> moved = m_userFiles.moveIn(tree); !moved)
+            return u"%1/%2 (%3)"_s.arg(m_dataDirectory.path(),
+                (tree.files + tree.links + tree.directories).constFirst(), moved.error().what);
+    }
+    return findEntryEndangeredByRewind(m_dataDirectory, primaryEntries);
+}
+
 /// Like a rewind, this base backup leaves no copy of the old data on the disk.
 void ReplicaRepair::takeBaseBackupInPlaceOfRewind(const QString &reason)
 {
+    restoreFilesSetAside();
+    if (!m_backupRefusal.isEmpty()) {
+        Q_EMIT problemOccurred({u"this replica has diverged, but pg_rewind would %1, and %2"_s.arg(
+                                    reason, m_backupRefusal),
+            u"move those files out of the database's directories, or run 'clustd rebuild' here to give up the local data"_s});
+        return retryAfter(kBlockedRewindRetryDelay, [this] { planRewind(); });
+    }
     qCInfo(lcDrivers).noquote() << u"%1: pg_rewind would %2 -> take a base backup"_s.arg(
         m_driverName, reason);
     Q_EMIT problemOccurred(
         {u"this replica has diverged, and takes a base backup because pg_rewind would "_s
             + reason});
-    m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::MissingOrBehind);
+    m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::MissingOrBehind,
+        BaseBackupJob::Purpose::InPlaceOfRewind);
 }
 
 void ReplicaRepair::runRewind()
@@ -280,7 +331,8 @@ void ReplicaRepair::fallBackToBaseBackup(const QString &reason)
     qCWarning(lcDrivers).noquote()
         << u"%1: pg_rewind cannot repair the replica (%2) -> take a base backup"_s.arg(
                m_driverName, reason);
-    m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::Diverged);
+    m_baseBackup.start(m_masterEndpoint, BaseBackupJob::LocalDataState::Diverged,
+        BaseBackupJob::Purpose::RewindImpossible);
 }
 
 } // namespace clustd::drivers

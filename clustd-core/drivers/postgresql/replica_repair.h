@@ -7,7 +7,8 @@
 namespace clustd::drivers {
 
 /// Repairs a replica whose server is down. pg_rewind discards the writes that only this machine
-/// has. If that is not enough, or would fetch more, a base backup replaces the data.
+/// has. If that is impossible, a base backup replaces the data. So does a complete and verified
+/// base backup that fetches less.
 ///
 /// Thread: the driver chain's. Owner: the driver.
 /// Errors: reported by problemOccurred(), and retried until cancel() is called.
@@ -39,6 +40,9 @@ public:
     {
         return m_rewindRunner.isRunning() ? m_rewindRunner.progress() : m_baseBackup.progress();
     }
+    /// Moves the server's log and the user's files back into usable data. Call it before each
+    /// launch, because a repair may have been interrupted.
+    void restoreFilesSetAside() const;
     void recordReplicaStreaming() { m_baseBackup.recordReplicaStreaming(); }
     void startOldDataCleanup() { m_baseBackup.startOldDataCleanup(); }
     void cancelOldDataCleanup() { m_baseBackup.cancelOldDataCleanup(); }
@@ -52,10 +56,11 @@ Q_SIGNALS:
 
 private:
     void markRepairStarted(const MasterEndpoint &source);
-    void awaitMasterCheckpoint(quint64 divergence);
+    void awaitMasterCheckpoint();
     [[nodiscard]] ChildSpec rewindCommand() const;
-    void planRewind(quint64 divergence);
+    void planRewind();
     void chooseRewindOrBaseBackup(const RewindPlan &plan);
+    [[nodiscard]] QString setUserFilesAside(const QStringList &primaryEntries) const;
     void takeBaseBackupInPlaceOfRewind(const QString &reason);
     void runRewind();
     void checkWalAvailableAfterRewind();
@@ -74,7 +79,12 @@ private:
     const BaseBackupJob::ChildSpecFactory m_childSpecFactory;
     const QString m_driverName;
     const ServerLogKeeper m_logKeeper;
+    const AsideDirectory m_userFiles;
     MasterEndpoint m_masterEndpoint;
+    /// Where the replica diverged, according to clustd's records. pg_rewind must go back this far.
+    quint64 m_divergenceLsn = 0;
+    QString m_backupRefusal; ///< Why no base backup may take this rewind's place, if that is known.
+    bool m_hasPlanFailed = false;
     bool m_hasBegunAsRewind = false;
     bool m_isRunning = false;
     bool m_isCancelled = false;

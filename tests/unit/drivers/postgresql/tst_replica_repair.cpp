@@ -24,7 +24,7 @@ constexpr auto kPsql = R"(#!/bin/sh
 while read -r line; do
     case "$line" in
     '\echo '*) echo "${line#??????}" ;;
-    *pg_tablespace*) printf 'PG_15_1\n1000|\n' ;;
+    *pg_tablespace*) printf 'PG_15_1\n%s|\n' $(cat "$0.bytes") ;;
     *RECURSIVE*) cat "$0.error" >&2 2>/dev/null; echo 100000000 ;;
     *pg_is_in_recovery*) echo t ;;
     esac
@@ -42,6 +42,11 @@ esac
 echo "$*" >"$0.arguments"
 echo x >>"$0.runs"
 case "$*" in *host=dead*) echo 'error: connection to server failed'; exit 1 ;; esac
+if [ -e "$0.damaged" ] && ! echo "$*" | grep -q no-verify; then
+    mkdir -p "$2/global" && touch "$2/global/pg_control"
+    exit 1
+fi
+case "$0" in *pg_rewind) rm -rf "$2/dumps" ;; esac
 if [ -e "$0.error" ]; then cat "$0.error"; exit 1; fi
 until [ -e "$0.go" ]; do sleep 0.01; done
 mkdir -p "$2/pg_tblspc" "$2/pg_wal" && echo 15 >"$2/PG_VERSION"
@@ -78,6 +83,21 @@ class TestReplicaRepair : public QObject
     {
         return {host, u"host="_s + host};
     }
+    /// Creates data whose rewind fetches more than a base backup, and the fault of the current
+    /// row.
+    void createDataWithDump() const
+    {
+        QFETCH(QString, file);
+        QFETCH(QByteArray, text);
+        write(file, text);
+        QVERIFY(QDir().mkdir(at(u"data/dumps"_s)));
+        write(u"data/dumps/1"_s, "own");
+        write(u"data/base"_s, "intact");
+        write(u"data/PG_VERSION"_s, "15");
+        write(u"pg_rewind.megabytes"_s, "750");
+        write(u"pg_rewind.go"_s, {});
+        write(u"pg_basebackup.go"_s, {});
+    }
 
 private Q_SLOTS:
     void init()
@@ -85,6 +105,7 @@ private Q_SLOTS:
         m_folder = std::make_unique<QTemporaryDir>();
         m_owner = std::make_unique<QObject>();
         write(u"psql"_s, kPsql);
+        write(u"psql.bytes"_s, "1000");
         write(u"pg_basebackup"_s, kTool);
         write(u"pg_rewind"_s, kTool);
         write(u"pg_rewind.megabytes"_s, "4");
@@ -231,7 +252,7 @@ private Q_SLOTS:
         QTest::addColumn<quint64>("divergence");
         QTest::newRow("a rewind fetches more") << u"pg_rewind.megabytes"_s << "750"_ba << 100ULL;
         QTest::newRow("a rewind stops too early") << u"pg_rewind.megabytes"_s << "4"_ba << 8ULL;
-        QTest::newRow("a rewind deletes a dump") << u"data/dump.sql"_s << ""_ba << 100ULL;
+        QTest::newRow("a dump cannot be set aside") << u"data.clustd-files"_s << ""_ba << 100ULL;
         QTest::newRow("the master cannot read a file")
             << u"psql.error"_s << "psql:<stdin>:1: ERROR:  Permission denied\n"_ba << 100ULL;
     }
@@ -242,11 +263,73 @@ private Q_SLOTS:
         QFETCH(QByteArray, text);
         QFETCH(quint64, divergence);
         write(u"data/PG_VERSION"_s, "15");
+        write(u"data/dump.sql"_s, {});
         write(file, text);
         m_repair->startRewind(source(u"cm-2"_s), divergence);
         QTRY_COMPARE(runsOf(u"pg_basebackup"_s), 1);
         QCOMPARE(runsOf(u"pg_rewind"_s), 0);
         QVERIFY(!m_memory->isDataUnusable());
+    }
+
+    void anUnsafeBaseBackupGivesWayToTheRewind_data()
+    {
+        QTest::addColumn<QString>("file");
+        QTest::addColumn<QByteArray>("text");
+        QTest::newRow("a damaged page") << u"pg_basebackup.damaged"_s << ""_ba;
+        QTest::newRow("no room") << u"psql.bytes"_s << "900000000000000000"_ba;
+        QTest::newRow("the disk fills up")
+            << u"pg_basebackup.error"_s << "pg_basebackup: error: No space left on device\n"_ba;
+    }
+
+    void anUnsafeBaseBackupGivesWayToTheRewind()
+    {
+        createDataWithDump();
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        QTRY_COMPARE_WITH_TIMEOUT(m_ended->size(), 1, 20000);
+        QCOMPARE(runsOf(u"pg_rewind"_s), 1);
+        QCOMPARE(m_data->readFile(u"base"_s), "intact"_ba);
+        QCOMPARE(m_data->readFile(u"dumps/1"_s), "own"_ba);
+        QVERIFY(!QFileInfo::exists(at(u"data.clustd-files"_s)));
+    }
+
+    void withoutASafeRepairTheDataStay_data() { anUnsafeBaseBackupGivesWayToTheRewind_data(); }
+    void withoutASafeRepairTheDataStay()
+    {
+        createDataWithDump();
+        write(u"data.clustd-files"_s, {});
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        const auto problem = [this] { return m_troubled->last().first().value<RepairProblem>(); };
+        QTRY_VERIFY_WITH_TIMEOUT(!m_troubled->isEmpty() && !problem().remedy.isEmpty(), 20000);
+        QVERIFY(problem().description.contains(u"data/dumps/1"));
+        QVERIFY(!m_memory->isDataUnusable());
+        QCOMPARE(m_data->readFile(u"dumps/1"_s), "own"_ba);
+    }
+
+    void filesOfTheUserSurviveAnInterruptedRewind()
+    {
+        QVERIFY(QDir().mkdir(at(u"data/dumps"_s)));
+        write(u"data/dumps/1"_s, "own");
+        write(u"data/PG_VERSION"_s, "15");
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        QTRY_VERIFY(!QFileInfo::exists(at(u"data/dumps"_s)));
+        m_repair->cancel();
+        QTRY_COMPARE(m_ended->size(), 1);
+        write(u"pg_basebackup.go"_s, {});
+        m_repair->startBaseBackup(
+            source(u"cm-2"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
+        QTRY_COMPARE(m_ended->size(), 2);
+        QCOMPARE(m_data->readFile(u"dumps/1"_s), "own"_ba);
+    }
+
+    void outdatedDataAreKeptIfTheMasterIsDamaged()
+    {
+        write(u"data/PG_VERSION"_s, "15");
+        write(u"pg_basebackup.damaged"_s, {});
+        write(u"pg_basebackup.go"_s, {});
+        m_repair->startBaseBackup(
+            source(u"cm-2"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
+        QTRY_COMPARE_WITH_TIMEOUT(m_ended->size(), 1, 20000);
+        QCOMPARE(QDir(m_folder->path()).entryList({u"data.replaced-*"_s}).size(), 1);
     }
 
     void aBaseBackupInPlaceOfARewindIsGivenUpForANewMaster()
