@@ -5,6 +5,7 @@
 #include "drivers/postgresql/database_entries.h"
 #include "drivers/postgresql/persistent_replication_state.h"
 #include "drivers/postgresql/replication_queries.h"
+#include "drivers/postgresql/wal_end.h"
 #include "drivers/processes/command_environment.h"
 #include "util/log_categories.h"
 
@@ -284,7 +285,8 @@ void BaseBackupJob::runBackup()
     m_progressTimer.start(kProgressPollInterval);
     setProgress(control::CopyRow());
     runTool(
-        argv, isCustomCommand ? u"copy"_s : u"pg_basebackup"_s, [this] { installBackup(); },
+        argv, isCustomCommand ? u"copy"_s : u"pg_basebackup"_s,
+        [this, isCustomCommand] { isCustomCommand ? installCopyIfInHistory() : installBackup(); },
         {"CLUSTD_DATA_DIR=" + QFile::encodeName(stagingPath),
             "CLUSTD_MASTER_HOST=" + m_masterEndpoint.host.toUtf8()},
         !isCustomCommand);
@@ -306,6 +308,17 @@ void BaseBackupJob::detectChecksumFailure()
     qCWarning(lcDrivers).noquote()
         << u"%1: the master's data have damaged pages, listed above -> repeat the base "
            u"backup without verifying checksums"_s.arg(m_driverName);
+}
+
+/// After a point-in-time recovery, the newest backup may be on the abandoned timeline (D14).
+void BaseBackupJob::installCopyIfInHistory()
+{
+    const DataDirectory staged(m_directories->stagingDirectory(), m_settings.ownerAccount);
+    if (m_masterEndpoint.history.contains(readBackupStart(staged)))
+        return installBackup();
+    ++m_consecutiveFailures;
+    reportProblemAndRetry(
+        {u"the copy command has restored a backup from a timeline that the master has abandoned"_s});
 }
 
 void BaseBackupJob::installBackup()

@@ -6,6 +6,7 @@
 #include "drivers/postgresql/repair_problem.h"
 #include "drivers/postgresql/server_log_keeper.h"
 #include "drivers/postgresql/sql_session.h"
+#include "drivers/postgresql/write_history.h"
 #include "drivers/processes/tool_run.h"
 #include "util/clock.h"
 
@@ -65,6 +66,7 @@ public:
         QString host; ///< The master's host name or address.
         /// The libpq connection string for the master, without a database name.
         QString conninfo;
+        WriteHistory history = {}; ///< The master's history, as it was last read.
 
         /// Returns the connection string with timeouts and TCP keepalives added. Without them, a
         /// tool would wait for hours on a master that has lost power. The user's settings come
@@ -115,6 +117,7 @@ private:
     void detectChecksumFailure();
     [[nodiscard]] bool mustKeepOldData() const;
     void decline(const QString &reason);
+    void installCopyIfInHistory();
     void installBackup();
     [[nodiscard]] bool tryMoveOldDataAside(bool hasRoom);
     void removePaths(const QStringList &paths, const std::function<void()> &then);

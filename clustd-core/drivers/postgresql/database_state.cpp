@@ -15,6 +15,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration kWalDumpTimeout = 10min;
+constexpr Duration kRestartpointTimeout = 1h;
 
 } // namespace
 
@@ -52,6 +53,7 @@ void DatabaseState::recordInspection(const queries::DatabaseInspection &found)
 void DatabaseState::recordLaunch(ServerStartMode as)
 {
     m_pinnedTimeline = as == ServerStartMode::Replica ? chooseTimelineToPin() : std::nullopt;
+    m_replayPoint = {};
     m_wasServerLaunched = true;
     m_hasLastLaunchSucceeded = false;
 }
@@ -66,7 +68,7 @@ std::optional<quint32> DatabaseState::chooseTimelineToPin() const
     const Role role = m_persistentState.recordedRole();
     const bool mayHaveDiverged = role == Role::Primary
         ? !(m_hasLastLaunchSucceeded && m_controlData->isShutDownAsPrimary())
-        : role == Role::Replica && m_wasServerLaunched && !m_hasLastLaunchSucceeded;
+        : role != Role::Unknown && m_wasServerLaunched && !m_hasLastLaunchSucceeded;
     // A restored backup may need a later timeline to become consistent.
     if (!mayHaveDiverged || !m_server.directory().backupStartWalFile().isEmpty()
         || m_server.loadConfig().value(u"restore_command"_s).isEmpty())
@@ -173,16 +175,53 @@ std::optional<LocalDataPosition> DatabaseState::positionFromQueryResult(
     const bool isOverwritten
         = m_persistentState.recordedRole() != PersistentReplicationState::Role::RepairedReplica
         && known.wasOverwrittenSince(recorded, end);
-    const WriteHistory history
-        = isOverwritten || recorded.extendsOrEquals(known) ? recorded.truncatedAt(end) : known;
+    const bool usesRecord = isOverwritten || recorded.extendsOrEquals(known);
+    const WriteHistory history = usesRecord ? recorded.truncatedAt(end) : known;
     // A position includes the election term in which the newest WAL was written. Report no position
     // if that term is unknown. It is unknown if this replica has unreplayed WAL and has not read
     // the master's write history since the master was re-elected.
     const bool isHistoryStale = isReplica && replayed < end
         && m_followedTerm().value_or(m_topology.fencingToken) != m_topology.fencingToken;
-    return isHistoryStale
-        ? std::nullopt
-        : std::optional(LocalDataPosition{history, end, row.isReplayPaused, received > 0});
+    if (isHistoryStale)
+        return std::nullopt;
+    LocalDataPosition position{history, end, row.isReplayPaused, received > 0};
+    // A former primary has written its WAL itself.
+    if (isReplica && usesRecord
+        && m_persistentState.recordedRole() != PersistentReplicationState::Role::Primary)
+        judgeOrigin(position, row);
+    return position;
+}
+
+void DatabaseState::judgeOrigin(LocalDataPosition &position, const queries::LocalWalState &row)
+{
+    position.evidence.replayed = m_replayPoint;
+    // A slow disk would block this thread.
+    if (position.walEndLsn > row.receivedPosition && m_server.disk().pendingWriteAge() < 1s
+        && !m_server.loadConfig().value(u"restore_command"_s).isEmpty()) {
+        if (const auto file = WalFile::findNewestInUse(
+                m_server.directory(), m_controlData->walSegmentSize, m_pinnedTimeline))
+            position.evidence.newestFile = {file->timeline, position.walEndLsn};
+    }
+    position.origin = judgeWalOrigin(
+        recordedHistory(), row.writeHistory, row.replayedPosition, position.evidence);
+    if (position.origin == WalOrigin::Foreign)
+        position.writeHistory = row.writeHistory;
+    else if (position.origin == WalOrigin::Unverified)
+        readReplayPoint();
+}
+
+void DatabaseState::readReplayPoint()
+{
+    if (std::exchange(m_isReadingReplayPoint, true))
+        return;
+    const auto record
+        = m_actions.bindToStep([this](const WalPoint &point) { m_replayPoint = point; });
+    m_server.slowSession().runQuery(queries::replayPoint(), kRestartpointTimeout,
+        [this, record](const Result<WalPoint> &point) {
+            m_isReadingReplayPoint = false;
+            if (point)
+                record(*point);
+        });
 }
 
 /// Finds the end of the last WAL record on disk. If that fails, @p then is not called.
@@ -219,6 +258,11 @@ void DatabaseState::findWalEnd(const WalFile &file, const std::function<void(qui
 
 DataCopy DatabaseState::toReportedPosition(const LocalDataPosition &position) const
 {
+    // The replica may have acknowledged the master's WAL after the foreign WAL, so it votes as if
+    // all of it were the master's (D14).
+    if (position.origin != WalOrigin::Master)
+        return {recordedHistory().truncatedAt(position.walEndLsn).lastEntryTerm(),
+            position.walEndLsn, false, m_systemIdIfNotEmpty};
     // An empty database has no write history and no user data. Report the placeholder 1 as its WAL
     // position, so that elections rank it above a machine with no database (position 0) and below
     // every database with user data (D8).
@@ -273,15 +317,15 @@ void DatabaseState::readPosition(const DataRead &then)
         DataCopy dataPosition = toReportedPosition(*position);
         // `isWhole` means that this machine may become master. A primary always may. A replica
         // may not if its disk hangs, because the promotion would hang too.
-        dataPosition.isWhole
-            = m_actions.step() == Step::RunningAsPrimary || !m_server.disk().isDiskHung();
+        dataPosition.isWhole = m_actions.step() == Step::RunningAsPrimary
+            || (dataPosition.isWhole && !m_server.disk().isDiskHung());
         dataPosition.isReplicating = m_actions.step() == Step::RunningAsPrimary
             || (position->hasReceivedWalSinceStart && m_followedTerm() == m_topology.fencingToken);
         const RunningServerPosition vote
             = chooseVotePositionWhileRunning({.currentPosition = dataPosition,
                 .positionBeforeRepair = m_persistentState.positionBeforeRepair(),
                 .hasDiverged = m_persistentState.divergenceLsn().has_value()});
-        if (vote.hasRepairedReplicaCaughtUp)
+        if (vote.hasRepairedReplicaCaughtUp && position->origin == WalOrigin::Master)
             m_persistentState.clearPositionBeforeRepair();
         then(vote.positionToReport);
     }));

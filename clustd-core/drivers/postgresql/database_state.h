@@ -6,6 +6,7 @@
 #include "drivers/postgresql/replication_queries.h"
 #include "drivers/postgresql/start_step.h"
 #include "drivers/postgresql/wal_end.h"
+#include "drivers/postgresql/wal_origin.h"
 
 namespace clustd::drivers {
 
@@ -15,6 +16,9 @@ struct LocalDataPosition
     quint64 walEndLsn = 0;
     bool isReplayPaused = false; ///< WAL replay is paused.
     bool hasReceivedWalSinceStart = false; ///< The server has received WAL since it started.
+    /// With foreign WAL, `writeHistory` is the database's own, and not that of the followed master.
+    WalOrigin origin = WalOrigin::Master;
+    WalEvidence evidence = {};
 };
 
 /// Knows which database the data directory holds and where its WAL ends, whether or not the server
@@ -84,6 +88,8 @@ private:
     Result<void> detectManualPromotion();
     [[nodiscard]] std::optional<LocalDataPosition> positionFromQueryResult(
         const queries::LocalWalState &row);
+    void judgeOrigin(LocalDataPosition &position, const queries::LocalWalState &row);
+    void readReplayPoint();
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readPositionFromWalOnDisk(const DataRead &then);
@@ -116,6 +122,8 @@ private:
     bool m_wasServerLaunched = false;
     bool m_hasLastLaunchSucceeded = false;
     std::optional<quint32> m_pinnedTimeline;
+    WalPoint m_replayPoint; ///< The last result of queries::replayPoint() since the launch.
+    bool m_isReadingReplayPoint = false;
 };
 
 } // namespace clustd::drivers

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "drivers/postgresql/write_history.h"
+#include "drivers/postgresql/wal_origin.h"
 
 #include <optional>
 
@@ -83,6 +83,7 @@ struct HistoryComparisonInputs
     bool isStreaming = false; ///< The replica has received WAL within the last seconds.
     /// True if pg_rewind has already been tried against the current master.
     bool wasRewindAttempted = false;
+    WalEvidence evidence = {};
 };
 
 struct HistoryComparisonResult
@@ -99,7 +100,7 @@ struct HistoryComparisonResult
     const HistoryComparisonInputs &facts)
 {
     using Action = HistoryComparisonResult::ReplicaAction;
-    if (!facts.recordedDivergenceLsn) {
+    if (!facts.recordedDivergenceLsn && !facts.evidence.contradicts(facts.masterHistory)) {
         if (facts.localHistory.isPrefixOf(facts.masterHistory, facts.localEndLsn))
             return {Action::Follow};
         // The replica seems to have diverged, but its write history may just be out of date. After

@@ -80,7 +80,7 @@ void Follower::onMasterChanged()
         m_blockingQueryTerminator.startPolling(m_topology.host);
     m_wasRewindAttempted = false;
     if (m_repair.isRunning() && m_topology.master != m_server.machine())
-        m_repair.setMasterEndpoint({m_topology.host, masterConninfo()});
+        m_repair.setMasterEndpoint(masterEndpoint());
     scheduleMasterPoll(0ms);
 }
 
@@ -99,11 +99,26 @@ void Follower::recordProgress(const queries::ReplicationProgress &row)
             = u"a query is blocking WAL replay here; a switchover to this machine would "
               u"terminate the query"_s;
     m_replicaLagMonitor.recordProgress(progress);
+    // A replica with foreign WAL cannot replay what it receives, if it receives anything.
+    if (!row.isStreaming || row.replayedPosition != row.receivedPosition)
+        compareAgainIfWalIsForeign();
     if (progress.isStreaming && progress.primaryWalEnd > 0)
         m_repair.recordReplicaStreaming();
     if (m_actions.step() == Step::RunningAsReplica && m_standbys.rule().isSynchronous()
         && (isInConflict || isPaused))
         m_blockingQueryTerminator.startPolling(m_topology.host);
+}
+
+void Follower::compareAgainIfWalIsForeign()
+{
+    if (m_actions.step() != Step::RunningAsReplica || followedTerm() != m_topology.fencingToken)
+        return;
+    m_database.queryPosition(
+        m_actions.bindToStep([this](const std::optional<LocalDataPosition> &local) {
+            if (local && local->origin == WalOrigin::Foreign
+                && !std::exchange(m_mustReconfigure, true))
+                scheduleMasterPoll(0ms);
+        }));
 }
 
 void Follower::stopFollowing()
@@ -189,6 +204,11 @@ void Follower::recordMasterPort(quint16 port)
         m_masterPortFile.writeOrWarn(QByteArray::number(port));
 }
 
+ReplicaRepair::MasterEndpoint Follower::masterEndpoint() const
+{
+    return {m_topology.host, masterConninfo(), m_masterWriteHistory};
+}
+
 QString Follower::masterConninfo() const
 {
     return u"host=%1 port=%2 user=clustd %3"_s.arg(m_topology.host)
@@ -248,7 +268,7 @@ void Follower::pollMaster()
     const bool isFollowing = m_actions.step() == Step::RunningAsReplica
         && followedTerm() == m_topology.fencingToken && !m_isRebuildRequested;
     const bool isConfigured
-        = isFollowing && m_replicationPassword == m_topology.password && !m_areSettingsEdited;
+        = isFollowing && m_replicationPassword == m_topology.password && !m_mustReconfigure;
     if (isConfigured && m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax)
         return scheduleMasterPoll(kMasterPollInterval);
     m_pendingMasterStateQuery.forget();
@@ -335,7 +355,7 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
     case FollowStep::CompareWriteHistories:
         return m_database.queryPosition(m_actions.bindToStep(
             [this, masterHistory](const std::optional<LocalDataPosition> &local) {
-                if (local)
+                if (local && local->origin != WalOrigin::Unverified)
                     followMasterOrRepairReplica(*local, masterHistory);
                 else
                     scheduleMasterPoll(kMasterPollRetryDelay);
@@ -392,7 +412,8 @@ void Follower::followMasterOrRepairReplica(
         .isJustRepaired
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
         .isStreaming = m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax,
-        .wasRewindAttempted = m_wasRewindAttempted});
+        .wasRewindAttempted = m_wasRewindAttempted,
+        .evidence = local.evidence});
     const bool discardsData = step.action == HistoryComparisonResult::ReplicaAction::Rewind
         || step.action == HistoryComparisonResult::ReplicaAction::Clone;
     if (discardsData && holdDataIfProtected(local))
@@ -412,7 +433,7 @@ void Follower::followMasterOrRepairReplica(
             u"this replica has writes that the master does not have, which will be discarded"_s,
             [this, step] {
                 m_wasRewindAttempted = true;
-                m_repair.startRewind({m_topology.host, masterConninfo()}, step.divergenceLsn);
+                m_repair.startRewind(masterEndpoint(), step.divergenceLsn);
             });
     }
 }
@@ -481,8 +502,11 @@ void Follower::chooseSlotName()
 void Follower::prepareReplicationSlots()
 {
     const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_replicationSlotName);
-    m_sessionToMaster.runQuery(
-        query, 5s, m_actions.bindToStep([this](const Result<QStringList> &failoverSlots) {
+    m_sessionToMaster.runQuery(query, 5s,
+        m_actions.bindToStep([this, term = m_topology.fencingToken](
+                                 const Result<QStringList> &failoverSlots) {
+            if (term != m_topology.fencingToken) // The new master's history has not been compared.
+                return;
             if (!failoverSlots)
                 return retryBecause(failoverSlots.error().text());
             QStringList names{sqlLiteral({})};
@@ -519,7 +543,7 @@ void Follower::configureReplication(const QString &extraSql)
                 if (!result)
                     return scheduleMasterPoll(kMasterPollRetryDelay);
                 m_followedMasterConninfo = address;
-                m_areSettingsEdited = false;
+                m_mustReconfigure = false;
                 m_followedMasterTerm = token;
                 if (!names.isEmpty())
                     m_standbys.recordAppliedNames(names);
@@ -603,7 +627,7 @@ void Follower::verifyReplicationSettings()
     m_server.query(queries::doSettingsMatch(expected),
         m_actions.bindToStep([this](const Result<bool> &isConfigured) {
             if (isConfigured && !*isConfigured)
-                m_areSettingsEdited = true;
+                m_mustReconfigure = true;
         }));
 }
 
@@ -677,7 +701,7 @@ void Follower::takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState 
         return;
     stopAndRepair(why, [this, existingData] {
         m_isRebuildRequested = false;
-        m_repair.startBaseBackup({m_topology.host, masterConninfo()}, existingData);
+        m_repair.startBaseBackup(masterEndpoint(), existingData);
     });
 }
 

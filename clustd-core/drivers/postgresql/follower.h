@@ -67,6 +67,7 @@ public:
 private:
     using Step = ServerStep;
     void pollMaster();
+    void compareAgainIfWalIsForeign();
     void pointSessionsAtMaster();
     void tryOtherPortOfMaster();
     void decideHowToFollowMaster(const queries::MasterServerState &master);
@@ -89,6 +90,7 @@ private:
     void takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState existingData);
     void onRepairFinished(bool isRepaired);
     void restartIfAllReplicasAreStreaming(const QString &why);
+    [[nodiscard]] ReplicaRepair::MasterEndpoint masterEndpoint() const;
     [[nodiscard]] QString masterConninfo() const;
 
     const Driver &m_driver;
@@ -124,8 +126,9 @@ private:
     /// After a change of the secret, replication keeps this password until the master accepts the
     /// new one.
     QByteArray m_replicationPassword;
-    /// The server's replication settings are no longer those that clustd has configured.
-    bool m_areSettingsEdited = false;
+    /// The server's replication settings are no longer those that clustd has configured, or its WAL
+    /// has left the master's history.
+    bool m_mustReconfigure = false;
     /// The master's write history, as read when this replica last compared itself with the master.
     WriteHistory m_masterWriteHistory;
     QString m_masterSystemId;

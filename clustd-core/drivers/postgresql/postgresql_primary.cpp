@@ -39,12 +39,12 @@ done)";
 /// @param recorded the history in clustd's state files. If it already has the tenure, the
 /// identifier is kept, so that the files and the database agree even after a crash.
 WriteHistory::Entry makeTenureEntry(
-    const Activation &activation, quint64 startLsn, const WriteHistory &recorded)
+    const Activation &activation, const WalPoint &start, const WriteHistory &recorded)
 {
     const quint64 id = recorded.lastEntryTerm() == activation.token
         ? recorded.lastEntry().id
         : QRandomGenerator::system()->generate64() | 1U;
-    return {activation.token, startLsn, id, activation.isLossAccepted};
+    return {activation.token, start.lsn, id, activation.isLossAccepted, start.timeline};
 }
 
 } // namespace
@@ -63,7 +63,7 @@ void PostgresqlDriver::readPositionAndPromote()
         m_actions.bindToStep([this](const std::optional<LocalDataPosition> &position) {
             // Retry if there is no position yet. Right after a start, the driver is still searching
             // for the end of the WAL on disk.
-            if (!position)
+            if (!position || position->origin == WalOrigin::Unverified)
                 m_actions.continueAfter(
                     kPromotionPollInterval, [this] { readPositionAndPromote(); });
             else if (position->isReplayPaused)
@@ -88,7 +88,7 @@ void PostgresqlDriver::recordPositionAndPromote(const LocalDataPosition &positio
 {
     WriteHistory history = position.writeHistory;
     if (history.lastEntryTerm() != m_activation.token)
-        history.add(makeTenureEntry(m_activation, position.walEndLsn, history));
+        history.add(makeTenureEntry(m_activation, {0, position.walEndLsn}, history));
     if (!m_actions.failUnlessStored(m_persistentState.recordRoleAndHistory(
             PersistentReplicationState::Role::Primary, m_database.systemId(), history)))
         return;
@@ -148,7 +148,8 @@ void PostgresqlDriver::recordTenureInWriteHistory()
             if (history.wasOverwrittenSince(earlier, tenure->walPosition))
                 history = earlier.truncatedAt(tenure->walPosition);
             if (history.lastEntryTerm() != token)
-                history.add(makeTenureEntry(m_activation, tenure->walPosition, recorded));
+                history.add(makeTenureEntry(
+                    m_activation, {tenure->timeline, tenure->walPosition}, recorded));
             m_server.query(DatabaseRoleMaintainer::storeWriteHistorySql(history),
                 m_actions.bindToStep([this, history](const Result<QStringList> &written) {
                     if (!written)

@@ -55,6 +55,19 @@ Query<LocalWalState> localWalState()
     return {sql, parse};
 }
 
+/// No SQL function returns the timeline of the replay. A restartpoint that has nothing to do stores
+/// it in pg_control, so the query requests two.
+Query<WalPoint> replayPoint()
+{
+    const auto parse = [](const QStringList &rows) {
+        RowReader row = RowReader::fromSingleRow(rows);
+        return row.valueIfFullyParsed(WalPoint{quint32(row.readInteger()), row.readWalPosition()});
+    };
+    return {u"CHECKPOINT; CHECKPOINT; SELECT min_recovery_end_timeline, "
+            u"min_recovery_end_lsn - '0/0' FROM pg_control_recovery();"_s,
+        parse};
+}
+
 Query<MasterServerState> masterServerState()
 {
     const QString sql
@@ -75,11 +88,13 @@ Query<MasterServerState> masterServerState()
 Query<TenureStartPosition> tenureStartPosition()
 {
     const QString sql
-        = u"SELECT coalesce(pg_last_wal_replay_lsn(), pg_current_wal_lsn()) - '0/0', %1;"_s.arg(
-            kStoredWriteHistorySql);
+        = u"SELECT coalesce(pg_last_wal_replay_lsn(), pg_current_wal_lsn()) - '0/0', "
+          u"('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint, %1;"_s.arg(
+              kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
         return row.valueIfFullyParsed(TenureStartPosition{.walPosition = row.readWalPosition(),
+            .timeline = quint32(row.readInteger()),
             .writeHistory = WriteHistory::fromText(row.readRestOfRow())});
     };
     return {sql, parse};

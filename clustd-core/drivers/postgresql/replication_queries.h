@@ -40,6 +40,10 @@ struct LocalWalState
 };
 [[nodiscard]] Query<LocalWalState> localWalState();
 
+/// Returns a point that a replica's replay has passed, normally the last one. It can take as long
+/// as a checkpoint.
+[[nodiscard]] Query<WalPoint> replayPoint();
+
 /// The state of the master's server, as a replica reads it.
 struct MasterServerState
 {
@@ -56,6 +60,7 @@ struct MasterServerState
 struct TenureStartPosition
 {
     quint64 walPosition = 0;
+    quint32 timeline = 0;
     WriteHistory writeHistory;
 };
 [[nodiscard]] Query<TenureStartPosition> tenureStartPosition();

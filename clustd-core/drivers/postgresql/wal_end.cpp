@@ -139,6 +139,15 @@ quint64 readNewestTimelineStartLsn(const DataDirectory &data)
     return ends.isEmpty() ? 0 : ends.last();
 }
 
+WalPoint readBackupStart(const DataDirectory &data)
+{
+    static const QRegularExpression form(uR"(^START WAL LOCATION: (\S+) \(file ([0-9A-F]{8}))"_s);
+    const QRegularExpressionMatch match
+        = form.match(QString::fromLatin1(data.readFile(u"backup_label"_s)));
+    const std::optional<quint64> lsn = parseWalPosition(match.captured(1));
+    return lsn ? WalPoint{match.captured(2).toUInt(nullptr, 16), *lsn + 1} : WalPoint();
+}
+
 std::optional<quint32> findOwnTimeline(const DataDirectory &data, const ControlData &control)
 {
     const quint32 reached = std::max(control.timeline, control.minRecoveryTimeline);

@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/control_data.h"
 #include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/write_history.h"
 
 #include <QString>
 
@@ -39,6 +40,9 @@ struct WalFile
 /// Returns the WAL position at which the newest timeline began; 0 if there are no timeline history
 /// files.
 [[nodiscard]] quint64 readNewestTimelineStartLsn(const DataDirectory &data);
+
+/// Returns the first byte that the backup in @p data replays. It is zero without a backup_label.
+[[nodiscard]] WalPoint readBackupStart(const DataDirectory &data);
 
 /// Returns the newest timeline in pg_wal that continues the data. A failed start may have fetched
 /// files of another one from the archive. Returns std::nullopt if there is no WAL.

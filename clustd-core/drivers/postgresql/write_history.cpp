@@ -12,6 +12,7 @@ namespace {
 
 constexpr std::size_t kWriteHistoryEntriesMax = 100;
 constexpr QLatin1StringView kTenureIdPrefix{"id-"};
+constexpr QLatin1StringView kTimelinePrefix{"timeline-"};
 constexpr QLatin1StringView kLossAcceptedItem{"loss-accepted"};
 
 } // namespace
@@ -29,6 +30,8 @@ WriteHistory WriteHistory::fromText(const QString &text)
             history.m_entries.push_back(entry);
         else if (!history.m_entries.empty() && part.startsWith(kTenureIdPrefix))
             history.m_entries.back().id = part.mid(kTenureIdPrefix.size()).toULongLong(nullptr, 16);
+        else if (!history.m_entries.empty() && part.startsWith(kTimelinePrefix))
+            history.m_entries.back().timeline = part.mid(kTimelinePrefix.size()).toUInt();
         else if (!history.m_entries.empty() && part == kLossAcceptedItem)
             history.m_entries.back().isLossAccepted = true;
     }
@@ -42,6 +45,8 @@ QString WriteHistory::toText() const
         parts += u"%1@%2"_s.arg(entry.masterTerm.value()).arg(entry.startLsn);
         if (entry.id != 0)
             parts += kTenureIdPrefix + QString::number(entry.id, 16);
+        if (entry.timeline != 0)
+            parts += kTimelinePrefix + QString::number(entry.timeline);
         if (entry.isLossAccepted)
             parts += kLossAcceptedItem;
     }
@@ -96,6 +101,19 @@ bool WriteHistory::isPrefixOf(const WriteHistory &master, quint64 end) const
     // `next` is the master's first entry after the local history ends. The local WAL matches the
     // master's only if it does not extend into that entry.
     return next == master.m_entries.end() || end <= next->startLsn;
+}
+
+bool WriteHistory::contains(const WalPoint &point) const
+{
+    const quint32 timeline = truncatedAt(point.lsn).lastEntry().timeline;
+    return timeline == 0 || point.timeline == 0 || timeline == point.timeline;
+}
+
+bool WriteHistory::containsFile(const WalPoint &end) const
+{
+    return contains(end) || std::ranges::any_of(m_entries, [&end](const Entry &entry) {
+        return entry.startLsn >= end.lsn && entry.timeline == end.timeline;
+    });
 }
 
 quint64 WriteHistory::findDivergenceLsn(const WriteHistory &master, quint64 end) const

@@ -9,6 +9,13 @@
 
 namespace clustd::drivers {
 
+/// A position in the WAL, and the timeline of the byte before it.
+struct WalPoint
+{
+    quint32 timeline = 0;
+    quint64 lsn = 0;
+};
+
 /// Lists the masters that have written to a database, with one entry per tenure, oldest first. The
 /// history is stored in the database, so it is replicated with the data. PostgreSQL's timelines
 /// cannot serve this purpose: two machines that are promoted independently create the same timeline
@@ -26,6 +33,9 @@ public:
         /// term at the same position. It is 0 if an earlier release has stored the entry.
         quint64 id = 0;
         bool isLossAccepted = false; ///< An operator chose this master with `--accept-loss`.
+        /// The timeline on which this master wrote. It is 0 until the promotion has ended, and if
+        /// an earlier release has stored the entry.
+        quint32 timeline = 0;
 
         /// Whether both entries describe one tenure. A missing identifier matches every other.
         [[nodiscard]] bool isSameTenure(const Entry &other) const
@@ -36,8 +46,8 @@ public:
         friend bool operator==(const Entry &, const Entry &) = default;
     };
 
-    /// Parses text such as "5@50331648,7@83886080,id-3fa9,loss-accepted". Malformed items are
-    /// skipped. An entry's identifier and flag follow it as separate items, because earlier
+    /// Parses text such as "5@50331648,7@83886080,id-3fa9,timeline-3,loss-accepted". Malformed
+    /// items are skipped. An entry's other fields follow it as separate items, because earlier
     /// releases skip those, but would drop an extended entry.
     [[nodiscard]] static WriteHistory fromText(const QString &text);
     [[nodiscard]] QString toText() const;
@@ -73,6 +83,13 @@ public:
     /// @param master the master's history
     /// @param end the position at which the local WAL ends
     [[nodiscard]] bool isPrefixOf(const WriteHistory &master, quint64 end) const;
+
+    /// Whether the WAL at @p point is on the timeline of the tenure that covers it (D14). An
+    /// unknown timeline matches every other.
+    [[nodiscard]] bool contains(const WalPoint &point) const;
+    /// Like contains(), for the end of a segment file and the timeline in its name. The first file
+    /// of a timeline begins with a copy of earlier WAL, so later tenures match too.
+    [[nodiscard]] bool containsFile(const WalPoint &end) const;
 
     /// Returns the WAL position at which the local data diverge from the master's data, or 0 if the
     /// two histories have no entry in common.

@@ -166,7 +166,7 @@ esac
         if (sql.endsWith(queries::isInRecovery().sql))
             return {u"await promotion"_s, {isReplica}};
         if (sql.endsWith(queries::tenureStartPosition().sql))
-            return {u"read history"_s, {end + u"|1@100"_s}};
+            return {u"read history"_s, {end + u"|2|1@100"_s}};
         if (sql.contains(u"ALTER ROLE") && !sql.contains(u"PASSWORD"))
             return {u"store history"_s};
         if (sql.contains(u"pg_try_advisory_xact_lock"))

@@ -171,7 +171,8 @@ private Q_SLOTS:
                 {"|f|-5|0\n", ";false;-5;0"}, {"5@1|t||9\n", kMalformed},
                 {"5@1|t|7\n", kMalformed}});
         addRows("tenure", queries::tenureStartPosition(),
-            {{"9|5@1\n", "9;5@1"}, {"9|\n", "9;"}, {"9\n", kMalformed}, {"|5@1\n", kMalformed}});
+            {{"9|2|5@1\n", "9;5@1"}, {"9|2|\n", "9;"}, {"9|5@1\n", kMalformed},
+                {"|2|5@1\n", kMalformed}});
         addRows("standbys", queries::streamingStatus(),
             {{"9|\n", "9;"}, {"9|ANY 1 (\"a\")\n8|a\n7|x|y,a=9\n", "9;ANY 1 (\"a\")+a;8+x|y,a=9;7"},
                 {"", kMalformed}, {"|\n", kMalformed}, {"9|\n|a\n", kMalformed}});
