@@ -175,7 +175,8 @@ void ProblemFinder::addLostRedundancy()
             tr("wait a moment"));
     } else if (!stopped.isEmpty() && hasOtherReplica) {
         add(Level::Warning, u"failover-blocked"_s, stopped,
-            tr("the replica on %1 has stopped, and a failover needs its vote").arg(stopped.first()),
+            tr("the replica on %1 has stopped, and may withhold the vote that a failover needs")
+                .arg(stopped.first()),
             tr("repair the replica as its alarm says"));
     } else if (blocking != nullptr && hasOtherReplica) {
         add(Level::Warning, u"failover-blocked"_s, {blocking->id},

@@ -2,6 +2,7 @@
 
 #include "control/election_text.h"
 #include "control/problem_finder.h"
+#include "control/stopped_replica.h"
 #include "util/find_by.h"
 #include "util/manual_path.h"
 
@@ -184,7 +185,7 @@ QString ProblemFinder::electionRemedy() const
         if (node.role == u"witness")
             continue;
         mayLackWrites = mayLackWrites || node.learner || node.lagging;
-        if (node.isReachable())
+        if (node.isReachable() && !hasStoppedReplica(node))
             commands << u"'clustd switchover --to %1 --accept-loss'"_s.arg(node.id);
         if (!node.isReachable())
             missing << node.name();

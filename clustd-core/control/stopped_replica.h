@@ -6,8 +6,8 @@
 
 namespace clustd::control {
 
-/// Returns whether a follower's PostgreSQL server has failed and is not running. The machine cannot
-/// read its replication position then, and without that it grants no vote (rule D2).
+/// Returns whether a follower's PostgreSQL server has failed and is not running. The machine votes
+/// only if it knows a safe position (rule D15), so forecasts do not count on its vote.
 [[nodiscard]] inline bool hasStoppedReplica(const NodeRow &node)
 {
     return node.isReachable() && (node.state == u"follower" || node.state == u"maintenance")

@@ -78,6 +78,7 @@ struct SelfChanged
     bool isRestartDue = false; ///< J6: a reload needs a restart of the database server.
     bool isSuspendable = false; ///< U1: the service runs here, and every driver can be suspended.
     bool isDataLate = false; ///< D6: the replica lags by more than max_lag.
+    bool isReplicaRunning = false; ///< D5: the replica answers queries, so it can be promoted.
 
     friend bool operator==(const SelfChanged &, const SelfChanged &) = default;
 };

@@ -40,7 +40,7 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
         return m_local.state().barred;
     if (m_local.state().isDataLate && !isLossAccepted)
         return "its data are further behind than max_lag";
-    if (m_local.dataRules() && m_local.lastRead() && !m_local.lastRead()->isWhole)
+    if (m_local.isReplicaUnfit(isLossAccepted))
         return m_local.areDataAbsent() ? "its data are missing" : "its replica is not consistent";
     if (m_local.isLocalReplicaBelowFloor() && !isLossAccepted)
         return m_local.lastRead()->position.token == m_cluster.set()->policy().floor.token
@@ -200,7 +200,7 @@ void ElectionEngine::considerCandidacy()
             = m_outbox.isDurable(m_candidacy->term) || mutated(Mutation::VotesNotDurable);
         const bool isDataRead = !m_local.dataRules() || mutated(Mutation::OldReadingCounts)
             || (m_local.lastRead() && m_local.lastRead()->askedAt >= m_candidacy->begunAt);
-        if (isDataRead && m_local.dataRules() && !m_local.lastRead()->isWhole)
+        if (isDataRead && m_local.isReplicaUnfit(m_dataJudge.isLossAccepted()))
             giveUp("the local replica is not consistent");
         else if (isWritten && isDataRead)
             sendRequests();

@@ -130,6 +130,13 @@ bool LocalMachine::areDataAbsent() const
     return m_dataRead && AbsentData::fromPosition(m_dataRead->position);
 }
 
+bool LocalMachine::isReplicaUnfit(bool isLossAccepted) const
+{
+    const bool isChosen = isLossAccepted
+        && (m_machine.isReplicaRunning || mutated(Mutation::StoppedReplicaIsChosen));
+    return m_machine.data && m_dataRead && !m_dataRead->isWhole && (!isChosen || areDataAbsent());
+}
+
 DataPosition LocalMachine::countedPosition(
     const DataPosition &position, const std::optional<Recovery> &recovery) const
 {

@@ -52,6 +52,9 @@ public:
     [[nodiscard]] bool publish(const DataRead &read, const std::optional<Recovery> &recovery);
     [[nodiscard]] bool isDataKnown() const;
     [[nodiscard]] bool areDataAbsent() const;
+    /// Whether the replica's state keeps this machine from campaigning (D5). An operator may choose
+    /// a running replica that has less than the position with which it votes.
+    [[nodiscard]] bool isReplicaUnfit(bool isLossAccepted) const;
     /// Returns the data position that this machine uses in elections. A learner's data may come
     /// from another cluster (D8). Unless they are known not to, the term in the position is set to
     /// 0, so that they cannot outrank this cluster's data.

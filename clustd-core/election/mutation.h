@@ -83,6 +83,9 @@ enum class Mutation {
     RestoredMachineVotes, ///< J3: only an empty state directory makes a learner
     RestoredDataVote, ///< J3: a restored database makes no learner
     AbsentDataAreEmpty, ///< D10: a machine with absent data votes for any candidate
+    DamagedLogVotes, ///< D15: a synchronous replica that cannot start votes with its own log
+    OldBoundCounts, ///< D15: a replica keeps its bound after it has acknowledged more commits
+    StoppedReplicaIsChosen, ///< D5: `--accept-loss` elects a replica whose server is down
     LearnerMayLag, ///< J3: max_lag applies to a learner's barrier
     WitnessTakesNoData, ///< J2: a voter becomes a witness whoever has the data
     // Planned moves, M7 and M8

@@ -71,6 +71,7 @@ election::SelfChanged MastershipPolicy::self() const
     self.priority = m_settings.priority;
     self.data = m_settings.data;
     self.isDataLate = m_settings.isDataLate;
+    self.isReplicaRunning = m_settings.isReplicaRunning;
     self.isDeparting = m_settings.isDeparting;
     self.isRestartDue = m_settings.isRestartDue;
     // The guard must confirm the plan before a thaw.

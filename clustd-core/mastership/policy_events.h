@@ -76,6 +76,7 @@ struct RoleSettings
         = {}; ///< Nothing: no copy of the service's data is here
 
     bool isDataLate = false; ///< D6: the copy here is further behind than may be lost
+    bool isReplicaRunning = false; ///< See election::SelfChanged.
     bool isDataDue = false; ///< D9: the files of all machines name other data than are in force
     bool lacksDrivers = false; ///< It began as a witness, without those of its file
     bool isDeparting = false; ///< See election::SelfChanged, as for the next.

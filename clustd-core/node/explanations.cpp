@@ -327,7 +327,7 @@ QString Explanations::whyNoSuccessor(const QStringList &down, const QStringList 
         if (down.contains(node.id))
             continue;
         if (control::hasStoppedReplica(node))
-            return u"%1 takes over only if %2, whose replica has stopped, can read its replication position; repair that replica"_s
+            return u"%1 takes over only if %2, whose replica has stopped, knows that it has no newer data; repair that replica"_s
                 .arg(successor, node.id);
         if (node.mayBlockFailover && isAnyEligible)
             return u"%1 takes over only if %2, which is in maintenance, has no newer data; otherwise run 'clustd maintenance off %2'"_s

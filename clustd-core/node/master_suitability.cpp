@@ -39,6 +39,8 @@ mastership::RoleSettings MasterSuitability::now() const
     result.isDataLate = !m_isSynchronous
         && std::any_of(drivers.begin(), drivers.end(),
             [](const control::DriverRow &one) { return one.isLate; });
+    result.isReplicaRunning = std::ranges::any_of(
+        drivers, [](const control::DriverRow &one) { return one.lagBytes.has_value(); });
     return result;
 }
 

@@ -187,6 +187,7 @@ void runMembership(SimCluster &cluster)
     const std::uint64_t seed = cluster.plan().seed;
     constexpr std::uint64_t kSeedsPerAbsentDataStory = 16;
     constexpr std::uint64_t kSeedsPerShutdownStory = 16;
+    constexpr std::uint64_t kSeedsPerBrokenReplicaStory = 32;
     if (seed % kSeedsPerAbsentDataStory == 15)
         runAbsentDataStory(cluster, seed / kSeedsPerAbsentDataStory);
     else if (seed % kSeedsPerStory == 0)
@@ -197,6 +198,8 @@ void runMembership(SimCluster &cluster)
         runLagStory(cluster, seed / kSeedsPerLagStory);
     else if (seed % kSeedsPerShutdownStory == 11)
         runShutdownStory(cluster, seed / kSeedsPerShutdownStory);
+    else if (seed % kSeedsPerBrokenReplicaStory == 19)
+        runBrokenReplicaStory(cluster, seed / kSeedsPerBrokenReplicaStory);
     else
         runRandomCommands(cluster);
 }

@@ -110,6 +110,7 @@ public:
     void setAddress(std::string address) { m_address = std::move(address); }
     /// What its file says of the database; nothing: it keeps none.
     void setDataRules(std::optional<election::DataRules> rules);
+    void setReplicaRunning(bool isRunning);
     void setDeparting(bool isDeparting);
     /// J4: its answer as master, if its daemon runs.
     [[nodiscard]] std::optional<election::Approval> approve(const election::ApprovalAsked &asked);

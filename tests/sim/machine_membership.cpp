@@ -45,6 +45,13 @@ void Machine::setDataRules(std::optional<election::DataRules> rules)
         callDaemon(0ns, [this] { tellPolicy(m_settings); });
 }
 
+void Machine::setReplicaRunning(bool isRunning)
+{
+    m_settings.isReplicaRunning = isRunning;
+    if (m_daemon)
+        callDaemon(0ns, [this] { tellPolicy(m_settings); });
+}
+
 void Machine::setDeparting(bool isDeparting)
 {
     m_settings.isDeparting = isDeparting;

@@ -176,6 +176,8 @@ void Machine::readData()
     static constexpr Duration kQueryMax = 5ms;
     Random &random = m_cluster.random();
     callDaemon(random.upTo(kQueryMax), [this, askedAt = localNow()] {
+        if (!m_cluster.data()->knowsPosition(m_index))
+            return;
         const ReplicatedData::Copy copy = m_cluster.data()->read(m_index);
         callDaemon(m_cluster.random().upTo(kQueryMax), [this, copy, askedAt] {
             step(election::DataRead{copy.position, copy.isWhole, askedAt, copy.origin,

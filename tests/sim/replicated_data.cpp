@@ -74,15 +74,34 @@ ReplicatedData::Copy ReplicatedData::read(std::size_t machine) const
     if (replica.isAbsent)
         return {election::AbsentData{now.token, now.token == replica.promotedIn}.toPosition(),
             false, 0, false, replica.generation};
+    if (replica.isBroken)
+        return {replica.bound.position().value_or(now), false, 0, false, replica.generation};
     const bool isForgotten = election::mutated(election::Mutation::TouchedCopyForgets);
     return {isForgotten ? now : std::max(now, replica.before), replica.isWhole && !isDown(machine),
         replica.origin, !replica.isBrought && !replica.log.empty() && !isDown(machine),
         replica.generation};
 }
 
+void ReplicatedData::setBroken(std::size_t machine, bool isBroken)
+{
+    m_replicas[machine].isBroken = isBroken;
+    if (!isBroken)
+        m_replicas[machine].bound.recordServerStarted();
+    m_cluster.machine(machine).setReplicaRunning(!isBroken);
+}
+
+bool ReplicatedData::knowsPosition(std::size_t machine) const
+{
+    return !m_replicas[machine].isBroken || m_replicas[machine].bound.position()
+        || election::VoteBound::mayVoteWithOwnLog(
+            m_confirmations[machine].rule.requiredAckCount > 0);
+}
+
 void ReplicatedData::promote(std::size_t machine, Term token)
 {
     Replica &replica = m_replicas[machine];
+    if (replica.isBroken)
+        m_cluster.judge().report(6, m_cluster.now(), "a replica that cannot start became master");
     if (!isPrefix(m_confirmed, replica.log))
         m_cluster.judge().report(6, m_cluster.now(),
             "n" + std::to_string(machine + 1) + " became master without "
@@ -169,7 +188,8 @@ void ReplicatedData::restart(std::size_t machine)
 
 bool ReplicatedData::isDown(std::size_t machine) const
 {
-    return m_replicas[machine].isAbsent || m_cluster.now() < m_replicas[machine].downUntil;
+    return m_replicas[machine].isAbsent || m_replicas[machine].isBroken
+        || m_cluster.now() < m_replicas[machine].downUntil;
 }
 
 /// Whether the commit rule of @p master names @p other.
@@ -183,9 +203,14 @@ bool ReplicatedData::isCounted(std::size_t master, std::size_t other) const
 
 bool ReplicatedData::isReached(std::size_t master, std::size_t other) const
 {
+    return isConnected(master, other) && !isDown(other);
+}
+
+bool ReplicatedData::isConnected(std::size_t master, std::size_t other) const
+{
     const Machine &copy = m_cluster.machine(other);
     return other != master && copy.keepsData() && copy.isPowered() && !copy.isFrozen()
-        && !m_replicas[other].isBlocked && !isDown(other) && !copy.isServing()
+        && !m_replicas[other].isBlocked && !copy.isServing()
         && !m_cluster.network().isCut(master, other) && !m_cluster.network().isCut(other, master);
 }
 
@@ -258,6 +283,9 @@ void ReplicatedData::tick()
         for (std::size_t other = 0; other < m_cluster.size(); ++other) {
             if (isReached(master, other))
                 copyTo(other, m_replicas[master]);
+            else if (Replica &copy = m_replicas[other]; copy.isBroken && isConnected(master, other))
+                copy.bound.recordMasterPosition(
+                    positionOf(m_replicas[master]), positionOf(copy).token);
         }
         considerCopies(master);
         confirm(master);

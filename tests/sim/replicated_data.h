@@ -1,6 +1,7 @@
 #pragma once
 
 #include "election/election.h"
+#include "election/vote_bound.h"
 #include "sim/drifting_clock.h"
 #include "util/strong_id.h"
 
@@ -65,6 +66,13 @@ public:
     }
     /// Unmounts or mounts the volume of the machine's data (D10).
     void setAbsent(std::size_t machine, bool isAbsent) { m_replicas[machine].isAbsent = isAbsent; }
+    /// Stops the replica's server and keeps it from starting, or starts it again (D15).
+    void setBroken(std::size_t machine, bool isBroken);
+    /// Makes all but the first record of the machine's log unreadable.
+    void damageLog(std::size_t machine) { m_replicas[machine].log.resize(1); }
+    /// A repair has left the replica below the position with which it votes (D5).
+    void markUnderRepair(std::size_t machine) { m_replicas[machine].isWhole = false; }
+    [[nodiscard]] bool knowsPosition(std::size_t machine) const;
     /// J6: reports promise 5 if another server is down for the same reason.
     void restart(std::size_t machine);
     /// From now on every commit must survive, whatever the master reports.
@@ -101,6 +109,8 @@ private:
         bool isBrought = false; ///< It holds a database from outside the cluster.
         bool isBlocked = false;
         bool isAbsent = false;
+        bool isBroken = false;
+        election::VoteBound bound;
         Term promotedIn;
         std::uint64_t generation = 0;
         TrueTime downUntil{}; ///< For a planned restart.
@@ -126,6 +136,7 @@ private:
     [[nodiscard]] bool isDown(std::size_t machine) const;
     [[nodiscard]] bool isCounted(std::size_t master, std::size_t other) const;
     [[nodiscard]] bool isReached(std::size_t master, std::size_t other) const;
+    [[nodiscard]] bool isConnected(std::size_t master, std::size_t other) const;
     void considerCopies(std::size_t master);
     void tell(std::size_t master);
     void copyTo(std::size_t machine, const Replica &master);

@@ -58,6 +58,12 @@ void DatabaseState::recordLaunch(ServerStartMode as)
     m_hasLastLaunchSucceeded = false;
 }
 
+void DatabaseState::recordSuccessfulLaunch()
+{
+    m_hasLastLaunchSucceeded = true;
+    m_voteBound.recordServerStarted();
+}
+
 /// With a restore_command, a replica switches to the newest timeline in the archive before clustd
 /// has compared the write histories. A server that has diverged then fails to start, or mixes both
 /// timelines. Pinning costs a restart, so it is used only where a divergence is likely: for a
@@ -301,10 +307,10 @@ Result<void> DatabaseState::checkForReplacedData()
     return {};
 }
 
-void DatabaseState::readPosition(const DataRead &then)
+void DatabaseState::readPosition(bool isSynchronous, const DataRead &then)
 {
     if (!m_actions.isServerUp()) {
-        readStoppedServerPosition([then](DataCopy dataPosition) {
+        readStoppedServerPosition(isSynchronous, [then](DataCopy dataPosition) {
             dataPosition.isReplicating = false;
             then(dataPosition);
         });
@@ -343,7 +349,7 @@ void DatabaseState::recordPositionAtShutdown()
     }
 }
 
-void DatabaseState::readStoppedServerPosition(const DataRead &then)
+void DatabaseState::readStoppedServerPosition(bool isSynchronous, const DataRead &then)
 {
     if (m_positionAtShutdown)
         return then(*m_positionAtShutdown);
@@ -353,9 +359,13 @@ void DatabaseState::readStoppedServerPosition(const DataRead &then)
     facts.isUnderRepair = m_persistentState.positionBeforeRepair().has_value();
     facts.isDataDirectoryUsable = !facts.isUnderRepair && hasUsableData();
     facts.hasEverHadData = !facts.isDataDirectoryUsable && m_persistentState.hasEverHadData();
-    facts.isWalReadable
-        = (m_actions.step() == Step::StoppedUntilMasterKnown || m_actions.step() == Step::Launching)
-        && m_controlData;
+    const bool isResting = m_actions.step() == Step::StoppedUntilMasterKnown;
+    const bool isReplica = !isResting && !m_activation.isOfMaster();
+    const bool hasLaunchFailed = isReplica && m_actions.step() == Step::StoppedOrFailed
+        && m_wasServerLaunched && !m_hasLastLaunchSucceeded;
+    facts.hasVoteBound = isReplica && m_voteBound.position();
+    facts.isWalReadable = (isResting || hasLaunchFailed || m_actions.step() == Step::Launching)
+        && m_controlData && (!isReplica || election::VoteBound::mayVoteWithOwnLog(isSynchronous));
     facts.isRestoredBackup = facts.isDataDirectoryUsable && facts.isWalReadable
         && m_server.directory().isPointInTimeRecoveryPending();
     facts.isWriteHistoryAvailable
@@ -387,6 +397,8 @@ void DatabaseState::readStoppedServerPosition(const DataRead &then)
         return then({{}, 0, true, 0});
     case StoppedServerPosition::MinimalPosition:
         return then({{}, 1, true, m_systemIdIfNotEmpty});
+    case StoppedServerPosition::UpperBound:
+        return then({m_voteBound.position()->token, m_voteBound.position()->offset, false});
     case StoppedServerPosition::EndOfWal:
         return readPositionFromWalOnDisk(then);
     }
@@ -398,6 +410,10 @@ void DatabaseState::readPositionFromWalOnDisk(const DataRead &then)
     const WriteHistory recorded = recordedHistory();
     const auto report = [this, then, recorded, isResting](quint64 end) {
         m_walEndBeforeServerStart = end;
+        // WAL that ends before a point which the data have already reached is damaged.
+        if (!isResting
+            && end < std::max(m_controlData->minRecoveryLsn, m_controlData->checkpointLsn + 1))
+            return;
         DataCopy dataPosition
             = toReportedPosition({m_inspectedDataPosition ? m_inspectedDataPosition->writeHistory
                                                           : recorded.truncatedAt(end),

@@ -7,6 +7,7 @@
 #include "drivers/postgresql/start_step.h"
 #include "drivers/postgresql/wal_end.h"
 #include "drivers/postgresql/wal_origin.h"
+#include "election/vote_bound.h"
 
 namespace clustd::drivers {
 
@@ -38,7 +39,8 @@ public:
     void recordInspection(const queries::DatabaseInspection &found);
     void forgetInspection() { m_inspectedDataPosition.reset(); }
     void recordLaunch(ServerStartMode as);
-    void recordSuccessfulLaunch() { m_hasLastLaunchSucceeded = true; }
+    void recordSuccessfulLaunch();
+    [[nodiscard]] election::VoteBound &voteBound() { return m_voteBound; }
     /// The recovery_target_timeline that keeps the launched replica on the timeline of its own WAL.
     /// Such a replica must restart to follow a master. Empty if it follows the newest timeline.
     [[nodiscard]] std::optional<quint32> pinnedTimeline() const { return m_pinnedTimeline; }
@@ -75,7 +77,7 @@ public:
     [[nodiscard]] StartDecisionInputs collectStartDecisionInputs(bool isPaused) const;
 
     /// Passes the position for elections to @p then, which is not called if it is unknown.
-    void readPosition(const DataRead &then);
+    void readPosition(bool isSynchronous, const DataRead &then);
     /// Queries the running server for its WAL position and write history, and passes them to
     /// @p then. Passes std::nullopt if the position is not known yet.
     void queryPosition(const std::function<void(const std::optional<LocalDataPosition> &)> &then);
@@ -93,7 +95,7 @@ private:
     void findWalEnd(const std::function<void(quint64)> &then);
     void findWalEnd(const WalFile &file, const std::function<void(quint64)> &then);
     void readPositionFromWalOnDisk(const DataRead &then);
-    void readStoppedServerPosition(const DataRead &then);
+    void readStoppedServerPosition(bool isSynchronous, const DataRead &then);
 
     LocalServer &m_server;
     PersistentReplicationState &m_persistentState;
@@ -122,6 +124,7 @@ private:
     bool m_wasServerLaunched = false;
     bool m_hasLastLaunchSucceeded = false;
     std::optional<quint32> m_pinnedTimeline;
+    election::VoteBound m_voteBound;
     WalPoint m_replayPoint; ///< The last result of queries::replayPoint() since the launch.
     bool m_isReadingReplayPoint = false;
 };

@@ -61,7 +61,12 @@ Follower::Follower(Driver &driver, ServerControl &control, ActionQueue &actions,
           server.settings(), server.directory(), persistentState, m_sessionToMaster,
           [this](const QStringList &argv) { return m_server.toolSpec(argv); }, driver.scope(),
           server.driverName(), this)
+    , m_masterProbe(
+          newSession, [this] { return needsMasterProbe(); }, this)
 {
+    connect(&m_masterProbe, &MasterProbe::primaryAnswered, this, &Follower::recordVoteBound);
+    connect(
+        &m_masterProbe, &MasterProbe::primaryLost, this, &Follower::cancelRepairIfDataAreIntact);
     m_masterPollTimer.setSingleShot(true);
     connect(&m_masterPollTimer, &QTimer::timeout, this, &Follower::pollMaster);
     connect(&m_replicaLagMonitor, &ReplicaLagMonitor::lagChanged, &driver, &Driver::rowChanged);
@@ -70,6 +75,23 @@ Follower::Follower(Driver &driver, ServerControl &control, ActionQueue &actions,
         &Driver::rowChanged);
     connect(&m_repair, &ReplicaRepair::progressChanged, &driver, &Driver::rowChanged);
     connect(&m_repair, &ReplicaRepair::problemOccurred, this, &Follower::reportRepairProblem);
+}
+
+void Follower::setEnabled(bool isEnabled)
+{
+    m_isEnabled = isEnabled;
+    if (!isEnabled)
+        m_masterProbe.stop();
+    else if (m_actions.step() == Step::StoppedOrFailed)
+        m_masterProbe.start();
+}
+
+void Follower::onStepChanged()
+{
+    if (m_actions.isServerUp())
+        m_masterProbe.stop();
+    else if (m_isEnabled && m_actions.step() == Step::InspectingDataDirectory)
+        m_masterProbe.start();
 }
 
 void Follower::onMasterChanged()
@@ -138,6 +160,7 @@ void Follower::stopHelperProcesses()
     // so that they are not mistaken for leftover processes of the local server.
     m_sessionToMaster.close(u"the server here has stopped"_s);
     m_pollSessionToMaster.close(u"the server here has stopped"_s);
+    m_masterProbe.session().close(u"the server here has stopped"_s);
     m_repair.cancelOldDataCleanup();
 }
 
@@ -182,6 +205,7 @@ void Follower::pointSessionsAtMaster()
     const ChildSpec psql = m_server.psqlSpec(masterConninfo());
     m_sessionToMaster.setPsqlCommand(psql);
     m_pollSessionToMaster.setPsqlCommand(psql);
+    m_masterProbe.session().setPsqlCommand(psql);
 }
 
 /// Switches to the other port on which the master's PostgreSQL may listen. The two candidates are:
@@ -666,6 +690,7 @@ void Follower::stopAndRepair(const QString &what, const Continuation &repair)
             << u"%1: %2 -> repair the replica"_s.arg(m_server.driverName(), what);
         reportRepairProblem({what});
         m_control.stopServer([this, repair, term] {
+            m_masterProbe.start();
             // The check for lost commits (D11) holds only for the master that was compared.
             if (term == m_topology.fencingToken)
                 repair();
@@ -700,7 +725,7 @@ void Follower::takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState 
     if (!retryUnlessStored(m_server.location().claim()))
         return;
     stopAndRepair(why, [this, existingData] {
-        m_isRebuildRequested = false;
+        m_isRebuilding = std::exchange(m_isRebuildRequested, false);
         m_repair.startBaseBackup(masterEndpoint(), existingData);
     });
 }
@@ -723,10 +748,47 @@ void Follower::requestReplicaRebuild()
     }
 }
 
+bool Follower::needsMasterProbe() const
+{
+    if (m_topology.master.isEmpty() || m_topology.master == m_server.machine())
+        return false;
+    const bool isDown
+        = m_actions.step() == Step::Launching || m_actions.step() == Step::StoppedOrFailed;
+    return m_repair.isRunning() || (isDown && !m_database.voteBound().position());
+}
+
+void Follower::recordVoteBound(const queries::MasterServerState &master)
+{
+    const Term tenure = master.writeHistory.lastEntryTerm();
+    if (tenure != m_topology.fencingToken
+        || !m_persistentState.isManagedSystemId(master.systemIdentifier))
+        return;
+    election::VoteBound &bound = m_database.voteBound();
+    bound.recordMasterPosition(
+        {tenure, master.flushedPosition}, m_persistentState.lastRecordedTenure());
+    // Foreign WAL can end beyond the master's. If this write fails, the higher position is safe.
+    if (const auto &position = bound.position())
+        (void)m_persistentState.limitPositionBeforeRepairTo({position->token, position->offset});
+}
+
+/// The local data may be the best that remain, and an operator can choose them only if they run.
+void Follower::cancelRepairIfDataAreIntact()
+{
+    if (!m_repair.isRunning() || !m_persistentState.hasEverHadData() || !m_database.hasUsableData())
+        return;
+    qCWarning(lcDrivers).noquote()
+        << u"%1: the primary on %2 does not answer -> cancel the repair, and start on the unchanged data"_s
+               .arg(m_server.driverName(), m_topology.master);
+    m_isRebuildRequested = m_isRebuildRequested || m_isRebuilding;
+    reportRepairProblem({});
+    m_repair.cancel();
+}
+
 /// Continues after a repair. If the driver received a command such as stop during the repair, that
 /// command runs now. Otherwise the server starts, provided that its data are usable.
 void Follower::onRepairFinished(bool isRepaired)
 {
+    m_isRebuilding = false;
     if (isRepaired) {
         m_persistentState.recordFinishedRepair(m_masterSystemId, m_masterWriteHistory);
         m_primarySettingsSync.recordAutoConfBaseline(m_topology.master);

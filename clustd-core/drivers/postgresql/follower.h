@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/commit_protection.h"
 #include "drivers/postgresql/database_state.h"
+#include "drivers/postgresql/master_probe.h"
 #include "drivers/postgresql/primary_settings_sync.h"
 #include "drivers/postgresql/replica_lag_monitor.h"
 #include "drivers/postgresql/replica_repair.h"
@@ -25,7 +26,8 @@ public:
         const SqlSession::Factory &newSession);
 
     /// The follower polls the master only after the driver was started as a replica.
-    void setEnabled(bool isEnabled) { m_isEnabled = isEnabled; }
+    void setEnabled(bool isEnabled);
+    void onStepChanged();
     void scheduleMasterPoll(std::chrono::milliseconds after) { m_masterPollTimer.start(after); }
     void cancelMasterPoll() { m_masterPollTimer.stop(); }
     void onMasterChanged();
@@ -88,6 +90,9 @@ private:
     [[nodiscard]] bool retryUnlessStored(const Result<void> &stored);
     void stopAndRepair(const QString &what, const Continuation &repair);
     void takeBaseBackup(const QString &why, BaseBackupJob::LocalDataState existingData);
+    [[nodiscard]] bool needsMasterProbe() const;
+    void recordVoteBound(const queries::MasterServerState &master);
+    void cancelRepairIfDataAreIntact();
     void onRepairFinished(bool isRepaired);
     void restartIfAllReplicasAreStreaming(const QString &why);
     [[nodiscard]] ReplicaRepair::MasterEndpoint masterEndpoint() const;
@@ -135,6 +140,7 @@ private:
     /// pg_rewind has already been tried. If the replica still diverges, it takes a base backup.
     bool m_wasRewindAttempted = false;
     bool m_isRebuildRequested = false;
+    bool m_isRebuilding = false; ///< The running repair serves a request to rebuild.
     /// Tracks the latest query to the master, so that results of earlier queries are ignored.
     PendingAction m_pendingMasterStateQuery;
     QTimer m_masterPollTimer;
@@ -143,6 +149,7 @@ private:
     ThirdPartySlotMonitor m_thirdPartySlotMonitor;
     PrimarySettingsSync m_primarySettingsSync;
     ReplicaRepair m_repair;
+    MasterProbe m_masterProbe;
 };
 
 } // namespace clustd::drivers

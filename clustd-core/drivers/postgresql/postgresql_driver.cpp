@@ -176,7 +176,9 @@ void PostgresqlDriver::readData(const DataRead &then)
     // A switchover reads the position first, and so learns of a slot that was just created.
     if (m_actions.step() == Step::RunningAsPrimary)
         m_failoverSlotMonitor.poll();
-    m_database.readPosition([this, then](DataCopy position) {
+    // The configuration covers the time before the first commit rule arrives.
+    const bool isSynchronous = m_standbys.rule().isSynchronous() || settings().isSynchronous;
+    m_database.readPosition(isSynchronous, [this, then](DataCopy position) {
         position.generation = m_persistentState.generation().number();
         then(position);
     });
@@ -238,6 +240,7 @@ void PostgresqlDriver::onStepChanged(Step previous)
     const Step step = m_actions.step();
     if (step == Step::RunningAsPrimary && previous != Step::RunningAsPrimary)
         m_primarySince = clusterNow();
+    m_follower.onStepChanged();
     if (step != Step::StoppedOrFailed && step != Step::InspectingDataDirectory
         && step != Step::Launching)
         m_database.forgetPositionAtShutdown();

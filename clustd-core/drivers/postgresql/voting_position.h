@@ -54,13 +54,14 @@ struct StoppedServerFacts
     bool hasEverHadData = false; ///< This machine has had data, and may have acknowledged commits.
     /// True if clustd can look up the end of the WAL on disk. This requires that clustd has read
     /// pg_control, and that the server is in one of two states:
-    /// - It is starting.
+    /// - It is starting or has failed to start, and rule D15 lets it vote with its own WAL.
     /// - It is stopped with consistent data, and stays stopped until a master is known.
     bool isWalReadable = false;
     /// True if an operator has restored a backup into the data directory for recovery.
     bool isRestoredBackup = false;
     /// True if the database's WriteHistory is available without querying the server.
     bool isWriteHistoryAvailable = false;
+    bool hasVoteBound = false; ///< The replica has read the master's position since it stopped.
 };
 
 enum class StoppedServerPosition {
@@ -71,6 +72,7 @@ enum class StoppedServerPosition {
     /// Report the lowest position that still counts as having data. Used for a restored backup, so
     /// that it ranks below every database in use.
     MinimalPosition,
+    UpperBound, ///< Report the position that was read from the master (D15).
     EndOfWal ///< Report the end of the WAL on disk.
 };
 
@@ -82,6 +84,8 @@ enum class StoppedServerPosition {
     // The missing data may be the newest, so voting as an empty machine could elect a stale master.
     if (!facts.isDataDirectoryUsable)
         return facts.hasEverHadData ? StoppedServerPosition::Absent : StoppedServerPosition::NoData;
+    if (facts.hasVoteBound)
+        return StoppedServerPosition::UpperBound;
     if (!facts.isWalReadable)
         return StoppedServerPosition::Unknown;
     // A restored backup ranks below every database in use, so its machine becomes master only if an

@@ -1,11 +1,13 @@
 #pragma once
 
+#include "drivers/postgresql/master_probe.h"
 #include "drivers/postgresql/replication_queries.h"
 #include "drivers/postgresql/sql_session.h"
 #include "drivers/processes/process_table.h"
 
 #include <QDir>
 #include <QFile>
+#include <QRandomGenerator>
 #include <QTemporaryDir>
 
 #include <algorithm>
@@ -59,7 +61,32 @@ public:
             return process && !process->isDead();
         });
     }
+    /// Appends @p text to a file, and makes the file executable.
+    void write(const QString &name, const QByteArray &text = {}) const
+    {
+        QFile file(path(name));
+        if (!file.open(QIODevice::Append) || file.write(text) != text.size())
+            qFatal("cannot write %s", qPrintable(file.fileName()));
+        file.setPermissions(QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner);
+    }
+    /// From now on, queries wait for deliverRandomReply().
+    void deferReplies() { m_areRepliesDeferred = true; }
+    [[nodiscard]] bool hasPendingQuery() const
+    {
+        return !std::ranges::all_of(m_sessions, &Session::isIdle);
+    }
+    /// Answers the oldest query of a session that @p random chooses.
+    void deliverRandomReply(QRandomGenerator &random) const
+    {
+        std::vector<Session *> busy = m_sessions;
+        std::erase_if(busy, [](const Session *session) { return session->isIdle(); });
+        if (!busy.empty())
+            busy.at(random.generate() % busy.size())->deliverNext();
+    }
 
+    /// If set, it may replace the rows of any reply.
+    std::function<std::optional<QString>(const QString &sql)> overrideReply;
+    quint64 masterWalEnd = 1000;
     QString masterHistory = u"1@100"_s;
     QString followedHost; ///< The host from which the local server streams; empty if none.
     QByteArray lateWalEnd; ///< If set, the WAL grows to this position as the stream ends.
@@ -76,6 +103,7 @@ postgres*)
     trap 'begin shutdown; exit' INT
     trap '' HUP
     begin launch
+    [ ! -e broken ] || exit 1
     printf '%s\n' $$ - - 5432 "$PWD" - - ready >data/postmaster.pid
     while :; do sleep 0.1; done ;;
 pg_controldata*)
@@ -113,7 +141,12 @@ esac
         }
         void runQuery(const QString &sql, Duration /*timeout*/, RowsCallback then) override
         {
-            const Reply reply = m_server.execute(sql);
+            Reply reply = m_server.execute(sql);
+            if (const auto row
+                = m_server.overrideReply ? m_server.overrideReply(sql) : std::nullopt)
+                reply.rows = QStringList{*row};
+            if (qobject_cast<MasterProbe *>(parent()) != nullptr)
+                reply.operation.clear();
             if (!reply.operation.isEmpty())
                 m_server.write(u"log"_s, reply.operation.toUtf8() + '\n');
             m_pending.emplace_back(reply, std::move(then));
@@ -132,15 +165,18 @@ esac
         }
         void deliverResults()
         {
-            while (!isIdle()
-                && !QFile::exists(m_server.path(u"hold "_s + m_pending.front().first.operation))) {
-                auto [reply, then] = std::move(m_pending.front());
-                m_pending.pop_front();
-                // The real query takes a lock, so it sees what the previous caller has done.
-                if (reply.operation == u"ask to restart")
-                    reply.rows += m_server.areAllReplicasStreaming() ? u"t"_s : u"f"_s;
-                then(reply.rows);
-            }
+            while (!isIdle() && !m_server.m_areRepliesDeferred
+                && !QFile::exists(m_server.path(u"hold "_s + m_pending.front().first.operation)))
+                deliverNext();
+        }
+        void deliverNext()
+        {
+            auto [reply, then] = std::move(m_pending.front());
+            m_pending.pop_front();
+            // The real query takes a lock, so it sees what the previous caller has done.
+            if (reply.operation == u"ask to restart")
+                reply.rows += m_server.areAllReplicasStreaming() ? u"t"_s : u"f"_s;
+            then(reply.rows);
         }
 
     private:
@@ -156,7 +192,7 @@ esac
         if (sql == queries::localWalState().sql)
             return {u"read position"_s, {u"%1|%2|%2|1@100|f"_s.arg(isReplica, end)}};
         if (sql == queries::masterServerState().sql)
-            return {u"query master"_s, {masterHistory + u"|t|7|1000"_s}};
+            return {u"query master"_s, {masterHistory + u"|t|7|%1"_s.arg(masterWalEnd)}};
         if (sql == queries::isReadyAsRewindSource().sql)
             return {u"await checkpoint"_s, {u"t"_s}};
         if (sql == queries::sourceFiles().sql)
@@ -187,14 +223,6 @@ esac
         }
         return {};
     }
-    /// Appends @p text to a file, and makes the file executable.
-    void write(const QString &name, const QByteArray &text = {}) const
-    {
-        QFile file(path(name));
-        if (!file.open(QIODevice::Append) || file.write(text) != text.size())
-            qFatal("cannot write %s", qPrintable(file.fileName()));
-        file.setPermissions(QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner);
-    }
     [[nodiscard]] QStringList readLines(const QString &name) const
     {
         QFile file(path(name));
@@ -205,6 +233,7 @@ esac
 
     QTemporaryDir m_directory;
     std::vector<Session *> m_sessions;
+    bool m_areRepliesDeferred = false;
 };
 
 } // namespace clustd::drivers

@@ -1,117 +1,14 @@
 // Does the PostgreSQL driver keep its operations in order when a stop, a fence or a new master
 // arrives in the middle of one?
 
-#include "drivers/contract/builtin_types.h"
-#include "drivers/postgresql/postgresql_driver.h"
-#include "unit/drivers/postgresql/fake_postgresql.h"
+#include "unit/drivers/postgresql/database_machine.h"
 
 #include <QTest>
-
-#include <csignal>
-#include <memory>
 
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
-
-namespace {
-
-/// The real driver on a FakePostgresql.
-class DatabaseMachine : public FakePostgresql
-{
-public:
-    explicit DatabaseMachine(const QString &name = u"n1"_s)
-    {
-        PostgresqlSettings settings;
-        settings.dataDirectory = path(u"data"_s);
-        settings.binDirectory = path({});
-        settings.hbaFile = path(u"pg_hba.conf"_s);
-        settings.serverProcessSettings.run.argv = QStringList{path(u"postgres"_s)};
-        settings.serverProcessSettings.stopSignal = SIGINT;
-        DriverConfig config;
-        config.name = u"db"_s;
-        config.type = postgresqlType();
-        config.own = Settings(settings);
-        config.timeouts.start = config.timeouts.stop = config.timeouts.check = 1min;
-        driver = std::make_unique<PostgresqlDriver>(config,
-            ProcessScope{u"test"_s, name, path({}), false},
-            [this](QObject *parent) { return newSession(parent); });
-        QObject::connect(driver.get(), &Driver::ended, driver.get(),
-            [this](const QString &why) { unexpectedEnds += why; });
-    }
-
-    [[nodiscard]] static bool eventually(const std::function<bool()> &condition)
-    {
-        return QTest::qWaitFor(condition, 20000);
-    }
-    [[nodiscard]] bool reaches(const QString &operation) const
-    {
-        return eventually([&] { return operations().contains(operation); });
-    }
-    [[nodiscard]] bool follows(const QString &host) const
-    {
-        return eventually([&] { return followedHost == host; });
-    }
-    /// Waits until each action has been answered once, and returns the last outcome.
-    [[nodiscard]] QString outcome() const
-    {
-        return eventually([this] { return pendingActions == 0; }) ? m_outcome : u"no answer"_s;
-    }
-    [[nodiscard]] PersistentReplicationState storedState() const
-    {
-        return {driver->scope(), u"db"_s};
-    }
-
-    /// Announces the master of the next term, whose writes begin at @p startLsn.
-    void elect(const QString &master, int startLsn)
-    {
-        masterHistory += u",%1@%2"_s.arg(++m_term).arg(startLsn);
-        driver->take(Topology{master, master, Term{m_term}, {u"n1"_s, u"n3"_s, u"n2"_s}, 0, "pw"});
-    }
-    void startAsReplica() { driver->start({}, newAction()); }
-    void stop() { driver->stop({}, newAction()); }
-    void fence() { driver->fence({}, 0s, 10s, newAction()); }
-
-    /// Sets the driver to work on @p task, and returns whether it has reached @p heldOperation.
-    [[nodiscard]] bool runUntil(const QString &task, const QString &heldOperation)
-    {
-        hold(heldOperation);
-        if (task == u"first start")
-            QFile::remove(path(u"data/standby.signal"_s));
-        if (task == u"clone")
-            QDir(path(u"data"_s)).removeRecursively();
-        elect(task == u"promotion" ? u"n1"_s : u"n2"_s, task == u"repair" ? 400 : 500);
-        if (task == u"promotion")
-            driver->start({Term{m_term}, u"n1"_s, u"n1"_s, {}, {}}, newAction());
-        else
-            startAsReplica();
-        if (task == u"stop" && outcome() == u"ok")
-            stop();
-        const bool isReached = reaches(heldOperation);
-        QCoreApplication::sendPostedEvents(); // Deliver the outcome of a finished start.
-        return isReached;
-    }
-
-    int pendingActions = 0;
-    QStringList unexpectedEnds;
-    std::unique_ptr<Driver> driver;
-
-private:
-    Driver::Done newAction()
-    {
-        ++pendingActions;
-        return [this](const Outcome &result) {
-            --pendingActions;
-            m_outcome = result.isOk ? u"ok"_s : u"failed: "_s + result.why;
-        };
-    }
-
-    quint64 m_term = 1;
-    QString m_outcome;
-};
-
-} // namespace
 
 class TestPostgresqlSequencing : public QObject
 {
@@ -258,6 +155,65 @@ private Q_SLOTS:
         machine.driver->readData([&position](const DataCopy &read) { position = read; });
         QCOMPARE(position.offset, 500U);
         QVERIFY(!position.isWhole);
+    }
+
+    void replicaThatCannotStartVotesWithTheMastersPosition()
+    {
+        DatabaseMachine machine;
+        machine.driver->take(CommitRule{{u"n2"_s, u"n3"_s}, 1});
+        machine.elect(u"n2"_s, 500);
+        // Each time, the replica has acknowledged more commits, so it needs a new bound.
+        for (const quint64 masterEnd : {1000U, 2000U}) {
+            machine.masterWalEnd = masterEnd;
+            QFile::remove(machine.path(u"broken"_s));
+            machine.startAsReplica();
+            QVERIFY(machine.follows(u"n2"_s));
+            machine.stop();
+            QCOMPARE(machine.outcome(), u"ok"_s);
+            QVERIFY(!machine.stoppedPosition());
+            machine.write(u"broken"_s);
+            machine.startAsReplica();
+            QVERIFY(machine.outcome().startsWith(u"failed"));
+            machine.stop();
+            QCOMPARE(machine.outcome(), u"ok"_s);
+            QTRY_VERIFY(machine.stoppedPosition());
+            QCOMPARE(machine.stoppedPosition()->token, Term{2});
+            QCOMPARE(machine.stoppedPosition()->offset, masterEnd);
+            QVERIFY(!machine.stoppedPosition()->isWhole);
+        }
+    }
+
+    void onlyARepairThatHasChangedNothingEndsWithItsSource_data()
+    {
+        QTest::addColumn<QString>("operation");
+        for (const char *operation : {"await checkpoint", "dry run", "base backup", "rewind"})
+            QTest::newRow(operation) << QString::fromLatin1(operation);
+    }
+
+    void onlyARepairThatHasChangedNothingEndsWithItsSource()
+    {
+        QFETCH(QString, operation);
+        DatabaseMachine machine;
+        machine.elect(u"n2"_s, 500);
+        machine.startAsReplica();
+        QVERIFY(machine.follows(u"n2"_s));
+        machine.hold(operation);
+        if (operation == u"base backup") {
+            machine.driver->take(RebuildCopy{});
+        } else {
+            machine.lateWalEnd = "700";
+            machine.elect(u"n3"_s, 600);
+        }
+        QVERIFY(machine.reaches(operation));
+        machine.clearOperations();
+        Q_EMIT machine.driver->findChild<MasterProbe *>()->primaryLost();
+        if (operation == u"rewind")
+            machine.release(operation);
+        QVERIFY(machine.reaches(u"launch"_s));
+        if (operation == u"rewind")
+            QVERIFY(!machine.operations().contains(u"base backup"));
+        else // The master answers again, so the same repair begins again.
+            QVERIFY(machine.reaches(operation));
     }
 
     void twoReplicasRestartOneAtATime()

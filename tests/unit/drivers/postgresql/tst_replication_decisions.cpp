@@ -168,6 +168,9 @@ private Q_SLOTS:
         row("restored",
             {.isWalReadable = true, .isRestoredBackup = true, .isWriteHistoryAvailable = true},
             Position::MinimalPosition);
+        row("cannot start",
+            {.isWalReadable = true, .isWriteHistoryAvailable = true, .hasVoteBound = true},
+            Position::UpperBound);
         row("history only in the tables", {.isWalReadable = true}, Position::Unknown);
         row("starting", {.isWalReadable = true, .isWriteHistoryAvailable = true},
             Position::EndOfWal);
