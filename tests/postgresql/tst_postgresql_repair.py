@@ -65,7 +65,10 @@ class TestRepair(ThreeMachines):
         segment = second.ask("SELECT pg_walfile_name(pg_switch_wal())")
         until("the new timeline's first segment", (self.archive / segment).exists)
         subprocess.run(first.enter("cp", *self.archive.glob("00000002*"), first.data / "pg_wal", user="postgres"), check=True)
+        (first.data / "dump.sql").write_text("keep")
         log = self.rejoin(first, second)
+        self.assertEqual((first.data / "dump.sql").read_text(), "keep")
+        (first.data / "dump.sql").unlink()
         self.assertIn("pg_rewind: Done", log)
         self.assertNotIn("base backup", log)
 

@@ -51,6 +51,11 @@ if [ -e "$0.error" ]; then cat "$0.error"; exit 1; fi
 until [ -e "$0.go" ]; do sleep 0.01; done
 mkdir -p "$2/pg_tblspc" "$2/pg_wal" && echo 15 >"$2/PG_VERSION"
 )";
+constexpr auto kCopy = R"sh(#!/bin/sh
+echo x >>"$0.runs"
+mkdir -p "$CLUSTD_DATA_DIR/pg_wal" && cd "$CLUSTD_DATA_DIR" && echo 15 >PG_VERSION
+echo 'START WAL LOCATION: 0/1F4 (file 000000010000000000000000)' >backup_label
+)sh";
 
 } // namespace
 
@@ -113,6 +118,10 @@ private Q_SLOTS:
         PostgresqlSettings settings;
         settings.dataDirectory = at(u"data"_s);
         settings.binDirectory = m_folder->path();
+        if (QByteArray(QTest::currentTestFunction()).startsWith("theCopyCommand")) {
+            write(u"copy"_s, kCopy);
+            settings.customCloneCommand.argv = QStringList{at(u"copy"_s)};
+        }
         const ProcessScope scope{u"c"_s, u"cm-1"_s, m_folder->path()};
         const auto spec = [](const QStringList &argv) {
             ChildSpec result;
@@ -319,6 +328,37 @@ private Q_SLOTS:
             source(u"cm-2"_s), BaseBackupJob::LocalDataState::MissingOrBehind);
         QTRY_COMPARE(m_ended->size(), 2);
         QCOMPARE(m_data->readFile(u"dumps/1"_s), "own"_ba);
+    }
+
+    void theCopyCommandNeverReplacesARewind_data()
+    {
+        aBaseBackupIsChosenBeforeTheDataChange_data();
+    }
+    void theCopyCommandNeverReplacesARewind()
+    {
+        aBaseBackupIsChosenBeforeTheDataChange();
+        QCOMPARE(runsOf(u"copy"_s), 0);
+    }
+
+    void theCopyCommandMustRestoreTheMastersHistory_data()
+    {
+        QTest::addColumn<QString>("history");
+        QTest::addColumn<int>("baseBackups");
+        QTest::newRow("before the fork") << u"1@8,timeline-1,2@508,timeline-2"_s << 0;
+        QTest::newRow("at the fork") << u"1@8,timeline-1,2@500,timeline-2"_s << 1;
+        QTest::newRow("a master of an earlier release") << u"1@8,2@500"_s << 0;
+    }
+
+    void theCopyCommandMustRestoreTheMastersHistory()
+    {
+        QFETCH(QString, history);
+        QFETCH(int, baseBackups);
+        write(u"pg_basebackup.go"_s, {});
+        m_repair->startBaseBackup({u"cm-2"_s, u"host=cm-2"_s, WriteHistory::fromText(history)},
+            BaseBackupJob::LocalDataState::MissingOrBehind);
+        QTRY_COMPARE_WITH_TIMEOUT(m_ended->size(), 1, 20000);
+        QCOMPARE(runsOf(u"copy"_s), 1);
+        QCOMPARE(runsOf(u"pg_basebackup"_s), baseBackups);
     }
 
     void outdatedDataAreKeptIfTheMasterIsDamaged()
