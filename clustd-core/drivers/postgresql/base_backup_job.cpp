@@ -83,7 +83,7 @@ void BaseBackupJob::start(
     m_localDataState = existingData;
     m_isRunning = true;
     m_isCancelled = false;
-    m_shouldSkipChecksums = false;
+    m_hasFoundDamage = false;
     m_hasRunOutOfSpace = false;
     m_retryDelay = {};
     // Count the previous backup as a failure if the replica never streamed WAL after it. For
@@ -175,6 +175,8 @@ void BaseBackupJob::prepareDirectories()
 {
     if (cancelIfDataHaveReturned())
         return;
+    if (m_hasFoundDamage && mustKeepOldData())
+        return decline(u"the master's data have damaged pages"_s);
     m_isOldDataMovedAway = false;
     if (DataDirectory(m_settings.dataDirectory, m_settings.ownerAccount).isServerRunning()) {
         reportProblemAndRetry(
@@ -278,7 +280,7 @@ void BaseBackupJob::runBackup()
                    m_masterEndpoint.conninfoWithKeepalives()
                        + u" application_name='%1'"_s.arg(m_applicationName)}
             + m_directories->pgBasebackupOptions();
-    if (!isCustomCommand && m_shouldSkipChecksums)
+    if (!isCustomCommand && m_hasFoundDamage)
         argv += u"--no-verify-checksums"_s;
     m_backupStartedAt = clusterNow();
     m_retryDelay = std::clamp(2 * m_retryDelay, kBackupRetryDelayMin, kBackupRetryDelayMax);
@@ -303,7 +305,7 @@ bool BaseBackupJob::hasChecksumFailure() const
 /// would fail on the same damaged page of the master.
 void BaseBackupJob::detectChecksumFailure()
 {
-    if (!hasChecksumFailure() || std::exchange(m_shouldSkipChecksums, true))
+    if (!hasChecksumFailure() || std::exchange(m_hasFoundDamage, true))
         return;
     qCWarning(lcDrivers).noquote()
         << u"%1: the master's data have damaged pages, listed above -> repeat the base "
@@ -332,7 +334,7 @@ void BaseBackupJob::installBackup()
     }
     m_persistentState.markDataUsable();
     m_isLastBackupUnverified = true;
-    removePaths(m_preservedOldDataPath.isEmpty()
+    removePaths(m_preservedOldDataPath.isEmpty() || m_hasFoundDamage
             ? QStringList()
             : m_directories->listOlderReplacedDataDirectories(m_preservedOldDataPath),
         [this] { finish(true); });
@@ -364,7 +366,7 @@ bool BaseBackupJob::tryMoveOldDataAside(bool hasRoom)
     Result<void> done;
     // The old data may have the only intact copy of a page that is damaged on the master.
     const bool areWorthKeeping = m_localDataState == LocalDataState::MissingOrBehind
-        ? m_shouldSkipChecksums
+        ? m_hasFoundDamage
         : m_localDataState != LocalDataState::Absent;
     if (hasRoom && areWorthKeeping && m_directories->canPreserveOldData()) {
         // A log that cannot be set aside is preserved with the old data.
@@ -445,7 +447,8 @@ void BaseBackupJob::runTool(const QStringList &argv, const QString &what,
             } else if (lines) {
                 then();
             } else if (isPgBasebackup && mustKeepOldData() && hasChecksumFailure()) {
-                decline(u"the master's data have damaged pages"_s);
+                m_hasFoundDamage = true;
+                prepareDirectories();
             } else {
                 if (isPgBasebackup)
                     detectChecksumFailure();

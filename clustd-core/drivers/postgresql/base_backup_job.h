@@ -85,6 +85,8 @@ public:
     /// attempt uses the new master.
     void setMasterEndpoint(const MasterEndpoint &source);
     [[nodiscard]] bool isRunning() const { return m_isRunning; }
+    /// Whether the last job has met a checksum failure in the master's data.
+    [[nodiscard]] bool hasFoundDamage() const { return m_hasFoundDamage; }
     /// Aborts the backup. ended(false) is emitted once the running tool has exited.
     void cancel();
     /// The progress of the running base backup; empty if no backup is running.
@@ -145,7 +147,7 @@ private:
     std::optional<BaseBackupDirectories> m_directories;
     bool m_isRunning = false;
     bool m_isCancelled = false;
-    bool m_shouldSkipChecksums = false;
+    bool m_hasFoundDamage = false;
     bool m_isOldDataMovedAway = false; ///< The old data have been deleted or moved aside.
     QString m_preservedOldDataPath; ///< Where the old data were moved; empty if they were not kept.
     /// True from the installation of a base backup until the replica streams WAL, which proves that

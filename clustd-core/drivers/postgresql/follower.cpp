@@ -322,6 +322,7 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
         return scheduleMasterPoll(kMasterPollRetryDelay);
     m_masterWriteHistory = masterHistory;
     m_masterSystemId = master.systemIdentifier;
+    m_masterWalEnd = master.flushedPosition;
     if (!retryUnlessStored(m_persistentState.limitPositionBeforeRepairTo(
             {masterHistory.lastEntryTerm(), master.flushedPosition})))
         return;
@@ -702,9 +703,14 @@ void Follower::stopAndRepair(const QString &what, const Continuation &repair)
         if (!m_database.findAbsence() && !retryUnlessStored(m_database.checkForReplacedData()))
             return;
         // A machine that never had data has acknowledged no commits, so it votes with an empty
-        // position during the repair.
-        if (m_persistentState.hasEverHadData()
-            || retryUnlessStored(m_persistentState.recordPositionBeforeRepair({})))
+        // position during the repair. A stopped replica has acknowledged at most what the master
+        // has.
+        std::optional<DataCopy> position;
+        if (!m_persistentState.hasEverHadData())
+            position = DataCopy();
+        else if (!m_database.findAbsence() && m_persistentState.isManagedSystemId(m_masterSystemId))
+            position = DataCopy{m_masterWriteHistory.lastEntryTerm(), m_masterWalEnd};
+        if (!position || retryUnlessStored(m_persistentState.recordPositionBeforeRepair(*position)))
             stop();
         return;
     }

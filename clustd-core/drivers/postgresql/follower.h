@@ -137,6 +137,7 @@ private:
     /// The master's write history, as read when this replica last compared itself with the master.
     WriteHistory m_masterWriteHistory;
     QString m_masterSystemId;
+    quint64 m_masterWalEnd = 0;
     /// pg_rewind has already been tried. If the replica still diverges, it takes a base backup.
     bool m_wasRewindAttempted = false;
     bool m_isRebuildRequested = false;

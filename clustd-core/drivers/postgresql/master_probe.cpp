@@ -11,6 +11,13 @@ namespace {
 constexpr std::chrono::milliseconds kMasterProbeInterval{1000};
 constexpr int kUnansweredPollsMax = 10;
 
+/// A server that refuses a new connection may still serve a repair, unless it is starting or
+/// stopping.
+bool isRefusalOfRunningServer(const QString &error)
+{
+    return error.contains("FATAL:"_L1) && !error.contains("the database system is"_L1);
+}
+
 } // namespace
 
 MasterProbe::MasterProbe(
@@ -46,8 +53,7 @@ void MasterProbe::poll()
     if (m_session.isIdle())
         m_session.runQuery(queries::masterServerState(), kMasterProbeInterval * kUnansweredPollsMax,
             [this](const Result<queries::MasterServerState> &state) {
-                // A server that refuses this connection may still serve the repair's.
-                if (state ? state->isPromoted : state.error().what.contains("FATAL:"_L1))
+                if (state ? state->isPromoted : isRefusalOfRunningServer(state.error().what))
                     m_unansweredPolls = 0;
                 if (state && state->isPromoted)
                     Q_EMIT primaryAnswered(*state);

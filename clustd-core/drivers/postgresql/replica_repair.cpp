@@ -9,6 +9,7 @@
 
 #include <QFileInfo>
 
+#include <algorithm>
 #include <utility>
 
 namespace clustd::drivers {
@@ -24,6 +25,25 @@ constexpr std::chrono::milliseconds kRewindRetryDelay = 1s;
 constexpr std::chrono::milliseconds kBlockedRewindRetryDelay = 10s;
 /// The master may have millions of files to list.
 constexpr Duration kSourceFilesTimeout = 10min;
+
+/// The wording of libpq differs between versions.
+bool reportsConnectionFailure(const QString &error)
+{
+    return error.contains("connect"_L1) || error.contains("FATAL:"_L1);
+}
+
+/// Whether a directory of @p tree is a mount point, or holds the WAL or a tablespace.
+bool containsStorage(const QString &dataDirectory, const FileTree &tree)
+{
+    QStringList paths = BaseBackupDirectories::readTablespacePaths(dataDirectory);
+    for (QString &path : paths)
+        path = QFileInfo(path).canonicalFilePath();
+    paths += findSeparateWalDirectory(dataDirectory);
+    return std::ranges::any_of(tree.directories, [&](const QString &directory) {
+        const QString path = dataDirectory + u'/' + directory;
+        return paths.contains(path) || QStorageInfo(path).rootPath() == path;
+    });
+}
 
 } // namespace
 
@@ -169,6 +189,7 @@ void ReplicaRepair::planRewind()
             if (m_isCancelled) {
                 finish(false);
             } else if (plan && plan->divergenceLsn > 0 && plan->divergenceLsn <= m_divergenceLsn) {
+                m_hasPlanFailed = false;
                 // After the rewind, the replica needs the master's WAL from the divergence point
                 // on. Check that the master still has the segment that contains that point, unless
                 // a restore_command can fetch it.
@@ -181,7 +202,7 @@ void ReplicaRepair::planRewind()
                     takeBaseBackupIfMasterLacksWal(next.name().right(16), choose);
             } else if (plan) {
                 fallBackToBaseBackup(u"it would not go back to the divergence point"_s);
-            } else if (plan.error().what.contains("connection to server"_L1)
+            } else if (reportsConnectionFailure(plan.error().what)
                 || !std::exchange(m_hasPlanFailed, true)) {
                 // The connection may have failed, so one error does not prove that the data cannot
                 // be rewound.
@@ -230,6 +251,8 @@ QString ReplicaRepair::setUserFilesAside(const QStringList &primaryEntries) cons
     FileTree tree = readFileTree(m_userFiles.resolvedDataPath(),
         classifyEntries(m_dataDirectory.path(), StorageKind::Data, m_dataDirectory.owner())
             .foreign);
+    if (containsStorage(m_userFiles.resolvedDataPath(), tree))
+        tree = {};
     // pg_rewind needs the certificates that the key `connection` names.
     const auto mustStay = [&](const QString &entry) {
         return primaryEntries.contains(entry) || m_settings.extraConninfo.contains(u'/' + entry);
@@ -328,6 +351,14 @@ void ReplicaRepair::takeBaseBackupIfMasterLacksWal(
 
 void ReplicaRepair::fallBackToBaseBackup(const QString &reason)
 {
+    // The master may have removed the required WAL during the backup that found the damage.
+    if (!m_backupRefusal.isEmpty() && m_baseBackup.hasFoundDamage()
+        && !m_persistentState.isDataUnusable()) {
+        Q_EMIT problemOccurred({u"pg_rewind cannot repair this replica (%1), and %2"_s.arg(
+                                    reason, m_backupRefusal),
+            u"back up this data directory, which may have intact copies of those pages, then run 'clustd rebuild' here"_s});
+        return retryAfter(kBlockedRewindRetryDelay, [this] { planRewind(); });
+    }
     qCWarning(lcDrivers).noquote()
         << u"%1: pg_rewind cannot repair the replica (%2) -> take a base backup"_s.arg(
                m_driverName, reason);

@@ -184,7 +184,8 @@ Query<SourceFiles> sourceFiles()
           u"ON unlogged.path = split_part(f.path, '.', 1) || '_init' WHERE CASE WHEN NOT f.isdir "
           u"AND f.size > 0 THEN pg_read_binary_file(f.path, 0, 0, true) IS NOT NULL END UNION ALL "
           u"SELECT length(path), left(path, 200) FROM f WHERE path !~ "
-          u"'^(base|global|log|pg_[a-z_]+)/') r(place, line) ORDER BY place LIMIT 1000;"_s;
+          u"'^(base|global|log|pg_(commit_ts|log|logical|multixact|notify|replslot|serial|"
+          u"snapshots|subtrans|tblspc|twophase|wal|xact))/') r(place, line) ORDER BY place LIMIT 1000;"_s;
     const auto parse = [](const QStringList &rows) {
         RowReader row(rows.value(0));
         return row.valueIfFullyParsed(SourceFiles{row.readInteger(), rows.mid(1)});

@@ -181,6 +181,23 @@ private Q_SLOTS:
             QCOMPARE(machine.stoppedPosition()->offset, masterEnd);
             QVERIFY(!machine.stoppedPosition()->isWhole);
         }
+
+        // A rebuild may restore an old backup, so the bound must outlast the next start.
+        machine.hold(u"base backup"_s);
+        machine.driver->take(RebuildCopy{});
+        QVERIFY(machine.reaches(u"base backup"_s));
+        QCOMPARE(machine.storedState().positionBeforeRepair().value_or(DataCopy()).offset, 2000U);
+    }
+
+    void dataThatAwaitARebuildDoNotCampaign()
+    {
+        DatabaseMachine machine;
+        QVERIFY(machine.runUntil(u"replica"_s, u"query master"_s));
+        machine.driver->take(RebuildCopy{});
+        std::optional<DataCopy> position;
+        machine.driver->readData([&position](const DataCopy &read) { position = read; });
+        QTRY_VERIFY(position);
+        QVERIFY(!position->isWhole);
     }
 
     void onlyARepairThatHasChangedNothingEndsWithItsSource_data()

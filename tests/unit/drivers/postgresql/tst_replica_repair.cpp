@@ -361,6 +361,32 @@ private Q_SLOTS:
         QCOMPARE(runsOf(u"pg_basebackup"_s), baseBackups);
     }
 
+    void aDamagedMasterDoesNotReplaceDataThatWereRewindable()
+    {
+        write(u"data/PG_VERSION"_s, "15");
+        write(u"pg_rewind.megabytes"_s, "750");
+        write(u"pg_basebackup.damaged"_s, {});
+        connect(m_repair->findChild<BaseBackupJob *>(), &BaseBackupJob::progressChanged, m_repair,
+            [this] { QFile::remove(at(u"pg_rewind"_s)); });
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        QTRY_VERIFY_WITH_TIMEOUT(!m_troubled->isEmpty()
+                && m_troubled->last().first().value<RepairProblem>().remedy.contains(u"back up"),
+            20000);
+        QCOMPARE(runsOf(u"pg_basebackup"_s), 1);
+        QVERIFY(!m_memory->isDataUnusable());
+    }
+
+    void aLinkedWalDirectoryIsNotSetAside()
+    {
+        QVERIFY(QDir().mkpath(at(u"data/wal/archive_status"_s)));
+        QVERIFY(QFile::link(at(u"data/wal"_s), at(u"data/pg_wal"_s)));
+        write(u"data/wal/00000002.history"_s, {});
+        write(u"data/PG_VERSION"_s, "15");
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        QTRY_COMPARE(runsOf(u"pg_basebackup"_s), 1);
+        QCOMPARE(runsOf(u"pg_rewind"_s), 0);
+    }
+
     void outdatedDataAreKeptIfTheMasterIsDamaged()
     {
         write(u"data/PG_VERSION"_s, "15");
