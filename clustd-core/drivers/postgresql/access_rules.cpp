@@ -38,15 +38,19 @@ QString normalizedHbaRule(QString line)
 
 } // namespace
 
+QStringList listHbaRules(const QString &text)
+{
+    QStringList rules = splitIntoLogicalLines(text);
+    std::ranges::transform(rules, rules.begin(), normalizedHbaRule);
+    rules.removeAll(QString());
+    return rules;
+}
+
 QStringList selfContainedHbaRules(const QString &text)
 {
     static const QRegularExpression namesFile(u"^include|[ ,]@"_s);
-    QStringList rules;
-    for (const QString &line : splitIntoLogicalLines(text)) {
-        if (const QString rule = normalizedHbaRule(line);
-            !rule.isEmpty() && !rule.contains(namesFile))
-            rules += rule;
-    }
+    QStringList rules = listHbaRules(text);
+    rules.removeIf([](const QString &rule) { return rule.contains(namesFile); });
     return rules;
 }
 

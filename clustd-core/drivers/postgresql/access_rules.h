@@ -10,6 +10,9 @@
 /// Thread: any. They do no I/O.
 namespace clustd::drivers {
 
+/// Returns the rules and include directives in @p text, in order and without comments.
+[[nodiscard]] QStringList listHbaRules(const QString &text);
+
 /// Returns the pg_hba.conf rules in @p text that can be copied to another host, in order and
 /// without comments. Rules that refer to other files are omitted, because a server does not start
 /// if such a file is missing.

@@ -84,6 +84,15 @@ DataLocation::DataLocation(
 
 Result<void> DataLocation::checkNotStale() const
 {
+    // The empty directory may be only the default, so no base backup must fill it.
+    if (!m_directory.hasData() && !m_settings.configFileOutsideDataDirectory.isEmpty()) {
+        const ServerConfig config(m_settings.postgresqlConfPath(), m_settings.ownerAccount);
+        if (!config.skippedFileError().isEmpty() && m_settings.missingConfigFileError().isEmpty())
+            return fail(ErrorCode::Refused, {},
+                u"the data directory is unknown, because the database's user cannot read "_s
+                    + config.skippedFileError(),
+                u"let that user read the file, and restart clustd here"_s);
+    }
     const DataDirectory named(readDifferingDataDirectory(m_settings), m_directory.owner());
     if (!named.path().isEmpty() && mayHaveLaterWrites(named, m_directory))
         return refuseStaleDirectory(m_directory, named);

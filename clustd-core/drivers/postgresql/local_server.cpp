@@ -1,5 +1,6 @@
 #include "drivers/postgresql/local_server.h"
 
+#include "drivers/postgresql/access_rules.h"
 #include "drivers/postgresql/psql_session.h"
 #include "drivers/postgresql/server_parameters.h"
 #include "drivers/processes/command_environment.h"
@@ -91,6 +92,10 @@ ChildSpec LocalServer::toolSpec(const QStringList &argv) const
 ServerConfig LocalServer::loadConfig() const
 {
     ServerConfig config = readServerConfig(settings());
+    if (config.skippedFileError().isEmpty())
+        m_lastReadableConfig = config;
+    else if (m_lastReadableConfig)
+        config = *m_lastReadableConfig;
     const PostgresqlSettings usable = m_settingsMonitor.usableSettings();
     for (const auto &[name, value] : usable.serverParameters)
         config.set(name, value);
@@ -99,6 +104,9 @@ ServerConfig LocalServer::loadConfig() const
 
 void LocalServer::applyParameters()
 {
+    m_areParametersDeferred = !describeUnreadableConfig(settings()).isEmpty();
+    if (m_areParametersDeferred)
+        return;
     const Result<void> written = m_dataDirectory.updateAutoConf(
         autoConfChangesForParameters(m_settingsMonitor.usableSettings()));
     if (written)
@@ -112,6 +120,9 @@ void LocalServer::checkConfigFiles(bool isSynchronous)
     if (m_diskProbe.pendingWriteAge() > 1s) // Reading the files would block this thread.
         return;
     m_settingsMonitor.scheduleTrial();
+    if (!describeUnreadableConfig(settings()).isEmpty())
+        return;
+    (void)loadConfig(); // Updates m_lastReadableConfig.
     const QString other = readDifferingDataDirectory(settings());
     reportAlarm(u"data-directory-differs"_s,
         other.isEmpty()
@@ -129,7 +140,7 @@ void LocalServer::restoreParametersIfReset(bool isSynchronous)
     // After ALTER SYSTEM RESET ALL, a reload would end synchronous replication, so wait until its
     // setting is back.
     const ServerConfig autoConf = ServerConfig::fromText(m_dataDirectory.autoConfText());
-    if (!lacksManagedParameters(autoConf)
+    if ((!m_areParametersDeferred && !lacksManagedParameters(autoConf))
         || (isSynchronous && !autoConf.contains(u"synchronous_standby_names"_s)))
         return;
     if (!m_localSession.isIdle()) { // A queued ALTER SYSTEM would rewrite the file concurrently.
@@ -147,11 +158,7 @@ void LocalServer::restoreParametersIfReset(bool isSynchronous)
 
 void LocalServer::locateHbaFile()
 {
-    const QDir directory(m_dataDirectory.path());
-    QString named = loadConfig().value(u"hba_file"_s);
-    if (named.isEmpty())
-        named = directory.exists(u"pg_hba.conf"_s) ? u"pg_hba.conf"_s : settings().hbaFile;
-    m_hbaFile = directory.absoluteFilePath(named);
+    m_hbaFile = findHbaFile(settings(), loadConfig());
 }
 
 Result<bool> LocalServer::ensureRequiredHbaRules() const
@@ -166,8 +173,16 @@ Result<bool> LocalServer::ensureRequiredHbaRules() const
 void LocalServer::restoreHbaRulesIfFileChanged()
 {
     const QDateTime changedAt = QFileInfo(m_hbaFile).lastModified();
-    if (std::exchange(m_hbaModifiedAt, changedAt) == changedAt)
+    if (m_hbaModifiedAt == changedAt)
         return;
+    // The server keeps its previous rules while the file has none, but a file with only clustd's
+    // rules would lock out every client. A reload would also reset the settings of an unreadable
+    // postgresql.auto.conf. SettingsMonitor reports both faults.
+    const Result<QByteArray> text = readHbaText(m_hbaFile, settings().ownerAccount);
+    if (!text || listHbaRules(QString::fromUtf8(*text)).isEmpty()
+        || !describeUnreadableConfig(settings()).isEmpty())
+        return;
+    m_hbaModifiedAt = changedAt;
     const Result<bool> admitted = ensureRequiredHbaRules();
     Q_EMIT alarmed(u"replicas-refused"_s,
         admitted

@@ -56,9 +56,12 @@ public:
     [[nodiscard]] PasswordFile &passwordFile() { return m_passwordFile; }
     [[nodiscard]] DiskProbe &disk() { return m_diskProbe; }
     [[nodiscard]] SettingsMonitor &settingsMonitor() { return m_settingsMonitor; }
+    /// Returns the settings of the files and of `parameters`. While a file is unreadable, it uses
+    /// the last complete settings, as the running server does.
     [[nodiscard]] ServerConfig loadConfig() const;
     [[nodiscard]] bool areWritesStalled(qint64 written);
     /// Writes the driver's `parameters` to postgresql.auto.conf, and reloads the running server.
+    /// While a file is unreadable, it leaves that to a later checkConfigFiles().
     void applyParameters();
     /// Undoes or reports edits of the running server's configuration that contradict clustd.
     void checkConfigFiles(bool isSynchronous);
@@ -84,6 +87,8 @@ private:
     const DataLocation m_dataLocation;
     PasswordFile m_passwordFile;
     QString m_hbaFile;
+    mutable std::optional<ServerConfig> m_lastReadableConfig;
+    bool m_areParametersDeferred = false;
     SqlSession &m_localSession;
     SqlSession &m_longRunningQuerySession; ///< A second local session, for slow statements.
     /// Runs programs, such as pg_waldump, that may run while the server is running.

@@ -2,10 +2,15 @@
 
 #include "drivers/postgresql/untrusted_files.h"
 #include "drivers/processes/scoped_file_system_user.h"
+#include "util/descriptor.h"
 
 #include <QDir>
 #include <QFileInfo>
 #include <QRegularExpression>
+
+#include <cerrno>
+
+#include <fcntl.h>
 
 namespace clustd::drivers {
 
@@ -36,6 +41,8 @@ void ServerConfig::readFile(const QString &file, int depth)
     if (depth > kIncludeDepthMax || !m_readError.isEmpty())
         return;
     const Result<QByteArray> text = readUntrustedFile(file, m_user);
+    if (!text && m_skippedFileError.isEmpty())
+        m_skippedFileError = text.error().what;
     if (!text && text.error().code == ErrorCode::Malformed)
         m_readError = text.error().what;
     else if (++m_filesReadCount > kIncludedFilesMax)
@@ -43,6 +50,21 @@ void ServerConfig::readFile(const QString &file, int depth)
             = u"%1 is one of more than %2 included files"_s.arg(file).arg(kIncludedFilesMax);
     else if (text)
         parse(*text, file, depth);
+}
+
+void ServerConfig::readRequiredFile(const QString &file, int depth)
+{
+    checkCanOpen(file, O_PATH);
+    readFile(file, depth);
+}
+
+void ServerConfig::checkCanOpen(const QString &path, int flags)
+{
+    const ScopedFileSystemUser fsUser(m_user);
+    const QByteArray name = QFile::encodeName(path);
+    const Descriptor file(::open(name.constData(), flags | O_CLOEXEC));
+    if (const int error = errno; !file.isOpen() && m_skippedFileError.isEmpty())
+        m_skippedFileError = u"%1: %2"_s.arg(path, qt_error_string(error));
 }
 
 ServerConfig ServerConfig::fromText(const QByteArray &text)
@@ -64,7 +86,7 @@ void ServerConfig::parse(const QByteArray &text, const QString &file, int depth)
         const QString name = match.captured(1).toLower();
         const QString value
             = match.hasCaptured(3) ? match.captured(3) : unescapeConfigValue(match.captured(2));
-        if (name.startsWith("include"_L1))
+        if (name == u"include" || name == u"include_if_exists" || name == u"include_dir")
             handleIncludeDirective(
                 name, QDir(QFileInfo(file).path()).absoluteFilePath(value), depth + 1);
         else
@@ -74,12 +96,13 @@ void ServerConfig::parse(const QByteArray &text, const QString &file, int depth)
 
 void ServerConfig::handleIncludeDirective(const QString &directive, const QString &path, int depth)
 {
-    if (!m_readError.isEmpty())
+    if (depth > kIncludeDepthMax || !m_readError.isEmpty())
         return;
-    if (directive != u"include_dir") {
-        readFile(path, depth);
-        return;
-    }
+    if (directive == u"include")
+        return readRequiredFile(path, depth);
+    if (directive == u"include_if_exists")
+        return readFile(path, depth);
+    checkCanOpen(path + u"/."_s, O_RDONLY | O_DIRECTORY);
     const ScopedFileSystemUser fsUser(m_user);
     // PostgreSQL reads the files in C locale order. QDir already omits names that begin with a dot.
     QStringList names = QDir(path).entryList({u"*.conf"_s}, QDir::Files, QDir::NoSort);
@@ -93,6 +116,23 @@ ServerConfig readServerConfig(const PostgresqlSettings &settings)
     ServerConfig config(settings.postgresqlConfPath(), settings.ownerAccount);
     config.readAutoConf(settings.dataDirectory);
     return config;
+}
+
+QString describeUnreadableConfig(const PostgresqlSettings &settings)
+{
+    if (settings.configFileOutsideDataDirectory.isEmpty()
+        && !QFileInfo::exists(settings.dataDirectory + u"/global/pg_control"_s))
+        return {};
+    return readServerConfig(settings).skippedFileError();
+}
+
+QString findHbaFile(const PostgresqlSettings &settings, const ServerConfig &config)
+{
+    const QDir directory(settings.dataDirectory);
+    QString named = config.value(u"hba_file"_s);
+    if (named.isEmpty())
+        named = directory.exists(u"pg_hba.conf"_s) ? u"pg_hba.conf"_s : settings.hbaFile;
+    return directory.absoluteFilePath(named);
 }
 
 } // namespace clustd::drivers

@@ -14,7 +14,7 @@ namespace clustd::drivers {
 /// The settings in a PostgreSQL server's configuration files: postgresql.conf with its includes,
 /// then postgresql.auto.conf. As in the server, the last value of a setting wins.
 ///
-/// Thread: any. Errors: an unreadable file is skipped; see also readError().
+/// Thread: any. Errors: an unreadable file is skipped; see readError() and skippedFileError().
 class ServerConfig
 {
 public:
@@ -23,7 +23,7 @@ public:
     ServerConfig(const QString &file, std::optional<Account> user)
         : m_user(std::move(user))
     {
-        readFile(file, 0);
+        readRequiredFile(file, 0);
     }
 
     /// Parses the content of a configuration file, and ignores its include directives.
@@ -38,6 +38,9 @@ public:
     /// An error message if reading stopped because a file was too large or not a regular file, or
     /// because too many files were included; empty otherwise.
     [[nodiscard]] const QString &readError() const { return m_readError; }
+    /// Describes the first file that is unreadable, or missing although the server needs it. If
+    /// this is not empty, the settings are incomplete.
+    [[nodiscard]] const QString &skippedFileError() const { return m_skippedFileError; }
     /// Changes whenever the text of one of the files changes, even in a line that cannot be parsed.
     [[nodiscard]] size_t textHash() const { return m_textHash; }
     [[nodiscard]] QStringList settingNames() const { return m_values.keys(); }
@@ -52,6 +55,8 @@ private:
     ServerConfig() = default;
     void parse(const QByteArray &text, const QString &file, int depth);
     void readFile(const QString &file, int depth);
+    void readRequiredFile(const QString &file, int depth);
+    void checkCanOpen(const QString &path, int flags);
     void handleIncludeDirective(const QString &directive, const QString &path, int depth);
 
     std::optional<Account> m_user;
@@ -59,10 +64,18 @@ private:
     int m_filesReadCount = 0;
     size_t m_textHash = 0;
     QString m_readError;
+    QString m_skippedFileError;
 };
 
 /// Reads postgresql.conf with its includes, and postgresql.auto.conf, as the database's user. The
 /// driver's `parameters` are not applied.
 [[nodiscard]] ServerConfig readServerConfig(const PostgresqlSettings &settings);
+
+/// Returns ServerConfig::skippedFileError() of the server's files. The result is empty if
+/// postgresql.conf belongs in the data directory and no database is there yet.
+[[nodiscard]] QString describeUnreadableConfig(const PostgresqlSettings &settings);
+
+/// Returns the path of the pg_hba.conf that a server with @p config reads at its start.
+[[nodiscard]] QString findHbaFile(const PostgresqlSettings &settings, const ServerConfig &config);
 
 } // namespace clustd::drivers
