@@ -198,9 +198,11 @@ QList<AlarmText> databaseAlarms()
             u"`clustd reload` and `SELECT pg_reload_conf()`. Repeat an `ALTER SYSTEM` "
             u"statement on the machine that has missed it.]]"_s},
         {u"settings-invalid"_s,
-            u"PostgreSQL would not start with a setting in its files or in `parameters`. "
-            u"The running server is not affected."_s,
-            u"[[Correct the setting that the alarm names before the server restarts.]]"_s},
+            u"PostgreSQL would not start, because a setting or a rule in `pg_hba.conf` is invalid, "
+            u"or a configuration file is unreadable. The server keeps running, and clustd "
+            u"postpones the restarts that can wait."_s,
+            u"[[Correct the setting or the file that the alarm names before the server "
+            u"restarts.]]"_s},
         {u"data-directory-differs"_s,
             u"`data_directory` in `postgresql.conf` is not the directory in which clustd runs the "
             u"server. After its next restart, clustd may refuse to start the server."_s,

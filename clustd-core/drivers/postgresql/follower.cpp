@@ -661,8 +661,13 @@ void Follower::verifyReplicationSettings()
 void Follower::scheduleStaggeredRestart(const QString &why)
 {
     const auto turn = std::max<qsizetype>(m_topology.machines.indexOf(m_server.machine()), 0);
-    QTimer::singleShot(turn * kMasterPollInterval, this,
-        m_actions.bindToStep([this, why] { restartIfAllReplicasAreStreaming(why); }));
+    QTimer::singleShot(turn * kMasterPollInterval, this, m_actions.bindToStep([this, why] {
+        m_server.settingsMonitor().checkBeforeRestart(
+            m_actions.bindToStep([this, why](bool wouldStart) {
+                if (wouldStart)
+                    restartIfAllReplicasAreStreaming(why);
+            }));
+    }));
 }
 
 /// Restarts this replica only if all replicas are streaming. If a bad setting makes restarts fail,
@@ -670,7 +675,7 @@ void Follower::scheduleStaggeredRestart(const QString &why)
 void Follower::restartIfAllReplicasAreStreaming(const QString &why)
 {
     if (m_actions.step() != Step::RunningAsReplica || m_driver.isPaused()
-        || m_topology.master.isEmpty() || m_server.settingsMonitor().wouldStartFail())
+        || m_topology.master.isEmpty())
         return;
     m_sessionToMaster.runQuery(queries::areAllReplicasStreaming(m_topology.machines), 5s,
         m_actions.bindToStep([this, why](const Result<bool> &areAllStreaming) {

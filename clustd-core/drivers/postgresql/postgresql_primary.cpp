@@ -170,7 +170,7 @@ void PostgresqlDriver::recordTenureInWriteHistory()
 /// such as max_connections to match the previous primary. Without the restart, each new primary
 /// would inherit the raised values, and they could never be lowered. The server has no clients yet,
 /// so a restart is cheapest now.
-/// @return whether a restart has begun
+/// @return false if no restart is needed, so that the caller must enter the primary role
 bool PostgresqlDriver::restartWithConfiguredSettings()
 {
     // Restart only if clustd has raised a setting, and at most once per tenure. Do not restart if
@@ -180,11 +180,15 @@ bool PostgresqlDriver::restartWithConfiguredSettings()
         || !m_serverCommandLineOptions.filter(u"max_prepared_transactions="_s).isEmpty()
         || std::exchange(m_termOfLastRestartForSettings, m_activation.token) == m_activation.token)
         return false;
-    qCInfo(lcDrivers).noquote() << config().name
-            + u": the server still uses the former primary's higher limits, such as "
-              u"max_connections -> restart it with its configured limits"_s;
-    m_isRestartingToResetSettings = true;
-    stopServer([this] { prepareStart(); });
+    m_server.settingsMonitor().checkBeforeRestart(m_actions.bindToStep([this](bool wouldStart) {
+        if (!wouldStart)
+            return enterPrimaryRole();
+        qCInfo(lcDrivers).noquote() << config().name
+                + u": the server still uses the former primary's higher limits, such as "
+                  u"max_connections -> restart it with its configured limits"_s;
+        m_isRestartingToResetSettings = true;
+        stopServer([this] { prepareStart(); });
+    }));
     return true;
 }
 

@@ -334,8 +334,12 @@ void PostgresqlDriver::restartIfLimitsBelowPrimary()
         return;
     m_settingsComparedAt = now;
     compareSettingsWithPrimary([this](bool isTooSmall) {
-        if (isTooSmall)
-            restartServer(u"the primary has higher limits, such as max_connections"_s);
+        if (!isTooSmall)
+            return;
+        m_server.settingsMonitor().checkBeforeRestart(m_actions.bindToStep([this](bool wouldStart) {
+            if (wouldStart)
+                restartServer(u"the primary has higher limits, such as max_connections"_s);
+        }));
     });
 }
 

@@ -256,6 +256,11 @@ public:
                 u"the database's user cannot read %1, so no replica can be created from this machine"_s
                     .arg(entry),
                 u"move it out of the data directory, or give it to that user with chown"_s);
+        if (!scope.isInRunner && directory.isServerRunning()) {
+            if (const StartFault fault = awaitStartFault(pgSettings); !fault.what.isEmpty())
+                found += finding(Health::Warning,
+                    u"PostgreSQL would not start again: "_s + fault.what, fault.remedy);
+        }
         const QStringList backups
             = walArchiveDirectories(readArchiveCommand(pgSettings), pgSettings.ownerAccount);
         for (const QString &path : backups) {
@@ -335,10 +340,7 @@ private:
 
     static QString readArchiveCommand(const PostgresqlSettings &pgSettings)
     {
-        ServerConfig config = readServerConfig(pgSettings);
-        for (const auto &[name, value] : pgSettings.serverParameters)
-            config.set(name, value);
-        return config.value(u"archive_command"_s);
+        return readConfigWithParameters(pgSettings).value(u"archive_command"_s);
     }
 
     /// The paths that must be writable: the data directory, pg_hba.conf, the WAL directory, the

@@ -118,6 +118,14 @@ ServerConfig readServerConfig(const PostgresqlSettings &settings)
     return config;
 }
 
+ServerConfig readConfigWithParameters(const PostgresqlSettings &settings)
+{
+    ServerConfig config = readServerConfig(settings);
+    for (const auto &[name, value] : settings.serverParameters)
+        config.set(name, value);
+    return config;
+}
+
 QString describeUnreadableConfig(const PostgresqlSettings &settings)
 {
     if (settings.configFileOutsideDataDirectory.isEmpty()

@@ -71,6 +71,9 @@ private:
 /// driver's `parameters` are not applied.
 [[nodiscard]] ServerConfig readServerConfig(const PostgresqlSettings &settings);
 
+/// Returns the settings of the server's files, overridden by the driver's `parameters`.
+[[nodiscard]] ServerConfig readConfigWithParameters(const PostgresqlSettings &settings);
+
 /// Returns ServerConfig::skippedFileError() of the server's files. The result is empty if
 /// postgresql.conf belongs in the data directory and no database is there yet.
 [[nodiscard]] QString describeUnreadableConfig(const PostgresqlSettings &settings);

@@ -1,5 +1,6 @@
 #include "drivers/postgresql/settings_monitor.h"
 
+#include "drivers/postgresql/access_rules.h"
 #include "drivers/postgresql/server_config.h"
 
 #include <utility>
@@ -15,6 +16,20 @@ namespace {
 constexpr std::chrono::milliseconds kSettingsTrialDelay = 2s;
 /// Unchanged files are tested again, because a library or a certificate may have been removed.
 constexpr Duration kSettingsTrialIntervalMax = 10min;
+
+/// Returns std::nullopt if a file is unreadable, or if the access rules depend on further files.
+std::optional<size_t> hashConfigFiles(const PostgresqlSettings &settings)
+{
+    const ServerConfig config = readConfigWithParameters(settings);
+    const Result<QByteArray> hba
+        = readHbaText(findHbaFile(settings, config), settings.ownerAccount);
+    if (!hba || !config.skippedFileError().isEmpty())
+        return std::nullopt;
+    const QString text = QString::fromUtf8(*hba);
+    if (listHbaRules(text) != selfContainedHbaRules(text))
+        return std::nullopt;
+    return qHash(*hba, config.textHash());
+}
 
 } // namespace
 
@@ -66,33 +81,55 @@ PostgresqlSettings SettingsMonitor::usableSettings() const
     return usable;
 }
 
+void SettingsMonitor::checkBeforeRestart(const std::function<void(bool wouldStart)> &then)
+{
+    m_waitingRestarts.push_back(then);
+    runTrialIfDue();
+}
+
 void SettingsMonitor::runTrialIfDue()
 {
-    // On a slow disk, reading the files would block this thread.
-    if (m_startValidator.isRunning() || m_disk.pendingWriteAge() > 1s)
+    if (m_startValidator.isRunning())
         return;
+    const auto restarts = std::exchange(m_waitingRestarts, {});
+    // On a slow disk, reading the files would block this thread.
+    if (m_disk.pendingWriteAge() > 1s) {
+        for (const auto &then : restarts)
+            then(false);
+        return;
+    }
     updateAlarm();
-    const size_t hash = readServerConfig(settings()).textHash();
-    if (!wouldStartFail() && hash == m_acceptedTextHash
+    const std::optional<size_t> hash = hashConfigFiles(usableSettings());
+    if (restarts.empty() && !wouldStartFail() && hash && hash == m_acceptedTextHash
         && clusterNow() - m_acceptedAt < kSettingsTrialIntervalMax)
         return;
-    m_startValidator.runTrial(usableSettings(), SettingsTrial::Scope::Start,
-        [this, hash](const std::optional<QString> &rejection) {
-            if (rejection && rejection->isEmpty()) {
-                m_acceptedTextHash = hash;
-                m_acceptedAt = clusterNow();
-            }
-            m_startRejection = rejection.value_or(m_startRejection);
-            updateAlarm();
+    m_startValidator.findStartFault(
+        usableSettings(), [this, hash, restarts](const std::optional<StartFault> &fault) {
+            recordTrial(fault, hash);
+            for (const auto &then : restarts)
+                then(!wouldStartFail());
+            if (!m_waitingRestarts.empty())
+                runTrialIfDue();
         });
+}
+
+void SettingsMonitor::recordTrial(
+    const std::optional<StartFault> &fault, std::optional<size_t> hash)
+{
+    if (fault && fault->what.isEmpty()) {
+        m_acceptedTextHash = hash;
+        m_acceptedAt = clusterNow();
+    }
+    m_startFault = fault.value_or(m_startFault);
+    updateAlarm();
 }
 
 void SettingsMonitor::updateAlarm()
 {
     QStringList texts;
     if (wouldStartFail())
-        texts += u"PostgreSQL would not start again: %1. To fix: correct the setting in "
-                 u"postgresql.conf, postgresql.auto.conf or 'parameters'"_s.arg(m_startRejection);
+        texts += u"PostgreSQL would not start again: %1. To fix: %2"_s.arg(
+            m_startFault.what, m_startFault.remedy);
     const InvalidParameters invalid = invalidParameters();
     for (auto it = invalid.begin(); it != invalid.end(); ++it)
         texts += u"the server runs without %1 from 'parameters', which PostgreSQL rejects: %2. To "

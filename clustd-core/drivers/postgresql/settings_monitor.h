@@ -8,11 +8,12 @@
 #include <QTimer>
 
 #include <functional>
+#include <vector>
 
 namespace clustd::drivers {
 
-/// Raises the alarm `settings-invalid` for a setting with which PostgreSQL would not start. A
-/// running server ignores such a setting, so the fault would otherwise stay hidden until a restart.
+/// Raises the alarm `settings-invalid` for a setting or a file with which PostgreSQL would not
+/// start. A running server ignores such a fault, which would otherwise stay hidden until a restart.
 ///
 /// Thread: the driver chain's. Owner: LocalServer. Both references must outlive this object.
 class SettingsMonitor : public AlarmSource
@@ -28,10 +29,14 @@ public:
     [[nodiscard]] PostgresqlSettings usableSettings() const;
     /// Checks shortly whether the running server would start again.
     void scheduleTrial() { m_trialDelay.start(); }
-    [[nodiscard]] bool wouldStartFail() const { return !m_startRejection.isEmpty(); }
+    [[nodiscard]] bool wouldStartFail() const { return !m_startFault.what.isEmpty(); }
+    /// Tests the files as they are now, and tells @p then whether the server would start again.
+    /// Call it before every restart that safety does not need. @p then may be called at once.
+    void checkBeforeRestart(const std::function<void(bool wouldStart)> &then);
 
 private:
     void runTrialIfDue();
+    void recordTrial(const std::optional<StartFault> &fault, std::optional<size_t> hash);
     void updateAlarm();
     [[nodiscard]] const PostgresqlSettings &settings() const
     {
@@ -47,8 +52,11 @@ private:
     InvalidParameters m_invalidParameters; ///< The invalid ones among m_validatedParameters.
     SettingsValidator m_startValidator;
     QTimer m_trialDelay;
-    QString m_startRejection;
-    size_t m_acceptedTextHash = 0; ///< Identifies the files with which the last trial succeeded.
+    StartFault m_startFault;
+    /// The callbacks of checkBeforeRestart() whose trial has not begun yet.
+    std::vector<std::function<void(bool)>> m_waitingRestarts;
+    /// Identifies the files with which the last trial succeeded.
+    std::optional<size_t> m_acceptedTextHash;
     Instant m_acceptedAt{};
 };
 

@@ -67,6 +67,7 @@ SettingsTrial::SettingsTrial(const PostgresqlSettings &settings, Scope scope)
     const QString path = m_directory->path();
     const QStringList options = !m_isPrepared ? QStringList()
         : scope == Scope::Start               ? prepareStart(settings)
+        : scope == Scope::AccessRules         ? prepareAccessRules(settings)
                                               : prepareParameters(settings);
     // The last value of an option counts.
     m_command.argv += settings.binDirectory + u"/postgres"_s;
@@ -103,18 +104,13 @@ QStringList SettingsTrial::prepareParameters(const PostgresqlSettings &settings)
 QStringList SettingsTrial::prepareStart(const PostgresqlSettings &settings)
 {
     const DataDirectory data(settings.dataDirectory, m_owner);
-    ServerConfig config = readServerConfig(settings);
-    for (const auto &[name, value] : settings.serverParameters)
-        config.set(name, value);
+    const ServerConfig config = readConfigWithParameters(settings);
     DataDirectory::AutoConfSettings changes = autoConfChangesForParameters(settings);
     changes.insert(slotSettingsToReset(true, config));
     writeFile(u"postgresql.auto.conf"_s, withAutoConfSettings(data.autoConfText(), changes));
 
     m_missingResource = describeMissingResource(config, data);
-    for (const QString &name : {u"base"_s, u"global"_s, u"pg_dynshmem"_s, u"pg_notify"_s})
-        QDir(m_directory->path()).mkdir(name);
-    for (const QString &name : {u"PG_VERSION"_s, u"global/pg_control"_s})
-        writeFile(name, data.readFile(name));
+    imitateDataDirectory(settings);
 
     QStringList options = settings.serverProcessSettings.run.argv.mid(1)
         + serverCommandLineOptions(ServerStartMode::Primary, settings, config, {});
@@ -142,6 +138,28 @@ QStringList SettingsTrial::prepareStart(const PostgresqlSettings &settings)
     return options;
 }
 
+/// A server loads its rules only after it has opened a socket. This one gets a private socket and
+/// none of the user's settings. It exits right after loading the rules, because it has no WAL.
+QStringList SettingsTrial::prepareAccessRules(const PostgresqlSettings &settings)
+{
+    m_hbaFile = findHbaFile(settings, readConfigWithParameters(settings));
+    m_printedSetting.clear();
+    imitateDataDirectory(settings);
+    writeFile(u"postgresql.conf"_s, {});
+    return {u"--hba_file="_s + m_hbaFile, u"--listen_addresses="_s,
+        u"--unix_socket_directories="_s + m_directory->path(), u"--shared_buffers=1MB"_s,
+        u"--huge_pages=off"_s, u"--dynamic_shared_memory_type=mmap"_s, u"--fsync=off"_s};
+}
+
+void SettingsTrial::imitateDataDirectory(const PostgresqlSettings &settings)
+{
+    const DataDirectory data(settings.dataDirectory, m_owner);
+    for (const QString &name : {u"base"_s, u"global"_s, u"pg_dynshmem"_s, u"pg_notify"_s})
+        QDir(m_directory->path()).mkdir(name);
+    for (const QString &name : {u"PG_VERSION"_s, u"global/pg_control"_s})
+        writeFile(name, data.readFile(name));
+}
+
 void SettingsTrial::writeFile(const QString &name, const QByteArray &content)
 {
     QFile file(m_directory->filePath(name));
@@ -154,6 +172,8 @@ std::optional<QString> SettingsTrial::readRejection(
 {
     if (!m_isPrepared)
         return std::nullopt;
+    if (!m_hbaFile.isEmpty())
+        return readHbaRejection(output, m_hbaFile);
     const QString text = output.join(u'\n');
     if (hasSucceeded || text.contains(u"no socket created for listening"))
         return m_missingResource.isEmpty() && m_printedSetting == kSharedMemorySizeSetting
@@ -177,6 +197,26 @@ std::optional<QString> SettingsTrial::readRejection(
     static const QRegularExpression lineOfCopy(uR"((?<="postgresql.auto.conf") line \d+)"_s);
     reason.remove(lineOfCopy);
     return match.hasCaptured(2) ? u"%1 (%2)"_s.arg(reason, match.captured(2)) : reason;
+}
+
+std::optional<QString> readHbaRejection(const QStringList &output, const QString &hbaFile)
+{
+    const QString text = output.join(u'\n');
+    if (!text.contains(u"FATAL:  could not load "))
+        return text.contains(u"startup process") ? std::optional(QString()) : std::nullopt;
+    static const QRegularExpression place(
+        uR"re(^CONTEXT:  line (\d+) of configuration file "(.*)"$)re"_s);
+    // A rule that cannot match, such as hostssl without SSL, is logged but accepted.
+    bool isHarmless = false;
+    for (const QString &line : output) {
+        if (line.startsWith(u"LOG:  "))
+            isHarmless
+                = line.contains(u"record cannot match") || line.contains(u"skipping missing");
+        else if (const auto match = place.match(line); match.hasMatch() && !isHarmless)
+            return u"line %1 of %2 is invalid"_s.arg(match.captured(1), match.captured(2));
+    }
+    return hbaFile
+        + (text.contains(u"contains no entries") ? u" has no rules"_s : u" cannot be loaded"_s);
 }
 
 } // namespace clustd::drivers

@@ -22,7 +22,9 @@ public:
         Parameters,
         /// Tests them together with the files. If there are data, the server also compares
         /// settings with each other, and loads the preloaded libraries and its certificate.
-        Start
+        Start,
+        /// Tests pg_hba.conf and the files that it names. It needs a database's pg_control.
+        AccessRules
     };
 
     SettingsTrial(const PostgresqlSettings &settings, Scope scope);
@@ -38,6 +40,8 @@ public:
 private:
     [[nodiscard]] QStringList prepareParameters(const PostgresqlSettings &settings);
     [[nodiscard]] QStringList prepareStart(const PostgresqlSettings &settings);
+    [[nodiscard]] QStringList prepareAccessRules(const PostgresqlSettings &settings);
+    void imitateDataDirectory(const PostgresqlSettings &settings);
     void writeFile(const QString &name, const QByteArray &content);
 
     const std::optional<Account> m_owner;
@@ -47,7 +51,13 @@ private:
     /// the server exits because it has no socket.
     QString m_printedSetting = QStringLiteral("port");
     QString m_missingResource; ///< Why a later step of the start would fail.
+    QString m_hbaFile; ///< Empty unless the scope is AccessRules.
     ChildSpec m_command;
 };
+
+/// Like SettingsTrial::readRejection(), for the @p output of a server that has tried to load
+/// @p hbaFile. The result quotes nothing from a rule, because any word may be part of a password.
+[[nodiscard]] std::optional<QString> readHbaRejection(
+    const QStringList &output, const QString &hbaFile);
 
 } // namespace clustd::drivers

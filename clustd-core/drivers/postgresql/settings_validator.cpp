@@ -1,5 +1,8 @@
 #include "drivers/postgresql/settings_validator.h"
 
+#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/server_config.h"
+
 #include <QEventLoop>
 
 #include <utility>
@@ -22,7 +25,8 @@ template <typename Value, typename Ask> Value awaitValidator(const Ask &ask)
         result = value;
         loop.quit();
     });
-    loop.exec();
+    if (validator.isRunning())
+        loop.exec();
     return result;
 }
 
@@ -32,6 +36,12 @@ std::optional<QString> awaitTrialStart(const PostgresqlSettings &settings)
         [&](SettingsValidator &validator, const auto &then) {
             validator.runTrial(settings, SettingsTrial::Scope::Start, then);
         });
+}
+
+StartFault unreadableFileFault(const QString &error)
+{
+    return {u"the database's user cannot read "_s + error,
+        u"restore the file, or let that user read it with chown or chmod"_s};
 }
 
 } // namespace
@@ -53,6 +63,55 @@ void SettingsValidator::runTrial(
                 = m_trial->readRejection(result.has_value(), std::exchange(m_output, {}));
             m_trial.reset();
             then(rejection);
+        });
+}
+
+void SettingsValidator::findStartFault(
+    const PostgresqlSettings &settings, const StartFaultCallback &then)
+{
+    if (const QString error = describeUnreadableConfig(settings); !error.isEmpty())
+        return then(unreadableFileFault(error));
+    runTrial(settings, SettingsTrial::Scope::Start,
+        [this, settings, then](const std::optional<QString> &rejection) {
+            if (rejection && !rejection->isEmpty())
+                return then(StartFault{*rejection,
+                    u"correct the setting in postgresql.conf, postgresql.auto.conf or 'parameters'"_s});
+            testAccessRules(settings, [rejection, then](const std::optional<StartFault> &fault) {
+                then(rejection || (fault && !fault->what.isEmpty()) ? fault : std::nullopt);
+            });
+        });
+}
+
+void SettingsValidator::testAccessRules(
+    const PostgresqlSettings &settings, const StartFaultCallback &then)
+{
+    const bool hasDatabase = DataDirectory(settings.dataDirectory, settings.ownerAccount)
+                                 .readControlHeader()
+                                 .has_value();
+    if (!hasDatabase && settings.configFileOutsideDataDirectory.isEmpty())
+        return then(StartFault()); // A base backup will bring the file.
+    const ServerConfig config = readConfigWithParameters(settings);
+    // Without the setting, the server looks only in its data directory.
+    const QString file = config.contains(u"hba_file"_s)
+        ? findHbaFile(settings, config)
+        : settings.dataDirectory + u"/pg_hba.conf"_s;
+    if (const Result<QByteArray> text = readHbaText(file, settings.ownerAccount); !text) {
+        StartFault fault = unreadableFileFault(text.error().what);
+        fault.remedy += u", or correct hba_file in postgresql.conf"_s;
+        return then(fault);
+    }
+    if (!hasDatabase)
+        return then(StartFault());
+    runTrial(settings, SettingsTrial::Scope::AccessRules,
+        [then](const std::optional<QString> &rejection) {
+            if (!rejection)
+                then(std::nullopt);
+            else if (rejection->isEmpty())
+                then(StartFault());
+            else
+                then(StartFault{*rejection,
+                    u"correct the file; 'SELECT line_number, error FROM pg_hba_file_rules' "
+                    u"explains invalid rules"_s});
         });
 }
 
@@ -113,6 +172,14 @@ QList<Error> findRejectedParameters(const PostgresqlSettings &settings)
         !reason.isEmpty() && reason != awaitTrialStart(filesOnly))
         reject(u"parameters"_s, reason);
     return errors;
+}
+
+StartFault awaitStartFault(const PostgresqlSettings &settings)
+{
+    return awaitValidator<std::optional<StartFault>>([&](SettingsValidator &validator,
+                                                         const auto &then) {
+        validator.findStartFault(settings, then);
+    }).value_or(StartFault());
 }
 
 } // namespace clustd::drivers

@@ -14,6 +14,13 @@ namespace clustd::drivers {
 /// Maps the names of invalid `parameters` to PostgreSQL's messages.
 using InvalidParameters = QMap<QString, QString>;
 
+/// Why a server would not start. Both texts are empty if it would.
+struct StartFault
+{
+    QString what;
+    QString remedy;
+};
+
 /// Lets the installed PostgreSQL judge settings, without starting or disturbing a server. It
 /// answers one question at a time. Thread: one with an event loop. Owner: QObject parent.
 class SettingsValidator : public QObject
@@ -24,16 +31,21 @@ public:
     using RejectionCallback = std::function<void(const std::optional<QString> &)>;
     /// Receives std::nullopt if a trial was inconclusive.
     using ParametersCallback = std::function<void(const std::optional<InvalidParameters> &)>;
+    /// Receives std::nullopt if no fault was found, but a trial was inconclusive.
+    using StartFaultCallback = std::function<void(const std::optional<StartFault> &)>;
 
     explicit SettingsValidator(QObject *parent = nullptr);
 
     /// Finds the `parameters` whose name or value is invalid, whatever the other settings are.
     void findInvalidParameters(const PostgresqlSettings &settings, const ParametersCallback &then);
+    /// Tests `parameters` and all configuration files. @p then may be called at once.
+    void findStartFault(const PostgresqlSettings &settings, const StartFaultCallback &then);
     void runTrial(const PostgresqlSettings &settings, SettingsTrial::Scope scope,
         const RejectionCallback &then);
     [[nodiscard]] bool isRunning() const { return m_trial.has_value(); }
 
 private:
+    void testAccessRules(const PostgresqlSettings &settings, const StartFaultCallback &then);
     void testEachParameter(PostgresqlSettings untested, const InvalidParameters &found,
         const ParametersCallback &then);
 
@@ -45,5 +57,8 @@ private:
 /// Implements ValidatedByService::findRejectedValues(), and blocks. A fault that the server's own
 /// files also have without `parameters` is not reported.
 [[nodiscard]] QList<Error> findRejectedParameters(const PostgresqlSettings &settings);
+
+/// Waits for SettingsValidator::findStartFault(). An inconclusive trial counts as no fault.
+[[nodiscard]] StartFault awaitStartFault(const PostgresqlSettings &settings);
 
 } // namespace clustd::drivers
