@@ -2,6 +2,7 @@
 
 #include "config/config_keys.h"
 #include "config/rejected_values.h"
+#include "config/resolved_values.h"
 #include "drivers/chain/former_run.h"
 #include "runner/instance_conflicts.h"
 
@@ -64,6 +65,7 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
     config::Loaded &loaded = reading.loadedConfig;
     runner::ConfigRead &answer = reading.replyForDaemon;
     answer.askedAt = request.askedAt;
+    config::keepUnreadableValues(loaded, latest.asFarAsRead.drivers);
     config::refuseRejectedValues(loaded, latest.asFarAsRead.drivers);
     if (!loaded.config) {
         answer.faults = loaded.faultText();

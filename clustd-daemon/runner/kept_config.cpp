@@ -1,6 +1,7 @@
 #include "runner/kept_config.h"
 
 #include "config/config_keys.h"
+#include "config/resolved_values.h"
 
 #include <QCryptographicHash>
 #include <QDataStream>
@@ -29,18 +30,28 @@ struct Content
     QByteArray httpToken; ///< The same
     QList<QByteArray> etcd; ///< Authority, certificate, key, password; the same
     config::Host host; ///< The machine for which the latest was read
+    /// What the runner has read from the services' files for `running` and `latest`. Both are
+    /// optional at the end of the bytes: earlier releases neither write nor read them.
+    config::ResolvedValues runningValues;
+    config::ResolvedValues latestValues;
 
     friend QDataStream &operator<<(QDataStream &out, const Content &content)
     {
-        return out << content.file << content.begunWith << content.latest << content.secrets
-                   << content.httpToken << content.etcd << content.host.id << content.host.name
-                   << content.host.addresses << content.running;
+        out << content.file << content.begunWith << content.latest << content.secrets
+            << content.httpToken << content.etcd << content.host.id << content.host.name
+            << content.host.addresses << content.running;
+        if (!content.runningValues.isEmpty() || !content.latestValues.isEmpty())
+            out << content.runningValues << content.latestValues;
+        return out;
     }
     friend QDataStream &operator>>(QDataStream &in, Content &content)
     {
-        return in >> content.file >> content.begunWith >> content.latest >> content.secrets
+        in >> content.file >> content.begunWith >> content.latest >> content.secrets
             >> content.httpToken >> content.etcd >> content.host.id >> content.host.name
             >> content.host.addresses >> content.running;
+        if (!in.atEnd())
+            in >> content.runningValues >> content.latestValues;
+        return in;
     }
 };
 
@@ -100,8 +111,9 @@ Content gather(const config::Loaded &loaded, const QByteArray &begunWith)
     const config::Cluster &cluster = loaded.config->cluster;
     QList<QByteArray> secrets{cluster.secret};
     secrets.append({cluster.previousSecrets.begin(), cluster.previousSecrets.end()});
+    const config::ResolvedValues values = config::collectResolvedValues(*loaded.config);
     return {loaded.config->file, begunWith, loaded.yaml, loaded.yaml, secrets,
-        loaded.config->http.token, filesOf(cluster.etcd), loaded.host};
+        loaded.config->http.token, filesOf(cluster.etcd), loaded.host, values, values};
 }
 
 config::Loaded readFor(const config::Host &host, const QByteArray &yaml, const QString &file)
@@ -132,6 +144,7 @@ config::Config configInForce(const Content &content)
         result.cluster.etcd = begun.cluster.etcd;
     if (content.running != content.latest)
         result.drivers = readFor(content.host, content.running, content.file).asFarAsRead.drivers;
+    config::applyResolvedValues(result, content.runningValues);
     // A secret_file may be gone by now.
     result.cluster.secret = content.secrets.value(0);
     const QList<QByteArray> previous = content.secrets.mid(1);
@@ -168,8 +181,10 @@ void KeptConfig::reread(const config::Loaded &loaded, const config::Config &begu
     Content now = gather(loaded, before ? before->begunWith : loaded.yaml);
     if (before && !isSameEtcd(begun, *loaded.config))
         now.etcd = before->etcd;
-    if (before)
+    if (before) {
         now.running = before->running;
+        now.runningValues = before->runningValues;
+    }
     write(m_file, now);
 }
 
@@ -177,6 +192,7 @@ void KeptConfig::noteDriversTaken() const
 {
     if (std::optional<Content> content = read(m_file)) {
         content->running = content->latest;
+        content->runningValues = content->latestValues;
         write(m_file, *content);
     }
 }

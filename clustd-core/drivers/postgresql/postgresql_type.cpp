@@ -1,4 +1,5 @@
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/service_files.h"
 #include "drivers/contract/service_validation.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/postgresql/data_location.h"
@@ -89,7 +90,19 @@ QString readConnectionOptions(const yaml::Section &section)
     return {};
 }
 
-class PostgresqlType final : public DriverType, public ValidatedByService
+/// Reads postgresql.conf for the paths and the port. A file that only root can read counts too, so
+/// that the server starts in the right directory once the file's permissions have been corrected.
+ServerConfig readConfigForPaths(const PostgresqlSettings &settings)
+{
+    const QString file = settings.postgresqlConfPath();
+    ServerConfig config(file, settings.ownerAccount);
+    if (config.settingNames().isEmpty() && !config.skippedFileError().isEmpty()
+        && findUserControllingPath(file) == 0)
+        config.readText(readFileIfOnlyRootWrites(file), file);
+    return config;
+}
+
+class PostgresqlType final : public DriverType, public ValidatedByService, public ReadsServiceFiles
 {
 public:
     [[nodiscard]] QString name() const override { return u"postgresql"_s; }
@@ -125,7 +138,8 @@ public:
     {
         PostgresqlSettings pgSettings;
         readServerPaths(section, pgSettings);
-        const ServerConfig config = readServerConfig(pgSettings);
+        ServerConfig config = readConfigForPaths(pgSettings);
+        config.readAutoConf(pgSettings.dataDirectory);
         const QString hbaFile = config.value(u"hba_file"_s);
         // By default, pg_hba.conf is in the data directory. If Debian's pg_createcluster has not
         // run yet, use the directory under /etc/postgresql in which it will create pg_hba.conf.
@@ -279,6 +293,42 @@ public:
         return findRejectedParameters(driver.own.as<PostgresqlSettings>());
     }
 
+    [[nodiscard]] QStringList resolvedValues(const DriverConfig &driver) const override
+    {
+        const auto &settings = driver.own.as<PostgresqlSettings>();
+        return {settings.dataDirectory, settings.binDirectory, settings.hbaFile,
+            QString::number(settings.port)};
+    }
+
+    void setResolvedValues(DriverConfig &driver, const QStringList &values) const override
+    {
+        auto settings = driver.own.as<PostgresqlSettings>();
+        settings.dataDirectory = values.value(0);
+        settings.binDirectory = values.value(1);
+        settings.hbaFile = values.value(2);
+        settings.port = values.value(3).toUShort();
+        settings.serverProcessSettings = buildExecSettings(settings);
+        driver.own = Settings(settings);
+    }
+
+    void keepUnreadableValues(DriverConfig &reloaded, const DriverConfig &previous) const override
+    {
+        auto settings = reloaded.own.as<PostgresqlSettings>();
+        const auto &before = previous.own.as<PostgresqlSettings>();
+        if (settings.postgresqlConfPath() != before.postgresqlConfPath()
+            || readServerConfig(settings).skippedFileError().isEmpty())
+            return;
+        settings.dataDirectory = before.dataDirectory;
+        settings.hbaFile = before.hbaFile;
+        // Until there are data, the owner may still change, as when PostgreSQL is installed.
+        if (DataDirectory(before.dataDirectory, before.ownerAccount).majorVersion() != 0)
+            settings.ownerAccount = before.ownerAccount;
+        if (!reloaded.written.contains(u"port"_s))
+            settings.port = before.port;
+        settings.serverProcessSettings = buildExecSettings(settings);
+        reloaded.own = Settings(settings);
+    }
+
     [[nodiscard]] const TypeProvisioning &provisioning() const override
     {
         return postgresqlProvisioning();
@@ -403,7 +453,7 @@ private:
             owner = findUserControllingPath(
                 dataDirectoryIn(ServerConfig::fromText(readFileIfOnlyRootWrites(file))));
         pgSettings.ownerAccount = findServerAccount(owner);
-        pgSettings.dataDirectory = dataDirectoryIn(ServerConfig(file, pgSettings.ownerAccount));
+        pgSettings.dataDirectory = dataDirectoryIn(readConfigForPaths(pgSettings));
     }
 
     /// Returns the account of @p owner, or `postgres` in place of root. Returns std::nullopt if

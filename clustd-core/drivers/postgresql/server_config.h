@@ -29,6 +29,9 @@ public:
     /// Parses the content of a configuration file, and ignores its include directives.
     [[nodiscard]] static ServerConfig fromText(const QByteArray &text);
 
+    /// Also parses @p text, which is the content of @p file, and reads its includes.
+    void readText(const QByteArray &text, const QString &file) { parse(text, file, 0); }
+
     /// Also reads postgresql.auto.conf, which ALTER SYSTEM writes in the data directory.
     void readAutoConf(const QString &dataDirectory)
     {
