@@ -1,5 +1,6 @@
 #include "config/rejected_values.h"
 
+#include "drivers/chain/driver_changes.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/service_validation.h"
 #include "yaml/key_report.h"
@@ -23,6 +24,25 @@ void refuseRejectedValues(Loaded &loaded, const std::vector<drivers::DriverConfi
         const QList<Error> errors = type->findRejectedValues(driver);
         for (const Error &error : errors)
             report.fault(error.where, error.what, error.remedy);
+    }
+    if (!loaded.findings.faults.empty())
+        loaded.config.reset();
+}
+
+void refuseFailingRestarts(Loaded &loaded, const std::vector<drivers::DriverConfig> &running)
+{
+    if (!loaded.config || loaded.config->cluster.role == election::MachineRole::Witness)
+        return;
+    for (std::size_t i = 0; i < loaded.config->drivers.size(); ++i) {
+        const drivers::DriverConfig &driver = loaded.config->drivers[i];
+        const auto *type = dynamic_cast<const drivers::ValidatedByService *>(driver.type);
+        // The type identifies the driver, because a new name restarts its service too.
+        const auto old = std::ranges::find(running, driver.type, &drivers::DriverConfig::type);
+        if (type == nullptr || old == running.end() || drivers::goesOn(*old, driver))
+            continue;
+        if (const std::optional<Error> error = type->findRestartObstacle(*old, driver))
+            yaml::KeyReport(loaded.lines, loaded.findings)
+                .fault(u"drivers[%1]"_s.arg(i), error->what, error->remedy);
     }
     if (!loaded.findings.faults.empty())
         loaded.config.reset();

@@ -11,4 +11,7 @@ namespace clustd::config {
 /// @param inUse drivers to skip, so that an existing fault blocks no unrelated change
 void refuseRejectedValues(Loaded &loaded, const std::vector<drivers::DriverConfig> &inUse = {});
 
+/// Likewise refuses @p loaded if it would restart a service of @p running that cannot start again.
+void refuseFailingRestarts(Loaded &loaded, const std::vector<drivers::DriverConfig> &running);
+
 } // namespace clustd::config

@@ -16,6 +16,7 @@ using drivers::RunOn;
 namespace {
 
 constexpr Duration kRestartWaitAlarmDelay = std::chrono::seconds(30);
+constexpr Duration kRestartCheckInterval = std::chrono::seconds(5);
 
 } // namespace
 
@@ -34,6 +35,7 @@ void DriverRollout::want(const Drivers &reloaded)
         = reloaded == m_self.config.drivers ? std::nullopt : std::optional(reloaded);
     m_needsElectionForNewDatabase = changesDatabaseLocation();
     m_waitingSince = m_self.clock.now();
+    m_hasRestartCheckFailed = false;
     m_allHaveNewDatabaseSince = kNever;
 }
 
@@ -48,11 +50,12 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
         return std::nullopt;
     }
     if (!changesDatabaseLocation() && driverMoveWaitReason().isEmpty()) {
-        if (!isRestartDue() || m_election.situation().mayRestart)
+        if (!isRestartDue())
             return take();
         // It is normal for a database server to wait for its turn in a rolling restart. Raise the
         // alarm `reload-waits` only if the wait is long.
-        if (m_self.clock.now() < m_waitingSince + kRestartWaitAlarmDelay)
+        if (!m_hasRestartCheckFailed
+            && m_self.clock.now() < m_waitingSince + kRestartWaitAlarmDelay)
             return std::nullopt;
     }
     if (changesDatabaseLocation()) {
@@ -75,6 +78,23 @@ std::optional<DriverRollout::Drivers> DriverRollout::take()
     m_allHaveNewDatabaseSince = kNever;
     m_alarms.set(false, u"reload-waits"_s, m_self.id(), {});
     return std::exchange(m_pendingDriverConfigs, std::nullopt);
+}
+
+bool DriverRollout::beginRestartCheck()
+{
+    if (!isRestartDue() || !m_election.situation().mayRestart
+        || m_self.clock.now() < m_nextRestartCheckAt)
+        return false;
+    m_nextRestartCheckAt = kNever;
+    return true;
+}
+
+std::optional<DriverRollout::Drivers> DriverRollout::finishRestartCheck(bool hasPassed)
+{
+    m_hasRestartCheckFailed = !hasPassed;
+    m_nextRestartCheckAt
+        = m_self.clock.now() + (hasPassed ? Duration::zero() : kRestartCheckInterval);
+    return hasPassed && isRestartDue() && m_election.situation().mayRestart ? take() : look();
 }
 
 bool DriverRollout::isUnfinished(const std::vector<control::DriverRow> &rows) const
@@ -112,6 +132,10 @@ QString DriverRollout::waitText() const
 {
     if (!m_pendingDriverConfigs)
         return {};
+    if (isRestartDue() && m_hasRestartCheckFailed)
+        return u"the restart of %1 is postponed, because a configuration file now has an error. "
+               u"To fix: run 'clustd reload' here, and correct the error that it reports"_s.arg(
+                   m_self.dataDriver()->name);
     if (isRestartDue())
         return u"%1 restarts when it is this machine's turn: one server at a time, the primary "
                u"last"_s.arg(m_self.dataDriver()->name);

@@ -18,7 +18,7 @@ namespace clustd::node {
 /// - A different `run_on` takes effect once the driver has stopped on the machines where it must no
 ///   longer run.
 /// - A change that restarts the database server waits for this machine's turn in the rolling
-///   restart (rule J6).
+///   restart (rule J6), and then for a check that the server would still start.
 ///
 /// Thread: the cluster thread.
 class DriverRollout
@@ -50,6 +50,12 @@ public:
     /// effect.
     [[nodiscard]] std::optional<Drivers> take();
 
+    /// Returns true if the caller must now check whether the database server would start again, and
+    /// call finishRestartCheck(). Its files may have broken while it waited for its turn.
+    [[nodiscard]] bool beginRestartCheck();
+    /// Returns the pending driver settings, like look(), if the restart may begin.
+    [[nodiscard]] std::optional<Drivers> finishRestartCheck(bool hasPassed);
+
     /// Whether all machines have reloaded a configuration with the new database or data directory,
     /// so that a new election is due (rule D9).
     [[nodiscard]] bool isDataDue() const;
@@ -77,6 +83,8 @@ private:
     /// directory; kNever until they are.
     Instant m_allHaveNewDatabaseSince = kNever;
     Instant m_waitingSince{};
+    Instant m_nextRestartCheckAt{}; ///< kNever while a check is running.
+    bool m_hasRestartCheckFailed = false;
     bool m_needsElectionForNewDatabase = false;
 };
 

@@ -290,6 +290,11 @@ void Node::rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due)
     const bool isRestartNews = p.suitability.setRestartDue(p.rollout.isRestartDue());
     if (p.suitability.setDataDue(p.rollout.isDataDue()) || isRestartNews || due)
         p.policy.tell(p.suitability.now());
+    // A dry run fails if the database server would not start again.
+    if (p.rollout.beginRestartCheck())
+        p.file.reload(true, [this](const Result<QStringList> &result) {
+            rollOut(m_parts->rollout.finishRestartCheck(result.has_value()));
+        });
 }
 
 void Node::takeRenewedFiles(const config::Config &fresh)

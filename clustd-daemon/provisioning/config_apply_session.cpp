@@ -57,6 +57,7 @@ Result<QJsonObject> ConfigApplySession::validateProposedConfig()
         QByteArray::fromBase64(m_configCheckRequest[u"config"_s].toString().toLatin1()),
         m_configFilePath);
     config::refuseRejectedValues(m_proposedConfig);
+    config::refuseFailingRestarts(m_proposedConfig, m_previousConfig.asFarAsRead.drivers);
     if (!m_proposedConfig.config)
         return fail(ErrorCode::Config, {}, m_proposedConfig.faultText());
     const config::Config &proposed = *m_proposedConfig.config;

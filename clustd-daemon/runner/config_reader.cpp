@@ -67,6 +67,7 @@ ConfigReader::ReadResult ConfigReader::parseAndCheckConfigFile(const runner::Rea
     answer.askedAt = request.askedAt;
     config::keepUnreadableValues(loaded, latest.asFarAsRead.drivers);
     config::refuseRejectedValues(loaded, latest.asFarAsRead.drivers);
+    config::refuseFailingRestarts(loaded, replaced.front());
     if (!loaded.config) {
         answer.faults = loaded.faultText();
         return reading;

@@ -293,6 +293,20 @@ public:
         return findRejectedParameters(driver.own.as<PostgresqlSettings>());
     }
 
+    [[nodiscard]] std::optional<Error> findRestartObstacle(
+        const DriverConfig &running, const DriverConfig &reloaded) const override
+    {
+        const auto &old = running.own.as<PostgresqlSettings>();
+        if (!DataDirectory(old.dataDirectory, old.ownerAccount).isServerRunning())
+            return std::nullopt;
+        const StartFault fault = awaitStartFault(reloaded.own.as<PostgresqlSettings>());
+        if (fault.what.isEmpty())
+            return std::nullopt;
+        return Error{ErrorCode::Config, {},
+            u"the change restarts PostgreSQL, which would not start again: "_s + fault.what,
+            fault.remedy};
+    }
+
     [[nodiscard]] QStringList resolvedValues(const DriverConfig &driver) const override
     {
         const auto &settings = driver.own.as<PostgresqlSettings>();
