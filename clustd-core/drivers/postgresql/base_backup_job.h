@@ -81,6 +81,8 @@ public:
         }
     };
     void start(const MasterEndpoint &source, LocalDataState existingData, Purpose purpose);
+    /// Call it only while no base backup is running.
+    void setCopyCommand(const Command &command) { m_settings.customCloneCommand = command; }
     /// Sets the master from which base backups are taken. A running backup continues, and the next
     /// attempt uses the new master.
     void setMasterEndpoint(const MasterEndpoint &source);
@@ -133,7 +135,7 @@ private:
     void finish(bool isBackupInstalled);
     [[nodiscard]] bool shouldUseCustomCopyCommand() const;
 
-    const PostgresqlSettings m_settings;
+    PostgresqlSettings m_settings;
     PersistentReplicationState &m_persistentState;
     SqlSession &m_sessionToMaster;
     const ChildSpecFactory m_childSpecFactory;

@@ -90,6 +90,14 @@ QString readConnectionOptions(const yaml::Section &section)
     return {};
 }
 
+/// Many sets of recommended settings repeat this default of clustd. It stays on the server's
+/// command line then, because another command line means a restart.
+bool enablesWalLogHints(const QString &name, const QString &value)
+{
+    return name.compare(u"wal_log_hints", Qt::CaseInsensitive) == 0
+        && QStringList{u"on"_s, u"true"_s, u"yes"_s, u"1"_s}.contains(value, Qt::CaseInsensitive);
+}
+
 /// Reads postgresql.conf for the paths and the port. A file that only root can read counts too, so
 /// that the server starts in the right directory once the file's permissions have been corrected.
 ServerConfig readConfigForPaths(const PostgresqlSettings &settings)
@@ -191,14 +199,15 @@ public:
         return resources;
     }
 
-    /// Compares two configurations while ignoring `parameters`. A change of `parameters` is applied
-    /// to the running server, so the driver need not be replaced.
+    /// Compares two configurations while ignoring `parameters`, which are applied to the running
+    /// server, and `copy`, which is read at the start of each repair.
     [[nodiscard]] bool isSameService(
         const Settings &running, const Settings &reloaded) const override
     {
         auto old = running.as<PostgresqlSettings>();
         const auto &now = reloaded.as<PostgresqlSettings>();
         old.serverParameters = now.serverParameters;
+        old.customCloneCommand = now.customCloneCommand;
         return old == now;
     }
 
@@ -499,7 +508,8 @@ private:
         std::erase_if(parameters, [&pgSettings](const auto &usual) {
             return std::any_of(pgSettings.serverParameters.begin(),
                 pgSettings.serverParameters.end(), [&](const auto &one) {
-                    return one.first.compare(usual.first, Qt::CaseInsensitive) == 0;
+                    return one.first.compare(usual.first, Qt::CaseInsensitive) == 0
+                        && !enablesWalLogHints(one.first, one.second);
                 });
         });
         parameters.emplace_back(u"lc_messages"_s, u"C"_s); // clustd parses the server's messages.

@@ -43,6 +43,7 @@ public:
     /// Moves the server's log and the user's files back into usable data. Call it before each
     /// launch, because a repair may have been interrupted.
     void restoreFilesSetAside() const;
+    void setCopyCommand(const Command &command) { m_baseBackup.setCopyCommand(command); }
     void recordReplicaStreaming() { m_baseBackup.recordReplicaStreaming(); }
     void startOldDataCleanup() { m_baseBackup.startOldDataCleanup(); }
     void cancelOldDataCleanup() { m_baseBackup.cancelOldDataCleanup(); }
