@@ -1,9 +1,12 @@
 // After a reload, does the next process of a daemon go by what the present one goes by?
 
 #include "config/config_differences.h"
+#include "config/resolved_values.h"
 #include "runner/kept_config.h"
 #include "unit/config/sample_config.h"
+#include "util/replace_file.h"
 
+#include <QTemporaryDir>
 #include <QTest>
 
 using namespace clustd;
@@ -27,6 +30,38 @@ class TestKeptConfig : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void theDaemonGetsWhatTheRunnerHasReadFromTheServicesFiles()
+    {
+        const QTemporaryDir data;
+        const QString file = data.filePath(u"postgresql.conf"_s);
+        const auto readWith = [&](const QByteArray &text) {
+            const auto everybody = QFile::ReadOwner | QFile::WriteOwner | QFile::ExeOwner
+                | QFile::ReadOther | QFile::ExeOther;
+            if (!replaceFile(file, text) || !QFile::setPermissions(file, everybody)
+                || !QFile::setPermissions(data.path(), everybody))
+                return Loaded();
+            return parsed("  machines: []\nserver: {remote_address: 'ws://10.0.0.1:3001'}\n"
+                          "drivers: [{name: db, type: postgresql, data_dir: "
+                + data.path().toUtf8() + "}]\n");
+        };
+        const Loaded first = readWith("port = 5433");
+        const Loaded second = readWith("port = 5434");
+        QVERIFY2(first.config && second.config, qPrintable(first.faultText()));
+        QVERIFY(first.config->drivers != second.config->drivers);
+        QVERIFY(QFile::remove(file));
+
+        const daemon::KeptConfig kept;
+        kept.begin(first);
+        kept.reread(second, *first.config);
+        QVERIFY(daemon::KeptConfig::inForce(kept.content())->drivers == first.config->drivers);
+        kept.noteDriversTaken();
+        QVERIFY(daemon::KeptConfig::inForce(kept.content())->drivers == second.config->drivers);
+
+        Loaded withoutFile = kept.latest();
+        keepUnreadableValues(withoutFile, second.config->drivers);
+        QVERIFY(withoutFile.config->drivers == second.config->drivers);
+    }
+
     void whatNeedsARestartStaysAndTheRestIsNew()
     {
         const Loaded first = parsed("  machines: []\n  failover_within: 2s\n  priority: "

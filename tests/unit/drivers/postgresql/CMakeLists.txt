@@ -9,6 +9,7 @@ clustd_test(NAME tst_base_backup_directories LABEL unit SOURCES tst_base_backup_
 clustd_test(NAME tst_replica_repair LABEL unit SOURCES tst_replica_repair.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_links_of_the_owner LABEL unit SOURCES tst_links_of_the_owner.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_data_location LABEL unit SOURCES tst_data_location.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_broken_files LABEL unit SOURCES tst_broken_files.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_password_file LABEL unit SOURCES tst_password_file.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_server_processes LABEL unit SOURCES tst_server_processes.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_start_step LABEL unit SOURCES tst_start_step.cpp LIBS clustd_driver_postgresql)
