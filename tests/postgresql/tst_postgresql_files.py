@@ -71,11 +71,11 @@ class TestFiles(TestDebian):
         until("the restart", lambda: started_at(first) not in (None, starts[0]))
         until("the end of the alarms", lambda: not any(machine.alarm("settings-invalid") for machine in self.machines))
 
-    def test_differing_limits_restart_no_server_into_a_broken_file(self):
+    def test_only_safety_stops_a_primary_with_a_broken_file(self):
         first, second, _ = self.machines
         first.create()
         first.set_in_file("max_connections = 120")
-        self.start()
+        self.start("    synchronous: true\n")
         self.await_replicas()
         start = started_at(second)
         edit(second, TYPO)
@@ -84,6 +84,12 @@ class TestFiles(TestDebian):
         self.assertIs(self.primary(), second)
         self.assertEqual(started_at(second), start)
         self.assertEqual(second.ask("SHOW max_connections"), "120")
+
+        self.await_replicas()
+        until("synchronous replication", lambda: second.ask("SHOW synchronous_standby_names"))
+        (second.data / "postgresql.auto.conf").chmod(0)
+        second.ask("SELECT pg_reload_conf()")
+        until("another primary", lambda: self.primary() not in (None, second))
 
 
 if __name__ == "__main__":

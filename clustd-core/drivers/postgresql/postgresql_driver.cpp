@@ -109,6 +109,8 @@ PostgresqlDriver::PostgresqlDriver(
         });
     connect(&m_standbys, &SynchronousStandbys::standbyNamesSettingRestored, &m_serverHealthMonitor,
         &ServerHealthMonitor::recordStandbyNamesEditReverted);
+    connect(&m_standbys, &SynchronousStandbys::standbyNamesWriteFailed, this,
+        &PostgresqlDriver::shutDownIfAutoConfIsUnreadable);
     connect(&m_standbys, &SynchronousStandbys::commitsBlockedChanged, this, [this](bool isDelayed) {
         Q_EMIT alarmed(u"no-synchronous-standby"_s,
             isDelayed ? u"too few replicas confirm transactions -> commits wait. To fix: bring a "
@@ -169,6 +171,22 @@ void PostgresqlDriver::setCommitRule(const CommitRule &rule)
             if (!result)
                 m_standbys.recordAppliedNames(std::nullopt);
         });
+}
+
+/// A reload skips an unreadable postgresql.auto.conf, which ends synchronous replication, and ALTER
+/// SYSTEM cannot restore it. A clean shutdown sends the unprotected commits to the replicas.
+void PostgresqlDriver::shutDownIfAutoConfIsUnreadable()
+{
+    if (isPaused() || servicePid() <= 0 || m_server.disk().pendingWriteAge() > 1s)
+        return;
+    const Result<QByteArray> text = readUntrustedFile(
+        settings().dataDirectory + u"/postgresql.auto.conf"_s, settings().ownerAccount);
+    if (text)
+        return;
+    qCWarning(lcDrivers).noquote()
+        << u"%1: commits no longer wait for replicas (%2) -> shut down the primary"_s.arg(
+               config().name, text.error().what);
+    ::kill(servicePid(), SIGINT);
 }
 
 void PostgresqlDriver::readData(const DataRead &then)

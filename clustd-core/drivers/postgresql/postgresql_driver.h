@@ -79,6 +79,7 @@ private:
     void stopServer(const Continuation &then) override;
     void restartServer(const QString &why) override;
     void shutDownOrKillServer(const Activation &activation, Done done);
+    void shutDownIfAutoConfIsUnreadable();
     void onServerExited();
     void stopMonitorsAndCloseSessions();
     [[nodiscard]] Done beginStopOperation();

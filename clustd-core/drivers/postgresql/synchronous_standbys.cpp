@@ -132,6 +132,8 @@ void SynchronousStandbys::setCommitsWaitForReplicas(bool doCommitsWait)
             if (!result)
                 m_doCommitsWaitForReplicas = before; // The next poll tries again.
             awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
+            if (!result && !wantedStandbyNames().isEmpty())
+                Q_EMIT standbyNamesWriteFailed();
         });
 }
 

@@ -71,6 +71,9 @@ Q_SIGNALS:
     /// Emitted after clustd has restored `synchronous_standby_names`, which someone else had
     /// changed. Commits made in the meantime may not have waited for replicas.
     void standbyNamesSettingRestored();
+    /// Emitted if commits must wait for replicas, but ALTER SYSTEM has failed. The server may have
+    /// reloaded its files nevertheless.
+    void standbyNamesWriteFailed();
 
 private:
     void setCommitsWaitForReplicas(bool doCommitsWait);
