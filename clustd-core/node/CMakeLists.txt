@@ -26,6 +26,7 @@ add_library(clustd_node STATIC
     etcd_fleet.cpp
     event_log.cpp
     failed_starts.cpp
+    failover_slot_readiness.cpp
     failover_slot_wait.cpp
     service_failure_tracker.cpp
     config_reloader.cpp

@@ -11,6 +11,7 @@
 #include "drivers/contract/failover_slot_report.h"
 #include "drivers/contract/image_report.h"
 #include "mesh/roster.h"
+#include "node/failover_slot_readiness.h"
 #include "node/node_text.h"
 #include "node/takeover.h"
 #include "util/build_commit.h"
@@ -104,6 +105,16 @@ QStringList driversWithFailedStart(const ViewSources &sources, drivers::OnFailur
             names << driver.name;
     }
     return names;
+}
+
+std::optional<QStringList> usableFailoverSlots(const ViewSources &sources, const QString &id)
+{
+    if (id == sources.self.id()) {
+        std::vector<control::DriverRow> rows = sources.services.drivers();
+        return drivers::takeFailoverSlots(rows);
+    }
+    const HeardPeer *peer = sources.peers.find(NodeId{id.toStdString()});
+    return peer != nullptr ? peer->detail.failoverSlots : std::nullopt;
 }
 
 /// Returns the mechanisms that stop the services if this process fails to do so.
@@ -540,6 +551,8 @@ control::ClusterStatus ClusterView::status() const
                 status.alarms.back().text = u"%1 says: %2"_s.arg(text(id), alarm.text);
         }
     }
+    addSlotNotReadyAlarms(
+        status, [this](const QString &id) { return usableFailoverSlots(m_sources, id); });
     status.redundancyGap = m_sources.checks.redundancyGap();
     if (view.set)
         fillFailureTolerance(status, view);

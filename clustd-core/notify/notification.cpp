@@ -3,6 +3,7 @@
 #include "control/client_outage.h"
 #include "control/diagnosis.h"
 #include "control/event_filter.h"
+#include "control/failover_slot_alarm.h"
 #include "control/output.h"
 #include "control/printable.h"
 #include "control/status_text.h"
@@ -33,10 +34,12 @@ QString cut(const QString &text, qsizetype most)
     return text.left(text[end - 1].isHighSurrogate() ? end - 1 : end) + u"..."_s;
 }
 
-/// Returns the worst problem and its remedy.
+/// Returns the worst problem and its remedy. A failover slot that is still being copied needs no
+/// action, and gets its own notification if it takes too long.
 QString remedy(const ClusterStatus &status)
 {
-    const control::Diagnosis diagnosis = control::diagnose(status);
+    const control::Diagnosis diagnosis
+        = control::diagnose(control::withoutSlotNotReadyAlarms(status));
     const control::Problem *worst = diagnosis.worst();
     return worst ? worst->cause + u". "_s + worst->remedy : u"nothing to do"_s;
 }

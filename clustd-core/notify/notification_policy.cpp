@@ -3,6 +3,7 @@
 #include "control/client_outage.h"
 #include "control/diagnosis.h"
 #include "control/event_names.h"
+#include "control/failover_slot_alarm.h"
 #include "control/verdict.h"
 
 #include <algorithm>
@@ -22,7 +23,8 @@ bool hasMaster(const control::ClusterStatus &status)
 /// Whether the cluster has problems, but only those that follow every healthy switchover.
 bool isSettling(const control::ClusterStatus &status)
 {
-    const control::Diagnosis diagnosis = control::diagnose(status);
+    const control::Diagnosis diagnosis
+        = control::diagnose(control::withoutSlotNotReadyAlarms(status));
     return diagnosis.verdict == control::Verdict::Degraded
         && std::ranges::all_of(diagnosis.problems, [&status](const control::Problem &problem) {
                return problem.level == control::Problem::Level::Advice
@@ -220,9 +222,12 @@ std::optional<News> NotificationPolicy::ofAlarms(Instant now) const
     news.occasion = Occasion::Alarm;
     for (const auto &[key, alarm] : m_alarms) {
         const Duration standing = now - alarm.since;
+        const Duration delay = alarm.row.code == control::kSlotNotReadyCode
+            ? Duration(control::kSlotNotReadyNotificationDelay)
+            : m_patience.alarm;
         // A late fence has already happened, so waiting cannot make it harmless. A client
         // outage has had its delay.
-        const bool isDue = standing >= m_patience.alarm || alarm.row.code == u"fence-late"
+        const bool isDue = standing >= delay || alarm.row.code == u"fence-late"
             || control::isClientOutageCode(alarm.row.code);
         if (alarm.isTold || alarm.seen != m_lookedAt || !isDue)
             continue;

@@ -4,6 +4,7 @@
 #include "commands/ignore_redundancy.h"
 #include "commands/measured_switchover.h"
 #include "commands/text_table.h"
+#include "control/failover_slot_alarm.h"
 #include "control/port_status.h"
 #include "control/request_limits.h"
 #include "control/verdict.h"
@@ -48,6 +49,8 @@ std::optional<ResponseError> objection(const ClusterStatus &status, bool ignores
             u"interrupt the service"_s);
     for (const control::AlarmRow &alarm : status.alarms) {
         if (ignoresRedundancy && alarm.code == u"redundancy-lost")
+            continue;
+        if (alarm.code == control::kSlotNotReadyCode) // Each switchover waits for the slots.
             continue;
         // This one stands as long as the mode is on, and says nothing of today.
         if ((!isNaive || alarm.code != u"naive-election") && !control::isAdvisory(alarm))

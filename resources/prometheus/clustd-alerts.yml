@@ -102,9 +102,10 @@ groups:
         annotations:
           summary: "Alarm {{ $labels.code }} in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }}"
           description: "'clustd status' shows the alarm and what to do."
+      # slot-not-ready is normal after a switchover. ClustdDegraded fires if it lasts.
       - alert: ClustdAlarm
         expr: |
-          max by (cluster, cluster_id, code) (clustd_alarms * on (job, instance, cluster) group_left (cluster_id) clustd:member
+          max by (cluster, cluster_id, code) (clustd_alarms{code!="slot-not-ready"} * on (job, instance, cluster) group_left (cluster_id) clustd:member
             unless on (job, instance, cluster, code) clustd_problem_rank{severity="advice"}) > 0
         for: 1m
         labels: {severity: warning}

@@ -60,7 +60,10 @@ class TestAsynchronous(TestPostgresql):
         # No client reads the slot now, so the new copy on the previous primary cannot catch up.
         for option in ("--dry-run", "--wait=2s"):
             self.assertRegex(new.command("switchover", "--to", old.id, option).stderr, "failover slot sub .*--accept-slot-loss")
+        for machine in self.machines:
+            until(f"the alarm on {machine.id}", lambda m=machine: ("slot-not-ready", old.id) in [(one["code"], one["node"]) for one in m.status()["alarms"]])
         until("the copy", lambda: new.ask(taken) is not None and new.command("switchover", "--to", old.id, "--dry-run").returncode == 0)
+        self.assertEqual(old.alarm("slot-not-ready"), "")
         self.assertEqual(new.command("switchover", "--to", old.id).returncode, 0)
         self.assertIsNotNone(old.ask(taken))
 

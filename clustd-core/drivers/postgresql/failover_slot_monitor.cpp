@@ -33,12 +33,18 @@ void FailoverSlotMonitor::startPolling(pid_t server, bool isPrimary)
     m_isPrimary = isPrimary;
     m_pollTimer.start(kFailoverSlotPollInterval);
     m_promptTimer.start(kSlotSyncPromptInterval);
+    poll();
+}
+
+void FailoverSlotMonitor::pausePolling()
+{
+    m_pollTimer.stop();
+    m_promptTimer.stop();
 }
 
 void FailoverSlotMonitor::stopPolling()
 {
-    m_pollTimer.stop();
-    m_promptTimer.stop();
+    pausePolling();
     recordUsableSlots({});
 }
 

@@ -21,6 +21,9 @@ public:
     FailoverSlotMonitor(SqlSession &session, QObject *parent);
 
     void startPolling(pid_t server, bool isPrimary);
+    /// Keeps the last result until startPolling(). Usable slots survive a promotion, and a new
+    /// primary that reported none would make the status OK too early.
+    void pausePolling();
     void stopPolling();
     /// Polls at once, unless polling is stopped.
     void poll();

@@ -280,6 +280,8 @@ void PostgresqlDriver::onStepChanged(Step previous)
     }
     if (m_actions.isServerUp() && m_follower.usesSlot())
         m_failoverSlotMonitor.startPolling(servicePid(), step == Step::RunningAsPrimary);
+    else if (step == Step::Promoting)
+        m_failoverSlotMonitor.pausePolling();
     else
         m_failoverSlotMonitor.stopPolling();
 }

@@ -7,6 +7,7 @@ clustd_test(NAME tst_missed_apply LABEL unit SOURCES tst_missed_apply.cpp LIBS c
 clustd_test(NAME tst_failed_starts LABEL unit SOURCES tst_failed_starts.cpp LIBS clustd_node)
 clustd_test(NAME tst_fleet_entry LABEL unit SOURCES tst_fleet_entry.cpp LIBS clustd_node)
 clustd_test(NAME tst_joining LABEL unit SOURCES tst_joining.cpp LIBS clustd_node)
+clustd_test(NAME tst_failover_slot_readiness LABEL unit SOURCES tst_failover_slot_readiness.cpp LIBS clustd_node)
 clustd_test(NAME tst_failover_slot_wait LABEL unit SOURCES tst_failover_slot_wait.cpp LIBS clustd_node)
 clustd_test(NAME tst_reach LABEL unit SOURCES tst_reach.cpp LIBS clustd_node)
 clustd_test(NAME tst_delay_record LABEL unit SOURCES tst_delay_record.cpp LIBS clustd_node)

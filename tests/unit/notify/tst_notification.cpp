@@ -38,6 +38,11 @@ private Q_SLOTS:
         row("protected again", {.occasion = Occasion::ProtectionRegained, .standing = 10s}, status,
             "web: redundancy restored at 2026-01-01 12:04:50Z: can lose 1 more machine; nothing to "
             "do");
+        ClusterStatus copying = status;
+        copying.alarms = {{u"slot-not-ready"_s, u"cm-2"_s, {}}};
+        row("a failover slot is being copied after a switchover",
+            {.occasion = Occasion::NewMaster, .master = u"cm-1"_s, .former = {u"cm-2"_s}}, copying,
+            "web: cm-1 took over from cm-2 at 2026-01-01 12:00:00Z; nothing to do");
         status.why = u"cm-1 was elected: the daemon of cm-3 had died"_s;
         status.nodes[2].link = u"suspect"_s;
         row("a failover, whose former master is only silent yet",

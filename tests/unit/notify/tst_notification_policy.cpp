@@ -153,6 +153,24 @@ private Q_SLOTS:
         }
     }
 
+    void aSlotThatIsBeingCopiedIsReportedOnlyWhenOverdue()
+    {
+        Cluster cluster;
+        cluster.pass(5s);
+        cluster.electAgain(u"cm-2"_s);
+        cluster.status.alarms = {{u"slot-not-ready"_s, u"cm-1"_s, {}}};
+        cluster.status.canLose = 0;
+        cluster.status.needsCopies = true;
+        cluster.pass(5s);
+        QCOMPARE(cluster.told, QStringList());
+        cluster.status.canLose = 1;
+        cluster.pass(4min);
+        QCOMPARE(cluster.told, QStringList{u"cm-2: new-master cm-2"_s});
+        cluster.pass(1min);
+        QCOMPARE(cluster.told.size(), 2);
+        QVERIFY(cluster.told.last().contains(u"slot-not-ready"));
+    }
+
     void aNewMasterIsToldOnceByItself()
     {
         Cluster cluster;
