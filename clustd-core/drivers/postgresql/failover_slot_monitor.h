@@ -5,6 +5,8 @@
 #include <QObject>
 #include <QTimer>
 
+#include <optional>
+
 namespace clustd::drivers {
 
 /// Tracks the logical failover slots (PostgreSQL 17) that a client could use if the local server
@@ -27,13 +29,14 @@ public:
     void stopPolling();
     /// Polls at once, unless polling is stopped.
     void poll();
-    /// Empty while polling is stopped.
+    /// Empty while polling is stopped, and until a replica has caught up after its start.
     [[nodiscard]] const QStringList &usableSlots() const { return m_usableSlots; }
 
 Q_SIGNALS:
     void usableSlotsChanged();
 
 private:
+    void pollCatchUp();
     void recordUsableSlots(const QStringList &names);
     void promptSynchronization();
 
@@ -41,6 +44,9 @@ private:
     pid_t m_serverPid = 0;
     bool m_isPrimary = false;
     bool m_isQueryPending = false;
+    /// The end of the primary's WAL when the replica was first seen streaming.
+    std::optional<quint64> m_catchUpPosition;
+    bool m_hasCaughtUp = false;
     QStringList m_usableSlots;
     QTimer m_pollTimer;
     QTimer m_promptTimer;
