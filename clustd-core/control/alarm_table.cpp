@@ -227,9 +227,9 @@ QList<AlarmText> databaseAlarms()
             u"The machine's replica has no usable copy of a logical failover slot, so the slot "
             u"would be lost if the machine took over now. This is normal for a short time after "
             u"a change of primary, a repair or the creation of a slot."_s,
-            u"Wait before you reboot the master or put it into maintenance. PostgreSQL "
+            u"Do not reboot the master or put it into maintenance yet. [[PostgreSQL "
             u"completes the copy only while a client reads the slot, so start that client, or "
-            u"drop an unneeded slot on the primary with `pg_drop_replication_slot()`. If the "
+            u"drop an unneeded slot on the primary with `pg_drop_replication_slot()`.]] If the "
             u"alarm stays, see "
             u"[POSTGRESQL.md](POSTGRESQL.md#failover-slots)."_s},
         {u"slot-unused"_s,

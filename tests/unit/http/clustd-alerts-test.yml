@@ -30,6 +30,20 @@ tests:
       - {eval_time: 15m, alertname: ClustdFlapping}
       - {eval_time: 15m, alertname: ClustdLinkDown}
 
+  - name: a failover slot that is being copied raises no alert of its own
+    interval: 15s
+    input_series:
+      - series: clustd_up{cluster="web",instance="cm-1"}
+        values: 1x20
+      - series: clustd_alarms{cluster="web",instance="cm-1",code="slot-not-ready"}
+        values: 1x20
+      - series: clustd_alarms{cluster="web",instance="cm-1",code="slot-lost"}
+        values: 1x20
+    promql_expr_test:
+      - expr: count by (code) (ALERTS{alertname="ClustdAlarm"})
+        eval_time: 3m
+        exp_samples: [{labels: '{code="slot-lost"}', value: 1}]
+
   - name: the master is lost, and another one takes over after half a minute
     interval: 15s
     input_series:
