@@ -134,6 +134,8 @@ enum class Mutation {
     BriefPassMovesRole, ///< R8
     CheckMovesNeverBackOff, ///< R8
     OldPassIsRedundant, ///< R9
+    RecoveryCutShort, ///< R12
+    RecoveryAwaitedForEver, ///< R12
     IgnoredLeftLying, ///< on_failure: ignore
     PauseUnheeded, ///< C4: what has stopped during a pause is started again
     FailbackAtOnce,

@@ -48,6 +48,8 @@ Actions MastershipPolicy::step(const PolicyEvent &event, const Outlook &outlook,
         m_refusedUntil = kNever;
     if (m_now >= m_refusalShownUntil)
         setAlarm(PolicyAlarm::GuardRefused, {});
+    m_areCommitsAtRisk = m_crashRecovery.areCommitsAtRisk(outlook.situation);
+    m_service.setAwaitedRecovery(m_crashRecovery.awaited(outlook, m_now), m_now);
     considerCleanUp();
     considerService();
     considerGuardAndStorage();
@@ -67,7 +69,8 @@ election::SelfChanged MastershipPolicy::self() const
 {
     election::SelfChanged self;
     self.maintenance = m_settings.maintenance;
-    self.unhealthy = m_service.isFailing();
+    // R12: an unhealthy master would complete a pending move without comparing positions (M7).
+    self.unhealthy = m_service.isFailing() && !m_areCommitsAtRisk;
     self.priority = m_settings.priority;
     self.data = m_settings.data;
     self.isDataLate = m_settings.isDataLate;
@@ -455,8 +458,8 @@ Instant MastershipPolicy::nextDeadline() const
             || !m_checks.betterMachines.empty())
         && isLeading() && !m_isLeaving && !m_settings.isPaused)
         next = std::min(next, m_askAgainAt);
-    // R4: no event tells the policy that another machine has been repaired.
-    if (m_service.isStranded() && isLeading() && mayRestart())
+    // R4, R12: no event tells the policy that another machine has been repaired.
+    if ((m_service.isStranded() || m_service.isAwaitingRecovery()) && isLeading() && mayRestart())
         next = std::min(next, m_now + kAskAgainAfter);
     if (m_settings.failback && m_outlook->situation.phase == Phase::Active)
         next = std::min(next, m_now + kFailbackLook);

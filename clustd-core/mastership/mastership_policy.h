@@ -1,6 +1,7 @@
 #pragma once
 
 #include "mastership/check_back_off.h"
+#include "mastership/crash_recovery_wait.h"
 #include "mastership/failback.h"
 #include "mastership/service_watch.h"
 
@@ -35,6 +36,8 @@ public:
     [[nodiscard]] election::SelfChanged self() const;
     /// After a stall, until a majority has answered what was sent since: nothing is begun.
     [[nodiscard]] bool isUnconfirmed() const { return m_unconfirmedSince != kNever; }
+    /// R12: a move would end a crash recovery, and could lose commits.
+    [[nodiscard]] bool areCommitsAtRisk() const { return m_areCommitsAtRisk; }
     [[nodiscard]] bool isSuspendable() const { return m_isSuspendable; }
     [[nodiscard]] bool isClean() const { return m_isClean; }
     [[nodiscard]] const ServiceWatch &service() const { return m_service; }
@@ -59,7 +62,8 @@ private:
     void on(const Leaving &) { m_isLeaving = true; }
     void on(const MachineExamined &event);
     void on(const DataReported &) { }
-    void on(const CopiesReported &) { }
+    void on(const CopiesReported &event) { m_crashRecovery.record(event); }
+    void on(const CrashRecoveryReported &event) { m_crashRecovery.record(event, m_now); }
     void on(const drivers::SuspendableChanged &event) { m_isSuspendable = event.isSuspendable; }
     void on(const drivers::SuspensionFailed &event);
     void on(const RoleSettings &event);
@@ -89,6 +93,8 @@ private:
     const bool m_hasWatchdog;
 
     ServiceWatch m_service;
+    CrashRecoveryWait m_crashRecovery;
+    bool m_areCommitsAtRisk = false;
     ChecksJudged m_checks;
     CheckBackOff m_checkBackOff;
     Term m_failbackDelayedIn; ///< The last tenure in which a failed check has delayed the failback.

@@ -106,8 +106,17 @@ struct ChecksJudged
     friend bool operator==(const ChecksJudged &, const ChecksJudged &) = default;
 };
 
+enum class CrashRecovery { None, AwaitingRestart, Progressing };
+
+/// R12: the state of the master's database. A recovery that fails, stalls or loops is None.
+struct CrashRecoveryReported
+{
+    CrashRecovery state = CrashRecovery::None;
+    Duration timeout{}; ///< How long a state may delay a failover.
+};
+
 using PolicyEvent = std::variant<TimePassed, ServiceReport, StorageChanged, Stalled, LeaseRenewed,
-    QuorumRegained, Leaving, RoleSettings, HandOverAnswered, ChecksJudged>;
+    QuorumRegained, Leaving, RoleSettings, HandOverAnswered, ChecksJudged, CrashRecoveryReported>;
 
 /// What the election says at the moment of a step.
 struct Outlook

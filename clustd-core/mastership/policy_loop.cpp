@@ -187,6 +187,13 @@ void PolicyLoop::order(election::HandOverAsked asked, Duration timeout, const Ha
             "in a moment"});
         return;
     }
+    if (m_policy.areCommitsAtRisk() && isPlanned(asked.reason) && !asked.acceptsLoss) {
+        then({0, false,
+            "the database is recovering from a crash, and may have commits that the replicas lack; "
+            "wait for it, or discard them with 'clustd switchover --to "
+                + (asked.to ? asked.to->value() : "ID") + " --accept-loss'"});
+        return;
+    }
     m_election.feed(m_handOvers.ask(asked, then));
 }
 

@@ -128,6 +128,14 @@ void ServiceWatch::beginRestart(Instant now)
     m_patientUntil = isKnown ? now + restartPatience(m_startTook) : kNever;
 }
 
+void ServiceWatch::setAwaitedRecovery(CrashRecovery recovery, Instant now)
+{
+    // The drivers after the database get their usual time from the end of the wait.
+    if (isAwaitingRecovery() || recovery != CrashRecovery::None)
+        m_patientUntil = std::max(m_patientUntil, now + restartPatience(m_startTook));
+    m_recovery = recovery;
+}
+
 void ServiceWatch::noteChecked()
 {
     m_isChecked = true;
@@ -203,6 +211,8 @@ ServiceWatch::Decision ServiceWatch::decide(
         decision.restart = m_ignored.names();
         m_ignored.noteRestart();
     }
+    if (m_recovery == CrashRecovery::Progressing)
+        return decision;
     if (m_vital.isEmpty() || m_vital.isRestarting()) {
         if (!m_isComingBack || now < m_patientUntil)
             return decision;
@@ -282,7 +292,9 @@ std::optional<HandOverWanted> ServiceWatch::whereTo(
 
 Instant ServiceWatch::wakeAt() const
 {
-    Instant at = std::min(m_vital.wakeAt(), m_ignored.wakeAt());
+    Instant at = m_ignored.wakeAt();
+    if (m_recovery != CrashRecovery::Progressing)
+        at = std::min(at, m_vital.wakeAt());
     if (m_isComingBack)
         at = std::min(at, m_patientUntil);
     if (m_isChecked && m_healthySince != kNever && m_record.workedIn != m_token)

@@ -88,6 +88,10 @@ public:
     void forgive();
     /// The role cannot move at this moment.
     void noteRefused(Instant now) { m_refusedUntil = now + std::chrono::seconds(1); }
+    /// R12: while a recovery is awaited, a restart has no time limit. While it also progresses, no
+    /// failure of a vital driver is acted on, because the others may need the database.
+    void setAwaitedRecovery(CrashRecovery recovery, Instant now);
+    [[nodiscard]] bool isAwaitingRecovery() const { return m_recovery != CrashRecovery::None; }
 
     /// What to do now. To be asked after each event while this machine leads.
     /// @param mayMove nothing stands against a hand-over
@@ -125,6 +129,7 @@ private:
 
     FailedDrivers m_vital;
     FailedDrivers m_ignored;
+    CrashRecovery m_recovery = CrashRecovery::None;
     election::ServiceRecord m_record;
     Term m_token;
     Instant m_healthySince = kNever;

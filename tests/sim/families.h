@@ -53,6 +53,8 @@ void runAbsentDataStory(SimCluster &cluster, std::uint64_t number);
 void runBrokenReplicaStory(SimCluster &cluster, std::uint64_t number);
 /// Runs one of the stories about asynchronous replicas that fall behind (D12); any number will do.
 void runLagStory(SimCluster &cluster, std::uint64_t number);
+/// Runs one of the stories about a primary that crashes (R12); any number will do.
+void runCrashStory(SimCluster &cluster, std::uint64_t number);
 /// Runs one of the stories about clean shutdowns (D13); any number will do.
 void runShutdownStory(SimCluster &cluster, std::uint64_t number);
 

@@ -188,6 +188,7 @@ void runMembership(SimCluster &cluster)
     constexpr std::uint64_t kSeedsPerAbsentDataStory = 16;
     constexpr std::uint64_t kSeedsPerShutdownStory = 16;
     constexpr std::uint64_t kSeedsPerBrokenReplicaStory = 32;
+    constexpr std::uint64_t kSeedsPerCrashStory = 32;
     if (seed % kSeedsPerAbsentDataStory == 15)
         runAbsentDataStory(cluster, seed / kSeedsPerAbsentDataStory);
     else if (seed % kSeedsPerStory == 0)
@@ -198,8 +199,10 @@ void runMembership(SimCluster &cluster)
         runLagStory(cluster, seed / kSeedsPerLagStory);
     else if (seed % kSeedsPerShutdownStory == 11)
         runShutdownStory(cluster, seed / kSeedsPerShutdownStory);
-    else if (seed % kSeedsPerBrokenReplicaStory == 19)
+    else if (seed % kSeedsPerBrokenReplicaStory == 3)
         runBrokenReplicaStory(cluster, seed / kSeedsPerBrokenReplicaStory);
+    else if (seed % kSeedsPerCrashStory == 19)
+        runCrashStory(cluster, seed / kSeedsPerCrashStory);
     else
         runRandomCommands(cluster);
 }

@@ -85,6 +85,10 @@ public:
     /// again.
     void breakHelper(bool isAble);
     void repairHelper() { m_isHelperAble = true; }
+    /// R12: the primary stays down until finishRecovery(), even if it is restarted.
+    void crashDatabase(bool hasExited, Duration timeout);
+    void reportRecovery(mastership::CrashRecovery state);
+    void finishRecovery();
     /// As if the file said so.
     void prefer(std::int64_t priority, std::optional<Duration> failback);
     /// The guard does not answer the daemon, though it does its work.
@@ -315,6 +319,7 @@ private:
     std::optional<Term> m_startDue; ///< As soon as the guard holds its plan
     std::optional<Term> m_service; ///< Active with that token
     bool m_isUp = false; ///< It was started and works
+    std::optional<mastership::CrashRecoveryReported> m_recovery;
     bool m_isHelperUp = false;
     enum class Ordered { Run, Suspend, Resume, Kill };
     Ordered m_ordered = Ordered::Run; ///< The last order that concerns a suspension.

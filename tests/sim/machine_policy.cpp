@@ -261,7 +261,9 @@ void Machine::findService()
 
 void Machine::restartService()
 {
-    if (!m_service)
+    if (m_recovery && m_recovery->state == mastership::CrashRecovery::AwaitingRestart)
+        reportRecovery(mastership::CrashRecovery::Progressing);
+    if (!m_service || m_recovery)
         return;
     const Plan &plan = m_cluster.plan();
     const std::uint64_t action = ++m_serviceAction;
@@ -307,6 +309,37 @@ void Machine::breakService()
     callDaemon(0ns, [this] {
         if (std::exchange(m_isUp, false))
             failService("it has ended", true);
+    });
+}
+
+void Machine::crashDatabase(bool hasExited, Duration timeout)
+{
+    using mastership::CrashRecovery;
+    m_recovery = {hasExited ? CrashRecovery::AwaitingRestart : CrashRecovery::Progressing, timeout};
+    callDaemon(0ns, [this, recovery = *m_recovery] {
+        mastership::CopiesReported copies{
+            m_replication.number, {}, {}, m_replication.rule.requiredAckCount};
+        for (const NodeId &machine : m_replication.whole)
+            copies.whole.push_back(machine.value());
+        tellPolicy(copies);
+        tellPolicy(recovery);
+        failService("it has crashed", true);
+    });
+}
+
+void Machine::reportRecovery(mastership::CrashRecovery state)
+{
+    m_recovery->state = state;
+    callDaemon(0ns, [this, recovery = *m_recovery] { tellPolicy(recovery); });
+}
+
+void Machine::finishRecovery()
+{
+    m_recovery.reset();
+    callDaemon(0ns, [this] {
+        if (m_service && m_ordered == Ordered::Run)
+            endStart(*m_service, true);
+        tellPolicy(mastership::CrashRecoveryReported{});
     });
 }
 
