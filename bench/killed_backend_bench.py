@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """How long is a PostgreSQL database under pgbench down after one of its backends is killed?
 
-PostgreSQL then ends all sessions and replays the WAL since its last checkpoint. clustd fails over if that takes long. The downtime is the
+PostgreSQL then ends all sessions and replays the WAL since its last checkpoint. Replication is asynchronous, so clustd waits. The downtime is the
 longest time between two commits of a second client, which writes through the virtual IP every 10 ms. Needs root, PostgreSQL, and about
 ten times the database's size in $TMPDIR. Exits with 1 if a round exceeds the limit or the cluster does not recover, and then keeps the logs.
 """
@@ -61,7 +61,7 @@ def main() -> int:
     parser.add_argument("--megabytes", type=int, default=1024, help="the size of the database")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--load-seconds", type=int, default=30, help="how long pgbench runs before each kill")
-    parser.add_argument("--limit", type=float, default=10, help="the longest acceptable downtime, in seconds")
+    parser.add_argument("--limit", type=float, default=60, help="the longest acceptable downtime, in seconds")
     options = parser.parse_args()
     if min(options.megabytes, options.rounds, options.load_seconds) < 1:
         parser.error("--megabytes, --rounds and --load-seconds must be at least 1")

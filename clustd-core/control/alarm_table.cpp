@@ -278,6 +278,19 @@ QList<AlarmText> databaseAlarms()
             u"Free disk space or enlarge the file system on {machine}. Never delete WAL files "
             u"by hand. Check for the alarms `archive-fails` and `slot-unused`, which both "
             u"make WAL accumulate."_s},
+        {u"crash-recovery"_s,
+            u"The primary has crashed, and accepts no clients until it has replayed its WAL. If a "
+            u"failover could lose commits, clustd waits for up to `timeouts.start` while the "
+            u"recovery progresses."_s,
+            u"Wait for the recovery, and find the cause of the crash in PostgreSQL's log on "
+            u"{machine}. To fail over now and lose the commits that a replica lacks, run `clustd "
+            u"switchover --to REPLICA --accept-loss`."_s},
+        {u"connections-failing"_s,
+            u"The PostgreSQL server on the machine refuses new connections, does not answer them "
+            u"in time, or has only reserved connection slots left. Open sessions may still work. "
+            u"clustd restarts the server only if it starts no backend for 30 s."_s,
+            u"Read PostgreSQL's log on {machine}, and fix the cause. If all connection slots are "
+            u"taken, end idle sessions or raise `max_connections`."_s},
         {u"disk-hangs"_s,
             u"A disk of the database has not completed a write within `timeouts.check`, so the "
             u"machine cannot be the primary. If it is the primary, clustd fails over after "

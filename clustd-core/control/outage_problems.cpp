@@ -239,6 +239,13 @@ void ProblemFinder::addFailedService()
                : tr("repair the service on %1; 'clustd events' shows how it failed").arg(machine));
     if (hasDetail)
         m_problems.back().output = driver->output;
+    for (const AlarmRow &alarm : m_status.alarms) {
+        if (alarm.code != u"crash-recovery" || alarm.node != machine || isHeld)
+            continue;
+        const Problem recovery = describeAlarm(alarm);
+        m_problems.back().cause = recovery.cause;
+        m_problems.back().remedy = recovery.remedy;
+    }
 }
 
 void ProblemFinder::addTransition(Level level)

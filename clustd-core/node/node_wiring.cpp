@@ -1,5 +1,7 @@
 // What each part of a node reports, and to whom it goes.
 
+#include "drivers/contract/crash_recovery_alarm.h"
+#include "drivers/contract/driver.h"
 #include "node/cluster_plan.h"
 #include "node/components.h"
 #include "node/node.h"
@@ -15,6 +17,24 @@ using namespace std::chrono_literals;
 using election::Phase;
 using mastership::ElectionLoop;
 using mastership::PolicyLoop;
+
+namespace {
+
+mastership::CrashRecoveryReported crashRecoveryIn(
+    const std::vector<control::DriverRow> &rows, const drivers::DriverConfig *database)
+{
+    using mastership::CrashRecovery;
+    for (const control::DriverRow &row : rows) {
+        if (database == nullptr || !row.alarms.contains(drivers::kCrashRecoveryAlarm.toString()))
+            continue;
+        const bool hasExited = row.state == toText(drivers::Phase::Failed);
+        return {hasExited ? CrashRecovery::AwaitingRestart : CrashRecovery::Progressing,
+            database->timeouts.start};
+    }
+    return {};
+}
+
+} // namespace
 using mastership::Services;
 
 // ---- the others
@@ -307,6 +327,7 @@ void Node::onNews(const drivers::News &news)
         p.checks.recordResult(*result);
     } else if (const auto *known = drivers::newsOf<drivers::Rows>(news)) {
         p.alarms.setOfDrivers(known->rows, p.self.id());
+        p.policy.tell(crashRecoveryIn(known->rows, p.self.dataDriver()));
         p.policy.tell(p.suitability.now());
         p.reporter.noteFact();
     }
@@ -326,10 +347,12 @@ void Node::onReport(const mastership::ServiceReport &report)
         return onGuardLost();
     if (const auto *data = std::get_if<DataReported>(&report))
         return p.election.feed(data->read);
-    if (const auto *copies = std::get_if<CopiesReported>(&report))
+    if (const auto *copies = std::get_if<CopiesReported>(&report)) {
+        p.policy.tell(report);
         return p.election.feed(
             election::ReplicationSeen{copies->number, {copies->whole.begin(), copies->whole.end()},
                 {{copies->ruleMembers.begin(), copies->ruleMembers.end()}, copies->ruleAcks}});
+    }
     if (const auto *failure = std::get_if<DriverFailed>(&report)) {
         p.events.record(EventKind::ServiceUnhealthy,
             {{u"driver"_s, text(failure->driver)}, {u"why"_s, text(failure->why)}});

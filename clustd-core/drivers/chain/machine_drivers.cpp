@@ -16,6 +16,7 @@ namespace {
 
 /// Replaces the usual start time of a database whose crash recovery has outlasted its checks. A
 /// restart repeats that recovery, so a slow promotion in the past must not delay the failover (R1).
+/// It applies only if the daemon does not wait for the recovery (R12).
 constexpr Duration kStartTimeAfterCrash = std::chrono::milliseconds(1250);
 
 constexpr Term kOutside{0}; ///< The token of what runs without a mandate
@@ -187,6 +188,14 @@ void MachineDrivers::sayFailure(const QString &name, const QString &why, bool ha
     }
     if (failure.movesRole)
         m_roleSince.reset();
+    // R12: the daemon must know of a crash recovery before it acts on any failure. A client of the
+    // database may fail before the database's own check does.
+    for (const ManagedDriver *driver : m_list.at(RunOn::Master)) {
+        if (auto *database = dynamic_cast<DatabaseServer *>(&driver->driver())) {
+            database->detectCrash();
+            Q_EMIT said(Rows{rows()});
+        }
+    }
     say(failure);
 }
 

@@ -14,6 +14,8 @@ public:
 
     /// Whether the server has crashed, and accepts no connections until it has replayed its log.
     [[nodiscard]] virtual bool isRecoveringFromCrash() const = 0;
+    /// Raises kCrashRecoveryAlarm if the primary has crashed since its last check.
+    virtual void detectCrash() = 0;
     [[nodiscard]] virtual std::uint16_t clientPort() const = 0;
 };
 

@@ -58,6 +58,9 @@ PostgresqlDriver::PostgresqlDriver(
           },
           settings(), this)
     , m_shutdownStallMonitor(m_server.directory(), m_server.disk(), this->config().name, this)
+    , m_crashRecoveryMonitor(
+          m_server, [this] { return servicePid(); }, this)
+    , m_connectionProbe(this)
     , m_databaseRoleMaintainer(m_server.slowSession(), this->config().name, this)
     , m_standbySlotsUpdater(m_server.session(), this)
     , m_failoverSlotMonitor(m_server.session(), this)
@@ -249,6 +252,8 @@ bool PostgresqlDriver::isGettingOn()
             m_follower.reportRepairProblem(RepairProblem::fromError(marked.error()));
         return false;
     }
+    if (m_crashRecoveryMonitor.isProgressing())
+        return true;
     const quint64 cpuTicks = readProcessTreeCpuTicks(servicePid());
     const quint64 perSecond = quint64(::sysconf(_SC_CLK_TCK));
     const auto seconds = quint64(config().timeouts.start / 1s);
@@ -259,8 +264,10 @@ bool PostgresqlDriver::isGettingOn()
 void PostgresqlDriver::onStepChanged(Step previous)
 {
     const Step step = m_actions.step();
-    if (step == Step::RunningAsPrimary && previous != Step::RunningAsPrimary)
+    if (step == Step::RunningAsPrimary && previous != Step::RunningAsPrimary) {
         m_primarySince = clusterNow();
+        m_crashRecoveryMonitor.recordPrimaryUp();
+    }
     m_follower.onStepChanged();
     if (step != Step::StoppedOrFailed && step != Step::InspectingDataDirectory
         && step != Step::Launching)
@@ -270,6 +277,8 @@ void PostgresqlDriver::onStepChanged(Step previous)
     m_shutdownStallMonitor.stopPolling();
     if (step == Step::Launching) {
         m_shutdownStallMonitor.recordLaunch();
+        m_crashRecoveryMonitor.recordLaunch();
+        m_isPostmasterHung = false;
         m_supportsFailoverSlots
             = m_server.directory().majorVersion() >= FailoverSlotMonitor::kServerVersionMin;
         if (m_supportsFailoverSlots)
@@ -299,7 +308,14 @@ void PostgresqlDriver::abortBlockingWork()
 void PostgresqlDriver::start(const Activation &activation, Done done)
 {
     m_follower.cancelMasterPoll();
-    m_actions.enqueue(std::move(done), false, [this, activation] {
+    if (activation.token != m_activation.token)
+        m_crashRecoveryMonitor.endTenure();
+    const auto finish = [this, done = std::move(done)](const Outcome &outcome) {
+        if (!outcome.isOk)
+            m_crashRecoveryMonitor.recordFailedStart();
+        done(outcome);
+    };
+    m_actions.enqueue(finish, false, [this, activation] {
         m_activation = activation;
         const bool isOfMaster = activation.isOfMaster();
         m_follower.setEnabled(!isOfMaster);
@@ -378,6 +394,8 @@ void PostgresqlDriver::onServerExited()
 {
     if (m_actions.step() == Step::StoppedOrFailed)
         return;
+    if (m_actions.step() == Step::RunningAsPrimary)
+        m_crashRecoveryMonitor.recordExit();
     stopMonitorsAndCloseSessions();
     m_actions.setStep(Step::StoppedOrFailed);
     if (m_actions.hasRunningAction())
@@ -393,6 +411,7 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
     m_commitProtection.stopTracking();
     m_serverHealthMonitor.stopPolling();
     m_server.disk().stopProbing();
+    m_connectionProbe.stop();
     m_databaseRoleMaintainer.stopMaintainingLoginRole();
     m_standbySlotsUpdater.stopPolling();
     if (m_actions.step() == Step::RunningAsPrimary && !m_server.disk().isDiskHung())
@@ -426,14 +445,18 @@ Driver::Done PostgresqlDriver::beginStopOperation()
 
 void PostgresqlDriver::stop(const Activation &activation, Done done)
 {
+    if (activation.isRoleEnding)
+        m_crashRecoveryMonitor.endTenure();
+    else
+        m_crashRecoveryMonitor.recordRestart();
     m_follower.cancelMasterPoll();
     m_actions.enqueue(std::move(done), true, [this, activation] {
         const bool wasPrimary = m_actions.step() == Step::RunningAsPrimary;
         stopMonitorsAndCloseSessions();
         m_actions.setStep(Step::Stopping);
         stopUnmanagedServer(clusterNow() + config().timeouts.stop, [this, activation, wasPrimary] {
-            // After a crash or on a hung disk, a clean shutdown is impossible.
-            if (servicePid() == 0 || m_server.disk().isDiskHung()) {
+            // After a crash or a hang, a clean shutdown is impossible.
+            if (servicePid() == 0 || m_isPostmasterHung || m_server.disk().isDiskHung()) {
                 ExecDriver::fence(activation, Duration::zero(),
                     m_server.disk().isDiskHung() ? kHungDiskKillTimeout : kKillWithin,
                     beginStopOperation());

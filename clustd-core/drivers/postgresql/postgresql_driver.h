@@ -2,6 +2,8 @@
 
 #include "drivers/contract/database_server.h"
 #include "drivers/exec/exec_driver.h"
+#include "drivers/postgresql/connection_probe.h"
+#include "drivers/postgresql/crash_recovery_monitor.h"
 #include "drivers/postgresql/database_role_maintainer.h"
 #include "drivers/postgresql/failover_slot_monitor.h"
 #include "drivers/postgresql/follower.h"
@@ -49,6 +51,7 @@ public:
     void prepareStop(const std::function<void()> &then) override;
     void resume() override { m_standbys.restartAlarmDelay(); }
     [[nodiscard]] bool isRecoveringFromCrash() const override;
+    void detectCrash() override;
     [[nodiscard]] std::uint16_t clientPort() const override { return settings().port; }
 
 protected:
@@ -90,6 +93,7 @@ private:
     [[nodiscard]] bool isUnmanagedServerRunning() const { return findUnmanagedServer() != 0; }
 
     // Health checks and their helpers: postgresql_health.cpp
+    void failHungServer(const Done &done);
     void onUnexpectedPromotion();
     void onReplicationProgress(const queries::ReplicationProgress &row);
 
@@ -162,6 +166,9 @@ private:
     ToolRun m_offlineToolRunner;
     ServerHealthMonitor m_serverHealthMonitor;
     ShutdownStallMonitor m_shutdownStallMonitor;
+    CrashRecoveryMonitor m_crashRecoveryMonitor;
+    ConnectionProbe m_connectionProbe;
+    bool m_isPostmasterHung = false; ///< The server would ignore a request to shut down.
 
     DatabaseRoleMaintainer m_databaseRoleMaintainer;
     StandbySlotsUpdater m_standbySlotsUpdater;

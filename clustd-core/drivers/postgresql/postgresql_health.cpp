@@ -35,14 +35,21 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         reportLater(done, Outcome::ok());
         return;
     }
+    if (m_connectionProbe.isPostmasterHung())
+        return failHungServer(done);
     m_server.query(queries::replicationProgress(),
         [this, isOfMaster = activation.isOfMaster(), askedAt = ticksNow(), done](
             const Result<queries::ReplicationProgress> &row) {
             if (!row) {
+                detectCrash();
                 done(Outcome::failed(row.error().text()));
                 return;
             }
             m_shutdownStallMonitor.recordServerUp(askedAt);
+            if (m_actions.step() == Step::RunningAsPrimary)
+                m_crashRecoveryMonitor.recordPrimaryUp();
+            if (m_actions.isServerUp())
+                m_connectionProbe.start(config().timeouts.check);
             onReplicationProgress(*row);
             if (isOfMaster && row->isReplica)
                 done(Outcome::failed(u"the server is a replica"_s));
@@ -51,6 +58,28 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
             else
                 done(Outcome::ok());
         });
+}
+
+void PostgresqlDriver::detectCrash()
+{
+    if (m_actions.step() != Step::RunningAsPrimary)
+        return;
+    m_crashRecoveryMonitor.detectCrash();
+    if (m_crashRecoveryMonitor.isProgressing())
+        m_connectionProbe.stop(); // The next check that passes starts it again.
+}
+
+/// Treats the server as crashed, because only SIGKILL will end it. During a pause, only the check
+/// fails, since an operator may be debugging the server.
+void PostgresqlDriver::failHungServer(const Done &done)
+{
+    const QString why = u"the postmaster hangs: it has started no backend for %1 s"_s.arg(
+        PostmasterWatch::kHangTimeout.count());
+    reportLater(done, Outcome::failed(why));
+    if (isPaused())
+        return;
+    m_isPostmasterHung = true;
+    Q_EMIT ended(why, {});
 }
 
 void PostgresqlDriver::onReplicationProgress(const queries::ReplicationProgress &row)

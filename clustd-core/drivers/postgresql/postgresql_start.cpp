@@ -284,6 +284,8 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
         server->socketDirectory, QString::number(server->port), m_server.userName()));
     m_server.session().setPsqlCommand(spec);
     m_server.slowSession().setPsqlCommand(spec);
+    m_connectionProbe.setTarget({spec, servicePid(),
+        u"%1/.s.PGSQL.%2"_s.arg(server->socketDirectory, QString::number(server->port))});
     m_server.disk().startProbing(config().timeouts.check);
     if (hasWeakSyncCommitSettings()) {
         restartServer(u"replication became synchronous while the server was starting"_s);

@@ -24,12 +24,14 @@ ServerProcessKind classifyServerProcess(const QString &title)
     }
     // The first alternative consumes the title of a worker, which ends with a database's name.
     static const QRegularExpression background(
-        u": (autovacuum worker|startup|checkpointer|slotsync worker)( |$)"_s);
+        u": (autovacuum worker|startup|checkpointer|background writer|slotsync worker)( |$)"_s);
     const QString name = background.match(title).captured(1);
     if (name == u"startup")
         return Kind::Startup;
     if (name == u"checkpointer")
         return Kind::Checkpointer;
+    if (name == u"background writer")
+        return Kind::BackgroundWriter;
     return name == u"slotsync worker" ? Kind::SlotSyncWorker : Kind::Other;
 }
 
@@ -42,6 +44,12 @@ std::vector<ServerProcess> readServerProcesses(pid_t server)
             children.push_back({classifyServerProcess(title), *child});
     }
     return children;
+}
+
+quint64 readWaitCount(pid_t pid)
+{
+    static const QRegularExpression line(u"\\nvoluntary_ctxt_switches:\\s*(\\d+)"_s);
+    return line.match(QString::fromLatin1(readProcFile(pid, "status"))).captured(1).toULongLong();
 }
 
 } // namespace clustd::drivers

@@ -14,6 +14,7 @@ enum class ServerProcessKind {
     Other,
     Startup, ///< Replays WAL.
     Checkpointer,
+    BackgroundWriter,
     SlotSyncWorker,
     ClientSession,
     BaseBackupSender,
@@ -32,5 +33,8 @@ struct ServerProcess
 /// @param title for example "postgres: 15/main: walsender barman 10.0.0.9(4711) streaming 0/30148"
 [[nodiscard]] ServerProcessKind classifyServerProcess(const QString &title);
 [[nodiscard]] std::vector<ServerProcess> readServerProcesses(pid_t server);
+/// Returns how often the process has begun to wait, as for a disk. Unlike /proc/PID/io, that needs
+/// no CAP_SYS_PTRACE, and also advances during an fsync.
+[[nodiscard]] quint64 readWaitCount(pid_t pid);
 
 } // namespace clustd::drivers

@@ -12,6 +12,7 @@ clustd_test(NAME tst_links_of_the_owner LABEL unit SOURCES tst_links_of_the_owne
 clustd_test(NAME tst_data_location LABEL unit SOURCES tst_data_location.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_broken_files LABEL unit SOURCES tst_broken_files.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_password_file LABEL unit SOURCES tst_password_file.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_server_liveness LABEL unit SOURCES tst_server_liveness.cpp LIBS clustd_driver_postgresql Qt6::Network)
 clustd_test(NAME tst_server_processes LABEL unit SOURCES tst_server_processes.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_start_step LABEL unit SOURCES tst_start_step.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_replication_decisions LABEL unit SOURCES tst_replication_decisions.cpp LIBS clustd_driver_postgresql)
