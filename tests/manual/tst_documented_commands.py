@@ -82,6 +82,7 @@ ELSEWHERE = {
     "systemctl reload": "tst_systemd_suspension",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials or tst_wordpress")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}
+ELSEWHERE |= {command: "tst_postgresql_recipes" for command, where in PAGES.items() if where.startswith("docs/POSTGRESQL-REPLICAS.md")}
 # Run by hand, and why.
 BY_HAND = {
     "./dev test": "continuous integration runs it before this",

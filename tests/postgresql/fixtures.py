@@ -23,12 +23,13 @@ def main(*programs):
 
 class ThreeMachines(unittest.TestCase):
     machine_type = Machine
+    machine_count = 3  # A test may add machines beside the three voters.
 
     def setUp(self):
-        self.network = self.enterContext(Network(3))
+        self.network = self.enterContext(Network(self.machine_count))
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="clustd-pg-")))
         self.folder.chmod(0o755)
-        self.machines = [self.machine_type(self.network, i, self.folder, PROGRAM, bin_dir()) for i in range(3)]
+        self.machines = [self.machine_type(self.network, i, self.folder, PROGRAM, bin_dir()) for i in range(self.machine_count)]
         for machine in self.machines:
             self.addCleanup(machine.end)
         self.addCleanup(self.print_logs_of_failure)

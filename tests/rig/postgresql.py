@@ -126,7 +126,7 @@ class Machine:
 
     def cut_power(self) -> None:
         """Nothing of it is heard any more, and then nothing runs."""
-        self.network.drop(self.id, [(self.index, i) for i in range(3) if i != self.index])
+        self.network.drop(self.id, [(self.index, i) for i in range(self.network.machines) if i != self.index])
         for word in (signal.SIGSTOP, signal.SIGKILL):
             send_signal(list(self.processes()), word)
         if self.daemon:
