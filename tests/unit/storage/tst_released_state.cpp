@@ -92,8 +92,11 @@ private Q_SLOTS:
         QTest::newRow("0742cd26") << true;
         QTest::newRow("e89682c4") << true;
         QTest::newRow("67454066") << true;
-        // tst_released_membership opens five more, and the functions above four.
-        QCOMPARE(QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 8 + 5 + 4);
+        QTest::newRow("ddedc171") << true;
+        // tst_released_membership opens five more, tst_data_generation one, and the functions above
+        // four.
+        QCOMPARE(
+            QDir(kReleased).entryList(QDir::Dirs | QDir::NoDotAndDotDot).size(), 9 + 5 + 1 + 4);
     }
 
     void opens()

@@ -80,6 +80,16 @@ private Q_SLOTS:
         QCOMPARE(numberAfterRestart(), 1);
     }
 
+    void opensAHistoryWithTimelines()
+    {
+        shell(QStringLiteral(
+            "cp '" CLUSTD_SOURCE_DIR "/tests/unit/storage/released/e4494092/db.history' state"));
+        QCOMPARE(numberAfterRestart(), 0);
+        const WriteHistory history = m_state->writeHistoryForSystemId(u"7725754599705939496"_s);
+        QCOMPARE(history.lastEntry().timeline, 2U);
+        QCOMPARE(history.lastEntryStartLsn(), 83'924'904U);
+    }
+
     void countsEachReplacementOnce_data()
     {
         QTest::addColumn<QString>("change");
