@@ -17,6 +17,7 @@ using namespace std::chrono_literals;
 using election::Phase;
 using mastership::ElectionLoop;
 using mastership::PolicyLoop;
+using mastership::Services;
 
 namespace {
 
@@ -35,7 +36,6 @@ mastership::CrashRecoveryReported crashRecoveryIn(
 }
 
 } // namespace
-using mastership::Services;
 
 // ---- the others
 

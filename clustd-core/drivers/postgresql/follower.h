@@ -68,6 +68,9 @@ public:
 
 private:
     using Step = ServerStep;
+    static constexpr std::chrono::milliseconds kMasterPollRetryDelay{10};
+    static constexpr std::chrono::milliseconds kMasterPollInterval{1000};
+
     void pollMaster();
     void compareAgainIfWalIsForeign();
     void pointSessionsAtMaster();
