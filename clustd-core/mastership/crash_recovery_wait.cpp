@@ -37,8 +37,9 @@ CrashRecovery CrashRecoveryWait::awaited(const Outlook &outlook, Instant now) co
 {
     if (!isRecovering(outlook.situation))
         return CrashRecovery::None;
-    const bool isOverdue
-        = now - m_stateSince >= m_report.timeout && !mutated(Mutation::RecoveryAwaitedForEver);
+    // The time before the restart does not count, because a pause can prolong it.
+    const bool isOverdue = m_report.state == CrashRecovery::Progressing
+        && now - m_stateSince >= m_report.timeout && !mutated(Mutation::RecoveryAwaitedForEver);
     // Without a successor, a restart would only begin the same recovery again.
     const bool mayCutShort = isOverdue ? !outlook.successors.empty()
                                        : !areCommitsAtRisk(outlook.situation)

@@ -86,7 +86,7 @@ private Q_SLOTS:
     {
         Master master;
         master.crash(CrashRecovery::AwaitingRestart);
-        master.run(1min); // A later driver stops slowly.
+        master.run(10min); // A later driver stops slowly.
         master.report(CrashRecovery::Progressing);
         master.run(299s);
         QCOMPARE(master.restarts, 1);
