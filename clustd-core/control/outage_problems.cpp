@@ -185,7 +185,10 @@ QString ProblemFinder::electionRemedy() const
         if (node.role == u"witness")
             continue;
         mayLackWrites = mayLackWrites || node.learner || node.lagging;
-        if (node.isReachable() && !hasStoppedReplica(node))
+        const bool isServerStarting = std::ranges::any_of(node.drivers, [](const DriverRow &row) {
+            return row.type == u"postgresql" && row.state == u"starting";
+        });
+        if (node.isReachable() && !hasStoppedReplica(node) && !isServerStarting)
             commands << u"'clustd switchover --to %1 --accept-loss'"_s.arg(node.id);
         if (!node.isReachable())
             missing << node.name();

@@ -185,6 +185,13 @@ private Q_SLOTS:
         QVERIFY(statusDetails(status).contains(u"remedy  Wait")); // An election may be under way.
         status.outage->forMs = 5000;
         QVERIFY(statusDetails(status).contains(u"remedy  Start or reconnect cm-3; if the newest"));
+        QVERIFY(statusDetails(status).contains(u"--to cm-2 --accept-loss"));
+        for (const QString &state : {u"stopped"_s, u"starting"_s}) {
+            status.nodes[1].drivers
+                = {DriverRow{u"db"_s, u"postgresql"_s, state, state == u"starting", {}}};
+            QVERIFY(!statusDetails(status).contains(u"--to cm-2 --accept-loss"));
+        }
+        status.nodes[1].drivers.clear();
         status.keepsData = false;
         QVERIFY(!statusDetails(status).contains(u"--accept-loss"));
         status.nodes[1].maintenance = true;
