@@ -89,8 +89,10 @@ bool DriverRollout::beginRestartCheck()
     return true;
 }
 
-std::optional<DriverRollout::Drivers> DriverRollout::finishRestartCheck(bool hasPassed)
+std::optional<DriverRollout::Drivers> DriverRollout::finishRestartCheck(
+    bool isFileValid, bool hasFileChanged)
 {
+    const bool hasPassed = isFileValid && !(hasFileChanged && m_hasRestartCheckFailed);
     m_hasRestartCheckFailed = !hasPassed;
     m_nextRestartCheckAt
         = m_self.clock.now() + (hasPassed ? Duration::zero() : kRestartCheckInterval);

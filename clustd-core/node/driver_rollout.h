@@ -54,7 +54,9 @@ public:
     /// call finishRestartCheck(). Its files may have broken while it waited for its turn.
     [[nodiscard]] bool beginRestartCheck();
     /// Returns the pending driver settings, like look(), if the restart may begin.
-    [[nodiscard]] std::optional<Drivers> finishRestartCheck(bool hasPassed);
+    /// @param hasFileChanged the check has tested other drivers than the pending ones, so it cannot
+    /// end a postponement
+    [[nodiscard]] std::optional<Drivers> finishRestartCheck(bool isFileValid, bool hasFileChanged);
 
     /// Whether all machines have reloaded a configuration with the new database or data directory,
     /// so that a new election is due (rule D9).

@@ -293,7 +293,9 @@ void Node::rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due)
     // A dry run fails if the database server would not start again.
     if (p.rollout.beginRestartCheck())
         p.file.reload(true, [this](const Result<QStringList> &result) {
-            rollOut(m_parts->rollout.finishRestartCheck(result.has_value()));
+            const bool hasFileChanged
+                = !m_parts->file.changedKeys().filter(u"drivers."_s).isEmpty();
+            rollOut(m_parts->rollout.finishRestartCheck(result.has_value(), hasFileChanged));
         });
 }
 

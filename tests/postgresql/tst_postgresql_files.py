@@ -57,6 +57,7 @@ class TestFiles(TestDebian):
         edit(third, "chown root: postgresql.conf; chmod 600 postgresql.conf")
         self.assertEqual(self.reload(third, "    parameters: {work_mem: 9MB, wal_log_hints: on}\n    copy: exit 1\n")[0], 0)
         until("the postponed restart", lambda: "postponed" in first.alarm("reload-waits"))
+        first.configure(self.machines, self.secret)  # Without a reload, this must not release the restart.
         until("the alarm about the typo", lambda: "pg_hba.conf is invalid" in first.alarm("settings-invalid"))
         until("the alarm about the empty file", lambda: "pg_hba.conf has no rules" in second.alarm("settings-invalid"))
         until("the alarm about the unreadable file", lambda: "postgresql.conf: Permission denied" in third.alarm("settings-invalid"))
@@ -67,6 +68,8 @@ class TestFiles(TestDebian):
         edit(second, "mv saved pg_hba.conf")
         edit(third, "chown postgres: postgresql.conf")
         until("the deferred parameter", lambda: third.ask("SHOW work_mem") == "9MB")
+        self.assertEqual(started_at(first), starts[0])
+        first.configure(self.machines, self.secret, restarting)
         edit(first, UNDO_TYPO)
         until("the restart", lambda: started_at(first) not in (None, starts[0]))
         until("the end of the alarms", lambda: not any(machine.alarm("settings-invalid") for machine in self.machines))

@@ -139,16 +139,22 @@ QStringList SettingsTrial::prepareStart(const PostgresqlSettings &settings)
 }
 
 /// A server loads its rules only after it has opened a socket. This one gets a private socket and
-/// none of the user's settings. It exits right after loading the rules, because it has no WAL.
+/// almost none of the user's settings. It exits right after loading the rules, because it has no
+/// WAL.
 QStringList SettingsTrial::prepareAccessRules(const PostgresqlSettings &settings)
 {
-    m_hbaFile = findHbaFile(settings, readConfigWithParameters(settings));
+    const ServerConfig config = readConfigWithParameters(settings);
+    m_hbaFile = findHbaFile(settings, config);
     m_printedSetting.clear();
     imitateDataDirectory(settings);
     writeFile(u"postgresql.conf"_s, {});
-    return {u"--hba_file="_s + m_hbaFile, u"--listen_addresses="_s,
+    QStringList options{u"--hba_file="_s + m_hbaFile, u"--listen_addresses="_s,
         u"--unix_socket_directories="_s + m_directory->path(), u"--shared_buffers=1MB"_s,
         u"--huge_pages=off"_s, u"--dynamic_shared_memory_type=mmap"_s, u"--fsync=off"_s};
+    // Since PostgreSQL 18, an oauth rule needs this setting.
+    if (const QString name = u"oauth_validator_libraries"_s; config.contains(name))
+        options += u"--%1=%2"_s.arg(name, config.value(name));
+    return options;
 }
 
 void SettingsTrial::imitateDataDirectory(const PostgresqlSettings &settings)

@@ -35,10 +35,15 @@ void StandbySlotsUpdater::updateSynchronizedStandbySlots()
                 return;
             const QString &names = change->slotNames;
             m_localSession.runQuery(names.isEmpty()
-                    ? u"ALTER SYSTEM RESET synchronized_standby_slots; SELECT pg_reload_conf();"_s
-                    : u"ALTER SYSTEM SET synchronized_standby_slots = %1; SELECT pg_reload_conf();"_s
-                          .arg(names),
-                5s, [](const auto &) {});
+                    ? u"ALTER SYSTEM RESET synchronized_standby_slots;"_s
+                    : u"ALTER SYSTEM SET synchronized_standby_slots = %1;"_s.arg(names),
+                5s, [this](const Result<QStringList> &written) {
+                    // A reload with an unreadable postgresql.auto.conf ends synchronous
+                    // replication.
+                    if (written && m_pollTimer.isActive())
+                        m_localSession.runQuery(
+                            u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
+                });
         });
 }
 

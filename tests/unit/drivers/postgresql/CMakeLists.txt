@@ -26,3 +26,4 @@ clustd_test(NAME tst_wal_attribution SLOW LABEL unit SOURCES tst_wal_attribution
 clustd_test(NAME tst_postgresql_sequencing SLOW LABEL unit SOURCES tst_postgresql_sequencing.cpp fake_postgresql.h LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_server_layouts LABEL unit SOURCES tst_server_layouts.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_server_log_keeper LABEL unit SOURCES tst_server_log_keeper.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_standby_slots_updater LABEL unit SOURCES tst_standby_slots_updater.cpp LIBS clustd_driver_postgresql)
