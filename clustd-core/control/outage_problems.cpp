@@ -1,5 +1,6 @@
 // The rules that explain why the service is down, or why clustd would not move it.
 
+#include "control/alarm_problem.h"
 #include "control/election_text.h"
 #include "control/problem_finder.h"
 #include "control/stopped_replica.h"
