@@ -72,7 +72,7 @@ private:
         WriteHistory history;
         for (int term = 1; term <= m_masters.size(); ++term) {
             if (wal.count(term) > 1)
-                history.add({Term{quint64(term)}, quint64(wal.indexOf(term) * kRecordBytes), 0,
+                history.add({Term{quint32(term)}, quint64(wal.indexOf(term) * kRecordBytes), 0,
                     false, m_withheld == WithheldFact::Timelines ? 0 : quint32(term)});
         }
         return history.toText();
