@@ -84,6 +84,8 @@ struct HistoryComparisonInputs
     /// True if pg_rewind has already been tried against the current master.
     bool wasRewindAttempted = false;
     WalEvidence evidence = {};
+    /// The replica is still configured to stream from this master, as after its re-election.
+    bool isSourceUnchanged = false;
 };
 
 struct HistoryComparisonResult
@@ -105,8 +107,8 @@ struct HistoryComparisonResult
             return {Action::Follow};
         // The replica seems to have diverged, but its write history may just be out of date. After
         // a change of master, a replica receives the new master's WAL before it replays that
-        // master's history entry. So let a freshly repaired replica replay more WAL first.
-        if (facts.isJustRepaired && facts.isStreaming
+        // master's history entry. So let a replica that streams from it replay more WAL first.
+        if ((facts.isJustRepaired || facts.isSourceUnchanged) && facts.isStreaming
             && facts.masterHistory.extendsOrEquals(facts.localHistory))
             return {Action::Wait};
     }

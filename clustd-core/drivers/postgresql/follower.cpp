@@ -426,7 +426,8 @@ void Follower::followMasterOrRepairReplica(
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
         .isStreaming = m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax,
         .wasRewindAttempted = m_wasRewindAttempted,
-        .evidence = local.evidence});
+        .evidence = local.evidence,
+        .isSourceUnchanged = m_sourceMachine == m_topology.master});
     const bool discardsData = step.action == HistoryComparisonResult::ReplicaAction::Rewind
         || step.action == HistoryComparisonResult::ReplicaAction::Clone;
     if (discardsData && holdDataIfProtected(local))

@@ -214,6 +214,19 @@ private Q_SLOTS:
         QCOMPARE(found.trimmed(), steps);
     }
 
+    void walOfAReElectedMasterIsNoDivergence()
+    {
+        using Action = HistoryComparisonResult::ReplicaAction;
+        HistoryComparisonInputs facts{.localHistory = WriteHistory::fromText(u"1@100"_s),
+            .localEndLsn = 600,
+            .masterHistory = WriteHistory::fromText(u"1@100,2@500,timeline-2"_s),
+            .isStreaming = true,
+            .isSourceUnchanged = true};
+        QCOMPARE(compareWriteHistories(facts).action, Action::Wait);
+        facts.evidence.replayed = {1, 600};
+        QCOMPARE(compareWriteHistories(facts).action, Action::Rewind);
+    }
+
     void onlyMembersThatHaveAllCommitsAreComplete()
     {
         const QString longName(70, u'a'); // The server truncates application_name.
