@@ -51,11 +51,16 @@ Approval Approvals::decideDeparture(
     }
     std::vector<Member> remaining
         = m_setChanger.withoutPair(mandate, m_setChanger.desiredMembers(&machine));
-    if (heir && machine == m_cluster.self() && remaining.size() == 1)
+    const auto &wanted = m_cluster.configured().wanted;
+    const bool canAnotherVote = !wanted || mutated(Mutation::StandbyIsHeir)
+        || std::ranges::any_of(*wanted,
+            [&machine](const Member &member) { return member.id != machine && !member.isWitness; });
+    if (heir && machine == m_cluster.self() && remaining.size() == 1 && canAnotherVote)
         remaining = {{*heir}}; // J5: the successor becomes the only voter.
     const VoterSet next(Epoch{}, remaining);
     if (next.contains(machine))
-        return obstacle(Verdict::Refused, "no other machine could vote and run the service");
+        return obstacle(Verdict::Refused,
+            "no other machine could vote and run the service; give one the role voter");
     if (!isMajority(next, [this](const NodeId &id) { return m_cluster.hears(id); }))
         return obstacle(Verdict::Refused, "no majority of the remaining voters is reachable");
     // Check that the change of voters cannot lose committed writes. Skip the check if the master

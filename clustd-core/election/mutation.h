@@ -86,6 +86,7 @@ enum class Mutation {
     DamagedLogVotes, ///< D15: a synchronous replica that cannot start votes with its own log
     OldBoundCounts, ///< D15: a replica keeps its bound after it has acknowledged more commits
     StoppedReplicaIsChosen, ///< D5: `--accept-loss` elects a replica whose server is down
+    StandbyIsHeir, ///< J5: the only voter may leave although all others are configured as standbys
     LearnerMayLag, ///< J3: max_lag applies to a learner's barrier
     WitnessTakesNoData, ///< J2: a voter becomes a witness whoever has the data
     // Planned moves, M7 and M8

@@ -49,6 +49,8 @@ void runMembershipStory(SimCluster &cluster, std::size_t story);
 void runDataSafetyStory(SimCluster &cluster, std::uint64_t number);
 /// Runs one of the stories about volumes that are late or empty (D10); any number will do.
 void runAbsentDataStory(SimCluster &cluster, std::uint64_t number);
+/// Lets the only voter try to leave beside a configured standby, which could never finish (J5).
+void runNoHeirStory(SimCluster &cluster);
 /// Runs one of the stories about replicas that cannot start (D15); any number will do.
 void runBrokenReplicaStory(SimCluster &cluster, std::uint64_t number);
 /// Runs one of the stories about asynchronous replicas that fall behind (D12); any number will do.

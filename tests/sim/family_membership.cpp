@@ -189,6 +189,7 @@ void runMembership(SimCluster &cluster)
     constexpr std::uint64_t kSeedsPerShutdownStory = 16;
     constexpr std::uint64_t kSeedsPerBrokenReplicaStory = 32;
     constexpr std::uint64_t kSeedsPerCrashStory = 32;
+    constexpr std::uint64_t kSeedsPerNoHeirStory = 256;
     if (seed % kSeedsPerAbsentDataStory == 15)
         runAbsentDataStory(cluster, seed / kSeedsPerAbsentDataStory);
     else if (seed % kSeedsPerStory == 0)
@@ -203,6 +204,8 @@ void runMembership(SimCluster &cluster)
         runBrokenReplicaStory(cluster, seed / kSeedsPerBrokenReplicaStory);
     else if (seed % kSeedsPerCrashStory == 19)
         runCrashStory(cluster, seed / kSeedsPerCrashStory);
+    else if (seed % kSeedsPerNoHeirStory == 33)
+        runNoHeirStory(cluster);
     else
         runRandomCommands(cluster);
 }

@@ -231,6 +231,17 @@ constexpr std::array kMembershipStories{oldFileOnThePrimary, staleReplicaAfterSy
 
 } // namespace
 
+void runNoHeirStory(SimCluster &cluster)
+{
+    GrownCluster grown(cluster, 1, std::nullopt);
+    grown.administrator.join(1, election::MachineRole::Standby);
+    grown.wait(6);
+    const std::optional<election::Approval> approval
+        = grown[0].approve({election::ApprovalAsked::Command::Leave, grown[0].id()});
+    if (approval && approval->verdict == election::Approval::Verdict::Approved)
+        cluster.judge().report(3, cluster.now(), "a departure that cannot finish was approved");
+}
+
 std::size_t membershipStoryCount()
 {
     return kMembershipStories.size();
