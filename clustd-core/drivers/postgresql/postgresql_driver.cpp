@@ -200,9 +200,6 @@ void PostgresqlDriver::readData(const DataRead &then)
     // The configuration covers the time before the first commit rule arrives.
     const bool isSynchronous = m_standbys.rule().isSynchronous() || settings().isSynchronous;
     m_database.readPosition(isSynchronous, [this, then](DataCopy position) {
-        // The operator distrusts these data, so only `--accept-loss` may choose them.
-        if (m_follower.isRebuildRequested() && m_actions.step() == Step::RunningAsReplica)
-            position.isWhole = false;
         position.generation = m_persistentState.generation().number();
         then(position);
     });

@@ -189,17 +189,6 @@ private Q_SLOTS:
         QCOMPARE(machine.storedState().positionBeforeRepair().value_or(DataCopy()).offset, 2000U);
     }
 
-    void dataThatAwaitARebuildDoNotCampaign()
-    {
-        DatabaseMachine machine;
-        QVERIFY(machine.runUntil(u"replica"_s, u"query master"_s));
-        machine.driver->take(RebuildCopy{});
-        std::optional<DataCopy> position;
-        machine.driver->readData([&position](const DataCopy &read) { position = read; });
-        QTRY_VERIFY(position);
-        QVERIFY(!position->isWhole);
-    }
-
     void onlyARepairThatHasChangedNothingEndsWithItsSource_data()
     {
         QTest::addColumn<QString>("operation");
