@@ -418,16 +418,21 @@ void Follower::followMasterOrRepairReplica(
     // The master may have changed while the local position was being read.
     if (master.lastEntryTerm() != m_topology.fencingToken)
         return scheduleMasterPoll(kMasterPollRetryDelay);
+    // The stream from a re-elected master may have resumed since the last health check.
+    const bool isSourceUnchanged = followedTerm().has_value();
+    const bool isFirstComparison
+        = std::exchange(m_comparedTerm, m_topology.fencingToken) != m_topology.fencingToken;
     const HistoryComparisonResult step = compareWriteHistories({.localHistory = local.writeHistory,
         .localEndLsn = local.walEndLsn,
         .masterHistory = master,
         .recordedDivergenceLsn = m_persistentState.divergenceLsn(),
         .isJustRepaired
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::RepairedReplica,
-        .isStreaming = m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax,
+        .isStreaming = (isSourceUnchanged && isFirstComparison)
+            || m_replicaLagMonitor.receiveStallDuration() < kStreamSilenceMax,
         .wasRewindAttempted = m_wasRewindAttempted,
         .evidence = local.evidence,
-        .isSourceUnchanged = m_sourceMachine == m_topology.master});
+        .isSourceUnchanged = isSourceUnchanged});
     const bool discardsData = step.action == HistoryComparisonResult::ReplicaAction::Rewind
         || step.action == HistoryComparisonResult::ReplicaAction::Clone;
     if (discardsData && holdDataIfProtected(local))

@@ -131,6 +131,7 @@ private:
     /// The fencing token (election term) of the master that this replica was last configured to
     /// follow.
     Term m_followedMasterTerm;
+    Term m_comparedTerm; ///< The term of the master whose history was compared last.
     /// After a change of the secret, replication keeps this password until the master accepts the
     /// new one.
     QByteArray m_replicationPassword;

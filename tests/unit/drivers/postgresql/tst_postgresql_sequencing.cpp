@@ -129,6 +129,27 @@ private Q_SLOTS:
         QVERIFY(machine.operations().contains(u"rewind"));
     }
 
+    void walOfAReElectedMasterIsNotRewound()
+    {
+        DatabaseMachine machine;
+        machine.elect(u"n2"_s, 500);
+        machine.startAsReplica();
+        QVERIFY(machine.follows(u"n2"_s));
+        QTRY_VERIFY_WITH_TIMEOUT(
+            machine.driver->findChild<Follower *>()->lag().receiveStallDuration() > 2s, 20000);
+        machine.clearOperations();
+        // The first reply has the new tenure's WAL, but not yet its history entry.
+        QString history = machine.masterHistory;
+        machine.overrideReply = [&](const QString &sql) -> std::optional<QString> {
+            if (sql != queries::localWalState().sql)
+                return std::nullopt;
+            return u"t|700|700|%1|f"_s.arg(std::exchange(history, machine.masterHistory));
+        };
+        machine.elect(u"n2"_s, 600);
+        QVERIFY(machine.reaches(u"follow"_s));
+        QVERIFY(!machine.operations().contains(u"shutdown"));
+    }
+
     void repairForThePreviousMasterIsDropped()
     {
         DatabaseMachine machine;
