@@ -284,7 +284,7 @@ QList<AlarmText> databaseAlarms()
             u"recovery progresses."_s,
             u"Wait for the recovery, and find the cause of the crash in PostgreSQL's log on "
             u"{machine}. To fail over now and lose the commits that a replica lacks, run `clustd "
-            u"switchover --to REPLICA --accept-loss`."_s},
+            u"switchover` with `--to` and `--accept-loss`."_s},
         {u"connections-failing"_s,
             u"The PostgreSQL server on the machine refuses new connections, does not answer them "
             u"in time, or has only reserved connection slots left. Open sessions may still work. "
