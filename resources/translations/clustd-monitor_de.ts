@@ -322,8 +322,8 @@
         <translation>einen Moment warten</translation>
     </message>
     <message>
-        <source>the replica on %1 has stopped, and a failover needs its vote</source>
-        <translation>das Replikat auf %1 läuft nicht mehr, und ein Failover braucht seine Stimme</translation>
+        <source>the replica on %1 has stopped, and may withhold the vote that a failover needs</source>
+        <translation>das Replikat auf %1 läuft nicht mehr und verweigert möglicherweise die Stimme, die ein Failover braucht</translation>
     </message>
     <message>
         <source>repair the replica as its alarm says</source>

@@ -322,8 +322,8 @@
         <translation>请稍候</translation>
     </message>
     <message>
-        <source>the replica on %1 has stopped, and a failover needs its vote</source>
-        <translation>%1 上的副本已停止，而故障转移需要它的投票</translation>
+        <source>the replica on %1 has stopped, and may withhold the vote that a failover needs</source>
+        <translation>%1 上的副本已停止，可能不会投出故障转移所需的一票</translation>
     </message>
     <message>
         <source>repair the replica as its alarm says</source>
