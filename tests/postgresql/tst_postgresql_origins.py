@@ -22,6 +22,21 @@ class TestOrigins(TestPostgresql):
             file.write(f"archive_mode = on\narchive_command = 'case %f in 00000001*) cp %p {self.archive}/new && mv {self.archive}/new {self.archive}/%f; esac'\n"
                        f"restore_command = 'test -e {self.archive}/open && cp {self.archive}/%f %p 2>/dev/null'\n")
 
+    @staticmethod
+    def occupy_wal_senders(primary):
+        """Returns sessions that leave no WAL sender for a replica. clustd's own sessions may use WAL senders too."""
+        limit, sessions = primary.ask("SHOW max_wal_senders"), []
+
+        def are_all_used_locally():
+            if primary.ask("SELECT count(*) FROM pg_stat_replication WHERE client_port = -1") == limit:
+                return True
+            primary.ask("SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE client_port <> -1")
+            psql = primary.enter(primary.programs / "psql", "-Xh", primary.own, "dbname=postgres replication=database", user="postgres")
+            sessions.append(subprocess.Popen(psql, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL))
+            return False
+        until("no free WAL sender", are_all_used_locally)
+        return sessions
+
     def test_a_broken_replica_votes_and_drops_abandoned_wal(self):
         first, second, third = self.machines
         self.writer.end()
@@ -43,9 +58,7 @@ class TestOrigins(TestPostgresql):
         until("a failover with the broken replica's vote", lambda: second.ask("INSERT INTO written VALUES (-2)"))
 
         # The replica compares its history and follows, but gets the archive's WAL before any other.
-        senders = [subprocess.Popen(second.enter(second.programs / "psql", "-Xh", second.own, "dbname=postgres replication=database", user="postgres"),
-                                    stdin=subprocess.PIPE) for _ in range(int(second.ask("SHOW max_wal_senders")))]
-        until("no free WAL sender", lambda: second.ask("SELECT count(*) FROM pg_stat_replication") == str(len(senders)))
+        senders = self.occupy_wal_senders(second)
         third.data.chmod(0o700)
         until("the comparison", lambda: second.host in (third.ask("SHOW primary_conninfo") or ""))
         (self.archive / "open").touch()
