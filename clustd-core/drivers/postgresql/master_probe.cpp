@@ -11,11 +11,12 @@ namespace {
 constexpr std::chrono::milliseconds kMasterProbeInterval{1000};
 constexpr int kUnansweredPollsMax = 10;
 
-/// A server that refuses a new connection may still serve a repair, unless it is starting or
-/// stopping.
+/// A server that refuses the query or a new connection may still serve a repair, unless it is
+/// starting or stopping.
 bool isRefusalOfRunningServer(const QString &error)
 {
-    return error.contains("FATAL:"_L1) && !error.contains("the database system is"_L1);
+    return error.startsWith("ERROR:"_L1)
+        || (error.contains("FATAL:"_L1) && !error.contains("the database system is"_L1));
 }
 
 } // namespace

@@ -1,6 +1,7 @@
 clustd_test(NAME tst_write_history LABEL unit SOURCES tst_write_history.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_commit_protection LABEL unit SOURCES tst_commit_protection.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_failover_slot_monitor LABEL unit SOURCES tst_failover_slot_monitor.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_master_probe LABEL unit SOURCES tst_master_probe.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_network_exposure LABEL unit SOURCES tst_network_exposure.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_data_directory LABEL unit SOURCES tst_data_directory.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_data_generation LABEL unit SOURCES tst_data_generation.cpp LIBS clustd_driver_postgresql)
