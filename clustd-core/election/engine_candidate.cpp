@@ -28,7 +28,10 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
         return rivals.empty() ? "witness" : rivals;
     }
     // S7: who waits for a third voter serves like a standby, once the first has been master.
-    const bool isSecond = m_cluster.set()->size() == 1 && m_cluster.set()->identity().isSettled
+    // J5: it remains eligible in a transitional set, whose master may have handed over to it.
+    const bool isBelowThree = m_cluster.set()->size() == 1
+        || (m_cluster.set()->policy().isTransitional && !mutated(Mutation::HeirOutsidePair));
+    const bool isSecond = isBelowThree && m_cluster.set()->identity().isSettled
         && m_cluster.configured().role == MachineRole::Voter;
     if (!member && m_cluster.configured().role != MachineRole::Standby && !isSecond)
         return "not in the voter set";

@@ -87,6 +87,8 @@ enum class Mutation {
     OldBoundCounts, ///< D15: a replica keeps its bound after it has acknowledged more commits
     StoppedReplicaIsChosen, ///< D5: `--accept-loss` elects a replica whose server is down
     StandbyIsHeir, ///< J5: the only voter may leave although all others are configured as standbys
+    HeirOutsidePair, ///< J5: a machine that waits for its vote cannot campaign in a transitional
+                     ///< set
     LearnerMayLag, ///< J3: max_lag applies to a learner's barrier
     WitnessTakesNoData, ///< J2: a voter becomes a witness whoever has the data
     // Planned moves, M7 and M8

@@ -51,6 +51,8 @@ void runDataSafetyStory(SimCluster &cluster, std::uint64_t number);
 void runAbsentDataStory(SimCluster &cluster, std::uint64_t number);
 /// Lets the only voter try to leave beside a configured standby, which could never finish (J5).
 void runNoHeirStory(SimCluster &cluster);
+/// Lets the only voter leave while a witness joins its voter set (J5).
+void runLeaveWhileGrowingStory(SimCluster &cluster);
 /// Runs one of the stories about replicas that cannot start (D15); any number will do.
 void runBrokenReplicaStory(SimCluster &cluster, std::uint64_t number);
 /// Runs one of the stories about asynchronous replicas that fall behind (D12); any number will do.

@@ -190,6 +190,7 @@ void runMembership(SimCluster &cluster)
     constexpr std::uint64_t kSeedsPerBrokenReplicaStory = 32;
     constexpr std::uint64_t kSeedsPerCrashStory = 32;
     constexpr std::uint64_t kSeedsPerNoHeirStory = 256;
+    constexpr std::uint64_t kSeedsPerGrowingStory = 64;
     if (seed % kSeedsPerAbsentDataStory == 15)
         runAbsentDataStory(cluster, seed / kSeedsPerAbsentDataStory);
     else if (seed % kSeedsPerStory == 0)
@@ -206,6 +207,8 @@ void runMembership(SimCluster &cluster)
         runCrashStory(cluster, seed / kSeedsPerCrashStory);
     else if (seed % kSeedsPerNoHeirStory == 33)
         runNoHeirStory(cluster);
+    else if (seed % kSeedsPerGrowingStory == 49)
+        runLeaveWhileGrowingStory(cluster);
     else
         runRandomCommands(cluster);
 }

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace clustd::sim {
 
@@ -240,6 +241,44 @@ void runNoHeirStory(SimCluster &cluster)
         = grown[0].approve({election::ApprovalAsked::Command::Leave, grown[0].id()});
     if (approval && approval->verdict == election::Approval::Verdict::Approved)
         cluster.judge().report(3, cluster.now(), "a departure that cannot finish was approved");
+}
+
+void runLeaveWhileGrowingStory(SimCluster &cluster)
+{
+    std::optional<election::DataRules> rules;
+    if (cluster.random().chance(1, 2))
+        rules = {false, 1'000'000, kDataDirectory};
+    GrownCluster grown(cluster, 1, rules);
+    const std::size_t witness = 1 + cluster.random().below(2);
+    for (const std::size_t host : {1U, 2U})
+        grown.administrator.join(
+            host, host == witness ? election::MachineRole::Standby : election::MachineRole::Voter);
+    grown.wait(6);
+    // The master needs a few heartbeats to compare the data.
+    bool isApproved = false;
+    for (int attempt = 0; attempt < 10 && !isApproved; ++attempt) {
+        cluster.runFor(cluster.plan().timing.heartbeat);
+        const auto approval
+            = grown[0].approve({election::ApprovalAsked::Command::Leave, grown[0].id(), true});
+        isApproved = approval && approval->verdict == election::Approval::Verdict::Approved;
+    }
+    if (!isApproved)
+        return cluster.judge().report(3, cluster.now(), "the only voter may not leave");
+    // The approved departure begins just after the master has issued the transitional set.
+    cluster.onSetIssued = [&cluster, isFirst = true](std::size_t) mutable {
+        if (std::exchange(isFirst, false))
+            cluster.after(cluster.random().upTo(cluster.plan().timing.rtt),
+                [&cluster] { cluster.machine(0).setDeparting(true); });
+    };
+    grown.administrator.setRole(witness, election::MachineRole::Witness);
+    grown.expect([&] { return grown[0].isDeparting(); }, "a new voter set");
+    grown.expect(
+        [&] {
+            return cluster.master()
+                && (!grown[0].isDeparting()
+                    || !grown.administrator.newestSet()->contains(grown[0].id()));
+        },
+        "the end of the departure");
 }
 
 std::size_t membershipStoryCount()

@@ -161,6 +161,8 @@ constexpr std::array kMutations = {
         "--accept-loss elects a replica whose server is down (D5)", 6, Family::Membership, 67},
     MutationCase{Mutation::StandbyIsHeir, "standby-is-heir",
         "the only voter may leave beside a configured standby (J5)", 3, Family::Membership, 33},
+    MutationCase{Mutation::HeirOutsidePair, "heir-outside-pair",
+        "the successor cannot campaign in a transitional set (J5)", 3, Family::Membership, 305},
     MutationCase{Mutation::CleanStopForgotten, "clean-stop-forgotten",
         "a machine campaigns at once after a clean stop (D13)", 6, Family::Membership, 11},
     MutationCase{Mutation::LaterMasterOverlooked, "later-master-overlooked",
