@@ -105,6 +105,11 @@ QList<AlarmText> serviceAlarms()
             u"network partition can cause split brain."_s,
             u"[[Replace the driver with one of [`type: container`](drivers/container.md). If "
             u"the containers may run on all machines at once, set `run_on: all`.]]"_s},
+        {u"second-copy"_s,
+            u"A service that must run only on the master, or a part of it, is running on a "
+            u"machine that is not master. clustd did not start it. If the master runs it too, "
+            u"this is split brain."_s,
+            u"[[Stop it on {machine}, and find out what started it.]]"_s},
         {u"job-ended"_s,
             u"The `run` program of an `exec` driver has exited with code 0, and clustd does "
             u"not start it again."_s,
