@@ -20,34 +20,57 @@ namespace {
 using ComposeEntryProperties = QMap<QString, QString>;
 
 /// Returns the entries of one top-level section of the `docker compose config` output, each with
-/// its keys. Compose always indents an entry by two spaces and its keys by four.
+/// its keys. A nested key is a path such as "deploy/replicas". Compose indents by two spaces.
 QMap<QString, ComposeEntryProperties> parseComposeSection(
     const QString &section, const QStringList &lines)
 {
     static const QRegularExpression form(u"^( *)[\"']?([\\w.-]+)[\"']?:(?: [\"']?(.*?)[\"']?)?$"_s);
     QMap<QString, ComposeEntryProperties> entries;
-    bool isInside = false;
-    QString entry;
-    QString parent;
+    QStringList path;
     for (const QString &line : lines) {
         const QRegularExpressionMatch match = form.match(line);
         if (!match.hasMatch())
             continue;
-        const qsizetype indent = match.capturedLength(1);
-        const QString key = match.captured(2);
-        if (indent == 4)
-            parent = key;
-        if (indent == 0) {
-            isInside = key == section;
-        } else if (isInside && indent == 2) {
-            entry = key;
-            entries.insert(entry, {});
-        } else if (isInside
-            && (indent == 4 || (indent == 6 && key == u"replicas" && parent == u"deploy"))) {
-            entries[entry].insert(key, match.captured(3));
-        }
+        path.resize(match.capturedLength(1) / 2);
+        path += match.captured(2);
+        if (path.size() < 2 || path.first() != section)
+            continue;
+        ComposeEntryProperties &entry = entries[path.at(1)];
+        if (path.size() > 2)
+            entry.insert(path.mid(2).join(u'/'), match.captured(3));
     }
     return entries;
+}
+
+/// Returns Docker's name for the policy, without a number of attempts, or an empty text for "no".
+/// As in Compose, `deploy.restart_policy` overrides `restart`.
+QString restartPolicyOf(const ComposeEntryProperties &keys)
+{
+    const QString condition = keys.value(u"deploy/restart_policy/condition"_s);
+    const QString policy = condition.isEmpty() ? keys.value(u"restart"_s) : condition;
+    if (policy == u"any" || policy == u"always")
+        return u"always"_s;
+    if (policy.startsWith(u"on-failure"))
+        return u"on-failure"_s;
+    return policy == u"unless-stopped" ? policy : QString();
+}
+
+bool isAwaitedAsJob(const QString &name, const QMap<QString, ComposeEntryProperties> &services)
+{
+    return std::ranges::any_of(services, [&](const ComposeEntryProperties &keys) {
+        return keys.value(u"depends_on/%1/condition"_s.arg(name))
+            == u"service_completed_successfully";
+    });
+}
+
+QStringList valuelessEnvironmentOf(const ComposeEntryProperties &keys)
+{
+    QStringList names;
+    for (const auto &[key, value] : keys.asKeyValueRange()) {
+        if (key.startsWith(u"environment/") && value == u"null")
+            names += key.section(u'/', 1);
+    }
+    return names;
 }
 
 } // namespace
@@ -63,7 +86,10 @@ ComposeProject ComposeProject::parse(const QStringList &lines)
         if (const QString mode = keys.value(u"network_mode"_s); mode.startsWith(u"service:"))
             project.services.last().sharesNetworkWith = mode.section(u':', 1);
         project.services.last().replicas
-            = keys.value(u"scale"_s, keys.value(u"replicas"_s, u"1"_s)).toInt();
+            = keys.value(u"scale"_s, keys.value(u"deploy/replicas"_s, u"1"_s)).toInt();
+        project.services.last().restartPolicy = restartPolicyOf(keys);
+        project.services.last().isJob = isAwaitedAsJob(name, services);
+        project.services.last().valuelessEnvironment = valuelessEnvironmentOf(keys);
         project.mightUseSharedStorage |= keys.contains(u"volume_driver"_s);
     }
     for (const QString &kind : {u"network"_s, u"volume"_s}) {
@@ -78,6 +104,9 @@ ComposeProject ComposeProject::parse(const QStringList &lines)
                     || keys.value(u"driver"_s, u"local"_s) != u"local");
         }
     }
+    static const QRegularExpression warning(uR"(The [\\"]*(\w+)[\\"]* variable is not set)"_s);
+    for (const QRegularExpressionMatch &match : warning.globalMatch(lines.join(u'\n')))
+        project.blankVariables += match.captured(1);
     return project;
 }
 

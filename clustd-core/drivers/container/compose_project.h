@@ -24,6 +24,10 @@ struct ComposeProject
         /// The NAME in `network_mode: service:NAME`: the service whose network this one shares.
         QString sharesNetworkWith = {};
         int replicas = 1;
+        QString restartPolicy = {}; ///< See DeclaredService::restartPolicy.
+        bool isJob = false; ///< See DeclaredService::isJob.
+        /// The entries of `environment` that take their value from the shell, and have none here.
+        QStringList valuelessEnvironment = {};
     };
     /// A network or volume that Compose expects to exist and does not create.
     struct ExternalResource
@@ -34,6 +38,8 @@ struct ComposeProject
 
     QList<Service> services;
     QList<ExternalResource> externalResources;
+    /// The variables that Compose has replaced by an empty text, because they have no default.
+    QStringList blankVariables;
     /// True if one of the project's volumes may be a disk that several machines share. A follower
     /// must then not create containers. Docker mounts the volumes when it creates a container, and
     /// the master may be using the same disk.

@@ -58,7 +58,7 @@ Containers withoutOneOffContainers(Containers containers)
 
 Containers containersWithStaleNamespaces(const Containers &containers)
 {
-    Containers stranded = runningContainersOf(containers);
+    Containers stranded = runningContainersOf(withoutOneOffContainers(containers));
     stranded.removeIf([&containers](const Container &one) {
         return std::none_of(containers.begin(), containers.end(), [&one](const Container &host) {
             return host.isRunning() && one.namespaceOwnerContainerIds.contains(host.id)

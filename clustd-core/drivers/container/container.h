@@ -26,8 +26,18 @@ struct ComposeSource
     QString files; ///< The project's Compose files, separated by commas.
     QString envFiles; ///< The values of `--env-file`, separated by commas.
     QMap<QString, QString> dependsOn; ///< The condition for each service in `depends_on`.
+    QString configHash; ///< Compose's hash of the service, with the values of its variables.
     bool isDeclared = true; ///< The files still declare the service, in any profile.
 };
+
+/// What the Compose files say about a service.
+struct DeclaredService
+{
+    int replicas = 1; ///< The number of containers that `docker compose up` would start.
+    QString restartPolicy = {}; ///< Empty if the files ask for no restart.
+    bool isJob = false; ///< Another service waits until this one has completed successfully.
+};
+using DeclaredServices = QMap<QString, DeclaredService>; ///< By service name.
 
 /// One container, as `docker inspect` describes it.
 struct Container
@@ -43,9 +53,13 @@ struct Container
     QString healthStatus;
     QString healthCheckOutput; ///< The last line that the health check printed.
     QDateTime healthCheckStartedAt; ///< When the last completed health check began.
+    /// The last completed health check has failed. Docker remembers this across a restart.
+    bool hasLastHealthCheckFailed = false;
     /// Docker's restart policy for the container: "no", "always", "unless-stopped" or "on-failure".
     QString restartPolicy;
-    QString originalRestartPolicy = {}; ///< The policy before clustd disabled it.
+    /// The policy in the Compose files, or else the container's own before clustd disabled it.
+    QString originalRestartPolicy = {};
+    bool isJob = false; ///< See DeclaredService::isJob.
     bool isAutoRemoved = false; ///< True if the container was created with `--rm`.
     /// True if the container was created for a single task, by `docker compose run` or by a
     /// `pre_start` hook.
@@ -65,11 +79,16 @@ struct Container
     {
         return originalRestartPolicy == u"always" || originalRestartPolicy == u"unless-stopped";
     }
+    /// Unlike the status "unhealthy", this outlasts a restart of the container.
+    [[nodiscard]] bool failsHealthCheck() const
+    {
+        return hasLastHealthCheckFailed && healthStatus != u"healthy";
+    }
     /// Returns true for a one-shot service that has done its work.
     [[nodiscard]] bool hasFinished() const
     {
         return startedAt.isValid() && !isRunning() && exitCode == 0 && !isPermanent()
-            && !wasToldToStop;
+            && (isJob || !wasToldToStop);
     }
 };
 using Containers = QList<Container>;
@@ -87,7 +106,8 @@ using Containers = QList<Container>;
 /// Returns @p containers without the one-off containers, such as those of `docker compose run`.
 [[nodiscard]] Containers withoutOneOffContainers(Containers containers);
 /// Returns the running containers that are attached to an outdated namespace. This happens when a
-/// container shares another container's namespace, and that other container restarts.
+/// container shares another container's namespace, and that other container restarts. One-off
+/// containers are omitted, because a restart would run their command again.
 [[nodiscard]] Containers containersWithStaleNamespaces(const Containers &containers);
 
 } // namespace clustd::drivers

@@ -31,6 +31,7 @@ ContainerDriver::ContainerDriver(DriverConfig config, ProcessScope scope, QObjec
     , m_docker(settings(), this)
     , m_dockerEvents(this)
     , m_restartPolicies(this->scope(), this->config().name)
+    , m_serviceHashes(this->scope(), this->config().name)
     , m_projectLock(settings(), this->scope())
     , m_command(this)
     , m_check(this)
@@ -175,7 +176,7 @@ void ContainerDriver::advance()
     const container_rules::Wanted wanted = state().wanted;
     const Instant now = clusterNow();
     container_rules::Facts current = facts();
-    if (needsUnlistedContainers(state(), !current.aliveIds.isEmpty(), now)) {
+    if (needsUnlistedContainers(state(), !current.aliveIds.isEmpty())) {
         m_processes.trackUnlisted(m_docker.records());
         current = facts();
     }
@@ -187,9 +188,9 @@ void ContainerDriver::advance()
     const container_rules::Decision decision = m_rules.next(current, now);
     m_advanceTimer.start(
         decision.action == Action::Wait ? timerSpan(decisionInterval(state())) : 0ms);
-    if (const QString alarm = alarmText(state(), current, now);
-        std::exchange(m_alarm, alarm) != alarm)
-        Q_EMIT alarmed(u"container-down"_s, alarm);
+    updateAlarm(u"container-down"_s, alarmText(state(), current, now));
+    updateAlarm(
+        u"second-copy"_s, config().needsLease() ? secondCopyText(state(), current) : QString());
     if (state().allowsContainers()) {
         QStringList plan{QString::number(int(mayDockerStartContainer(state()))),
             QString::number(int(isSteady(state(), current, now)))};
@@ -199,6 +200,12 @@ void ContainerDriver::advance()
             Q_EMIT runningChanged();
     }
     execute(decision, wanted.goal == Goal::Stop ? wanted.strays : QString());
+}
+
+void ContainerDriver::updateAlarm(const QString &code, const QString &text)
+{
+    if (std::exchange(m_alarms[code], text) != text)
+        Q_EMIT alarmed(code, text);
 }
 
 /// Wraps the callback of the latest request of this kind, so that an outdated reply is dropped.
@@ -236,24 +243,32 @@ void ContainerDriver::execute(const container_rules::Decision &decision, const Q
             return m_docker.queryComposeVersion([this](const Result<void> &) { listContainers(); });
         return listContainers();
     case Action::ReadServices:
-        return m_docker.queryActiveServices(whileAwaited(
-            action, [this](const auto &active) { m_rules.recordServices(active, clusterNow()); }));
+        return m_docker.queryDeclaredServices(whileAwaited(action, [this](const auto &declared) {
+            m_rules.recordServices(declared, clusterNow());
+            std::ignore = m_restartPolicies.record(state().containers);
+        }));
     case Action::DisablePolicies:
         return disablePolicies(targets, reply);
     case Action::Create:
-        return m_docker.restoreMissing(withoutOneOffContainers(state().containers), timeout, reply);
+        return m_docker.restoreMissing(
+            withoutOneOffContainers(state().containers), m_serviceHashes, timeout, reply);
     case Action::PublishPlan:
         Q_EMIT runningChanged();
         return;
     case Action::RepairNetworkMode:
-        return m_docker.repairSharedNetworkNamespaces(targets, timeout, reply);
+        return m_docker.repairSharedNetworkNamespaces(targets, m_serviceHashes, timeout, reply);
     case Action::StartProject:
         return m_docker.start(targets, timeout, reply);
     case Action::StartServices:
         return m_docker.startComposeServices(targets, timeout, reply);
     case Action::Restart:
         Q_EMIT output(decision.text);
-        return m_docker.restart(targets, stopTimeout() + timeout, reply);
+        return m_docker.restart(
+            targets, stopTimeout() + timeout, [this, reply](const Result<void> &started) {
+                if (!started)
+                    Q_EMIT output(u"the restart has failed: "_s + started.error().text());
+                reply(started);
+            });
     case Action::RunCheck:
         return runProbe(record);
     case Action::Stop:
@@ -275,7 +290,7 @@ void ContainerDriver::execute(const container_rules::Decision &decision, const Q
                 {action == Action::ReportSuccess, decision.text, decision.output});
         Q_EMIT intruderStopped(strays
             + u" was started outside clustd, but must not run on this machine"_s
-            + (action == Action::ReportSuccess ? u" -> stopped"_s : u"; stopping it failed: "_s)
+            + (action == Action::ReportSuccess ? u" -> killed"_s : u"; stopping it failed: "_s)
             + decision.text);
         return;
     case Action::ReportEnded:
@@ -291,14 +306,15 @@ void ContainerDriver::listContainers()
 {
     const auto onList = [this, endsCheck = m_probeOutcome.has_value()](Result<Containers> found) {
         if (found) {
-            // disablePolicies() tries again, and reports a failure.
-            std::ignore = m_restartPolicies.record(*found);
             for (Container &one : *found) {
                 one.originalRestartPolicy = m_restartPolicies.policyOf(one);
                 one.wasToldToStop = m_docker.records().wasToldToStop(one);
             }
             m_processes.track(*found);
             m_rules.recordList(*found, facts(), clusterNow());
+            // disablePolicies() tries again, and reports a failure.
+            std::ignore = m_restartPolicies.record(state().containers);
+            m_serviceHashes.record(*found);
         } else {
             if (state().wanted.goal == Goal::Stop)
                 m_processes.trackByScanningProc(m_restartPolicies.containerIds());
@@ -354,16 +370,26 @@ void ContainerDriver::check(const Activation &activation, Done done)
 
 void ContainerDriver::finishCheck(Outcome outcome)
 {
-    const Containers unhealthy = containersWhere(state().containers, [this](const Container &one) {
-        const bool isDueToSuspension
-            = !m_wasUnhealthy && m_thawedBy.isValid() && one.healthCheckStartedAt < m_thawedBy;
-        return one.isRunning() && one.healthStatus == u"unhealthy" && !isDueToSuspension;
-    });
+    const Containers unhealthy
+        = containersWhere(unhealthyContainers(state()), [this](const Container &one) {
+              const bool isDueToSuspension = !m_wasUnhealthy && m_thawedBy.isValid()
+                  && one.healthCheckStartedAt < m_thawedBy;
+              return !isDueToSuspension;
+          });
     m_wasUnhealthy = !unhealthy.isEmpty();
     if (m_wasUnhealthy)
         outcome = Outcome::failed(
             unhealthy.first().name + u" is unhealthy"_s, unhealthy.first().healthCheckOutput);
     m_check.answer(m_rules.recordCheck(outcome, facts(), clusterNow()));
+}
+
+/// The event loop does not run during a suspension, so only Docker's records show a new container.
+Outcome ContainerDriver::suspend()
+{
+    m_processes.trackUnlisted(m_docker.records());
+    return hasUnlistedStart(state(), facts())
+        ? Outcome::failed(u"a container was started while the project was suspended"_s)
+        : Outcome::ok();
 }
 
 void ContainerDriver::resume()
@@ -376,6 +402,8 @@ Result<QList<QByteArray>> ContainerDriver::cgroupsToFreeze() const
 {
     if (!isSteady(state(), facts(), clusterNow()))
         return fail(ErrorCode::System, {}, u"a container is starting or stopping"_s);
+    if (!m_docker.records().isUsable())
+        return fail(ErrorCode::System, {}, u"clustd cannot read Docker's data directory"_s);
     QList<QByteArray> groups = m_processes.cgroups();
     if (groups.contains(QByteArray()))
         return fail(ErrorCode::System, {}, u"a container has no cgroup (v2)"_s);

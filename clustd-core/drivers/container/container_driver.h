@@ -43,6 +43,7 @@ public:
     void killNow() override;
     void prepareSuspension() override { m_processes.trackUnlisted(m_docker.records()); }
     [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze() const override;
+    [[nodiscard]] Outcome suspend() override;
     void resume() override;
     void leaveRunning() override { m_shouldLeaveContainersRunning = true; }
     [[nodiscard]] bool addFence(
@@ -60,6 +61,7 @@ private:
     [[nodiscard]] Duration stopTimeout() const;
     void beginCommand(Done done);
     void advance();
+    void updateAlarm(const QString &code, const QString &text);
     void execute(const container_rules::Decision &decision, const QString &strays);
     template <typename Then> auto whileAwaited(container_rules::Action action, Then then);
     void listContainers();
@@ -72,6 +74,7 @@ private:
     Docker m_docker;
     DockerEvents m_dockerEvents;
     OriginalRestartPolicies m_restartPolicies;
+    ServiceHashes m_serviceHashes;
     /// Keeps preflight checks from creating containers during a start, and while the cluster is
     /// paused, because an operator may then be changing them by hand.
     ComposeProjectLock m_projectLock;
@@ -86,7 +89,7 @@ private:
     mutable QStringList m_plannedIds;
     QStringList m_publishedPlan; ///< Identifies what runningChanged() last announced.
     std::optional<Outcome> m_probeOutcome; ///< Set while a check waits for the next list.
-    QString m_alarm;
+    QHash<QString, QString> m_alarms; ///< The text of each alarm, by its code.
     QDateTime m_thawedBy; ///< Docker's health checks from before this time saw frozen containers.
     bool m_wasUnhealthy = false; ///< Docker's verdict at the driver's last check.
     bool m_shouldLeaveContainersRunning = false;

@@ -58,6 +58,7 @@ public:
         , m_settings(driver.own.as<ContainerSettings>())
         , m_docker(m_settings)
         , m_restartPolicies(scope, driver.name)
+        , m_serviceHashes(scope, driver.name)
         , m_projectLock(m_settings, scope)
     {
         m_docker.setReplyTimeout(driver.timeouts.check);
@@ -200,7 +201,23 @@ private:
 
     [[nodiscard]] bool hasContainerForService(const ComposeProject::Service &service) const
     {
-        return findBy(m_containers, &Container::composeService, service.name);
+        return containersOf(m_containers, service.name).size() >= service.replicas;
+    }
+
+    /// This also applies if the containers are created only at the start, which would then fail.
+    bool checkVariables()
+    {
+        const Instant since = clusterNow();
+        const auto verified = waitForReply<Result<bool>>([this](const auto &then) {
+            m_docker.verifyVariables(m_containers, m_serviceHashes, kComposeCommandTimeout, then);
+        });
+        if (verified)
+            return true;
+        if (verified.error().code != ErrorCode::Config)
+            return recordComposeFailure(u"Compose failed in %1"_s.arg(m_settings.projectDirectory),
+                u"config"_s, verified.error(), since);
+        addFault(verified.error().what, verified.error().remedy);
+        return false;
     }
 
     /// Creates the project's missing containers.
@@ -210,7 +227,7 @@ private:
             && std::ranges::all_of(m_project.services,
                 [this](const auto &one) { return hasContainerForService(one); }))
             return true;
-        if (!checkNamedImagesExist())
+        if (!checkNamedImagesExist() || !checkVariables())
             return false;
         const bool mayCreate
             = !m_scope.isReadOnly && !m_project.mightUseSharedStorage && m_projectLock.tryLock();
@@ -405,6 +422,7 @@ private:
     const ContainerSettings m_settings;
     Docker m_docker;
     const OriginalRestartPolicies m_restartPolicies;
+    const ServiceHashes m_serviceHashes;
     ComposeProjectLock m_projectLock;
     bool m_isInSwarm = false;
     /// The Compose project. With Compose 1, it omits all services that have a profile.

@@ -47,6 +47,8 @@ void ContainerRecords::selectContainer(const QString &name)
 void ContainerRecords::selectProject(
     const QString &name, const QString &directory, const QSet<QString> &services)
 {
+    m_projectLabel = R"("com.docker.compose.project":")" + name.toUtf8() + '"';
+    m_foreignIds.clear();
     m_pattern
         = uR"re(^(?=.*"com.docker.compose.project":"\Q%1\E"))re"
           uR"re((?=.*"com.docker.compose.(project.working_dir":"\Q%2\E|service":"(%3))"))re"_s.arg(
@@ -66,8 +68,12 @@ QMap<QString, pid_t> ContainerRecords::running() const
     QMap<QString, pid_t> found;
     const QRegularExpression pattern(m_pattern);
     const QStringList ids = QDir(m_directory).entryList(QDir::Dirs | QDir::NoDotAndDotDot);
+    m_foreignIds &= idSet(ids);
     for (const QString &id : ids) {
-        if (const auto match = pattern.match(QString::fromUtf8(read(id))); match.hasMatch())
+        const QByteArray record = m_foreignIds.contains(id) ? QByteArray() : read(id);
+        if (!record.isEmpty() && !record.contains(m_projectLabel))
+            m_foreignIds += id;
+        if (const auto match = pattern.match(QString::fromUtf8(record)); match.hasMatch())
             found[id] = match.captured().toInt();
     }
     return found;
@@ -79,10 +85,16 @@ bool ContainerRecords::wasToldToStop(const Container &one) const
         return !one.isRunning() && !one.hasFinished()
             && (one.exitCode == 0 || one.exitCode == 128 + SIGKILL
                 || one.exitCode == 128 + one.stopSignal);
-    // The container may have been removed or started again since it was listed.
+    static const QRegularExpression startedAt(uR"re("StartedAt":"([^"Z]{19,23}))re"_s);
     const QByteArray record = read(one.id);
+    const QDateTime recordedStart = QDateTime::fromString(
+        startedAt.match(QString::fromUtf8(record)).captured(1) + u'Z', Qt::ISODateWithMs);
+    // On a full disk, Docker cannot rewrite the record, which then describes an earlier run.
+    if (recordedStart.isValid() && recordedStart < one.startedAt)
+        return false;
+    // The container may have been removed or started again since it was listed.
     return record.isEmpty() || record.contains(R"("HasBeenManuallyStopped":true)")
-        || (!one.isRunning() && record.contains(R"("Running":true)"));
+        || (!one.isRunning() && recordedStart.isValid() && recordedStart > one.startedAt);
 }
 
 QStringList ContainerRecords::fenceCommand(const QStringList &listed, bool stopsListed) const

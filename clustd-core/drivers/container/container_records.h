@@ -31,6 +31,9 @@ private:
 
     QString m_directory;
     QString m_pattern; ///< A PCRE that matches the PID in the record of a selected container.
+    QByteArray m_projectLabel; ///< The text that marks the project's records; may be empty.
+    /// The containers without this label. Labels never change, so running() reads them only once.
+    mutable QSet<QString> m_foreignIds;
 };
 
 } // namespace clustd::drivers

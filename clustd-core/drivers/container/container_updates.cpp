@@ -33,27 +33,24 @@ QStringList queryDocker(const ChildSpec &command)
     return runAndWait(command, kUpdateQueryTimeout).value_or(QStringList());
 }
 
-/// Runs a script in which `compose` is Compose and "$@" are the project's options. If the project
+/// Builds a script in which `compose` is Compose and "$@" are the project's options. If the project
 /// allows it, Compose gets no variables, so that the daemon and a user's shell get the same answer.
-QStringList queryCompose(const ContainerSettings &settings, const QString &script)
+ChildSpec composeScriptCommand(const ContainerSettings &settings, const QString &script)
 {
     const QString prelude = uR"(exec 2>/dev/null; cd "$1" || exit; shift
 compose() {
     env -i PATH="$PATH" HOME="$HOME" PWD="$PWD" DOCKER_HOST="$DOCKER_HOST" %1 %2 "$@" || %1 "$@"
 }
 )"_s.arg(composeCommandLine({}, {}), hasComposeV2OrLater() ? u"--profile '*'"_s : QString());
-    return queryDocker(dockerScriptCommand(
-        prelude + script, QStringList(settings.projectDirectory) + settings.composeOptions));
+    return dockerScriptCommand(
+        prelude + script, QStringList(settings.projectDirectory) + settings.composeOptions);
 }
 
-/// Returns the IDs of the containers whose hash label proves that they match the files. Compose
-/// 2.22 and many later releases omit `env_file` from the hash, unless they read their own output.
+/// Returns the IDs of the containers whose hash label proves that they match the files.
 /// Returns nothing if a query fails.
 std::optional<QStringList> idsWithCurrentHash(const ContainerUpdates &project)
 {
-    const QStringList hashes
-        = queryCompose(project.settings, uR"(compose "$@" config '--hash=*' || exit
-compose "$@" config | compose -f - config '--hash=*' || true)"_s);
+    const QStringList hashes = queryDocker(serviceHashesCommand(project.settings));
     const QStringList labels = queryDocker(
         dockerCommand(QStringList{u"container"_s, u"inspect"_s, u"--format"_s,
                           uR"({{.ID}} {{index .Config.Labels "com.docker.compose.service"}} )"
@@ -168,10 +165,11 @@ std::optional<Finding> ContainerUpdates::compareFiles(const QStringList &relevan
 {
     if (!settings.isComposeProject() || containers.isEmpty())
         return std::nullopt;
-    const QString config = queryCompose(settings,
-        (hasComposeV2OrLater() ? u"compose version --short"_s : u"echo 1"_s)
-            + uR"( && compose "$@" config)"_s)
-                               .join(u'\n');
+    const QString config
+        = queryDocker(composeScriptCommand(settings,
+                          (hasComposeV2OrLater() ? u"compose version --short"_s : u"echo 1"_s)
+                              + uR"( && compose "$@" config)"_s))
+              .join(u'\n');
     const qsizetype servicesAt = config.indexOf(u"\nservices:");
     if (servicesAt < 0)
         return std::nullopt;
@@ -270,6 +268,25 @@ true)"_s,
     }
     report.images.removeDuplicates();
     return {report, outdatedFinding(*this, Health::Warning, outdated, u"their images"_s)};
+}
+
+void ContainerUpdates::recordReproducibleServices() const
+{
+    const ServiceHashes hashes(scope, driver);
+    const auto isUnproven = [&](const Container &one) {
+        return !hashes.of(one.composeService).isEmpty()
+            && !hashes.isReproducible(one.composeService);
+    };
+    if (std::ranges::any_of(containers, isUnproven))
+        hashes.recordReproducible(queryDocker(serviceHashesCommand(settings)));
+}
+
+/// Compose 2.22 and many later releases omit `env_file` from the hash, unless they read their own
+/// output. The command therefore prints both forms.
+ChildSpec serviceHashesCommand(const ContainerSettings &settings)
+{
+    return composeScriptCommand(settings, uR"(compose "$@" config '--hash=*' || exit
+compose "$@" config | compose -f - config '--hash=*' || true)"_s);
 }
 
 QString composeCommandLine(const QStringList &options, const QString &command)

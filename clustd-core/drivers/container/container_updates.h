@@ -6,6 +6,7 @@
 #include "drivers/contract/finding.h"
 #include "drivers/contract/image_report.h"
 #include "drivers/contract/process_scope.h"
+#include "drivers/processes/child_process.h"
 
 namespace clustd::drivers {
 
@@ -41,8 +42,12 @@ struct ContainerUpdates
     /// counts only if it was started after the files had changed, as happens in a failover.
     [[nodiscard]] Files followFiles(const Files &before) const;
     [[nodiscard]] Images compareImages() const;
+    /// Calls ServiceHashes::recordReproducible() before a change of the files can spoil the proof.
+    void recordReproducibleServices() const;
 };
 
+/// Builds a command that prints lines of "SERVICE HASH" for the files, without a shell's variables.
+[[nodiscard]] ChildSpec serviceHashesCommand(const ContainerSettings &settings);
 /// Returns the Compose command line as an operator would type it on this machine.
 [[nodiscard]] QString composeCommandLine(const QStringList &options, const QString &command);
 /// Returns the Compose files and `.env` in the project's directory, and the files in its options.

@@ -35,11 +35,11 @@ const QString kInspectFormat
         u"{{with .Config.StopTimeout}}{{.}}{{end}}"_s, u"{{.Config.StopSignal}}"_s,
         u"{{with .HostConfig}}{{.NetworkMode}} {{.IpcMode}} {{.PidMode}}{{end}}"_s,
         u"{{index .Config.Labels \"com.docker.compose.project.environment_file\"}}"_s,
-        u"{{with .State.Health}}{{range .Log}} {{json .Start}}{{end}}{{end}}"_s,
+        u"{{with .State.Health}}{{range .Log}} {{.ExitCode}} {{json .Start}}{{end}}{{end}}"_s,
         u"{{index .Config.Labels \"com.docker.compose.depends_on\"}}"_s, u"{{.State.Paused}}"_s,
-        u"{{.HostnamePath}}"_s}
+        u"{{index .Config.Labels \"com.docker.compose.config-hash\"}}"_s, u"{{.HostnamePath}}"_s}
           .join(u'\t');
-constexpr qsizetype kInspectFieldCount = 23;
+constexpr qsizetype kInspectFieldCount = 24;
 
 /// Returns the last line of a text that Go's `%q` has quoted.
 QString unquoteLastLine(QString quoted)
@@ -84,6 +84,7 @@ Container parseContainer(const QStringList &fields)
     one.healthCheckOutput = unquoteLastLine(fields[6]);
     one.healthCheckStartedAt
         = QDateTime::fromString(fields[19].section(u' ', -1).remove(u'"'), Qt::ISODateWithMs);
+    one.hasLastHealthCheckFailed = fields[19].section(u' ', -2, -2).toInt() != 0;
     one.restartPolicy = fields[7].isEmpty() ? u"no"_s : fields[7];
     one.isAutoRemoved = fields[8] == u"true";
     one.isOneOff = fields[9].compare(u"true", Qt::CaseInsensitive) == 0;
@@ -91,6 +92,7 @@ Container parseContainer(const QStringList &fields)
     one.source.project = fields[11];
     one.source.directory = fields[12];
     one.source.envFiles = fields[18];
+    one.source.configHash = fields[22];
     one.composeService = fields[13];
     one.source.files = fields[14];
     if (const int seconds = fields[15].toInt(); !fields[15].isEmpty() && seconds >= 0)
@@ -401,18 +403,19 @@ void Docker::startComposeServices(
         });
 }
 
-void Docker::queryActiveServices(
-    const std::function<void(const std::optional<QStringList> &)> &then)
+void Docker::queryDeclaredServices(
+    const std::function<void(const std::optional<DeclaredServices> &)> &then)
 {
     runCommand(projectComposeCommand({u"config"_s}), kComposeListTimeout,
         [then](const Result<QStringList> &config) {
             const ComposeProject project = ComposeProject::parse(config.value_or(QStringList()));
-            QStringList active;
+            DeclaredServices declared;
             for (const ComposeProject::Service &service : project.services) {
-                if (service.replicas > 0 && (!service.belongsToProfile || hasComposeV2OrLater()))
-                    active += QStringList(service.replicas, service.name);
+                const bool isActive = !service.belongsToProfile || hasComposeV2OrLater();
+                declared[service.name] = {isActive ? std::max(service.replicas, 0) : 0,
+                    service.restartPolicy, service.isJob};
             }
-            then(config ? std::optional(active) : std::nullopt);
+            then(config ? std::optional(declared) : std::nullopt);
         });
 }
 

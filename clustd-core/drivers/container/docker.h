@@ -4,6 +4,7 @@
 #include "drivers/container/container_requirements.h"
 #include "drivers/container/container_settings.h"
 #include "drivers/container/docker_command.h"
+#include "drivers/container/service_hashes.h"
 #include "drivers/contract/pending_action.h"
 #include "util/instant.h"
 #include "util/result.h"
@@ -54,10 +55,19 @@ public:
     void listContainers(const QStringList &known, const ListCallback &then);
     /// The records of the driver's containers, as far as listContainers() has located them.
     [[nodiscard]] const ContainerRecords &records() const { return m_records; }
-    /// Reports the service of each container that `up` would start, or nothing if Compose fails.
-    void queryActiveServices(const std::function<void(const std::optional<QStringList> &)> &then);
-    /// Creates the missing containers and networks before a start.
-    void restoreMissing(const Containers &containers, Duration timeout, const ResultCallback &then);
+    /// Reports what the Compose files say about the services, or nothing if Compose fails.
+    void queryDeclaredServices(
+        const std::function<void(const std::optional<DeclaredServices> &)> &then);
+    /// Fails if clustd cannot create the missing containers with the values that their variables
+    /// had. That error has ErrorCode::Config and a remedy. Otherwise reports whether any is
+    /// missing.
+    /// @param kept the containers that exist and are not going to be replaced
+    void verifyVariables(const Containers &kept, const ServiceHashes &hashes, Duration timeout,
+        const std::function<void(const Result<bool> &)> &then);
+    /// Creates the missing containers and networks before a start, if verifyVariables() allows it.
+    /// It pulls or builds images only if the local ones are not enough.
+    void restoreMissing(const Containers &containers, const ServiceHashes &hashes, Duration timeout,
+        const ResultCallback &then);
     /// Finds the Compose options with which the project's existing containers were created. The
     /// result is empty if Compose finds the project's files without any option.
     void findComposeOptionsFromLabels(const std::function<void(const QStringList &)> &then);
@@ -72,8 +82,8 @@ public:
     /// Recreates the containers that have `network_mode: service:X` but are not on the network of
     /// X. Compose 1 puts such a container on the default network if X is not running, so this
     /// function starts X first.
-    void repairSharedNetworkNamespaces(
-        const Containers &containers, Duration timeout, const ResultCallback &then);
+    void repairSharedNetworkNamespaces(const Containers &containers, const ServiceHashes &hashes,
+        Duration timeout, const ResultCallback &then);
     /// Starts the stopped containers in dependency order. For a project, starts only the services
     /// that `docker compose start` selects.
     void start(const Containers &containers, Duration timeout, const ResultCallback &then);
@@ -110,6 +120,8 @@ private:
         const QList<ChildSpec> &commands, Duration timeout, const std::function<void()> &then);
     [[nodiscard]] ChildSpec containerCreationCommand(
         ImagePolicy images, const QStringList &services) const;
+    void replaceAfterStarting(const QStringList &providers, const QStringList &services,
+        Duration timeout, const ResultCallback &then);
     void queryComposeFileContainerIds(const Containers &all, const std::function<void()> &then);
     void queryIdsFromExtraComposeFiles(const Containers &all, const std::function<void()> &then);
     [[nodiscard]] bool shouldUseCompose(qsizetype containerCount) const;

@@ -48,6 +48,8 @@ ChildSpec localEngineCommand(const QStringList &argv)
         spec.argv = QStringList{u"/bin/sh"_s, u"-c"_s,
             u"case $(timeout 1 systemctl is-active docker.socket docker.service 2>&-) in\n"
             u"active?inactive | active?deactivating) echo docker.service was stopped; exit 1 ;;\n"
+            // If systemd does not answer in time, the PID file shows whether the engine runs.
+            u"'') [ -e /run/docker.pid ] || { echo docker.service is not running; exit 1; } ;;\n"
             u"esac\n"
             u"exec \"$@\""_s,
             u"sh"_s};

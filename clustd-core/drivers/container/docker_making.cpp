@@ -38,14 +38,16 @@ void Docker::createMissingContainers(
             // `compose up` has failed. Compose 2 also fails when it has nothing to create, which is
             // harmless. Detect that case with `compose config`, which lists no services if all of
             // them belong to inactive profiles.
-            queryActiveServices([created, then](const std::optional<QStringList> &active) {
-                then(active == QStringList() ? Result<void>() : created);
+            queryDeclaredServices([created, then](const std::optional<DeclaredServices> &declared) {
+                const auto isActive = [](const DeclaredService &one) { return one.replicas > 0; };
+                then(declared && std::ranges::none_of(*declared, isActive) ? Result<void>()
+                                                                           : created);
             });
         });
 }
 
-void Docker::restoreMissing(
-    const Containers &containers, Duration timeout, const ResultCallback &then)
+void Docker::restoreMissing(const Containers &containers, const ServiceHashes &hashes,
+    Duration timeout, const ResultCallback &then)
 {
     const auto reconnect = [=, this](const Result<void> &created) {
         if (!created)
@@ -54,7 +56,19 @@ void Docker::restoreMissing(
     };
     if (!m_settings.isComposeProject())
         return reconnect({});
-    createMissingContainers(ImagePolicy::PullOrBuild, timeout, reconnect);
+    verifyVariables(containers, hashes, timeout, [=, this](const Result<bool> &isAnyMissing) {
+        if (!isAnyMissing)
+            return then(fail(isAnyMissing.error()));
+        // With `pull_policy: always`, Compose would ask the registry even for an image that it has.
+        // Existing containers need no image at all.
+        const bool needsImages = *isAnyMissing || containers.isEmpty();
+        createMissingContainers(
+            ImagePolicy::LocalOnly, timeout, [=, this](const Result<void> &created) {
+                if (created || !needsImages)
+                    return reconnect({});
+                createMissingContainers(ImagePolicy::PullOrBuild, timeout, reconnect);
+            });
+    });
 }
 
 void Docker::queryRequiredHostResources(
@@ -97,8 +111,8 @@ void Docker::reconnectNetworks(
         });
 }
 
-void Docker::repairSharedNetworkNamespaces(
-    const Containers &containers, Duration timeout, const ResultCallback &then)
+void Docker::repairSharedNetworkNamespaces(const Containers &containers,
+    const ServiceHashes &hashes, Duration timeout, const ResultCallback &then)
 {
     runCommand(projectComposeCommand({u"config"_s}), timeout,
         [=, this](const Result<QStringList> &config) {
@@ -118,14 +132,26 @@ void Docker::repairSharedNetworkNamespaces(
             }
             if (misplaced.isEmpty())
                 return then({});
-            const QStringList recreate{
-                u"up"_s, u"--no-start"_s, u"--no-deps"_s, u"--no-build"_s, u"--force-recreate"_s};
-            runDiscardingOutput(projectComposeCommand(QStringList{u"start"_s} + providers), timeout,
-                [=, this](const Result<void> &started) {
-                    if (!started)
-                        return then(fail(started.error()));
-                    runDiscardingOutput(projectComposeCommand(recreate + misplaced), timeout, then);
-                });
+            const Containers kept = containersWhere(containers,
+                [&](const Container &one) { return !misplaced.contains(one.composeService); });
+            verifyVariables(kept, hashes, timeout, [=, this](const Result<bool> &verified) {
+                if (!verified)
+                    return then(fail(verified.error()));
+                replaceAfterStarting(providers, misplaced, timeout, then);
+            });
+        });
+}
+
+void Docker::replaceAfterStarting(const QStringList &providers, const QStringList &services,
+    Duration timeout, const ResultCallback &then)
+{
+    const QStringList recreate{
+        u"up"_s, u"--no-start"_s, u"--no-deps"_s, u"--no-build"_s, u"--force-recreate"_s};
+    runDiscardingOutput(projectComposeCommand(QStringList{u"start"_s} + providers), timeout,
+        [=, this](const Result<void> &started) {
+            if (!started)
+                return then(started);
+            runDiscardingOutput(projectComposeCommand(recreate + services), timeout, then);
         });
 }
 

@@ -18,11 +18,8 @@ Result<void> OriginalRestartPolicies::record(const Containers &containers)
     QHash<QString, QString> newPolicies;
     QByteArray text;
     for (const Container &one : containers) {
-        // clustd overrides each container's restart policy with "no". If Docker reports "no", keep
-        // the stored policy, so that the override does not replace the user's original.
         QString &policy = newPolicies[one.id];
-        policy = one.restartPolicy == u"no" ? m_policyByContainerId.value(one.id, u"no"_s)
-                                            : one.restartPolicy;
+        policy = one.originalRestartPolicy;
         text += one.id.toUtf8() + ' ' + policy.toUtf8() + '\n';
     }
     if (std::exchange(m_policyByContainerId, newPolicies) == newPolicies && !m_isFileOutdated)

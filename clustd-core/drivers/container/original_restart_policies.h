@@ -14,12 +14,14 @@ class OriginalRestartPolicies
 public:
     OriginalRestartPolicies(const ProcessScope &scope, const QString &driver);
 
-    /// Stores the restart policies of the given containers and forgets all other containers. The
-    /// policies are remembered even if the file cannot be written, and the next call tries again.
+    /// Stores each Container::originalRestartPolicy, and forgets all other containers. The policies
+    /// are remembered even if the file cannot be written, and the next call tries again.
     Result<void> record(const Containers &containers);
+    /// If Docker reports "no", this may be clustd's override, so the stored policy applies.
     [[nodiscard]] QString policyOf(const Container &one) const
     {
-        return m_policyByContainerId.value(one.id, one.restartPolicy);
+        return one.isRestartedByDocker() ? one.restartPolicy
+                                         : m_policyByContainerId.value(one.id, one.restartPolicy);
     }
     [[nodiscard]] QStringList containerIds() const { return m_policyByContainerId.keys(); }
 

@@ -56,7 +56,10 @@ void UpdateWatch::compare(const Result<Containers> &found)
     promise->start();
     m_comparison.setFuture(promise->future());
     QThreadPool::globalInstance()->start([promise, project, files = m_files] {
-        promise->addResult(Comparison(project.compareImages(), project.followFiles(files)));
+        const Comparison comparison(project.compareImages(), project.followFiles(files));
+        promise->addResult(comparison);
+        if (comparison.second.inputs != files.inputs)
+            project.recordReproducibleServices();
         promise->finish();
     });
 }

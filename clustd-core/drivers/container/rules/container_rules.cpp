@@ -16,8 +16,15 @@ constexpr Duration kStableUptimeMin = 10s;
 constexpr Duration kStableUptimeMax = 30s;
 /// A crash loop is remembered across a restart of the driver that takes no longer than this.
 constexpr Duration kCrashLoopMemory = 60s;
-/// A stop that cannot rule out an update assumes that one of this length has just begun.
-constexpr Duration kUnseenUpdateDuration = 60s;
+
+/// Returns true if a Docker command has stopped, paused or unpaused the container.
+bool wasInterrupted(const Container &before, const Container &one)
+{
+    const bool hasExited
+        = !one.isRunning() && (before.isRunning() || one.startedAt != before.startedAt);
+    return (one.wasToldToStop && (!before.wasToldToStop || hasExited))
+        || one.isPaused != before.isPaused;
+}
 
 } // namespace
 
@@ -29,6 +36,7 @@ void ContainerRules::want(const Wanted &wanted)
     m_state.outcomes.clear();
     m_state.updateSeenAt = Instant::min();
     m_state.excusedCheckFailure.clear();
+    m_state.hasCheckFailed = false;
     m_isOnlyCheckLate = false;
 }
 
@@ -39,6 +47,7 @@ void ContainerRules::start(Instant now)
     for (History &history : m_state.history) {
         if (now >= history.changedAt + kCrashLoopMemory)
             history.restarts = 0;
+        history.healings = history.failedStarts = 0;
     }
 }
 
@@ -46,10 +55,6 @@ void ContainerRules::stop(StopKind kind, Duration killAfter, Duration killWithin
 {
     const bool needsList = kind == StopKind::Sweep
         || (kind == StopKind::Graceful && m_state.wanted.goal == Goal::None);
-    if (m_state.troubleSince || now < m_state.updateSeenAt + kReplacementTimeout)
-        m_state.killsStraysUntil = now + kUpdateDurationMax;
-    else if (kind == StopKind::Fence || m_state.wanted.goal == Goal::AwaitRevival)
-        m_state.killsStraysUntil = std::max(m_state.killsStraysUntil, now + kUnseenUpdateDuration);
     for (const Container &one : std::as_const(m_state.containers)) {
         if (m_state.allowsContainers() && one.isRestartedByDocker() && one.startedAt.isValid())
             m_state.startingIds += one.id;
@@ -85,8 +90,6 @@ void ContainerRules::recordKill(const Facts &facts)
 void ContainerRules::recordFacts(const Facts &facts, Instant now)
 {
     Wanted &wanted = m_state.wanted;
-    if (facts.isPaused)
-        m_state.killsStraysUntil = {};
     if (wanted.goal == Goal::Stop && wanted.stopKind == StopKind::Graceful)
         wanted.killAfter = std::max(wanted.killAfter, facts.stopTimeout);
     if (wanted.goal == Goal::Stop && !mutated(Mutation::NewContainerOnlyKilled))
@@ -105,7 +108,9 @@ void ContainerRules::recordFacts(const Facts &facts, Instant now)
     if (m_state.troubleSince && isUpdating(m_state, facts, now)
         && isUpdateProgressing(m_state, facts, now))
         m_state.updateSeenAt = now;
-    m_state.restartTimes.removeIf([&](Instant at) { return now - at >= facts.restarts.within; });
+    for (History &history : m_state.history)
+        history.restartTimes.removeIf(
+            [&](Instant at) { return now - at >= facts.restarts.within; });
 }
 
 void ContainerRules::recordAction(const Decision &decision, const Facts &facts, Instant now)
@@ -129,8 +134,9 @@ void ContainerRules::recordAction(const Decision &decision, const Facts &facts, 
             ++m_state.history[one.id].restarts;
             m_state.history[one.id].changedAt = now;
             if (now >= m_state.countsRestartsFrom && !one.wasToldToStop)
-                m_state.restartTimes += now;
+                m_state.history[one.id].restartTimes += now;
         }
+        m_state.restartingId = decision.ids.first();
         m_state.startingIds += idSet(decision.ids);
         break;
     case Action::RepairNetworkMode:
@@ -148,10 +154,10 @@ void ContainerRules::recordAction(const Decision &decision, const Facts &facts, 
         m_state.countsRestartsFrom = wanted.since + facts.startTimeout;
         break;
     case Action::StopStrays:
-        if (now < m_state.killsStraysUntil)
-            stop(StopKind::Fence, 0s, kKillWithin, now);
-        else
+        if (mutated(Mutation::StraysStoppedGracefully))
             stop(StopKind::Graceful, facts.stopTimeout, kKillWithin, now);
+        else
+            stop(StopKind::Fence, 0s, kKillWithin, now);
         m_state.wanted.strays = decision.text;
         break;
     case Action::ReportSuccess:
@@ -191,6 +197,15 @@ void ContainerRules::recordReply(Action action, const Outcome &outcome, Instant 
     m_state.outcomes[action] = outcome;
     if (action == Action::Stop && outcome.isOk)
         m_state.startingIds -= m_state.stoppingIds;
+    if (action == Action::Restart && !outcome.isOk) {
+        History &history = m_state.history[m_state.restartingId];
+        ++history.failedStarts;
+        history.startError = outcome.why;
+    }
+    if (action == Action::List && !outcome.isOk) {
+        for (History &history : m_state.history)
+            history.failedStarts = 0;
+    }
     if (action == Action::List) {
         m_state.wanted.needsList = false;
         if (m_state.isSupervising() && !m_state.requests[Action::Restart].isPending())
@@ -201,41 +216,86 @@ void ContainerRules::recordReply(Action action, const Outcome &outcome, Instant 
     }
 }
 
-/// Compares a container with the previous list. A change that is neither an exit nor the driver's
-/// own work is a sign of an update.
+/// The Compose files decide a container's kind and policy. Its own policy is unreliable, because an
+/// updater such as Watchtower copies the "no" that clustd has set. It counts only if the files ask
+/// for no restart, because it may then have come from a variable of the operator's shell.
+Containers ContainerRules::withDeclarations(Containers containers) const
+{
+    for (Container &one : containers) {
+        if (one.isOneOff)
+            continue;
+        const DeclaredService declared = m_state.declaredServices.value(one.composeService);
+        if (!declared.restartPolicy.isEmpty() && !mutated(Mutation::DeclaredPolicyIgnored))
+            one.originalRestartPolicy = declared.restartPolicy;
+        one.isJob = declared.isJob && !one.isPermanent() && !mutated(Mutation::DeclaredJobIgnored);
+        // A run that has finished stays finished, even if the container is being removed.
+        const Container before = containerWithId(m_state.containers, one.id);
+        if (before.hasFinished() && before.startedAt == one.startedAt
+            && !mutated(Mutation::FinishIsRevoked))
+            one.wasToldToStop = false;
+    }
+    return containers;
+}
+
+/// Compares a container with the previous list.
 History ContainerRules::updatedHistory(const Container &one, const Facts &facts, Instant now)
 {
     const Container before = containerWithId(m_state.containers, one.id);
     History history = m_state.history.value(one.id);
     const bool hasStarted = one.startedAt != before.startedAt;
     const bool hasExited = !one.isRunning() && (before.isRunning() || hasStarted);
-    const bool isInterrupted = (one.wasToldToStop && (!before.wasToldToStop || hasExited))
-        || one.isPaused != before.isPaused;
     if (hasExited)
         history.stableAfter
             = std::min(kStableUptimeMin + 2 * (now - history.changedAt), kStableUptimeMax);
-    if (hasStarted || hasExited || isInterrupted)
+    if (hasStarted || hasExited || wasInterrupted(before, one))
         history.changedAt = now;
     if (one.hasFinished())
         history.restarts = 0;
     history.hasRun = one.isRunning()
         || (m_state.wasFoundRunning.has_value() && (history.hasRun || hasStarted));
-    if (m_state.isSupervising() && !one.isOneOff && !m_state.startingIds.contains(one.id)
-        && (isInterrupted || (hasStarted && !before.hasFinished()))) {
-        m_state.updateSeenAt = now;
-        m_state.countsRestartsFrom = now + facts.startTimeout;
+    if (!m_state.hasCheckFailed && (one.healthStatus.isEmpty() || one.healthStatus == u"healthy"))
+        history.healings = 0;
+    if (m_state.isSupervising() && !one.isOneOff && !m_state.startingIds.contains(one.id))
+        recordForeignChange(one, history, facts, now);
+    if (hasStarted) {
+        history.failedStarts = 0;
+        history.predatesUpdate = false;
     }
     return history;
 }
 
-void ContainerRules::recordList(const Containers &containers, const Facts &facts, Instant now)
+/// A stop or start by another program is a sign of an update, unless the container was failing. A
+/// healer such as autoheal repeats such restarts for ever, so they must not excuse the failure.
+void ContainerRules::recordForeignChange(
+    const Container &one, History &history, const Facts &facts, Instant now)
 {
+    const Container before = containerWithId(m_state.containers, one.id);
+    const bool hasStarted = one.startedAt != before.startedAt && !before.hasFinished();
+    // Compose also stops and starts the containers that depend on a replaced one.
+    const bool isPartOfUpdate = !before.startedAt.isValid()
+        || (history.predatesUpdate && isUpdating(m_state, facts, now)
+            && !mutated(Mutation::UpdateIsHealing));
+    if (hasStarted && !isPartOfUpdate && (one.failsHealthCheck() || m_state.hasCheckFailed))
+        ++history.healings;
+    const bool isHealing = !isPartOfUpdate && (one.failsHealthCheck() || history.healings > 0)
+        && !mutated(Mutation::HealingIsUpdate);
+    if (!isHealing && (hasStarted || wasInterrupted(before, one))) {
+        m_state.updateSeenAt = now;
+        m_state.countsRestartsFrom = now + facts.startTimeout;
+    }
+}
+
+void ContainerRules::recordList(const Containers &listed, const Facts &facts, Instant now)
+{
+    const Containers containers = withDeclarations(listed);
     const Containers services = withoutOneOffContainers(containers);
     if (idsOf(services) != idsOf(withoutOneOffContainers(m_state.containers))) {
         m_state.areServicesOutdated = true;
         m_state.requests.forget(Action::PublishPlan);
         if (m_state.isSupervising())
             m_state.updateSeenAt = now;
+        for (History &history : m_state.history)
+            history.predatesUpdate = true;
     }
     QHash<QString, History> history;
     for (const Container &one : containers)
@@ -255,22 +315,30 @@ void ContainerRules::recordList(const Containers &containers, const Facts &facts
             = runningContainersOf(containersOf(services, one.composeService)).size();
         qsizetype &replicas = m_state.expectedServices[one.composeService];
         replicas = std::max({replicas, running, qsizetype(1)});
-        if (one.hasFinished())
+        if (one.hasFinished() || one.isJob)
             m_state.expectedServices.remove(one.composeService);
     }
     recordReply(Action::List, Outcome::ok(), now);
 }
 
-void ContainerRules::recordServices(const std::optional<QStringList> &active, Instant now)
+void ContainerRules::recordServices(const std::optional<DeclaredServices> &declared, Instant now)
 {
-    m_state.activeServices = active;
+    m_state.activeServices.reset();
+    if (declared) {
+        m_state.declaredServices = *declared;
+        m_state.containers = withDeclarations(m_state.containers);
+        m_state.activeServices.emplace();
+        for (const auto &[name, service] : declared->asKeyValueRange())
+            *m_state.activeServices += QStringList(service.replicas, name);
+    }
     // What the operator has removed is not expected again merely because it returns to the files.
-    const QStringList expected = active ? m_state.expectedServices.keys() : QStringList();
+    const QStringList expected = declared ? m_state.expectedServices.keys() : QStringList();
     for (const QString &service : expected) {
+        const Containers containers = containersOf(m_state.containers, service);
         qsizetype &replicas = m_state.expectedServices[service];
-        replicas = std::min(replicas,
-            std::max(active->count(service), containersOf(m_state.containers, service).size()));
-        if (replicas == 0)
+        replicas = std::min(
+            replicas, std::max(m_state.activeServices->count(service), containers.size()));
+        if (replicas == 0 || containers.value(0).isJob)
             m_state.expectedServices.remove(service);
     }
     recordReply(Action::ReadServices, Outcome::ok(), now);
@@ -283,6 +351,7 @@ Outcome ContainerRules::recordCheck(const Outcome &outcome, const Facts &facts, 
         && now < m_state.countsRestartsFrom
         && now < m_state.troubleSince.value_or(now) + kUpdateDurationMax;
     const bool isExcused = !outcome.isOk && (isStillStarting || isUpdating(m_state, facts, now));
+    m_state.hasCheckFailed = !outcome.isOk;
     m_state.excusedCheckFailure = isExcused ? outcome.why : QString();
     return isExcused ? Outcome::ok() : outcome;
 }

@@ -22,8 +22,8 @@ public:
     /// The owner must drop a reply for which this returns false.
     [[nodiscard]] bool isAwaited(Action action, RequestId id) const;
     void recordReply(Action action, const Outcome &outcome, Instant now);
-    void recordList(const Containers &containers, const Facts &facts, Instant now);
-    void recordServices(const std::optional<QStringList> &active, Instant now);
+    void recordList(const Containers &listed, const Facts &facts, Instant now);
+    void recordServices(const std::optional<DeclaredServices> &declared, Instant now);
     /// Call this before a kill. Docker undoes it if a container still has its restart policy.
     void recordKill(const Facts &facts);
     void requestList() { m_state.isListOutdated = true; }
@@ -34,7 +34,10 @@ private:
     void want(const Wanted &wanted);
     void recordFacts(const Facts &facts, Instant now);
     void recordAction(const Decision &decision, const Facts &facts, Instant now);
-    History updatedHistory(const Container &one, const Facts &facts, Instant now);
+    [[nodiscard]] Containers withDeclarations(Containers containers) const;
+    [[nodiscard]] History updatedHistory(const Container &one, const Facts &facts, Instant now);
+    void recordForeignChange(
+        const Container &one, History &history, const Facts &facts, Instant now);
 
     State m_state;
     bool m_isOnlyCheckLate = false; ///< The start has timed out while the containers were running.

@@ -21,6 +21,8 @@ constexpr Duration kTroubleListInterval = 2s;
 constexpr Duration kEngineRestartTimeout = 5s;
 /// Compose gives up when a dependency exits. If that has a restart policy, Compose is asked again.
 constexpr int kStartAttemptsMax = 3;
+/// The driver fails if a container is still failing after a healer has restarted it so often.
+constexpr int kHealingsMax = 2;
 /// A preflight check holds the project's lock while it creates containers.
 constexpr Duration kProjectLockTimeout = 20s;
 /// Docker uses the same delay. It also lets the new fence plan reach the guard.
@@ -205,58 +207,126 @@ struct Decider
         if (isCounted) {
             const QString limit = QString::number(facts.restarts.count);
             const QString period = spanText(facts.restarts.within);
-            if (state.restartTimes.size() >= facts.restarts.count)
+            qsizetype count = history.restartTimes.size();
+            if (mutated(Mutation::RestartsCountedPerProject)) {
+                for (const History &other : state.history)
+                    count += other.restartTimes.size();
+            }
+            if (count >= facts.restarts.count)
                 return failure(
                     u"%1, more than %2 times within %3"_s.arg(exitText(one), limit, period));
-            text += u" (restart %1 of %2 within %3)"_s.arg(state.restartTimes.size() + 1)
-                        .arg(limit, period);
+            text += u" (restart %1 of %2 within %3)"_s.arg(count + 1).arg(limit, period);
         }
         return Decision{Action::Restart, {one.id}, text};
     }
 
-    [[nodiscard]] Step supervise() const
+    [[nodiscard]] bool isAnyAbsent() const
     {
-        const bool isUpdate = isUpdating(state, facts, now);
-        if (list.hasFailed() && hasUnlistedExit(state, facts)
-            && (facts.aliveIds.isEmpty() || now >= *state.troubleSince + facts.startTimeout))
-            return failure(u"the containers have ended, and Docker does not respond"_s);
-        if (list.hasFailed() && state.troubleSince && !isUpdate && !hasUnlistedExit(state, facts))
-            return failure(troubleOf(state, facts) + u", and Docker does not respond"_s);
-        if (!list.hasSucceeded() || requests[Action::Restart].isPending())
-            return {};
-
-        const bool isAnyAbsent = !missingServices(state).isEmpty()
+        return !missingServices(state).isEmpty()
             || !containersIn(state, Condition::NotStarted).isEmpty();
-        const bool hasFailed = !containersIn(state, Condition::Failed).isEmpty();
-        Containers crashed = containersIn(state, Condition::Crashed);
-        crashed.removeIf([this](const Container &one) { return isHeldBack(state, one); });
-        const Containers stopped = containersIn(state, Condition::Stopped);
-        const bool isAbandoned = !isAnyAbsent && !hasFailed && crashed.isEmpty()
-            && now >= state.updateSeenAt + kReplacementTimeout;
-        for (const Container &one : isAbandoned ? stopped : crashed) {
+    }
+
+    /// Returns the crashed containers whose dependencies allow a restart.
+    [[nodiscard]] Containers restartableContainers() const
+    {
+        return containersWhere(containersIn(state, Condition::Crashed),
+            [this](const Container &one) { return !isHeldBack(state, one); });
+    }
+
+    /// Without a list, only the kernel and the earlier lists can show a failure.
+    [[nodiscard]] Step reportFailureWithoutDocker() const
+    {
+        if (!hasUnlistedExit(state, facts))
+            return state.troubleSince && !isUpdating(state, facts, now)
+                ? failure(troubleOf(state, facts) + u", and Docker does not respond"_s)
+                : Step();
+        if (facts.aliveIds.isEmpty() || now >= *state.troubleSince + facts.startTimeout)
+            return failure(u"the containers have ended, and Docker does not respond"_s);
+        return {};
+    }
+
+    /// Reports a container that neither the driver's restarts nor those of a healer have repaired.
+    [[nodiscard]] Step reportFailedRestarts() const
+    {
+        if (isUpdating(state, facts, now))
+            return {};
+        for (const Container &one : state.containers) {
+            if (!one.isRunning() && conditionOf(state, one) != Condition::Fine
+                && state.history[one.id].failedStarts >= kStartAttemptsMax
+                && !mutated(Mutation::FailedStartIgnored))
+                return failure(u"Docker cannot start %1: %2"_s.arg(
+                    one.name, state.history[one.id].startError));
+        }
+        if (const Containers unhealed = unhealedContainers(state, kHealingsMax);
+            !unhealed.isEmpty())
+            return failure(
+                u"%1 still fails its healthcheck, although another program keeps restarting it"_s
+                    .arg(unhealed.first().name));
+        return {};
+    }
+
+    /// Applies the restart policies, and undoes a stop that no update has followed.
+    [[nodiscard]] Step restartExited() const
+    {
+        Containers exited = restartableContainers();
+        if (exited.isEmpty() && !isAnyAbsent() && containersIn(state, Condition::Failed).isEmpty())
+            exited = containersWhere(
+                containersIn(state, Condition::Stopped), [this](const Container &one) {
+                    const History history = state.history[one.id];
+                    // The stop of a failing container is no sign of an update, but gets this time.
+                    return now >= state.updateSeenAt + kReplacementTimeout
+                        && (history.restarts > 0 || now >= history.changedAt + kReplacementTimeout);
+                });
+        for (const Container &one : std::as_const(exited)) {
             if (Step step = restart(one))
                 return step;
         }
-        const Containers stale = containersWithStaleNamespaces(state.containers);
-        if (!stale.isEmpty() && !facts.isPaused && facts.isLeaseHeld
-            && isDue(Action::Restart, kDockerRetryInterval))
-            return Decision{Action::Restart, idsOf(stale),
-                u"%1 shares the network of another container, which was started again -> "
-                u"restarted, too"_s.arg(joinContainerNames(stale))};
+        return {};
+    }
 
-        // The operator may have removed the absent service from the files.
-        if (isAnyAbsent && facts.isProject && isDue(Action::ReadServices, kListInterval))
-            return Decision{Action::ReadServices};
-        if (isUpdate || requests[Action::ReadServices].isPending())
+    [[nodiscard]] Step restartStaleNamespaces() const
+    {
+        const Containers stale = containersWithStaleNamespaces(state.containers);
+        if (stale.isEmpty() || facts.isPaused || !facts.isLeaseHeld
+            || !isDue(Action::Restart, kDockerRetryInterval))
             return {};
-        const bool isStuck = crashed.isEmpty() && !hasUnlistedExit(state, facts)
+        return Decision{Action::Restart, idsOf(stale),
+            u"%1 shares the network of another container, which was started again -> "
+            u"restarted, too"_s.arg(joinContainerNames(stale))};
+    }
+
+    /// Reports trouble that no restart of a single container and no update is going to end.
+    [[nodiscard]] Step reportLastingTrouble() const
+    {
+        // The operator may have removed the absent service from the files.
+        if (isAnyAbsent() && facts.isProject && isDue(Action::ReadServices, kListInterval))
+            return Decision{Action::ReadServices};
+        if (isUpdating(state, facts, now) || requests[Action::ReadServices].isPending())
+            return {};
+        const bool isRestarting = !restartableContainers().isEmpty();
+        const bool hasFailed = !containersIn(state, Condition::Failed).isEmpty();
+        const bool isStuck = !isRestarting && !hasUnlistedExit(state, facts)
             && state.excusedCheckFailure.isEmpty()
             && now
                 >= state.troubleSince.value_or(now) + std::max(facts.startTimeout, kListInterval);
-        const bool isOver = crashed.isEmpty() && stopped.isEmpty()
+        const bool isOver = !isRestarting && containersIn(state, Condition::Stopped).isEmpty()
             && runningContainersOf(withoutOneOffContainers(state.containers)).isEmpty();
-        return isAnyAbsent || hasFailed || isStuck || isOver ? failure(troubleOf(state, facts))
-                                                             : Step();
+        return isAnyAbsent() || hasFailed || isStuck || isOver ? failure(troubleOf(state, facts))
+                                                               : Step();
+    }
+
+    [[nodiscard]] Step supervise() const
+    {
+        if (list.hasFailed())
+            return reportFailureWithoutDocker();
+        if (!list.hasSucceeded() || requests[Action::Restart].isPending())
+            return {};
+        for (const auto part : {&Decider::reportFailedRestarts, &Decider::restartExited,
+                 &Decider::restartStaleNamespaces, &Decider::reportLastingTrouble}) {
+            if (Step step = (this->*part)())
+                return step;
+        }
+        return {};
     }
 
     [[nodiscard]] Step awaitReady() const
@@ -363,10 +433,10 @@ Duration decisionInterval(const State &state)
     return isStarting ? kStartPollInterval : kProcessPollInterval;
 }
 
-bool needsUnlistedContainers(const State &state, bool isAnyAlive, Instant now)
+bool needsUnlistedContainers(const State &state, bool isAnyAlive)
 {
     if (state.wanted.goal != Goal::Stop)
-        return state.wanted.goal == Goal::KeepDown && now < state.killsStraysUntil;
+        return state.wanted.goal == Goal::KeepDown && !mutated(Mutation::StraysAwaitList);
     return (!isAnyAlive || state.requests[Action::Terminate].isSent())
         && !mutated(Mutation::UnlistedIgnored);
 }

@@ -9,7 +9,7 @@ namespace clustd::drivers::container_rules {
 /// Returns how soon decide() must be called again if nothing happens.
 [[nodiscard]] Duration decisionInterval(const State &state);
 /// Returns true if Facts::aliveIds must include unlisted containers, which takes a search.
-[[nodiscard]] bool needsUnlistedContainers(const State &state, bool isAnyAlive, Instant now);
+[[nodiscard]] bool needsUnlistedContainers(const State &state, bool isAnyAlive);
 /// Returns true if Docker could start a container after the guard has killed the processes.
 [[nodiscard]] bool mayDockerStartContainer(const State &state);
 

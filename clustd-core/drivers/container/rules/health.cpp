@@ -96,6 +96,28 @@ bool hasUnlistedExit(const State &state, const Facts &facts)
     });
 }
 
+bool hasUnlistedStart(const State &state, const Facts &facts)
+{
+    return !idSet(idsOf(runningContainersOf(state.containers))).contains(idSet(facts.aliveIds))
+        && !mutated(Mutation::SuspensionIgnoresStrays);
+}
+
+Containers unhealthyContainers(const State &state)
+{
+    return containersWhere(state.containers, [](const Container &one) {
+        return one.isRunning() && one.healthStatus == u"unhealthy"
+            && (!one.isOneOff || mutated(Mutation::OneOffHealthCounts));
+    });
+}
+
+Containers unhealedContainers(const State &state, int healings)
+{
+    return containersWhere(state.containers, [&](const Container &one) {
+        return one.isRunning() && one.failsHealthCheck()
+            && state.history[one.id].healings >= healings && !mutated(Mutation::HealingIgnored);
+    });
+}
+
 bool hasCrashLoop(const State &state)
 {
     return !loopingContainers(state).isEmpty();
@@ -121,6 +143,9 @@ QString troubleOf(const State &state, const Facts &facts)
         return idle.first().name + u" has not been started"_s;
     if (const Containers paused = containersIn(state, Condition::Paused); !paused.isEmpty())
         return paused.first().name + u" is paused"_s;
+    if (const Containers unhealed = unhealedContainers(state, 1); !unhealed.isEmpty())
+        return unhealed.first().name
+            + u" still fails its healthcheck after a restart by another program"_s;
     if (const QStringList missing = missingServices(state); !missing.isEmpty())
         return u"the service %1 lacks a container"_s.arg(missing.first());
     if (runningContainersOf(services).isEmpty())
@@ -138,6 +163,8 @@ bool isUpdating(const State &state, const Facts &facts, Instant now)
 bool isUpdateProgressing(const State &state, const Facts &facts, Instant now)
 {
     const auto isBusy = [&](const Container &one) {
+        if (state.history[one.id].healings > 0)
+            return false;
         const Instant since = state.history[one.id].changedAt;
         const bool isStopping = one.wasToldToStop
             && now < since + one.stopGracePeriod.value_or(kDockerStopGracePeriod);
@@ -170,6 +197,14 @@ QString alarmText(const State &state, const Facts &facts, Instant now)
     if (now < state.troubleSince.value_or(now) + kAlarmDelay)
         return {};
     return troubleOf(state, facts) + u"; unless an update is in progress, see 'docker ps -a'"_s;
+}
+
+QString secondCopyText(const State &state, const Facts &facts)
+{
+    if (state.wanted.goal != Goal::KeepDown || !facts.isPaused || facts.aliveIds.isEmpty())
+        return {};
+    return u"containers of %1 were started outside clustd, and run until the pause ends"_s.arg(
+        facts.subject);
 }
 
 } // namespace clustd::drivers::container_rules

@@ -26,6 +26,13 @@ enum class Condition {
 /// Returns true if a `depends_on` condition of the container is not met.
 [[nodiscard]] bool isHeldBack(const State &state, const Container &one);
 [[nodiscard]] bool hasUnlistedExit(const State &state, const Facts &facts);
+/// Returns true if a container has a process, although the last list did not show it as running.
+[[nodiscard]] bool hasUnlistedStart(const State &state, const Facts &facts);
+/// Returns the running containers that Docker calls unhealthy. One-off containers are omitted,
+/// because they inherit the health check of a service whose command they do not run.
+[[nodiscard]] Containers unhealthyContainers(const State &state);
+/// Returns the containers that still fail their health check after so many restarts by a healer.
+[[nodiscard]] Containers unhealedContainers(const State &state, int healings);
 [[nodiscard]] bool hasCrashLoop(const State &state);
 [[nodiscard]] QString exitText(const Container &one);
 /// Returns how the project differs from its declaration; empty if it does not.
@@ -37,5 +44,7 @@ enum class Condition {
 [[nodiscard]] bool isSteady(const State &state, const Facts &facts, Instant now);
 /// Returns the text of the alarm `container-down`; empty if there is no reason for it.
 [[nodiscard]] QString alarmText(const State &state, const Facts &facts, Instant now);
+/// Returns the text of the alarm `second-copy`; empty if there is no reason for it.
+[[nodiscard]] QString secondCopyText(const State &state, const Facts &facts);
 
 } // namespace clustd::drivers::container_rules

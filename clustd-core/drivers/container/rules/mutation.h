@@ -18,6 +18,18 @@ enum class Mutation {
     NewContainerOnlyKilled,
     UnlistedIgnored,
     NeverKills,
+    StraysStoppedGracefully,
+    StraysAwaitList,
+    SuspensionIgnoresStrays,
+    DeclaredPolicyIgnored,
+    DeclaredJobIgnored,
+    FinishIsRevoked,
+    OneOffHealthCounts,
+    HealingIsUpdate,
+    HealingIgnored,
+    UpdateIsHealing,
+    RestartsCountedPerProject,
+    FailedStartIgnored,
     kCount
 };
 

@@ -96,6 +96,12 @@ struct History
     Instant changedAt{}; ///< When it last started, exited or was told to stop.
     int restarts = 0; ///< Since it last ran for `stableAfter`.
     Duration stableAfter{};
+    QList<Instant> restartTimes; ///< The counted restarts within RestartLimit::within.
+    int failedStarts = 0; ///< Consecutive failures of Action::Restart while Docker responded.
+    QString startError; ///< Docker's reason for the last of these failures.
+    /// How often another program has restarted the failing container since it last worked.
+    int healings = 0;
+    bool predatesUpdate = false; ///< A container was created or removed since this one started.
 };
 
 struct State
@@ -108,20 +114,20 @@ struct State
     bool isListOutdated = false;
     /// The service of each container that `docker compose up` would start, if Compose can tell.
     std::optional<QStringList> activeServices;
+    DeclaredServices declaredServices; ///< From the last time that Compose could read the files.
     bool areServicesOutdated = true;
     /// The services that have run here and have not finished their work, with their replicas.
     QHash<QString, qsizetype> expectedServices;
     /// Docker may still start these containers, on request or because of their restart policy.
     QSet<QString> startingIds;
     QSet<QString> stoppingIds; ///< The containers of the latest Action::Stop.
+    QString restartingId; ///< The first container of the latest Action::Restart.
     std::optional<bool> wasFoundRunning; ///< Set by the first list of a start.
     Instant updateSeenAt = Instant::min(); ///< The latest sign of a change by an operator.
     std::optional<Instant> troubleSince; ///< See troubleOf().
     QString excusedCheckFailure;
-    /// An interrupted update goes on starting containers. Until this time, they are killed at once.
-    Instant killsStraysUntil{};
+    bool hasCheckFailed = false; ///< The result of the latest check, even if it was excused.
     Instant countsRestartsFrom{}; ///< A new container may fail until its dependencies are ready.
-    QList<Instant> restartTimes; ///< The counted restarts within RestartLimit::within.
 
     [[nodiscard]] bool allowsContainers() const
     {

@@ -1,5 +1,6 @@
 clustd_test(NAME tst_container_updates LABEL unit SOURCES tst_container_updates.cpp LIBS clustd_config)
-clustd_test(NAME tst_container_driver LABEL unit SHARDS 3 SOURCES tst_container_driver.cpp LIBS clustd_config)
+clustd_test(NAME tst_container_driver LABEL unit SHARDS 3 SOURCES tst_container_driver.cpp container_fixture.h LIBS clustd_config)
+clustd_test(NAME tst_compose_files LABEL unit SHARDS 2 SOURCES tst_compose_files.cpp container_fixture.h LIBS clustd_config)
 target_compile_definitions(${CLUSTD_TEST_PROGRAM} PRIVATE CLUSTD_FAKE_DOCKER="${CMAKE_CURRENT_SOURCE_DIR}/docker")
 
 # The rules are compiled again, with the faults of mutation.h switchable.

@@ -36,14 +36,41 @@ public:
     Duration healthDelay;
     Duration stopDuration;
     int migrations = 0;
+    bool isWebSick = false; ///< `web` runs, but fails its health check.
+    bool isDiskFull = false; ///< No container can start.
+    bool isMigrationAwaited = true; ///< If false, only its exit shows that `migrate` is a job.
+    /// If set, `web` has a health check, which fails for this time after each start.
+    std::optional<Duration> webHealthDelay;
     Task onEvent = [] {};
 
     [[nodiscard]] const drivers::Containers &containers() const { return m_containers; }
+    /// What `docker inspect` shows: neither a service's kind, nor a policy that has been replaced.
+    [[nodiscard]] drivers::Containers inspect() const
+    {
+        drivers::Containers found = m_containers;
+        for (Container &one : found) {
+            one.originalRestartPolicy = m_firstPolicies[one.id];
+            one.wasToldToStop |= m_vanishing.contains(one.id);
+        }
+        return found;
+    }
+    /// What `docker compose config` shows.
+    [[nodiscard]] drivers::DeclaredServices declarations() const
+    {
+        drivers::DeclaredServices declared;
+        for (const QString &service : services) {
+            const QString policy = policyOf(service);
+            declared[service] = {int(services.count(service)), policy == u"no" ? QString() : policy,
+                service == u"migrate" && isMigrationAwaited};
+        }
+        return declared;
+    }
     [[nodiscard]] QString idOf(const QString &service) const { return of(service).id; }
     [[nodiscard]] bool isServing() const
     {
         const QString web = QStringLiteral("web");
-        return !services.contains(web) || (of(web).isRunning() && of(web).pid != m_crashingPid);
+        return !services.contains(web)
+            || (of(web).isRunning() && of(web).pid != m_crashingPid && !isWebSick);
     }
     [[nodiscard]] bool isDown() const
     {
@@ -52,8 +79,8 @@ public:
     [[nodiscard]] bool isHeldBack(const QString &id) const
     {
         const QStringList needed = containerWithId(m_containers, id).source.dependsOn.keys();
-        return std::ranges::any_of(
-            needed, [this](const QString &service) { return !isReady(service); });
+        return std::ranges::any_of(needed,
+            [this](const QString &service) { return !isReady(service) && !isPruned(service); });
     }
 
     void hang(Duration span) { m_busyUntil = std::max(m_busyUntil, m_world.now() + span); }
@@ -99,12 +126,18 @@ public:
         if (!one || one->isRunning())
             return one != nullptr;
         one->wasToldToStop = false;
+        if (isDiskFull)
+            return false;
         if (one->composeService == u"web" && defect == Defect::WebCannotStart) {
             one->exitCode = 127;
             return false;
         }
         one->pid = ++m_serial;
         one->startedAt = QDateTime::fromSecsSinceEpoch(m_serial).toUTC();
+        if (one->composeService == u"web" && webHealthDelay) {
+            one->healthStatus = QStringLiteral("starting");
+            probe(*one, m_world.now() + *webHealthDelay, 0);
+        }
         if (one->composeService == u"db") {
             one->healthStatus = QStringLiteral("starting");
             whileRunning(*one, healthDelay,
@@ -137,6 +170,65 @@ public:
     {
         for (const QString &id : ids)
             exit(*find(id), 137);
+    }
+
+    /// The application ends itself with exit code 0, so that its restart policy starts it again.
+    void quit(const QString &id) { exit(*find(id), 0); }
+
+    /// Replaces a container as Watchtower does, which copies the policy that it finds.
+    void replaceByCopy(const QString &service)
+    {
+        stop({idOf(service)}, stopDuration, [=, this] {
+            const Container old = of(service);
+            remove(old.id);
+            serve([=, this] {
+                create(service);
+                m_firstPolicies[idOf(service)] = m_containers.last().restartPolicy
+                    = old.restartPolicy;
+                start(idOf(service));
+            });
+        });
+    }
+    void restart(const QString &id)
+    {
+        stop({id}, std::min<Duration>(stopDuration, Milliseconds(2000)), [=, this] { start(id); });
+    }
+    /// Restarts unhealthy containers every five seconds, as autoheal does.
+    void runHealer()
+    {
+        if (const Container web = of(QStringLiteral("web"));
+            web.isRunning() && web.healthStatus == u"unhealthy")
+            restart(web.id);
+        m_world.after(Milliseconds(5000), [this] { runHealer(); });
+    }
+    /// Removes the stopped containers. A list that overlaps this finds no record for them.
+    void prune()
+    {
+        for (const Container &one : std::as_const(m_containers)) {
+            if (one.isRunning())
+                continue;
+            m_vanishing += one.id;
+            m_world.after(m_world.upTo(Milliseconds(1000)), [this, id = one.id] { remove(id); });
+        }
+        onEvent();
+    }
+    /// `docker compose run --rm web`: the job inherits a health check that it cannot pass.
+    /// @param then is told whether the job has run to its end
+    void runOneOff(Duration span, const Reply &then)
+    {
+        create(QStringLiteral("web"));
+        Container &job = m_containers.last();
+        job.isOneOff = job.hasLastHealthCheckFailed = true;
+        m_firstPolicies[job.id] = job.restartPolicy = job.originalRestartPolicy
+            = QStringLiteral("no");
+        job.pid = ++m_serial;
+        job.startedAt = QDateTime::fromSecsSinceEpoch(m_serial).toUTC();
+        job.healthStatus = QStringLiteral("unhealthy");
+        changed("start", job.id);
+        m_world.after(span, [this, then, id = job.id] {
+            then(find(id)->isRunning());
+            remove(id);
+        });
     }
 
     void composeStartForDriver(const Reply &reply) { composeStart(0, m_driverCommand, reply); }
@@ -181,6 +273,14 @@ private:
         const Container one = of(service);
         return one.hasFinished() || (one.isRunning() && one.healthStatus == u"healthy");
     }
+    [[nodiscard]] bool isPruned(const QString &service) const
+    {
+        return idOf(service).isEmpty() && !m_vanishing.isEmpty();
+    }
+    [[nodiscard]] QString policyOf(const QString &service) const
+    {
+        return service == u"db" || service == u"web" ? QStringLiteral("always") : m_jobPolicy;
+    }
     Container *find(const QString &id)
     {
         const auto found = std::find_if(m_containers.begin(), m_containers.end(),
@@ -198,9 +298,7 @@ private:
         Container one;
         one.id = one.name = service + QString::number(++m_serial);
         one.composeService = service;
-        const bool isServer = service == u"db" || service == u"web";
-        one.restartPolicy = one.originalRestartPolicy
-            = isServer ? QStringLiteral("always") : m_jobPolicy;
+        m_firstPolicies[one.id] = one.restartPolicy = one.originalRestartPolicy = policyOf(service);
         if (service != u"db")
             one.source.dependsOn[services.at(0)] = QStringLiteral("service_healthy");
         if (service == u"web")
@@ -215,6 +313,20 @@ private:
         m_world.after(delay, [this, then, id = one.id, pid = one.pid] {
             if (Container *same = find(id); same && same->pid == pid)
                 then(*same);
+        });
+    }
+    /// Checks `web` every four seconds. Three failures after its start period make it unhealthy.
+    void probe(const Container &one, Instant readyAt, int failures)
+    {
+        whileRunning(one, Milliseconds(4000), [=, this](Container &web) {
+            const bool isReady = m_world.now() >= readyAt;
+            const int count = isWebSick && isReady ? failures + 1 : 0;
+            web.hasLastHealthCheckFailed = isWebSick || !isReady;
+            if (!web.hasLastHealthCheckFailed)
+                web.healthStatus = QStringLiteral("healthy");
+            else if (count >= 3)
+                web.healthStatus = QStringLiteral("unhealthy");
+            probe(web, readyAt, count);
         });
     }
     void exitAfter(const Container &one, Duration delay, int code)
@@ -257,6 +369,8 @@ private:
     const QString m_jobPolicy;
     drivers::Containers m_containers;
     QSet<QString> m_restarting; ///< Docker is about to apply the restart policy of these.
+    QSet<QString> m_vanishing; ///< A prune has deleted the records of these.
+    QHash<QString, QString> m_firstPolicies; ///< The policy with which each container was created.
     Instant m_busyUntil{};
     int m_serial = 0;
     int m_driverCommand = 0;

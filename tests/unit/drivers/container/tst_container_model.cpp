@@ -1,5 +1,6 @@
 // Do the container driver's rules keep their promises against a model of Docker and Compose, with
 // lost events, late replies, a hung engine, and updates that succeed, fail or are interrupted?
+// Other programs act too: an updater, a healer, a pruner and a one-off job.
 
 #include "drivers/container/rules/container_rules.h"
 #include "drivers/container/rules/mutation.h"
@@ -40,6 +41,27 @@ public:
     {
         return goal() == Goal::KeepUp
             && alarmText(m_rules.state(), facts(), m_world.now()).isEmpty();
+    }
+    [[nodiscard]] QString endReason() const { return m_endReason; }
+    /// Checks the health every ten seconds, as the driver chain does.
+    void runChecks()
+    {
+        const bool isHealthy = unhealthyContainers(m_rules.state()).isEmpty();
+        const Outcome outcome = isHealthy ? Outcome::ok() : Outcome::failed(u"unhealthy"_s);
+        if (goal() == Goal::KeepUp && !m_rules.recordCheck(outcome, facts(), m_world.now()).isOk)
+            m_hasEnded = true;
+        m_world.after(10s, [this] { runChecks(); });
+    }
+    /// Blocks the driver, as a suspension does. Returns true if a container has ended it early.
+    bool suspendFor(Duration span)
+    {
+        m_isSuspended = true;
+        for (Duration waited{}; waited < span && m_isSuspended; waited += 250ms) {
+            m_world.runFor(250ms);
+            track(m_docker.containers());
+            m_isSuspended = !hasUnlistedStart(m_rules.state(), facts());
+        }
+        return !std::exchange(m_isSuspended, false);
     }
     void beginStart()
     {
@@ -94,10 +116,9 @@ private:
 
     void advance()
     {
-        for (int step = 0; m_world.violation().empty(); ++step) {
+        for (int step = 0; m_world.violation().empty() && !m_isSuspended; ++step) {
             m_world.require(step < 20, "the rules come to rest");
-            if (needsUnlistedContainers(
-                    m_rules.state(), !facts().aliveIds.isEmpty(), m_world.now()))
+            if (needsUnlistedContainers(m_rules.state(), !facts().aliveIds.isEmpty()))
                 track(m_docker.containers());
             const Decision decision = m_rules.next(facts(), m_world.now());
             if (decision.action == Action::Wait)
@@ -113,13 +134,18 @@ private:
             });
     }
 
+    void whenAwake(Duration delay, const ModelWorld::Task &task)
+    {
+        m_world.after(delay, [=, this] { m_isSuspended ? whenAwake(250ms, task) : task(); });
+    }
+
     void execute(const Decision &decision)
     {
         const Action action = decision.action;
         const QStringList ids = decision.ids;
         const auto deliver = [this, action, id = m_rules.state().requests[action].id](
                                  Duration delay, const ModelWorld::Task &record) {
-            m_world.after(delay, [=, this] {
+            whenAwake(delay, [=, this] {
                 if (!m_rules.isAwaited(action, id))
                     return;
                 record();
@@ -129,7 +155,8 @@ private:
         const Duration latency = m_world.delay(100ms, 1s);
         const auto replyAfter = [=, this](Duration delay, bool isOk) {
             deliver(delay, [=, this] {
-                m_rules.recordReply(action, {isOk, {}, {}}, m_world.now());
+                m_rules.recordReply(
+                    action, {isOk, isOk ? QString() : u"refused"_s, {}}, m_world.now());
             });
         };
         const auto reply = [=](bool isOk) { replyAfter(latency, isOk); };
@@ -137,14 +164,14 @@ private:
         case Action::List:
             replyAfter(5s, false);
             return m_docker.serve([=, this] {
-                deliver(latency, [this, found = m_docker.containers()] {
+                deliver(latency, [this, found = m_docker.inspect()] {
                     track(found);
                     m_rules.recordList(found, facts(), m_world.now());
                 });
             });
         case Action::ReadServices:
-            return deliver(latency, [this, active = m_docker.services] {
-                m_rules.recordServices(active, m_world.now());
+            return deliver(latency, [this, declared = m_docker.declarations()] {
+                m_rules.recordServices(declared, m_world.now());
             });
         case Action::DisablePolicies:
             return m_docker.serve([=, this] { reply(m_docker.disablePolicies(ids)); });
@@ -182,6 +209,7 @@ private:
             return m_docker.cancelDriverCommands();
         case Action::ReportEnded:
             m_hasEnded = true;
+            m_endReason = decision.text;
             return;
         case Action::Wait:
         case Action::RepairNetworkMode:
@@ -202,6 +230,8 @@ private:
     QStringList m_plannedIds;
     std::optional<Action> m_report;
     bool m_hasEnded = false;
+    QString m_endReason;
+    bool m_isSuspended = false;
     int m_timer = 0;
 };
 
@@ -212,10 +242,14 @@ struct Story
     DockerModel docker{world};
     ModelDriver driver{world, docker};
     Instant servedAt{};
+    QString webId = {};
 
     void watchAsClient()
     {
-        if (docker.isServing())
+        // The first run of a new container looks like a recovery, even if it then crashes.
+        const Container web = containerWithId(docker.containers(), docker.idOf(u"web"_s));
+        const bool isNew = web.startedAt.isValid() && std::exchange(webId, web.id) != web.id;
+        if (docker.isServing() || isNew)
             servedAt = world.now();
         world.require(
             world.now() < servedAt + 30s || !driver.isOk(), "an outage of 30 s is not OK");
@@ -224,6 +258,9 @@ struct Story
 
     void begin()
     {
+        if (world.chance(50))
+            docker.webHealthDelay = 0s;
+        driver.runChecks();
         if (world.chance(50)) {
             docker.up({});
             world.runFor(30s);
@@ -349,13 +386,113 @@ struct Story
         world.runFor(30s);
         world.require(docker.isDown(), "a stray container is stopped");
     }
+
+    void strayOnFollower()
+    {
+        world.require(driver.stop(StopKind::Graceful), "a stop succeeds");
+        world.runFor(world.upTo(100s));
+        docker.runOneOff(1500ms,
+            [this](bool hasFinished) { world.require(!hasFinished, "a stray is killed at once"); });
+        world.runFor(5s);
+    }
+
+    void strayDuringSuspension()
+    {
+        world.runFor(30s);
+        world.require(!driver.suspendFor(world.upTo(10s)), "an untouched project stays suspended");
+        docker.runOneOff(1h, [](bool) {});
+        world.require(driver.suspendFor(250ms), "a stray ends the suspension at once");
+        world.require(driver.stop(StopKind::Fence), "a stop succeeds");
+    }
+
+    void expectNoFailure(Duration span, std::string_view promise)
+    {
+        world.runFor(span);
+        world.require(!driver.hasEnded() && driver.isOk() && docker.isServing(), promise);
+    }
+
+    void updater()
+    {
+        docker.replaceByCopy(u"web"_s);
+        world.runFor(25s + world.upTo(150s));
+        docker.quit(docker.idOf(u"web"_s));
+        expectNoFailure(30s, "the policy of the file outlasts an updater");
+    }
+
+    /// The healer restarts `web` once while it works, so that it comes before the driver's check.
+    void healer()
+    {
+        docker.webHealthDelay = 0s;
+        docker.restart(docker.idOf(u"web"_s));
+        world.runFor(world.upTo(20s));
+        docker.runHealer();
+        if (world.chance(30))
+            return expectNoFailure(150s, "the restart of a healthy container is no failure");
+        docker.isWebSick = true;
+        servedAt = world.now() + 30s; // Docker's health check needs this time to notice.
+        for (int second = 0; second < 80 && !driver.hasEnded(); ++second)
+            world.runFor(1s);
+        world.require(driver.hasEnded(), "a healer does not prevent the failover");
+    }
+
+    /// Compose restarts `web`, which is slow to pass its health check, after a long migration.
+    void updateOfDependency()
+    {
+        docker.migrationDuration = 2min + world.upTo(1min);
+        docker.webHealthDelay = 100s;
+        docker.restart(docker.idOf(u"web"_s));
+        world.runFor(15s);
+        docker.up({u"migrate"_s});
+        expectNoFailure(6min, "a restart by Compose is no healing");
+    }
+
+    void pruner()
+    {
+        docker.isMigrationAwaited = world.chance(50);
+        docker.migrationDuration = 15s;
+        docker.up({u"migrate"_s});
+        // Unless the files call it a job, the driver must have seen that it has finished.
+        while ((docker.migrations < 2 || !docker.isServing()) && world.violation().empty())
+            world.runFor(100ms);
+        world.runFor(docker.isMigrationAwaited ? world.upTo(1s) : 15s);
+        docker.prune();
+        expectNoFailure(90s, "a finished job may be pruned");
+        world.require(docker.migrations == 2, "a finished job does not run again");
+    }
+
+    void oneOffJob()
+    {
+        docker.runOneOff(world.upTo(3min),
+            [this](bool hasFinished) { world.require(hasFinished, "a one-off job may finish"); });
+        expectNoFailure(200s, "a one-off job is no failure");
+    }
+
+    void workersQuitTogether()
+    {
+        for (int replica = 0; replica < 3; ++replica)
+            docker.addWebReplica();
+        world.runFor(150s);
+        for (const QString &id : idsOf(containersOf(docker.containers(), u"web"_s)))
+            docker.quit(id);
+        expectNoFailure(40s, "each container has its own restart limit");
+    }
+
+    void fullDisk()
+    {
+        docker.isDiskFull = true;
+        docker.kill({docker.idOf(u"web"_s)});
+        expectFailure(70s);
+        world.require(driver.endReason().endsWith(u"refused"), "a failed start is quoted");
+    }
 };
 
 void play(ModelWorld &world)
 {
     const std::array stories{&Story::goodUpdate, &Story::failedUpdate, &Story::removal,
         &Story::lostReplica, &Story::exit, &Story::interruption, &Story::quickReplacement,
-        &Story::strayAfterHang};
+        &Story::strayAfterHang, &Story::strayOnFollower, &Story::strayDuringSuspension,
+        &Story::updater, &Story::healer, &Story::updateOfDependency, &Story::pruner,
+        &Story::oneOffJob, &Story::workersQuitTogether, &Story::fullDisk};
     Story story{world};
     story.begin();
     const auto choice = std::size_t(world.below(std::ssize(stories)));
@@ -369,5 +506,5 @@ int main(int argc, char **argv)
 {
     QHashSeed::setDeterministicGlobalSeed();
     const auto mutate = [](int mutation) { g_mutation = Mutation(mutation); };
-    return runModelTest({play, mutate, int(Mutation::kCount) - 1, 300}, {argv, std::size_t(argc)});
+    return runModelTest({play, mutate, int(Mutation::kCount) - 1, 400}, {argv, std::size_t(argc)});
 }
