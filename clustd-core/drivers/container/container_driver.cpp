@@ -153,6 +153,7 @@ container_rules::Facts ContainerDriver::facts() const
     // A driver that is tried by hand has no guard.
     const bool hasGuard = isSignalConnected(QMetaMethod::fromSignal(&Driver::runningChanged));
     return {.aliveIds = isDismissed ? QStringList() : alive,
+        .unlistedOneOffIds = m_processes.unlistedOneOffIds(),
         .findsUnlisted = m_docker.records().isUsable(),
         .isPaused = isPaused(),
         .isHandedBack = m_shouldLeaveContainersRunning,
@@ -315,6 +316,8 @@ void ContainerDriver::listContainers()
             // disablePolicies() tries again, and reports a failure.
             std::ignore = m_restartPolicies.record(state().containers);
             m_serviceHashes.record(*found);
+            if (!found->isEmpty() && state().wanted.goal == Goal::KeepDown)
+                m_docker.locateRecords(found->first().id);
         } else {
             if (state().wanted.goal == Goal::Stop)
                 m_processes.trackByScanningProc(m_restartPolicies.containerIds());

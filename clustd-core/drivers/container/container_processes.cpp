@@ -36,9 +36,22 @@ void ContainerProcesses::trackUnlisted(const ContainerRecords &records)
 {
     const QMap<QString, pid_t> running = records.running();
     for (const auto &[id, pid] : running.asKeyValueRange()) {
+        const qsizetype trackedBefore = m_initProcesses.size();
         if (controlGroupOf(pid).contains(id.toLatin1()))
             trackInitProcess(id, pid);
+        if (m_initProcesses.size() > trackedBefore)
+            m_initProcesses.last().isUnlistedOneOff = records.isOneOff(id);
     }
+}
+
+QStringList ContainerProcesses::unlistedOneOffIds() const
+{
+    QStringList ids;
+    for (const InitProcess &init : m_initProcesses) {
+        if (init.isUnlistedOneOff)
+            ids += init.containerId;
+    }
+    return ids;
 }
 
 void ContainerProcesses::trackByScanningProc(const QStringList &ids)

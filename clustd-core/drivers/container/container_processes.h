@@ -24,6 +24,8 @@ public:
     void trackByScanningProc(const QStringList &ids);
 
     [[nodiscard]] QStringList aliveIds() const;
+    /// The one-off containers that trackUnlisted() has found.
+    [[nodiscard]] QStringList unlistedOneOffIds() const;
     /// Applies dismissIfOnlyReleasingMemory() to all containers.
     [[nodiscard]] bool dismissIfExiting() const;
     /// Sends each container's stop signal to its init process.
@@ -44,6 +46,7 @@ private:
         quint64 startTicks = 0;
         QByteArray cgroupPath; ///< The cgroup's directory; empty if unknown.
         int stopSignal = SIGTERM;
+        bool isUnlistedOneOff = false;
     };
     [[nodiscard]] bool isContainerAlive(const QString &id) const;
     void trackInitProcess(const QString &id, pid_t pid, int stopSignal = SIGTERM);

@@ -79,6 +79,11 @@ QMap<QString, pid_t> ContainerRecords::running() const
     return found;
 }
 
+bool ContainerRecords::isOneOff(const QString &id) const
+{
+    return read(id).contains(R"("com.docker.compose.oneoff":"True")");
+}
+
 bool ContainerRecords::wasToldToStop(const Container &one) const
 {
     if (m_directory.isEmpty())

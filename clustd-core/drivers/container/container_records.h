@@ -20,6 +20,7 @@ public:
 
     /// Returns the ID and PID of each selected container that runs. The PID may be outdated.
     [[nodiscard]] QMap<QString, pid_t> running() const;
+    [[nodiscard]] bool isOneOff(const QString &id) const;
     /// See Container::wasToldToStop. Without the records, the exit code decides.
     [[nodiscard]] bool wasToldToStop(const Container &one) const;
     /// Builds the guard's command. It kills the selected containers that still run, and then has

@@ -322,6 +322,18 @@ void Docker::listContainers(const QStringList &known, const ListCallback &then)
         });
 }
 
+void Docker::locateRecords(const QString &containerId)
+{
+    if (m_records.isUsable() || m_hasQueriedDataDirectory)
+        return;
+    runCommand(dockerCommand({u"info"_s, u"--format"_s, u"{{.DockerRootDir}}"_s}), m_replyTimeout,
+        [this, containerId](const Result<QStringList> &lines) {
+            m_hasQueriedDataDirectory = lines.has_value();
+            for (const QString &line : lines.value_or(QStringList()))
+                m_records.locate(u"%1/containers/%2/hostname"_s.arg(line, containerId));
+        });
+}
+
 /// Asks Compose which containers belong to the project. The containers' labels are not enough, for
 /// two reasons. Only Compose knows the project's name, which may come from the directory, the files
 /// or `.env`. Also, a project in another directory may have the same name.

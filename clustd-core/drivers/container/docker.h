@@ -55,6 +55,9 @@ public:
     void listContainers(const QStringList &known, const ListCallback &then);
     /// The records of the driver's containers, as far as listContainers() has located them.
     [[nodiscard]] const ContainerRecords &records() const { return m_records; }
+    /// Asks Docker once where the records are, unless that is known. A list shows it only for a
+    /// container that has run, which a follower may not have.
+    void locateRecords(const QString &containerId);
     /// Reports what the Compose files say about the services, or nothing if Compose fails.
     void queryDeclaredServices(
         const std::function<void(const std::optional<DeclaredServices> &)> &then);
@@ -145,6 +148,7 @@ private:
     /// find the project's files.
     QStringList m_composeOptionsFromLabels;
     ContainerRecords m_records;
+    bool m_hasQueriedDataDirectory = false;
     /// Tracks the callbacks of pending Docker commands, so that cancelPendingCalls() can drop them.
     PendingAction m_pendingCallbackTracker;
 };

@@ -82,7 +82,8 @@ void ContainerRules::recordKill(const Facts &facts)
 {
     for (const QString &id : facts.aliveIds) {
         const Container listed = containerWithId(m_state.containers, id);
-        if (listed.id.isEmpty() ? facts.findsUnlisted : listed.isRestartedByDocker())
+        const bool mayHavePolicy = facts.findsUnlisted && !facts.unlistedOneOffIds.contains(id);
+        if (listed.id.isEmpty() ? mayHavePolicy : listed.isRestartedByDocker())
             m_state.startingIds += id;
     }
 }

@@ -58,6 +58,7 @@ struct Decision
 struct Facts
 {
     QStringList aliveIds; ///< The containers that have a process, according to the kernel.
+    QStringList unlistedOneOffIds; ///< Unlike other new containers, these have no restart policy.
     bool findsUnlisted = false; ///< False if needsUnlistedContainers() cannot be satisfied.
     bool isPaused = false;
     bool isHandedBack = false; ///< The restart policies belong to Docker again.

@@ -6,7 +6,7 @@ target_compile_definitions(${CLUSTD_TEST_PROGRAM} PRIVATE CLUSTD_FAKE_DOCKER="${
 # The rules are compiled again, with the faults of mutation.h switchable.
 set(rules_sources container.cpp rules/container_rules.cpp rules/decide.cpp rules/health.cpp)
 list(TRANSFORM rules_sources PREPEND ${CMAKE_SOURCE_DIR}/clustd-core/drivers/container/)
-add_executable(tst_container_model ${rules_sources} docker_model.h tst_container_model.cpp)
+add_executable(tst_container_model ${rules_sources} docker_model.h model_driver.h tst_container_model.cpp)
 target_compile_definitions(tst_container_model PRIVATE CLUSTD_MUTATIONS)
 target_include_directories(tst_container_model PRIVATE ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(tst_container_model PRIVATE clustd_driver_contract clustd_qt_rules clustd_warnings)
