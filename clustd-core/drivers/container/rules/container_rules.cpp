@@ -46,8 +46,11 @@ void ContainerRules::start(Instant now)
     m_state.wasFoundRunning.reset();
     for (History &history : m_state.history) {
         if (now >= history.changedAt + kCrashLoopMemory)
-            history.restarts = 0;
-        history.healings = history.failedStarts = 0;
+            history.restarts = history.healings = 0;
+        // The start then waits until the container is healthy. Otherwise each restart in place
+        // would succeed, and the service would never move.
+        history.healings = std::min(history.healings, 1);
+        history.failedStarts = 0;
     }
 }
 

@@ -215,6 +215,12 @@ struct Story
         for (int second = 0; second < 80 && !driver.hasEnded(); ++second)
             world.runFor(1s);
         world.require(driver.hasEnded(), "a healer does not prevent the failover");
+        if (!driver.endReason().contains(u"keeps restarting"))
+            return; // The driver's own check came first.
+        world.require(driver.stop(StopKind::Graceful), "a stop succeeds");
+        docker.isWebSick = world.chance(50);
+        servedAt = world.now();
+        world.require(driver.start() != docker.isWebSick, "only health ends a healer's trouble");
     }
 
     /// Compose restarts `web`, which is slow to pass its health check, after a long migration.
