@@ -38,7 +38,7 @@ ProblemFinder::AlarmRank ProblemFinder::rankOf(const AlarmRow &alarm)
     static const QStringList urgent{u"address-conflict"_s, u"address-unreachable"_s,
         u"both-active"_s, u"commits-missing"_s, u"connections-failing"_s, u"container-down"_s,
         u"data-damaged"_s, u"disk-hangs"_s, u"fence-late"_s, u"no-synchronous-standby"_s,
-        u"port-not-listening"_s, u"second-primary"_s};
+        u"port-not-listening"_s, u"second-copy"_s, u"second-primary"_s};
     if (alarm.code == u"stop-failed" || alarm.code == u"two-masters")
         return AlarmRank::Critical;
     if (urgent.contains(alarm.code))

@@ -4,6 +4,7 @@
 #include "drivers/contract/database_server.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/contract/service_observer.h"
+#include "drivers/contract/start_observer.h"
 
 #include <algorithm>
 #include <utility>
@@ -30,6 +31,17 @@ void updateServiceObservers(const DriverList &list)
     for (const auto &driver : list.all()) {
         if (auto *observer = dynamic_cast<ServiceObserver *>(&driver->driver()))
             observer->setServiceRunning(isRunning);
+    }
+}
+
+void updateStartObservers(const DriverList &list)
+{
+    const bool isStarting = std::ranges::any_of(list.all(), [](const auto &driver) {
+        return driver->config().runOn != RunOn::Master && driver->phase() == Phase::Starting;
+    });
+    for (const auto &driver : list.all()) {
+        if (auto *observer = dynamic_cast<StartObserver *>(&driver->driver()))
+            observer->setOtherDriverStarting(isStarting);
     }
 }
 
@@ -116,6 +128,7 @@ void MachineDrivers::connectDriver(ManagedDriver &driver)
         [this](const QString &name) { say(DriverRecovered{name.toStdString()}); });
     connect(&driver, &ManagedDriver::said, this, &MachineDrivers::said);
     connect(&driver, &ManagedDriver::passed, this, [this] { updateServiceObservers(m_list); });
+    connect(&driver, &ManagedDriver::changed, this, [this] { updateStartObservers(m_list); });
     connect(&driver, &ManagedDriver::output, this, &MachineDrivers::output);
     connect(&driver, &ManagedDriver::changed, this, [this] { m_rowsTimer.start(0); });
     connect(&driver.driver(), &Driver::runningChanged, this, [this, &driver] {

@@ -35,6 +35,7 @@ ExecDriver::ExecDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     , m_action(this)
     , m_checkProbe(this)
     , m_strays(*this)
+    , m_secondCopy(*this, [this] { return secondCopyProbe(); }, {})
     , m_probeTimer(this)
 {
     connect(&m_watch, &ProcessWatch::changed, this, [this] {
@@ -196,6 +197,7 @@ void ExecDriver::sweep(Duration killWithin, Done done)
 
 void ExecDriver::check(const Activation &activation, Done then)
 {
+    m_secondCopy.end();
     const bool isReplica = config().runOn == RunOn::Promotable && !activation.isOfMaster();
     const Done done = [this, isReplica, then = std::move(then)](const Outcome &outcome) {
         then(outcome.isOk && !isReplica ? checkAddresses() : outcome);
@@ -433,9 +435,11 @@ void ExecDriver::startSweep(
             faults += outcome.why;
         }
         faults += removeAddresses(own().fenceAddresses); // What `stop` should have taken away
-        if (faults.isEmpty())
+        if (faults.isEmpty()) {
             m_strays.begin(own().fenceAddresses,
                 [this] { return removeAddresses(own().fenceAddresses).join(u"; "_s); });
+            m_secondCopy.begin();
+        }
         finish(
             faults.isEmpty() ? Outcome::ok() : Outcome::failed(faults.join(u"; "_s), soFar.output));
     });
@@ -463,6 +467,7 @@ void ExecDriver::beginAction(Done done)
         Q_EMIT alarmed(kJobAlarm, {});
     m_watch.end();
     m_strays.end();
+    m_secondCopy.end();
     m_added.clear();
 }
 

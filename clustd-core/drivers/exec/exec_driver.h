@@ -3,8 +3,11 @@
 #include "drivers/checks/service_probe.h"
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
+#include "drivers/contract/start_observer.h"
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/exec/exec_settings.h"
+#include "drivers/exec/local_check.h"
+#include "drivers/exec/second_copy_watch.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/driver_processes.h"
 #include "drivers/processes/process_sweep.h"
@@ -47,7 +50,7 @@ namespace clustd::drivers {
 /// and `env:`.
 /// A check runs outside the cgroup (G11).
 /// What it prints goes to the log line by line; what a check prints only into its failure.
-class ExecDriver : public Driver, public CheckedStart
+class ExecDriver : public Driver, public CheckedStart, public StartObserver
 {
     Q_OBJECT
 public:
@@ -79,6 +82,10 @@ public:
     [[nodiscard]] bool canOutliveUs() const override { return !isSupervisor(); }
     void leaveRunning() override { m_isLeft = true; }
     void addRunning(guard::FencePlan &plan) const override;
+    void setOtherDriverStarting(bool isStarting) override
+    {
+        m_secondCopy.setOtherDriverStarting(isStarting);
+    }
 
 protected:
     /// The commands, for a type that makes them of other keys.
@@ -119,7 +126,12 @@ protected:
         return m_processes.find(DriverProcesses::Reach::Descendants);
     }
     /// How the last check exited; -1: it did not.
-    [[nodiscard]] int checkCode() const { return m_checkProbe.exitCode(); }
+    [[nodiscard]] virtual int checkCode() const { return m_checkProbe.exitCode(); }
+    /// Returns the check that finds the stopped service running on this machine, if there is one.
+    [[nodiscard]] virtual std::optional<SecondCopyProbe> secondCopyProbe() const
+    {
+        return localProbeOf(*this, own());
+    }
 
     /// How a command of it is run.
     [[nodiscard]] ChildSpec spec(
@@ -155,6 +167,7 @@ private:
     ProcessSweep *m_sweep = nullptr;
     ServiceProbe m_checkProbe;
     StrayAddresses m_strays; ///< While it is stopped
+    SecondCopyWatch m_secondCopy;
     std::vector<InterfaceAddress> m_added; ///< Of fence_addresses, seen since the last action
     std::unique_ptr<ChildProcess> m_service; ///< run
     QPointer<OutputReader> m_serviceOutput;

@@ -1,6 +1,7 @@
 #include "drivers/processes/child_process.h"
 
 #include "drivers/processes/check_processes.h"
+#include "drivers/processes/offline_process.h"
 #include "drivers/processes/orphans.h"
 #include "drivers/processes/program_fault.h"
 #include "util/process_start.h"
@@ -68,6 +69,7 @@ struct Prepared
     bool isPowerless = false;
     guard::CheckTag checkTag = 0;
     int (*function)(const char *path) = nullptr;
+    bool isOffline = false;
 };
 
 /// Added to the errno that the child tells: what it could not do is to become another user.
@@ -116,6 +118,8 @@ void giveUpRights()
         become(*prepared.account, prepared.execPipe);
     if (prepared.isPowerless)
         giveUpRights();
+    if (prepared.isOffline && !forbidNetworkSockets())
+        failInChild(prepared.execPipe);
     // Should the daemon die the guard kills everything; this is one process less for it to find. A
     // change of the user takes it back (prctl(2)), so it comes after that.
     ::prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -265,7 +269,7 @@ Result<void> ChildProcess::start(const ChildSpec &spec)
         spec.output >= 0 ? spec.output : output[1],
         spec.output >= 0 && !spec.keepsErrorsApart ? spec.output : output[1], exec[1], cgroup,
         ::getpid(), spec.account ? &*spec.account : nullptr, spec.isPowerless, spec.checkTag,
-        spec.function};
+        spec.function, spec.isOffline};
     // No handler of ours may run in the child before it has put them back to their defaults.
     sigset_t all;
     sigset_t before;

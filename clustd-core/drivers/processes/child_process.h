@@ -46,6 +46,8 @@ struct ChildSpec
     /// If set, the child executes no program. It calls this async-signal-safe function with
     /// argv[0], an absolute path, and exits with the result.
     int (*function)(const char *path) = nullptr;
+    /// If true, the process cannot open network sockets. See forbidNetworkSockets().
+    bool isOffline = false;
 };
 
 /// How a process ended.

@@ -7,6 +7,7 @@ clustd_test(NAME tst_exec_driver LABEL unit SOURCES tst_exec_driver.cpp exec_fix
 clustd_test(NAME tst_pending_action LABEL unit SOURCES tst_pending_action.cpp LIBS clustd_driver_contract)
 clustd_test(NAME tst_role_step LABEL unit SOURCES tst_role_step.cpp LIBS clustd_driver_exec)
 clustd_test(NAME tst_replicated_driver LABEL unit SOURCES tst_replicated_driver.cpp LIBS clustd_config)
+clustd_test(NAME tst_second_copy LABEL unit SOURCES tst_second_copy.cpp driver_by_hand.h LIBS clustd_config clustd_driver_exec Qt6::Network)
 clustd_test(NAME tst_driver_thread LABEL unit SOURCES tst_driver_thread.cpp exec_fixture.h LIBS clustd_drivers)
 clustd_test(NAME tst_shell_commands LABEL unit SOURCES tst_shell_commands.cpp LIBS clustd_driver_processes)
 clustd_test(NAME tst_secret_file LABEL unit SOURCES tst_secret_file.cpp LIBS clustd_driver_contract)
