@@ -31,7 +31,7 @@ install(FILES ${PROJECT_SOURCE_DIR}/README.md ${PROJECT_SOURCE_DIR}/CHANGELOG.md
 install(DIRECTORY ${docs}/ TYPE DOC FILES_MATCHING PATTERN *.md PATTERN *.svg PATTERN __pycache__ EXCLUDE)
 install(DIRECTORY examples/ prometheus DESTINATION ${examples} PATTERN __pycache__ EXCLUDE
     REGEX "/(check-copies|rejoin-pool)$" PERMISSIONS OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
-install(FILES systemd/container.conf systemd/instance.conf systemd/postgresql.conf systemd/vip.conf DESTINATION ${examples}/systemd)
+install(FILES systemd/container.conf systemd/instance.conf systemd/ocf.conf systemd/postgresql.conf systemd/vip.conf DESTINATION ${examples}/systemd)
 
 if(CLUSTD_MONITOR)
     set(monitor_docs ${CMAKE_INSTALL_DATAROOTDIR}/doc/clustd-monitor)

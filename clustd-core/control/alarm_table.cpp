@@ -110,6 +110,13 @@ QList<AlarmText> serviceAlarms()
             u"machine that is not master. clustd did not start it. If the master runs it too, "
             u"this is split brain."_s,
             u"[[Stop it on {machine}, and find out what started it.]]"_s},
+        {u"agent-confined"_s,
+            u"A resource agent runs in the sandbox of clustd's unit. Other units do not see its "
+            u"mounts, and may write to the wrong disk. Clients may not learn that its virtual IP "
+            u"has moved. clustd keeps running the agent."_s,
+            u"On {machine}, install the drop-in for resource agents and restart clustd. See "
+            u"[drivers/ocf.md](drivers/ocf.md#install-the-drop-in). If a unit has written "
+            u"files below a mount point, save them first, because the mount will hide them."_s},
         {u"job-ended"_s,
             u"The `run` program of an `exec` driver has exited with code 0, and clustd does "
             u"not start it again."_s,

@@ -29,8 +29,8 @@ Result<void> runSystemctlForUnit(const QString &unit, const QStringList &argumen
 
 QString dropInPath(const config::Instance &instance, const drivers::SystemdDropIn &dropIn)
 {
-    return u"/etc/systemd/system/%1.d/%2"_s.arg(
-        instance.systemdUnitName(), QFileInfo(dropIn.pathInClustdRepository).fileName());
+    return u"/etc/systemd/system/%1.d/%2%3"_s.arg(instance.systemdUnitName(),
+        dropIn.installedNamePrefix, QFileInfo(dropIn.pathInClustdRepository).fileName());
 }
 
 } // namespace

@@ -1,4 +1,5 @@
 # Runs Pacemaker's resource agents without Pacemaker: a disk, a web server that uses it, and a virtual IP.
+# Under systemd, agents need the drop-in ocf.conf; see docs/drivers/ocf.md.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'

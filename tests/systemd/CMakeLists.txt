@@ -20,6 +20,8 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     set_tests_properties(tst_systemd_mounts PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 600 PROCESSORS 2)
     add_test(NAME tst_systemd_hung_processes COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_systemd_hung_processes.py --program ${system_test_program})
     set_tests_properties(tst_systemd_hung_processes PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
+    add_test(NAME tst_systemd_ocf COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_systemd_ocf.py --program ${system_test_program})
+    set_tests_properties(tst_systemd_ocf PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS 2)
     add_test(NAME tst_cmake_install COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_cmake_install.py --build ${CMAKE_BINARY_DIR})
     set_tests_properties(tst_cmake_install PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
     # Three Docker engines and Compose keep two CPUs busy, so other tests must not share them.

@@ -54,6 +54,8 @@ struct SystemdDropIn
     /// The SHA-256 sums, in hexadecimal, of the contents that earlier releases installed. A file
     /// with such a sum has not been edited, so it is replaced.
     QByteArrayList outdatedChecksums = {};
+    /// Precedes the name of the installed file. systemd applies drop-ins in alphabetical order.
+    QString installedNamePrefix = {};
 };
 
 /// The arguments for handing services back to the operating system, which happens when the last

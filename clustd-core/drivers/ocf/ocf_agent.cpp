@@ -93,6 +93,13 @@ OcfAgent::Need OcfAgent::needOfPacemaker() const
                                       : Need::Nothing;
 }
 
+bool OcfAgent::isTested() const
+{
+    static const QStringList tested{u"apache"_s, u"Dummy"_s, u"Filesystem"_s, u"IPaddr2"_s,
+        u"mysql"_s, u"named"_s, u"nginx"_s, u"Route"_s, u"Stateful"_s, u"symlink"_s};
+    return provider == u"heartbeat" && tested.contains(type);
+}
+
 Environment promotableEnvironment()
 {
     const QString one = u"1"_s;

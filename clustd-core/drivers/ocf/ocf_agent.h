@@ -32,6 +32,10 @@ struct OcfAgent
     enum class Need { Nothing, ToBePromoted, ToRun };
     [[nodiscard]] Need needOfPacemaker() const;
 
+    /// Returns true if the agent has been tested with clustd. docs/drivers/ocf.md has the same
+    /// list.
+    [[nodiscard]] bool isTested() const;
+
     friend bool operator==(const OcfAgent &, const OcfAgent &) = default;
 };
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/exec/promotable_driver.h"
+#include "drivers/ocf/ocf_sandbox.h"
 #include "drivers/ocf/ocf_settings.h"
 
 namespace clustd::drivers {
@@ -21,6 +22,9 @@ public:
     /// @param config its `own` holds OcfSettings
     using PromotableDriver::PromotableDriver;
 
+    void check(const Activation &activation, Done done) override;
+    void describe(control::DriverRow &row) const override;
+
 protected:
     [[nodiscard]] const ExecSettings &own() const override { return settings().commands; }
     void complete(ChildSpec &spec, const char *action, Duration within) const override
@@ -33,6 +37,8 @@ protected:
         constexpr int kNotInstalled = 5; // OCF resource agent API 1.1, 'Return codes'
         return exitCode == kNotInstalled;
     }
+    [[nodiscard]] int checkCode() const override;
+    [[nodiscard]] std::optional<SecondCopyProbe> secondCopyProbe() const override;
     [[nodiscard]] bool saysLevel() const override { return isPromotable(); }
     [[nodiscard]] Command roleCommand(const QString &action) const override
     {
@@ -41,6 +47,8 @@ protected:
 
 private:
     [[nodiscard]] const OcfSettings &settings() const { return config().own.as<OcfSettings>(); }
+
+    const bool m_isInSandbox = isInUnitSandbox();
 };
 
 } // namespace clustd::drivers

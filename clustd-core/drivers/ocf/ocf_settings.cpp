@@ -15,6 +15,7 @@ using yaml::Section;
 namespace {
 
 constexpr QStringView kParameterPrefix = u"OCF_RESKEY_";
+constexpr QStringView kCheckLevel = u"OCF_CHECK_LEVEL";
 
 Environment readParameters(const Section &parameters)
 {
@@ -24,10 +25,20 @@ Environment readParameters(const Section &parameters)
         const std::optional<QString> value = parameters.text(name);
         if (!form.match(name).hasMatch())
             parameters.fault(name, u"is not a parameter name"_s, u"use letters, digits and '_'"_s);
-        else if (value)
+        else if (value && name != kCheckLevel)
             result.emplace_back(kParameterPrefix.toString() + name, *value);
     }
     return result;
+}
+
+QString readCheckLevel(const Section &parameters)
+{
+    const QString key = kCheckLevel.toString();
+    QString level = parameters.text(key).value_or(QString());
+    static const QRegularExpression form(u"^[0-9]*$"_s);
+    if (!form.match(level).hasMatch())
+        parameters.fault(key, quoted(level) + u" is not a whole number"_s, u"use 0, 10 or 20"_s);
+    return level;
 }
 
 Advice adviceOf(const OcfMetadata &metadata, bool isPromotable)
@@ -145,6 +156,7 @@ OcfSettings readOcf(const Section &driver, Reading &reading)
         own.commands.env.insert(own.commands.env.end(), added.begin(), added.end());
     }
     own.parameters = readParameters(parameters);
+    own.checkLevel = readCheckLevel(parameters);
     own.commands.env.insert(own.commands.env.end(), own.parameters.begin(), own.parameters.end());
     own.commands.start = {{own.agent.path(), u"start"_s}};
     own.commands.stop = {{own.agent.path(), u"stop"_s}};

@@ -12,6 +12,7 @@ struct OcfSettings
 {
     OcfAgent agent;
     Environment parameters; ///< As OCF_RESKEY_...; also in the commands' environment
+    QString checkLevel; ///< OCF_CHECK_LEVEL for the recurring monitor; empty if it is not set.
     bool isPromotable = false;
     ExecSettings commands;
     Advice advice; ///< The agent's

@@ -2,6 +2,7 @@
 #include "drivers/contract/mount_provider.h"
 #include "drivers/ocf/ocf_driver.h"
 #include "drivers/processes/fence_command.h"
+#include "util/manual_path.h"
 #include "util/shell_quoted.h"
 
 #include <QDir>
@@ -14,6 +15,35 @@ namespace clustd::drivers {
 namespace {
 
 using namespace Qt::Literals::StringLiterals;
+
+struct AgentWarning
+{
+    QString what;
+    QString remedy;
+};
+
+AgentWarning warningForUntested(const OcfSettings &own)
+{
+    const QString agent = own.agent.name();
+    const auto has = [&own](const QString &parameter) {
+        return std::ranges::any_of(own.parameters,
+            [&](const auto &entry) { return entry.first == u"OCF_RESKEY_"_s + parameter; });
+    };
+    if (agent == u"ocf:heartbeat:IPsrcaddr")
+        return {u"can leave this machine without any route, and reachable only from its console: "
+                u"the kernel deletes the routes if their source address is removed first, as in a "
+                u"fence or a reload"_s,
+            u"do not use this agent; use 'type: vip' with 'routes' instead"_s};
+    if (agent == u"ocf:heartbeat:ethmonitor")
+        return {u"cannot start without Pacemaker"_s,
+            u"remove it; 'type: vip' watches the link of its interface"_s};
+    if (agent == u"ocf:heartbeat:anything" && has(u"user"_s) && !has(u"pidfile"_s))
+        return {u"makes its user the owner of /run, after which clustd refuses to start"_s,
+            u"set 'pidfile' to a file in a directory of its own, or use 'type: exec'"_s};
+    return {u"has not been tested with clustd"_s,
+        withManualPath(u"test a switchover and a partition before you rely on it; see 'Tested "
+                       u"agents' in /usr/share/doc/clustd/drivers/ocf.md"_s)};
+}
 
 class OcfType final : public DriverType, public MountProvider
 {
@@ -97,11 +127,27 @@ public:
 
     [[nodiscard]] bool mayBringFiles(const Settings & /*own*/) const override { return true; }
 
+    void check(const DriverConfig &driver, const Site & /*site*/,
+        const yaml::KeyReport &report) const override
+    {
+        const auto &own = driver.own.as<OcfSettings>();
+        if (own.agent.type.isEmpty() || own.agent.isTested() || report.isInDoubt(u"agent"_s))
+            return;
+        const AgentWarning warning = warningForUntested(own);
+        report.warn(u"agent"_s, own.agent.name() + u' ' + warning.what, warning.remedy);
+    }
+
+    [[nodiscard]] const TypeProvisioning &provisioning() const override
+    {
+        return ocfProvisioning();
+    }
+
     /// Another release of the agent may advise other times: no reason to stop what runs.
     [[nodiscard]] bool isSameService(const Settings &running, const Settings &fresh) const override
     {
         OcfSettings own = running.as<OcfSettings>();
         own.advice = fresh.as<OcfSettings>().advice;
+        own.checkLevel = fresh.as<OcfSettings>().checkLevel;
         return Settings(own) == fresh;
     }
 
@@ -117,6 +163,14 @@ public:
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
         const auto &own = driver.own.as<OcfSettings>();
+        // Only a reload is refused, so that a cluster that already has this driver keeps serving.
+        const bool isReload = scope.isInRunner && scope.isReadOnly;
+        if (isReload && !mountPoint(driver.own).isEmpty() && isInUnitSandbox())
+            return {{u"driver"_s, Health::Fault,
+                driver.name
+                    + u": other units would not see a mount in the sandbox of clustd's unit"_s,
+                withManualPath(u"install the drop-in for resource agents and restart clustd; see "
+                               u"/usr/share/doc/clustd/drivers/ocf.md"_s)}};
         const QString action = u"validate-all"_s;
         const std::optional<OcfMetadata> told = findOcfMetadata(own.agent);
         const OcfMetadata::Action *known = told ? told->action(action) : nullptr;

@@ -139,6 +139,57 @@ private Q_SLOTS:
         QVERIFY(!m_hand->fenceAlone());
     }
 
+    void degradedServiceIsHealthy()
+    {
+        addAgent(u"thing"_s, "exit $OCF_RESKEY_code", "");
+        const QByteArray keys = "{name: t, type: ocf, agent: 'ocf:test:thing', ";
+        QCOMPARE(m_hand->make(keys + "parameters: {code: 190}}"), QString());
+        QCOMPARE(m_hand->check(), u"ok"_s);
+        QCOMPARE(m_hand->make(keys + "parameters: {code: 191}, promotable: true}"), QString());
+        QCOMPARE(m_hand->check(), u"ok"_s);
+        QCOMPARE(m_hand->make(keys + "parameters: {code: 190}, promotable: true}"), QString());
+        QVERIFY(m_hand->check() != u"ok"); // The master's service must be promoted.
+    }
+
+    void onlyTheRecurringMonitorGetsTheCheckLevel()
+    {
+        addAgent(u"thing"_s, "echo $1 $OCF_CHECK_LEVEL >> $state");
+        const QByteArray keys = "{name: t, type: ocf, agent: 'ocf:test:thing', parameters: {file: "
+                                "x, OCF_CHECK_LEVEL: ";
+        QVERIFY(m_hand->make(keys + "deep}}").contains(u"'deep' is not a whole number"));
+        QCOMPARE(m_hand->make(keys + "20}}"), QString());
+        QCOMPARE(m_hand->check(), u"ok"_s);
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QCOMPARE(m_hand->check(), u"ok"_s);
+        QCOMPARE(read(u"state"_s), u"monitor\nstart\nmonitor 20\n"_s);
+    }
+
+    void warnsAboutUntestedAgents_data()
+    {
+        QTest::addColumn<QByteArray>("keys");
+        QTest::addColumn<QString>("expected");
+        QTest::newRow("tested") << QByteArray("heartbeat:IPaddr2'") << QString();
+        QTest::newRow("another provider") << QByteArray("site:IPaddr2'") << u"not been tested"_s;
+        QTest::newRow("IPsrcaddr") << QByteArray("heartbeat:IPsrcaddr'") << u"without any route"_s;
+        QTest::newRow("anything") << QByteArray("heartbeat:anything', parameters: {user: app}")
+                                  << u"the owner of /run"_s;
+    }
+    void warnsAboutUntestedAgents()
+    {
+        QFETCH(QByteArray, keys);
+        QFETCH(QString, expected);
+        addAgent(u"thing"_s, "exit 0"); // No parameter is required of an agent that is missing.
+        const config::Loaded loaded
+            = m_hand->read("{name: t, type: ocf, agent: 'ocf:" + keys + "}");
+        QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
+        QString text;
+        for (const yaml::Finding &finding : loaded.findings.warnings) {
+            if (finding.key == u"drivers[0].agent" && !finding.what.contains(u"not installed"))
+                text += finding.what;
+        }
+        QVERIFY2(text.contains(expected) && text.isEmpty() == expected.isEmpty(), qPrintable(text));
+    }
+
     void parametersAreChecked_data()
     {
         QTest::addColumn<QByteArray>("keys");

@@ -418,7 +418,9 @@ private Q_SLOTS:
         QTest::newRow("chosen") << QByteArray("agent: 'ocf:heartbeat:Stateful', promotable: false")
                                 << QString();
         QTest::newRow("pgsql on the master")
-            << QByteArray("agent: 'ocf:heartbeat:pgsql'") << QString();
+            << QByteArray("agent: 'ocf:heartbeat:pgsql'") << u"has not been tested"_s;
+        QTest::newRow("mysql on the master")
+            << QByteArray("agent: 'ocf:heartbeat:mysql'") << QString();
     }
     void isRefusedWhereItCannotWork()
     {
