@@ -15,6 +15,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -137,8 +138,8 @@ bool removeAddressesOf(const FencePlan &plan, const FencePlan::Step &step)
 
 void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant deadline, Instant now)
 {
-    closeStartGate();
     m_plan = &plan;
+    closeStartGate();
     m_orphans = orphans;
     m_deadline = deadline;
     m_units[0].begin(plan, FencePlan::StepKind::StopUnits, deadline, now);
@@ -160,7 +161,10 @@ void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant dead
 /// The attempt repeats this, because the runner can create the permit until it has died.
 void FenceRun::closeStartGate() const
 {
-    if (*m_startPermit != '\0')
+    // A failed start has no plan, and must leave the non-empty permit of `clustd gate open`.
+    struct stat file = {};
+    const bool isKept = m_plan->isEmpty() && stat(m_startPermit, &file) == 0 && file.st_size > 0;
+    if (*m_startPermit != '\0' && !isKept)
         unlink(m_startPermit);
 }
 

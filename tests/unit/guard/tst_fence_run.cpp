@@ -109,6 +109,21 @@ private Q_SLOTS:
         QVERIFY(!QFile::exists(path(u"permit"_s)));
     }
 
+    void onlyAPlanDeletesAManualStartPermit()
+    {
+        const QByteArray permit = path(u"manual-permit"_s).toLocal8Bit();
+        QFile file(QString::fromLocal8Bit(permit));
+        QVERIFY(file.open(QIODevice::WriteOnly) && file.putChar('m') && file.flush());
+        m_run.setStartPermit(permit.constData());
+        carryOut();
+        const bool hasSurvived = file.exists();
+        addShell("a service", "true");
+        carryOut();
+        m_run.setStartPermit("");
+        QVERIFY(hasSurvived);
+        QVERIFY(!file.exists());
+    }
+
     void init()
     {
         QVERIFY(m_folder.isValid());
