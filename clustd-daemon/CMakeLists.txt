@@ -62,6 +62,7 @@ add_library(clustd_daemon STATIC
     commands/fence.cpp
     commands/fence_unit.cpp
     commands/gate.cpp
+    commands/gate_open.cpp
     commands/keygen.cpp
     commands/load_config.cpp
     commands/run.cpp

@@ -28,6 +28,16 @@ std::vector<drivers::DriverConfig> driversHere(
     return isWitness ? std::vector<drivers::DriverConfig>() : drivers::withoutChecks(drivers);
 }
 
+QString secondCopyAlarmsIn(const std::vector<control::DriverRow> &rows)
+{
+    QString texts;
+    for (const control::DriverRow &row : rows) {
+        if (const auto alarm = row.alarms.find(u"second-copy"_s); alarm != row.alarms.end())
+            texts += alarm->second;
+    }
+    return texts;
+}
+
 QString doingOf(ServiceCommand::Kind kind)
 {
     switch (kind) {
@@ -126,7 +136,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
 
 ServiceControl::~ServiceControl()
 {
-    m_gate.step(GateEvent::Fence);
+    m_gate.step(GateEvent::Stop);
     endSuspension(drivers::Suspension::End::Kill);
     // Ends its thread when everything has stopped; each stop is bounded by its own timeout.
     QMetaObject::invokeMethod(m_chain, &drivers::MachineDrivers::shutdown, Qt::QueuedConnection);
@@ -137,19 +147,22 @@ void ServiceControl::onNews(const drivers::News &news)
 {
     if (const auto *ended = drivers::newsOf<ServiceEnded>(news))
         return onStopped(ended->token);
-    if (const auto *known = drivers::newsOf<drivers::Rows>(news))
+    if (const auto *known = drivers::newsOf<drivers::Rows>(news)) {
+        // The unit may have gained a part that has no gate yet.
+        if (const QString alarms = secondCopyAlarmsIn(known->rows);
+            !alarms.isEmpty() && alarms != secondCopyAlarmsIn(m_rows))
+            m_gate.updateDropIns();
         m_rows = known->rows;
+    }
     if (const auto *change = drivers::newsOf<drivers::SuspendableChanged>(news))
         m_guard.setSuspendable(change->isSuspendable);
     if (drivers::newsOf<drivers::SuspensionFailed>(news)) {
         m_isTenureEnding = true;
-        m_gate.step(GateEvent::Fence);
+        m_gate.step(GateEvent::Stop);
         endSuspension(drivers::Suspension::End::Kill);
     }
     if (const auto *started = drivers::newsOf<ServiceStarted>(news))
         m_hasStarted = m_token == started->token;
-    if (drivers::newsOf<CleanUpEnded>(news))
-        m_gate.step(GateEvent::CleanedUp);
     // The unit may have been edited in a way that its gate does not suit.
     if (const auto *failure = drivers::newsOf<DriverFailed>(news); failure && !failure->hadStarted)
         m_gate.updateDropIns();
@@ -200,6 +213,7 @@ void ServiceControl::cleanUp()
             Qt::QueuedConnection);
         return;
     }
+    m_gate.step(GateEvent::TakeBack);
     QMetaObject::invokeMethod(m_chain, &drivers::MachineDrivers::cleanUp, Qt::QueuedConnection);
 }
 
@@ -262,7 +276,7 @@ void ServiceControl::carryOut(const ServiceCommand &command, const Masters &mast
     case Kind::Stop:
     case Kind::Fence:
         if (m_token <= token) // The chain ignores the stop of an earlier tenure too.
-            m_gate.step(command.kind == Kind::Stop ? GateEvent::Stop : GateEvent::Fence);
+            m_gate.step(GateEvent::Stop);
         endSuspension(drivers::Suspension::End::Kill);
         m_start.reset();
         m_startTimer.stop();
@@ -397,8 +411,8 @@ void ServiceControl::examineFresh(const std::vector<drivers::DriverConfig> &driv
 
 void ServiceControl::tell(const drivers::DriverOrder &order)
 {
-    if (const auto *pause = std::get_if<drivers::Pause>(&order))
-        m_gate.step(pause->isOn ? GateEvent::Paused : GateEvent::NotPaused);
+    if (const auto *pause = std::get_if<drivers::Pause>(&order); pause && !pause->isOn)
+        m_gate.step(GateEvent::TakeBack);
     // In the chain's thread: a secret that a person chose is stretched first, which takes 0.1 s.
     QMetaObject::invokeMethod(
         m_chain,
@@ -420,13 +434,13 @@ void ServiceControl::moveDeadline(const election::DeadlineMoved &deadline)
     // The guard keeps the deadline of a suspension until it is given the plan again.
     if (m_isPlanGiven && (!m_suspended || !m_suspended->isFrozen || m_suspended->isResuming))
         m_guard.moveDeadline(deadline.token, deadline.deadline);
-    m_gate.updatePermit();
+    m_gate.step(GateEvent::Refresh);
     thawIfGuarded();
 }
 
 void ServiceControl::restart(const std::vector<std::string> &drivers)
 {
-    m_gate.updatePermit();
+    m_gate.step(GateEvent::Refresh);
     QStringList names;
     for (const std::string &driver : drivers)
         names += QString::fromStdString(driver);

@@ -73,7 +73,7 @@ void ServiceControl::endSuspension(Suspension::End how)
 {
     if (!m_suspended)
         return;
-    m_gate.step(how == Suspension::End::Resume ? GateEvent::Resume : GateEvent::Fence);
+    m_gate.step(how == Suspension::End::Resume ? GateEvent::Resume : GateEvent::Stop);
     m_suspended->control->requestResumeOrKill(how);
     m_suspended.reset();
 }

@@ -17,8 +17,12 @@ inline constexpr const char *kGatedUnitsVariable = "CLUSTD_GATED_UNITS";
 inline constexpr const char *kUngatedUnitsVariable = "CLUSTD_UNGATED_UNITS";
 
 [[nodiscard]] QString startPermitOf(const config::Instance &instance);
+/// Whether `clustd gate open` has written @p permit. Only such a permit has any content.
+[[nodiscard]] bool isManualPermit(const QString &permit);
 /// Creates or deletes the file @p permit. Returns false and sets errno if that fails.
-bool setStartPermit(const QString &permit, bool isPresent);
+bool changeStartPermit(const QString &permit, PermitAction action);
+/// Returns the system units that the drivers of the other instances on this machine control.
+[[nodiscard]] QStringList unitsOfOtherInstances(const config::Instance &instance);
 
 /// G16: keeps the start permit as StartGateRules demand, and the drop-ins as the drivers need them.
 ///
@@ -41,8 +45,6 @@ public:
     /// drop-ins, so that systemd's reload comes before the first election.
     void begin(const Setup &setup, const Drivers &drivers);
     void step(GateEvent event);
-    /// Restores the permit if somebody has deleted or created it.
-    void updatePermit();
     /// Updates the drop-ins for @p drivers, and passes the drivers to @p use at once. If an
     /// outdated gate would block some of them, those are left out until a second call after the
     /// update.
@@ -57,6 +59,7 @@ private:
     StartGateRules m_rules;
     bool m_hasFailed = false; ///< The last change of the permit has failed.
     std::function<void()> m_afterUpdate;
+    QStringList m_blockedDrivers; ///< These drivers wait for m_afterUpdate.
     quint64 m_updates = 0;
     QThreadPool m_worker;
 };

@@ -58,8 +58,6 @@ ExitCode executeFence(const Arguments &arguments)
     }
     // Fence commands may have left processes, and the next start must not meet one that is dying.
     killRestOfEndedUnit(deadline - clusterNow());
-    if (isStopped)
-        openGateAfterDeliberateStop();
     if (isStopped && !arguments.isJson() && !directories->isEmpty())
         printNote(
             u"nothing that a previous clustd started is left running, according to the fence plans "

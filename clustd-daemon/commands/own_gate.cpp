@@ -1,16 +1,16 @@
 #include "commands/own_gate.h"
 
 #include "commands/fence_unit.h"
+#include "config/config_text.h"
 #include "drivers/systemd/unit_names.h"
+#include "output.h"
 #include "plan_directory.h"
-#include "provisioning/programs.h"
 #include "provisioning/start_gates.h"
 #include "util/read_file.h"
 
 #include <QDir>
 #include <QFileInfo>
 
-#include <algorithm>
 #include <cstdlib>
 
 #include <unistd.h>
@@ -31,21 +31,6 @@ std::optional<config::Instance> instanceOfOwnUnit()
             return one;
     }
     return std::nullopt;
-}
-
-bool hasActiveTrigger(const config::Instance &instance)
-{
-    const auto units = drivers::showUnits(
-        drivers::unitsGatedBy(runner::startPermitOf(instance), drivers::installedGates()));
-    if (!units)
-        return true;
-    QStringList names;
-    for (const drivers::UnitProperties &unit : *units)
-        names += drivers::listedIn(unit, u"TriggeredBy"_s);
-    const auto triggers = drivers::showUnits(names);
-    return !triggers || std::ranges::any_of(*triggers, [](const drivers::UnitProperties &trigger) {
-        return trigger.value(u"ActiveState"_s) == u"active";
-    });
 }
 
 } // namespace
@@ -78,35 +63,18 @@ void openGateForDowngrade(const config::Instance &instance, const QByteArray &pr
 void closeGateOfEndedUnit()
 {
     if (const auto instance = instanceOfOwnUnit(); instance && isAfterEndOfUnit())
-        runner::setStartPermit(runner::startPermitOf(*instance), false);
+        runner::changeStartPermit(
+            runner::startPermitOf(*instance), runner::PermitAction::DeleteUnlessManual);
 }
 
-void openGateAfterDeliberateStop()
+void noteClosedGate(const Arguments &arguments)
 {
-    const std::optional<config::Instance> instance = instanceOfOwnUnit();
-    if (!instance || !isAfterEndOfUnit()
-        || !provisioning::instancesWithStartGates().contains(*instance))
-        return;
-    // From version 254, systemctl would report its exit status as that of clustd's unit.
-    qunsetenv("NOTIFY_SOCKET");
-    const auto unit = drivers::showUnits({instance->systemdUnitName()});
-    const auto jobs = provisioning::systemctl({u"list-jobs"_s, u"--full"_s, u"--no-legend"_s});
-    if (!unit || !jobs)
-        return;
-    QMap<QString, std::string> jobTypes;
-    for (const QString &line : jobs->split(u'\n')) {
-        const QStringList words = line.simplified().split(u' '); // The id, unit, type and state.
-        jobTypes.insert(words.value(1), words.value(2).toStdString());
-    }
-    const auto isStarting = [&](const QString &name) { return jobTypes.value(name) == "start"; };
-    if (runner::opensAfterEnd({.hasExitedCleanly
-            = qgetenv("SERVICE_RESULT") == "success" && qgetenv("EXIT_STATUS") == "0",
-            .job = jobTypes.value(instance->systemdUnitName()),
-            .restart = unit->first().value(u"Restart"_s).toStdString(),
-            .isSystemGoingDown = isStarting(u"shutdown.target"_s) || isStarting(u"rescue.target"_s)
-                || isStarting(u"emergency.target"_s),
-            .hasActiveTrigger = hasActiveTrigger(*instance)}))
-        runner::setStartPermit(runner::startPermitOf(*instance), true);
+    const Result<QString> file = config::findConfigFile(arguments.config());
+    const auto instance = file ? config::Instance::ofFile(*file) : std::nullopt;
+    if (!arguments.isJson() && instance
+        && provisioning::instancesWithStartGates().contains(*instance))
+        printNote(u"systemd starts the service only on the master; to start it by hand elsewhere, "
+                  u"first run 'clustd%1 gate open' there"_s.arg(instance->option()));
 }
 
 TrialPermit::TrialPermit(const drivers::DriverConfig &driver)
@@ -117,14 +85,14 @@ TrialPermit::TrialPermit(const drivers::DriverConfig &driver)
     const QString permit
         = drivers::permitOfGate(drivers::installedGates().value(drivers::installedName(unit)));
     if (!permit.isEmpty() && !QFileInfo::exists(permit) && QDir().mkpath(QFileInfo(permit).path())
-        && runner::setStartPermit(permit, true))
+        && runner::changeStartPermit(permit, runner::PermitAction::Create))
         m_createdPermit = permit;
 }
 
 TrialPermit::~TrialPermit()
 {
     if (!m_createdPermit.isEmpty())
-        runner::setStartPermit(m_createdPermit, false);
+        runner::changeStartPermit(m_createdPermit, runner::PermitAction::DeleteUnlessManual);
 }
 
 } // namespace clustd::daemon

@@ -1,10 +1,11 @@
 #pragma once
 
+#include "arguments.h"
 #include "runner/start_gate.h"
 
 #include <optional>
 
-/// G16: how `run`, `fence` and `driver test` operate the start gate. Thread: main.
+/// G16: how other commands than `gate` operate the start gate. Thread: main.
 namespace clustd::daemon {
 
 /// Returns the gate that `clustd run` must operate for the configuration @p file, if any.
@@ -14,9 +15,11 @@ namespace clustd::daemon {
 /// Call this before the guard's process becomes @p program, which may be an earlier release.
 void openGateForDowngrade(const config::Instance &instance, const QByteArray &program);
 
-// These two do nothing unless this process is the ExecStopPost= command of clustd's unit.
+/// Does nothing unless this process is the ExecStopPost= command of clustd's unit.
 void closeGateOfEndedUnit();
-void openGateAfterDeliberateStop();
+
+/// Says how to start a unit by hand, if the instance that @p arguments select has start gates.
+void noteClosedGate(const Arguments &arguments);
 
 /// Opens the gate of a driver that is started by hand, for the lifetime of this object.
 class TrialPermit

@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/own_gate.h"
 #include "output.h"
 #include "selected_instance.h"
 #include "util/duration_text.h"
@@ -34,6 +35,7 @@ ExitCode executePause(const Arguments &arguments)
             u"paused %1: the cluster takes no automatic action, not even when the master dies\n"_s
                 .arg(*span ? u"for "_s + durationText(**span)
                            : forSelectedInstance(u"until 'clustd resume'"_s)));
+    noteClosedGate(arguments);
     return ExitCode::Done;
 }
 
@@ -50,7 +52,8 @@ Command pauseCommand()
           u"lease still stops its services. Actions that have already begun are completed "
           u"first. The command returns when every machine that is connected or could "
           u"take over has confirmed the pause. After at most 3 s, it succeeds anyway and lists "
-          u"the machines that have not confirmed."_s,
+          u"the machines that have not confirmed. To start a systemd unit on a machine that "
+          u"is not master, first run 'clustd gate open' there."_s,
         .options = {{u"for"_s, u"Resume automatically after this time, e.g. 1h."_s, u"TIME"_s},
             {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s}},
         .run = executePause};

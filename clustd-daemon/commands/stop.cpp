@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/own_daemon.h"
+#include "commands/own_gate.h"
 #include "control/control_api.h"
 #include "output.h"
 #include "provisioning/give_back.h"
@@ -28,6 +29,8 @@ ExitCode executeStop(const Arguments &arguments)
     const auto end = [&](bool hasEnded) {
         if (hasEnded && arguments.isSet(u"keep-units"_s))
             provisioning::keepServicesStopped(own->config, printNote);
+        if (hasEnded)
+            noteClosedGate(arguments);
         if (arguments.isJson())
             printJson({{u"schema"_s, control::kSchema}, {u"ended"_s, hasEnded}});
         return hasEnded ? ExitCode::Done : ExitCode::TimedOut;
@@ -69,7 +72,8 @@ Command stopCommand()
         = u"If this machine is master, it switches over first. The command has the same "
           u"effect as SIGTERM, but waits until clustd has exited. It is meant for "
           u"ExecStop= in a service manager, and for scripts. Exit code 7 means that clustd "
-          u"is still running."_s,
+          u"is still running. To start a systemd unit by hand afterwards, first run "
+          u"'clustd gate open'."_s,
         .options
         = {{u"wait"_s, u"How long to wait for clustd to exit (default: 90s)."_s, u"TIME"_s},
             {u"keep-units"_s,

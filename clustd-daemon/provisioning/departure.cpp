@@ -569,12 +569,13 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
     if (const Result<void> left = markAsLeftAndRemoveState(m_config); !left)
         return fail(m_progressFile.failure(left.error()));
     if (const std::optional<config::Instance> instance = config::Instance::ofFile(m_config.file)) {
-        const Result<void> removed
-            = removeStartGates(*instance, isLast ? GateRemoval::HandBack : GateRemoval::Disable);
+        const Result<void> removed = removeStartGates(*instance,
+            isLast ? GateRemoval::HandBack : GateRemoval::Disable, m_options.reportProgress);
         if (!removed && m_options.force != ForcedLeaveMode::EvenWithoutApproval)
             return fail(m_progressFile.failure(removed.error()));
         if (!removed)
-            m_options.reportProgress(u"a start gate remains: "_s + removed.error().text());
+            m_options.reportProgress(
+                u"cannot remove a start gate safely: "_s + removed.error().text());
     }
     closeDatabaseToCluster(m_config, m_options.reportProgress);
     Outcome outcome{.wasLastMachine = isLast, .renamedConfigPath = m_config.file + u".left"_s};

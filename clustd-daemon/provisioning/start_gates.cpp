@@ -1,7 +1,6 @@
 #include "provisioning/start_gates.h"
 
 #include "drivers/systemd/wrapper_unit.h"
-#include "provisioning/programs.h"
 #include "provisioning/system_unit.h"
 #include "runner/start_gate.h"
 #include "util/descriptor.h"
@@ -10,6 +9,8 @@
 
 #include <QDir>
 #include <QFileInfo>
+
+#include <algorithm>
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -66,21 +67,51 @@ Result<void> trySystemctl(const QStringList &arguments)
     return done ? Result<void>() : fail(done.error());
 }
 
+/// Whether @p unit runs, or has a trigger that is ready to start it.
+bool isInUse(const UnitProperties &unit)
+{
+    QList<UnitProperties> units = drivers::showUnits(drivers::listedIn(unit, u"TriggeredBy"_s))
+                                      .value_or(QList<UnitProperties>());
+    units += unit;
+    return std::ranges::any_of(units, [](const UnitProperties &one) {
+        const QString state = one.value(u"ActiveState"_s);
+        return state == u"active" || state == u"activating" || state == u"reloading";
+    });
+}
+
+/// Returns the units that are about to be retired, and that must not start afterwards.
+Result<QList<UnitProperties>> showUnitsToKeepStopped(const config::Instance &instance,
+    const drivers::GateChanges &changes, const ProgressCallback &report)
+{
+    auto retired = drivers::showUnits(changes.toRetire);
+    if (!retired)
+        return retired;
+    const bool isOpenedByHand = runner::isManualPermit(runner::startPermitOf(instance));
+    QList<UnitProperties> units;
+    for (const UnitProperties &unit : std::as_const(*retired)) {
+        const QString id = unit.value(u"Id"_s);
+        if (changes.managed.contains(id))
+            continue; // The gate was installed under what has since become an alias.
+        if (isOpenedByHand && isInUse(unit))
+            report(id + u" is in use after 'clustd gate open', so it is not disabled"_s);
+        else
+            units += unit;
+    }
+    return units;
+}
+
 /// Fails if an enabled unit or an active target would start a retired unit once its gate is gone.
 /// Disabling does not undo such a dependency.
-Result<void> checkNothingPullsIn(const drivers::GateChanges &changes)
+Result<void> checkNothingPullsIn(const QStringList &units, const drivers::GateChanges &changes)
 {
-    const auto retired = drivers::showUnits(changes.toRetire);
+    const auto retired = drivers::showUnits(units);
     if (!retired)
         return fail(retired.error());
     for (const UnitProperties &unit : *retired) {
         const QString id = unit.value(u"Id"_s);
-        if (changes.managed.contains(id) || unit.value(u"LoadState"_s) != u"loaded")
+        if (unit.value(u"LoadState"_s) != u"loaded")
             continue;
-        QStringList names;
-        for (const QString &property :
-            {u"WantedBy"_s, u"RequiredBy"_s, u"BoundBy"_s, u"UpheldBy"_s})
-            names += drivers::listedIn(unit, property);
+        QStringList names = drivers::startersOf(unit);
         names.removeIf([&changes](const QString &name) { return changes.toRetire.contains(name); });
         const auto pullers = drivers::showUnits(names);
         if (!pullers)
@@ -98,17 +129,24 @@ Result<void> checkNothingPullsIn(const drivers::GateChanges &changes)
 }
 
 /// Makes sure that neither a boot nor a trigger starts the units that are about to be retired.
-Result<void> disableRetiredUnits(const drivers::GateChanges &changes, GateRemoval how)
+Result<void> disableRetiredUnits(const config::Instance &instance,
+    const drivers::GateChanges &changes, GateRemoval how, const ProgressCallback &report)
 {
-    const auto retired = drivers::showUnits(changes.toRetire);
+    const auto retired = showUnitsToKeepStopped(instance, changes, report);
     if (!retired)
         return fail(retired.error());
+    const drivers::GateTexts installed = drivers::installedGates();
+    QStringList ids;
     QStringList starters;
     QStringList toStop;
     for (const UnitProperties &unit : *retired) {
         const QString id = unit.value(u"Id"_s);
-        if (changes.managed.contains(id))
-            continue; // The gate was installed under what has since become an alias.
+        ids += id;
+        // Disabling a part would also undo a WantedBy= that names its main unit.
+        if (!drivers::mainUnitOfGate(installed.value(id)).isEmpty()
+            && std::ranges::none_of(drivers::startersOf(unit),
+                [](const QString &name) { return name.endsWith(u".target"); }))
+            continue;
         QStringList triggers = drivers::listedIn(unit, u"TriggeredBy"_s);
         // A trigger with a driver of its own is stopped by that driver.
         triggers.removeIf([&changes](const QString &trigger) {
@@ -119,6 +157,7 @@ Result<void> disableRetiredUnits(const drivers::GateChanges &changes, GateRemova
             toStop += triggers;
     }
     starters.removeAll(QString());
+    starters.removeDuplicates();
     const auto shown = drivers::showUnits(starters);
     if (!shown)
         return fail(shown.error());
@@ -128,17 +167,23 @@ Result<void> disableRetiredUnits(const drivers::GateChanges &changes, GateRemova
             enabled += unit.value(u"Id"_s);
     }
     Result<void> done = enabled.isEmpty() ? Result<void>() : disableUnits(enabled);
+    if (!done)
+        return done;
+    for (const QString &unit : std::as_const(enabled))
+        report(u"disabled %1, which would otherwise start beside the master; to run it here "
+               u"without clustd, run 'systemctl enable --now %1'"_s.arg(unit));
     // A trigger with a pending stop starts nothing.
-    if (done && !toStop.isEmpty())
+    if (!toStop.isEmpty())
         done = trySystemctl(QStringList{u"stop"_s, u"--no-block"_s} + toStop);
-    return done ? checkNothingPullsIn(changes) : done;
+    return done ? checkNothingPullsIn(ids, changes) : done;
 }
 
-Result<void> applyGateChanges(
-    const config::Instance &instance, const drivers::GateChanges &changes, GateRemoval how)
+Result<void> applyGateChanges(const config::Instance &instance, const drivers::GateChanges &changes,
+    GateRemoval how, const ProgressCallback &report)
 {
-    Result<void> done
-        = how == GateRemoval::HandBack ? Result<void>() : disableRetiredUnits(changes, how);
+    Result<void> done = how == GateRemoval::HandBack
+        ? Result<void>()
+        : disableRetiredUnits(instance, changes, how, report);
     // A failure keeps the gates of the retired units, but must not hold up the other changes.
     const QStringList toDelete = done ? changes.toRelease + changes.toRetire : changes.toRelease;
     const auto record = [&done](const Result<void> &result) {
@@ -147,6 +192,10 @@ Result<void> applyGateChanges(
     };
     for (auto gate = changes.toWrite.begin(); gate != changes.toWrite.end(); ++gate)
         record(writeGateFile(drivers::gateDropInPath(gate.key()), gate.value()));
+    // The copy below a masked gate would take effect, without an owner, once the mask is deleted.
+    const QStringList masked = drivers::installedGates().keys(QByteArray());
+    for (const QString &unit : toDelete + masked)
+        record(deleteGateFile(drivers::gateCopyPath(unit)));
     for (const QString &unit : toDelete)
         record(deleteGateFile(drivers::gateDropInPath(unit)));
     record(trySystemctl({u"daemon-reload"_s}));
@@ -161,19 +210,31 @@ Result<void> applyGateChanges(
 
 } // namespace
 
-Result<void> installStartGates(
-    const config::Instance &instance, const drivers::ConfiguredUnits &units, const QString &program)
+Result<void> installStartGates(const config::Instance &instance,
+    const drivers::ConfiguredUnits &units, const QString &program, const ProgressCallback &report)
 {
     const Descriptor lock = lockStartGates();
-    const auto changes = drivers::findGateChanges(runner::startPermitOf(instance), units);
+    const auto changes = drivers::findGateChanges(
+        runner::startPermitOf(instance), units, runner::unitsOfOtherInstances(instance));
     if (!changes)
         return fail(changes.error());
-    const Result<void> written
-        = writeGateFile(downgradeDropInPath(instance), downgradeDropIn(instance, program));
-    return written ? applyGateChanges(instance, *changes, GateRemoval::Disable) : written;
+    Result<void> done;
+    if (changes->needsReload) {
+        done = writeGateFile(downgradeDropInPath(instance), downgradeDropIn(instance, program));
+        if (!done)
+            return done;
+        done = applyGateChanges(instance, *changes, GateRemoval::Disable, report);
+    }
+    for (auto gate = changes->toCopy.begin(); gate != changes->toCopy.end(); ++gate) {
+        if (!writeGateFile(drivers::gateCopyPath(gate.key()), gate.value()))
+            report(u"cannot write %1, so 'systemctl revert' would delete this gate"_s.arg(
+                drivers::gateCopyPath(gate.key())));
+    }
+    return done;
 }
 
-Result<void> removeStartGates(const config::Instance &instance, GateRemoval how)
+Result<void> removeStartGates(
+    const config::Instance &instance, GateRemoval how, const ProgressCallback &report)
 {
     if (!instancesWithStartGates().contains(instance)
         && !QFileInfo::exists(downgradeDropInPath(instance)))
@@ -182,7 +243,7 @@ Result<void> removeStartGates(const config::Instance &instance, GateRemoval how)
     return applyGateChanges(instance,
         drivers::planGateChanges(
             runner::startPermitOf(instance), {}, {}, drivers::installedGates()),
-        how);
+        how, report);
 }
 
 QList<config::Instance> instancesWithStartGates()

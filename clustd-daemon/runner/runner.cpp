@@ -574,7 +574,6 @@ void Runner::beginAnew()
 
 void Runner::askToLeave()
 {
-    m_services.startGate().step(runner::GateEvent::Exiting);
     m_line.say(runner::Leave{});
     m_leave.start();
 }

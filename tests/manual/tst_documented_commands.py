@@ -79,6 +79,12 @@ ELSEWHERE = {
     'ln -sf "$PWD/bin/clustd" /usr/local/bin/': "tst_cmake_install",
     "clustd --version": "tst_cmake_install",
     "clustd gate remove --all": "tst_systemd_gate",
+    "clustd gate open": "tst_systemd_gate",
+    "mkdir -p /run/clustd && echo manual >/run/clustd/master-start-permit": "tst_systemd_gate",
+    "systemctl revert": "tst_systemd_gate",
+    "systemctl start": "tst_systemd_gate",
+    "systemctl start nginx": "tst_systemd_gate",
+    "systemctl disable --now clustd": "tst_systemd_gate",
     "systemctl reload": "tst_systemd_suspension",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials or tst_wordpress")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}

@@ -8,6 +8,7 @@
 #include "drivers/systemd/docker_unit.h"
 #include "drivers/systemd/frozen_unit.h"
 #include "drivers/systemd/rules/unit_rules.h"
+#include "drivers/systemd/second_copy_watch.h"
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/systemd_settings.h"
 #include "drivers/systemd/timer_watch.h"
@@ -132,6 +133,7 @@ private:
     mutable std::optional<UnitsToStop> m_planned; ///< As the guard's last plan has them
     QPointer<CommandRun> m_command; ///< systemctl; our child
     DockerUnitWatch m_dockerWatch{this};
+    SecondCopyWatch m_secondCopyWatch{m_bus, this};
     ServiceProbe m_probe;
     TimerWatch m_timerWatch;
 

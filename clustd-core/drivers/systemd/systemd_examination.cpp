@@ -78,7 +78,7 @@ QList<Finding> examineGatedFaults(
                 unit, readUnit(bus, {name, {}}, kWithin).value_or(UnitState()));
         });
         const QString effect = ungated.isEmpty()
-            ? u"only its start gate keeps it stopped on a non-master, but not in a pause"_s
+            ? u"only its start gate keeps it stopped on a non-master"_s
             : u"it pulls in %1 without a start gate, even on a non-master"_s.arg(
                 ungated.join(u", "_s));
         findings += {.subject = u"driver"_s,

@@ -1,6 +1,7 @@
 // Which units gain or lose a start gate, and which dependencies get past one?
 
 #include "drivers/systemd/gate_drop_in.h"
+#include "drivers/systemd/gated_parts.h"
 #include "drivers/systemd/gated_unit.h"
 
 #include <QTest>
@@ -16,6 +17,21 @@ class TestGateDropIn : public QObject
     const QString m_name = u"web.service"_s;
     const UnitProperties m_web{{u"Id"_s, m_name}, {u"LoadState"_s, u"loaded"_s}};
     const GateTexts m_installed = planGateChanges(m_permit, {m_web}, {}, {}).toWrite;
+
+    static UnitProperties makePart(
+        const QString &id, const QString &whole, const QString &starter = {})
+    {
+        return {{u"Id"_s, id}, {u"PartOf"_s, whole}, {u"WantedBy"_s, whole + u' ' + starter}};
+    }
+
+    [[nodiscard]] QStringList gatedParts(
+        const QList<UnitProperties> &candidates, const QList<UnitProperties> &others = {}) const
+    {
+        QStringList ids;
+        for (const GatedPart &part : selectGatedParts({m_web}, candidates, others))
+            ids += part.unit.value(u"Id"_s) + u" of "_s + part.mainUnit;
+        return ids;
+    }
 
 private Q_SLOTS:
     void onlyAServiceThatCanSeeThePermitRunsACommand()
@@ -60,6 +76,43 @@ private Q_SLOTS:
         const GateTexts masked{{m_name, QByteArray()}};
         QVERIFY(!planGateChanges(m_permit, {m_web}, {}, masked).needsReload);
         QVERIFY(!planGateChanges(m_permit, {}, {}, masked).needsReload);
+    }
+
+    void gatesTheServicesAndTimersAmongAllParts()
+    {
+        const QList<UnitProperties> candidates{makePart(u"a.service"_s, u"z.target"_s),
+            makePart(u"b.timer"_s, u"a.service"_s, u"timers.target"_s),
+            makePart(u"c.socket"_s, m_name), makePart(u"d.service"_s, u"other.service"_s),
+            makePart(u"z.target"_s, m_name)};
+        QCOMPARE(gatedParts(candidates),
+            (QStringList{u"a.service of web.service"_s, u"b.timer of web.service"_s}));
+    }
+
+    void leavesAPartThatSomethingElseNeeds()
+    {
+        const QString id = u"cache.service"_s;
+        const UnitProperties child = makePart(u"child.service"_s, id);
+        const QList<UnitProperties> parts{makePart(id, m_name), child};
+        QCOMPARE(gatedParts(parts).size(), 2);
+        QVERIFY(gatedParts({makePart(id, m_name, u"other.service"_s), child}).isEmpty());
+        QVERIFY(gatedParts(parts, {{{u"Id"_s, id}}}).isEmpty());
+        QVERIFY(gatedParts(parts, {{{u"Id"_s, u"idle.service"_s}, {u"Requires"_s, id}}}).isEmpty());
+    }
+
+    void retiresAPartOnlyWithItsMainUnit()
+    {
+        const QString id = u"cache.service"_s;
+        const GateTexts installed
+            = planGateChanges(m_permit, {m_web}, {}, {}, {{makePart(id, m_name), m_name}}).toWrite;
+        QCOMPARE(mainUnitOfGate(installed.value(id)), m_name);
+        QCOMPARE(planGateChanges(m_permit, {}, {}, installed).toRetire, (QStringList{id, m_name}));
+        const GateChanges detached = planGateChanges(m_permit, {m_web}, {}, installed);
+        QCOMPARE(detached.toRelease, QStringList{id});
+        QVERIFY(detached.toRetire.isEmpty());
+        const UnitProperties user{{u"Id"_s, u"db.service"_s}, {u"Wants"_s, id + u' ' + m_name}};
+        QCOMPARE(
+            planGateChanges(startPermitIn(u"/run/clustd/db"_s), {user}, {}, installed).toRelease,
+            QStringList{id});
     }
 
     void aDependencyEscapesUnlessItRunsAnyway()
