@@ -13,6 +13,7 @@ from rig.checks import check, until
 
 WORKER = "[Service]\nExecStart=/programs/stamp_service /exchange/stamps\nRestart=always\n[Install]\nWantedBy=multi-user.target\n"
 DOWNGRADE = "apt-get install -y --allow-downgrades /programs/earlier.deb"
+FIND_GATES = "find /etc/systemd /usr/local/lib -name '*start-gate*'"
 STATUS = "/proc/$(systemctl show -P MainPID clustd)/exe status --wait 60s --for served"  # The installed program may be broken.
 REPLACE_PROGRAM = "dpkg-deb -x /programs/{}.deb /tmp/unpacked; mv /tmp/unpacked/usr/bin/clustd /usr/bin/; rm -r /tmp/unpacked"
 
@@ -69,8 +70,24 @@ def a_live_upgrade_installs_no_gate(cluster):
 
 
 def a_downgrade_removes_the_gate(cluster):
-    machine = survives(cluster, lambda machine: shell(machine, f"systemctl enable worker; {DOWNGRADE}; ! systemctl is-enabled worker"))
+    machine, = cluster.machines
+    shell(machine, "systemctl enable worker; systemctl revert worker")
+    check("revert has deleted the gate", has_gate(machine))
+    survives(cluster, lambda machine: shell(machine, f"{DOWNGRADE} 2>&1 | grep 'disabled worker.service'; ! systemctl is-enabled worker"))
+    check("files are left", not shell(machine, FIND_GATES))
     shell(machine, "clustd reload; systemctl restart clustd")
+    survives(cluster, lambda machine: check("the gate is left", not has_gate(machine)))
+
+
+def a_dependency_strands_no_gate_at_a_downgrade(cluster):
+    machine, = cluster.machines
+    machine.upgrade(cluster.package)
+    restart_with_gate(machine)
+    machine.put("/etc/systemd/system/app.target", "[Unit]\nWants=worker.service\n")
+    until("the service runs", lambda: shell(machine, STATUS) and worker(machine))
+    shell(machine, f"systemctl start app.target; {DOWNGRADE} 2>&1 | grep 'app.target can start it'")
+    check("files are left", not shell(machine, FIND_GATES))
+    shell(machine, "systemctl stop app.target; rm /etc/systemd/system/app.target; systemctl daemon-reload; systemctl restart clustd")
     survives(cluster, lambda machine: check("the gate is left", not has_gate(machine)))
 
 
@@ -88,13 +105,26 @@ def a_program_that_is_replaced_by_hand_finds_the_gate_open(cluster):
 def the_unit_starts_by_hand_after_a_removal(cluster):
     machine, = cluster.machines
     restart_with_gate(machine)
-    shell(machine, "systemctl enable worker; apt-get remove -y clustd; rm -rf /run/clustd; ! systemctl is-enabled worker")
-    check("files are left", not shell(machine, "find /etc/systemd -name '*start-gate*'"))
+    shell(machine, "systemctl enable worker; apt-get remove -y clustd 2>&1 | grep 'enable --now worker.service'; "
+                   "rm -rf /run/clustd; ! systemctl is-enabled worker")
+    check("files are left", not shell(machine, FIND_GATES))
     shell(machine, "systemctl start worker; systemctl is-active worker")
 
 
+def a_removal_leaves_a_unit_that_was_taken_back(cluster):
+    machine, = cluster.machines
+    shell(machine, "apt-get install -y /programs/clustd.deb")
+    restart_with_gate(machine)
+    shell(machine, "systemctl stop clustd; clustd gate open; systemctl enable --now worker")
+    before = worker(machine)
+    shell(machine, "apt-get purge -y clustd; systemctl is-enabled worker")
+    check("the worker was stopped", before and worker(machine) == before)
+    check("files are left", not shell(machine, FIND_GATES))
+
+
 STORY = [starts_with_the_earlier_release, an_upgrade_fails, a_live_upgrade_installs_no_gate, a_downgrade_removes_the_gate,
-         a_program_that_is_replaced_by_hand_finds_the_gate_open, the_unit_starts_by_hand_after_a_removal]
+         a_dependency_strands_no_gate_at_a_downgrade, a_program_that_is_replaced_by_hand_finds_the_gate_open,
+         the_unit_starts_by_hand_after_a_removal, a_removal_leaves_a_unit_that_was_taken_back]
 
 if __name__ == "__main__":
     parser = package_parser(__doc__, STORY)

@@ -11,6 +11,8 @@ import tempfile
 import unittest
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
+GATE = "etc/systemd/system/{}.d/zz-clustd-start-gate.conf"
+COPY = GATE.replace("etc", "usr/local/lib")
 PROGRAMS = ("systemctl", "systemd-sysusers", "firewall-cmd", "deb-systemd-invoke", "clustd")
 
 
@@ -22,7 +24,7 @@ class PackageScripts(unittest.TestCase):
         (self.root / "run/systemd/system").mkdir(parents=True)
         for path in [f"bin/{name}" for name in PROGRAMS] + ["usr/libexec/clustd/upgrade-units"]:
             self.write(path, f'#!/bin/sh\necho "${{0##*/}} $*" >>{self.root}/calls\n')
-        self.write("bin/dpkg-query", '#!/bin/sh\necho "$WANT"\n')
+        self.write("bin/dpkg-query", '#!/bin/sh\ncase $3 in *Version*) echo 0.10.0+20270101;; *) echo "$WANT";; esac\n')
 
     def write(self, path, text):
         file = self.root / path
@@ -33,13 +35,24 @@ class PackageScripts(unittest.TestCase):
     def run_script(self, text, argument, want=""):
         """@return what it printed, and the calls that it made"""
         self.write("calls", "")
-        script = re.sub(r"(?<=\s)/(etc|run|usr|var)/", rf"{self.root}/\1/", text)
+        script = re.sub(r"(?<=[\s=\"])/(etc|run|usr|var)/", rf"{self.root}/\1/", text)
         done = subprocess.run(["sh", "-c", script, "script", *argument.split()], env={"PATH": f"{self.root}/bin:/usr/bin:/bin", "WANT": want},
             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=30, check=True)
-        return done.stdout, (self.root / "calls").read_text()
+        return done.stdout + done.stderr, (self.root / "calls").read_text()
 
     def prerm(self, argument, want):
         return self.run_script((SOURCE / "debian/clustd.prerm").read_text(), argument, want)
+
+    def run_debian_script(self, name, argument):
+        return self.run_script((SOURCE / f"debian/clustd.{name}").read_text(), argument)
+
+    def gates(self):
+        return sorted(str(path.relative_to(self.root)) for path in self.root.rglob("*start-gate.conf"))
+
+    def describe_units(self, triggers="", starters=""):
+        """All units are enabled and active."""
+        self.write("bin/systemctl", f'#!/bin/sh\ncase $* in *TriggeredBy*) echo {triggers};; show*) echo {starters};; is-enabled*) echo enabled;; '
+                                    f'*is-active*) ;; *) echo "$*" >>{self.root}/calls;; esac\n')
 
     def test_only_the_first_installation_reloads_firewalld(self):
         post = (SOURCE / "resources/portable/clustd.spec").read_text().split("\n%post\n")[1].split("\n%")[0]
@@ -61,12 +74,46 @@ class PackageScripts(unittest.TestCase):
         self.assertEqual(self.prerm("upgrade 0.10.0+20270101", "install")[1], "")
 
     def test_a_broken_program_leaves_no_start_gate(self):
-        gate = "etc/systemd/system/my.data.service.d/zz-clustd-start-gate.conf"
-        self.write(gate, "[Unit]\n")
-        self.write("bin/systemctl", f'#!/bin/sh\ncase $1 in show) echo my.socket;; is-enabled) echo enabled;; *) echo "$*" >>{self.root}/calls;; esac\n')
-        _, calls = self.run_script((SOURCE / "debian/clustd.postrm").read_text(), "remove")
+        for path in GATE, COPY:
+            self.write(path.format("my.data.service"), "[Unit]\n")
+        self.describe_units(triggers="my.socket")
+        said, calls = self.run_debian_script("postrm", "remove")
         self.assertEqual(calls.splitlines(), ["disable my.socket", "deb-systemd-invoke stop my.socket", "disable my.data.service", "--system daemon-reload"])
-        self.assertFalse((self.root / gate).exists())
+        self.assertRegex(said, r"(?s)enable --now my.socket.*enable --now my.data.service")
+        self.assertEqual(self.gates(), [])
+
+    def test_a_removal_disables_neither_a_part_nor_a_unit_that_was_taken_back(self):
+        self.write("run/permit", "manual\n")
+        self.write(GATE.format("web.service"), f"ConditionPathExists={self.root}/run/permit\n")
+        self.write(GATE.format("part.service"), "# Part of worker.service\n")
+        self.describe_units(starters="worker.service")
+        self.assertEqual(self.run_debian_script("postrm", "remove"), ("", "--system daemon-reload\n"))
+        self.assertEqual(self.gates(), [])
+
+    def test_a_downgrade_to_a_release_without_gates_strands_none(self):
+        self.write(COPY.format("worker.service"), "[Unit]\n")
+        self.describe_units(starters="app.target")
+        self.assertEqual(self.run_debian_script("postrm", "upgrade 0.10.0+20270102"), ("", ""))
+        self.assertIn("app.target can start it", self.run_debian_script("postrm", "upgrade 0.9.0")[0])
+        self.assertEqual(self.gates(), [])
+
+    def test_an_earlier_build_finds_only_the_gates_that_it_knows(self):
+        self.write(GATE.format("part.service"), "# Part of web.service\n")
+        self.write(GATE.format("web.service"), "[Unit]\n")
+        self.run_debian_script("postinst", "configure 0.10.0+20261231")
+        (self.root / GATE.format("web.service")).unlink()
+        self.prerm("upgrade 0.10.0+20270102", "install")
+        self.assertEqual(self.gates(), [GATE.format("part.service"), COPY.format("part.service"), COPY.format("web.service")])
+        self.prerm("upgrade 0.10.0+20261231", "install")
+        self.assertEqual(self.gates(), [GATE.format("web.service")])
+
+    def test_an_earlier_rpm_finds_no_copy_of_a_gate(self):
+        preun = (SOURCE / "resources/portable/clustd.spec").read_text().split("\n%preun\n")[1].split("\n%")[0]
+        self.write(COPY.format("web.service"), "[Unit]\n")
+        for help_text, left in ("clustd gate open", 1), ("clustd gate remove", 0):
+            self.write("usr/bin/clustd", f"#!/bin/sh\necho {help_text}\n")
+            self.run_script(preun, "1")
+            self.assertEqual(len(self.gates()), left)
 
     def test_a_purge_leaves(self):
         self.write("etc/clustd/db.yml", "")
