@@ -36,7 +36,7 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
 {
     connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
     connect(&m_dockerWatch, &DockerUnitWatch::alarmed, this, &Driver::alarmed);
-    connect(&m_secondCopyWatch, &SecondCopyWatch::alarmed, this, &Driver::alarmed);
+    connect(&m_dependentWatch, &DependentUnitWatch::alarmed, this, &Driver::alarmed);
     connect(&m_timerWatch, &TimerWatch::alarmed, this, &Driver::alarmed);
     // The chain tells a new driver about a running tenure before it returns to the event loop.
     QMetaObject::invokeMethod(

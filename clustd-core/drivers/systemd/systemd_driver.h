@@ -5,10 +5,10 @@
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/processes/command_run.h"
+#include "drivers/systemd/dependent_unit_watch.h"
 #include "drivers/systemd/docker_unit.h"
 #include "drivers/systemd/frozen_unit.h"
 #include "drivers/systemd/rules/unit_rules.h"
-#include "drivers/systemd/second_copy_watch.h"
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/systemd_settings.h"
 #include "drivers/systemd/timer_watch.h"
@@ -133,7 +133,7 @@ private:
     mutable std::optional<UnitsToStop> m_planned; ///< As the guard's last plan has them
     QPointer<CommandRun> m_command; ///< systemctl; our child
     DockerUnitWatch m_dockerWatch{this};
-    SecondCopyWatch m_secondCopyWatch{m_bus, this};
+    DependentUnitWatch m_dependentWatch{m_bus, this};
     ServiceProbe m_probe;
     TimerWatch m_timerWatch;
 

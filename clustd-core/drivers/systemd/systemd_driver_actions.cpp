@@ -132,7 +132,7 @@ void SystemdDriver::handleSnapshot(
     m_dockerWatch.update(config().runOn == RunOn::Master ? units : QList<UnitState>());
     const bool mustBeDown
         = config().runOn == RunOn::Master && goal == Goal::KeepDown && !isAwaited();
-    m_secondCopyWatch.update(mustBeDown ? units : QList<UnitState>(), isPaused());
+    m_dependentWatch.update(mustBeDown ? units : QList<UnitState>(), isPaused());
     if (haveUnitsChanged || haveClientsChanged)
         Q_EMIT runningChanged();
     advance();

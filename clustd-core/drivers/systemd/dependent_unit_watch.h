@@ -10,13 +10,13 @@ namespace clustd::drivers {
 /// non-master: the service's parts, the units that require it, and in a pause the service itself.
 ///
 /// Thread: drivers. Owner: SystemdDriver, as a plain member.
-class SecondCopyWatch : public QObject
+class DependentUnitWatch : public QObject
 {
     Q_OBJECT
 
 public:
     /// @param bus outlives this object
-    SecondCopyWatch(SystemdBus &bus, QObject *parent);
+    DependentUnitWatch(SystemdBus &bus, QObject *parent);
 
     /// @param units the driver's units; empty if they may run here, which ends the alarm
     /// @param isPaused outside a pause, the driver stops its own units, and reports that

@@ -1,4 +1,4 @@
-#include "drivers/systemd/second_copy_watch.h"
+#include "drivers/systemd/dependent_unit_watch.h"
 
 #include "drivers/systemd/rules/decide.h"
 
@@ -18,13 +18,13 @@ bool isDoingWork(const UnitState &unit)
 
 } // namespace
 
-SecondCopyWatch::SecondCopyWatch(SystemdBus &bus, QObject *parent)
+DependentUnitWatch::DependentUnitWatch(SystemdBus &bus, QObject *parent)
     : QObject(parent)
     , m_bus(bus)
 {
 }
 
-void SecondCopyWatch::update(const QList<UnitState> &units, bool isPaused)
+void DependentUnitWatch::update(const QList<UnitState> &units, bool isPaused)
 {
     Search search{.number = ++m_searches};
     for (const UnitState &unit : units) {
@@ -35,7 +35,7 @@ void SecondCopyWatch::update(const QList<UnitState> &units, bool isPaused)
     searchDependents(units, search);
 }
 
-void SecondCopyWatch::searchDependents(const QList<UnitState> &units, Search search)
+void DependentUnitWatch::searchDependents(const QList<UnitState> &units, Search search)
 {
     QStringList parts;
     QStringList names;
@@ -70,7 +70,7 @@ void SecondCopyWatch::searchDependents(const QList<UnitState> &units, Search sea
         });
 }
 
-void SecondCopyWatch::report(QStringList running)
+void DependentUnitWatch::report(QStringList running)
 {
     running.sort();
     if (std::exchange(m_reported, running) == running)
