@@ -19,6 +19,7 @@ add_library(clustd_guard STATIC
     last_resort.cpp
     lease_page.cpp
     memory_release.cpp
+    mount_lines.cpp
     passed_descriptor.cpp
     plan_file.cpp
     process_scan.cpp

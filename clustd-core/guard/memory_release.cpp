@@ -1,7 +1,9 @@
 #include "guard/memory_release.h"
 
 #include "guard/directory_entries.h"
+#include "guard/mount_lines.h"
 #include "guard/process_scan.h"
+#include "util/file_system_types.h"
 
 #include <algorithm>
 #include <array>
@@ -9,6 +11,8 @@
 #include <cstdio>
 #include <optional>
 #include <span>
+
+#include <unistd.h>
 
 namespace clustd::guard {
 namespace {
@@ -37,6 +41,27 @@ bool isInitAwaitingItsContainer(const ProcessStat &thread)
         && readWhole(procPath(thread.pid, "mounts").data(), buffer) < 0 && errno == EINVAL;
 }
 
+/// An exiting process closes its files after it has returned its memory, which flushes its cached
+/// writes. /proc no longer shows all of these files, so every mount that it may use counts.
+bool mayWriteToSharedMount(pid_t pid)
+{
+    bool isFound = false;
+    const auto inspect = [&isFound](const MountLine &mount) {
+        isFound = isFound || (mount.isWritable && isSharedType(mount.type));
+    };
+    // The process's table vanishes before its last flush, and clustd's sandbox hides some mounts.
+    for (const pid_t owner : {pid, pid_t{1}})
+        forEachMountLine(owner, std::cref(inspect));
+    return !forEachMountLine(getpid(), std::cref(inspect)) || isFound;
+}
+
+/// Unlike its stat file, this does not wait for a process that hangs in exec (G4).
+bool isKnownToHaveMemory(pid_t pid)
+{
+    std::array<char, 2> text{};
+    return readWhole(procPath(pid, "statm").data(), text) > 0 && text[0] != '0';
+}
+
 /// @param path is relative to the mount point with which @p directory begins
 bool isCgroupWithin(std::string_view path, std::string_view directory)
 {
@@ -51,6 +76,7 @@ bool isOnlyReleasingMemory(pid_t pid)
 {
     int finished = 0;
     bool mayWork = false;
+    bool mayCloseFiles = false;
     forEachNumberedEntry(procPath(pid, "task").data(), [&](pid_t id) {
         if (mayWork)
             return;
@@ -61,8 +87,9 @@ bool isOnlyReleasingMemory(pid_t pid)
             ++finished;
         else
             mayWork = true;
+        mayCloseFiles = mayCloseFiles || (thread && thread->isRunnable());
     });
-    if (mayWork)
+    if (mayWork || (mayCloseFiles && mayWriteToSharedMount(pid)))
         return false;
     // The count reveals a thread that the listing has missed.
     const std::optional<ProcessStat> process = readProcessStat(pid);
@@ -73,6 +100,8 @@ bool forEachExitingMember(std::string_view directory, const std::function<void(p
 {
     bool isComplete = true;
     const bool isListed = forEachNumberedEntry("/proc", [&](pid_t pid) {
+        if (isKnownToHaveMemory(pid))
+            return;
         const std::optional<ProcessStat> process = readProcessStat(pid);
         if (process && (!process->isExiting || process->isDead()))
             return;

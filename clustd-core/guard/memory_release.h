@@ -12,10 +12,13 @@
 namespace clustd::guard {
 
 /// Whether the process is gone, or all of its threads have exited and none of them waits for I/O.
+/// A process that can still write to a network, cluster or FUSE mount counts as running. Runner,
+/// guard and fencer all rely on this one rule.
 [[nodiscard]] bool isOnlyReleasingMemory(pid_t pid);
 
-/// Calls @p visit with each process in or below a cgroup whose main thread has exited. Most kernels
-/// omit exiting processes from cgroup.procs. Returns false if one may have been missed.
+/// Calls @p visit with each process in or below a cgroup whose main thread has detached its
+/// memory. Most kernels omit exiting processes from cgroup.procs. Returns false if one may have
+/// been missed.
 bool forEachExitingMember(std::string_view directory, const std::function<void(pid_t)> &visit);
 
 /// Decides from repeated samples whether the processes of a fence only return their memory.

@@ -1,5 +1,6 @@
 #include "util/mount_table.h"
 
+#include "util/file_system_types.h"
 #include "util/read_file.h"
 
 #include <QList>
@@ -16,17 +17,12 @@ using namespace Qt::Literals::StringLiterals;
 
 bool MountEntry::isFuseStorage() const
 {
-    static const QList<QByteArray> others{"fusectl", "fuse.lxcfs", "fuse.gvfsd-fuse", "fuse.portal",
-        "fuse.snapfuse", "fuse.fuse-overlayfs"};
-    return fileSystemType.startsWith("fuse") && !others.contains(fileSystemType);
+    return isFuseStorageType(fileSystemType.constData());
 }
 
 bool MountEntry::isNetwork() const
 {
-    static const QList<QByteArray> types{"nfs", "nfs4", "cifs", "smb3", "ceph", "lustre", "beegfs",
-        "fuse.glusterfs", "fuse.ceph-fuse", "fuse.sshfs", "fuse.juicefs", "fuse.s3fs",
-        "fuse.rclone"};
-    return types.contains(fileSystemType);
+    return isNetworkType(fileSystemType.constData());
 }
 
 std::vector<MountEntry> parseMountTable(const QByteArray &mountInfo)

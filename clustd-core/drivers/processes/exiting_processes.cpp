@@ -4,7 +4,6 @@
 #include "guard/memory_release.h"
 #include "guard/process_scan.h"
 #include "util/clock.h"
-#include "util/mount_table.h"
 
 #include <algorithm>
 #include <map>
@@ -33,9 +32,7 @@ struct DismissedProcesses
 bool dismissIfOnlyReleasingMemory(QList<pid_t> processes, const QList<QByteArray> &cgroups)
 {
     const auto mayWork = [](pid_t pid) { return pid <= 0 || !guard::isOnlyReleasingMemory(pid); };
-    const auto mayHang
-        = [](const MountEntry &mount) { return mount.isNetwork() || mount.isFuseStorage(); };
-    if (std::ranges::any_of(processes, mayWork) || std::ranges::any_of(readMountTable(), mayHang))
+    if (std::ranges::any_of(processes, mayWork))
         return false;
     for (const QByteArray &cgroup : cgroups) {
         if (cgroup.isEmpty())

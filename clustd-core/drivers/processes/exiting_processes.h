@@ -15,9 +15,6 @@ inline constexpr std::chrono::milliseconds kDismissalDelay{20};
 
 /// Returns true if a fence need not wait for @p processes and the members of @p cgroups, and then
 /// remembers them for isDismissedProcessLeft().
-///
-/// With a network or FUSE mount, the result is false. A process can hang when it closes its files
-/// there, so the guard must keep watching it.
 [[nodiscard]] bool dismissIfOnlyReleasingMemory(
     QList<pid_t> processes, const QList<QByteArray> &cgroups);
 

@@ -2,9 +2,19 @@
 
 #include "guard/cgroup_kill.h"
 #include "guard/memory_release.h"
+#include "guard/mount_lines.h"
 #include "guard/process_scan.h"
 #include "guard_fixtures.h"
+#include "util/file_system_types.h"
 
+#include <csignal>
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sched.h>
+#include <sys/mman.h>
+#include <sys/mount.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 using namespace clustd;
@@ -18,7 +28,62 @@ class TestMemoryRelease : public QObject
 
     static constexpr Instant kBegin{100s};
 
+    /// Mounts a FUSE file system privately, becomes as slow to exit as a large process, and stops.
+    [[noreturn]] static void becomeLargeProcess(const std::string &directory, bool isReadOnly)
+    {
+        const std::string options = "rootmode=40000,user_id=0,group_id=0,fd="
+            + std::to_string(open("/dev/fuse", O_RDWR | O_CLOEXEC));
+        constexpr std::size_t kBytes = 1U << 25U;
+        const int memory = memfd_create("heap", 0);
+        if (unshare(CLONE_NEWNS) != 0
+            || mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0
+            || mount("test", directory.c_str(), "fuse.test", isReadOnly ? MS_RDONLY : 0,
+                   options.c_str())
+                != 0
+            || ftruncate(memory, kBytes) != 0)
+            _exit(1);
+        for (int i = 0; i < 200; ++i) {
+            if (mmap(nullptr, kBytes, PROT_READ, MAP_SHARED | MAP_POPULATE, memory, 0)
+                == MAP_FAILED)
+                break;
+        }
+        raise(SIGSTOP);
+        _exit(0);
+    }
+
 private Q_SLOTS:
+    void aProcessThatCanWriteToASharedMountIsRunning_data()
+    {
+        QTest::addColumn<bool>("isReadOnly");
+        QTest::newRow("a writable mount") << false;
+        QTest::newRow("a read-only mount") << true;
+    }
+    void aProcessThatCanWriteToASharedMountIsRunning()
+    {
+        QFETCH(bool, isReadOnly);
+        bool isHostShared = false;
+        forEachMountLine(getpid(), [&](const MountLine &mount) {
+            isHostShared = isHostShared || (mount.isWritable && isSharedType(mount.type));
+        });
+        const ScratchDirectory directory;
+        const pid_t pid = fork();
+        if (pid == 0)
+            becomeLargeProcess(directory.path(), isReadOnly);
+        int status = 0;
+        QCOMPARE(waitpid(pid, &status, WUNTRACED), pid);
+        if (!WIFSTOPPED(status))
+            QSKIP("this user cannot mount a FUSE file system");
+        kill(pid, SIGKILL);
+        // Only the process itself sees this mount, so a sample counts while its table is readable.
+        bool wasExcused = false;
+        while (waitpid(pid, nullptr, WNOHANG) == 0) {
+            wasExcused = wasExcused
+                || (isOnlyReleasingMemory(pid) && forEachMountLine(pid, [](const MountLine &) {}));
+            poll(nullptr, 0, 1);
+        }
+        QCOMPARE(wasExcused, isReadOnly && !isHostShared);
+    }
+
     void aThreadThatWaitsOrHasItsMemoryIsNotFinished()
     {
         const auto isFinished = [](char state, bool isExiting, bool hasMemory) {
