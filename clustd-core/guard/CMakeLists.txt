@@ -18,12 +18,15 @@ add_library(clustd_guard STATIC
     kill_timer.cpp
     last_resort.cpp
     lease_page.cpp
+    mark_scan.cpp
     memory_release.cpp
     mount_lines.cpp
+    mount_users.cpp
     passed_descriptor.cpp
     plan_file.cpp
     process_scan.cpp
     realtime.cpp
+    stop_commands.cpp
     unit_batch.cpp
     watchdog.cpp)
 target_link_libraries(clustd_guard PUBLIC clustd_std PRIVATE clustd_warnings)

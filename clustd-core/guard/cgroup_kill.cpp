@@ -12,7 +12,6 @@
 #include <cstring>
 #include <optional>
 #include <string_view>
-#include <utility>
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -25,7 +24,6 @@ constexpr int kPassesBeforeFreezing = 3;
 constexpr int kCgroupPassesMax = 8;
 /// The limit protects the stack.
 constexpr int kCgroupDepthMax = 32;
-constexpr int kAncestorsMax = 64;
 
 Descriptor openCgroup(int parent, const char *name)
 {
@@ -50,19 +48,9 @@ bool setCgroupFlag(const Descriptor &cgroup, const char *name, bool isOn)
 template <typename Visit> bool forEachMember(const Descriptor &cgroup, Visit &visit)
 {
     const Descriptor list(openat(cgroup.get(), "cgroup.procs", O_RDONLY | O_CLOEXEC));
-    std::array<char, 4096> text{};
-    ssize_t size = -1;
-    pid_t pid = 0;
-    while (list.isOpen() && (size = read(list.get(), text.data(), text.size())) > 0) {
-        for (const char digit : std::string_view(text.data(), std::size_t(size))) {
-            if (digit == '\n')
-                visit(std::exchange(pid, 0));
-            else
-                pid = pid * 10 + (digit - '0');
-        }
-    }
     // ENODEV: the cgroup was removed. EOPNOTSUPP: it holds threads, which its parent lists.
-    return size == 0 || errno == ENOENT || errno == ENODEV || errno == EOPNOTSUPP;
+    return (list.isOpen() && forEachListedId(list.get(), visit)) || errno == ENOENT
+        || errno == ENODEV || errno == EOPNOTSUPP;
 }
 
 /// Like forEachMember(), including nested cgroups.
@@ -88,24 +76,13 @@ bool isLiveProcess(pid_t pid)
     return process && !process->isEnding && !process->isDead();
 }
 
-/// systemd gives each command a session, which also identifies descendants that were orphaned.
-bool descendsFromCommand(std::optional<ProcessStat> process, pid_t command)
-{
-    for (int depth = 0; process && depth < kAncestorsMax; ++depth) {
-        if (process->pid == command || process->session == command)
-            return true;
-        process = readProcessStat(process->parent);
-    }
-    return false;
-}
-
 bool belongsToCleanUp(const ProcessStat &process, SparedCleanUp spared)
 {
     if (spared.since == 0)
         return false;
     // A unit has only one control process at a time.
     if (spared.controlProcess != 0 && isLiveProcess(spared.controlProcess))
-        return descendsFromCommand(process, spared.controlProcess);
+        return isDescendant(process, spared.controlProcess);
     // A command is in systemd's own session at first, whose leader may be invisible. The leader of
     // an older session is killed, and its members follow in the next pass.
     return process.start >= spared.since

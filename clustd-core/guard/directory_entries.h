@@ -6,6 +6,8 @@
 #include <charconv>
 #include <cstddef>
 #include <cstring>
+#include <string_view>
+#include <utility>
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -42,6 +44,24 @@ template <typename Visit> bool forEachNumberedEntry(const char *path, Visit visi
         if (error == std::errc{} && *end == '\0' && pid > 0)
             visit(pid);
     });
+}
+
+/// Calls @p visit with each process ID in an open file, in which one character follows each ID.
+/// Returns false if the file cannot be read to its end.
+template <typename Visit> bool forEachListedId(int file, Visit &visit)
+{
+    std::array<char, 4096> text{};
+    ssize_t size = 0;
+    pid_t pid = 0;
+    while ((size = read(file, text.data(), text.size())) > 0) {
+        for (const char digit : std::string_view(text.data(), std::size_t(size))) {
+            if (digit < '0')
+                visit(std::exchange(pid, 0));
+            else
+                pid = pid * 10 + (digit - '0');
+        }
+    }
+    return size == 0;
 }
 
 } // namespace clustd::guard

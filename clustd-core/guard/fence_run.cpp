@@ -12,9 +12,9 @@
 #include <array>
 #include <cstdio>
 #include <cstring>
+#include <utility>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -32,66 +32,7 @@ constexpr Duration kUnitPollInterval = 2ms;
 constexpr Duration kKillMost = 1s;
 constexpr Duration kKillWaitMin = 20ms;
 constexpr Duration kHurriedReportTimeout = 500ms;
-constexpr Duration kCommandDefault = 5s; ///< For one without a timeout of its own
-constexpr Duration kCommandMost = 1h;
-
-/// The part of an environment entry before '='.
-std::string_view nameOf(const char *entry)
-{
-    const char *equals = std::strchr(entry, '=');
-    return equals ? std::string_view(entry, static_cast<std::size_t>(equals - entry))
-                  : std::string_view(entry);
-}
-
-/// What systemd has said to the guard alone.
-bool isForGuardOnly(std::string_view name)
-{
-    return name == "NOTIFY_SOCKET" || name.starts_with("WATCHDOG_") || name.starts_with("LISTEN_");
-}
-
-/// In the forked process: never returns.
-[[noreturn]] void becomeCommand(
-    const FencePlan &plan, const FencePlan::Step &step, Duration allowed)
-{
-    setpgid(0, 0);
-    becomeOrdinaryProcess();
-    const int nothing = open("/dev/null", O_RDWR | O_CLOEXEC);
-    if (nothing >= 0)
-        dup2(nothing, STDIN_FILENO);
-
-    std::array<const char *, FencePlan::kMaxWords + 1> words{};
-    const std::size_t count = plan.words(step, words);
-    std::array<const char *, FencePlan::kMaxWords + 1> argv{};
-    std::copy_n(words.begin() + 1, step.argc, argv.begin());
-
-    // The first entry of a name is the one that counts, so the plan's own come before the inherited
-    // ones.
-    std::array<char, 64> left{};
-    std::snprintf(left.data(), left.size(), "CLUSTD_DEADLINE_MS=%lld",
-        static_cast<long long>(
-            std::chrono::duration_cast<std::chrono::milliseconds>(allowed).count()));
-    std::array<const char *, 2048> env{};
-    std::size_t used = 0;
-    env[used++] = left.data();
-    for (std::size_t i = std::size_t{1} + step.argc; i < count; ++i)
-        env[used++] = words[i];
-    const std::size_t own = used;
-    for (std::size_t i = 0; i < own; ++i) {
-        if (nameOf(env[i]) == "PWD") {
-            [[maybe_unused]] const int entered = chdir(std::strchr(env[i], '=') + 1);
-        }
-    }
-    for (char **entry = environ; *entry && used < env.size() - 1; ++entry) {
-        const bool isSet = std::any_of(env.begin(), env.begin() + static_cast<std::ptrdiff_t>(own),
-            [entry](const char *other) { return nameOf(other) == nameOf(*entry); });
-        if (!isSet && !isForGuardOnly(nameOf(*entry)))
-            env[used++] = *entry;
-    }
-    // Found in the PATH that it is given, as the runner does.
-    environ = const_cast<char **>(env.data());
-    execvp(argv[0], const_cast<char *const *>(argv.data()));
-    _exit(errno == ENOENT ? 127 : 126);
-}
+constexpr Duration kRemovalTimeout = 5s;
 
 /// Carries out a RemoveAddress step, whose words are an interface and one or more addresses.
 bool removeAddressesOf(const FencePlan &plan, const FencePlan::Step &step)
@@ -126,6 +67,7 @@ bool removeAddressesOf(const FencePlan &plan, const FencePlan::Step &step)
 [[noreturn]] void becomeRemoval(const FencePlan &plan)
 {
     setpgid(0, 0);
+    closeInheritedDescriptors();
     bool areGone = true;
     for (const FencePlan::Step &step : plan.steps()) {
         if (step.kind == FencePlan::StepKind::RemoveAddress)
@@ -134,28 +76,50 @@ bool removeAddressesOf(const FencePlan &plan, const FencePlan::Step &step)
     _exit(areGone ? 0 : 1);
 }
 
+/// The kernel may let a removal wait for a lock without end, so it needs a process of its own.
+pid_t forkRemoval(const FencePlan &plan)
+{
+    const pid_t pid = fork();
+    if (pid == 0)
+        becomeRemoval(plan);
+    if (pid > 0) {
+        setpgid(pid, pid);
+        raisePriorityOf(pid);
+    }
+    return pid;
+}
+
+bool hasStepOfKind(const FencePlan &plan, FencePlan::StepKind kind)
+{
+    return std::ranges::count(plan.steps(), kind, &FencePlan::Step::kind) > 0;
+}
+
 } // namespace
 
-void FenceRun::begin(const FencePlan &plan, const Orphans &orphans, Instant deadline, Instant now)
+void FenceRun::begin(
+    const FencePlan &plan, const Orphans &orphans, Instant deadline, Instant now, Attempt attempt)
 {
+    if (attempt == Attempt::First || m_plan != &plan) {
+        m_commands.reset(plan);
+        m_marked.begin(orphans.mark, orphans.start);
+    } else {
+        m_marked.repeat();
+    }
     m_plan = &plan;
     closeStartGate();
     m_orphans = orphans;
     m_deadline = deadline;
     m_units[0].begin(plan, FencePlan::StepKind::StopUnits, deadline, now);
     m_units[1].begin(plan, FencePlan::StepKind::StopUserUnits, deadline, now);
-    // Addresses do not wait for systemd, but the killed processes may still reset their
-    // connections.
-    m_earlyRemovalAt = areUnitsStopping() ? now + kKillWaitMin : kNever;
-    m_areAddressesGone = false;
     m_release = {};
     m_state = State::Running;
-    m_step = 0;
-    m_running = nullptr;
-    m_command = 0;
+    m_removal = 0;
     m_hasFailed = false;
     m_culprit = {};
     enterKilling(Phase::KillFirst, now);
+    // Addresses wait neither for systemd nor for a slow command, but the killed processes may still
+    // reset their connections.
+    m_earlyRemovalAt = areUnitsStopping() ? now + kKillWaitMin : m_killUntil;
 }
 
 /// The attempt repeats this, because the runner can create the permit until it has died.
@@ -178,12 +142,12 @@ void FenceRun::hurryFrom(Instant time)
 
 void FenceRun::abandon()
 {
-    if (m_command != 0) {
-        kill(-m_command, SIGKILL);
-        kill(m_command, SIGKILL);
+    m_commands.abandon();
+    m_marked.abandon();
+    for (const pid_t removal : {std::exchange(m_removal, 0), std::exchange(m_earlyRemoval, 0)}) {
+        if (removal != 0)
+            kill(removal, SIGKILL);
     }
-    if (m_earlyRemoval != 0)
-        kill(m_earlyRemoval, SIGKILL);
     for (UnitBatch &batch : m_units)
         batch.abandon();
     m_state = State::Idle;
@@ -241,17 +205,15 @@ std::string_view FenceRun::obstacle() const
     }
     if (m_hasFailed)
         return m_culprit;
-    if (m_command == 0)
-        return "a process";
-    std::array<const char *, 1> name{"a virtual IP"};
-    if (m_running->kind == FencePlan::StepKind::Run)
-        m_plan->words(*m_running, name);
-    return name[0];
+    if (const char *driver = m_commands.runningDriver())
+        return driver;
+    return m_removal != 0 ? "a virtual IP" : "a process";
 }
 
 bool FenceRun::killOnce(bool isChildless, Awaited awaited) const
 {
-    const std::array own{m_units[0].command(), m_units[1].command(), m_earlyRemoval};
+    const std::array own{
+        m_units[0].command(), m_units[1].command(), m_earlyRemoval, m_marked.child()};
     bool isDone = isChildless
         || (killDescendantsOnce(0, own, awaited) == 0 && areAllChildrenHungChecks(own, awaited));
     if (m_orphans.guard != 0) {
@@ -259,8 +221,7 @@ bool FenceRun::killOnce(bool isChildless, Awaited awaited) const
         if (guard && guard->start == m_orphans.guardStart && !guard->isDead())
             isDone = killDescendantsOnce(m_orphans.guard, {}, awaited) == 0 && isDone;
     }
-    if (!m_orphans.mark.empty())
-        isDone = killMarkedOnce(m_orphans.mark, m_orphans.start, own) == 0 && isDone;
+    isDone = m_marked.killOnce(awaited) && isDone;
     for (const FencePlan::Step &step : m_plan->steps()) {
         if (step.kind == FencePlan::StepKind::KillGroup) {
             isDone = killGroupOnce(step.pid, step.number, awaited) && isDone;
@@ -277,108 +238,36 @@ bool FenceRun::killOnce(bool isChildless, Awaited awaited) const
     return isDone;
 }
 
-/// Of what is left of the lease, when all from @p first on are still to run; the removal of
-/// addresses counts as one.
-Duration FenceRun::shareOf(const FencePlan::Step &first, Instant now) const
-{
-    if (m_deadline == kNever || now >= m_deadline)
-        return kCommandMost;
-    using Kind = FencePlan::StepKind;
-    const auto steps = m_plan->steps();
-    const auto commands = std::count_if(steps.begin() + (&first - steps.data()), steps.end(),
-        [](const FencePlan::Step &step) { return step.kind == Kind::Run; });
-    const bool hasAddresses = std::any_of(steps.begin(), steps.end(),
-        [](const FencePlan::Step &step) { return step.kind == Kind::RemoveAddress; });
-    return (m_deadline - now) / (commands + (hasAddresses && !m_areAddressesGone ? 1 : 0));
-}
-
-void FenceRun::startCommand(const FencePlan::Step &step, Instant now)
-{
-    m_running = &step;
-    m_release = {};
-    const auto own = Duration(static_cast<Duration::rep>(step.number));
-    startChild(std::min({own == Duration::zero() ? kCommandDefault : own, kCommandMost,
-                   shareOf(step, now)}),
-        now);
-}
-
-/// In a process of its own: the kernel may let it wait for a lock without end, and this one must
-/// go on looking at its deadline.
-bool FenceRun::startRemoval(Instant now)
-{
-    const auto steps = m_plan->steps();
-    const auto first = std::find_if(steps.begin(), steps.end(), [](const FencePlan::Step &step) {
-        return step.kind == FencePlan::StepKind::RemoveAddress;
-    });
-    if (first == steps.end())
-        return false;
-    m_running = &*first;
-    startChild(
-        std::min(kCommandDefault, m_deadline > now ? m_deadline - now : kCommandDefault), now);
-    return m_command != 0;
-}
-
-/// Carries out m_running.
-void FenceRun::startChild(Duration allowed, Instant now)
+void FenceRun::startRemoval(Instant now)
 {
     m_isQuiet = false;
-    m_commandUntil = now + allowed;
-    m_nextStep = m_commandUntil;
-    const pid_t pid = fork();
-    if (pid == 0) {
-        closeInheritedDescriptors();
-        if (m_running->kind == FencePlan::StepKind::RemoveAddress)
-            becomeRemoval(*m_plan);
-        becomeCommand(*m_plan, *m_running, allowed);
-    }
-    if (pid < 0) {
-        commandFailed("could not be started");
-        return;
-    }
-    setpgid(pid, pid);
-    if (m_running->kind == FencePlan::StepKind::RemoveAddress)
-        raisePriorityOf(pid);
-    m_command = pid;
+    m_removalUntil
+        = now + (m_deadline > now ? std::min(kRemovalTimeout, m_deadline - now) : kRemovalTimeout);
+    m_removal = forkRemoval(*m_plan);
+    if (m_removal < 0)
+        failRemoval("could not be started");
 }
 
-void FenceRun::commandFailed(const char *how)
+void FenceRun::failRemoval(const char *how)
 {
-    m_command = 0;
-    if (m_running->kind == FencePlan::StepKind::RemoveAddress) {
-        logLine(LogLevel::Warning,
-            "removing the virtual IPs %s -> fencing failed and will be retried", how);
-        fail("a virtual IP that cannot be removed");
-        return;
-    }
-    std::array<const char *, 1> name{};
-    m_plan->words(*m_running, name);
-    logLine(LogLevel::Warning, "fence command of \"%s\" %s -> %s", name[0], how,
-        m_running->isRequired ? "fencing failed and will be retried"
-                              : "ignored, because this command is optional");
-    if (m_running->isRequired)
-        fail(name[0], how);
+    m_removal = 0;
+    logLine(LogLevel::Warning, "removing the virtual IPs %s -> fencing failed and will be retried",
+        how);
+    fail("a virtual IP that cannot be removed");
 }
 
 void FenceRun::childReaped(pid_t pid, int status)
 {
     for (UnitBatch &batch : m_units)
         batch.childReaped(pid, status);
-    if (pid == m_earlyRemoval) {
+    m_marked.childReaped(pid, status);
+    m_commands.childReaped(pid, status);
+    if (pid == m_earlyRemoval)
         m_earlyRemoval = 0;
-        m_areAddressesGone = status == 0;
-    }
-    if (m_state != State::Running || pid != m_command)
-        return;
-    std::array<char, 64> how{};
-    if (WIFEXITED(status) && WEXITSTATUS(status) == 0) {
-        m_command = 0;
-        return;
-    }
-    if (WIFEXITED(status))
-        std::snprintf(how.data(), how.size(), "ended with exit code %d", WEXITSTATUS(status));
-    else
-        std::snprintf(how.data(), how.size(), "was killed by signal %d", WTERMSIG(status));
-    commandFailed(how.data());
+    if (pid == m_removal && status != 0)
+        failRemoval(describeFailedExit(status).data());
+    else if (pid == m_removal)
+        m_removal = 0;
 }
 
 bool FenceRun::reapChildren()
@@ -388,17 +277,6 @@ bool FenceRun::reapChildren()
     while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
         childReaped(pid, status);
     return pid < 0 && errno == ECHILD;
-}
-
-bool FenceRun::nextCommand(Instant now)
-{
-    const auto steps = m_plan->steps();
-    while (m_command == 0 && m_step < steps.size()) {
-        const FencePlan::Step &step = steps[m_step++];
-        if (step.kind == FencePlan::StepKind::Run)
-            startCommand(step, now);
-    }
-    return m_command != 0;
 }
 
 FenceRun::State FenceRun::advance(bool isChildless, Instant now)
@@ -413,26 +291,22 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
     closeStartGate();
     for (UnitBatch &batch : m_units)
         batch.advance(now);
-    if (isKilling && !m_areProcessesGone)
+    if (isKilling && !m_areProcessesGone) {
         m_areProcessesGone = killOnce(isChildless, Awaited::Exit) && isRunnerGone;
+        m_marked.advance(m_killUntil, now);
+    }
     if (isKilling && !m_areProcessesGone && m_release.isSampleDue(now))
         m_release.recordSample(isRunnerGone && killOnce(isChildless, Awaited::EndOfWork), now);
     if (now >= m_earlyRemovalAt && m_phase <= Phase::Commands)
         removeAddressesEarly();
 
-    if (isKilling) {
+    if (isKilling)
         advanceKilling(now);
-    } else {
-        m_nextStep = m_commandUntil;
-        if (m_command != 0 && now >= m_commandUntil) {
-            kill(-m_command, SIGKILL);
-            kill(m_command, SIGKILL);
-            commandFailed("timed out and was killed");
-        }
-        if (m_command == 0)
-            goOn(now);
-    }
-    if (areUnitsStopping())
+    else
+        goOn(now);
+    if (m_phase <= Phase::Commands)
+        m_nextStep = std::min(m_nextStep, m_earlyRemovalAt);
+    if (areUnitsStopping() || m_marked.isRunning())
         m_nextStep = std::min(m_nextStep, now + kUnitPollInterval);
     return m_state;
 }
@@ -441,16 +315,8 @@ FenceRun::State FenceRun::advance(bool isChildless, Instant now)
 void FenceRun::removeAddressesEarly()
 {
     m_earlyRemovalAt = kNever;
-    const pid_t pid = fork();
-    if (pid == 0) {
-        closeInheritedDescriptors();
-        becomeRemoval(*m_plan);
-    }
-    if (pid > 0) {
-        setpgid(pid, pid);
-        raisePriorityOf(pid);
-        m_earlyRemoval = pid;
-    }
+    if (hasStepOfKind(*m_plan, FencePlan::StepKind::RemoveAddress))
+        m_earlyRemoval = std::max(forkRemoval(*m_plan), 0);
 }
 
 void FenceRun::advanceKilling(Instant now)
@@ -459,8 +325,7 @@ void FenceRun::advanceKilling(Instant now)
         = mayProcessesWork() || std::ranges::any_of(m_units, &UnitBatch::hasSurvivors);
     const bool repeatsCommands = m_phase == Phase::KillLast && m_wasStuck && !hasSurvivors;
     // Before the last phase, only commands have a reason to wait for systemd.
-    const bool hasCommands = std::ranges::any_of(m_plan->steps(),
-        [](const FencePlan::Step &step) { return step.kind == FencePlan::StepKind::Run; });
+    const bool hasCommands = hasStepOfKind(*m_plan, FencePlan::StepKind::Run);
     const bool waitsForUnits = areUnitsStopping()
         && (m_phase == Phase::KillLast ? !repeatsCommands
                                        : now < m_killUntil && (hasCommands || hasSurvivors));
@@ -471,7 +336,7 @@ void FenceRun::advanceKilling(Instant now)
         waitsForProcesses = waitsForProcesses && hasCommands;
     else if (m_release.isReleasing() && !m_hasFailed)
         waitsForProcesses = !repeatsCommands;
-    if (waitsForUnits || (!m_areProcessesGone && waitsForProcesses)) {
+    if (waitsForUnits || m_marked.isRunning() || (!m_areProcessesGone && waitsForProcesses)) {
         m_nextStep = now + m_pause;
         m_pause = std::min(m_pause * 2, kPauseMax);
         return;
@@ -483,10 +348,9 @@ void FenceRun::advanceKilling(Instant now)
         m_wasStuck = hasSurvivors;
         m_isQuiet = isDone && !areUnitsStopping();
         m_phase = Phase::Commands;
-        m_step = 0;
+        m_commands.beginRound(m_deadline, hasSurvivors);
         m_hasFailed = false;
         m_culprit = {};
-        m_nextStep = now;
         goOn(now);
         return;
     }
@@ -506,15 +370,32 @@ void FenceRun::finish()
     m_state = m_hasFailed ? State::Failed : State::Stopped;
 }
 
-/// Nothing of Commands or Addresses runs: what is next does.
+/// Advances the phases Commands and Addresses.
 void FenceRun::goOn(Instant now)
 {
     if (m_phase == Phase::Commands) {
-        if (nextCommand(now))
+        if (m_commands.advance(now)) {
+            m_nextStep = m_commands.nextStep();
             return;
+        }
+        if (const StopCommands::Failure failure = m_commands.failure(); failure.driver != nullptr)
+            fail(failure.driver, failure.how);
+        if (m_commands.hasStartedAny()) {
+            m_isQuiet = false;
+            m_release = {};
+            m_marked.repeat();
+        }
         m_phase = Phase::Addresses;
-        if (startRemoval(now))
-            return;
+        if (hasStepOfKind(*m_plan, FencePlan::StepKind::RemoveAddress))
+            startRemoval(now);
+    }
+    if (m_removal != 0 && now >= m_removalUntil) {
+        kill(m_removal, SIGKILL);
+        failRemoval("timed out and was killed");
+    }
+    if (m_removal != 0) {
+        m_nextStep = m_removalUntil;
+        return;
     }
     if (m_isQuiet)
         finish();

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "guard/fence_plan.h"
+#include "guard/mark_scan.h"
 #include "guard/memory_release.h"
 #include "guard/process_scan.h"
+#include "guard/stop_commands.h"
 #include "guard/unit_batch.h"
 #include "util/instant.h"
 
@@ -27,10 +29,10 @@ struct Orphans
 };
 
 /// One attempt to carry out a plan (G3): first kills, pass after pass, every descendant of this
-/// process and what the plan says is to be killed; then runs the plan's commands one by one; then
-/// takes away its addresses that are still there; then kills what those have left. What bore the
-/// first SIGKILL for a while may have undone what the commands did, so they run again once it is
-/// gone. The plan's units are stopped beside all this, from the first pass on (UnitBatch).
+/// process and what the plan says is to be killed; then runs the plan's commands (StopCommands);
+/// then takes away its addresses that are still there; then kills what those have left. What bore
+/// the first SIGKILL for a while may have undone what the commands did, so they run again once it
+/// is gone. The plan's units are stopped beside all this, from the first pass on (UnitBatch).
 ///
 /// A state machine that never blocks, so that the guard goes on looking at its deadline meanwhile.
 /// Allocates nothing. Whoever drives it reaps the children of this process and tells it.
@@ -38,6 +40,8 @@ class FenceRun
 {
 public:
     enum class State { Idle, Running, Stopped, Failed };
+    /// A retry does not repeat the stop commands that have succeeded since the first attempt.
+    enum class Attempt { First, Retry };
 
     /// G16: each attempt deletes the file @p path before it kills anything.
     /// @param path outlives this object; empty if there is no start gate
@@ -46,7 +50,8 @@ public:
     /// @param plan outlives the run
     /// @param deadline of the lease: commands share what is left of it; once passed only their own
     /// timeouts bind
-    void begin(const FencePlan &plan, const Orphans &orphans, Instant deadline, Instant now);
+    void begin(const FencePlan &plan, const Orphans &orphans, Instant deadline, Instant now,
+        Attempt attempt = Attempt::First);
 
     /// G12: for an attempt that does not know when the lease ends. From @p time on, commands no
     /// longer wait for a process that survives SIGKILL, and addresses no longer wait for commands.
@@ -94,14 +99,10 @@ private:
     void advanceKilling(Instant now);
     void removeAddressesEarly();
     [[nodiscard]] bool areUnitsStopping() const;
-    void startCommand(const FencePlan::Step &step, Instant now);
-    void commandFailed(const char *how);
-    bool nextCommand(Instant now);
-    bool startRemoval(Instant now);
+    void startRemoval(Instant now);
+    void failRemoval(const char *how);
     void goOn(Instant now);
     void finish();
-    [[nodiscard]] Duration shareOf(const FencePlan::Step &first, Instant now) const;
-    void startChild(Duration allowed, Instant now);
     void fail(std::string_view culprit, const char *how = "");
 
     const FencePlan *m_plan = nullptr;
@@ -115,14 +116,13 @@ private:
     Instant m_killUntil{};
     Instant m_earlyRemovalAt = kNever;
     pid_t m_earlyRemoval = 0; ///< Running now, 0 if none
-    bool m_areAddressesGone = false;
     bool m_areProcessesGone = false; ///< In this phase, and apart from those of the units
     MemoryReleaseWatch m_release; ///< Covers the same processes.
     Duration m_pause{};
-    std::size_t m_step = 0; ///< The next of the plan to look at for a command
-    const FencePlan::Step *m_running = nullptr;
-    pid_t m_command = 0; ///< Running now, 0 if none
-    Instant m_commandUntil{};
+    MarkScan m_marked;
+    StopCommands m_commands;
+    pid_t m_removal = 0; ///< The process that removes the addresses after the commands, or 0.
+    Instant m_removalUntil{};
     bool m_wasStuck = false; ///< Something lived on while the commands ran
     bool m_isQuiet
         = false; ///< Nothing was left of all that is to be killed, nor has anything run since

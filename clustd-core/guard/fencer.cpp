@@ -162,7 +162,8 @@ private:
             // the middle of it waits for its end.
             const FenceRun::State state = m_guardGoneSince == kNever && m_page.lastLook() > lastLook
                 ? FenceRun::State::Idle
-                : carryOut(m_held.plan, orphans, seen.active ? seen.deadline : kNever);
+                : carryOut(m_held.plan, orphans, seen.active ? seen.deadline : kNever,
+                    attempts == 1 ? FenceRun::Attempt::First : FenceRun::Attempt::Retry);
             if (state == FenceRun::State::Stopped && seen.active) {
                 m_rules.fenced(*seen.active);
                 m_page.sayFenced(*seen.active);
@@ -206,11 +207,12 @@ private:
     }
 
     /// One attempt. Idle: ended in the middle, because the guard has taken over.
-    FenceRun::State carryOut(const FencePlan &plan, const Orphans &orphans, Instant deadline)
+    FenceRun::State carryOut(
+        const FencePlan &plan, const Orphans &orphans, Instant deadline, FenceRun::Attempt attempt)
     {
         const OrdinaryScheduling ordinary;
         m_run.setStartPermit(m_plans.startPermit());
-        m_run.begin(plan, orphans, deadline, clusterNow());
+        m_run.begin(plan, orphans, deadline, clusterNow(), attempt);
         // The fencer begins so late that a working attempt may outlast the lease. Before a reset,
         // the attempt gets as much time as the guard's would have had.
         Instant patientUntil = clusterNow() + m_page.fence() / 2;

@@ -83,6 +83,13 @@ bool GuardClient::sendSuspended(Term token, Instant deadline)
     return send(SuspendedMessage{token, deadline});
 }
 
+bool GuardClient::sendStopping(Term token, Instant now)
+{
+    // A guard that does not read must not count as dead for these reports.
+    flush();
+    return m_waiting.empty() ? send(StoppingMessage{token, now}) : isConnected();
+}
+
 bool GuardClient::sendStopped(Term token)
 {
     if (m_page)

@@ -53,6 +53,7 @@ public:
     bool sendDeadline(Term token, Instant deadline, bool isSuspendable = false);
     /// G9: sendPlan() ends the suspension.
     bool sendSuspended(Term token, Instant deadline);
+    bool sendStopping(Term token, Instant now);
     bool sendStopped(Term token);
     /// Answered by Pong. Not sent while other messages wait: a guard that does not read answers
     /// nothing.

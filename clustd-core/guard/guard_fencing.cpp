@@ -6,11 +6,18 @@
 #include "guard/guard_loop.h"
 #include "guard/realtime.h"
 #include "util/clock.h"
+#include "util/descriptor.h"
 
 #include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdlib>
+#include <string_view>
 #include <utility>
 
 #include <signal.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 
 namespace clustd::guard {
 namespace {
@@ -20,6 +27,18 @@ using namespace std::chrono_literals;
 constexpr Duration kFenceAgainMin = 50ms;
 constexpr Duration kFenceAgainMax = 1s;
 constexpr Duration kFencerLook = 20ms; ///< Whether the fencer is done; shorter than its pauses
+
+/// The runner removes the drivers that have stopped from the plan, so this one is still stopping.
+std::string_view firstStopCommand(const FencePlan &plan)
+{
+    std::array<const char *, 1> driver{"a stop command"};
+    const auto steps = plan.steps();
+    const auto step = std::ranges::find_if(
+        steps, [&plan](const FencePlan::Step &one) { return isStopCommand(plan, one); });
+    if (step != steps.end())
+        plan.words(*step, driver);
+    return driver[0];
+}
 
 } // namespace
 
@@ -47,8 +66,11 @@ void GuardLoop::perform(GuardAction action, const char *why)
         if (!m_page->isFenced(*m_rules.token()) && !m_page->isStopped(*m_rules.token())) {
             m_lastResort.take("", *m_rules.token());
             if (!m_isWaitingForFencer)
-                m_plans.noteMissedDeadline(*m_rules.token(), m_fence.obstacle());
+                m_plans.noteMissedDeadline(*m_rules.token(),
+                    m_rules.isActing() ? m_fence.obstacle() : firstStopCommand(m_plan));
         }
+        if (!m_rules.isActing())
+            break;
         [[fallthrough]];
     case GuardAction::FenceAgain:
         if (m_fence.state() != FenceRun::State::Running && m_fenceAgainAt == kNever)
@@ -98,10 +120,12 @@ void GuardLoop::beginFence(Instant now)
     // By the mark too: while a fencer is made this process is no subreaper, and what lost its
     // parent then is below it no longer.
     const Orphans orphans{.start = m_child.startTicks(), .mark = {m_mark.data(), m_mark.size()}};
-    // After the fencer only what fell to this process is left.
-    const bool isToDo = m_rules.isActive() && !m_page->isFenced(*m_rules.token());
+    // After the fencer, or a runner that has finished late, only what fell to this process is left.
+    const bool isToDo = m_rules.isActive() && !m_page->isFenced(*m_rules.token())
+        && !(m_rules.isLastResortTaken() && m_page->isStopped(*m_rules.token()));
     m_fence.begin(isToDo ? m_plan : m_emptyPlan, orphans,
-        m_rules.isActive() ? m_rules.deadline() : kNever, now);
+        m_rules.isActive() ? m_rules.deadline() : kNever, now,
+        m_attempts == 1 ? FenceRun::Attempt::First : FenceRun::Attempt::Retry);
 }
 
 void GuardLoop::advanceFence(bool isChildless)
@@ -135,6 +159,26 @@ void GuardLoop::advanceFence(bool isChildless)
         noteFailure(m_plans, "guard", m_fence);
     }
     perform(m_rules.step(FenceEnded{isStopped}, now), nullptr);
+}
+
+/// The runner no longer feeds the unit's watchdog. If systemd killed the guard for that, the stop
+/// commands would have to begin again (G18). See sd_notify(3).
+void GuardLoop::feedServiceManager(Instant now)
+{
+    const char *variable = std::getenv("NOTIFY_SOCKET");
+    const std::string_view path = variable != nullptr ? variable : "";
+    sockaddr_un address{AF_UNIX, {}};
+    if (path.empty() || path.size() > sizeof address.sun_path || now < m_serviceManagerDueAt)
+        return;
+    m_serviceManagerDueAt = now + 1s;
+    path.copy(address.sun_path, path.size());
+    if (path.front() == '@')
+        address.sun_path[0] = '\0';
+    constexpr std::string_view kMessage = "WATCHDOG=1";
+    const Descriptor manager(socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+    sendto(manager.get(), kMessage.data(), kMessage.size(), MSG_NOSIGNAL,
+        reinterpret_cast<const sockaddr *>(&address),
+        static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + path.size()));
 }
 
 void GuardLoop::scheduleRestart()

@@ -156,6 +156,8 @@ void GuardLoop::publish(Instant now)
         m_page->renew(m_rules.deadline());
         const bool needsNoReset = m_fence.isServiceDownForGood() && !m_rules.isLastResortTaken();
         m_watchdog.feed(needsNoReset ? kNever : m_rules.deadline(), now);
+        if (m_rules.isActing() && now < m_rules.deadline())
+            feedServiceManager(now);
     } else {
         m_page->drop();
         if (now >= m_watchdog.nextFeed())
@@ -354,6 +356,9 @@ bool GuardLoop::handle(const ChildMessage &message)
     } else if (const auto *suspended = std::get_if<SuspendedMessage>(&message)) {
         perform(m_rules.step(SuspendedSaid{suspended->token, suspended->deadline}, now),
             "has not suspended the service in time");
+    } else if (const auto *stopping = std::get_if<StoppingMessage>(&message)) {
+        perform(m_rules.step(StopUnderWay{stopping->token, stopping->sentAt}, now),
+            "has not stopped the services in time");
     } else if (const auto *stopped = std::get_if<StoppedMessage>(&message)) {
         allStopped(stopped->token, now);
     } else if (std::holds_alternative<PingMessage>(message)) {

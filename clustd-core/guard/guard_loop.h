@@ -64,6 +64,7 @@ private:
     [[nodiscard]] bool takeFence(Instant now);
     void beginFence(Instant now);
     void advanceFence(bool isChildless);
+    void feedServiceManager(Instant now);
     void scheduleRestart();
 
     GuardOptions m_options;
@@ -104,6 +105,7 @@ private:
     unsigned m_attempts = 0;
     Instant m_fenceAgainAt = kNever;
     bool m_isWaitingForFencer = false;
+    Instant m_serviceManagerDueAt{};
     Instant m_restartAt = kNever;
     Duration m_restartDelay;
     unsigned m_restarts = 0;

@@ -20,6 +20,7 @@ enum class Type : std::uint8_t {
     Leaving = 5,
     Ping = 6,
     Suspended = 7,
+    Stopping = 8,
     PlanConfirmed = 16,
     PlanRefused = 17,
     Pong = 18
@@ -121,6 +122,12 @@ struct ChildWriter
         writeSpan(out, said.deadline.time_since_epoch());
         return Type::Suspended;
     }
+    Type operator()(const StoppingMessage &said)
+    {
+        out.number(said.token.value());
+        writeSpan(out, said.sentAt.time_since_epoch());
+        return Type::Stopping;
+    }
     Type operator()(const StoppedMessage &said)
     {
         out.number(said.token.value());
@@ -198,6 +205,10 @@ std::optional<ChildMessage> decodeChildMessage(std::span<const std::byte> packet
     case Type::Suspended:
         if (const std::optional<TokenAndDeadline> read = readTokenAndDeadline(in))
             message = SuspendedMessage{read->token, read->deadline};
+        break;
+    case Type::Stopping:
+        if (const std::optional<TokenAndDeadline> read = readTokenAndDeadline(in))
+            message = StoppingMessage{read->token, read->deadline};
         break;
     case Type::Stopped:
         message = StoppedMessage{Term(in.number<std::uint64_t>())};

@@ -50,6 +50,12 @@ struct StoppedMessage
 {
     Term token;
 };
+/// G18: see StopUnderWay.
+struct StoppingMessage
+{
+    Term token;
+    Instant sentAt;
+};
 /// The exit that follows is meant: no restart. Does not count while something is active.
 struct LeavingMessage
 {
@@ -59,7 +65,7 @@ struct PingMessage
 {
 };
 using ChildMessage = std::variant<HelloMessage, PlanMessage, DeadlineMessage, StoppedMessage,
-    LeavingMessage, PingMessage, SuspendedMessage>;
+    LeavingMessage, PingMessage, SuspendedMessage, StoppingMessage>;
 
 // ---- guard -> runner
 // -----------------------------------------------------------------------------------------------

@@ -42,7 +42,7 @@ void GuardLoop::planGiven(const PlanMessage &given)
 
 void GuardLoop::allStopped(Term token, Instant now)
 {
-    perform(m_rules.step(StoppedSaid{token}, now), "has not renewed the lease in time");
+    perform(m_rules.step(StoppedSaid{token}, now), "has stopped the services too late");
     if (!m_rules.isActive()) {
         m_page->drop();
         m_plans.remove();

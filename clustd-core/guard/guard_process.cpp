@@ -75,13 +75,12 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
     const std::optional<Duration> lease = plans.leaseDuration();
     Instant lateAt = lease ? clusterNow() + *lease : kNever;
     long failures = 0;
-    bool isLateAttempt = false;
-    std::string_view culprit = "a process or a command that has not ended";
+    std::string_view culprit;
     for (Instant now = clusterNow(); now < end; now = clusterNow()) {
         if (run.state() != FenceRun::State::Running) {
-            run.begin(*plan, {owner.runner, owner.runnerStart, textOf(owner.mark)}, end, now);
+            run.begin(*plan, {owner.runner, owner.runnerStart, textOf(owner.mark)}, end, now,
+                failures == 0 ? FenceRun::Attempt::First : FenceRun::Attempt::Retry);
             run.hurryFrom(now + kLeftOverHurryDelay);
-            isLateAttempt = failures > 0 && end - now < limit / 2;
         }
         const FenceRun::State state = run.advance(run.reapChildren(), now);
         if (state == FenceRun::State::Stopped) {
@@ -102,9 +101,7 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
             plans.noteMissedDeadline(owner.token, run.obstacle());
         }
         if (state == FenceRun::State::Failed) {
-            // A late attempt has so little time that a working command may time out.
-            if (!isLateAttempt)
-                culprit = run.culprit();
+            culprit = run.culprit();
             if (failures == 0)
                 noteFailure(plans, "new guard", run);
             failures = std::min(failures + 1, 10L);
@@ -113,6 +110,8 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
             0, state == FenceRun::State::Failed ? failures * 99'000'000 : 2'000'000};
         nanosleep(&pause, nullptr);
     }
+    if (culprit.empty())
+        culprit = run.obstacle();
     run.abandon();
     logLine(LogLevel::Critical,
         "fence plan of term %llu cannot be carried out: %.*s -> not started; stop the services by "

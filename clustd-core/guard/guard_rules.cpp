@@ -49,6 +49,7 @@ GuardAction GuardRules::takePlan(const PlanGiven &given, Instant now)
     // this one.
     if (m_acting || (m_token && m_token != given.token) || isTooLate(given.deadline, now))
         return GuardAction::None;
+    m_runnerStopsUntil = Instant::min();
     m_isSuspendable = m_token.has_value();
     m_isSuspended = false;
     m_token = given.token;
@@ -62,7 +63,6 @@ GuardAction GuardRules::step(const GuardEvent &event, Instant now)
     m_isNothingRunning = false;
     const auto act = [this] {
         m_acting = true;
-        m_lastResortTaken = false;
         return GuardAction::KillChildAndFence;
     };
     const auto isOverdue
@@ -76,10 +76,18 @@ GuardAction GuardRules::step(const GuardEvent &event, Instant now)
     // after the deadline that has passed (T2).
     const auto *stopped = std::get_if<StoppedSaid>(&event);
     if (stopped && !m_acting && m_token == stopped->token) {
+        // Only a new runner learns of a missed deadline.
+        if (m_lastResortTaken)
+            return act();
         m_token.reset();
         return GuardAction::None;
     }
-    if (!m_acting && m_token && isTooLate(m_deadline, now) && now >= m_graceUntil)
+    // G18: a takeover would kill the runner's stop command. The last resort is not postponed.
+    const auto *underWay = std::get_if<StopUnderWay>(&event);
+    if (underWay && m_token == underWay->token)
+        m_runnerStopsUntil = std::min(underWay->at, now) + m_fence / 4;
+    if (!m_acting && m_token && isTooLate(m_deadline, now)
+        && now >= std::max(m_graceUntil, m_runnerStopsUntil))
         return act();
 
     return std::visit(Overloaded{
@@ -99,21 +107,21 @@ GuardAction GuardRules::step(const GuardEvent &event, Instant now)
                               return GuardAction::None;
                           },
                           [&](const StoppedSaid &) { return GuardAction::None; },
+                          [&](const StopUnderWay &) { return GuardAction::None; },
                           [&](const ChildDied &) { return m_acting ? GuardAction::None : act(); },
                           [&](const FenceEnded &ended) {
                               if (!m_acting)
                                   return GuardAction::None;
                               if (!ended.isEverythingStopped)
                                   return isOverdue() ? lastResort() : GuardAction::FenceAgain;
-                              m_acting = false;
+                              m_acting = m_lastResortTaken = false;
                               m_token.reset();
                               return GuardAction::RestartChild;
                           },
                           [&](const Look &look) {
-                              m_isNothingRunning = look.isNothingRunning;
-                              return m_acting && isOverdue() && !m_isNothingRunning
-                                  ? lastResort()
-                                  : GuardAction::None;
+                              m_isNothingRunning = m_acting && look.isNothingRunning;
+                              return isOverdue() && !m_isNothingRunning ? lastResort()
+                                                                        : GuardAction::None;
                           },
                       },
         event);
@@ -129,6 +137,9 @@ Instant GuardRules::nextLook(Instant now) const
         const Instant first = m_deadline - (m_isSuspendable ? m_fence : m_fence / 2 + m_fence / 8);
         if (now < first)
             return first;
+        if (now < m_runnerStopsUntil)
+            return std::max(now,
+                std::min({regular, m_runnerStopsUntil, m_lastResortTaken ? kNever : m_deadline}));
         return now < m_graceUntil ? std::min(regular, m_graceUntil) : regular;
     }
     return m_token && !m_lastResortTaken && !m_isNothingRunning

@@ -38,6 +38,13 @@ struct StoppedSaid
 {
     Term token;
 };
+/// G18: the runner has killed all processes and removed all addresses of @p token, and at @p at it
+/// was only waiting for stop commands.
+struct StopUnderWay
+{
+    Term token;
+    Instant at;
+};
 struct ChildDied
 {
 };
@@ -53,8 +60,8 @@ struct Look
     /// The fence only waits for systemd (G14), or for the memory of killed processes (G15).
     bool isNothingRunning = false;
 };
-using GuardEvent = std::variant<PlanGiven, DeadlineGiven, SuspendedSaid, StoppedSaid, ChildDied,
-    FenceEnded, Look>;
+using GuardEvent = std::variant<PlanGiven, DeadlineGiven, SuspendedSaid, StoppedSaid, StopUnderWay,
+    ChildDied, FenceEnded, Look>;
 
 enum class GuardAction {
     None,
@@ -62,7 +69,8 @@ enum class GuardAction {
     KillChildAndFence, ///< SIGKILL to the child and all it started, then the plan; answer
                        ///< FenceEnded
     FenceAgain, ///< The plan failed: try again (and again)
-    LastResort, ///< G5: not everything stopped by the deadline; also goes on fencing
+    LastResort, ///< G5: not everything stopped by the deadline; the guard or the runner goes on
+                ///< fencing
     RestartChild ///< With the dead incarnation, so that it says Released{that, for ever}
 };
 
@@ -105,6 +113,7 @@ private:
     bool m_isSuspended = false;
     Instant m_steppedAt{};
     Instant m_graceUntil = Instant::min(); ///< G9: after a stall, the runner has until then.
+    Instant m_runnerStopsUntil = Instant::min(); ///< G18: the guard does not take over before.
 };
 
 } // namespace clustd::guard

@@ -42,6 +42,47 @@ template <typename Visit> bool forEachProcess(Visit visit)
     return forEachNumberedEntry("/proc", visit);
 }
 
+/// Calls @p visit with each child of each thread of @p parent. Returns false if one may be missing.
+template <typename Visit> bool forEachChild(pid_t parent, Visit &visit)
+{
+    std::array<char, 64> path{};
+    std::snprintf(path.data(), path.size(), "/proc/%d/task", parent);
+    bool isComplete = true;
+    const bool isListed = forEachNumberedEntry(path.data(), [&](pid_t thread) {
+        std::snprintf(path.data(), path.size(), "/proc/%d/task/%d/children", parent, thread);
+        const Descriptor file(::open(path.data(), O_RDONLY | O_CLOEXEC));
+        isComplete = ((file.isOpen() && forEachListedId(file.get(), visit)) || isGone(errno))
+            && isComplete;
+    });
+    return (isListed || isGone(errno)) && isComplete;
+}
+
+/// G4: calls @p visit with each descendant of @p root, without inspecting any other process. On a
+/// kernel without lists of children, it visits all processes. Returns false if one may be missing.
+template <typename Visit> bool forEachPossibleDescendant(pid_t root, Visit visit)
+{
+    if (access("/proc/thread-self/children", F_OK) != 0)
+        return forEachProcess(visit);
+    static std::array<pid_t, 4096> tree;
+    std::size_t count = 0;
+    bool isComplete = true;
+    const auto add = [&](pid_t pid) {
+        if (count == tree.size())
+            isComplete = false;
+        else if (std::ranges::count(std::span(tree).first(count), pid) == 0)
+            tree[count++] = pid;
+    };
+    // The second round finds a process whose parent has died during the first.
+    std::size_t next = 0;
+    for (int round = 0; round < 2; ++round) {
+        isComplete = forEachChild(root, add) && isComplete;
+        while (next < count)
+            isComplete = forEachChild(tree[next++], add) && isComplete;
+    }
+    std::ranges::for_each(std::span(tree).first(count), visit);
+    return isComplete;
+}
+
 bool isExcused(const ProcessStat &stat, Awaited awaited)
 {
     return stat.isHungCheck()
@@ -164,16 +205,14 @@ std::uint64_t clockTicksNow()
 
 std::size_t killDescendantsOnce(pid_t root, SparedGroups spared, Awaited awaited)
 {
-    // A child has mostly a higher number than its parent, so one pass in /proc's order finds nearly
-    // all; numbers that have wrapped round are found by the next one. What does not fit is found
-    // when its parent is dead.
+    // A process that does not fit, or that is visited before its parent, is found in a later pass.
     static std::array<pid_t, 4096> found;
     std::size_t count = 0;
     std::size_t unknown = 0;
     std::size_t alive = 0;
     if (root == 0)
         root = getpid();
-    const bool areAllNamed = forEachProcess([&](pid_t pid) {
+    const bool areAllNamed = forEachPossibleDescendant(root, [&](pid_t pid) {
         const std::optional<ProcessStat> stat = readProcessStat(pid);
         if (!stat && isUnknown(errno))
             ++unknown;
@@ -196,7 +235,8 @@ bool areAllChildrenHungChecks(SparedGroups spared, Awaited awaited)
 {
     bool hasHung = false;
     bool hasOther = false;
-    const bool areAllNamed = forEachProcess([&, self = getpid()](pid_t pid) {
+    const pid_t self = getpid();
+    const bool areAllNamed = forEachPossibleDescendant(self, [&](pid_t pid) {
         const std::optional<ProcessStat> stat = readProcessStat(pid);
         if (stat ? stat->parent == self : isUnknown(errno))
             (stat && (isExcused(*stat, awaited) || isInGroups(*stat, spared)) ? hasHung : hasOther)
@@ -262,72 +302,46 @@ int openOfProcess(pid_t pid, const char *name, int flags)
         return -1;
     }
     const int file = ::open(path.data(), flags | O_CLOEXEC);
-    std::array<char, 64> folder{};
-    std::snprintf(folder.data(), folder.size(), "/proc/%d", pid);
-    struct stat info
-    {
-    };
-    const uid_t self = geteuid();
-    if (file >= 0 || errno != EACCES || self != 0 || stat(folder.data(), &info) != 0
-        || info.st_uid == self)
+    if (file >= 0 || errno != EACCES)
         return file;
-    const int isDumpable = prctl(PR_GET_DUMPABLE); // It ends with a change of the user.
-    setfsgid(info.st_gid);
-    setfsuid(info.st_uid);
-    const int asOwner = ::open(path.data(), flags | O_CLOEXEC);
-    const int error = errno;
-    setfsuid(self);
-    setfsgid(getegid());
-    prctl(PR_SET_DUMPABLE, isDumpable);
-    errno = error;
-    return asOwner;
+    const ScopedProcessOwner owner(pid);
+    return ::open(path.data(), flags | O_CLOEXEC);
 }
 
-std::size_t killMarkedOnce(std::string_view entry, std::uint64_t since, SparedGroups spared)
+ScopedProcessOwner::ScopedProcessOwner(pid_t pid)
 {
-    static std::array<char, std::size_t{64} * 1024> environment;
-    // Killed only when all are known: a parent that is dead no longer tells whose its children are.
-    static std::array<ProcessStat, 4096> found;
-    std::size_t count = 0;
-    std::size_t unknown = 0;
-    const auto isMarked = [&](pid_t pid) {
-        const int file = openOfProcess(pid, "environ", O_RDONLY);
-        const ssize_t size = file < 0 ? -1 : readUntilEnd(file, environment);
-        const int error = errno;
-        if (file >= 0)
-            close(file);
-        if (size < 0 && isUnknown(error))
-            ++unknown;
-        std::string_view left(
-            environment.data(), static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
-        while (!left.empty()) {
-            const std::string_view line = left.substr(0, left.find('\0'));
-            if (line == entry)
-                return true;
-            left.remove_prefix(std::min(left.size(), line.size() + 1));
-        }
-        return false;
-    };
-    const bool areAllNamed = forEachProcess([&](pid_t pid) {
-        if (pid == getpid() || count == found.size())
-            return;
-        const std::optional<ProcessStat> stat = readProcessStat(pid);
-        if (!stat && isUnknown(errno))
-            ++unknown;
-        // Reading the environment of a process that is stuck may get this one stuck too, so only
-        // those are read that can have the mark.
-        if (!stat || stat->isDead() || stat->isHungCheck() || stat->start < since
-            || isInGroups(*stat, spared))
-            return;
-        const auto known = std::span(found).first(count);
-        const bool isChild = std::any_of(known.begin(), known.end(),
-            [&stat](const ProcessStat &parent) { return parent.pid == stat->parent; });
-        if (isChild || isMarked(pid))
-            found[count++] = *stat;
-    });
-    for (const ProcessStat &one : std::span(found).first(count))
-        killExactly(one);
-    return count + unknown + (areAllNamed ? 0 : 1);
+    // The files of a process that is not dumpable belong to root, unlike its directory.
+    std::array<char, 64> path{};
+    std::snprintf(path.data(), path.size(), "/proc/%d/stat", pid);
+    struct stat info = {};
+    if (geteuid() != 0 || stat(path.data(), &info) != 0 || info.st_uid == 0)
+        return;
+    m_wasDumpable = prctl(PR_GET_DUMPABLE); // A change of the user clears it.
+    setfsgid(info.st_gid);
+    setfsuid(info.st_uid);
+}
+
+ScopedProcessOwner::~ScopedProcessOwner()
+{
+    if (m_wasDumpable < 0)
+        return;
+    const int error = errno;
+    setfsuid(0);
+    setfsgid(getegid());
+    prctl(PR_SET_DUMPABLE, m_wasDumpable);
+    errno = error;
+}
+
+bool isDescendant(const ProcessStat &process, pid_t ancestor)
+{
+    constexpr int kGenerationsMax = 64;
+    std::optional<ProcessStat> at = process;
+    for (int depth = 0; at && ancestor != 0 && depth < kGenerationsMax; ++depth) {
+        if (at->pid == ancestor || at->session == ancestor)
+            return true;
+        at = readProcessStat(at->parent);
+    }
+    return false;
 }
 
 } // namespace clustd::guard

@@ -72,7 +72,7 @@ enum class Awaited { Exit, EndOfWork };
 /// The process groups of the fence's own commands, which are left alone and count as gone.
 using SparedGroups = std::span<const pid_t>;
 
-/// One pass over /proc that sends SIGKILL to every living descendant of a process. Those below a
+/// One pass that sends SIGKILL to every living descendant of a process. Those below a
 /// process that is dying are found by a later pass, when they have come up to @p root (which must
 /// be their subreaper).
 /// @param root 0: this process
@@ -95,18 +95,28 @@ void moveHungChecksOutOfUnit();
 /// @return true when that process is gone or dead
 bool killGroupOnce(pid_t leader, std::uint64_t start, Awaited awaited = Awaited::Exit);
 
+/// Whether @p process is @p ancestor, or descends from it or from a member of its session. The
+/// session identifies the descendants of a command that were orphaned.
+[[nodiscard]] bool isDescendant(const ProcessStat &process, pid_t ancestor);
+
+/// Lets the calling thread of root access files as the owner of a process.
+class ScopedProcessOwner
+{
+public:
+    explicit ScopedProcessOwner(pid_t pid);
+    ~ScopedProcessOwner();
+    ScopedProcessOwner(const ScopedProcessOwner &) = delete;
+    ScopedProcessOwner &operator=(const ScopedProcessOwner &) = delete;
+
+private:
+    int m_wasDumpable = -1; ///< Negative if the user was not changed.
+};
+
 /// Opens a file of a process that is for its user alone (proc(5)): "environ", or "root/var/lib", a
-/// path as the process sees it. Others need the right to trace any process, which clustd's unit
-/// withholds from root too: so root does it as that user.
+/// path as the process sees it. clustd's unit does not let root override file permissions, so
+/// root opens it as that user.
 /// @return -1 with errno. EACCES: it has changed its user without a new exec, or is not ours to see
 [[nodiscard]] int openOfProcess(pid_t pid, const char *name, int flags);
-
-/// SIGKILL to every process, other than this one, that started at @p since or later and whose
-/// environment has the line @p entry ("NAME=value") in its first 64 KiB, where it was put at its
-/// exec, and to the descendants of these: what writes over its environment, or does not let it be
-/// read, is found by its parent.
-/// @return how many were found alive
-std::size_t killMarkedOnce(std::string_view entry, std::uint64_t since, SparedGroups spared = {});
 
 /// SIGKILL to @p pid if it is still the process that started at @p start. @return true when it is
 /// gone or dead

@@ -9,7 +9,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <limits>
 
 #include <errno.h>
 #include <fcntl.h>
@@ -69,9 +68,9 @@ void becomeRealtime(bool isQuiet)
     releaseStartupPages(Keep::OwnCode);
     const char *memory
         = mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) == 0 ? nullptr : std::strerror(errno);
-    // Bring in the code and the tables that fencing needs while disks still answer: one look at
-    // each process.
-    killMarkedOnce("", std::numeric_limits<std::uint64_t>::max());
+    // Bring in the code and the tables that fencing needs while disks still answer.
+    (void)readProcessStat(getpid());
+    (void)areAllChildrenHungChecks();
 
     // For OrdinaryScheduling, and where real-time priority is refused.
     raiseThreadPriority();

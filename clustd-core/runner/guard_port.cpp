@@ -71,8 +71,18 @@ void GuardPort::saySuspended(Term token, Instant deadline)
     checkAlive();
 }
 
+void GuardPort::sayStopUnderWay(Term token)
+{
+    const Instant now = clusterNow();
+    m_client.sendStopping(token, now);
+    m_stopsUntil = now + m_fence / 2;
+    armKillTimer(m_deadline);
+    checkAlive();
+}
+
 void GuardPort::sayStopped(Term token)
 {
+    m_stopsUntil = {};
     m_isActive = false;
     m_killTimer.disarm();
     m_client.sendStopped(token);
@@ -95,8 +105,9 @@ void GuardPort::checkAlive()
 void GuardPort::armKillTimer(Instant deadline)
 {
     const Duration margin = m_isSuspendable ? killMargin(m_fence) / 2 : m_fence / 4;
+    m_deadline = deadline;
     if (!m_isLossTold)
-        m_killTimer.arm(deadline - margin - clusterNow());
+        m_killTimer.arm(std::max(deadline - margin, m_stopsUntil) - clusterNow());
 }
 
 /// Turns are counted, not time: when this process was stopped or the machine asleep, the guard must

@@ -37,6 +37,8 @@ public:
     /// first send the fence plan again with givePlan().
     /// @param deadline the time at which the guard kills the service if it is still frozen
     void saySuspended(Term token, Instant deadline);
+    /// Asks the guard not to take over a fence that only waits for stop commands (rule G18).
+    void sayStopUnderWay(Term token);
     /// Tells the guard that all drivers that ran under this fencing token have stopped, so that
     /// there is nothing left to fence (rule G2).
     void sayStopped(Term token);
@@ -67,6 +69,9 @@ private:
     /// The interval between pings, which is also the time that the guard has to answer.
     const std::chrono::milliseconds m_askInterval;
     guard::KillTimer m_killTimer;
+    Instant m_deadline{}; ///< The deadline for which the kill timer was last armed.
+    /// The kill timer does not fire before this time, because a stop is under way.
+    Instant m_stopsUntil{};
     QTimer m_askTimer;
     /// The number of ping intervals for which the guard has left the current ping unanswered.
     int m_unanswered = 0;

@@ -113,6 +113,10 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
                 notePlanHeld(number);
             }
         });
+    connect(m_chain, &MachineDrivers::stopUnderWay, this, [this](Term token) {
+        if (m_token == token && m_isPlanGiven)
+            m_guard.sayStopUnderWay(token);
+    });
     connect(&m_guard, &GuardPort::planHeld, this, &ServiceControl::onPlanHeld);
     connect(&m_guard, &GuardPort::planRefused, this, [this](const QString &why) {
         if (!m_plans.empty())

@@ -3,7 +3,7 @@
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
-  failover_within: 8s                    # agents need time to stop; see docs/drivers/ocf.md
+  failover_within: 10s                   # agents need time to stop; see docs/drivers/ocf.md
   machines:
     - {uri: 'ws://10.0.0.1:3001', id: web-1}
     - {uri: 'ws://10.0.0.2:3001', id: web-2}

@@ -22,6 +22,8 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     set_tests_properties(tst_systemd_hung_processes PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
     add_test(NAME tst_systemd_ocf COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_systemd_ocf.py --program ${system_test_program})
     set_tests_properties(tst_systemd_ocf PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS 2)
+    add_test(NAME tst_systemd_stop_commands COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_systemd_stop_commands.py --program ${system_test_program})
+    set_tests_properties(tst_systemd_stop_commands PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
     add_test(NAME tst_cmake_install COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_cmake_install.py --build ${CMAKE_BINARY_DIR})
     set_tests_properties(tst_cmake_install PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
     # Three Docker engines and Compose keep two CPUs busy, so other tests must not share them.
@@ -34,8 +36,8 @@ if(Python3_FOUND)
 endif()
 find_program(CLUSTD_SYSTEMD_ANALYZE systemd-analyze)
 if(CLUSTD_SYSTEMD_ANALYZE)
-    # At most 3.5; what drivers need more is said in docs/SYSTEMD.md.
+    # At most 3.6, of which CAP_SYS_PTRACE costs 0.3; what drivers need more is said in docs/SYSTEMD.md.
     add_test(NAME unit_exposure COMMAND ${CLUSTD_SYSTEMD_ANALYZE} security --offline=true --no-pager
-        --threshold=35 ${CMAKE_SOURCE_DIR}/resources/systemd/clustd.service)
+        --threshold=36 ${CMAKE_SOURCE_DIR}/resources/systemd/clustd.service)
     set_tests_properties(unit_exposure PROPERTIES LABELS unit TIMEOUT 60)
 endif()

@@ -20,11 +20,17 @@ DriverChain::DriverChain(RunOn place, DriverList &list, const Clock &clock, QObj
     , m_clock(clock)
     , m_pending(this)
     , m_killTimer(this)
+    , m_stopCommandTimer(this)
     , m_retryTimer(this)
 {
     m_killTimer.setSingleShot(true);
     m_killTimer.setTimerType(Qt::PreciseTimer);
     connect(&m_killTimer, &QTimer::timeout, this, &DriverChain::killAll);
+    m_stopCommandTimer.setTimerType(Qt::PreciseTimer);
+    connect(&m_stopCommandTimer, &QTimer::timeout, this, [this] {
+        reportStopUnderWay();
+        advance();
+    });
     m_retryTimer.setSingleShot(true);
     m_retryTimer.setTimerType(Qt::PreciseTimer);
     connect(&m_retryTimer, &QTimer::timeout, this, &DriverChain::advance);
@@ -122,11 +128,13 @@ void DriverChain::begin(ManagedDriver &driver, Action action)
         m_last = *m_up;
     m_pending.begin([this, action](const Outcome &outcome) { onDone(action, outcome); });
     // A driver sends its own SIGKILL after half of its slice.
-    if (m_descent && m_descent->isForced)
-        m_pending.limit(forcedSlice() / 2, [this] { killPossibleFuseClients(); });
-    driver.carryOut(action, orders(),
-        m_descent && m_descent->isForced ? std::optional(forcedSlice()) : std::nullopt,
-        m_pending.answerer());
+    std::optional<ManagedDriver::FenceLimits> limits;
+    if (m_descent && m_descent->isForced) {
+        const Duration slice = forcedSlice();
+        limits = {slice, slice};
+        m_pending.limit(slice / 2, [this] { killPossibleFuseClients(); });
+    }
+    driver.carryOut(action, orders(), limits, m_pending.answerer());
 }
 
 Activation DriverChain::orders() const

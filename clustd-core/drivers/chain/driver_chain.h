@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/chain/driver_list.h"
+#include "drivers/chain/mount_freeing.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/processes/driver_processes.h"
 
@@ -10,6 +11,7 @@
 
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -58,11 +60,13 @@ public:
     /// stopped(token) or stopFailed(token, ...); at once when nothing is active. After stopFailed
     /// it may be asked again.
     void stop(Term token, const QString &reason);
-    /// Stops all that is active by force (M3): each stop command gets a share of @p within / 4, in
-    /// reverse order, and at within / 4 everything that still lives gets SIGKILL. What has failed
-    /// is tried again until @p within / 2. Answer as for stop().
+    /// Stops all that is active by force (M3), in reverse order. At @p within / 4, every process
+    /// but a stop command gets SIGKILL. Stop commands share all of @p within (G18). What has failed
+    /// is tried again until then, or until @p within / 2 without commands. Answer as for stop().
     /// @param within D of the timing
     void fence(Term token, const QString &reason, Duration within);
+    /// G18: the drivers whose stop commands the guard must not repeat if it takes over this fence.
+    [[nodiscard]] QStringList finishedStopCommands() const;
     /// Makes sure that nothing runs here that must not, before the first election and after a heal.
     /// Answer: cleanedUp(...). Changes nothing while a start is wanted or done.
     ///
@@ -113,6 +117,8 @@ Q_SIGNALS:
     void progressed();
     /// Others are active than before, or are to be: the guard must know them.
     void planDue();
+    /// G18: emitted at least every D/16 while a fence only waits for stop commands.
+    void stopUnderWay(clustd::Term token);
 
 private:
     using Action = ManagedDriver::Action;
@@ -133,6 +139,12 @@ private:
         Duration within{}; ///< D, when forced
         /// The last failure of each driver in a forced stop, which is reported when the stop ends.
         std::map<const ManagedDriver *, Outcome> unreported;
+        /// The running stop commands of a forced stop, and until when the next driver awaits each.
+        std::map<const ManagedDriver *, Instant> turnEnds;
+        std::map<const ManagedDriver *, std::unique_ptr<MountFreeing>> freeings;
+        Instant
+            unmountAt{}; ///< The latest time until which an unmount waits for the mount's users.
+        bool areProcessesKilled = false; ///< Set at D/4, if the stop needs commands.
         QStringList failures;
         Instant straysKilledAt{}; ///< The first time
 
@@ -169,15 +181,22 @@ private:
     void endRestart();
     void interrupt();
     void onDescended(ManagedDriver &driver, Action action, const Outcome &outcome);
-    void settle(ManagedDriver &driver, const QString &failure, const QString &output = {});
+    void settle(ManagedDriver &driver, QString failure, const QString &output = {});
     void finishDescent();
-    void killAll();
-    void killPossibleFuseClients();
-    [[nodiscard]] Duration forcedSlice() const;
     [[nodiscard]] QList<FoundProcess> straysOfRole() const;
     [[nodiscard]] bool killStrays();
-    [[nodiscard]] ManagedDriver *nextDown() const;
+    [[nodiscard]] std::vector<ManagedDriver *> pendingStops() const;
     [[nodiscard]] QString brokenStops() const;
+
+    // driver_chain_fence.cpp
+    void advanceFence();
+    [[nodiscard]] ManagedDriver *nextToFence() const;
+    [[nodiscard]] bool isMountReadyToStop(const ManagedDriver &driver);
+    void beginStopCommand(ManagedDriver &driver);
+    void reportStopUnderWay();
+    [[nodiscard]] Duration forcedSlice() const;
+    void killAll();
+    void killPossibleFuseClients();
 
     const RunOn m_place;
     DriverList &m_list;
@@ -200,6 +219,7 @@ private:
     bool m_wantsClean = false; ///< cleanUp() waits for the stop under way
     std::optional<quint64> m_roleSince; ///< As Process::startTicks; nothing: it has ended
     QTimer m_killTimer; ///< Forced path: at D/4
+    QTimer m_stopCommandTimer; ///< Repeats throughout a forced stop that needs stop commands.
     QTimer m_retryTimer; ///< Forced path: before what has failed is tried again
 };
 

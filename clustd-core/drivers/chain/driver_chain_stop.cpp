@@ -1,19 +1,19 @@
 #include "drivers/chain/driver_chain.h"
 #include "drivers/contract/database_server.h"
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/mount_provider.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/driver_processes.h"
 #include "drivers/processes/strays.h"
 #include "util/log_categories.h"
-#include "util/mount_table.h"
 
 #include <algorithm>
 #include <csignal>
 #include <iterator>
 #include <utility>
 
-// The part of DriverChain that stops drivers: in which order, gracefully or by force, and how the
-// result is reported.
+// The part of DriverChain that stops drivers: in which order, and how the result is reported.
+// The forced stop is in driver_chain_fence.cpp.
 
 namespace clustd::drivers {
 
@@ -22,9 +22,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration kFenceTimeoutMin = 1ms;
 constexpr std::chrono::milliseconds kStopRetryDelayMin = 10ms;
-constexpr std::chrono::milliseconds kStopRetryDelayMax = 100ms;
+/// An unmount that takes longer is probably waiting for a process.
+constexpr Duration kSlowUnmount = 1s;
 
 /// Returns the driver that a graceful stop takes next. That is the first of @p pending, except that
 /// virtual IPs wait for a DatabaseServer. A client whose address goes first notices nothing until
@@ -123,35 +123,6 @@ void DriverChain::stop(Term token, const QString &reason)
     beginDescent(reason, {token});
 }
 
-void DriverChain::fence(Term token, const QString &reason, Duration within)
-{
-    if (!isToStopFor(token))
-        return;
-    const bool isForcedAlready = m_descent && m_descent->isForced;
-    if (!m_descent)
-        m_descent = Descent();
-    m_descent->answerTo(token);
-    if (isForcedAlready)
-        return;
-    m_descent->reason = reason;
-    m_descent->isForced = true;
-    m_descent->forcedAt = m_clock.now();
-    m_descent->within = within;
-    m_descent->failures.clear();
-    for (ManagedDriver *driver : drivers()) {
-        if (driver->part != Part::StopFinished || driver->isActive())
-            driver->part = Part::ToStop;
-    }
-    m_killTimer.start(timerSpan(within / 4));
-    qCWarning(lcDrivers).noquote()
-        << u"%1 -> force-stop all drivers within %2"_s.arg(reason, spanText(within / 4));
-    std::vector<ManagedDriver *> all = drivers();
-    std::ranges::reverse(all);
-    for (const ManagedDriver *driver : all)
-        driver->driver().beginFence(std::max(forcedSlice() / 2, within / 16));
-    interrupt();
-}
-
 void DriverChain::cleanUp()
 {
     if (m_up || drivers().empty()) {
@@ -183,6 +154,7 @@ void DriverChain::shutdown()
     // No driver is active, so the chain can emit shutDown() at once. First cancel any stop in
     // progress (m_descent), such as a clean-up that is looking for leftover services.
     m_descent.reset();
+    m_stopCommandTimer.stop();
     m_retryTimer.stop();
     m_pending.forget();
     if (ManagedDriver *busy = std::exchange(m_busy, nullptr))
@@ -261,36 +233,26 @@ void DriverChain::interrupt()
 
 void DriverChain::advanceDown()
 {
-    if (ManagedDriver *driver = nextDown()) {
-        m_isHeldByMount = m_list.isMountUserStopping(*driver);
-        if (m_isHeldByMount)
-            return;
-        if (!m_descent->isForced && m_descent->kind == DescentKind::Ordinary)
-            prepareMoveOfAddress(*driver, drivers());
-        if (m_descent->isForced)
-            begin(*driver, Action::Fence);
-        else if (!driver->isActive() && !driver->isServiceStateUnknown())
-            begin(*driver, driver->hasHealthCheck() ? Action::Check : Action::KillLeftovers);
-        else
-            begin(*driver, Action::Stop);
-        return;
-    }
-    const bool isTimeLeft
-        = m_descent->isForced && m_clock.now() < m_descent->forcedAt + m_descent->within / 2;
-    if (m_descent->failures.isEmpty() || !isTimeLeft) {
+    if (m_descent->isForced)
+        return advanceFence();
+    const std::vector<ManagedDriver *> pending = pendingStops();
+    if (pending.empty()) {
         if (!killStrays())
             finishDescent();
         return;
     }
-    // Some drivers failed to stop, and there is time left. Clear the failures and retry those
-    // drivers. They may stop now that the other drivers have stopped.
-    m_descent->failures.clear();
-    for (ManagedDriver *driver : drivers()) {
-        if (driver->isActive())
-            driver->part = Part::ToStop;
-    }
-    m_retryTimer.start(
-        std::clamp(timerSpan(m_descent->within / 16), kStopRetryDelayMin, kStopRetryDelayMax));
+    ManagedDriver *driver = nextInGracefulStop(pending);
+    m_isHeldByMount = m_list.isMountUserStopping(*driver);
+    if (m_isHeldByMount)
+        return;
+    if (m_descent->kind == DescentKind::Ordinary)
+        prepareMoveOfAddress(*driver, drivers());
+    if (!driver->isActive() && !driver->isServiceStateUnknown())
+        return begin(*driver, driver->hasHealthCheck() ? Action::Check : Action::KillLeftovers);
+    begin(*driver, Action::Stop);
+    if (const QString mount = providedMount(driver->config()); !mount.isEmpty())
+        m_pending.limit(kSlowUnmount,
+            [driver, mount] { driver->reportStopObstacle(describeMountUsers(mount)); });
 }
 
 QList<FoundProcess> DriverChain::straysOfRole() const
@@ -338,7 +300,8 @@ QString DriverChain::brokenStops() const
     return broken.join(u"; "_s);
 }
 
-ManagedDriver *DriverChain::nextDown() const
+/// Returns the drivers whose turn has yet to come, in reverse order of the configuration.
+std::vector<ManagedDriver *> DriverChain::pendingStops() const
 {
     const std::vector<ManagedDriver *> all = drivers();
     std::vector<ManagedDriver *> pending;
@@ -350,21 +313,7 @@ ManagedDriver *DriverChain::nextDown() const
                         ? !isCleanUp
                         : driver->isActive() || driver->isNew() || isCleanUp);
         });
-    if (pending.empty())
-        return nullptr;
-    return m_descent->isForced ? pending.front() : nextInGracefulStop(pending);
-}
-
-Duration DriverChain::forcedSlice() const
-{
-    const Instant now = m_clock.now();
-    const Instant quarter = m_descent->forcedAt + m_descent->within / 4;
-    const Instant end = now < quarter ? quarter : m_descent->forcedAt + m_descent->within / 2;
-    const std::vector<ManagedDriver *> all = drivers();
-    const auto waiting = std::count_if(all.begin(), all.end(), [](const ManagedDriver *driver) {
-        return driver->isActive() && driver->part != Part::StopFinished;
-    });
-    return std::max<Duration>((end - now) / std::max<std::ptrdiff_t>(waiting, 1), kFenceTimeoutMin);
+    return pending;
 }
 
 void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcome &outcome)
@@ -411,14 +360,19 @@ void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcom
     }
 }
 
-void DriverChain::settle(ManagedDriver &driver, const QString &failure, const QString &output)
+void DriverChain::settle(ManagedDriver &driver, QString failure, const QString &output)
 {
+    const QString mount = providedMount(driver.config());
+    if (!failure.isEmpty() && !mount.isEmpty() && !m_descent->isForced) {
+        if (const QString users = describeMountUsers(mount); !users.isEmpty())
+            failure += u"; "_s + users;
+    }
     driver.part = Part::StopFinished;
     m_descent->unreported.erase(&driver);
     if (failure.isEmpty()) {
         driver.recordStopped(m_descent->kind == DescentKind::Restart);
     } else {
-        // A forced stop gives each driver only a slice of the time, and then tries again. Until the
+        // A forced stop tries again. Until the
         // time is up, a process that is still exiting has not survived anything.
         if (m_descent->isForced && driver.isActive())
             m_descent->unreported[&driver] = Outcome::failed(failure, output);
@@ -431,6 +385,7 @@ void DriverChain::settle(ManagedDriver &driver, const QString &failure, const QS
 void DriverChain::finishDescent()
 {
     m_killTimer.stop();
+    m_stopCommandTimer.stop();
     const Descent ended = *std::exchange(m_descent, std::nullopt);
     const bool isDown = ended.failures.isEmpty();
     m_isStuck = !isDown;
@@ -472,34 +427,6 @@ void DriverChain::finishDescent()
     if (std::exchange(m_wantsClean, false))
         cleanUp();
     advance();
-}
-
-void DriverChain::killAll()
-{
-    // Killing a unit also queues its stop job, so the order is that of a stop.
-    std::vector<ManagedDriver *> all = drivers();
-    std::ranges::reverse(all);
-    for (const ManagedDriver *driver : all) {
-        if (driver->isActive())
-            driver->driver().killNow();
-    }
-}
-
-/// A process that waits for a FUSE mount dies only after the mount's client, which any other driver
-/// may run. Their processes are therefore killed before the current driver waits for its own (M3).
-/// A promotable service keeps its chance to be demoted.
-void DriverChain::killPossibleFuseClients()
-{
-    if (std::ranges::none_of(readMountTable(), &MountEntry::isFuseStorage))
-        return;
-    std::vector<ManagedDriver *> all = drivers();
-    std::ranges::reverse(all);
-    for (const ManagedDriver *driver : all) {
-        const DriverConfig &config = driver->config();
-        if (driver != m_busy && driver->isActive() && config.runOn == RunOn::Master
-            && config.type->hasProcesses())
-            driver->driver().killNow();
-    }
 }
 
 bool DriverChain::isGoingDown() const

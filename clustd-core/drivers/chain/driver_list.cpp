@@ -213,14 +213,18 @@ void DriverList::sortInConfigOrder()
         [&position](const auto &a, const auto &b) { return position(a) < position(b); });
 }
 
-Result<guard::FencePlan> DriverList::fencePlan(const Activation &activation) const
+Result<guard::FencePlan> DriverList::fencePlan(
+    const Activation &activation, const QStringList &omitted) const
 {
     std::vector<DriverConfig> drivers;
     drivers.reserve(m_drivers.size());
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
         drivers.push_back(driver->config());
-    Result<guard::FencePlan> result = fencePlanOf(both(std::move(drivers), m_configuredDrivers),
-        m_processScope, activation, [this](const DriverConfig &driver) -> const Driver * {
+    drivers = both(std::move(drivers), m_configuredDrivers);
+    std::erase_if(
+        drivers, [&](const DriverConfig &driver) { return omitted.contains(driver.name); });
+    Result<guard::FencePlan> result = fencePlanOf(
+        drivers, m_processScope, activation, [this](const DriverConfig &driver) -> const Driver * {
             const ManagedDriver *existing = find(driver.name);
             return existing != nullptr && existing->config() == driver ? &existing->driver()
                                                                        : nullptr;

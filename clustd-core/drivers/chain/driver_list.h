@@ -61,7 +61,9 @@ public:
 
     /// Builds the fence plan. The plan covers the existing drivers, the drivers that a reload is
     /// about to add, and the running processes. See fencePlanOf().
-    [[nodiscard]] Result<guard::FencePlan> fencePlan(const Activation &activation) const;
+    /// @param omitted the names of drivers that the plan need not stop
+    [[nodiscard]] Result<guard::FencePlan> fencePlan(
+        const Activation &activation, const QStringList &omitted = {}) const;
 
 Q_SIGNALS:
     void added(clustd::drivers::ManagedDriver *driver);

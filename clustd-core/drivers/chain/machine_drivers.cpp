@@ -161,6 +161,7 @@ void MachineDrivers::connectChain(RunOn place)
         connect(chain, &DriverChain::stopFailed, this,
             [this](Term token) { say(ServiceNotStopped{token}); });
         connect(chain, &DriverChain::planDue, this, &MachineDrivers::tellPlan);
+        connect(chain, &DriverChain::stopUnderWay, this, &MachineDrivers::stopUnderWay);
     } else if (place == RunOn::Others) {
         connect(chain, &DriverChain::stopped, this, &MachineDrivers::onOthersStopped);
         connect(chain, &DriverChain::stopFailed, this,
@@ -565,7 +566,8 @@ void MachineDrivers::tellPlan()
     const DriverChain &role = chain(RunOn::Master);
     if (!role.isAnyActive() && m_planWanted <= m_planCount)
         return;
-    if (const Result<guard::FencePlan> plan = m_list.fencePlan(role.activation()))
+    if (const Result<guard::FencePlan> plan
+        = m_list.fencePlan(role.activation(), role.finishedStopCommands()))
         Q_EMIT fencePlanChanged(role.activation().token, *plan, ++m_planCount);
 }
 

@@ -82,6 +82,8 @@ Q_SIGNALS:
     /// Others run for the role than before, or are to: the guard's plan for @p token should become
     /// @p plan. Answer: notePlanHeld(@p number).
     void fencePlanChanged(clustd::Term token, const clustd::guard::FencePlan &plan, quint64 number);
+    /// See DriverChain::stopUnderWay().
+    void stopUnderWay(clustd::Term token);
 
 private:
     static constexpr std::array kPlaces{RunOn::Master, RunOn::Others, RunOn::All};

@@ -236,8 +236,8 @@ void ManagedDriver::reportEvent(const QString &event, Action action, const QStri
 
 // ---- Commands
 
-void ManagedDriver::carryOut(
-    Action action, const Activation &activation, std::optional<Duration> timeout, Driver::Done done)
+void ManagedDriver::carryOut(Action action, const Activation &activation,
+    std::optional<FenceLimits> limits, Driver::Done done)
 {
     m_lastAction = action;
     m_activation = activation;
@@ -276,8 +276,8 @@ void ManagedDriver::carryOut(
         return;
     case Action::Fence:
         m_driver->cutShort();
-        m_driver->fence(activation, timeout.value_or(config().timeouts.stop),
-            timeout.value_or(kKillWithin), std::move(done));
+        m_driver->fence(activation, limits ? limits->within : config().timeouts.stop,
+            limits ? limits->killWithin : kKillWithin, std::move(done));
         return;
     case Action::Check:
         m_driver->check(activation, std::move(done));
@@ -450,6 +450,14 @@ void ManagedDriver::noteNotStarted(const Outcome &outcome)
 void ManagedDriver::noteOvertaken(const Outcome &outcome)
 {
     setPhase(outcome.isOk ? Phase::Started : Phase::Failed, outcome.why, outcome.output);
+}
+
+void ManagedDriver::reportStopObstacle(const QString &what)
+{
+    if (what.isEmpty())
+        return;
+    qCWarning(lcDrivers).noquote() << u"%1: %2 -> the stop waits"_s.arg(name(), what);
+    setPhase(m_phase, what);
 }
 
 void ManagedDriver::recordStopAttempt(const Outcome &outcome)

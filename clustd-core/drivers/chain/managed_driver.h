@@ -33,6 +33,13 @@ public:
         StopFinished ///< The attempt to stop the driver has ended, in success or failure.
     };
 
+    /// See Driver::fence().
+    struct FenceLimits
+    {
+        Duration within;
+        Duration killWithin;
+    };
+
     ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock, QObject *parent);
     ~ManagedDriver() override;
 
@@ -109,8 +116,8 @@ public:
     void prepareForDeletion();
 
     /// Runs @p action on the driver and calls @p done with the outcome.
-    /// @param timeout overrides the default timeouts of Action::Fence; other actions ignore it
-    void carryOut(Action action, const Activation &activation, std::optional<Duration> timeout,
+    /// @param limits override the default timeouts of Action::Fence; other actions ignore them
+    void carryOut(Action action, const Activation &activation, std::optional<FenceLimits> limits,
         Driver::Done done);
     /// Aborts the action in progress.
     void abortAction();
@@ -129,6 +136,8 @@ public:
     void noteNotStarted(const Outcome &outcome);
     /// Records the outcome of a start that was interrupted by a stop.
     void noteOvertaken(const Outcome &outcome);
+    /// Logs what holds up a stop, and shows it in the status. An empty text is ignored.
+    void reportStopObstacle(const QString &what);
     void recordStopAttempt(const Outcome &outcome);
     /// Records that the driver has stopped.
     /// @param isRestart true if the stop is part of a restart. A restart keeps the driver's health

@@ -4,10 +4,13 @@
 #include "drivers/processes/check_processes.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/process_table.h"
+#include "guard/cgroup_kill.h"
+#include "guard/process_scan.h"
 #include "util/log_categories.h"
 
 #include <algorithm>
 #include <csignal>
+#include <limits>
 
 #include <unistd.h>
 
@@ -19,6 +22,7 @@ using namespace std::chrono_literals;
 
 constexpr std::chrono::milliseconds kProbeInterval = 200ms;
 constexpr int kNamedMax = 16; ///< Processes in the guard's plan; of its 64 steps
+constexpr int kKillPassesMax = 4;
 constexpr int kLastLooks = 50;
 constexpr unsigned kLastLookMicroseconds = 4000;
 const QString kJobAlarm = u"job-ended"_s;
@@ -255,7 +259,31 @@ void ExecDriver::killNow()
 {
     if (m_service)
         m_service->signalGroup(SIGKILL);
-    m_processes.kill(DriverProcesses::Reach::Descendants);
+    if (isSupervisor()) {
+        m_processes.kill(DriverProcesses::Reach::Descendants);
+    } else {
+        const pid_t command = m_job && m_isFenceJob ? m_job->sessionId() : 0;
+        if (const QByteArray cgroup = m_processes.cgroup().path(); !cgroup.isEmpty())
+            guard::killCgroupOnce(
+                cgroup.constData(), {std::numeric_limits<quint64>::max(), command});
+        for (int pass = 0; pass < kKillPassesMax; ++pass) {
+            QList<FoundProcess> found = processesLeft();
+            found.removeIf([command](const FoundProcess &one) {
+                const std::optional<guard::ProcessStat> process = guard::readProcessStat(one.pid);
+                return !process || process->isEnding || guard::isDescendant(*process, command);
+            });
+            if (found.isEmpty())
+                break;
+            DriverProcesses::signal(found, SIGKILL);
+        }
+    }
+    for (const QString &fault : removeAddresses(killedAddresses()))
+        qCWarning(lcDrivers).noquote() << config().name + u": "_s + fault;
+}
+
+StopCommandOwner ExecDriver::stopCommandOwner() const
+{
+    return isSupervisor() ? StopCommandOwner::Nobody : StopCommandOwner::Runner;
 }
 
 Result<QList<QByteArray>> ExecDriver::cgroupsToFreeze() const
@@ -303,8 +331,13 @@ void ExecDriver::runJob(const Command &command, const char *action, const Activa
     const CommandLimits &limits, Done then)
 {
     m_job = new CommandRun(this);
+    m_isFenceJob = limits.grace == Duration::zero();
+    // G18: a stop command is told the deadline of the fence, but only its own timeout ends it.
+    CommandLimits enforced = limits;
+    if (QLatin1StringView(action) == "fence"_L1)
+        enforced.within = std::max(limits.within, config().timeouts.stop);
     m_job->start(spec(command, action, activation, limits.within), QString::fromLatin1(action),
-        limits, [this, run = m_job, then = std::move(then)](const Outcome &outcome) {
+        enforced, [this, run = m_job, then = std::move(then)](const Outcome &outcome) {
             m_isRefused = run->isStillborn() || isRefusal(run->exitCode());
             run->deleteLater();
             m_job = nullptr;

@@ -4,6 +4,7 @@
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/contract/start_observer.h"
+#include "drivers/contract/stop_by_command.h"
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/exec/exec_settings.h"
 #include "drivers/exec/local_check.h"
@@ -50,7 +51,7 @@ namespace clustd::drivers {
 /// and `env:`.
 /// A check runs outside the cgroup (G11).
 /// What it prints goes to the log line by line; what a check prints only into its failure.
-class ExecDriver : public Driver, public CheckedStart, public StartObserver
+class ExecDriver : public Driver, public CheckedStart, public StartObserver, public StopByCommand
 {
     Q_OBJECT
 public:
@@ -77,6 +78,7 @@ public:
     void check(const Activation &activation, Done then) override;
     void cutShort() override;
     void killNow() override;
+    [[nodiscard]] StopCommandOwner stopCommandOwner() const override;
     [[nodiscard]] Result<QList<QByteArray>> cgroupsToFreeze() const override;
     [[nodiscard]] Outcome suspend() override;
     [[nodiscard]] bool canOutliveUs() const override { return !isSupervisor(); }
@@ -92,6 +94,11 @@ protected:
     [[nodiscard]] virtual const ExecSettings &own() const
     {
         return config().own.as<ExecSettings>();
+    }
+    /// The addresses that killNow() removes, so that they do not outlast a hung stop command.
+    [[nodiscard]] virtual std::vector<InterfaceAddress> killedAddresses() const
+    {
+        return own().fenceAddresses;
     }
     /// What a type adds to one of its commands. @param action "start", "stop", "fence", "check", or
     /// as runCommand() has it
@@ -179,6 +186,7 @@ private:
     bool m_isStarting = false; ///< run: until its start is done
     bool m_isStopping = true; ///< The end of the service is wanted, or it was never started
     bool m_mayRun = true; ///< Of start/stop: not known to be stopped
+    bool m_isFenceJob = false; ///< m_job stops or demotes the service in a fence.
     bool m_isRefused = false; ///< The last command has done nothing
     bool m_isHalfStarted = false; ///< The last command to start it has not succeeded
     QTimer m_probeTimer; ///< run with check: when to try again

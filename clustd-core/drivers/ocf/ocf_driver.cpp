@@ -86,6 +86,23 @@ void completeOcfCommand(ChildSpec &spec, const char *action, const DriverConfig 
     spec.exitMeaning = ocfMeaning;
 }
 
+std::vector<InterfaceAddress> addressOfAgent(const OcfSettings &settings)
+{
+    const QString agent = settings.agent.name();
+    // No interface has this name, so the address is removed from wherever it is.
+    InterfaceAddress found{{}, u"*"_s};
+    for (const auto &[variable, value] : settings.parameters) {
+        if (variable == u"OCF_RESKEY_ip")
+            found.address = value + (value.contains(u':') ? u"/128"_s : u"/32"_s);
+        else if (variable == u"OCF_RESKEY_nic" && !value.isEmpty() && !faultOfInterfaceName(value))
+            found.interface = value;
+    }
+    if ((!agent.endsWith(u":IPaddr2") && !agent.endsWith(u":IPaddr"))
+        || faultOfServiceAddress(found.address))
+        return {};
+    return {found};
+}
+
 Environment ocfActionEnvironment(
     const QString &action, const QString &node, Duration within, Duration interval)
 {

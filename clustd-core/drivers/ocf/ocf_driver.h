@@ -15,6 +15,9 @@ namespace clustd::drivers {
 void completeOcfCommand(ChildSpec &spec, const char *action, const DriverConfig &config,
     const QString &node, Duration within, Duration interval);
 
+/// Returns the address of an IPaddr2 or IPaddr agent, which a fence can remove without the agent.
+[[nodiscard]] std::vector<InterfaceAddress> addressOfAgent(const OcfSettings &settings);
+
 /// An OCF agent as Pacemaker would run it, with the environment and the exit codes of the standard.
 class OcfDriver final : public PromotableDriver
 {
@@ -27,6 +30,10 @@ public:
 
 protected:
     [[nodiscard]] const ExecSettings &own() const override { return settings().commands; }
+    [[nodiscard]] std::vector<InterfaceAddress> killedAddresses() const override
+    {
+        return addressOfAgent(settings());
+    }
     void complete(ChildSpec &spec, const char *action, Duration within) const override
     {
         completeOcfCommand(spec, action, config(), scope().node, within,

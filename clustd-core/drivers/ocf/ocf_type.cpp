@@ -77,10 +77,12 @@ public:
         return advice;
     }
 
-    /// Shell scripts that read libraries of their own first.
-    [[nodiscard]] Duration fenceTime(const Settings & /*own*/) const override
+    /// Shell scripts that read libraries of their own first. The agent of a server also runs that
+    /// server's tools, even if nothing is running.
+    [[nodiscard]] Duration fenceTime(const Settings &own) const override
     {
-        return std::chrono::milliseconds(300);
+        const bool isServer = virtualIps(own).isEmpty() && mountPoint(own).isEmpty();
+        return std::chrono::milliseconds(isServer ? 600 : 300);
     }
 
     [[nodiscard]] bool isPromotable(const Settings &own) const override
@@ -236,8 +238,8 @@ public:
         };
         // Some refuse to stop what is promoted; of most nothing is left by now that could be
         // demoted.
-        return addCgroup(plan, driver, scope) && (!own.isPromotable || add(u"demote"_s, false))
-            && add(u"stop"_s, true);
+        return addCgroup(plan, driver, scope) && addRemoval(plan, addressOfAgent(own))
+            && (!own.isPromotable || add(u"demote"_s, false)) && add(u"stop"_s, true);
     }
 };
 

@@ -1,7 +1,9 @@
 #include "drivers/processes/fence_command.h"
 
+#include "drivers/contract/mount_provider.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/driver_cgroup.h"
+#include "guard/mount_users.h"
 
 #include <string>
 #include <vector>
@@ -16,6 +18,14 @@ bool addCgroup(guard::FencePlan &plan, const DriverConfig &driver, const Process
         return true;
     const QByteArray path = DriverCgroup(scope.cgroupName(driver.name)).path();
     return path.isEmpty() || plan.killCgroup(path.toStdString());
+}
+
+std::vector<std::string> mountToFree(const DriverConfig &driver)
+{
+    const QString path = providedMount(driver);
+    if (path.isEmpty())
+        return {};
+    return {std::string(guard::kFenceMountEntry) + path.toStdString()};
 }
 
 bool addFenceCommand(guard::FencePlan &plan, const DriverConfig &driver, const Command &stop,
@@ -37,7 +47,7 @@ bool addFenceCommand(guard::FencePlan &plan, const DriverConfig &driver, const C
         argv.push_back(word.toLocal8Bit().toStdString());
     Activation fenced = activation;
     fenced.reason = u"the daemon is dead or did not renew its lease in time"_s;
-    std::vector<std::string> environment;
+    std::vector<std::string> environment = mountToFree(driver);
     if (account) {
         for (const QByteArray &entry : account->environment())
             environment.push_back(entry.toStdString());

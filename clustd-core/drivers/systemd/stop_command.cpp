@@ -1,5 +1,6 @@
 #include "drivers/systemd/stop_command.h"
 
+#include "drivers/processes/fence_command.h"
 #include "drivers/systemd/unit_names.h"
 
 #include <string>
@@ -56,7 +57,7 @@ bool addUnitFence(guard::FencePlan &plan, const DriverConfig &driver, const Unit
     std::vector<std::string> argv;
     for (const QString &word : stopCommand(units).argv)
         argv.push_back(word.toStdString());
-    std::vector<std::string> env;
+    std::vector<std::string> env = mountToFree(driver);
     if (units.isOfUser && !qEnvironmentVariableIsSet("XDG_RUNTIME_DIR"))
         env.push_back("XDG_RUNTIME_DIR=/run/user/" + std::to_string(::geteuid()));
     return plan.run({.name = driver.name.toStdString(),

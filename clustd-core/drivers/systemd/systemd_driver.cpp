@@ -166,6 +166,12 @@ void SystemdDriver::beginFence(Duration killAfter)
         beginStop({});
 }
 
+StopCommandOwner SystemdDriver::stopCommandOwner() const
+{
+    return m_control.units().endsBy == EndsBy::ItsStop ? StopCommandOwner::ServiceManager
+                                                       : StopCommandOwner::Nobody;
+}
+
 void SystemdDriver::fence(
     const Activation &activation, Duration within, Duration killWithin, Done done)
 {

@@ -4,6 +4,7 @@
 #include "drivers/contract/adopting_start.h"
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/pending_action.h"
+#include "drivers/contract/stop_by_command.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/systemd/dependent_unit_watch.h"
 #include "drivers/systemd/docker_unit.h"
@@ -47,7 +48,7 @@ namespace clustd::drivers {
 ///
 /// The decisions are made in rules/decide.h. This class passes commands and replies to the rules,
 /// executes their actions, and puts their reports into words.
-class SystemdDriver : public Driver, public CheckedStart, public AdoptingStart
+class SystemdDriver : public Driver, public CheckedStart, public AdoptingStart, public StopByCommand
 {
     Q_OBJECT
 public:
@@ -63,6 +64,7 @@ public:
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
     void beginFence(Duration killAfter) override;
+    [[nodiscard]] StopCommandOwner stopCommandOwner() const override;
     void sweep(Duration killWithin, Done done) override;
     [[nodiscard]] bool hasCheck() const override { return !own().check.isEmpty(); }
     [[nodiscard]] bool isCheckedByStart() const override { return true; }

@@ -293,13 +293,35 @@ private Q_SLOTS:
         QFETCH(bool, usesCgroups);
         ExecFixture f;
         f.usesCgroups = usesCgroups;
-        f.add(u"a"_s, start, u"say $CLUSTD_ACTION; sleep 1000"_s);
+        f.add(u"a"_s, start,
+            u"trap 'exit 0' USR1; say pid stop $$; say $CLUSTD_ACTION; sleep 1000 & wait"_s);
         QVERIFY(f.starts());
-        // The stop command hangs; yet the processes are killed, and that is told as a failure.
-        f.chain->fence(Term{1}, u"lease lost"_s, 2s);
-        QVERIFY(f.hears(u"stopFailed(1)"_s));
-        QVERIFY(!f.isAlive(u"daemon"_s));
-        QVERIFY(f.log().contains(u"fence"_s));
+        // The stop command hangs; yet the processes are killed, and the guard learns of the wait.
+        QSignalSpy reports(f.chain.get(), &MachineDrivers::stopUnderWay);
+        f.chain->fence(Term{1}, u"lease lost"_s, 400ms);
+        QTRY_VERIFY(!f.isAlive(u"daemon"_s) && !reports.isEmpty() && f.logs(u"fence"_s));
+        QVERIFY(f.isAlive(u"stop"_s));
+        QVERIFY(::kill(f.pidOf(u"stop"_s), SIGUSR1) == 0);
+        QVERIFY(f.hears(u"stopped(1)"_s));
+        QCOMPARE(f.log().count(u"fence"_s), 1);
+    }
+
+    void aStoppedDriverLeavesTheFencePlan()
+    {
+        ExecFixture f;
+        f.add(u"slow"_s, u"true"_s, u"until [ -e $DIR/go ]; do sleep 0.02; done"_s);
+        f.add(u"quick"_s, u"true"_s, u"true"_s);
+        QVERIFY(f.starts());
+        QSignalSpy plans(f.chain.get(), &MachineDrivers::fencePlanChanged);
+        f.chain->fence(Term{1}, u"lease lost"_s, 60s);
+        const auto commands = [&plans] {
+            const auto plan = plans.last()[1].value<guard::FencePlan>();
+            return std::ranges::count(
+                plan.steps(), guard::FencePlan::StepKind::Run, &guard::FencePlan::Step::kind);
+        };
+        QTRY_VERIFY(!plans.isEmpty() && commands() == 1);
+        QVERIFY(QFile(f.folder.filePath(u"go"_s)).open(QIODevice::WriteOnly));
+        QVERIFY(f.hears(u"stopped(1)"_s));
     }
 
     void stopWaitsForWhatTheStopCommandHasToldToEnd()

@@ -12,6 +12,8 @@ clustd_test(NAME tst_passed_descriptor LABEL unit SOURCES tst_passed_descriptor.
 clustd_test(NAME tst_plan_directory LABEL unit SOURCES tst_plan_directory.cpp LIBS clustd_guard)
 clustd_test(NAME tst_frozen_cgroup LABEL unit SOURCES tst_frozen_cgroup.cpp LIBS clustd_guard)
 clustd_test(NAME tst_memory_release LABEL unit SOURCES tst_memory_release.cpp LIBS clustd_guard)
+clustd_test(NAME tst_mount_users LABEL unit SOURCES tst_mount_users.cpp LIBS clustd_guard)
+clustd_test(NAME tst_takeover_model LABEL unit SOURCES tst_takeover_model.cpp LIBS clustd_guard)
 clustd_test(NAME tst_unit_batch LABEL unit SOURCES tst_unit_batch.cpp LIBS clustd_guard)
 clustd_test(NAME tst_unreaped_children LABEL unit SOURCES tst_unreaped_children.cpp LIBS clustd_guard)
 clustd_test(NAME tst_suspension_message LABEL unit SOURCES tst_suspension_message.cpp LIBS clustd_guard)

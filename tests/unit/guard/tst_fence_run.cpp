@@ -196,15 +196,36 @@ private Q_SLOTS:
         QCOMPARE(culprit(), QByteArray("gone"));
     }
 
-    void commandsShareWhatIsLeftOfTheLease()
+    /// The first command ends only after the second has failed once and then succeeded beside it.
+    void aHungCommandIsNotKilledAndHoldsUpNoOther()
     {
-        addShell("hangs", "sleep 300", 1h);
-        addShell("works", "touch " + path(u"worked"_s).toLocal8Bit(), 1h);
-        const Instant begun = clusterNow();
-        QCOMPARE(carryOut(2s), FenceRun::State::Failed);
-        QCOMPARE(culprit(), QByteArray("hangs"));
-        QVERIFY(clusterNow() - begun < 15s);
-        QVERIFY(QFile::remove(path(u"worked"_s)));
+        const QByteArray log = path(u"hung"_s).toLocal8Bit();
+        addShell("hangs",
+            "echo hangs >>" + log + "; until grep -q works " + log + "; do sleep 0.02; done", 1h);
+        addShell("flaky",
+            "if grep -q fails " + log + "; then echo works; else echo fails; false; fi >>" + log,
+            1h);
+        QCOMPARE(carryOut(1s), FenceRun::State::Stopped);
+        QStringList lines = QString::fromUtf8(read(u"hung"_s)).split(u'\n', Qt::SkipEmptyParts);
+        lines.sort();
+        QCOMPARE(lines, (QStringList{u"fails"_s, u"hangs"_s, u"works"_s}));
+    }
+
+    void aRetryRepeatsOnlyFailuresAndCallsToServiceManagers()
+    {
+        const QByteArray log = path(u"retried"_s).toLocal8Bit();
+        const std::vector<std::string> stop{"CLUSTD_ACTION=fence"};
+        addShell("good", "echo demote >>" + log + "; false", 1h, false, stop);
+        addShell("good", "echo stop >>" + log, 1h, true, stop);
+        addShell("docker", "echo docker >>" + log, 1h);
+        addShell("bad", "echo bad >>" + log + "; false", 1h, true, stop);
+        QCOMPARE(carryOut(1h), FenceRun::State::Failed);
+        m_run.begin(m_plan, {}, kNever, clusterNow(), FenceRun::Attempt::Retry);
+        QCOMPARE(goOn(), FenceRun::State::Failed);
+        const QByteArray all = "demote\nstop\ndocker\nbad\n";
+        QCOMPARE(read(u"retried"_s), all + "docker\nbad\n");
+        QCOMPARE(carryOut(1h), FenceRun::State::Failed);
+        QCOMPARE(read(u"retried"_s), all + "docker\nbad\n" + all);
     }
 
     /// A mount that SIGKILL does not end succeeds after all, behind the back of the command that
@@ -224,7 +245,8 @@ private Q_SLOTS:
         const QByteArray events = (cgroup + u"/cgroup.events"_s).toLocal8Bit();
         addShell("disk",
             "rm -f " + mounted + "; grep -q 1 " + events + " || exit 0; touch " + mounted
-                + "; echo populated 0 > " + events);
+                + "; echo populated 0 > " + events,
+            5s, true, {"CLUSTD_ACTION=fence"});
         QCOMPARE(carryOut(), FenceRun::State::Stopped);
         QVERIFY(!QFile::exists(path(u"mounted"_s)));
     }

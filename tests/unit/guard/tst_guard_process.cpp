@@ -107,12 +107,11 @@ private Q_SLOTS:
         start(u"failing"_s);
         QCOMPARE(exitCode(), 0);
         const QStringList lines = journal();
-        QCOMPARE(lines.size(), 7);
+        QCOMPARE(lines.size(), 6); // The command that has succeeded is not repeated.
         QCOMPARE(lines[2], u"fails"_s);
         QVERIFY(lines[3].startsWith(u"fence in "));
         QCOMPARE(lines[4], u"hangs"_s);
-        QVERIFY(lines[5].startsWith(u"fence in "));
-        QVERIFY(lines[6].startsWith(u"next incarnation"));
+        QVERIFY(lines[5].startsWith(u"next incarnation"));
     }
 
     void commandsAreFoundInThePathThatTheyAreGiven()
@@ -277,13 +276,11 @@ private Q_SLOTS:
             QTest::qWait(30);
         }
         QCOMPARE(exitCode(), 0);
-        // It may change hands, but then it is left there until it is done. Attempts within the last
-        // moments of the lease end by their own time limit.
-        const qsizetype begun = journal().filter(u"begins with 60000 ms"_s).size();
-        // It is done twice where a command of the guard was still about.
+        // The plan may change hands, but then it stays there until it is done. It is done twice if
+        // a command of the guard was still running.
         const qsizetype ended = journal().filter(u"ends"_s).size();
-        QVERIFY2(ended >= 1 && ended <= 2 && begun >= ended && begun <= ended + 1,
-            qPrintable(journal().join(u'\n')));
+        const qsizetype begun = journal().filter(u"begins with 60000 ms"_s).size();
+        QVERIFY2(ended >= 1 && ended <= 2 && begun <= ended + 1, qPrintable(journal().join(u'\n')));
     }
 
     /// journald has a time of its own.

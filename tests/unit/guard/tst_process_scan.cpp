@@ -1,8 +1,10 @@
 // Does the guard kill the right processes, all of them, and no other?
 
 #include "guard/cgroup_kill.h"
+#include "guard/mark_scan.h"
 #include "guard/memory_release.h"
 #include "guard/process_scan.h"
+#include "util/clock.h"
 
 #include <QDir>
 #include <QFile>
@@ -27,6 +29,30 @@ using namespace Qt::Literals::StringLiterals;
 using namespace clustd::guard;
 
 namespace {
+
+/// Runs a MarkScan until the marked processes are gone. Returns false if the search fails.
+bool runMarkScan(std::string_view mark, std::uint64_t since)
+{
+    MarkScan scan;
+    scan.begin(mark, since);
+    scan.advance(clustd::kNever, clustd::clusterNow());
+    int status = -1;
+    if (const pid_t child = scan.child(); child != 0 && waitpid(child, &status, 0) == child)
+        scan.childReaped(child, status);
+    while (status == 0 && !scan.killOnce(Awaited::Exit))
+        poll(nullptr, 0, 1);
+    return scan.killOnce(Awaited::Exit);
+}
+
+/// The scan leaves its own descendants alone, so it runs beside the test's other children.
+bool killMarked(std::string_view mark, std::uint64_t since)
+{
+    const pid_t pid = fork();
+    if (pid == 0)
+        _exit(runMarkScan(mark, since) ? 0 : 1);
+    int status = -1;
+    return waitpid(pid, &status, 0) == pid && status == 0;
+}
 
 /// A process of ours that sleeps until it is killed.
 class Sleeper
@@ -144,13 +170,11 @@ private Q_SLOTS:
         const Sleeper other("CLUSTD_GUARD=feed");
         const Sleeper longer("CLUSTD_GUARD=feedbeef");
         const Sleeper marked("CLUSTD_GUARD=beef");
-        QCOMPARE(
-            killMarkedOnce("CLUSTD_GUARD=beef", marked.start() + 1), std::size_t{0}); // too young
+        QVERIFY(killMarked("CLUSTD_GUARD=beef", marked.start() + 1)); // too young
         QVERIFY(marked.isAlive());
-        QCOMPARE(killMarkedOnce("CLUSTD_GUARD=beef", marked.start()), std::size_t{1});
-        QTRY_VERIFY(!marked.isAlive());
-        QCOMPARE(killMarkedOnce("CLUSTD_GUARD=beef", 0), std::size_t{0});
-        QCOMPARE(killMarkedOnce("CLUSTD_GUARD", other.start()), std::size_t{0});
+        QVERIFY(killMarked("CLUSTD_GUARD=beef", marked.start()));
+        QVERIFY(!marked.isAlive());
+        QVERIFY(killMarked("CLUSTD_GUARD", other.start()));
         QVERIFY(other.isAlive());
         QVERIFY(longer.isAlive());
     }
@@ -172,11 +196,12 @@ private Q_SLOTS:
                 rights[0].permitted &= ~(1U << unsigned(right));
             }
             const bool isWeak = syscall(SYS_capset, &head, rights.data()) == 0;
-            const std::size_t found = killMarkedOnce("CLUSTD_GUARD=beef", start);
+            const bool isReadable = openOfProcess(marked.pid(), "environ", O_RDONLY) >= 0;
+            const bool isFound = isReadable && runMarkScan("CLUSTD_GUARD=beef", start);
             // As it was before, and with root's name
             const bool isSame
                 = prctl(PR_GET_DUMPABLE) == 1 && open("/root", O_RDONLY | O_DIRECTORY) >= 0;
-            _exit(isWeak && isSame ? int(found) : 100);
+            _exit(isWeak && isSame ? int(isFound) : 100);
         }
         int status = 0;
         QCOMPARE(waitpid(judge, &status, 0), judge);
@@ -206,7 +231,7 @@ private Q_SLOTS:
         close(pipe[1]);
         const pid_t child = QByteArray(text.data()).trimmed().toInt();
         const std::uint64_t start = readProcessStat(parent).value().start;
-        QCOMPARE(killMarkedOnce("CLUSTD_GUARD=beef", start), std::size_t{2});
+        QVERIFY(killMarked("CLUSTD_GUARD=beef", start));
         QCOMPARE(waitpid(parent, nullptr, 0), parent);
         const auto isGone = [child] {
             const auto stat = readProcessStat(child);
@@ -225,11 +250,11 @@ private Q_SLOTS:
         QCOMPARE(setrlimit(RLIMIT_NOFILE, &none), 0);
         const bool isProcessGone = killProcessOnce(sleeper.pid(), start);
         const bool isGroupGone = killGroupOnce(sleeper.pid(), start);
-        const std::size_t marked = killMarkedOnce("CLUSTD_GUARD=beef", start);
+        const bool areMarkedGone = killMarked("CLUSTD_GUARD=beef", start);
         const std::size_t below = killDescendantsOnce(sleeper.pid());
         setrlimit(RLIMIT_NOFILE, &before);
         QVERIFY(!isProcessGone && !isGroupGone);
-        QVERIFY(marked > 0 && below > 0);
+        QVERIFY(!areMarkedGone && below > 0);
         QVERIFY(sleeper.isAlive());
     }
 
@@ -243,10 +268,7 @@ private Q_SLOTS:
         QCOMPARE(killDescendantsOnce(), std::size_t{0}); // dead ones do not count
     }
 
-    void missingCgroupIsEmpty()
-    {
-        QVERIFY(killCgroupOnce("/sys/fs/cgroup/no/such/group"));
-    }
+    void missingCgroupIsEmpty() { QVERIFY(killCgroupOnce("/sys/fs/cgroup/no/such/group")); }
 
     void listedProcessesAreKilled()
     {

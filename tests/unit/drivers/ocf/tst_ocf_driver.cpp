@@ -378,11 +378,11 @@ private Q_SLOTS:
             return loaded.faultText();
         };
         QVERIFY2(warning({}).contains(
-                     u"has 250ms to stop a, b, but needs about 600ms: this risks split brain"),
+                     u"has 250ms to stop a, b, but needs about 1200ms: this risks split brain"),
             qPrintable(warning({})));
-        QVERIFY2(warning({}).contains(u"set cluster.failover_within to 5s or more"),
+        QVERIFY2(warning({}).contains(u"set cluster.failover_within to 10s or more"),
             qPrintable(warning({})));
-        QVERIFY2(warning(", run_on: all").contains(u"to 3s or more"),
+        QVERIFY2(warning(", run_on: all").contains(u"to 5s or more"),
             qPrintable(warning(", run_on: all")));
     }
 };

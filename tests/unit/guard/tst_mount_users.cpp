@@ -1,0 +1,91 @@
+// Are the users of a mount selected by that mount, and never by its device or its path? (G17)
+
+#include "guard/mount_users.h"
+#include "guard_fixtures.h"
+
+#include <QProcess>
+
+#include <list>
+
+#include <sched.h>
+#include <sys/mount.h>
+#include <unistd.h>
+
+using namespace clustd;
+using namespace clustd::guard;
+using namespace clustd::test;
+using namespace Qt::Literals::StringLiterals;
+
+class TestMountUsers : public QObject
+{
+    Q_OBJECT
+
+    /// Runs @p script in the scratch directory, and leaves the shell waiting.
+    qint64 startShell(const QString &script, const QStringList &wrapper = {})
+    {
+        QStringList words = wrapper + QStringList{u"sh"_s, u"-ec"_s, script + u"; echo; read x"_s};
+        QProcess &shell = m_shells.emplace_back();
+        shell.setWorkingDirectory(QString::fromStdString(m_scratch.path()));
+        const QString program = words.takeFirst();
+        shell.start(program, words);
+        if (!shell.waitForReadyRead(30'000))
+            qFatal("The shell has failed: %s", shell.readAllStandardError().constData());
+        return shell.processId();
+    }
+
+    static QSet<qint64> usersOf(const std::string &path)
+    {
+        QSet<qint64> pids;
+        for (const MountUsers::User &user : MountUsers(path).find())
+            pids += user.process.pid;
+        return pids;
+    }
+
+    ScratchDirectory m_scratch;
+    std::list<QProcess> m_shells;
+    bool m_hasNamespace = false;
+
+private Q_SLOTS:
+    void theRootFileSystemHasNoUsers()
+    {
+        std::filesystem::create_directory_symlink("/", m_scratch.path("root"));
+        QCOMPARE(usersOf("/"), QSet<qint64>());
+        QCOMPARE(usersOf(m_scratch.path("root")), QSet<qint64>());
+        QCOMPARE(usersOf(m_scratch.path("missing")), QSet<qint64>());
+    }
+
+    void onlyTheMountAndItsCopiesCount()
+    {
+        m_hasNamespace = unshare(CLONE_NEWNS) == 0
+            && mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0;
+        if (!m_hasNamespace)
+            QSKIP("this user cannot create a mount namespace");
+        const std::string path = m_scratch.path("a b");
+        startShell(u"mkdir -p 'a b' 'a bc' disk/below; : >disk/file; ln -s 'a b' link; cd 'a b'"_s);
+        QCOMPARE(usersOf(path), QSet<qint64>());
+
+        startShell(u"mount --bind disk 'a b'; mount -t tmpfs none 'a b/below'; cd disk"_s);
+        startShell(u"mount --bind disk 'a bc'; cd 'a bc'"_s);
+        startShell(u"mount -t tmpfs none 'a b'; cd 'a b'"_s, {u"unshare"_s, u"-m"_s});
+        startShell(u"printf clustd-runner >/proc/$$/comm; cd 'a b'"_s);
+        const QSet<qint64> users{startShell(u"cd 'a b'"_s), startShell(u"cd 'a b/below'"_s),
+            startShell(u"exec 3<'a b/file'"_s), startShell(u"cd 'a b'"_s, {u"unshare"_s, u"-m"_s})};
+        QCOMPARE(usersOf(path), users);
+        QCOMPARE(usersOf(m_scratch.path("link")), users);
+    }
+
+    void cleanupTestCase()
+    {
+        for (QProcess &shell : m_shells) {
+            shell.closeWriteChannel();
+            QVERIFY(shell.waitForFinished());
+        }
+        for (const char *name : {"a b", "a bc"}) {
+            if (m_hasNamespace)
+                umount2(m_scratch.path(name).c_str(), MNT_DETACH);
+        }
+    }
+};
+
+QTEST_GUILESS_MAIN(TestMountUsers)
+#include "tst_mount_users.moc"
