@@ -18,6 +18,7 @@
 
 #include <fcntl.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 namespace clustd::guard {
@@ -122,7 +123,7 @@ void MarkScan::advance(Instant finishBy, Instant now)
         || m_record->skippedCount == m_record->skipped.size())
         return;
     const std::optional<ProcessStat> child = readProcessStat(m_child);
-    if (!child || !child->isWaitingForDisk() || m_record->inspected != inspected)
+    if (!child || child->isRunnable() || m_record->inspected != inspected)
         return;
     logLine(LogLevel::Info, "pid %lld blocks the search for the service's processes -> skipped",
         number(inspected));
@@ -141,6 +142,9 @@ void MarkScan::start(Instant now)
     if (pid == 0) {
         setpgid(0, 0);
         closeInheritedDescriptors();
+        // G11: like a check, the search may hang beyond SIGKILL, and is then not awaited.
+        const rlimit tag{makeCheckTag(0), RLIM_INFINITY};
+        setrlimit(RLIMIT_RSS, &tag);
         _exit(search(owner) ? 0 : 1);
     }
     if (pid > 0) {

@@ -12,7 +12,7 @@ import sys
 from rig import hosts, units
 from rig.checks import check, until
 from rig.shell import expect, run, status
-from rig.units import KILLS, RUNNER
+from rig.units import KILLS
 from tst_systemd_mounts import PREPARE, UNITS, Log, play_with_fuse, write_drivers
 
 ADDRESS = f"{hosts.NETWORK}.100"
@@ -114,19 +114,6 @@ class Story:
         log.expect("cannot be carried out")
         check("the message names the wrong driver", "cannot be carried out: broken" in log)
 
-    def an_unrelated_process_does_not_block_the_guard(self):
-        """The process hangs in exec while it closes a file. That blocks every reader of its stat and environ files."""
-        self.configure()
-        runner = expect(self.host, f"echo {RUNNER}")
-        self.host.start("python3 -c \"import os; os.open('/srv/files/data', 0); open('/exchange/hang', 'w'); "
-                        "open('/exchange/pid', 'w').write(str(os.getpid())); os.execv('/bin/true', ['true'])\"")
-        until("the process blocks its readers", lambda: run(self.host, "timeout -s KILL 1 cat /proc/$(cat /exchange/pid)/environ").returncode in (137, -9))
-        log = Log(self.host)
-        expect(self.host, f"kill -9 {runner}")
-        log.expect("everything has stopped -> restart")
-        expect(self.host, "rm /exchange/hang")
-        log.check_fenced_in_time()
-
     def a_check_program_on_the_hung_mount(self):
         self.configure()
         write_drivers(self.host, *SERVICES, "name: idle, type: exec, run: [sleep, '1000'], check: 'true || /etc/clustd/checks/run'")
@@ -177,7 +164,7 @@ class Story:
         self.crash(KILLS["guard"])
 
     STEPS = [set_up, a_check_that_has_not_timed_out, a_check_that_hangs_while_it_exits, a_hung_notification_is_no_missed_deadline,
-             a_hung_service_does_not_keep_the_others_running, an_unrelated_process_does_not_block_the_guard,
+             a_hung_service_does_not_keep_the_others_running,
              the_last_retry_does_not_blame_a_working_command, a_check_program_on_the_hung_mount, a_drop_in_that_replaces_the_fence_command,
              a_stop_program_on_the_hung_mount, the_address_does_not_wait_for_a_slow_stop_command,
              a_fence_command_while_clustd_runs_kills_nothing, a_sandbox_that_cannot_be_set_up]

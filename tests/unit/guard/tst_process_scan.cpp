@@ -18,9 +18,12 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -35,12 +38,14 @@ bool runMarkScan(std::string_view mark, std::uint64_t since)
 {
     MarkScan scan;
     scan.begin(mark, since);
-    scan.advance(clustd::kNever, clustd::clusterNow());
-    int status = -1;
-    if (const pid_t child = scan.child(); child != 0 && waitpid(child, &status, 0) == child)
-        scan.childReaped(child, status);
-    while (status == 0 && !scan.killOnce(Awaited::Exit))
+    const clustd::Instant finishBy = clustd::clusterNow() + std::chrono::milliseconds(400);
+    int status = 0;
+    do {
+        scan.advance(finishBy, clustd::clusterNow());
         poll(nullptr, 0, 1);
+        if (const pid_t child = scan.child(); child != 0 && waitpid(child, &status, WNOHANG) > 0)
+            scan.childReaped(child, status);
+    } while (status == 0 && !scan.killOnce(Awaited::Exit));
     return scan.killOnce(Awaited::Exit);
 }
 
@@ -177,6 +182,33 @@ private Q_SLOTS:
         QVERIFY(killMarked("CLUSTD_GUARD", other.start()));
         QVERIFY(other.isAlive());
         QVERIFY(longer.isAlive());
+    }
+
+    /// A named pipe stands in for an environment whose memory lock is never released.
+    void anUnrelatedProcessDoesNotBlockTheSearch()
+    {
+        const Sleeper blocker;
+        const Sleeper marked("CLUSTD_GUARD=beef");
+        const QTemporaryDir directory;
+        const std::string pipe = directory.filePath(u"pipe"_s).toStdString();
+        const std::string environment = "/proc/" + std::to_string(blocker.pid()) + "/environ";
+        QCOMPARE(mkfifo(pipe.c_str(), 0600), 0);
+        constexpr int kCannotMount = 77;
+        const pid_t judge = fork();
+        if (judge == 0) {
+            if (unshare(CLONE_NEWNS) != 0
+                || mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0
+                || mount(pipe.c_str(), environment.c_str(), nullptr, MS_BIND, nullptr) != 0)
+                _exit(kCannotMount);
+            _exit(runMarkScan("CLUSTD_GUARD=beef", blocker.start()) ? 0 : 1);
+        }
+        int status = 0;
+        QCOMPARE(waitpid(judge, &status, 0), judge);
+        if (WEXITSTATUS(status) == kCannotMount)
+            QSKIP("this user cannot mount over a file of /proc");
+        QCOMPARE(status, 0);
+        QVERIFY(!marked.isAlive());
+        QVERIFY(blocker.isAlive());
     }
 
     /// Root in clustd's unit may neither trace others nor read their files.
