@@ -236,8 +236,8 @@ class Story:
         until("the timer is suspended", lambda: not is_active(master, "nightly.timer"))
         check("the job starts without a lease", not starts_by_hand(master))
         self.lab.plug_in_all()
-        master, _ = self.roles()
-        until("the timer runs again", lambda: is_active(master, "nightly.timer"))
+        # Any machine may win the election after the outage.
+        master = until("the timer runs again", lambda: next((host for host in self.hosts if is_active(host, "nightly.timer")), None))
         check("the job does not start", starts_by_hand(master))
 
     def gates_follow_the_configuration(self):
