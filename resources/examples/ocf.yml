@@ -1,8 +1,9 @@
 # Runs Pacemaker's resource agents without Pacemaker: a disk, a web server that uses it, and a virtual IP.
+# Under systemd, agents need the drop-in ocf.conf; see docs/drivers/ocf.md.
 cluster:
   name: web
   secret: 'replace-this-text-by-the-output-of-clustd-keygen'
-  failover_within: 8s                    # agents need time to stop; see docs/drivers/ocf.md
+  failover_within: 10s                   # agents need time to stop; see docs/drivers/ocf.md
   machines:
     - {uri: 'ws://10.0.0.1:3001', id: web-1}
     - {uri: 'ws://10.0.0.2:3001', id: web-2}

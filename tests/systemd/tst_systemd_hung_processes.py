@@ -106,7 +106,6 @@ class Story:
         check("the hung service counts as stopped", ": everything has stopped" not in log)
 
     def the_last_retry_does_not_blame_a_working_command(self):
-        """The retries get less and less time, so the last ones cut `slow` short."""
         self.configure("name: broken, type: exec, start: 'true', stop: 'test ! -e /exchange/hang'",
                        "name: slow, type: exec, start: 'true', stop: 'sleep 0.4'")
         self.override("ExecStopPost=\nExecStopPost=/programs/clustd fence --within 20s")

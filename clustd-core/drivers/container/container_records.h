@@ -20,6 +20,7 @@ public:
 
     /// Returns the ID and PID of each selected container that runs. The PID may be outdated.
     [[nodiscard]] QMap<QString, pid_t> running() const;
+    [[nodiscard]] bool isOneOff(const QString &id) const;
     /// See Container::wasToldToStop. Without the records, the exit code decides.
     [[nodiscard]] bool wasToldToStop(const Container &one) const;
     /// Builds the guard's command. It kills the selected containers that still run, and then has
@@ -31,6 +32,9 @@ private:
 
     QString m_directory;
     QString m_pattern; ///< A PCRE that matches the PID in the record of a selected container.
+    QByteArray m_projectLabel; ///< The text that marks the project's records; may be empty.
+    /// The containers without this label. Labels never change, so running() reads them only once.
+    mutable QSet<QString> m_foreignIds;
 };
 
 } // namespace clustd::drivers

@@ -36,6 +36,7 @@ SystemdDriver::SystemdDriver(DriverConfig config, ProcessScope scope, QObject *p
 {
     connect(&m_probe, &ServiceProbe::output, this, &Driver::checkOutput);
     connect(&m_dockerWatch, &DockerUnitWatch::alarmed, this, &Driver::alarmed);
+    connect(&m_dependentWatch, &DependentUnitWatch::alarmed, this, &Driver::alarmed);
     connect(&m_timerWatch, &TimerWatch::alarmed, this, &Driver::alarmed);
     // The chain tells a new driver about a running tenure before it returns to the event loop.
     QMetaObject::invokeMethod(
@@ -163,6 +164,12 @@ void SystemdDriver::beginFence(Duration killAfter)
     if (m_rules.beginFence(
             {std::min(killAfter, kForceAfterMost), 3 * killAfter}, facts(), clusterNow()))
         beginStop({});
+}
+
+StopCommandOwner SystemdDriver::stopCommandOwner() const
+{
+    return m_control.units().endsBy == EndsBy::ItsStop ? StopCommandOwner::ServiceManager
+                                                       : StopCommandOwner::Nobody;
 }
 
 void SystemdDriver::fence(

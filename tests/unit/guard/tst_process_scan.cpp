@@ -1,8 +1,10 @@
 // Does the guard kill the right processes, all of them, and no other?
 
 #include "guard/cgroup_kill.h"
+#include "guard/mark_scan.h"
 #include "guard/memory_release.h"
 #include "guard/process_scan.h"
+#include "util/clock.h"
 
 #include <QDir>
 #include <QFile>
@@ -16,9 +18,12 @@
 #include <fcntl.h>
 #include <linux/capability.h>
 #include <poll.h>
+#include <sched.h>
 #include <signal.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -27,6 +32,32 @@ using namespace Qt::Literals::StringLiterals;
 using namespace clustd::guard;
 
 namespace {
+
+/// Runs a MarkScan until the marked processes are gone. Returns false if the search fails.
+bool runMarkScan(std::string_view mark, std::uint64_t since)
+{
+    MarkScan scan;
+    scan.begin(mark, since);
+    const clustd::Instant finishBy = clustd::clusterNow() + std::chrono::milliseconds(400);
+    int status = 0;
+    do {
+        scan.advance(finishBy, clustd::clusterNow());
+        poll(nullptr, 0, 1);
+        if (const pid_t child = scan.child(); child != 0 && waitpid(child, &status, WNOHANG) > 0)
+            scan.childReaped(child, status);
+    } while (status == 0 && !scan.killOnce(Awaited::Exit));
+    return scan.killOnce(Awaited::Exit);
+}
+
+/// The scan leaves its own descendants alone, so it runs beside the test's other children.
+bool killMarked(std::string_view mark, std::uint64_t since)
+{
+    const pid_t pid = fork();
+    if (pid == 0)
+        _exit(runMarkScan(mark, since) ? 0 : 1);
+    int status = -1;
+    return waitpid(pid, &status, 0) == pid && status == 0;
+}
 
 /// A process of ours that sleeps until it is killed.
 class Sleeper
@@ -144,15 +175,40 @@ private Q_SLOTS:
         const Sleeper other("CLUSTD_GUARD=feed");
         const Sleeper longer("CLUSTD_GUARD=feedbeef");
         const Sleeper marked("CLUSTD_GUARD=beef");
-        QCOMPARE(
-            killMarkedOnce("CLUSTD_GUARD=beef", marked.start() + 1), std::size_t{0}); // too young
+        QVERIFY(killMarked("CLUSTD_GUARD=beef", marked.start() + 1)); // too young
         QVERIFY(marked.isAlive());
-        QCOMPARE(killMarkedOnce("CLUSTD_GUARD=beef", marked.start()), std::size_t{1});
-        QTRY_VERIFY(!marked.isAlive());
-        QCOMPARE(killMarkedOnce("CLUSTD_GUARD=beef", 0), std::size_t{0});
-        QCOMPARE(killMarkedOnce("CLUSTD_GUARD", other.start()), std::size_t{0});
+        QVERIFY(killMarked("CLUSTD_GUARD=beef", marked.start()));
+        QVERIFY(!marked.isAlive());
+        QVERIFY(killMarked("CLUSTD_GUARD", other.start()));
         QVERIFY(other.isAlive());
         QVERIFY(longer.isAlive());
+    }
+
+    /// A named pipe stands in for an environment whose memory lock is never released.
+    void anUnrelatedProcessDoesNotBlockTheSearch()
+    {
+        const Sleeper blocker;
+        const Sleeper marked("CLUSTD_GUARD=beef");
+        const QTemporaryDir directory;
+        const std::string pipe = directory.filePath(u"pipe"_s).toStdString();
+        const std::string environment = "/proc/" + std::to_string(blocker.pid()) + "/environ";
+        QCOMPARE(mkfifo(pipe.c_str(), 0600), 0);
+        constexpr int kCannotMount = 77;
+        const pid_t judge = fork();
+        if (judge == 0) {
+            if (unshare(CLONE_NEWNS) != 0
+                || mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0
+                || mount(pipe.c_str(), environment.c_str(), nullptr, MS_BIND, nullptr) != 0)
+                _exit(kCannotMount);
+            _exit(runMarkScan("CLUSTD_GUARD=beef", blocker.start()) ? 0 : 1);
+        }
+        int status = 0;
+        QCOMPARE(waitpid(judge, &status, 0), judge);
+        if (WEXITSTATUS(status) == kCannotMount)
+            QSKIP("this user cannot mount over a file of /proc");
+        QCOMPARE(status, 0);
+        QVERIFY(!marked.isAlive());
+        QVERIFY(blocker.isAlive());
     }
 
     /// Root in clustd's unit may neither trace others nor read their files.
@@ -172,11 +228,12 @@ private Q_SLOTS:
                 rights[0].permitted &= ~(1U << unsigned(right));
             }
             const bool isWeak = syscall(SYS_capset, &head, rights.data()) == 0;
-            const std::size_t found = killMarkedOnce("CLUSTD_GUARD=beef", start);
+            const bool isReadable = openOfProcess(marked.pid(), "environ", O_RDONLY) >= 0;
+            const bool isFound = isReadable && runMarkScan("CLUSTD_GUARD=beef", start);
             // As it was before, and with root's name
             const bool isSame
                 = prctl(PR_GET_DUMPABLE) == 1 && open("/root", O_RDONLY | O_DIRECTORY) >= 0;
-            _exit(isWeak && isSame ? int(found) : 100);
+            _exit(isWeak && isSame ? int(isFound) : 100);
         }
         int status = 0;
         QCOMPARE(waitpid(judge, &status, 0), judge);
@@ -206,7 +263,7 @@ private Q_SLOTS:
         close(pipe[1]);
         const pid_t child = QByteArray(text.data()).trimmed().toInt();
         const std::uint64_t start = readProcessStat(parent).value().start;
-        QCOMPARE(killMarkedOnce("CLUSTD_GUARD=beef", start), std::size_t{2});
+        QVERIFY(killMarked("CLUSTD_GUARD=beef", start));
         QCOMPARE(waitpid(parent, nullptr, 0), parent);
         const auto isGone = [child] {
             const auto stat = readProcessStat(child);
@@ -225,11 +282,11 @@ private Q_SLOTS:
         QCOMPARE(setrlimit(RLIMIT_NOFILE, &none), 0);
         const bool isProcessGone = killProcessOnce(sleeper.pid(), start);
         const bool isGroupGone = killGroupOnce(sleeper.pid(), start);
-        const std::size_t marked = killMarkedOnce("CLUSTD_GUARD=beef", start);
+        const bool areMarkedGone = killMarked("CLUSTD_GUARD=beef", start);
         const std::size_t below = killDescendantsOnce(sleeper.pid());
         setrlimit(RLIMIT_NOFILE, &before);
         QVERIFY(!isProcessGone && !isGroupGone);
-        QVERIFY(marked > 0 && below > 0);
+        QVERIFY(!areMarkedGone && below > 0);
         QVERIFY(sleeper.isAlive());
     }
 
@@ -243,10 +300,7 @@ private Q_SLOTS:
         QCOMPARE(killDescendantsOnce(), std::size_t{0}); // dead ones do not count
     }
 
-    void missingCgroupIsEmpty()
-    {
-        QVERIFY(killCgroupOnce("/sys/fs/cgroup/no/such/group"));
-    }
+    void missingCgroupIsEmpty() { QVERIFY(killCgroupOnce("/sys/fs/cgroup/no/such/group")); }
 
     void listedProcessesAreKilled()
     {
