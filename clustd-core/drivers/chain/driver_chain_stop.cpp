@@ -372,8 +372,8 @@ void DriverChain::settle(ManagedDriver &driver, QString failure, const QString &
     if (failure.isEmpty()) {
         driver.recordStopped(m_descent->kind == DescentKind::Restart);
     } else {
-        // A forced stop tries again. Until the
-        // time is up, a process that is still exiting has not survived anything.
+        // A forced stop tries again. Until its time is up, a process that is still exiting has not
+        // survived anything.
         if (m_descent->isForced && driver.isActive())
             m_descent->unreported[&driver] = Outcome::failed(failure, output);
         else
