@@ -277,7 +277,13 @@ void ContainerUpdates::recordReproducibleServices() const
         return !hashes.of(one.composeService).isEmpty()
             && !hashes.isReproducible(one.composeService);
     };
-    if (std::ranges::any_of(containers, isUnproven))
+    // The query runs Compose three times, so it is skipped if the files use no variables.
+    const auto mayUseVariables = [](const QString &file) {
+        static const QRegularExpression hint(uR"(\$|env|include|extends)"_s);
+        return QString::fromUtf8(readFileOrEmpty(file)).contains(hint);
+    };
+    if (std::ranges::any_of(containers, isUnproven)
+        && std::ranges::any_of(topLevelComposeFiles(settings), mayUseVariables))
         hashes.recordReproducible(queryDocker(serviceHashesCommand(settings)));
 }
 

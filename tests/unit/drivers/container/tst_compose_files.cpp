@@ -185,7 +185,8 @@ private Q_SLOTS:
     {
         makeProject("web");
         write(u"config"_s, kServices);
-        write(u"uninterpolated"_s, kServices + "    user: ${NAME:-app}\n"_ba);
+        for (const QString &file : {u"uninterpolated"_s, u"folder/compose.yml"_s})
+            write(file, kServices + "    user: ${NAME:-app}\n"_ba);
         write(u"hashes"_s, "web-app-1 plain\n");
         pruneApplication("plain");
         Container application;
