@@ -262,6 +262,19 @@ def is_killed_while_it_is_suspended(_):
     never_two()
 
 
+def a_job_ends_the_suspension(_):
+    """The job is no part of the frozen project, and would run beside the next master."""
+    master = await_steady_master()
+    set_ports("nomaster")
+    until("it is frozen", lambda: is_frozen(master) and "suspended" in run(master, "clustd status").stdout)
+    run(master, "cd /srv/web && docker-compose run -d --rm --no-deps helper")  # It fails if the job is killed while it starts.
+    until("its containers end", lambda: running(master) == [])
+    check("the suspension has ended for another reason", "started while the project was suspended" in master.read("exchange/log"))
+    set_ports("master eth0")
+    good(master, "systemctl restart clustd.service")  # This clears the alarm of a fence that had to wait for Docker.
+    await_master()
+
+
 def engine_comes_back(_):
     """As at a boot: on a machine that was master, with `restart: always` in the file."""
     master = await_master()
@@ -332,9 +345,10 @@ def is_started_where_it_must_not(_):
     until("the pause is heard", lambda: status(other)["paused"])
     good(other, "cd /srv/web && docker-compose up -d")
     check("it was not left alone during a pause", len(running(other)) == 2)
+    until("an alarm", lambda: any(alarm["code"] == "second-copy" for alarm in status(master).get("alarms", [])))
     good(master, "clustd resume")
     until("it is stopped afterwards", lambda: running(other) == [])
-    good(other, "cd /srv/web && docker-compose up -d")
+    run(other, "cd /srv/web && docker-compose up -d")  # Compose may fail, because its containers are killed.
     until("it is stopped again", lambda: running(other) == [])
     check("the master has noticed", len(running(master)) == 2)
     until("it says so", lambda: "started outside clustd" in other.read("exchange/log"))
@@ -384,7 +398,7 @@ def a_failed_init_hands_the_containers_back(first):
 
 STORY = [set_up, moves_by_order, one_that_crashes_is_started_again, is_replaced_by_hand, is_killed_whole, is_killed_whole_while_docker_hangs,
     is_fenced_after_an_unseen_replacement, is_killed_while_it_starts, is_cut_off, resumes_after_an_outage, is_killed_while_it_is_suspended,
-    engine_comes_back, is_rebooted, cannot_be_started_elsewhere, is_cleaned_away,
+    a_job_ends_the_suspension, engine_comes_back, is_rebooted, cannot_be_started_elsewhere, is_cleaned_away,
     engine_stays_stopped, is_started_where_it_must_not, is_known_by_its_name, begins_anew_with_further_files,
     a_failed_init_hands_the_containers_back]
 
