@@ -167,7 +167,8 @@ def partition(site):
 def stops_before_a_service_manager(site):
     master = site.settle()
     master.write("/etc/systemd/system/supervisor.service", SUPERVISOR)
-    expect(master, "systemctl daemon-reload; systemctl start supervisor; systemctl stop --no-block supervisor clustd")
+    # systemctl queues one job at a time. As at shutdown, clustd's job must exist before the manager's can run.
+    expect(master, "systemctl daemon-reload; systemctl start supervisor; systemctl stop --no-block clustd supervisor")
     state = until("the manager stops", lambda: master.read("/var/clustd-state"))
     check(f"clustd was {state}", state.strip() == "inactive")
 
