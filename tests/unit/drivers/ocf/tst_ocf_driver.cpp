@@ -2,6 +2,7 @@
 
 #include "drivers/driver_types.h"
 #include "drivers/ocf/ocf_agent.h"
+#include "drivers/ocf/ocf_driver.h"
 #include "support/ocf_agents.h"
 #include "unit/drivers/driver_by_hand.h"
 
@@ -360,6 +361,25 @@ private Q_SLOTS:
         QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
         for (const yaml::Finding &finding : loaded.findings.warnings)
             QVERIFY2(finding.key != u"drivers", qPrintable(finding.text({})));
+    }
+
+    /// The `ip` of another agent may be the machine's own address.
+    void aFenceRemovesOnlyTheAddressOfAnAddressAgent()
+    {
+        const auto removed = [](const QString &type, const QString &ip, const QString &interface) {
+            OcfSettings settings;
+            settings.agent = {u"heartbeat"_s, type};
+            settings.parameters = {{u"OCF_RESKEY_ip"_s, ip}, {u"OCF_RESKEY_nic"_s, interface}};
+            QString text;
+            for (const InterfaceAddress &one : addressOfAgent(settings))
+                text += one.address + u' ' + one.interface;
+            return text;
+        };
+        QCOMPARE(removed(u"IPaddr2"_s, u"192.0.2.1"_s, u"eth0"_s), u"192.0.2.1/32 eth0"_s);
+        QCOMPARE(removed(u"IPaddr2"_s, u"2001:db8::1"_s, {}), u"2001:db8::1/128 *"_s);
+        QCOMPARE(removed(u"IPaddr2"_s, u"127.0.0.1"_s, u"lo"_s), QString());
+        QCOMPARE(removed(u"IPaddr2"_s, u"example.org"_s, {}), QString());
+        QCOMPARE(removed(u"portblock"_s, u"192.0.2.1"_s, {}), QString());
     }
 
     /// Else a machine that is cut off has a disk mounted beside the next master.
