@@ -86,6 +86,9 @@ public:
         char byte = 0;
         [[maybe_unused]] const ssize_t size = read(pipe[0], &byte, 1);
         close(pipe[0]);
+        // The kernel sets up the new environment only after it has closed the pipe.
+        const std::string environment = "/proc/" + std::to_string(m_pid) + "/environ";
+        QTRY_VERIFY(readWhole(environment.c_str(), {&byte, 1}) != 0);
     }
     ~Sleeper()
     {
