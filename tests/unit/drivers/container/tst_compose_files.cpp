@@ -38,6 +38,19 @@ private Q_SLOTS:
     }
     void cleanup() { tearDown(); }
 
+    /// The files have the format that commit 2a97f500 writes.
+    void opensStoredHashes()
+    {
+        write(u"stack.hashes"_s, "app 4f2a\ndb 91c0\n");
+        write(u"stack.reproducible"_s, "db 91c0\n");
+        ProcessScope scope;
+        scope.place = path(u"."_s);
+        const ServiceHashes hashes(scope, u"stack"_s);
+        QCOMPARE(hashes.of(u"app"_s), u"4f2a"_s);
+        QVERIFY(!hashes.isReproducible(u"app"_s));
+        QVERIFY(hashes.isReproducible(u"db"_s));
+    }
+
     void readsTheRestartPolicy_data()
     {
         QTest::addColumn<QString>("keys");
