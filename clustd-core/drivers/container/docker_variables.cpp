@@ -97,9 +97,10 @@ Error refusalFor(const UnsetVariables &unset, const ContainerSettings &settings)
     for (const QStringList &ofService : unset)
         names += ofService;
     names.removeDuplicates();
+    const QStringList services = unset.keys();
     return {ErrorCode::Config, {},
         u"clustd does not create the containers of %1, because it has no value for %2"_s.arg(
-            unset.keys().join(u", "_s), names.join(u", "_s)),
+            services.join(u", "_s), names.join(u", "_s)),
         u"set your usual variables and run '%1' in %2, or put their values in .env"_s.arg(
             composeCommandLine(settings.composeOptions, u"up --no-start"_s),
             settings.projectDirectory)};

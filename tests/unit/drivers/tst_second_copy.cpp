@@ -9,6 +9,8 @@
 #include <QTcpSocket>
 #include <QTest>
 
+#include <memory>
+
 #include <sys/prctl.h>
 
 using namespace Qt::Literals::StringLiterals;
@@ -172,13 +174,14 @@ private Q_SLOTS:
         QFETCH(QString, server);
         QFETCH(QStringList, expected);
         // An empty reply counts as no answer.
-        QByteArray reply = server == u"proxy" ? "HTTP/1.0 503 No master\r\n\r\n" : "";
+        const auto reply = std::make_shared<QByteArray>(
+            server == u"proxy" ? "HTTP/1.0 503 No master\r\n\r\n" : "");
         QTcpServer listener;
         QVERIFY(listener.listen(QHostAddress::LocalHost));
         connect(&listener, &QTcpServer::newConnection, &listener, [&] {
             QTcpSocket *socket = listener.nextPendingConnection();
-            connect(socket, &QTcpSocket::readyRead, socket, [&reply, socket] {
-                socket->write(reply);
+            connect(socket, &QTcpSocket::readyRead, socket, [reply, socket] {
+                socket->write(*reply);
                 socket->disconnectFromHost();
             });
         });
@@ -189,7 +192,7 @@ private Q_SLOTS:
         f.watch->begin();
         QVERIFY(f.awaitTurn());
         f.watch->setOtherDriverStarting(server == u"driver");
-        reply = "HTTP/1.0 200 OK\r\n\r\n";
+        *reply = "HTTP/1.0 200 OK\r\n\r\n";
         f.watch->setOtherDriverStarting(false);
         QVERIFY(f.awaitTurn() && f.awaitTurn());
         QCOMPARE(f.history, expected);
