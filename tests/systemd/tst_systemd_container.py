@@ -329,9 +329,14 @@ def is_cleaned_away(_):
 def engine_stays_stopped(_):
     """Whoever connects to docker.socket starts it."""
     master = await_master()
-    good(master, "systemctl stop docker.service")
+    # A command that clustd has begun before the stop would connect too, so the engine waits for those commands.
+    master.write("exchange/await-clients", "while ps -eww -o cgroup:300=,args= | grep '[c]lustd.service' | grep -v 'docker events' | grep -q docker; do sleep 0.05; done")
+    drop_in = "/run/systemd/system/docker.service.d/await-clients.conf"
+    good(master, f"mkdir -p $(dirname {drop_in}); printf '[Service]\\nExecStop=/bin/sh /exchange/await-clients\\n' >{drop_in}; systemctl daemon-reload")
+    good(master, f"systemctl stop docker.service && rm {drop_in} && systemctl daemon-reload")
     moves_from(master)
-    check("doctor does not say so", "Docker does not respond" in run(master, "clustd doctor").stdout)
+    said = run(master, "clustd doctor").stdout
+    check(f"doctor does not say so: {said}", "Docker does not respond" in said)
     check("it was started", run(master, "systemctl is-active docker.service").stdout.strip() == "inactive")
     good(master, "systemctl start docker.service")
     until("it serves again", lambda: run(master, f"clustd switchover --to cm-{hosts.index(master) + 1}").returncode == 0, 60)
