@@ -157,10 +157,9 @@ void Cloudflare::readPage(NetworkTask &task, int page, std::function<void(const 
     });
 }
 
-/// So that the name points somewhere all the while: what is there is changed, then what is missing
-/// is made, then what is too much is removed. Nothing can stand beside a CNAME, so for one the last
-/// comes first.
-std::deque<Cloudflare::Step> Cloudflare::steps(const DnsRecords &wanted) const
+/// Cloudflare applies a batch in one transaction, deletions first. A record cannot change its type.
+/// Records of the same type are patched, so that the name resolves while the batch propagates.
+QJsonObject Cloudflare::batchFor(const DnsRecords &wanted) const
 {
     std::vector<Known> wrong;
     DnsRecords missing = wanted;
@@ -171,61 +170,37 @@ std::deque<Cloudflare::Step> Cloudflare::steps(const DnsRecords &wanted) const
         else
             missing.erase(same);
     }
-    std::deque<Step> changes;
-    std::deque<Step> removals;
+    QJsonArray patches;
+    QJsonArray posts;
     for (const DnsRecord &record : missing) {
-        auto old = std::find_if(wrong.begin(), wrong.end(),
+        QJsonObject fields{{u"type"_s, record.type}, {u"name"_s, m_settings.name},
+            {u"content"_s, record.value}, {u"ttl"_s, record.ttl}, {u"proxied"_s, record.isProxied}};
+        const auto old = std::find_if(wrong.begin(), wrong.end(),
             [&record](const Known &known) { return known.record.type == record.type; });
-        const bool isSameType = old != wrong.end();
-        if (!isSameType)
-            old = wrong.begin();
         if (old == wrong.end()) {
-            changes.push_back({"POST", {}, record});
+            posts.append(fields);
             continue;
         }
-        changes.push_back({isSameType ? "PATCH" : "PUT", old->id, record});
+        fields.insert(u"id"_s, old->id);
+        patches.append(fields);
         wrong.erase(old);
     }
+    QJsonArray deletes;
     for (const Known &known : wrong)
-        removals.push_back({"DELETE", known.id, known.record});
-    const bool isAlias = !wanted.empty() && wanted.front().type == u"CNAME";
-    std::deque<Step> &first = isAlias ? removals : changes;
-    std::deque<Step> &second = isAlias ? changes : removals;
-    first.insert(first.end(), second.begin(), second.end());
-    return first;
+        deletes.append(QJsonObject{{u"id"_s, known.id}});
+    return {{u"deletes"_s, deletes}, {u"patches"_s, patches}, {u"posts"_s, posts}};
 }
 
 void Cloudflare::write(
     NetworkTask &task, const DnsRecords & /*found*/, const DnsRecords &wanted, Written then)
 {
-    carryOut(task, steps(wanted), std::move(then));
-}
-
-void Cloudflare::carryOut(NetworkTask &task, std::deque<Step> steps, Written then)
-{
-    if (steps.empty()) {
-        then(std::nullopt);
-        return;
-    }
     if (!task.activation().isLeaseHeld(clusterNow())) {
         then(leaseIsOver());
         return;
     }
-    const Step step = steps.front();
-    steps.pop_front();
-    const QString path = u"/zones/%1/dns_records"_s.arg(m_zone);
-    std::optional<QJsonObject> body;
-    if (step.method != "DELETE")
-        body = QJsonObject{{u"type"_s, step.record.type}, {u"name"_s, m_settings.name},
-            {u"content"_s, step.record.value}, {u"ttl"_s, step.record.ttl},
-            {u"proxied"_s, step.record.isProxied}};
-    call(task, step.method, step.id.isEmpty() ? path : path + u'/' + step.id, body,
-        [this, &task, steps = std::move(steps), then = std::move(then)](const Answer &answer) {
-            if (answer)
-                carryOut(task, steps, then);
-            else
-                then(answer.error());
-        });
+    call(task, "POST", u"/zones/%1/dns_records/batch"_s.arg(m_zone), batchFor(wanted),
+        [then = std::move(then)](
+            const Answer &answer) { then(answer ? std::nullopt : std::optional(answer.error())); });
 }
 
 } // namespace clustd::drivers

@@ -7,8 +7,6 @@
 
 #include <QJsonObject>
 
-#include <deque>
-
 namespace clustd::drivers {
 
 /// Cloudflare's API, version 4.
@@ -23,13 +21,6 @@ public:
 
 private:
     using Answer = tl::expected<QJsonObject, DnsTrouble>;
-    /// One change of one record.
-    struct Step
-    {
-        QByteArray method;
-        QString id; ///< Empty: a new one
-        DnsRecord record;
-    };
     struct Known
     {
         DnsRecord record;
@@ -41,8 +32,7 @@ private:
     [[nodiscard]] Answer judge(const HttpAnswer &answer) const;
     void findZone(NetworkTask &task, const QString &name, std::function<void(const Found &)> then);
     void readPage(NetworkTask &task, int page, std::function<void(const Found &)> then);
-    [[nodiscard]] std::deque<Step> steps(const DnsRecords &wanted) const;
-    void carryOut(NetworkTask &task, std::deque<Step> steps, Written then);
+    [[nodiscard]] QJsonObject batchFor(const DnsRecords &wanted) const;
 
     const DnsSettings m_settings;
     SecretFile m_token;

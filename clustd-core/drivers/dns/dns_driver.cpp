@@ -58,7 +58,7 @@ void DnsDriver::correct(NetworkTask *task, bool isWritten)
             onTrouble(task, found.error(), isWritten);
             return;
         }
-        const DnsRecords &wanted = own().wanted;
+        const DnsRecords wanted = own().replacementFor(*found);
         if (*found == wanted) {
             m_nextLook = clusterNow() + own().lookEvery;
             task->finish(Outcome::ok());
@@ -118,7 +118,7 @@ void DnsDriver::look(NetworkTask *task)
             task->finish(Outcome::ok());
         } else if (!found) {
             task->finish(Outcome::failed(found.error().why));
-        } else if (*found == own().wanted) {
+        } else if (*found == own().replacementFor(*found)) {
             m_nextLook = clusterNow() + own().lookEvery;
             task->finish(Outcome::ok());
         } else if (m_isStarted) {

@@ -58,7 +58,8 @@ void readTargets(const Section &driver, const QString &key, DnsSettings &own)
     const QString remedy
         = u"write this machine's address, [an IPv4 and an IPv6 address], or a name"_s;
     if (node == nullptr)
-        driver.fault(key, u"is missing"_s, remedy);
+        driver.fault(key, u"is missing"_s,
+            u"write the address of each machine: target: {web-1: 203.0.113.11, web-2: ...}"_s);
     for (const QString &text : texts) {
         const QHostAddress address(text);
         const QString type = address.protocol() == QHostAddress::IPv4Protocol ? u"A"_s
@@ -78,7 +79,7 @@ void readTargets(const Section &driver, const QString &key, DnsSettings &own)
             key, u"contains duplicates, or more than %1 entries"_s.arg(kTargetsMax), remedy);
 }
 
-void readCloudflare(const Section &driver, DnsSettings &own, bool &isProxied)
+void readCloudflare(const Section &driver, DnsSettings &own)
 {
     own.baseUrl = driver.text(u"base_url"_s).value_or(u"https://api.cloudflare.com/client/v4"_s);
     while (own.baseUrl.endsWith(u'/'))
@@ -87,8 +88,7 @@ void readCloudflare(const Section &driver, DnsSettings &own, bool &isProxied)
     if (url.host().isEmpty() || !url.scheme().startsWith(u"http"_s))
         driver.fault(u"base_url"_s, quoted(own.baseUrl) + u" is not a valid HTTP(S) URL"_s,
             u"remove the key, unless you run your own API"_s);
-    isProxied = driver.choice<bool>(u"proxied"_s, {{u"true"_s, true}, {u"false"_s, false}})
-                    .value_or(false);
+    own.isProxied = driver.choice<bool>(u"proxied"_s, {{u"true"_s, true}, {u"false"_s, false}});
     if (driver.has(u"token_file"_s))
         own.secretFile = SecretFile::readSource(driver, u"token_file"_s);
     else
@@ -141,7 +141,6 @@ DnsSettings readDns(const Section &driver, Reading &reading)
     if (ttl < 1s || ttl > kTtlMax || ttl % 1s != Duration::zero())
         driver.fault(u"ttl"_s, u"is not a number of seconds up to one week"_s,
             u"write 3600s or 1h; a number without a unit means milliseconds"_s);
-    bool isProxied = false;
     if (provider) {
         own.provider = *provider;
         const bool isCloudflare = own.provider == Provider::Cloudflare;
@@ -153,20 +152,30 @@ DnsSettings readDns(const Section &driver, Reading &reading)
                 driver.fault(key, u"does not apply to this provider"_s, u"remove it"_s);
         }
         if (isCloudflare)
-            readCloudflare(driver, own, isProxied);
+            readCloudflare(driver, own);
         else
             readRfc2136(driver, own);
     }
     const bool isTakenByCloudflare = ttl == 1s || (ttl >= 1min && ttl <= 24h);
-    if (provider == Provider::Cloudflare && !isProxied && !isTakenByCloudflare)
+    if (provider == Provider::Cloudflare && !own.isProxied.value_or(false) && !isTakenByCloudflare)
         driver.warn(u"ttl"_s,
             u"is outside the range that Cloudflare accepts: 60s to 24h, or 1s for automatic"_s,
             u"use 60s"_s);
-    for (DnsRecord &record : own.wanted) {
-        record.isProxied = isProxied;
-        record.ttl = isProxied ? 1 : static_cast<int>(ttl / 1s);
-    }
+    for (DnsRecord &record : own.wanted)
+        record.ttl = static_cast<int>(ttl / 1s);
     return own;
+}
+
+DnsRecords DnsSettings::replacementFor(const DnsRecords &found) const
+{
+    DnsRecords records = wanted;
+    if (isProxied.value_or(std::ranges::any_of(found, &DnsRecord::isProxied))) {
+        for (DnsRecord &record : records) {
+            record.isProxied = true;
+            record.ttl = 1;
+        }
+    }
+    return records;
 }
 
 } // namespace clustd::drivers

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 
 namespace clustd::drivers {
 
@@ -23,8 +24,12 @@ struct DnsSettings
     Duration lookEvery = std::chrono::seconds(30);
     QString secretFile; ///< Cloudflare's token, or the TSIG key; see SecretFile
     QString baseUrl; ///< Cloudflare, without a last slash
+    std::optional<bool> isProxied; ///< Cloudflare; if empty, the name keeps its setting.
     QString server; ///< RFC 2136: the zone's primary server
     std::uint16_t port = 53;
+
+    /// Returns the records that must replace @p found: `wanted`, with Cloudflare's proxy setting.
+    [[nodiscard]] DnsRecords replacementFor(const DnsRecords &found) const;
 
     friend bool operator==(const DnsSettings &, const DnsSettings &) = default;
 };

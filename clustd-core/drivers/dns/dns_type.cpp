@@ -34,7 +34,7 @@ public:
                 u"how often the master verifies that the name still points to it"_s},
             {u"token_file"_s, u"path, or `credential:NAME`"_s, u"required for `cloudflare`"_s,
                 u"a file with an API token that has the permission 'Zone: DNS: Edit'"_s},
-            {u"proxied"_s, u"`true`, `false`"_s, u"false"_s,
+            {u"proxied"_s, u"`true`, `false`"_s, u"the record's present setting"_s,
                 u"whether Cloudflare proxies the traffic (`cloudflare` only)"_s},
             {u"base_url"_s, u"`https://HOST/PATH`"_s, u"Cloudflare's API"_s,
                 u"the URL of the API (`cloudflare` only)"_s},

@@ -161,9 +161,31 @@ private:
             }
             return page(named, query);
         }
-        const QString id = url.path().mid(base.size() + 1);
-        QJsonObject record = QJsonDocument::fromJson(request.body).object();
-        if (request.method == "POST") {
+        if (request.method != "POST" || url.path() != base + QStringLiteral("/batch"))
+            return refused(404, 7003, QStringLiteral("Could not route to the path"));
+        return applyBatch(QJsonDocument::fromJson(request.body).object());
+    }
+
+    /// A batch is one transaction, with a fixed order of its parts.
+    Answer applyBatch(const QJsonObject &batch)
+    {
+        const QJsonArray before = records;
+        for (const QStringView part : {u"deletes", u"patches", u"posts"}) {
+            const QJsonArray changes = batch[part].toArray();
+            for (const QJsonValue record : changes) {
+                if (Answer result = applyChange(part, record.toObject()); result.status != 200) {
+                    records = before;
+                    return result;
+                }
+            }
+        }
+        return said(200, batch);
+    }
+
+    Answer applyChange(QStringView part, QJsonObject record)
+    {
+        const QString id = record.value(u"id").toString();
+        if (part == u"posts") {
             if (const std::optional<Answer> why = objection(record, {}))
                 return *why;
             record.insert(QStringLiteral("id"), QStringLiteral("r%1").arg(++m_count));
@@ -174,10 +196,12 @@ private:
             [&id](const QJsonValue &one) { return one[QStringLiteral("id")] == id; });
         if (at == records.end())
             return refused(404, 81044, QStringLiteral("Record does not exist."));
-        if (request.method == "DELETE") {
+        if (part == u"deletes") {
             records.erase(at);
             return said(200, QJsonObject{{QStringLiteral("id"), id}});
         }
+        if (at->toObject().value(u"type") != record.value(u"type"))
+            return refused(400, 1004, QStringLiteral("The type of a record cannot change."));
         if (const std::optional<Answer> why = objection(record, id))
             return *why;
         record.insert(QStringLiteral("id"), id);

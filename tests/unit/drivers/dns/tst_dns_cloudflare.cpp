@@ -44,22 +44,22 @@ private Q_SLOTS:
         QTest::addColumn<int>("writes");
         const QStringList both{u"A 203.0.113.10 60"_s, u"AAAA 2001:db8::10 60"_s};
         const QByteArray two = "target: [203.0.113.10, '2001:DB8:0::10']";
-        QTest::newRow("nowhere") << QStringList() << two << both << 2;
+        QTest::newRow("nowhere") << QStringList() << two << both << 1;
         QTest::newRow("here already") << both << two << both << 0;
         QTest::newRow("to another master")
-            << QStringList{u"A 203.0.113.9 60"_s, u"AAAA 2001:db8::9 60"_s} << two << both << 2;
+            << QStringList{u"A 203.0.113.9 60"_s, u"AAAA 2001:db8::9 60"_s} << two << both << 1;
         QTest::newRow("with another ttl")
             << QStringList{u"A 203.0.113.10 300"_s, u"AAAA 2001:db8::10 60"_s} << two << both << 1;
         QTest::newRow("to several, beside other records")
             << QStringList{u"A 203.0.113.7 60"_s, u"A 203.0.113.8 60"_s, u"A 203.0.113.9 60"_s,
                    u"TXT v=spf1 60"_s}
             << QByteArray("target: 203.0.113.10, ttl: 2m")
-            << QStringList{u"A 203.0.113.10 120"_s, u"TXT v=spf1 60"_s} << 3;
+            << QStringList{u"A 203.0.113.10 120"_s, u"TXT v=spf1 60"_s} << 1;
         QTest::newRow("from an alias to addresses")
-            << QStringList{u"CNAME cm-2.example.com 60"_s} << two << both << 2;
+            << QStringList{u"CNAME cm-2.example.com 60"_s} << two << both << 1;
         QTest::newRow("from addresses to an alias")
             << both << QByteArray("target: CM-1.example.com.")
-            << QStringList{u"CNAME cm-1.example.com 60"_s} << 2;
+            << QStringList{u"CNAME cm-1.example.com 60"_s} << 1;
         QTest::newRow("through Cloudflare")
             << QStringList() << QByteArray("target: 203.0.113.10, proxied: true")
             << QStringList{u"A 203.0.113.10 1"_s} << 1;
@@ -83,6 +83,24 @@ private Q_SLOTS:
         QCOMPARE(m_hand->fence(100ms), u"ok"_s);
         QCOMPARE(m_api->writes(), writes);
         QVERIFY(m_hand->fenceAlone());
+    }
+
+    void keepsTheProxyUnlessTheKeyIsSet()
+    {
+        const auto isProxied = [this] { return m_api->records.at(0)[u"proxied"].toBool(); };
+        QCOMPARE(make("target: other.example.com, proxied: true"), QString());
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        for (const char *keys : {"target: 203.0.113.9", "target: 203.0.113.10"}) {
+            QCOMPARE(make(keys), QString());
+            QCOMPARE(m_hand->start(), u"ok"_s);
+            QVERIFY(isProxied());
+        }
+        QCOMPARE(m_api->rows(), QStringList{u"A 203.0.113.10 1"_s});
+        QCOMPARE(make("target: 203.0.113.10"), QString());
+        QCOMPARE(m_hand->check(), u"ok"_s);
+        QCOMPARE(make("target: 203.0.113.10, proxied: false"), QString());
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        QVERIFY(!isProxied());
     }
 
     void waitsWhereItIsAskedTo()
