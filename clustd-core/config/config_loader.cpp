@@ -6,6 +6,7 @@
 #include "config/host_record.h"
 #include "config/instance.h"
 #include "config/sections.h"
+#include "config/shared_targets.h"
 #include "config/stored_machine_id.h"
 #include "drivers/driver_types.h"
 #include "drivers/read_drivers.h"
@@ -68,6 +69,7 @@ Config readAll(const YamlNode &root, const QString &file, const LoadOptions &opt
         reading.servingMachine = QString::fromStdString(config.cluster.id.value());
     config.drivers = drivers::readDrivers(
         top, options.driverTypes.empty() ? drivers::driverTypes() : options.driverTypes, reading);
+    warnOfSharedTargets(top, config, reading);
     readOperation(top, config, reading);
     readNotify(top, config, reading);
     readHttp(top, config, reading);
