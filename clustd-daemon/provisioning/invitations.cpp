@@ -78,12 +78,15 @@ std::optional<Error> whyNotFor(const config::Machine &machine, const config::Loa
     };
     config::LoadOptions options;
     options.host = hostOf(machine);
-    const config::Loaded there = config::parseConfig(loaded.yaml, loaded.file, options);
-    if (!there.config)
+    config::Loaded there = config::parseConfig(loaded.yaml, loaded.file, options);
+    // A per-machine value needs the newcomer's real name, so `join` checks it.
+    there.findings.faults.removeIf(
+        [](const yaml::Finding &fault) { return fault.key.endsWith(u".one-more"); });
+    if (!there.findings.faults.isEmpty())
         return refuse(u"is not valid for %1: %2"_s.arg(
             machine.id == NodeId("one-more") ? u"one more machine"_s : machine.uri.toString(),
             there.faultText().section(u'\n', 0, 0)));
-    const config::Server &server = there.config->server;
+    const config::Server &server = there.asFarAsRead.server;
     const QHostAddress bind(server.bindAddress);
     if (server.remoteAddress != machine.uri)
         return refuse(u"is for a single machine: server.remote_address is %1"_s.arg(

@@ -231,6 +231,18 @@ private Q_SLOTS:
             QVERIFY2(fault.key.startsWith(u"drivers[0]"), qPrintable(loaded.faultText()));
     }
 
+    void aTargetIsNeededOnlyOnceTheNewcomerHasAName()
+    {
+        NewCluster cluster = sample();
+        cluster.others = {{u"one-more"_s, QUrl(u"ws://10.0.0.2:3001"_s)}, cluster.others.back()};
+        const QByteArray yaml = configTextOf(cluster)
+            + "drivers: [{name: a, type: webhook, url: 'http://127.0.0.1/', target: {web-1: 1}}]\n";
+        const config::Loaded loaded = readOn(u"web-1"_s, u"10.0.0.1"_s, yaml);
+        QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
+        QVERIFY(!whyNotFor(loaded.config->cluster.machines[0], loaded));
+        QVERIFY(whyNotFor(loaded.config->cluster.machines[1], loaded));
+    }
+
     void aFileForOneMachineIsNotHandedOut_data()
     {
         QTest::addColumn<QByteArray>("before");
