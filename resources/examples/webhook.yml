@@ -14,11 +14,9 @@ drivers:
     method: PUT
     headers: {Authorization: 'Bearer {secret}'}
     secret_file: /etc/clustd/cloud.token   # mode 0600, one line
-    body: '{"server": "{node}"}'
-    stop: none                             # the next master takes over the address
-    check: {expect: 200}                   # GET of the same URL
-    check_interval: 30s
-    on_failure: handover                   # without the address, clients cannot reach the service
+    body: '{"server": {target}}'
+    target: {web-1: 1001, web-2: 1002, web-3: 1003}   # the provider's server ids
+    read_back: {field: server}             # a GET of the same URL shows which server has the address
   - name: chat
     type: webhook
     url: '{secret}'                        # the whole URL is the secret

@@ -356,7 +356,7 @@ def drivers(first):
         write(box, "/etc/clustd/cloud.token", "abc")
         run(box, "chmod 600 /etc/clustd/dns.key")
         write(box, FILE, text.replace("drivers:\n", "drivers:\n  - name: name\n    type: dns\n    record: www.example.com\n    target: 10.0.0.100\n"
-            "    timeouts: {start: 1s}\n" + added[0] + added[1].removeprefix("drivers:\n").replace("handover ", "ignore ") + "    timeouts: {start: 1s}\n"))
+            "    timeouts: {start: 1s}\n" + added[0] + added[1].removeprefix("drivers:\n").replace("web-", "cm-") + "    timeouts: {start: 1s}\n"))
         does(box, "clustd reload")
     # Nobody is there to answer.
     does(first, "clustd driver test name check", 1, says="10.0.0.53")
