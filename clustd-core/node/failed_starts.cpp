@@ -14,10 +14,12 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// A program without a check counts as started once it is executed, even if it then rejects its
-/// configuration. If every attempt of a tenure ends this soon, the service has never come up.
-constexpr std::chrono::milliseconds kImmediateExitMax{500};
+/// configuration. If every attempt of a tenure ends sooner than this, the service has never run
+/// stably. Longer runs cannot exhaust the default limit of restarts.
+constexpr Duration kStableRunMin = drivers::RestartLimit{}.within / drivers::RestartLimit{}.count;
 /// A single early exit may be a coincidence.
-constexpr int kImmediateExitsMin = 2;
+constexpr int kEarlyExitsMin = 2;
+constexpr std::chrono::hours kEarlyExitsForgottenAfter{1};
 
 /// The result is stored, so it must not change between releases.
 QString driverConfigHash(const drivers::DriverConfig &driver)
@@ -63,7 +65,9 @@ void FailedStarts::handleReport(const drivers::News &report, const election::Sit
         forgetIf(
             [](const QString &, const storage::FailedStart &start) { return start.needsCheck; });
     } else if (drivers::newsOf<drivers::ServiceEnded>(report)) {
-        m_attempts.clear();
+        // The restarts stay exhausted, so the next tenure may end with its first early exit.
+        std::erase_if(m_attempts,
+            [](const auto &entry) { return entry.second.hasRun || !entry.second.isDown; });
     }
 }
 
@@ -73,7 +77,10 @@ void FailedStarts::handleEvent(const drivers::DriverEvent &event)
     Attempts &attempts = m_attempts[event.detail[u"driver"_s].toString()];
     if (event.name == u"driver-failed")
         attempts.failedAction = action;
-    else if (event.name == u"driver-started" && action != u"check")
+    if (event.name != u"driver-started")
+        return;
+    attempts.isDown = false;
+    if (action != u"check")
         attempts.startedAt = m_self.clock.now();
 }
 
@@ -86,10 +93,14 @@ void FailedStarts::handleFailure(const drivers::DriverFailed &failure)
     const QString action = std::exchange(attempts.failedAction, {});
     if (action != u"start" && action != u"promote" && action != u"check")
         return;
+    attempts.isDown = true;
+    const Instant now = m_self.clock.now();
+    if (now - std::exchange(attempts.failedAt, now) > kEarlyExitsForgottenAfter)
+        attempts.earlyExits = 0;
     if (failure.hadStarted) {
-        attempts.hasRun = attempts.hasRun || !attempts.startedAt
-            || m_self.clock.now() - *attempts.startedAt > kImmediateExitMax;
-        if (attempts.hasRun || ++attempts.immediateExits < kImmediateExitsMin)
+        attempts.hasRun
+            = attempts.hasRun || !attempts.startedAt || now - *attempts.startedAt >= kStableRunMin;
+        if (attempts.hasRun || ++attempts.earlyExits < kEarlyExitsMin)
             return;
     }
     // ServiceChecked says nothing about a driver whose failures are ignored.

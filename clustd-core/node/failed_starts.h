@@ -33,13 +33,15 @@ Q_SIGNALS:
     void changed();
 
 private:
-    /// What one driver has done during the current tenure.
+    /// What one driver has done during the current tenure, and in failed ones just before it.
     struct Attempts
     {
         QString failedAction; ///< From the event that precedes a DriverFailed report.
         std::optional<Instant> startedAt;
-        int immediateExits = 0;
-        bool hasRun = false; ///< At least one start was not followed by an immediate exit.
+        Instant failedAt{};
+        bool isDown = false; ///< The driver has failed, and has not recovered since.
+        int earlyExits = 0;
+        bool hasRun = false; ///< At least one start was not followed by an early exit.
     };
 
     void handleEvent(const drivers::DriverEvent &event);

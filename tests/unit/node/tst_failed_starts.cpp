@@ -96,7 +96,7 @@ private Q_SLOTS:
     void crashesCountOnlyIfTheServiceNeverRan()
     {
         Master master;
-        for (const auto uptime : {2000ms, 10ms, 10ms})
+        for (const auto uptime : {20000ms, 10ms, 10ms})
             master.crashAfter(uptime);
         QVERIFY(!master.remembers());
         master.report(drivers::ServiceReport(drivers::ServiceEnded{}));
@@ -104,6 +104,33 @@ private Q_SLOTS:
         QVERIFY(!master.remembers());
         master.crashAfter(10ms);
         QVERIFY(master.remembers());
+    }
+
+    void aSlowRuntimeThatExitsEarlyHasFailedToStart()
+    {
+        Master master;
+        master.crashAfter(1s);
+        master.crashAfter(15s);
+        QVERIFY(master.remembers());
+    }
+
+    void theNextTenureCountsOnUntilOneEndsWell()
+    {
+        Master master;
+        const drivers::ServiceReport ended = drivers::ServiceEnded{};
+        master.crashAfter(1s);
+        master.crashAfter(1s);
+        master.report(ended);
+        master.crashAfter(1s);
+        QVERIFY(master.remembers());
+        master.start();
+        master.report(ended);
+        master.crashAfter(1s);
+        QVERIFY(!master.remembers());
+        master.report(ended);
+        master.clock.advance(24h);
+        master.crashAfter(1s);
+        QVERIFY(!master.remembers());
     }
 
     void aFailedStopOrAFencedStartDoesNotCount()
