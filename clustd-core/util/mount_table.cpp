@@ -52,7 +52,7 @@ bool isMountPoint(const QByteArray &path)
     return std::ranges::count(readMountTable(), path, &MountEntry::mountPoint) > 0;
 }
 
-bool crossesRemoteMount(const QByteArray &path, const std::vector<MountEntry> &mounts)
+bool leadsThrough(const QByteArray &path, const QList<QByteArray> &directories)
 {
     constexpr int kSymlinksMax = 40; // path_resolution(7)
     QList<QByteArray> remaining = path.split('/');
@@ -64,11 +64,7 @@ bool crossesRemoteMount(const QByteArray &path, const std::vector<MountEntry> &m
         if (name.isEmpty() || name == "." || name == "..")
             continue;
         const QByteArray next = directory + '/' + name;
-        if (std::ranges::any_of(mounts, [&next](const MountEntry &mount) {
-                return mount.mountPoint == next
-                    && (mount.isNetwork() || mount.isFuseStorage()
-                        || mount.fileSystemType == "autofs");
-            }))
+        if (directories.contains(next))
             return true;
         std::array<char, PATH_MAX + 1> target{};
         if (::readlink(next.constData(), target.data(), PATH_MAX) <= 0) {
@@ -81,6 +77,16 @@ bool crossesRemoteMount(const QByteArray &path, const std::vector<MountEntry> &m
             directory.clear();
     }
     return false;
+}
+
+bool crossesRemoteMount(const QByteArray &path, const std::vector<MountEntry> &mounts)
+{
+    QList<QByteArray> remote;
+    for (const MountEntry &mount : mounts) {
+        if (mount.isNetwork() || mount.isFuseStorage() || mount.fileSystemType == "autofs")
+            remote += mount.mountPoint;
+    }
+    return leadsThrough(path, remote);
 }
 
 } // namespace clustd

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <QByteArray>
+#include <QList>
 
 #include <vector>
 
@@ -22,6 +23,9 @@ struct MountEntry
 /// Reads /proc/self/mountinfo. It accesses no mounted file system, so a hung one cannot block it.
 [[nodiscard]] std::vector<MountEntry> readMountTable();
 [[nodiscard]] bool isMountPoint(const QByteArray &path);
+/// Returns true if an absolute path leads to or through one of @p directories. It follows symbolic
+/// links, also dangling ones, without accessing those directories.
+[[nodiscard]] bool leadsThrough(const QByteArray &path, const QList<QByteArray> &directories);
 /// Returns true if an absolute path leads through a network, FUSE or automatic mount other than the
 /// root file system. It follows symbolic links without accessing such a mount.
 [[nodiscard]] bool crossesRemoteMount(

@@ -12,8 +12,10 @@ QList<Finding> examineInList(
     const auto *type = dynamic_cast<const UsesEarlierDrivers *>(driver.type);
     if (type == nullptr)
         return driver.type->examine(driver, scope);
-    const auto position = std::ranges::find(list, driver.name, &DriverConfig::name);
-    return type->examineAfter({list.begin(), position}, driver);
+    const auto position = type->defersWork(driver)
+        ? list.end()
+        : std::ranges::find(list, driver.name, &DriverConfig::name);
+    return type->examineAfter({list.begin(), position}, driver, scope);
 }
 
 } // namespace clustd::drivers

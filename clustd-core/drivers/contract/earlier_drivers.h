@@ -17,9 +17,12 @@ class UsesEarlierDrivers
 public:
     virtual ~UsesEarlierDrivers() = default;
 
+    /// Returns true if the driver's work begins only later, as a timer's job does. The whole list
+    /// then counts as earlier.
+    [[nodiscard]] virtual bool defersWork(const DriverConfig & /*driver*/) const { return false; }
     /// Like DriverType::examine(), but what the start of @p earlier may provide is not a fault.
-    [[nodiscard]] virtual QList<Finding> examineAfter(
-        std::span<const DriverConfig> earlier, const DriverConfig &driver) const = 0;
+    [[nodiscard]] virtual QList<Finding> examineAfter(std::span<const DriverConfig> earlier,
+        const DriverConfig &driver, const ProcessScope &scope) const = 0;
 };
 
 /// Runs the preflight check of @p driver, which is an entry of @p list.

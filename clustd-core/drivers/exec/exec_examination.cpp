@@ -161,4 +161,12 @@ QList<Finding> examineExec(const QString &name, const ExecSettings &own, const P
     return list;
 }
 
+QList<Finding> examineScript(const ExecSettings &own, const ProcessScope &scope, StartNeeds needs)
+{
+    const Command &command = own.run.isEmpty() ? own.start : own.run;
+    if (const auto commands = simpleCommands(command); !commands.empty() && isOneCommand(command))
+        needs.needScript(commands.back(), scope.folder);
+    return needs.findings();
+}
+
 } // namespace clustd::drivers

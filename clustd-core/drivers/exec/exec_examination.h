@@ -3,6 +3,7 @@
 #include "drivers/contract/finding.h"
 #include "drivers/contract/process_scope.h"
 #include "drivers/exec/exec_settings.h"
+#include "drivers/processes/start_needs.h"
 
 #include <QList>
 
@@ -12,5 +13,9 @@ namespace clustd::drivers {
 /// there, also those that a shell text names, and it has the rights that these are known to need.
 [[nodiscard]] QList<Finding> examineExec(
     const QString &name, const ExecSettings &own, const ProcessScope &scope);
+
+/// Returns a fault if `run` or `start` passes a missing script to an interpreter.
+[[nodiscard]] QList<Finding> examineScript(
+    const ExecSettings &own, const ProcessScope &scope, StartNeeds needs);
 
 } // namespace clustd::drivers

@@ -1,4 +1,5 @@
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/earlier_drivers.h"
 #include "drivers/exec/exec_driver.h"
 #include "drivers/exec/exec_examination.h"
 #include "drivers/exec/replicated_driver.h"
@@ -65,7 +66,7 @@ QString typeFor(QStringView program)
     return program.startsWith(u"docker") ? u"use 'type: container'"_s : QString();
 }
 
-class ExecType final : public DriverType
+class ExecType final : public DriverType, public UsesEarlierDrivers
 {
 public:
     [[nodiscard]] QString name() const override { return u"exec"_s; }
@@ -200,7 +201,14 @@ public:
     [[nodiscard]] QList<Finding> examine(
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
-        return examineExec(driver.name, driver.own.as<ExecSettings>(), scope);
+        return examineAfter({}, driver, scope);
+    }
+
+    [[nodiscard]] QList<Finding> examineAfter(std::span<const DriverConfig> earlier,
+        const DriverConfig &driver, const ProcessScope &scope) const override
+    {
+        const auto &own = driver.own.as<ExecSettings>();
+        return examineExec(driver.name, own, scope) + examineScript(own, scope, {earlier, driver});
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(

@@ -7,6 +7,7 @@
 #include "drivers/systemd/systemd_bus.h"
 #include "drivers/systemd/systemd_settings.h"
 #include "drivers/systemd/unit_names.h"
+#include "drivers/systemd/unit_needs.h"
 #include "drivers/systemd/unit_state.h"
 #include "util/read_file.h"
 
@@ -107,7 +108,7 @@ QString inspectFreezeObstacle(const DriverConfig &driver, const QList<ExclusiveR
     return freezeObstacle(unit, dependencies, suspended);
 }
 
-QList<Finding> examineSystemd(const DriverConfig &driver)
+QList<Finding> examineSystemd(std::span<const DriverConfig> earlier, const DriverConfig &driver)
 {
     const auto &own = driver.own.as<SystemdSettings>();
     const QString name = driver.name;
@@ -129,6 +130,9 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             .remedy = examined.fault->remedy,
             .enabledUnit = examined.fault->enabledUnit}};
     QList<Finding> list = examineGatedFaults(bus, name, examined);
+    const QList<Finding> missing
+        = examineUnitNeeds(bus, driver, examined.units, {earlier, driver}, kWithin);
+    list += missing;
     const UnitState &unit = examined.units.first();
     if (isMountUnit(unit.unit()) || unit.remainsAfterExit())
         list += {.subject = subject,
@@ -164,7 +168,7 @@ QList<Finding> examineSystemd(const DriverConfig &driver)
             u"back for a moment"_s.arg(name, examined.units.last().unit(), restart),
             u"run 'systemctl --user edit %1' and add the lines '[Service]' and 'Restart=no', on "
             u"every machine"_s.arg(examined.units.last().unit())};
-    else
+    else if (missing.isEmpty())
         list += {subject, Health::Ok,
             u"%1: %2 is installed, and clustd may start it (its own configuration is not checked)"_s
                 .arg(name, own.unit),

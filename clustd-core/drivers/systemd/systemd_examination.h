@@ -6,6 +6,8 @@
 
 #include <QList>
 
+#include <span>
+
 namespace clustd::drivers {
 
 /// Asks systemd for the facts that freezeObstacle() needs, and returns its result. The call blocks.
@@ -13,7 +15,9 @@ namespace clustd::drivers {
     const DriverConfig &driver, const QList<ExclusiveResource> &suspended);
 
 /// Whether systemd can be asked, and whether the unit of @p driver is there, can start,
-/// and starts by nobody but clustd. Waits for the answers, two seconds at most.
-[[nodiscard]] QList<Finding> examineSystemd(const DriverConfig &driver);
+/// and starts by nobody but clustd. Waits for each answer, two seconds at most.
+/// @param earlier the drivers that start before it
+[[nodiscard]] QList<Finding> examineSystemd(
+    std::span<const DriverConfig> earlier, const DriverConfig &driver);
 
 } // namespace clustd::drivers

@@ -1,4 +1,5 @@
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/earlier_drivers.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_driver.h"
@@ -11,7 +12,7 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-class SystemdType final : public DriverType, public MountProvider
+class SystemdType final : public DriverType, public UsesEarlierDrivers, public MountProvider
 {
 public:
     [[nodiscard]] QString name() const override { return u"systemd"_s; }
@@ -115,9 +116,20 @@ public:
     }
 
     [[nodiscard]] QList<Finding> examine(
-        const DriverConfig &driver, const ProcessScope &) const override
+        const DriverConfig &driver, const ProcessScope &scope) const override
     {
-        return examineSystemd(driver);
+        return examineAfter({}, driver, scope);
+    }
+
+    [[nodiscard]] bool defersWork(const DriverConfig &driver) const override
+    {
+        return unitsOf(driver.own.as<SystemdSettings>().unit).size() > 1;
+    }
+
+    [[nodiscard]] QList<Finding> examineAfter(std::span<const DriverConfig> earlier,
+        const DriverConfig &driver, const ProcessScope & /*scope*/) const override
+    {
+        return examineSystemd(earlier, driver);
     }
 
     [[nodiscard]] const TypeProvisioning &provisioning() const override

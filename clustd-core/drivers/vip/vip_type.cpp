@@ -366,13 +366,13 @@ public:
     }
 
     [[nodiscard]] QList<Finding> examine(
-        const DriverConfig &driver, const ProcessScope & /*scope*/) const override
+        const DriverConfig &driver, const ProcessScope &scope) const override
     {
-        return examineAfter({}, driver);
+        return examineAfter({}, driver, scope);
     }
 
-    [[nodiscard]] QList<Finding> examineAfter(
-        std::span<const DriverConfig> earlier, const DriverConfig &driver) const override
+    [[nodiscard]] QList<Finding> examineAfter(std::span<const DriverConfig> earlier,
+        const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
         VipSettings own = driver.own.as<VipSettings>();
         QList<Finding> list;

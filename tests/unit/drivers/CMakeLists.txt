@@ -15,6 +15,7 @@ clustd_test(NAME tst_driver_types LABEL unit SOURCES tst_driver_types.cpp LIBS c
 clustd_test(NAME tst_machine_drivers LABEL unit SOURCES tst_machine_drivers.cpp exec_fixture.h LIBS clustd_drivers)
 clustd_test(NAME tst_machine_examination LABEL unit SOURCES tst_machine_examination.cpp exec_fixture.h recording_driver.h LIBS clustd_drivers)
 clustd_test(NAME tst_start_time LABEL unit SOURCES tst_start_time.cpp exec_fixture.h recording_driver.h LIBS clustd_drivers)
+clustd_test(NAME tst_start_needs LABEL unit SOURCES tst_start_needs.cpp driver_by_hand.h LIBS clustd_config)
 add_subdirectory(checks)
 add_subdirectory(webhook)
 add_subdirectory(dns)

@@ -1,0 +1,143 @@
+#include "drivers/systemd/unit_needs.h"
+
+#include "drivers/systemd/freeze_obstacle.h"
+#include "drivers/systemd/gate_drop_in.h"
+#include "drivers/systemd/systemd_settings.h"
+#include "drivers/systemd/unit_names.h"
+
+#include <QDBusArgument>
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// Returns the fields of each structure in a D-Bus array.
+QList<QVariantList> structuresIn(const QVariant &array)
+{
+    const auto argument = array.value<QDBusArgument>();
+    if (!array.canConvert<QDBusArgument>() || !argument.currentSignature().startsWith(u"a("))
+        return {};
+    QList<QVariantList> structures;
+    argument.beginArray();
+    while (!argument.atEnd()) {
+        QVariantList &fields = structures.emplace_back();
+        argument.beginStructure();
+        while (!argument.atEnd())
+            fields += argument.asVariant();
+        argument.endStructure();
+    }
+    argument.endArray();
+    return structures;
+}
+
+bool maySeeOtherFiles(const UnitState &unit)
+{
+    const QStringList settings{u"RootDirectory"_s, u"RootImage"_s, u"BindPaths"_s,
+        u"BindReadOnlyPaths"_s, u"TemporaryFileSystem"_s, u"MountImages"_s, u"ExtensionImages"_s,
+        u"ExtensionDirectories"_s, u"PAMName"_s};
+    return std::ranges::any_of(settings, [&unit](const QString &setting) {
+        const QVariant value = unit.properties().value(setting);
+        return !value.toStringList().join(QString()).isEmpty() || !structuresIn(value).isEmpty();
+    });
+}
+
+void provideManagedDirectories(const UnitState &unit, bool isOfUser, StartNeeds &needs)
+{
+    for (const auto &[setting, parent] : {std::pair(u"StateDirectory"_s, u"/var/lib/"_s),
+             std::pair(u"CacheDirectory"_s, u"/var/cache/"_s),
+             std::pair(u"LogsDirectory"_s, u"/var/log/"_s),
+             std::pair(u"ConfigurationDirectory"_s, u"/etc/"_s)}) {
+        for (const QString &name : unit.list(setting)) {
+            needs.provideDirectory(parent + name.section(u'/', 0, 0));
+            if (isOfUser) // The parent then depends on the user's environment.
+                needs.provideAnything();
+        }
+    }
+}
+
+/// Only the first command's needs are certain, because it may create what the later ones need.
+void addFirstCommandNeeds(const UnitState &unit, StartNeeds &needs)
+{
+    QList<QVariantList> commands;
+    for (const QString &setting : {u"ExecConditionEx"_s, u"ExecStartPreEx"_s, u"ExecStartEx"_s})
+        commands += structuresIn(unit.properties().value(setting));
+    // The fields are the program, its arguments, and flags for prefixes such as "-" and "+".
+    commands.removeIf([](const QVariantList &command) {
+        return command.value(1).toStringList().join(u' ').contains(kStartPermitName); // The gate
+    });
+    const QVariantList first = commands.value(0);
+    if (first.size() < 3 || !first[2].toStringList().isEmpty())
+        return;
+    const QString program = first[0].toString();
+    needs.needProgram(program,
+        unit.list(u"ExecSearchPath"_s)
+            + u"/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"_s.split(u':'));
+    // An optional directory begins with "!", so it is no absolute path.
+    const QString directory = unit.text(u"WorkingDirectory"_s);
+    needs.needPath(u"working directory"_s, directory);
+    needs.needScript(QStringList(program) + first[1].toStringList().mid(1), directory);
+    for (const QVariantList &file : structuresIn(unit.properties().value(u"EnvironmentFiles"_s))) {
+        const QString path = file.value(0).toString();
+        const bool isOptional = file.value(1).toBool();
+        const bool isPattern = path.contains(u'*') || path.contains(u'?') || path.contains(u'[');
+        if (!isOptional && !isPattern)
+            needs.needPath(u"environment file"_s, path);
+    }
+    if (unit.properties().value(u"DynamicUser"_s).toBool())
+        return;
+    needs.needUser(unit.text(u"User"_s));
+    needs.needGroup(unit.text(u"Group"_s));
+    for (const QString &group : unit.list(u"SupplementaryGroups"_s))
+        needs.needGroup(group);
+}
+
+} // namespace
+
+QList<Finding> examineUnitNeeds(SystemdBus &bus, const DriverConfig &driver,
+    const QList<UnitState> &units, StartNeeds needs, Duration within)
+{
+    const UnitState &unit = units.last();
+    if (!unit.isDown())
+        return {};
+    const QStringList required
+        = unit.list(u"Requires"_s) + unit.list(u"Requisite"_s) + unit.list(u"BindsTo"_s);
+    QStringList names = required + dependenciesOf(unit) + dependenciesOf(units.first());
+    // A job may require the socket or timer that starts it.
+    names.removeAll(units.first().unit());
+    names.removeDuplicates();
+    const QDBusMessage reply = bus.callManagerAndWait(u"ListUnitsByNames"_s, {names}, within);
+    if (reply.type() != QDBusMessage::ReplyMessage)
+        return {};
+    QList<Finding> findings;
+    // The fields are the name, the description, the load state and the active state.
+    for (const QVariantList &dependency : structuresIn(reply.arguments().value(0))) {
+        const QString name = dependency.value(0).toString();
+        const QString loadState = dependency.value(2).toString();
+        if (dependency.value(3).toString() == u"active" || name.endsWith(u".slice"))
+            continue;
+        const bool isMasked = loadState == u"masked";
+        const bool canStart = !isMasked && loadState != u"not-found";
+        // A mount by an earlier driver creates its unit without a file.
+        if (isMountUnit(name) && (canStart || needs.mayAppear(mountPointOfUnit(name))))
+            needs.provideDirectory(mountPointOfUnit(name));
+        else if (canStart)
+            needs.provideAnything();
+        else if (required.contains(name))
+            findings += {u"driver"_s, Health::Fault,
+                u"%1: %2 requires %3, which is %4"_s.arg(
+                    driver.name, unit.unit(), name, isMasked ? u"masked"_s : u"not installed"_s),
+                u"%1 %2 on that machine"_s.arg(isMasked ? u"unmask"_s : u"install"_s, name)};
+    }
+    if (maySeeOtherFiles(unit))
+        needs.provideAnything();
+    provideManagedDirectories(unit, driver.own.as<SystemdSettings>().isOfUser, needs);
+    addFirstCommandNeeds(unit, needs);
+    return findings + needs.findings();
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,103 @@
+#!/usr/bin/env python3
+"""Does a follower report what its unit lacks, and nothing that the start would provide? Does it still take over?
+
+    tst_systemd_needs.py --program build/dev/bin/clustd
+
+Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces).
+"""
+
+import sys
+
+from rig import hosts, steps
+from rig.checks import check
+from rig.shell import expect, invite, run, status, until
+
+UNITS = "/etc/systemd/system"
+HEAD = "[Unit]\nDefaultDependencies=no\n[Service]\n"
+SLEEP = "ExecStart=/bin/sleep infinity\n"
+MISSING = {
+    "ExecStart=/var/app/server": "the program /var/app/server",
+    "ExecStart=app-server": "the program app-server",
+    'ExecStart=/bin/sh "/var/my app/run.sh"': "the script /var/my app/run.sh",
+    "ExecStart=/bin/sh ./run.sh\nWorkingDirectory=/var": "run.sh",
+    SLEEP + "User=app\nGroup=apps\nSupplementaryGroups=keys": "the user app, the group apps, the group keys",
+    SLEEP + "EnvironmentFile=/etc/app.env": "the environment file /etc/app.env",
+    SLEEP + "WorkingDirectory=/var/app": "the working directory /var/app",
+    SLEEP + "[Unit]\nRequires=cache.service": "cache.service, which is not installed",
+    SLEEP + "[Unit]\nRequires=var-old.mount": "var-old.mount, which is not installed",
+    SLEEP + "[Unit]\nRequires=masked.service": "masked.service, which is masked",
+    "ExecStart=/var/app/server\n[Unit]\nRequires=var-data.mount": "the program /var/app/server",
+}
+NOT_MISSING = [
+    SLEEP + "EnvironmentFile=-/etc/app.env\nEnvironmentFile=/etc/passw*\nWorkingDirectory=-/var/app",
+    SLEEP + "User=app\nDynamicUser=yes",
+    SLEEP + "StateDirectory=app\nWorkingDirectory=/var/lib/app",
+    SLEEP + "ExecStartPre=-/var/app/optional",
+    SLEEP + "[Unit]\nWants=cache.service",
+    "ExecStartPre=/bin/cp /bin/true /var/server\nExecStart=/var/server",
+    "ExecStart=/server\nRootDirectory=/var",
+    "ExecStart=/var/app/true\nBindReadOnlyPaths=/bin:/var/app",
+    "ExecStart=/var/app/server\n[Unit]\nWants=deploy.service",
+    "ExecStart=/var/link/server\n[Unit]\nRequires=var-data.mount",
+]
+
+
+def install_unit(host, settings):
+    host.write(f"{UNITS}/app.service", f"{HEAD}{settings}\n")
+    expect(host, "systemctl daemon-reload")
+
+
+def set_up(lab):
+    first, second, witness = (lab.add_host() for _ in range(3))
+    for host in lab.hosts:
+        host.boot()
+    for host in first, second:
+        install_unit(host, SLEEP)
+    expect(first, "clustd init --yes --service app")
+    expect(second, invite(first))
+    expect(witness, f"{invite(first)} --witness")
+    expect(first, "clustd status --wait 100s && clustd switchover --if-needed --to cm-1")
+
+
+def only_certain_needs_are_reported(lab):
+    follower = lab.hosts[1]
+    follower.write(f"{UNITS}/deploy.service", HEAD + SLEEP)
+    follower.write(f"{UNITS}/var-data.mount", "[Mount]\nWhat=tmpfs\nWhere=/var/data\nType=tmpfs\n")
+    expect(follower, f"ln -s data/current /var/link && ln -s /dev/null {UNITS}/masked.service")
+    for settings in [*MISSING, *NOT_MISSING]:
+        install_unit(follower, settings)
+        output = run(follower, "clustd check").stdout
+        is_reported = "this machine lacks" in output or "app.service requires" in output
+        check(f"{settings}: {output}", output and is_reported == (settings in MISSING) and MISSING.get(settings, "") in output)
+
+
+def await_unready_follower(master, follower):
+    expect(follower, "rm -f /etc/app.env")
+    until("the problem", lambda: any("/etc/app.env" in one["cause"] and "cm-2" in one["machines"] for one in status(master)["problems"]))
+    until("no failover is promised", lambda: status(master)["can_lose"] == 0)
+
+
+@steps.required
+def the_problem_clears_by_itself(lab):
+    master, follower, _ = lab.hosts
+    install_unit(follower, SLEEP + "EnvironmentFile=/etc/app.env")
+    await_unready_follower(master, follower)
+    expect(follower, "touch /etc/app.env")
+    expect(master, "clustd status --wait 100s")
+
+
+def an_unready_follower_is_still_elected(lab):
+    master, follower, _ = lab.hosts
+    await_unready_follower(master, follower)
+    master.power_off()
+    until("the follower is master", lambda: status(follower).get("master") == "cm-2")
+    expect(follower, "touch /etc/app.env")
+    until("the service runs", lambda: run(follower, "systemctl is-active app").returncode == 0)
+
+
+STORY = [set_up, only_certain_needs_are_reported, the_problem_clears_by_itself, an_unready_follower_is_still_elected]
+
+if __name__ == "__main__":
+    parser = steps.parser(__doc__, STORY)
+    parser.add_argument("--program", required=True)
+    sys.exit(hosts.play(STORY, parser.parse_args()))
