@@ -104,6 +104,7 @@ Result<void> AppDriver::listen()
         folder->remove(name.constData()); // Of a previous run
     }
     if (!m_server) {
+        m_absence.emplace(scope(), config().name, clusterNow());
         m_server = new QLocalServer(this);
         m_server->setMaxPendingConnections(4);
         connect(m_server, &QLocalServer::newConnection, this, &AppDriver::onConnection);
@@ -163,6 +164,7 @@ void AppDriver::onConnection()
         if (!isSame)
             m_program = Program{peer.pid, startTicks, {}, {}};
         m_socket = socket;
+        m_absence.reset();
         socket->setReadBufferSize(kLineMax + 1);
         connect(socket, &QLocalSocket::readyRead, this, &AppDriver::onLines);
         connect(socket, &QLocalSocket::disconnected, this, &AppDriver::onDisconnected);
@@ -227,6 +229,7 @@ void AppDriver::answer(const QByteArray &line)
 void AppDriver::onDisconnected()
 {
     m_socket = nullptr;
+    m_absence.emplace(scope(), config().name, clusterNow());
     onStopped(isAlive() ? u"the program closed its connection"_s : u"the program has ended"_s);
     if (m_action.isOn())
         look();

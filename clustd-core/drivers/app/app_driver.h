@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/app/app_settings.h"
+#include "drivers/app/program_absence.h"
 #include "drivers/contract/pending_action.h"
 #include "util/clock.h"
 
@@ -81,6 +82,7 @@ private:
     std::pair<dev_t, ino_t> m_file; ///< To which the path of m_server led when it was made
     QPointer<QLocalSocket> m_socket;
     std::optional<Program> m_program;
+    std::optional<ProgramAbsence> m_absence;
     QString m_refused; ///< Why the last one was that was not let in
     std::optional<Activation> m_wanted; ///< The program is to be active
     bool m_isStarted = false; ///< The start has succeeded, and its end is news

@@ -1,5 +1,8 @@
 #include "drivers/app/app_driver.h"
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/earlier_drivers.h"
+
+#include <algorithm>
 
 namespace clustd::drivers {
 namespace {
@@ -8,7 +11,7 @@ using namespace Qt::Literals::StringLiterals;
 
 constexpr qsizetype kSocketPathMax = 107; ///< sockaddr_un
 
-class AppType final : public DriverType
+class AppType final : public DriverType, public UsesEarlierDrivers
 {
 public:
     [[nodiscard]] QString name() const override { return u"app"_s; }
@@ -45,6 +48,19 @@ public:
     {
         const QString socket = driver.own.as<AppSettings>().socket;
         return u"a program at "_s + (socket.isEmpty() ? u"the default socket"_s : socket);
+    }
+    [[nodiscard]] QList<Finding> examineAfter(std::span<const DriverConfig> earlier,
+        const DriverConfig &driver, const ProcessScope &scope) const override
+    {
+        const auto mayStartProgram = [this](const DriverConfig &other) {
+            return other.needsLease() && other.type->hasProcesses() && other.type != this;
+        };
+        // The check before a reload is read-only. It must accept settings that let the program in.
+        if (scope.isReadOnly || std::ranges::any_of(earlier, mayStartProgram)
+            || !ProgramAbsence::isOverdue(scope, driver.name, clusterNow()))
+            return examine(driver, scope);
+        return {{u"driver"_s, Health::Fault, driver.name + u": no program is connected"_s,
+            u"start the program on that machine, and check its socket and its user"_s}};
     }
     [[nodiscard]] std::unique_ptr<Driver> make(
         const DriverConfig &driver, const ProcessScope &scope) const override

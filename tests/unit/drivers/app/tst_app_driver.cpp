@@ -2,6 +2,7 @@
 
 #include "clustd/app.h"
 #include "drivers/app/app_driver.h"
+#include "drivers/chain/machine_examination.h"
 #include "unit/drivers/driver_by_hand.h"
 
 #include <QDir>
@@ -116,6 +117,31 @@ private Q_SLOTS:
             QVERIFY(program.read().back().at <= stopped);
         }
         QCOMPARE(program.process.state(), QProcess::Running);
+    }
+
+    void isUnreadyWithoutAProgram()
+    {
+        DriverByHand d;
+        QCOMPARE(d.make(kDriver), QString());
+        const auto isOverdueAfter = [&d](Duration span) {
+            return ProgramAbsence::isOverdue(d.scope, d.config.name, clusterNow() + span);
+        };
+        QCOMPARE(d.stop(), u"ok"_s);
+        QVERIFY(!isOverdueAfter(0s));
+        QVERIFY(isOverdueAfter(1min));
+        const Program program(u"c++"_s, d);
+        QTRY_VERIFY(!isOverdueAfter(1min));
+        program.signal(SIGKILL);
+        QTRY_VERIFY(isOverdueAfter(1min));
+    }
+
+    void anEarlierDriverMayStartTheProgram()
+    {
+        const DriverByHand d;
+        const auto list = d.read("{name: w, type: exec, run: 'true'}, " + kDriver).config->drivers;
+        const ProgramAbsence absence(d.scope, list.back().name, clusterNow() - 1min);
+        QVERIFY(lackingFor({list.back()}, d.scope).what.contains(u"no program is connected"));
+        QCOMPARE(lackingFor(list, d.scope).what, QString());
     }
 
     /// Nobody renews, nobody says stop: as if the daemon were dead, and its guard too.
