@@ -30,6 +30,8 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     # Three Docker engines and Compose keep two CPUs busy, so other tests must not share them.
     # On a starved host, the guard rightly kills a service before it can be suspended.
     set_tests_properties(tst_systemd_container tst_systemd_suspension PROPERTIES PROCESSORS 5)
+    # This story is CPU-bound, so its total time depends on the host. Each wait in it has its own deadline.
+    set_tests_properties(tst_systemd_container PROPERTIES TIMEOUT 1200)
 endif()
 if(Python3_FOUND)
     add_test(NAME tst_package_scripts COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_package_scripts.py)
