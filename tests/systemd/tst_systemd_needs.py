@@ -71,6 +71,17 @@ def only_certain_needs_are_reported(lab):
         check(f"{settings}: {output}", output and is_reported == (settings in MISSING) and MISSING.get(settings, "") in output)
 
 
+def a_later_mount_may_provide_a_job(lab):
+    follower = lab.hosts[1]
+    follower.write(f"{UNITS}/job.timer", "[Unit]\nDefaultDependencies=no\n[Timer]\nOnCalendar=daily\n")
+    follower.write(f"{UNITS}/job.service", HEAD + "ExecStart=/var/data/job\n")
+    head = follower.read(hosts.CONFIG).split("drivers:")[0] + "drivers:\n  - {name: job, type: systemd, unit: job.timer}\n"
+    for mount in "", "  - {name: data, type: systemd, unit: var-data.mount}\n":
+        follower.write("/etc/job.yml", head + mount)
+        output = run(follower, "CLUSTD_CONFIG=/etc/job.yml clustd check").stdout
+        check(output, output and ("lacks the program /var/data/job" in output) != bool(mount))
+
+
 def await_unready_follower(master, follower):
     expect(follower, "rm -f /etc/app.env")
     until("the problem", lambda: any("/etc/app.env" in one["cause"] and "cm-2" in one["machines"] for one in status(master)["problems"]))
@@ -95,7 +106,7 @@ def an_unready_follower_is_still_elected(lab):
     until("the service runs", lambda: run(follower, "systemctl is-active app").returncode == 0)
 
 
-STORY = [set_up, only_certain_needs_are_reported, the_problem_clears_by_itself, an_unready_follower_is_still_elected]
+STORY = [set_up, only_certain_needs_are_reported, a_later_mount_may_provide_a_job, the_problem_clears_by_itself, an_unready_follower_is_still_elected]
 
 if __name__ == "__main__":
     parser = steps.parser(__doc__, STORY)
