@@ -186,6 +186,7 @@ struct HandOverAsked
     bool acceptsLoss = false; ///< M7: `to` takes over even if it lacks writes.
     /// M7: the master refuses if no successor is ready by this time.
     Instant waitUntil = Instant::min();
+    bool ignoresPreflight = false; ///< R13: an operator overrules the evidence against a successor.
 };
 
 /// J4: an administrator's command needs the master's approval. Effects::approval answers it.

@@ -43,6 +43,7 @@ struct Successor
     Term failedIn; ///< Unless it was good
     bool wasUnhealthyLately = false;
     bool isUnlisted = false; ///< The local replica would not follow it (J1).
+    bool isDoubted = false; ///< See ServiceRecord.
 
     /// Whether the service can be expected to work with that machine as master.
     [[nodiscard]] bool isSuitable() const { return lastRun == LastRun::Good && !isUnlisted; }

@@ -134,7 +134,8 @@ std::vector<Successor> ElectionEngine::succession(Instant now) const
     const auto successor = [this](const Standing &standing) {
         return Successor{standing.id, standing.priority,
             lastRunSince(standing.record, m_cluster.peers().workedIn()), standing.record.failedIn,
-            standing.record.wasUnhealthyLately, m_local.isUnlisted(standing.id)};
+            standing.record.wasUnhealthyLately, m_local.isUnlisted(standing.id),
+            standing.record.isDoubted};
     };
     std::vector<Successor> result;
     for (const Peer *peer : m_cluster.peers().eligible(2 * m_timing.heartbeat, now))

@@ -1,5 +1,7 @@
 #include "election/hand_over.h"
 
+#include "election/mutation.h"
+
 namespace clustd::election {
 
 std::string mandateRefusal(
@@ -21,6 +23,20 @@ std::string mandateRefusal(
     return {};
 }
 
+bool isBarredByPreflight(const HandOverAsked &requested, const ServiceRecord &successor)
+{
+    if (requested.ignoresPreflight)
+        return false;
+    if (successor.lastRun == LastRun::CannotStart)
+        return needsAbleSuccessor(requested.reason);
+    // A master that is itself in trouble has nothing to lose by a doubted successor.
+    const bool isVoluntary
+        = isPlanned(requested.reason) && requested.reason != HandOverReason::FailedCheck;
+    return successor.isDoubted
+        && (isVoluntary ? !mutated(Mutation::MoveDespiteDoubt)
+                        : mutated(Mutation::DoubtBlocksFailover));
+}
+
 std::string successorRefusal(
     const HandOverAsked &requested, const PeerTable &peers, Duration reach, Instant now)
 {
@@ -32,13 +48,14 @@ std::string successorRefusal(
             return requested.to->value() + " is not reachable";
         if (!peer->isEligible)
             return requested.to->value() + " is not eligible";
-        if (needsAbleSuccessor(requested.reason) && !peer->canServe())
+        if (isBarredByPreflight(requested, peer->service))
             return requested.to->value() + " cannot run the service";
+        return {};
     }
     const Peer *first = peers.firstEligible(reach, now);
     if (needsSuccessor(requested.reason) && !first)
         return "no other eligible machine is reachable";
-    if (needsAbleSuccessor(requested.reason) && !first->canServe())
+    if (first && isBarredByPreflight(requested, first->service))
         return "no other reachable machine can run the service";
     return {};
 }

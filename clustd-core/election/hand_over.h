@@ -23,6 +23,10 @@ namespace clustd::election {
     return !isPaused || reason != HandOverReason::Shutdown;
 }
 
+/// Returns true if the preflight results in @p successor rule out the handover (R3, R13).
+[[nodiscard]] bool isBarredByPreflight(
+    const HandOverAsked &requested, const ServiceRecord &successor);
+
 /// Checks that the requested handover has a suitable successor, if it needs one. Returns the reason
 /// for refusing the handover, or an empty string if it may proceed.
 /// @param reach how long after its last message a machine counts as reachable

@@ -189,7 +189,7 @@ MoveVerdict MoveChecker::judgeSuccessor(
     if (m_local.isUnlisted(peer.id))
         return {name + " is missing from cluster.machines on " + m_cluster.self().value()
             + ", which would not replicate from it; add it there, and run 'clustd apply'"};
-    if (!peer.canServe())
+    if (isBarredByPreflight(move.request, peer.service))
         return {name + " cannot run the service"};
     if (peer.membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart))
         return {name + " has just started, and cannot be elected yet", true};

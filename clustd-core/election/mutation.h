@@ -122,6 +122,9 @@ enum class Mutation {
     FailedTriedAgain, ///< R2, R3: how the service fared on a machine plays no part in the order
     UnhealthyLatelyLast, ///< R3: before everything else, not only among equals
     LackingOverlooked, ///< R3: what is missing on a machine plays no part in the order
+    DoubtNotRanked, ///< R13: a doubted machine keeps its rank.
+    MoveDespiteDoubt, ///< R13: a switchover goes to a doubted machine.
+    DoubtBlocksFailover, ///< R13: a failing master does not hand over to a doubted machine.
     OldFailuresCount, ///< R3: also those from before it worked elsewhere
     NeverSettles, ///< R4
     NoTurnOfOthers, ///< R4

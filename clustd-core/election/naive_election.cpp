@@ -130,7 +130,7 @@ std::vector<Successor> NaiveElection::succession(Instant now) const
     const auto successor
         = [this](const NodeId &id, std::int64_t priority, const ServiceRecord &record) {
               return Successor{id, priority, lastRunSince(record, m_workedIn), record.failedIn,
-                  record.wasUnhealthyLately};
+                  record.wasUnhealthyLately, false, record.isDoubted};
           };
     std::vector<Successor> result;
     if (isOtherHeard(now) && m_other->isEligible)

@@ -10,7 +10,10 @@
 namespace clustd::election {
 bool NaiveElection::isFirst() const
 {
-    return comesBefore({m_self.machine, m_machine.priority, m_machine.service},
+    // Both machines must get the same order, and an earlier release knows no doubt (R13).
+    ServiceRecord own = m_machine.service;
+    own.isDoubted = m_other->service.isDoubted;
+    return comesBefore({m_self.machine, m_machine.priority, own},
         {m_other->node.machine, m_other->priority, m_other->service}, m_workedIn);
 }
 
@@ -177,7 +180,7 @@ std::string NaiveElection::handOverRefusal(const HandOverAsked &asked) const
         return asked.to->value() + " is unknown";
     if (asked.reason != HandOverReason::Shutdown && !canOtherStand())
         return "no other eligible machine is reachable";
-    if (needsAbleSuccessor(asked.reason) && m_other->service.lastRun == LastRun::CannotStart)
+    if (m_other && isBarredByPreflight(asked, m_other->service))
         return "the other machine cannot run the service";
     return {};
 }

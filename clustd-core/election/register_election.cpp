@@ -260,7 +260,7 @@ std::vector<Successor> RegisterElection::succession(Instant now) const
     const auto successor = [this](const Standing &standing) {
         return Successor{standing.id, standing.priority,
             lastRunSince(standing.record, m_peers.workedIn()), standing.record.failedIn,
-            standing.record.wasUnhealthyLately};
+            standing.record.wasUnhealthyLately, false, standing.record.isDoubted};
     };
     std::vector<Successor> result;
     for (const Peer *peer : m_peers.eligible(kUntilExpired, now))

@@ -38,6 +38,8 @@ bool comesBefore(const Standing &a, const Standing &b, Term workedIn)
         return ofA < ofB;
     if (a.record.data != b.record.data)
         return a.record.data > b.record.data;
+    if (a.record.isDoubted != b.record.isDoubted && !mutated(Mutation::DoubtNotRanked))
+        return b.record.isDoubted;
     if (isOneUnhealthy)
         return b.record.wasUnhealthyLately;
     return a.priority != b.priority ? a.priority > b.priority : a.id < b.id;

@@ -39,6 +39,8 @@ struct ServiceRecord
     std::optional<DataPosition> data = {};
     /// Which database that is, the same in all copies; 0: nothing yet, or nobody can tell.
     std::uint64_t origin = 0;
+    /// R13: the service may start there, but a preflight test suggests that it would fail clients.
+    bool isDoubted = false;
 
     friend bool operator==(const ServiceRecord &, const ServiceRecord &) = default;
 };
@@ -57,7 +59,8 @@ struct Standing
 
 /// C1, the order of succession: first where the service has not failed since it last worked
 /// anywhere, then where it at least came up; then who has the newest data (D1); then those that
-/// were healthy all the time; then by priority (higher first) and id (lower first).
+/// are not doubted (R13); then those that were healthy all the time; then by priority (higher
+/// first) and id (lower first).
 [[nodiscard]] bool comesBefore(const Standing &a, const Standing &b, Term workedIn);
 
 } // namespace clustd::election

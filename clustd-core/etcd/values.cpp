@@ -98,6 +98,8 @@ QByteArray encode(const Presence &presence)
         {u"unhealthy_lately"_s, service.wasUnhealthyLately}};
     if (isNow)
         record[u"cannot_start"_s] = number(service.failedIn.value());
+    if (service.isDoubted)
+        record[u"doubted"_s] = true;
     QJsonObject object{{u"incarnation"_s, textOf(presence.node.incarnation)},
         {u"term"_s, number(status.term.value())}, {u"state"_s, text(status.state)},
         {u"eligible"_s, status.eligible}, {u"priority"_s, qint64(status.priority)},
@@ -129,6 +131,7 @@ std::optional<Presence> decodePresence(const NodeId &machine, const QByteArray &
     }
     status.service.workedIn = Term{positiveOf(service[u"worked_in"])};
     status.service.wasUnhealthyLately = service[u"unhealthy_lately"].toBool();
+    status.service.isDoubted = service[u"doubted"].toBool();
     presence.detail = object[u"detail"].toObject();
     return presence;
 }

@@ -15,7 +15,8 @@ std::optional<NodeId> Failback::due(const std::vector<election::Successor> &succ
     std::map<NodeId, Instant> since;
     const election::Successor *best = nullptr;
     for (const election::Successor &successor : successors) {
-        const bool isTrusted = successor.isSuitable() && !successor.wasUnhealthyLately;
+        const bool isTrusted
+            = successor.isSuitable() && !successor.isDoubted && !successor.wasUnhealthyLately;
         if (!isTrusted && !mutated(Mutation::FailbackToUnhealthy))
             continue;
         const auto known = m_since.find(successor.id);

@@ -81,6 +81,7 @@ election::SelfChanged MastershipPolicy::self() const
     self.isSuspendable = m_isSuspendable && !m_isGuardSilent;
     self.service = m_service.record();
     self.service.wasUnhealthyLately = m_settings.wasUnhealthyLately;
+    self.service.isDoubted = !m_settings.doubt.empty();
     if (!m_lacks.empty() || m_settings.isMountPending
         || (!m_checks.arePassing && !mutated(election::Mutation::FailedCheckOverlooked)))
         self.service.lastRun = election::LastRun::CannotStart;
@@ -194,10 +195,12 @@ void MastershipPolicy::restartOrMove()
 
 void MastershipPolicy::tellServiceAlarms()
 {
+    // A missing prerequisite usually explains a failed test too.
+    const std::string &obstacle = m_lacks.empty() ? m_settings.doubt : m_lacks;
     // Whoever works on a machine may take things away from it.
     setAlarm(PolicyAlarm::CannotServe,
-        m_lacks.empty() || m_settings.maintenance ? std::string()
-                                                  : "cannot run the service: " + m_lacks);
+        obstacle.empty() || m_settings.maintenance ? std::string()
+                                                   : "cannot run the service: " + obstacle);
     const std::string where = !m_refusal.empty() ? "failover is not possible: " + m_refusal
         : m_outlook->successors.empty()          ? "no other machine can run the service now"
                                         : "the service also failed on all eligible machines";

@@ -82,6 +82,7 @@ struct RoleSettings
     bool isDeparting = false; ///< See election::SelfChanged, as for the next.
     bool isRestartDue = false;
     bool isMountPending = false; ///< R11: the service would have to wait for a mount here.
+    std::string doubt = {}; ///< R13: the failed preflight tests, with their remedies.
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };

@@ -244,6 +244,8 @@ CborBytes toMap(const NodeStatusMessage &message)
         entries.emplace_back("worked_in", cbor(service.workedIn));
     if (service.wasUnhealthyLately)
         entries.emplace_back("unhealthy_lately", true);
+    if (service.isDoubted)
+        entries.emplace_back("doubted", true);
     add(entries, service.data);
     add(entries, m.nomination);
     if (service.origin != 0) // May use all 64 bits
@@ -621,6 +623,7 @@ election::ServiceRecord serviceRecord(Fields &f)
     if (f.has("worked_in"))
         record.workedIn = Term{f.u("worked_in")};
     record.wasUnhealthyLately = f.has("unhealthy_lately") && f.b("unhealthy_lately");
+    record.isDoubted = f.flag("doubted");
     record.data = f.data();
     if (f.has("origin"))
         record.origin = std::uint64_t(f.i("origin"));

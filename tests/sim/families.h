@@ -40,6 +40,8 @@ void runSites(SimCluster &cluster);
 void runServiceStory(SimCluster &cluster);
 /// R8 and R9: checks fail on some machines or on all, from a calm beginning under @p master.
 void runCheckStory(SimCluster &cluster, std::size_t master);
+/// R13: all followers fail a preflight test.
+void runDoubtStory(SimCluster &cluster, std::size_t master);
 
 /// The number of stories that runMembershipStory() has.
 [[nodiscard]] std::size_t membershipStoryCount();

@@ -76,6 +76,8 @@ public:
     void setFitness(Fitness fitness);
     /// What its examination says, right or wrong.
     void setLacking(bool isLacking);
+    void setDoubted(bool isDoubted); ///< R13
+    void switchOverIgnoringPreflight(const NodeId &to);
     /// R8: what the results of all machines' checks mean for this one.
     void setChecks(const mastership::ChecksJudged &judged);
     void setAble(bool isAble) { setFitness(isAble ? Fitness::Works : Fitness::DoesNotStart); }

@@ -296,6 +296,24 @@ void Machine::setLacking(bool isLacking)
         });
 }
 
+void Machine::setDoubted(bool isDoubted)
+{
+    m_settings.doubt = isDoubted ? "a preflight test fails" : "";
+    if (m_daemon)
+        callDaemon(0ns, [this] { tellPolicy(m_settings); });
+}
+
+void Machine::switchOverIgnoringPreflight(const NodeId &to)
+{
+    callDaemon(0ns, [this, to] {
+        step(election::HandOverAsked{.request = ++m_requests,
+            .to = to,
+            .byPerson = true,
+            .waitUntil = localNow() + election::kSuccessorTimeout,
+            .ignoresPreflight = true});
+    });
+}
+
 void Machine::setChecks(const mastership::ChecksJudged &judged)
 {
     if (m_daemon)

@@ -131,6 +131,8 @@ private:
     /// An examination may be wrong, and nobody is worse than one that fails.
     void whereAllLackSomethingOneTries()
     {
+        if (m_random.chance(2, 3))
+            return runDoubtStory(m_cluster, m_master);
         if (!hasOther())
             return;
         for (std::size_t machine = 0; machine < m_cluster.size(); ++machine)

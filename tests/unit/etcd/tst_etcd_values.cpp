@@ -58,6 +58,7 @@ private Q_SLOTS:
         QCOMPARE(read->status.priority, std::int64_t(-7));
         QVERIFY(read->status.service == presence.status.service);
         presence.status.service.lastRun = LastRun::CannotStart;
+        presence.status.service.isDoubted = true;
         QVERIFY(decodePresence(presence.node.machine, encode(presence))->status.service
             == presence.status.service);
     }

@@ -115,6 +115,7 @@ private Q_SLOTS:
     {
         NodeStatusMessage message;
         message.status.service = {election::LastRun::CannotStart, Term{4}, Term{3}, false};
+        message.status.service.isDoubted = true;
         const QByteArray bytes = encode(message);
         const auto read = decode(bytes, crypto::PeerRole::Node, false);
         QVERIFY(read);
