@@ -4,6 +4,7 @@
 #include "runner/remote/remote_sender.h"
 #include "runner/remote/remote_services.h"
 #include "runner/remote/remote_store.h"
+#include "runner/renewal.h"
 #include "util/log_categories.h"
 #include "version.h"
 
@@ -32,6 +33,7 @@ Result<void> Daemon::start()
     node.incarnation = begin.incarnation;
     node.deadIncarnations = begin.deadIncarnations;
     node.hasServiceManager = begin.hasManager;
+    node.isUpgradePending = Renewal::isPending();
     const config::Cluster &cluster = m_setup.config.cluster;
     node.store = std::make_unique<runner::RemoteStore>(m_runner, begin, m_setup.config.stateDir,
         storage::StateOwner{cluster.name.toStdString(), cluster.id});

@@ -28,10 +28,19 @@ QList<AlarmText> serviceAlarms()
             u"Find the failure with `journalctl -u clustd` on {machine}, and repair it. Then "
             u"run `clustd maintenance off {id}` to end the delay."_s},
         {u"cannot-serve"_s,
-            u"The machine cannot take over, because something that its drivers need is "
-            u"missing, such as a unit, a program or a network interface."_s,
+            u"The machine has failed a preflight check, so it probably cannot take over. For "
+            u"example, it lacks a unit or a program, its certificate has expired, or the DNS "
+            u"provider refuses its token."_s,
             u"[[Run `clustd doctor` on {machine} to list what is missing, and install or "
-            u"repair it.]] clustd checks again within 60 s."_s},
+            u"repair it.]] The alarm ends when the check passes again."_s},
+        {u"preflight-failed"_s,
+            u"A driver's `preflight` command fails on the master. The service keeps running, but "
+            u"its next restart will probably fail."_s,
+            u"[[Run the command on {machine}, and fix what it reports.]]"_s},
+        {u"certificate-outdated"_s,
+            u"The service on a follower presents an older TLS certificate than the master's, and "
+            u"that certificate expires soon."_s,
+            u"[[Copy the master's certificate and key to {machine}, and reload the service.]]"_s},
         {u"image-outdated"_s,
             u"The machine's containers are older than its images or Compose files. A follower "
             u"can take over, but then runs the old version."_s,
@@ -153,10 +162,15 @@ QList<AlarmText> virtualIpAlarms()
             u"address when it starts, put the `vip` driver before it. If the port is no longer "
             u"used, remove it from `ports`."_s},
         {u"assignment-unconfirmed"_s,
-            u"The hosting provider's API does not confirm that the virtual IP is assigned to "
-            u"the master, so clients may not reach the service. clustd keeps trying and does "
-            u"not fail over."_s,
+            u"The provider does not confirm that the address or DNS name points to the master, "
+            u"so clients may not reach the service. clustd keeps trying and does not fail "
+            u"over."_s,
             u"Check the provider's status page, its request limit and the API token."_s},
+        {u"points-elsewhere"_s,
+            u"The DNS name or the provider's address has not followed the master, so clients do "
+            u"not reach the service. clustd keeps trying and does not fail over."_s,
+            u"Read the provider's reply with `journalctl -u clustd` on {machine}, and fix the "
+            u"cause."_s},
     };
 }
 

@@ -14,6 +14,12 @@ void ProblemFinder::addClientOutage(const OutageRow &outage)
             tr("check that the replicas are running, and that they can reach the database's port "
                "on %1")
                 .arg(master));
+    } else if (!outage.driver.isEmpty()) {
+        add(Problem::Level::Critical, outage.code, {master},
+            tr("the driver %1 has not pointed clients to %2").arg(outage.driver, master),
+            tr("restore the access of %1 to the provider, or move the service with 'clustd "
+               "switchover'")
+                .arg(master));
     } else {
         add(Problem::Level::Critical, outage.code, {master},
             tr("the virtual IP %1 on %2 no longer answers").arg(outage.address, master),

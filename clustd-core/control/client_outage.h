@@ -15,6 +15,11 @@ inline constexpr std::chrono::seconds kClientOutageDelay{30};
 inline constexpr QLatin1StringView kCommitsBlockedCode("commits-blocked");
 inline constexpr QLatin1StringView kAddressDownCode("address-down");
 
+/// A driver raises this alarm when its DNS name or provider's address has not followed the master.
+/// The outage is then kAddressDownCode, with OutageRow::driver set.
+inline constexpr QLatin1StringView kPointsElsewhereAlarm("points-elsewhere");
+inline constexpr QLatin1StringView kUnconfirmedAssignmentAlarm("assignment-unconfirmed");
+
 [[nodiscard]] inline bool isClientOutageCode(const QString &code)
 {
     return code == kCommitsBlockedCode || code == kAddressDownCode;

@@ -220,6 +220,7 @@ struct NodeRow
     QStringList waitsFor = {};
     QStringList failedStarts = {}; ///< The drivers whose last start on this machine failed.
     QStringList ignoredFailedStarts = {}; ///< The same for drivers with `on_failure: ignore`.
+    bool isUpgradePending = false; ///< A live upgrade has not replaced the runner and guard yet.
 
     [[nodiscard]] const QString &name() const { return id.isEmpty() ? uri : id; }
     [[nodiscard]] bool isReachable() const
@@ -248,7 +249,8 @@ struct NodeRow
             Field("down_since", &NodeRow::downSince, Shown::IfSet),
             Field("failed_starts", &NodeRow::failedStarts, Shown::IfSet),
             Field("ignored_failed_starts", &NodeRow::ignoredFailedStarts, Shown::IfSet),
-            Field("waits_for", &NodeRow::waitsFor, Shown::IfSet));
+            Field("waits_for", &NodeRow::waitsFor, Shown::IfSet),
+            Field("upgrade_pending", &NodeRow::isUpgradePending, Shown::IfSet));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };

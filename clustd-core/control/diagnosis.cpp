@@ -90,6 +90,7 @@ std::vector<Problem> ProblemFinder::find(const ClusterStatus &status, Verdict av
     if (isServed || blocked != nullptr)
         finder.addFailedStarts(Problem::Level::Advice);
     finder.addAlarms(AlarmRank::Advice);
+    finder.addPendingUpgrade();
     for (Problem &problem : finder.m_problems) {
         problem.cause = forInstance(problem.cause, status.instance);
         problem.remedy = forInstance(asSentence(problem.remedy), status.instance);

@@ -112,6 +112,17 @@ void ProblemFinder::addSlowLinks()
     }
 }
 
+void ProblemFinder::addPendingUpgrade()
+{
+    const NodeRow *master = m_status.master ? m_status.find(*m_status.master) : nullptr;
+    if (master == nullptr || !master->isReachable() || !master->isUpgradePending)
+        return;
+    add(Problem::Level::Advice, u"upgrade-pending"_s, {master->id},
+        tr("the previous version of clustd still manages the service on %1").arg(master->id),
+        tr("run 'clustd switchover' when convenient; %1 completes its upgrade a minute later")
+            .arg(master->id));
+}
+
 void ProblemFinder::addUnhealthyMachines()
 {
     for (const NodeRow &node : m_status.nodes) {

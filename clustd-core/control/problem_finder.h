@@ -44,6 +44,7 @@ private:
     void addUnhealthyMachines();
     /// Adds the failed starts that have @p level. They are advice while another successor remains.
     void addFailedStarts(Problem::Level level);
+    void addPendingUpgrade();
     void addLostRedundancy();
     void addMissingSuccessor();
     void addRemainingWeaknesses(bool isServed);

@@ -3,6 +3,7 @@
 #include "drivers/chain/fence_plan_of.h"
 #include "drivers/chain/readiness.h"
 #include "drivers/contract/interface_address.h"
+#include "drivers/processes/read_commands.h"
 #include "util/duration_text.h"
 #include "util/manual_path.h"
 #include "util/words.h"
@@ -89,6 +90,7 @@ void readCommon(const Section &section, DriverConfig &driver, Reading &reading)
     driver.restarts = readRestarts(section).value_or(driver.restarts);
     driver.suspends = section.choice<bool>(u"suspend"_s, {{u"true"_s, true}, {u"false"_s, false}})
                           .value_or(driver.suspends);
+    driver.preflight = readCommand(section, u"preflight"_s, reading).argv;
 }
 
 /// Which keys there may be depends on the type; that one alone is told from all others before.
@@ -203,6 +205,10 @@ std::optional<DriverConfig> readDriver(
         return std::nullopt;
     section.refuseUnknown(namesOf(commonKeys()) + namesOf(driver.type->keys()));
     driver.own = driver.type->read(section, reading);
+    if (driver.type->hasProcesses()) // A virtual IP has a key of the same name.
+        driver.arePortsProbed
+            = section.choice<bool>(u"probe"_s, {{u"true"_s, true}, {u"false"_s, false}})
+                  .value_or(true);
     takeAdvice(section, reading.lines, driver);
     if (driver.type->isPromotable(driver.own))
         driver.runOn = RunOn::Promotable;
@@ -322,7 +328,9 @@ const QList<KeyText> &commonKeys()
         {u"suspend"_s, u"`true`, `false`"_s,
             u"false; `vip`, `postgresql`, `dns`, `webhook`, `pgbouncer`, timers: true"_s,
             u"whether clustd freezes the service instead of killing it when the master "
-            u"loses its lease"_s}};
+            u"loses its lease"_s},
+        {u"preflight"_s, u"command"_s, u"none"_s,
+            u"a harmless test of whether the service would start, such as `nginx -t`"_s}};
     return keys;
 }
 

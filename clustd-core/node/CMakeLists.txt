@@ -5,7 +5,10 @@ add_library(clustd_node STATIC
     address_probe_sweep.cpp
     availability_for_clients.cpp
     alarms.cpp
+    port_observer.cpp
+    port_preflight.cpp
     port_probe.cpp
+    port_survey.cpp
     probe_schedule.cpp
     membership_approvals.cpp
     membership_requests.cpp

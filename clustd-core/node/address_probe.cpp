@@ -3,6 +3,7 @@
 #include "drivers/contract/driver_type.h"
 #include "link/source_address.h"
 #include "node/node_text.h"
+#include "util/find_by.h"
 #include "util/manual_path.h"
 
 #include <QNetworkInterface>
@@ -25,6 +26,8 @@ constexpr int kProbingMachinesMax = 3;
 constexpr std::size_t kConcurrentProbesMax = 4;
 constexpr auto kInterfacesPollInterval = 60s;
 constexpr auto kMissingRoutePollInterval = 5s;
+/// A provider may confirm a move shortly before its routers follow.
+constexpr auto kProviderMoveGrace = 5s;
 
 /// A default route does not count if this machine has only a link-local address to send from.
 bool hasRouteTo(const QHostAddress &address)
@@ -259,12 +262,26 @@ bool AddressProbe::isNetworkPathAtFault(const Target &target, Instant silentSinc
            });
 }
 
+bool AddressProbe::isProviderMovingAddress() const
+{
+    const HeardPeer *master = m_peers.find(m_master);
+    return master != nullptr
+        && std::ranges::any_of(master->detail.drivers, [this](const control::DriverRow &row) {
+               const auto *driver
+                   = findBy(m_self.config.drivers, &drivers::DriverConfig::name, row.name);
+               return row.state == u"starting" && driver
+                   && driver->type->directsClients(driver->own);
+           });
+}
+
 void AddressProbe::updateAlarm()
 {
+    if (isProviderMovingAddress())
+        m_providerMoveEndsAt = m_self.clock.now() + kProviderMoveGrace;
     const QString code = u"address-unreachable"_s;
     const std::optional<Instant> since = m_isProbing ? m_schedule.unansweredSince() : std::nullopt;
-    const bool isRaised
-        = since && isNetworkPathAtFault(m_targetsToProbe[m_schedule.currentAddressIndex()], *since);
+    const bool isRaised = since && m_self.clock.now() >= m_providerMoveEndsAt
+        && isNetworkPathAtFault(m_targetsToProbe[m_schedule.currentAddressIndex()], *since);
     const QString master = text(m_master);
     m_alarms.clearWhere(
         code, [&](const QString &machine) { return !isRaised || machine != master; });

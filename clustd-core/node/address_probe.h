@@ -69,6 +69,7 @@ private:
 
     [[nodiscard]] bool isDesignatedProber() const;
     [[nodiscard]] bool isNetworkPathAtFault(const Target &target, Instant silentSince) const;
+    [[nodiscard]] bool isProviderMovingAddress() const;
     void updateHealth();
     void selectMeasuredAddresses();
     void sweepSilentAddresses();
@@ -92,6 +93,7 @@ private:
     /// The term of the active master while this machine probes it, and otherwise 0.
     std::uint64_t m_probedTerm = 0;
     NodeId m_master;
+    Instant m_providerMoveEndsAt{}; ///< Until then, a silent address is no fault of the network.
     /// The TCP port on which the daemon of the most recent master listens.
     quint16 m_masterPort = 0;
     bool m_isProbing = false;

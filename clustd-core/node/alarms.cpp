@@ -1,6 +1,7 @@
 #include "node/alarms.h"
 
 #include "control/remedy.h"
+#include "drivers/contract/duty.h"
 #include "util/log_categories.h"
 
 namespace clustd::node {
@@ -35,6 +36,7 @@ void Alarms::setOfDrivers(const std::vector<control::DriverRow> &rows, const QSt
         for (const auto &[code, what] : row.alarms)
             current[code] += row.name + u": "_s + what;
     }
+    current.erase(drivers::kCannotServeAlarm); // The mastership policy raises it (rule R13).
     for (const auto &[code, what] : std::exchange(m_driverAlarmTexts, current)) {
         if (!current.contains(code))
             set(false, code, machine, {});

@@ -6,6 +6,7 @@
 #include "node/availability_tracker.h"
 #include "util/find_by.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace clustd::node {
@@ -36,8 +37,8 @@ std::vector<AddressReport> collectAddressReports(
 
 } // namespace
 
-bool AvailabilityTracker::updateClientOutage(
-    const Alarms &alarms, const QStringList &provenAddresses)
+bool AvailabilityTracker::updateClientOutage(const Alarms &alarms,
+    const QStringList &provenAddresses, const std::vector<control::DriverRow> &drivers)
 {
     const election::Situation situation = m_election.situation();
     if (situation.phase == election::Phase::Active) {
@@ -51,7 +52,12 @@ bool AvailabilityTracker::updateClientOutage(
         const QString address = findDeadAddress(provenAddresses,
             collectAddressReports(m_peers, situation.term, provenAddresses),
             m_ownClientOutage ? m_ownClientOutage->address : QString());
-        if (address.isEmpty() && !areCommitsBlocked) {
+        const auto stranding = std::ranges::find_if(drivers, [](const control::DriverRow &row) {
+            return row.alarms.contains(control::kPointsElsewhereAlarm);
+        });
+        const QString driver = stranding != drivers.end() ? stranding->name : QString();
+        const bool isAddressDown = !address.isEmpty() || !driver.isEmpty();
+        if (!isAddressDown && !areCommitsBlocked) {
             m_ownClientOutage.reset();
         } else {
             if (!m_ownClientOutage) {
@@ -61,7 +67,8 @@ bool AvailabilityTracker::updateClientOutage(
                 m_ownClientOutage.emplace().since = start.toString(Qt::ISODateWithMs);
             }
             m_ownClientOutage->code
-                = address.isEmpty() ? control::kCommitsBlockedCode : control::kAddressDownCode;
+                = isAddressDown ? control::kAddressDownCode : control::kCommitsBlockedCode;
+            m_ownClientOutage->driver = driver;
             m_ownClientOutage->address = address;
         }
     }

@@ -35,7 +35,8 @@ public:
     /// call it an outage. Returns true if the peers should be sent a new status. Call it about once
     /// a second.
     /// @param provenAddresses the virtual IPs that have answered before
-    [[nodiscard]] bool updateClientOutage(const Alarms &alarms, const QStringList &provenAddresses);
+    [[nodiscard]] bool updateClientOutage(const Alarms &alarms, const QStringList &provenAddresses,
+        const std::vector<control::DriverRow> &drivers = {});
     /// Returns the client outage that the active master has found, if any.
     [[nodiscard]] std::optional<control::OutageRow> clientOutage() const;
     /// Records a passed health check or a driver failure on this machine.

@@ -242,6 +242,8 @@ PeerDetail ClusterView::ownDetail() const
     detail.ignoredFailedStarts = driversWithFailedStart(m_sources, drivers::OnFailure::Ignore);
     detail.virtualIpDowntimeReport = m_sources.virtualIpProbe.result();
     detail.addresses = m_sources.virtualIpProbe.addressReport();
+    detail.ports = m_sources.portPreflight.masterPorts();
+    detail.isUpgradePending = self.isUpgradePending;
     detail.accessHash = accessHash(self.config.revoked);
     detail.configRevision = self.currentConfigRevision();
     detail.pause = m_sources.settings.current().pause;
@@ -272,6 +274,7 @@ control::NodeRow ClusterView::localNodeRow(const election::View &view) const
     row.uptimeS = detail.uptimeSeconds;
     row.drivers = detail.drivers;
     row.failedStarts = detail.failedStarts;
+    row.isUpgradePending = detail.isUpgradePending;
     row.ignoredFailedStarts = detail.ignoredFailedStarts;
     row.delays = detail.heartbeatDelayStatistics;
     row.probe = detail.virtualIpDowntimeReport;
@@ -333,6 +336,7 @@ control::NodeRow ClusterView::peerNodeRow(
             + (m_sources.self.clock.now() - *peerState.detailReceivedAt) / std::chrono::seconds(1);
     row.drivers = peerState.detail.drivers;
     row.failedStarts = peerState.detail.failedStarts;
+    row.isUpgradePending = peerState.detail.isUpgradePending;
     row.ignoredFailedStarts = peerState.detail.ignoredFailedStarts;
     row.delays = peerState.detail.heartbeatDelayStatistics;
     row.probe = peerState.detail.virtualIpDowntimeReport;

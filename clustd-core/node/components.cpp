@@ -82,6 +82,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , change(self.nodeId(), clock)
     , lookout(self, peers, election, policy, change)
     , probe(self, peers, election, alarms)
+    , portPreflight(self, peers, election)
     , failures(self, persistentSettings, history)
     , failedStarts(self, persistentSettings)
     , notifications(self.config, events.journal(), clock, setup.makeSender)
@@ -90,7 +91,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
               : nullptr)
     , clusterViewSources{self, mesh, peers, election, policy, *services, persistentSettings,
           suitability, history, lookout, alarms, notifications, events.journal(), fleet, probe,
-          rollout, checks}
+          rollout, checks, portPreflight}
     , explanations(clusterViewSources)
     , clusterView(clusterViewSources, explanations, identity)
     , sender(self, mesh,
@@ -121,6 +122,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , http(clusterViewSources, clusterView, control, alarms, std::move(setup.httpPorts))
     , reporter({clusterViewSources, election, sender, control, events, notifications})
 {
+    self.isUpgradePending = setup.isUpgradePending;
     events.setTermSource(election);
     // Update the mastership policy as soon as the persistent settings change, because they include
     // the service's recent failures on this machine. If the master learned of such a failure late,

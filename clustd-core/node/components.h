@@ -50,6 +50,7 @@ struct Components
     MasterChangeTracker change;
     AvailabilityTracker lookout;
     AddressProbe probe;
+    PortPreflight portPreflight;
     ServiceFailureTracker failures;
     FailedStarts failedStarts;
     notify::Notifications notifications;

@@ -30,6 +30,12 @@ QString unableCode()
     return mastership::codeOf(mastership::PolicyAlarm::CannotServe);
 }
 
+/// @param record an election::ServiceRecord or an election::Successor
+bool failsPreflight(const auto &record)
+{
+    return record.lastRun == election::LastRun::CannotStart || record.isDoubted;
+}
+
 /// Event @p seq, what led to it, what led to that, and where the chain ends.
 QStringList explainEvent(const storage::Journal &journal, quint64 seq, const QString &instance)
 {
@@ -154,6 +160,11 @@ QString Explanations::causeOfChange(const QString &master) const
 
 QString Explanations::noHandOver(const std::string &why, const std::optional<NodeId> &to) const
 {
+    const QString overruling = control::forInstance(
+        u". To move the service anyway, run 'clustd switchover%1 --ignore-preflight'"_s.arg(
+            to ? u" --to "_s + text(*to) : QString()),
+        m_facts.alarms.instance());
+    const bool isOfPreflight = why.ends_with("run the service");
     QStringList known;
     if (to) {
         const HeardPeer *peer = m_facts.peers.find(*to);
@@ -161,8 +172,8 @@ QString Explanations::noHandOver(const std::string &why, const std::optional<Nod
             return QString::fromStdString(why);
         const election::NodeStatus &status = peer->status;
         const PeerDetail &detail = peer->detail;
-        if (status.service.lastRun == election::LastRun::CannotStart)
-            return unable(*to, *peer);
+        if (isOfPreflight)
+            return unable(*to, *peer) + overruling;
         if (!status.eligible && status.state == "follower") {
             for (const control::DriverRow &driver : detail.drivers) {
                 if (!driver.isUp() && driver.state != u"stopped")
@@ -181,7 +192,7 @@ QString Explanations::noHandOver(const std::string &why, const std::optional<Nod
             known << u"run 'clustd explain' there for the reason"_s;
     } else if (const QString missing = missingPrerequisites({m_facts.self.id()});
                !missing.isEmpty()) {
-        known << missing;
+        known << (isOfPreflight ? missing + overruling : missing);
     }
     const QString said = QString::fromStdString(why);
     return known.isEmpty() ? said : u"%1 (%2)"_s.arg(said, known.join(u", "_s));
@@ -348,12 +359,11 @@ QString Explanations::missingPrerequisites(const QStringList &down) const
     const auto isGone = [&](const NodeId &id) { return down.contains(text(id)); };
     const std::vector<election::Successor> succession = m_facts.election.succession();
     const auto best = std::ranges::find_if_not(succession, isGone, &election::Successor::id);
-    if (best == succession.end() || best->lastRun != election::LastRun::CannotStart)
+    if (best == succession.end() || !failsPreflight(*best))
         return {};
     QStringList reasons;
     for (const auto &[id, heard] : m_facts.peers.all()) {
-        if (m_facts.peers.isUp(id) && !isGone(id)
-            && heard.status.service.lastRun == election::LastRun::CannotStart)
+        if (m_facts.peers.isUp(id) && !isGone(id) && failsPreflight(heard.status.service))
             reasons.append(unable(id, heard));
     }
     const QString *own = m_facts.alarms.find(unableCode(), m_facts.self.id());

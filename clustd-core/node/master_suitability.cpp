@@ -2,12 +2,16 @@
 
 #include "drivers/check_only/check_settings.h"
 #include "drivers/contract/driver_type.h"
+#include "drivers/contract/duty.h"
 #include "drivers/contract/mount_provider.h"
+#include "util/find_by.h"
 
 #include <algorithm>
 #include <utility>
 
 namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
 
 mastership::RoleSettings MasterSuitability::now() const
 {
@@ -16,6 +20,7 @@ mastership::RoleSettings MasterSuitability::now() const
     mastership::RoleSettings result{stored.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};
     result.isDataDue = m_isElectionDueForNewDatabase;
+    result.doubt = doubt().toStdString();
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isDatabaseRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
@@ -42,6 +47,30 @@ mastership::RoleSettings MasterSuitability::now() const
     result.isReplicaRunning = std::ranges::any_of(
         drivers, [](const control::DriverRow &one) { return one.lagBytes.has_value(); });
     return result;
+}
+
+QString MasterSuitability::doubt() const
+{
+    if (m_self.isWitness())
+        return {};
+    for (const control::DriverRow &row : m_services.drivers()) {
+        if (const auto alarm = row.alarms.find(drivers::kCannotServeAlarm);
+            alarm != row.alarms.end())
+            return row.name + u": "_s + alarm->second;
+        // Most providers reveal only at a start that a token may read but not write.
+        const auto *driver = findBy(m_self.config.drivers, &drivers::DriverConfig::name, row.name);
+        if (driver != nullptr && driver->type->directsClients(driver->own) && row.healthy
+            && row.state == u"stopped" && m_settings.current().failedStarts.contains(row.name))
+            return u"%1: its last start did not move the clients. To fix: give this machine "
+                   u"write access at the provider, and run 'clustd reset-failed %2'"_s.arg(
+                       row.name, m_self.id());
+    }
+    return m_portFault;
+}
+
+bool MasterSuitability::setPortFault(const QString &fault)
+{
+    return std::exchange(m_portFault, fault) != fault;
 }
 
 std::int64_t MasterSuitability::priority() const

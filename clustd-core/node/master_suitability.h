@@ -40,8 +40,13 @@ public:
     /// Sets whether replication is synchronous. The value comes from the committed voter set, not
     /// from the local configuration (rule J1).
     bool setSynchronous(bool isSynchronous);
+    /// Sets what PortPreflight has found against this machine; empty if it has found nothing.
+    bool setPortFault(const QString &fault);
 
 private:
+    /// Returns the first failed preflight test with its remedy, or an empty string (rule R13).
+    [[nodiscard]] QString doubt() const;
+
     const OwnMachine &m_self;
     const PersistentSettings &m_settings;
     const mastership::Services &m_services;
@@ -49,6 +54,7 @@ private:
     bool m_isElectionDueForNewDatabase = false;
     bool m_isDatabaseRestartPending = false;
     bool m_isSynchronous = false;
+    QString m_portFault;
 };
 
 } // namespace clustd::node

@@ -112,13 +112,20 @@ void Node::tick()
     p.role.look();
     p.pause.look();
     rollOut(p.rollout.look());
+    if (p.portPreflight.update(
+            p.fleet ? p.fleet->advertisedAddress() : p.self.config.server.remoteAddress))
+        p.reporter.noteFact();
+    p.suitability.setPortFault(p.portPreflight.fault());
+    const QString outdated = p.portPreflight.warning();
+    p.alarms.set(!outdated.isEmpty(), u"certificate-outdated"_s, p.self.id(), outdated);
     p.policy.tell(p.suitability.now());
     p.topology.tell();
     updateCheckTolerance(p.self, p.peers, p.election, *p.services);
     p.checks.update();
     p.disk.look();
     p.probe.updateTargets();
-    if (p.lookout.updateClientOutage(p.alarms, p.probe.addressReport().proven))
+    if (p.lookout.updateClientOutage(
+            p.alarms, p.probe.addressReport().proven, p.services->drivers()))
         p.reporter.noteFact();
     const QString nearMiss = p.nearMiss.alarmText(m_clock.now());
     p.alarms.set(!nearMiss.isEmpty(), u"near-miss"_s, p.self.id(), nearMiss);

@@ -39,6 +39,7 @@ struct OwnMachine
     /// it through currentConfigRevision(), which fills in `ageMs`, the time since the change.
     std::optional<Revision> revision = {};
     Instant revisedAt{}; ///< The time at which the configuration last changed.
+    bool isUpgradePending = false; ///< See Setup.
 
     [[nodiscard]] std::optional<Revision> currentConfigRevision() const
     {

@@ -5,6 +5,7 @@
 #include "node/address_health.h"
 #include "node/clock_offset.h"
 #include "node/missed_apply.h"
+#include "node/port_row.h"
 #include "notify/notifier.h"
 #include "storage/settings.h"
 #include "wire/messages.h"
@@ -140,6 +141,8 @@ struct PeerDetail
     std::vector<control::LinkRow> slowLinks; ///< See SlowLinks::rows().
     std::optional<QStringList> failoverSlots; ///< See drivers::takeFailoverSlots().
     QStringList images; ///< The sender's container images; see drivers::ServiceImage::toLine().
+    bool isUpgradePending = false; ///< See control::NodeRow::isUpgradePending.
+    std::vector<PortRow> ports; ///< The service's ports; empty unless the sender is master.
 
     /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
     /// the other members explicitly.
@@ -176,6 +179,8 @@ struct PeerDetail
             Field("slow_links", &PeerDetail::slowLinks, Shown::IfSet),
             Field("failover_slots", &PeerDetail::failoverSlots, Shown::IfSet),
             Field("images", &PeerDetail::images, Shown::IfSet),
+            Field("upgrade_pending", &PeerDetail::isUpgradePending, Shown::IfSet),
+            Field("ports", &PeerDetail::ports, Shown::IfSet),
             Field("lagging", &PeerDetail::isLagging, Shown::IfSet),
             Field("failed_starts", &PeerDetail::failedStarts, Shown::IfSet),
             Field("ignored_failed_starts", &PeerDetail::ignoredFailedStarts, Shown::IfSet),

@@ -1,6 +1,7 @@
 #include "node/role_requests.h"
 
 #include "control/event_names.h"
+#include "drivers/contract/driver_type.h"
 #include "drivers/contract/failover_slot_report.h"
 #include "mastership/services.h"
 #include "node/node_text.h"
@@ -22,6 +23,19 @@ namespace {
 std::optional<NodeId> requestedSuccessor(const serving::SwitchoverRequest &request)
 {
     return request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
+}
+
+/// Adds the longest TTL of the DNS names that follow the master to a successful reply.
+serving::Reply withDnsTtl(serving::Reply reply, const config::Config &config)
+{
+    std::chrono::seconds ttl{};
+    for (const drivers::DriverConfig &driver : config.drivers)
+        ttl = std::max(ttl, driver.type->clientCacheTime(driver.own));
+    return [reply = std::move(reply), ttl](auto result) {
+        if (result && ttl.count() > 0)
+            result->insert(u"dns_ttl_s"_s, qint64(ttl.count()));
+        reply(result);
+    };
 }
 
 } // namespace
@@ -65,7 +79,7 @@ FailoverSlotWait::Sources RoleRequests::slotWaitSources() const
     const auto candidates = [this] {
         std::vector<NodeId> machines;
         for (const election::Successor &successor : m_collaborators.election.succession()) {
-            if (successor.isSuitable())
+            if (successor.isSuitable() && !successor.isDoubted)
                 machines.push_back(successor.id);
         }
         return machines;
@@ -74,6 +88,7 @@ FailoverSlotWait::Sources RoleRequests::slotWaitSources() const
                                  const mastership::HandOvers::Then &then) {
         election::HandOverAsked trial{0, HandOverReason::Switchover, requestedSuccessor(request)};
         trial.isTrial = true;
+        trial.ignoresPreflight = request.ignoresPreflight;
         const auto explain = [this, to = trial.to, then](election::Answer answer) {
             if (!answer.accepted)
                 answer.why = m_collaborators.explanations.noHandOver(answer.why, to).toStdString();
@@ -96,6 +111,7 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
 {
     const election::View view = m_collaborators.election.view();
     if (view.role == election::Role::Master) {
+        reply = withDnsTtl(std::move(reply), m_collaborators.self.config);
         if (!refuseIfSwitchoverImpossible(request, reply))
             m_failoverSlotWait.begin(
                 request, reply, [this, reply](const serving::SwitchoverRequest &ready) {
@@ -139,6 +155,7 @@ void RoleRequests::startSwitchoverAsMaster(
     election::HandOverAsked handOver{0, HandOverReason::Switchover, to};
     handOver.isTrial = request.dryRun;
     handOver.acceptsLoss = request.acceptsLoss;
+    handOver.ignoresPreflight = request.ignoresPreflight;
     if (request.dryRun) {
         m_collaborators.policy.askHandOver(
             handOver, [this, self, to, reply](const election::Answer &answer) {
@@ -179,6 +196,8 @@ void RoleRequests::recordSwitchoverRequest(const serving::SwitchoverRequest &req
     QCborMap detail{{u"by"_s, request.asker}, {u"to"_s, request.to}, {u"reason"_s, request.reason}};
     if (request.acceptsLoss)
         detail[u"accept_loss"_s] = true;
+    if (request.ignoresPreflight)
+        detail[u"ignore_preflight"_s] = true;
     m_collaborators.events.record(EventKind::SwitchoverRequested, detail);
 }
 

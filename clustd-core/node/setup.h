@@ -75,6 +75,8 @@ struct Setup
     /// True if a service manager such as systemd runs `clustd fence` after clustd exits. That
     /// command stops the service if both the guard and the fencer have failed to.
     bool hasServiceManager = false;
+    /// True if a live upgrade has started this daemon under the previous runner and guard.
+    bool isUpgradePending = false;
     /// If true, the daemon runs no drivers and only logs what it would do.
     bool advise = false;
     /// The reason why the daemon uses an older configuration instead of the configuration file.

@@ -73,6 +73,8 @@ QString obstacleToServing(const election::Successor &successor, const control::N
         return u"%1 is missing from the configuration of %2"_s.arg(node.id, status.self);
     if (!successor.isSuitable())
         return u"a driver or a check has failed on %1"_s.arg(node.id);
+    if (successor.isDoubted)
+        return u"a preflight check has failed on %1"_s.arg(node.id);
     // With these alarms, a machine replicates nothing or cannot reach its files.
     for (const QString &code : {u"commits-missing"_s, u"unlisted-master"_s, u"mount-slow"_s}) {
         if (hasAnyAlarm(status, node.id, {code}))

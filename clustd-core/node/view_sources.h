@@ -11,6 +11,7 @@
 #include "node/master_suitability.h"
 #include "node/peers.h"
 #include "node/persistent_settings.h"
+#include "node/port_preflight.h"
 #include "notify/notifications.h"
 
 #include <memory>
@@ -38,6 +39,7 @@ struct ViewSources
     const AddressProbe &virtualIpProbe;
     const DriverRollout &rollout;
     const ClusterChecks &checks;
+    const PortPreflight &portPreflight;
 };
 
 } // namespace clustd::node

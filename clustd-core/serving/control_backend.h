@@ -35,6 +35,7 @@ struct SwitchoverRequest
     bool acceptsLoss = false; ///< D6: `to` may become master without the newest data
     Asker asker;
     bool acceptsSlotLoss = false; ///< The successor need not have the failover slots.
+    bool ignoresPreflight = false; ///< The successor need not pass its preflight checks.
 };
 
 struct MaintenanceRequest

@@ -294,7 +294,7 @@ void ControlServer::whatIf(const Call &call)
 void ControlServer::switchover(const Call &call)
 {
     MapReader reader = call.parameters({u"to"_s, u"reason"_s, u"wait_ms"_s, u"dry_run"_s,
-        u"accept_loss"_s, u"accept_slot_loss"_s});
+        u"accept_loss"_s, u"accept_slot_loss"_s, u"ignore_preflight"_s});
     SwitchoverRequest asked;
     asked.to = readName(reader, u"to"_s);
     if (asked.to.isEmpty() && call.request.params[u"to"_s].isString())
@@ -304,6 +304,7 @@ void ControlServer::switchover(const Call &call)
     asked.dryRun = reader.boolean(u"dry_run"_s);
     asked.acceptsLoss = reader.boolean(u"accept_loss"_s);
     asked.acceptsSlotLoss = reader.boolean(u"accept_slot_loss"_s);
+    asked.ignoresPreflight = reader.boolean(u"ignore_preflight"_s);
     if (asked.acceptsLoss && asked.to.isEmpty())
         reader.fail(u"to"_s, u"is required with accept_loss"_s);
     asked.asker = call.asker();

@@ -15,6 +15,7 @@ target_sources(clustd_daemon PRIVATE
     commands/doctor_timing.cpp
     commands/stall_tolerance.cpp
     commands/drill.cpp
+    commands/drill_drivers.cpp
     commands/drill_ports.cpp
     commands/driver.cpp
     commands/driver_texts.cpp

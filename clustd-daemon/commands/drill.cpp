@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/drill_drivers.h"
 #include "commands/drill_ports.h"
 #include "commands/ignore_redundancy.h"
 #include "commands/measured_switchover.h"
@@ -77,15 +78,15 @@ bool runsReplica(ControlSession &session, const QString &id)
 
 /// Waits until @p id may be master again and has the failover slots. Returns whether it may be
 /// master, because the switchover itself waits for the slots once more.
-bool waitEligible(
-    ControlSession &session, const QString &id, bool needsReplica, std::chrono::milliseconds atMost)
+bool waitEligible(ControlSession &session, const QString &id, QCborMap request, bool needsReplica,
+    std::chrono::milliseconds atMost)
 {
     const QDeadlineTimer deadline(atMost);
+    request[u"dry_run"_s] = true;
     bool isEligible = false;
     do {
         if (!needsReplica || runsReplica(session, id)) {
-            const ControlSession::Answer trial
-                = session.request(u"switchover"_s, {{u"to"_s, id}, {u"dry_run"_s, true}});
+            const ControlSession::Answer trial = session.request(u"switchover"_s, request);
             isEligible = trial.has_value();
             if (trial && !trial->contains(u"waits_because"_s))
                 break;
@@ -131,24 +132,9 @@ Probed awaitProbes(ControlSession &session)
     return probed;
 }
 
-/// Returns true if @p master has not yet reported the start of a driver that ran on the master in
-/// @p before. Such reports can arrive after the news that the master is active.
-bool isDriverStartPending(const control::NodeRow &master, const ClusterStatus &before)
-{
-    const control::NodeRow *previous = before.find(before.master.value_or(QString()));
-    return previous != nullptr
-        && std::ranges::any_of(master.drivers, [previous](const control::DriverRow &driver) {
-               const auto same
-                   = std::ranges::find(previous->drivers, driver.name, &control::DriverRow::name);
-               return driver.healthy && !driver.isUp() && same != previous->drivers.end()
-                   && same->isUp();
-           });
-}
-
 /// Waits until the new master @p id listens on the service's ports. Returns why it does not, or an
 /// empty string.
-QString awaitPorts(ControlSession &session, const QString &id, const ClusterStatus &before,
-    std::chrono::milliseconds wait)
+QString awaitPorts(ControlSession &session, const QString &id, std::chrono::milliseconds wait)
 {
     const QDeadlineTimer deadline(wait + kPortAlarmTimeout);
     bool isWaiting = false;
@@ -165,7 +151,7 @@ QString awaitPorts(ControlSession &session, const QString &id, const ClusterStat
             if (alarm.code == control::kPortAlarmCode && alarm.node == id)
                 return u"%1: %2"_s.arg(id, alarm.text);
         }
-        if (!isWaiting && !isDriverStartPending(*master, before))
+        if (!isWaiting)
             break;
         processEventsFor(kLookEvery);
     } while (!deadline.hasExpired());
@@ -268,30 +254,39 @@ ExitCode executeDrill(const Arguments &arguments)
     const auto gone = moveMeasured(**session, there, wait);
     if (!gone)
         return report.failed(gone.error(), where);
+    const QString failedAway = awaitDriverStarts(**session, gone->to, *status, wait);
     const Probed away = awaitProbes(**session);
     report.moved(*gone, away);
-    const QString closedAway = awaitPorts(**session, gone->to, *status, wait);
-    if (away.trouble.isEmpty() && closedAway.isEmpty())
+    const QString closedAway = awaitPorts(**session, gone->to, wait);
+    if (failedAway.isEmpty() && away.trouble.isEmpty() && closedAway.isEmpty())
         ports.probeUnder(gone->to);
-    if (!waitEligible(**session, gone->from, std::ranges::any_of(status->nodes, reportsLag), wait))
+    QCborMap wayBack{{u"to"_s, gone->from}, {u"reason"_s, u"drill"_s}};
+    // Clients that have not followed are still at the first master, whatever its provider says now.
+    if (!failedAway.isEmpty() && failsPreflight(**session, gone->from))
+        wayBack[u"ignore_preflight"_s] = true;
+    if (!waitEligible(
+            **session, gone->from, wayBack, std::ranges::any_of(status->nodes, reportsLag), wait))
         return report.failed(
             {u"failed"_s,
                 u"%1 did not become eligible again; %2 stays master"_s.arg(gone->from, gone->to),
                 {}},
             where);
-    const auto back
-        = moveMeasured(**session, {{u"to"_s, gone->from}, {u"reason"_s, u"drill"_s}}, wait);
+    const auto back = moveMeasured(**session, wayBack, wait);
     if (!back)
         return report.failed(back.error(), where);
+    const QString failedAtHome = awaitDriverStarts(**session, back->to, *status, wait);
     const Probed home = awaitProbes(**session);
     report.moved(*back, home);
-    const QString closedAtHome = awaitPorts(**session, back->to, *status, wait);
-    for (const QString &trouble : {away.trouble, closedAway, home.trouble, closedAtHome}) {
+    const QString closedAtHome = awaitPorts(**session, back->to, wait);
+    for (const QString &trouble :
+        {failedAway, away.trouble, closedAway, failedAtHome, home.trouble, closedAtHome}) {
         if (!trouble.isEmpty())
             return report.failed({u"failed"_s, trouble, {}}, where);
     }
     ports.probeUnder(back->to);
     report.addNotes(ports.notes());
+    if (const QString note = back->dnsCacheNote(); !note.isEmpty())
+        report.addNotes({note});
     if (const QString trouble = ports.trouble(); !trouble.isEmpty())
         return report.failed({u"failed"_s, trouble, {}}, where);
     return report.passed();
@@ -307,7 +302,7 @@ Command drillCommand()
         = u"A drill consists of two switchovers. Each one stops and starts the service, "
           u"which causes a short downtime. The command refuses to run if an alarm other "
           u"than naive-election is raised, or if the cluster cannot lose another machine. "
-          u"The exit code is 1 if a switchover failed, the virtual IP did not answer, "
+          u"The exit code is 1 if a switchover or a driver failed, the virtual IP did not answer, "
           u"the service did not listen on its ports, or a TCP port answered under only one "
           u"of the masters. It is 7 if a switchover timed out."_s,
         .options

@@ -9,6 +9,7 @@
 #include "output.h"
 #include "provisioning/check_choice.h"
 #include "provisioning/driver_hooks.h"
+#include "provisioning/preflight_choice.h"
 #include "provisioning/service_ports.h"
 #include "util/shell_quoted.h"
 
@@ -93,6 +94,8 @@ Result<void> inspectServices(NewCluster &cluster, const Arguments &arguments)
         ? PortReview()
         : addServicePorts(cluster, readServiceSockets(cluster.services));
     for (const QString &note : addHealthChecks(cluster))
+        printNote(note);
+    for (const QString &note : addPreflightCommands(cluster))
         printNote(note);
     for (const QString &warning : std::as_const(review.warnings))
         printNote(u"warning: "_s + warning);

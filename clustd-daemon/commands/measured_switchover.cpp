@@ -54,6 +54,15 @@ std::optional<double> gapMs(ControlSession &session, quint64 since, const QStrin
 
 } // namespace
 
+QString Moved::dnsCacheNote() const
+{
+    const qint64 ttl = data.value(u"dns_ttl_s"_s).toInteger();
+    return ttl > 0
+        ? u"clients may use the previous master for another %1 s, which is the TTL of the DNS name"_s
+              .arg(ttl)
+        : QString();
+}
+
 tl::expected<Moved, wire::ResponseError> moveMeasured(
     ControlSession &session, QCborMap params, std::chrono::milliseconds wait)
 {

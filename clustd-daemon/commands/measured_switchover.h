@@ -18,6 +18,9 @@ struct Moved
     /// For how long nobody was active; nothing: nobody was before, or it could not be measured
     std::optional<double> gapMs;
     QCborMap data; ///< The daemon's answer
+
+    /// Says how long clients may cache a DNS name; empty if no name follows the master.
+    [[nodiscard]] QString dnsCacheNote() const;
 };
 
 /// Asks for a switchover with @p params, waits for it up to @p wait, and finds out how long nobody

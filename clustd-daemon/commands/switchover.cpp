@@ -82,6 +82,8 @@ ExitCode reportMove(const tl::expected<Moved, wire::ResponseError> &moved,
         printJson(object);
     } else {
         printOut(doneText(moved->from, moved->to, moved->gapMs, arguments.isSet(u"dry-run"_s)));
+        if (const QString note = moved->dnsCacheNote(); !note.isEmpty())
+            printNote(note);
     }
     return ExitCode::Done;
 }
@@ -132,6 +134,8 @@ ExitCode executeSwitchover(const Arguments &arguments)
         params[u"accept_loss"_s] = true;
     if (arguments.isSet(u"accept-slot-loss"_s))
         params[u"accept_slot_loss"_s] = true;
+    if (arguments.isSet(u"ignore-preflight"_s))
+        params[u"ignore_preflight"_s] = true;
     const Result<std::optional<QString>> reason = arguments.reason();
     if (!reason)
         return report(reason.error(), arguments);
@@ -174,6 +178,8 @@ Command switchoverCommand()
                 u"are lost."_s},
             {u"accept-slot-loss"_s,
                 u"Do not wait until the new master has PostgreSQL's failover slots. Slots that it lacks are lost."_s},
+            {u"ignore-preflight"_s,
+                u"Switch over even though the new master has failed a preflight check."_s},
             {u"dry-run"_s, u"Show what would happen without switching over."_s}, ifNeededOption()},
         .run = executeSwitchover};
 }

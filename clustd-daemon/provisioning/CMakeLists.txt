@@ -26,6 +26,7 @@ add_library(clustd_provisioning STATIC
     new_cluster.cpp
     new_config_file.cpp
     own_address.cpp
+    preflight_choice.cpp
     programs.cpp
     rollout.cpp
     round_trips.cpp

@@ -91,6 +91,8 @@ QString driverYamlForUnits(const NewCluster &cluster, QStringList &names)
     for (const QString &unit : cluster.services) {
         names += uniqueDriverNameForUnit(unit, names);
         text += drivers::systemdDriverYaml(names.last(), unit, cluster.checks.value(unit));
+        if (cluster.preflightCommands.contains(unit))
+            text += u"    preflight: %1\n"_s.arg(yamlQuoted(cluster.preflightCommands.value(unit)));
         if (cluster.areServicesEverywhere)
             text += kRunOnAllYaml;
         else if (isServiceUnit(unit)) // A timer is suspended by default, and other units cannot be.

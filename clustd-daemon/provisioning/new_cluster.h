@@ -48,6 +48,7 @@ struct NewCluster
     QString stateDir; ///< The state directory. If empty, it is next to the configuration file.
     QByteArray secret;
     QStringList machineChecks; ///< The command or URL of each `type: check` driver.
+    QMap<QString, QString> preflightCommands = {}; ///< By unit.
 };
 
 /// Returns true if @p unit is a systemd service, rather than a timer, socket or other unit type.

@@ -5,6 +5,7 @@
 
 #include <QFile>
 
+#include <bit>
 #include <cerrno>
 #include <csignal>
 #include <cstdlib>
@@ -12,6 +13,7 @@
 
 #include <fcntl.h>
 #include <sched.h>
+#include <sys/auxv.h>
 #include <unistd.h>
 
 namespace clustd::daemon {
@@ -52,6 +54,13 @@ bool Renewal::isDue(bool isMaster, Instant now)
     else if (!m_idleSince)
         m_idleSince = now;
     return m_isWanted && m_idleSince && now - *m_idleSince >= kAfterRole;
+}
+
+bool Renewal::isPending()
+{
+    // Runners of earlier releases do not say so, but all execute the new program by a descriptor.
+    return QByteArrayView(std::bit_cast<const char *>(::getauxval(AT_EXECFN)))
+        .startsWith("/proc/self/fd/");
 }
 
 QByteArray Renewal::installedProgram()

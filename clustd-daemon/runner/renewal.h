@@ -42,6 +42,9 @@ public:
     /// Everything is to begin anew now. @param isMaster something runs here under the lease
     [[nodiscard]] bool isDue(bool isMaster, Instant now);
 
+    /// In the daemon: returns true if it was started by order(), so that guard and runner are
+    /// older.
+    [[nodiscard]] static bool isPending();
     /// Where the program of this process lies, for whoever replaces it later.
     [[nodiscard]] static QByteArray installedProgram();
     /// In the guard's process, when the guard has ended: @p installed takes its place, with the

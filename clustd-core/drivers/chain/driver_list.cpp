@@ -53,6 +53,18 @@ ManagedDriver *DriverList::find(const QString &name) const
     return found == m_drivers.end() ? nullptr : found->get();
 }
 
+void DriverList::assignDuties(Duty::Role role) const
+{
+    QStringList mounts;
+    for (const std::unique_ptr<ManagedDriver> &driver : m_drivers) {
+        const DriverConfig &config = driver->config();
+        const bool isStoppedHere = role == Duty::Role::Follower && config.runOn == RunOn::Master;
+        if (isStoppedHere)
+            mounts += mountsOf(config);
+        driver->setDuty({role, isStoppedHere ? mounts : QStringList()});
+    }
+}
+
 QStringList DriverList::mountsBefore(const ManagedDriver &driver) const
 {
     QStringList mounts;

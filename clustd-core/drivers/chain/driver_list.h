@@ -36,6 +36,8 @@ public:
     /// Moves the promotable drivers, such as databases, to the group RunOn::Master if @p isMaster
     /// is true, and to RunOn::All otherwise. It starts and stops nothing.
     void moveRole(bool isMaster) { m_isMaster = isMaster; }
+    /// Tells each driver its duty on a machine that has @p role.
+    void assignDuties(Duty::Role role) const;
     [[nodiscard]] bool isRoleHere() const { return m_isMaster; }
 
     /// R11: returns the names of the `run_on: all` mounts on which @p driver depends.

@@ -90,6 +90,7 @@ MachineDrivers::MachineDrivers(
             if (held->isHeldByMount())
                 held->advance();
         }
+        assignDuties(); // A reload may have added a driver.
         updateServiceObservers(m_list);
         Q_EMIT said(Rows{rows()});
         reportSuspendable();
@@ -227,6 +228,7 @@ void MachineDrivers::activate(const Activation &activation)
     if (m_role && activation.token < m_role->token)
         return;
     m_role = activation;
+    assignDuties();
     m_roleSince = m_clock.now();
     m_isRoleWaiting = true;
     m_areOthersStopped = false;
@@ -273,6 +275,12 @@ void MachineDrivers::onChecked(RunOn place)
         say(ServiceChecked{});
     }
     reportSuspendable();
+}
+
+void MachineDrivers::assignDuties()
+{
+    const Duty::Role otherwise = m_isStanding ? Duty::Role::Follower : Duty::Role::None;
+    m_list.assignDuties(m_role ? Duty::Role::Master : otherwise);
 }
 
 void MachineDrivers::onProgress()
@@ -339,6 +347,7 @@ void MachineDrivers::giveUpRole(Term token)
     if (!m_role || m_role->token > token)
         return;
     m_role.reset();
+    assignDuties();
     m_roleSince.reset();
     m_isRoleWaiting = false;
     clearTheWay();
@@ -525,6 +534,7 @@ void MachineDrivers::onCleanedUp(RunOn place, bool isClean, const QString &why)
     if (!areAll)
         return;
     m_isStanding = true;
+    assignDuties();
     startOutsideRole(RunOn::All);
     startOutsideRole(RunOn::Others);
 }
@@ -591,6 +601,7 @@ void MachineDrivers::notePlanHeld(quint64 number)
 void MachineDrivers::shutdown()
 {
     m_isStanding = false;
+    assignDuties();
     giveUpRole(m_role ? m_role->token : kOutside);
     chain(RunOn::Master).shutdown();
 }

@@ -120,6 +120,7 @@ private:
     void clearTheWay();
     void onChecked(RunOn place);
     void onProgress();
+    void assignDuties();
     void takeRole();
     [[nodiscard]] bool isStartGuarded();
     [[nodiscard]] bool settlePromotable();

@@ -32,6 +32,8 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
     , m_driver(std::move(driver))
     , m_readinessWaiter(this)
     , m_mountWatch(*m_driver, this)
+    , m_preflight(
+          *m_driver, [this] { return m_phase; }, this)
 {
     m_driver->setParent(this); // The driver must follow this object in moveToThread().
     // A mount that recovers must not revive a service that has ended meanwhile.
@@ -55,6 +57,7 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
         qCInfo(lcOutput).noquote() << name() + u": "_s + line;
         Q_EMIT output(name(), line);
     });
+    connect(&m_preflight, &PreflightCommand::changed, this, &ManagedDriver::changed);
     connect(&m_mountWatch, &MountWatch::failed, this,
         [this](const QString &why) { Q_EMIT ended(why, {}); });
     connect(&m_mountWatch, &MountWatch::recovered, this, &ManagedDriver::revived);
@@ -141,6 +144,7 @@ control::DriverRow ManagedDriver::row() const
             = u"the check gets HTTP status %1 on every machine that could run the service, so "
               u"clustd keeps the service running. To fix: correct 'check' or the service, and run 'clustd apply'"_s
                   .arg(check.rejection);
+    m_preflight.describe(row);
     m_driver->describe(row);
     return row;
 }
@@ -288,6 +292,14 @@ void ManagedDriver::carryOut(Action action, const Activation &activation,
     }
 }
 
+void ManagedDriver::setDuty(const Duty &duty)
+{
+    if (std::exchange(m_duty, duty) == duty)
+        return;
+    m_preflight.update(duty);
+    m_driver->setDuty(duty);
+}
+
 void ManagedDriver::abortAction()
 {
     if (m_readinessWaiter.isWaiting())
@@ -345,6 +357,7 @@ void ManagedDriver::applyConfigWithoutRestart(const DriverConfig &config)
     const bool isOtherCheck
         = QMap(config.written).value(u"check"_s) != QMap(this->config().written).value(u"check"_s);
     m_driver->adjust(config);
+    m_preflight.update(m_duty);
     if (isOtherCheck && (!m_isHealthy || m_checkHistory.result().rejection != 0)) {
         m_checkHistory = {};
         checkNow();

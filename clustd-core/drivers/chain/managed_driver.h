@@ -3,6 +3,7 @@
 #include "drivers/chain/check_history.h"
 #include "drivers/chain/health_check.h"
 #include "drivers/chain/mount_watch.h"
+#include "drivers/chain/preflight_command.h"
 #include "drivers/chain/readiness.h"
 #include "drivers/contract/driver.h"
 #include "util/clock.h"
@@ -72,6 +73,7 @@ public:
     /// True if the driver is started and healthy, and its check (if any) has passed since the
     /// start.
     [[nodiscard]] bool isWorking() const;
+    void setDuty(const Duty &duty);
     /// True if the driver is started and healthy, and its mounts are connected.
     [[nodiscard]] bool isMountUsable() const
     {
@@ -202,6 +204,8 @@ private:
     std::unique_ptr<Driver> m_driver;
     Readiness m_readinessWaiter;
     MountWatch m_mountWatch;
+    Duty m_duty;
+    PreflightCommand m_preflight;
     std::unique_ptr<HealthCheck> m_healthCheck; ///< Null if the driver has no health check.
     CheckHistory m_checkHistory;
     /// The context, such as the fencing token, that was passed with the most recent action.

@@ -76,7 +76,7 @@ public:
         if (probe.isEmpty() && reading.findings.faults.size() == faultCount
             && !section.isInDoubt(u"check"_s))
             section.fault(u"check"_s, u"is missing"_s, u"give a command or a URL"_s);
-        for (const QString &key : {u"wait_for"_s, u"restarts"_s}) {
+        for (const QString &key : {u"wait_for"_s, u"restarts"_s, u"preflight"_s}) {
             if (section.has(key))
                 section.fault(key, u"does not apply, because 'type: check' starts nothing"_s,
                     u"remove the key"_s);

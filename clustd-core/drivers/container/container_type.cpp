@@ -34,7 +34,8 @@ public:
             {u"container"_s, u"name"_s, u"none"_s,
                 u"a single container instead of a project, named as in `docker ps -a`"_s},
             {u"check"_s, u"command or URL"_s, u"none"_s,
-                u"a health check: a command, `http://127.0.0.1/` or `tcp://127.0.0.1:5432`"_s}};
+                u"a health check: a command, `http://127.0.0.1/` or `tcp://127.0.0.1:5432`"_s},
+            portProbeKey()};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override

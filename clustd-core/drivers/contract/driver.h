@@ -2,6 +2,7 @@
 
 #include "drivers/contract/activation.h"
 #include "drivers/contract/driver_config.h"
+#include "drivers/contract/duty.h"
 #include "drivers/contract/exclusive_resource.h"
 #include "drivers/contract/news.h"
 #include "drivers/contract/orders.h"
@@ -72,6 +73,9 @@ public:
     /// of others.
     void setAwaited(bool isAwaited) { m_isAwaited = isAwaited; }
     [[nodiscard]] bool isAwaited() const { return m_isAwaited; }
+
+    /// Called whenever the duty changes.
+    virtual void setDuty(const Duty & /*duty*/) { }
 
     /// Starts it, within timeouts.start.
     virtual void start(const Activation &activation, Done done) = 0;

@@ -5,6 +5,7 @@
 #include "util/instant.h"
 
 #include <QString>
+#include <QStringList>
 
 #include <array>
 #include <chrono>
@@ -79,6 +80,8 @@ struct DriverConfig
     /// For comparing files: each key of the entry with a checksum of its value, too short to tell
     /// a password by.
     std::map<QString, QString> written = {};
+    QStringList preflight = {}; ///< The command that tests the service; empty if there is none.
+    bool arePortsProbed = true; ///< Followers compare the service's ports with the master's.
 
     /// The driver, or its promotion, runs only under the master's lease.
     [[nodiscard]] bool needsLease() const

@@ -33,6 +33,13 @@ struct KeyText
     QString meaning; ///< A sentence without its full stop
 };
 
+/// Describes the key behind DriverConfig::arePortsProbed, for the types that have it.
+[[nodiscard]] inline KeyText portProbeKey()
+{
+    return {QStringLiteral("probe"), QStringLiteral("`true`, `false`"), QStringLiteral("true"),
+        QStringLiteral("whether clustd checks the service's ports and certificates on followers")};
+}
+
 /// For a driver whose entry says nothing else.
 struct Advice
 {
@@ -112,6 +119,14 @@ public:
     }
     /// Returns the virtual IPs that the status shows. Unlike owned(), it never touches a disk.
     [[nodiscard]] virtual QStringList virtualIps(const Settings & /*own*/) const { return {}; }
+    /// Returns true if clients find the master through this driver, by a DNS name or by an address
+    /// at a provider. They then depend on it, whatever `on_failure` says.
+    [[nodiscard]] virtual bool directsClients(const Settings & /*own*/) const { return false; }
+    /// Returns how long clients may remember the previous master after a move.
+    [[nodiscard]] virtual std::chrono::seconds clientCacheTime(const Settings & /*own*/) const
+    {
+        return {};
+    }
     /// What its keys say together with the rest of the file.
     virtual void check(
         const DriverConfig &driver, const Site &site, const yaml::KeyReport &report) const;

@@ -1,10 +1,12 @@
 #include "drivers/dns/dns_driver.h"
 
+#include "control/client_outage.h"
 #include "drivers/dns/cloudflare.h"
 #include "drivers/dns/dynamic_update.h"
 #include "util/clock.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace clustd::drivers {
 
@@ -16,7 +18,7 @@ DnsTrouble leaseIsOver()
 }
 
 DnsDriver::DnsDriver(DriverConfig config, ProcessScope scope, QObject *parent)
-    : NetworkDriver(std::move(config), std::move(scope), parent)
+    : ProviderDriver(std::move(config), std::move(scope), parent)
 {
     if (own().provider == DnsSettings::Provider::Cloudflare)
         m_provider = std::make_unique<Cloudflare>(own());
@@ -28,6 +30,7 @@ DnsDriver::~DnsDriver() = default;
 
 void DnsDriver::start(const Activation &activation, Done done)
 {
+    recordStart(activation);
     m_isStarted = true;
     correct(begin(u"start"_s, activation, config().timeouts.start, std::move(done)), false);
 }
@@ -48,12 +51,64 @@ void DnsDriver::end(const Activation &activation, const QString &what, Done done
     cutShort();
     m_isStarted = false;
     m_nextLook = {};
+    clearFailedReads();
     answer(what, activation, Outcome::ok(), std::move(done));
+}
+
+ProviderDriver::ProviderSettings DnsDriver::providerSettings() const
+{
+    return {own().secretFile, own().lookEvery, own().machineCount};
+}
+
+void DnsDriver::verifyAccess(NetworkTask &task, const AccessCallback &then)
+{
+    const auto conclude = [&task, then](const std::optional<DnsTrouble> &trouble) {
+        using Kind = AccessResult::Kind;
+        if (!trouble)
+            return then({});
+        task.noteWait(trouble->pause, trouble->why);
+        then({trouble->isPassing ? Kind::Unavailable : Kind::Refused, trouble->why});
+    };
+    read(task, [this, &task, conclude](const DnsProvider::Found &found) {
+        if (found)
+            m_provider->testWrite(task, conclude);
+        else
+            conclude(found.error());
+    });
+}
+
+void DnsDriver::read(NetworkTask &task, const std::function<void(const DnsProvider::Found &)> &then)
+{
+    m_provider->read(task, [this, then](const DnsProvider::Found &found) {
+        if (found) {
+            // A wrong TTL or an additional record does not keep all clients away.
+            const bool isHere = std::ranges::find_first_of(
+                                    *found, own().wanted, {}, &DnsRecord::value, &DnsRecord::value)
+                != found->end();
+            recordPointing(isHere ? Pointing::Here : Pointing::Elsewhere);
+            clearFailedReads();
+        }
+        then(found);
+    });
+}
+
+void DnsDriver::reportFailedRead(const DnsTrouble &trouble)
+{
+    if (++m_failedReadCount > 1 || !trouble.isPassing)
+        Q_EMIT alarmed(control::kUnconfirmedAssignmentAlarm,
+            u"clustd cannot verify that %1 still points to this machine (%2)"_s.arg(
+                own().name, trouble.why));
+}
+
+void DnsDriver::clearFailedReads()
+{
+    if (std::exchange(m_failedReadCount, 0) > 0)
+        Q_EMIT alarmed(control::kUnconfirmedAssignmentAlarm, {});
 }
 
 void DnsDriver::correct(NetworkTask *task, bool isWritten)
 {
-    m_provider->read(*task, [this, task, isWritten](const DnsProvider::Found &found) {
+    read(*task, [this, task, isWritten](const DnsProvider::Found &found) {
         if (!found) {
             onTrouble(task, found.error(), isWritten);
             return;
@@ -78,9 +133,9 @@ void DnsDriver::correct(NetworkTask *task, bool isWritten)
         m_provider->write(
             *task, *found, wanted, [this, task](const std::optional<DnsTrouble> &trouble) {
                 if (trouble)
-                    onTrouble(task, *trouble, false);
-                else
-                    correct(task, true);
+                    return onTrouble(task, *trouble, false);
+                recordPointing(Pointing::Unknown);
+                correct(task, true);
             });
     });
 }
@@ -109,12 +164,13 @@ void DnsDriver::check(const Activation &activation, Done done)
 
 void DnsDriver::look(NetworkTask *task)
 {
-    m_provider->read(*task, [this, task](const DnsProvider::Found &found) {
+    read(*task, [this, task](const DnsProvider::Found &found) {
         if (!found && m_isStarted) {
             // Nobody knows that it is wrong.
             m_nextLook = clusterNow() + own().lookEvery;
             task->noteWait(found.error().pause, found.error().why);
             Q_EMIT output(found.error().why + u" -> will check again later"_s);
+            reportFailedRead(found.error());
             task->finish(Outcome::ok());
         } else if (!found) {
             task->finish(Outcome::failed(found.error().why));

@@ -2,7 +2,7 @@
 
 #include "drivers/dns/dns_provider.h"
 #include "drivers/dns/dns_settings.h"
-#include "drivers/network/network_driver.h"
+#include "drivers/network/provider_driver.h"
 
 #include <memory>
 
@@ -14,7 +14,7 @@ namespace clustd::drivers {
 /// looks every `look_every`, and after a heal, and puts right what somebody else has changed. A
 /// check fails only where the name is known to point elsewhere and that cannot be changed: a
 /// provider that is down harms no service. A stop changes nothing: the next master does.
-class DnsDriver final : public NetworkDriver
+class DnsDriver final : public ProviderDriver
 {
     Q_OBJECT
 public:
@@ -33,6 +33,12 @@ public:
 
 private:
     [[nodiscard]] const DnsSettings &own() const { return config().own.as<DnsSettings>(); }
+    [[nodiscard]] ProviderSettings providerSettings() const override;
+    void verifyAccess(NetworkTask &task, const AccessCallback &then) override;
+    /// Reads the records, and notes where they point.
+    void read(NetworkTask &task, const std::function<void(const DnsProvider::Found &)> &then);
+    void reportFailedRead(const DnsTrouble &trouble);
+    void clearFailedReads();
     void correct(NetworkTask *task, bool isWritten);
     void onTrouble(NetworkTask *task, const DnsTrouble &trouble, bool isWritten);
     void look(NetworkTask *task);
@@ -40,6 +46,7 @@ private:
 
     std::unique_ptr<DnsProvider> m_provider;
     bool m_isStarted = false;
+    int m_failedReadCount = 0; ///< Consecutive failures of the check's reads.
     Instant m_nextLook{}; ///< Of the check
 };
 

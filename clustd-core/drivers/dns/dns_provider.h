@@ -39,6 +39,8 @@ public:
     virtual void write(
         NetworkTask &task, const DnsRecords &found, const DnsRecords &wanted, Written then)
         = 0;
+    /// Tests the permission to write, if the provider allows that without a change.
+    virtual void testWrite(NetworkTask & /*task*/, const Written &then) { then(std::nullopt); }
 };
 
 /// What to say where the lease has run out before a change.

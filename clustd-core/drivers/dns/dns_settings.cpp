@@ -136,6 +136,7 @@ DnsSettings readDns(const Section &driver, Reading &reading)
             u"zone"_s, u"%1 is not in %2"_s.arg(own.name, own.zone), u"correct record or zone"_s);
     readPerMachine(driver, u"target"_s, reading,
         [&own](const Section &section, const QString &key) { readTargets(section, key, own); });
+    own.machineCount = countMachinesIn(driver, u"target"_s);
     own.lookEvery = driver.duration(u"look_every"_s).value_or(own.lookEvery);
     const Duration ttl = driver.duration(u"ttl"_s, {1s, 1s}).value_or(1min);
     if (ttl < 1s || ttl > kTtlMax || ttl % 1s != Duration::zero())

@@ -27,6 +27,7 @@ struct DnsSettings
     std::optional<bool> isProxied; ///< Cloudflare; if empty, the name keeps its setting.
     QString server; ///< RFC 2136: the zone's primary server
     std::uint16_t port = 53;
+    int machineCount = 1; ///< How many machines have a target.
 
     /// Returns the records that must replace @p found: `wanted`, with Cloudflare's proxy setting.
     [[nodiscard]] DnsRecords replacementFor(const DnsRecords &found) const;

@@ -78,7 +78,20 @@ public:
     {
         DnsSettings own = running.as<DnsSettings>();
         own.lookEvery = fresh.as<DnsSettings>().lookEvery;
+        own.machineCount = fresh.as<DnsSettings>().machineCount;
         return Settings(own) == fresh;
+    }
+
+    [[nodiscard]] bool directsClients(const Settings & /*own*/) const override { return true; }
+    [[nodiscard]] std::chrono::seconds clientCacheTime(const Settings &settings) const override
+    {
+        constexpr int kAutomaticTtl = 300; // Cloudflare uses it for a TTL of 1 s.
+        const auto &own = settings.as<DnsSettings>();
+        if (own.wanted.empty() || own.isProxied.value_or(false))
+            return {};
+        const int ttl = own.wanted.front().ttl;
+        return std::chrono::seconds(
+            ttl == 1 && own.provider == DnsSettings::Provider::Cloudflare ? kAutomaticTtl : ttl);
     }
 
     [[nodiscard]] bool hasProcesses() const override { return false; }

@@ -113,6 +113,29 @@ DnsProvider::Found DynamicUpdate::judgeAnswers(const NetworkTask::Reply &reply) 
     return found;
 }
 
+QByteArray DynamicUpdate::preamble(const TsigKey &key) const
+{
+    QByteArray orders
+        = "server " + m_settings.server.toUtf8() + ' ' + QByteArray::number(m_settings.port) + '\n';
+    if (!m_settings.zone.isEmpty())
+        orders += "zone " + m_settings.zone.toUtf8() + ".\n";
+    orders += "key " + key.algorithm + ':' + key.name + ' ' + key.secret + '\n';
+    return orders;
+}
+
+/// A server checks the permission for the deletion of a record that does not exist, and then
+/// ignores it (RFC 2136, 3.3 and 3.4.2.4).
+void DynamicUpdate::testWrite(NetworkTask &task, const Written &then)
+{
+    const Result<TsigKey> key = this->key();
+    if (!key)
+        return then(DnsTrouble{.why = key.error().text()});
+    task.run({u"nsupdate"_s},
+        preamble(*key) + "update delete " + m_settings.name.toUtf8()
+            + ". A 255.255.255.255\nsend\n",
+        kExchangeMost, [this, then](const NetworkTask::Reply &reply) { then(judgeUpdate(reply)); });
+}
+
 void DynamicUpdate::write(
     NetworkTask &task, const DnsRecords &found, const DnsRecords &wanted, Written then)
 {
@@ -126,11 +149,7 @@ void DynamicUpdate::write(
         return record.type.toUtf8() + ' ' + record.value.toUtf8()
             + (record.type == u"CNAME" ? ".\n" : "\n");
     };
-    QByteArray orders
-        = "server " + m_settings.server.toUtf8() + ' ' + QByteArray::number(m_settings.port) + '\n';
-    if (!m_settings.zone.isEmpty())
-        orders += "zone " + m_settings.zone.toUtf8() + ".\n";
-    orders += "key " + key->algorithm + ':' + key->name + ' ' + key->secret + '\n';
+    QByteArray orders = preamble(*key);
     for (const char *type : kPointingTypes) {
         const bool isThere = std::any_of(found.begin(), found.end(),
             [type](const DnsRecord &record) { return record.type == QLatin1StringView(type); });

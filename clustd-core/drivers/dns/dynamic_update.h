@@ -19,8 +19,11 @@ public:
     void read(NetworkTask &task, std::function<void(const Found &)> then) override;
     void write(NetworkTask &task, const DnsRecords &found, const DnsRecords &wanted,
         Written then) override;
+    void testWrite(NetworkTask &task, const Written &then) override;
 
 private:
+    /// Returns the lines with which each input of nsupdate begins.
+    [[nodiscard]] QByteArray preamble(const TsigKey &key) const;
     [[nodiscard]] Result<TsigKey> key();
     [[nodiscard]] Found judgeAnswers(const NetworkTask::Reply &reply) const;
     [[nodiscard]] std::optional<DnsTrouble> judgeUpdate(const NetworkTask::Reply &reply) const;

@@ -1,9 +1,11 @@
+#include "drivers/checks/preflight_launcher.h"
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/earlier_drivers.h"
 #include "drivers/exec/exec_driver.h"
 #include "drivers/exec/exec_examination.h"
 #include "drivers/exec/replicated_driver.h"
 #include "drivers/exec/service_managers.h"
+#include "drivers/processes/command_environment.h"
 #include "drivers/processes/fence_command.h"
 #include "drivers/processes/read_commands.h"
 #include "util/duration_text.h"
@@ -66,7 +68,7 @@ QString typeFor(QStringView program)
     return program.startsWith(u"docker") ? u"use 'type: container'"_s : QString();
 }
 
-class ExecType final : public DriverType, public UsesEarlierDrivers
+class ExecType final : public DriverType, public UsesEarlierDrivers, public PreflightLauncher
 {
 public:
     [[nodiscard]] QString name() const override { return u"exec"_s; }
@@ -104,7 +106,8 @@ public:
             {u"fence_addresses"_s, u"list of `{address: 10.0.0.100/24, interface: eth0}`"_s,
                 u"none"_s,
                 u"IP addresses that `start` adds and that clustd removes if `stop` leaves them "
-                u"behind"_s}};
+                u"behind"_s},
+            portProbeKey()};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
@@ -191,6 +194,16 @@ public:
         if (!own.fenceAddresses.empty())
             return u"clustd cannot restore fence_addresses on resume; use a vip driver instead"_s;
         return engineBehind(own.run).isNull() ? QString() : u"its container would keep running"_s;
+    }
+
+    [[nodiscard]] ChildSpec preflightSpec(const Driver &driver) const override
+    {
+        const DriverConfig &config = driver.config();
+        const auto &own = config.own.as<ExecSettings>();
+        ChildSpec spec
+            = commandSpec(driver, "preflight", {}, config.timeouts.start, own.env, own.account);
+        spec.argv = config.preflight;
+        return spec;
     }
 
     [[nodiscard]] QString describe(const DriverConfig &driver) const override

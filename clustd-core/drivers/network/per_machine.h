@@ -18,4 +18,12 @@ void readPerMachine(
         read(yaml::Section::ofAnyKeys(node, driver.path(key), reading), reading.servingMachine);
 }
 
+/// Returns the number of machines for which @p key has a value, or 1 if it has a single value.
+[[nodiscard]] inline int countMachinesIn(const yaml::Section &driver, const QString &key)
+{
+    const yaml::YamlNode *node = driver.find(key);
+    return node != nullptr && node->kind == yaml::YamlNode::Kind::Map ? int(node->children.size())
+                                                                      : 1;
+}
+
 } // namespace clustd::drivers

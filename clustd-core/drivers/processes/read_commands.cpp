@@ -28,7 +28,7 @@ Command readCommand(const Section &driver, const QString &key, Reading &reading)
     if (node == nullptr)
         return {};
     if (isNoCommand(*node)) {
-        if (key != u"check")
+        if (key != u"check" && key != u"preflight")
             driver.fault(key, quoted(node->text) + u" is not a command"_s,
                 u"write a command ('true' does nothing), or remove the key"_s);
         return {};

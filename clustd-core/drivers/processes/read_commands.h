@@ -7,7 +7,7 @@
 namespace clustd::drivers {
 
 /// A text for the shell, or a list of words for no shell; empty where the key is absent or faulty.
-/// Only `check` may be none.
+/// Only `check` and `preflight` may be none.
 [[nodiscard]] Command readCommand(
     const yaml::Section &driver, const QString &key, yaml::Reading &reading);
 

@@ -1,6 +1,8 @@
+#include "drivers/checks/preflight_launcher.h"
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/earlier_drivers.h"
 #include "drivers/contract/mount_provider.h"
+#include "drivers/processes/command_environment.h"
 #include "drivers/systemd/stop_command.h"
 #include "drivers/systemd/systemd_driver.h"
 #include "drivers/systemd/systemd_examination.h"
@@ -12,7 +14,10 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-class SystemdType final : public DriverType, public UsesEarlierDrivers, public MountProvider
+class SystemdType final : public DriverType,
+                          public UsesEarlierDrivers,
+                          public MountProvider,
+                          public PreflightLauncher
 {
 public:
     [[nodiscard]] QString name() const override { return u"systemd"_s; }
@@ -29,7 +34,8 @@ public:
             {u"cleanup"_s, u"`essential`, `dispensable`"_s, u"essential"_s,
                 u"whether a forced stop waits for the unit's `ExecStopPost=`, or kills it"_s},
             {u"check"_s, u"command or URL"_s, u"none"_s,
-                u"a health check: a command, `http://127.0.0.1/` or `tcp://127.0.0.1:5432`"_s}};
+                u"a health check: a command, `http://127.0.0.1/` or `tcp://127.0.0.1:5432`"_s},
+            portProbeKey()};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
@@ -119,6 +125,31 @@ public:
         const DriverConfig &driver, const ProcessScope &scope) const override
     {
         return examineAfter({}, driver, scope);
+    }
+
+    /// The command gets a transient unit, because clustd's own unit hides or protects the files
+    /// that a test opens. The fixed name keeps hung runs from piling up.
+    [[nodiscard]] ChildSpec preflightSpec(const Driver &driver) const override
+    {
+        const DriverConfig &config = driver.config();
+        ChildSpec spec = commandSpec(driver, "preflight", {}, config.timeouts.start);
+        spec.argv = {u"systemd-run"_s,
+            config.own.as<SystemdSettings>().isOfUser ? u"--user"_s : u"--system"_s, u"--quiet"_s,
+            u"--collect"_s, u"--no-ask-password"_s, u"--service-type=oneshot"_s, u"--same-dir"_s,
+            u"--unit=preflight-%1-%2.service"_s.arg(driver.scope().cluster, config.name),
+            u"--description=Preflight test for clustd"_s,
+            u"--property=TimeoutStartSec=%1ms"_s.arg(timerSpan(config.timeouts.start).count()),
+            u"--property=KillSignal=SIGKILL"_s, u"--property=LogLevelMax=warning"_s,
+            u"--property=SyslogLevel=warning"_s, u"--property=StandardOutput=null"_s,
+            u"--property=StandardError=journal"_s, u"--"_s, u"env"_s};
+        for (QString word : config.preflight)
+            spec.argv += word.replace(u'$', u"$$"_s); // systemd would expand variables.
+        return spec;
+    }
+
+    [[nodiscard]] bool isLaunchFailure(const Outcome &failure) const override
+    {
+        return failure.output.contains(u"Failed to ");
     }
 
     [[nodiscard]] bool defersWork(const DriverConfig &driver) const override

@@ -20,10 +20,12 @@ ListeningSocket listeningSocketIn(const RouteReply &reply)
 {
     const auto body = reply.body<inet_diag_msg>();
     const auto v6Only = reply.attribute<inet_diag_msg>(INET_DIAG_SKV6ONLY);
+    const auto cgroup = reply.attribute<inet_diag_msg>(INET_DIAG_CGROUP_ID);
     return {body.idiag_family == AF_INET
             ? QHostAddress(qFromBigEndian(body.id.idiag_src[0]))
             : QHostAddress(reinterpret_cast<const quint8 *>(body.id.idiag_src)),
-        qFromBigEndian(body.id.idiag_sport), !v6Only.empty() && v6Only.front() != std::byte{0}};
+        qFromBigEndian(body.id.idiag_sport), !v6Only.empty() && v6Only.front() != std::byte{0},
+        cgroup.size() == sizeof(quint64) ? qFromUnaligned<quint64>(cgroup.data()) : 0};
 }
 
 } // namespace

@@ -12,6 +12,8 @@ struct ListeningSocket
     QHostAddress address;
     quint16 port = 0;
     bool isV6Only = false;
+    /// The inode of the cgroup in which the socket was created; 0 if unknown, as before Linux 5.8.
+    quint64 cgroupId = 0;
 
     [[nodiscard]] bool receivesAt(const QHostAddress &destination) const;
 };

@@ -1,5 +1,6 @@
 #include "drivers/webhook/assignment_driver.h"
 
+#include "control/client_outage.h"
 #include "drivers/contract/timer_limits.h"
 #include "drivers/webhook/json_field.h"
 #include "drivers/webhook/webhook_values.h"
@@ -29,7 +30,7 @@ constexpr int kFailureCountAlarmThreshold = 3;
 } // namespace
 
 AssignmentDriver::AssignmentDriver(DriverConfig config, ProcessScope scope, QObject *parent)
-    : NetworkDriver(std::move(config), std::move(scope), parent)
+    : ProviderDriver(std::move(config), std::move(scope), parent)
     , m_apiSecretFile(webhookSettings().secretFile)
     , m_pendingStart(this)
     , m_pendingReconciliation(this)
@@ -43,6 +44,7 @@ AssignmentDriver::AssignmentDriver(DriverConfig config, ProcessScope scope, QObj
 
 void AssignmentDriver::start(const Activation &activation, Done done)
 {
+    recordStart(activation);
     // If the provider has recently refused a request in this tenure, fail without sending another.
     // The driver chain restarts a failed driver within seconds, and a request at each restart could
     // exhaust the provider's rate limit.
@@ -82,7 +84,7 @@ void AssignmentDriver::handleStartTimeout()
 void AssignmentDriver::stop(const Activation &activation, Done done)
 {
     cutShort();
-    m_isStarted = false;
+    m_isStarted = m_isAssignmentConfirmed = false;
     setAssignmentUnconfirmedAlarm(false);
     answer(u"stop"_s, activation, Outcome::ok(), std::move(done));
 }
@@ -128,6 +130,24 @@ void AssignmentDriver::reassert()
     if (m_reconciliationTimer.isActive()
         && m_reconciliationTimer.remainingTimeAsDuration() > initialPollInterval())
         m_reconciliationTimer.start(timerSpan(initialPollInterval()));
+}
+
+ProviderDriver::ProviderSettings AssignmentDriver::providerSettings() const
+{
+    const ReadBack &readBack = assignmentCheckSettings();
+    return {webhookSettings().secretFile, readBack.lookEvery, readBack.machineCount,
+        readBack.moveTimeout};
+}
+
+void AssignmentDriver::verifyAccess(NetworkTask &task, const AccessCallback &then)
+{
+    queryAddressOwner(&task, [then](const AddressOwnerQueryResult &holder) {
+        using Kind = AccessResult::Kind;
+        if (holder.isOwnerKnown)
+            return then({});
+        then({holder.mayRetry ? Kind::Unavailable : Kind::Refused,
+            holder.addressOwnershipOutcome.why});
+    });
 }
 
 Duration AssignmentDriver::initialPollInterval() const
@@ -196,6 +216,8 @@ void AssignmentDriver::queryAddressOwner(
             const QString found = u"%1 is %2"_s.arg(assignmentCheckSettings().field,
                 value->isEmpty() ? u"empty"_s : quoted(m_apiSecretFile.hide(*value)));
             Q_EMIT checkOutput(found);
+            recordPointing(
+                *value == webhookSettings().target ? Pointing::Here : Pointing::Elsewhere);
             if (*value == webhookSettings().target) {
                 then({true, Outcome::ok(), false});
                 return;
@@ -245,9 +267,11 @@ void AssignmentDriver::requestAddressAssignment(NetworkTask *task)
                 return;
             }
             Q_EMIT output(u"assignment to %1: %2"_s.arg(webhookSettings().target, reply.text));
-            if (reply.isExpected)
+            if (reply.isExpected) {
+                recordPointing(Pointing::Unknown);
                 m_earliestResendAt
                     = sentAt + assignmentCheckSettings().moveTimeout / kResendIntervalDivisor;
+            }
             // Read the assignment back, whether the provider accepted or refused the request. A
             // refusal may only mean "already assigned".
             queryAddressOwner(task, [this, task, reply](const AddressOwnerQueryResult &holder) {
@@ -343,7 +367,7 @@ void AssignmentDriver::setAssignmentUnconfirmedAlarm(bool isRaised)
         ? u"clustd cannot verify that the address is still assigned to this machine"_s
         : u"the provider has not confirmed that the address is assigned to this machine, so "
           u"clients may not reach the service"_s;
-    Q_EMIT alarmed(u"assignment-unconfirmed"_s,
+    Q_EMIT alarmed(control::kUnconfirmedAssignmentAlarm,
         isRaised
             ? u"%1 (%2). clustd keeps trying. The log of this machine has the provider's reply. "
               u"Also check the provider's status, its request limit and the token"_s.arg(

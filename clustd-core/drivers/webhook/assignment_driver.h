@@ -2,7 +2,7 @@
 
 #include "drivers/contract/pending_action.h"
 #include "drivers/contract/secret_file.h"
-#include "drivers/network/network_driver.h"
+#include "drivers/network/provider_driver.h"
 #include "drivers/network/web_call.h"
 #include "drivers/webhook/webhook_settings.h"
 
@@ -21,7 +21,7 @@ namespace clustd::drivers {
 /// A round can take a minute, so check() reports the result of the last round without waiting.
 /// start() and check() fail only if the provider refuses a request. An unavailable API only raises
 /// the alarm `assignment-unconfirmed`, because it would be unavailable to the next master too.
-class AssignmentDriver final : public NetworkDriver
+class AssignmentDriver final : public ProviderDriver
 {
     Q_OBJECT
 public:
@@ -61,6 +61,8 @@ private:
         bool mayRetry = false;
     };
 
+    [[nodiscard]] ProviderSettings providerSettings() const override;
+    void verifyAccess(NetworkTask &task, const AccessCallback &then) override;
     void onAdjusted() override { reassert(); }
     [[nodiscard]] const WebhookSettings &webhookSettings() const
     {

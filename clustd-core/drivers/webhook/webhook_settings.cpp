@@ -77,6 +77,7 @@ ReadBack readReadBack(const RequestReader &reader, const WebRequest &common)
     if (!own.has(field))
         own.fault(field, u"is missing"_s,
             u"name the field of the JSON reply that must equal target: floating_ip.server"_s);
+    readBack.machineCount = countMachinesIn(driver, u"target"_s);
     readBack.lookEvery = driver.duration(u"look_every"_s).value_or(readBack.lookEvery);
     readBack.moveTimeout = driver.duration(u"move_timeout"_s).value_or(readBack.moveTimeout);
     for (const auto &[name, value] : {std::pair(u"look_every"_s, readBack.lookEvery),

@@ -17,6 +17,7 @@ struct ReadBack
     QString field; ///< See jsonValueAtPath(). Its value must equal WebhookSettings::target.
     Duration lookEvery = std::chrono::seconds(30);
     Duration moveTimeout = std::chrono::seconds(30); ///< The longest that an assignment takes
+    int machineCount = 1; ///< How many machines have a target.
 
     friend bool operator==(const ReadBack &, const ReadBack &) = default;
 };

@@ -101,6 +101,11 @@ public:
         return Settings(own) == fresh;
     }
 
+    [[nodiscard]] bool directsClients(const Settings &own) const override
+    {
+        return own.as<WebhookSettings>().readBack.has_value();
+    }
+
     [[nodiscard]] bool hasProcesses() const override { return false; }
     [[nodiscard]] QString suspensionObstacle(const Settings &settings) const override
     {

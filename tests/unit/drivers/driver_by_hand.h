@@ -35,6 +35,8 @@ public:
         driver = config.type->make(config, scope);
         QObject::connect(driver.get(), &Driver::output, driver.get(),
             [this](const QString &line) { output += line; });
+        QObject::connect(driver.get(), &Driver::alarmed, driver.get(),
+            [this](const QString &code, const QString &text) { alarms[code] = text; });
         return {};
     }
 
@@ -104,6 +106,7 @@ public:
     Activation activation{Term{7}, QStringLiteral("n1"), QStringLiteral("n1"),
         QStringLiteral("test"), QStringLiteral("elected"), clusterNow() + std::chrono::hours(1)};
     QStringList output;
+    std::map<QString, QString> alarms; ///< The latest text of each code.
     std::unique_ptr<Driver> driver;
 };
 

@@ -20,3 +20,4 @@ clustd_test(NAME tst_probe_schedule LABEL unit SOURCES tst_probe_schedule.cpp LI
 clustd_test(NAME tst_slow_links LABEL unit SOURCES tst_slow_links.cpp LIBS clustd_node)
 clustd_test(NAME tst_verdict_recorder LABEL unit SOURCES tst_verdict_recorder.cpp LIBS clustd_node)
 clustd_test(NAME tst_report_schedule LABEL unit SOURCES tst_report_schedule.cpp LIBS clustd_node)
+clustd_test(NAME tst_port_survey LABEL unit SOURCES tst_port_survey.cpp LIBS clustd_node)

@@ -36,6 +36,25 @@ private Q_SLOTS:
         m_api = std::make_unique<test::FakeCloudflare>();
     }
 
+    void anExpiredTokenIsReportedInEitherRole()
+    {
+        QCOMPARE(make("target: 203.0.113.10, look_every: 10ms"), QString());
+        QCOMPARE(m_hand->start(), u"ok"_s);
+        m_api->token = "renewed";
+        m_hand->driver->reassert();
+        QCOMPARE(m_hand->check(), u"ok"_s);
+        QVERIFY(m_hand->alarms[u"assignment-unconfirmed"_s].contains(u"check that the token"));
+        QCOMPARE(m_hand->stop(), u"ok"_s);
+        QCOMPARE(m_hand->alarms[u"assignment-unconfirmed"_s], QString());
+
+        m_hand->driver->setDuty({Duty::Role::Follower});
+        QTRY_VERIFY(m_hand->alarms[kCannotServeAlarm].contains(u"check that the token"));
+        QFile file(m_hand->folder.filePath(u"token"_s));
+        QVERIFY(file.open(QIODevice::WriteOnly) && file.write(m_api->token) > 0 && file.flush());
+        QTRY_COMPARE(m_hand->alarms[kCannotServeAlarm], QString());
+        QCOMPARE(m_api->writes(), 1);
+    }
+
     void pointsToTheMaster_data()
     {
         QTest::addColumn<QStringList>("before");

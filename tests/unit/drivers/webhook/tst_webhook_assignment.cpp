@@ -89,6 +89,20 @@ private Q_SLOTS:
         QCOMPARE(m_alarm, QString());
     }
 
+    void aFollowerWithRefusedAccessStillStarts()
+    {
+        QCOMPARE(make(), QString());
+        m_api.readStatus = 401;
+        m_hand->driver->setDuty({Duty::Role::Follower});
+        QTRY_VERIFY_WITH_TIMEOUT(m_hand->alarms[kCannotServeAlarm].contains(u"401"), 30'000);
+        QCOMPARE(m_api.reads, 1);
+        QCOMPARE(m_api.assignments, 0);
+        m_api.readStatus = 200;
+        m_hand->driver->setDuty({Duty::Role::Master});
+        QCOMPARE(m_hand->alarms[kCannotServeAlarm], QString());
+        QCOMPARE(m_hand->start(), u"ok"_s);
+    }
+
     void repairsALateRequestLongBeforeLookEvery()
     {
         QCOMPARE(make(), QString());

@@ -1,0 +1,129 @@
+#include "drivers/chain/preflight_command.h"
+
+#include "drivers/checks/preflight_launcher.h"
+#include "drivers/checks/service_probe.h"
+#include "drivers/contract/driver_type.h"
+#include "drivers/processes/command_environment.h"
+#include "drivers/processes/driver_processes.h"
+#include "util/log_categories.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+/// A single failure may come from a file that is being replaced.
+constexpr int kCommandFailuresMin = 2;
+/// The interval is divided by these for a run that is due soon, and while the command fails.
+constexpr int kPromptRunDivisor = 9;
+constexpr int kFailingRunDivisor = 3;
+
+const PreflightLauncher *launcherOf(const Driver &driver)
+{
+    return dynamic_cast<const PreflightLauncher *>(driver.config().type);
+}
+
+} // namespace
+
+PreflightCommand::PreflightCommand(
+    const Driver &driver, std::function<Phase()> phase, QObject *parent, Duration interval)
+    : QObject(parent)
+    , m_driver(driver)
+    , m_phase(std::move(phase))
+    , m_interval(interval)
+    , m_timer(this)
+{
+    m_timer.setSingleShot(true);
+    connect(&m_timer, &QTimer::timeout, this, &PreflightCommand::run);
+}
+
+void PreflightCommand::update(const Duty &duty)
+{
+    const QStringList &command = m_driver.config().preflight;
+    if (duty == m_duty && command == m_command)
+        return;
+    // A follower may have failed only because it lacked what a master has, such as the virtual IP.
+    if (command != m_command || duty.role != Duty::Role::Follower || !duty.absentMounts.isEmpty())
+        setFailureCount(0);
+    m_duty = duty;
+    m_command = command;
+    if (m_probe != nullptr)
+        std::exchange(m_probe, nullptr)->cutShort();
+    m_timer.stop();
+    if (command.isEmpty() || duty.role == Duty::Role::None || !duty.absentMounts.isEmpty())
+        return;
+    m_timer.start(timerSpan(m_interval / kPromptRunDivisor));
+    Q_EMIT changed();
+}
+
+void PreflightCommand::describe(control::DriverRow &row) const
+{
+    if (m_failureCount < kCommandFailuresMin)
+        return;
+    // Neither the command nor its output is shown, because both may contain a password.
+    const QString fix = u". To fix: run that command here to see why, and correct the cause"_s;
+    if (m_duty.role == Duty::Role::Follower && m_driver.config().runOn != RunOn::Others)
+        row.alarms[kCannotServeAlarm] = u"its preflight command fails"_s + fix;
+    else
+        row.alarms[u"preflight-failed"_s]
+            = u"its preflight command fails, so its next restart will probably fail"_s + fix;
+}
+
+/// A test beside a start could take the service's port, or miss what an earlier driver provides.
+bool PreflightCommand::isMeaningful() const
+{
+    const Phase phase = m_phase();
+    return m_duty.role == Duty::Role::Master ? phase == Phase::Started
+                                             : phase != Phase::Starting && phase != Phase::Stopping;
+}
+
+void PreflightCommand::run()
+{
+    if (!isMeaningful())
+        return m_timer.start(timerSpan(m_interval / kPromptRunDivisor));
+    const DriverConfig &config = m_driver.config();
+    const PreflightLauncher *launcher = launcherOf(m_driver);
+    ChildSpec spec = launcher ? launcher->preflightSpec(m_driver)
+                              : commandSpec(m_driver, "preflight", {}, config.timeouts.start);
+    // With the driver's own mark, the command would count as a copy of the service.
+    spec.environment = withEnvironment(spec.environment,
+        {QByteArray(DriverProcesses::kMarkName) + '='
+            + m_driver.scope().mark(config.name + u":preflight"_s)});
+    const ServiceCheck check{{launcher ? spec.argv : m_command}, {}};
+    m_probe = new ServiceProbe(this);
+    m_probe->start(
+        check, spec, config.timeouts.start, [this, probe = m_probe](const Outcome &outcome) {
+            probe->deleteLater();
+            if (probe == m_probe)
+                handleOutcome(outcome);
+        });
+}
+
+void PreflightCommand::handleOutcome(const Outcome &outcome)
+{
+    m_probe = nullptr;
+    if (!outcome.isOk && m_failureCount < kCommandFailuresMin)
+        qCWarning(lcOutput).noquote()
+            << u"%1: preflight %2"_s.arg(m_driver.config().name, outcome.why)
+                + (outcome.output.isEmpty() ? QString() : u": "_s + outcome.output);
+    const PreflightLauncher *launcher = launcherOf(m_driver);
+    if (outcome.isOk)
+        setFailureCount(0);
+    else if (launcher == nullptr || !launcher->isLaunchFailure(outcome))
+        setFailureCount(std::min(m_failureCount + 1, kCommandFailuresMin));
+    const int divisor
+        = m_failureCount < kCommandFailuresMin ? kPromptRunDivisor : kFailingRunDivisor;
+    m_timer.start(timerSpan(m_failureCount == 0 ? m_interval : m_interval / divisor));
+}
+
+void PreflightCommand::setFailureCount(int count)
+{
+    if (std::exchange(m_failureCount, count) != count)
+        Q_EMIT changed();
+}
+
+} // namespace clustd::drivers

@@ -1,0 +1,49 @@
+#pragma once
+
+#include "util/instant.h"
+
+#include <QByteArray>
+#include <QString>
+
+#include <chrono>
+
+namespace clustd::drivers {
+
+/// The result of asking a provider whether this machine could move the clients.
+struct AccessResult
+{
+    enum class Kind { Granted, Refused, Unavailable };
+
+    Kind kind = Kind::Granted;
+    QString why = {};
+};
+
+/// Decides when a follower verifies its access to a provider, and what counts as a fault. This
+/// class sends no requests and has no timers; ProviderDriver supplies both.
+class AccessSchedule
+{
+public:
+    /// Providers block a machine after a few failed logins. A permission can also be restored
+    /// without a new secret, so the attempts never end altogether.
+    static constexpr std::chrono::minutes kRefusalBackOffMin{10};
+    static constexpr std::chrono::minutes kRefusalBackOffMax{60};
+
+    /// Returns the interval at which all followers together ask twice as often as the master.
+    [[nodiscard]] static Duration intervalFor(Duration masterInterval, int machineCount);
+
+    /// @param secretVersion any value that changes together with the secret
+    [[nodiscard]] bool isDue(const QByteArray &secretVersion, Instant now) const;
+    void record(const AccessResult &result, const QByteArray &secretVersion, Duration interval,
+        Instant now);
+    /// Returns why this machine could not move the clients, or an empty string.
+    [[nodiscard]] const QString &fault() const { return m_fault; }
+
+private:
+    Instant m_dueAt{};
+    QByteArray m_secretVersion;
+    Duration m_refusalBackOff{};
+    int m_unavailableCount = 0;
+    QString m_fault;
+};
+
+} // namespace clustd::drivers

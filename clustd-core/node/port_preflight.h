@@ -1,0 +1,62 @@
+#pragma once
+
+#include "node/lasting_findings.h"
+#include "node/peers.h"
+
+#include <memory>
+
+class QThread;
+
+namespace clustd::node {
+
+class PortObserver;
+struct PortSurvey;
+
+/// Repeats the survey of the service's ports (node/port_survey.h) on a worker thread, and keeps the
+/// findings that last. They stay while there is no master, because the election ranks by them.
+///
+/// Thread: the cluster thread.
+class PortPreflight
+{
+public:
+    /// All arguments outlive this object.
+    PortPreflight(
+        const OwnMachine &self, const Peers &peers, const mastership::ElectionLoop &election);
+    ~PortPreflight();
+
+    /// Call it about once a second. Returns true if masterPorts() has changed.
+    /// @param address where the other machines reach this one
+    [[nodiscard]] bool update(const QUrl &address);
+
+    /// Returns what this machine tells its followers; empty unless it is master.
+    [[nodiscard]] const std::vector<PortRow> &masterPorts() const { return m_ownPorts; }
+    /// Returns why this follower would fail clients, or an empty string.
+    [[nodiscard]] QString fault() const { return m_faults.confirmed().value(0); }
+    /// Returns the text of the alarm `certificate-outdated`, or an empty string.
+    [[nodiscard]] QString warning() const;
+
+private:
+    void beginTerm(Term term, bool isMaster);
+    /// @param master null if this machine is master
+    void startSurvey(const QUrl &address, const HeardPeer *master);
+    void record(PortSurvey survey);
+
+    const OwnMachine &m_self;
+    const Peers &m_peers;
+    const mastership::ElectionLoop &m_election;
+    Term m_term; ///< The term of the active master, or 0 if there is none.
+    Instant m_notBefore{};
+    Instant m_dueAt{};
+    std::vector<PortRow> m_ownPorts;
+    std::vector<PortRow> m_heardPorts; ///< The master's ports at the time of the last survey.
+    LastingFindings m_closedPorts;
+    LastingFindings m_faults;
+    LastingFindings m_warnings;
+    Instant m_warnedSince = kNever;
+    const std::unique_ptr<PortObserver> m_observer;
+    /// The worker writes its result here. It is reset if the master changes meanwhile.
+    std::shared_ptr<PortSurvey> m_result;
+    std::unique_ptr<QThread> m_worker;
+};
+
+} // namespace clustd::node
