@@ -139,9 +139,10 @@ public:
             u"--unit=preflight-%1-%2.service"_s.arg(driver.scope().cluster, config.name),
             u"--description=Preflight test for clustd"_s,
             u"--property=TimeoutStartSec=%1ms"_s.arg(timerSpan(config.timeouts.start).count()),
-            u"--property=KillSignal=SIGKILL"_s, u"--property=LogLevelMax=warning"_s,
-            u"--property=SyslogLevel=warning"_s, u"--property=StandardOutput=null"_s,
-            u"--property=StandardError=journal"_s, u"--"_s, u"env"_s};
+            u"--property=DefaultDependencies=no"_s, u"--property=KillSignal=SIGKILL"_s,
+            u"--property=LogLevelMax=warning"_s, u"--property=SyslogLevel=warning"_s,
+            u"--property=StandardOutput=null"_s, u"--property=StandardError=journal"_s, u"--"_s,
+            u"env"_s};
         for (QString word : config.preflight)
             spec.argv += word.replace(u'$', u"$$"_s); // systemd would expand variables.
         return spec;
