@@ -2,6 +2,7 @@
 
 #include "config/addresses.h"
 #include "config/config_text.h"
+#include "config/listed_files.h"
 #include "drivers/check_only/check_settings.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/read_drivers.h"
@@ -446,6 +447,7 @@ std::vector<MachineRole> rolesOf(const Cluster &cluster)
 void checkConfig(const Config &config, const yaml::LineMap &lines, yaml::Findings &findings)
 {
     Checks(config, lines, findings).all();
+    checkListedFiles(config, yaml::KeyReport(lines, findings));
     drivers::checkDrivers(
         config.drivers, {scopeOf(config), hostsOf(config), config.timing.fence}, lines, findings);
 }

@@ -41,6 +41,10 @@ QList<AlarmText> serviceAlarms()
             u"The service on a follower presents an older TLS certificate than the master's, and "
             u"that certificate expires soon."_s,
             u"[[Copy the master's certificate and key to {machine}, and reload the service.]]"_s},
+        {u"files-differ"_s,
+            u"A path in a driver's `files` has differed between the master and this machine for "
+            u"five minutes. The alarm is only advice, and does not change the verdict."_s,
+            u"[[Run `clustd sync` on the machine that has the right files.]] It lists the changes before it copies them."_s},
         {u"image-outdated"_s,
             u"The machine's containers are older than its images or Compose files. A follower "
             u"can take over, but then runs the old version."_s,

@@ -61,7 +61,8 @@ QString redundancyRefusal(const ClusterStatus &status)
 
 bool isAdvisory(const AlarmRow &alarm)
 {
-    return alarm.code == u"near-miss" || alarm.code == u"job-skipped";
+    return alarm.code == u"near-miss" || alarm.code == u"job-skipped"
+        || alarm.code == u"files-differ";
 }
 
 bool isMasterLost(const ClusterStatus &status)

@@ -66,6 +66,23 @@ std::optional<RestartLimit> readRestarts(const Section &section)
     return std::nullopt;
 }
 
+/// Reads one path, or a list of paths and exceptions.
+QStringList readFiles(const Section &section, Reading &reading)
+{
+    const QString key = u"files"_s;
+    const YamlNode *node = section.find(key);
+    if (node != nullptr && node->kind == YamlNode::Kind::Scalar)
+        return meansNone(node->text) ? QStringList() : QStringList{node->text};
+    QStringList entries;
+    for (const YamlNode &element : section.list(key)) {
+        const QString path = u"%1[%2]"_s.arg(section.path(key)).arg(entries.size());
+        if (const auto text = yaml::elementText(
+                element, path, u"a path, or a quoted exception such as '!*.log'"_s, reading))
+            entries += *text;
+    }
+    return entries;
+}
+
 void readCommon(const Section &section, DriverConfig &driver, Reading &reading)
 {
     const Section timeouts
@@ -90,6 +107,7 @@ void readCommon(const Section &section, DriverConfig &driver, Reading &reading)
     driver.restarts = readRestarts(section).value_or(driver.restarts);
     driver.suspends = section.choice<bool>(u"suspend"_s, {{u"true"_s, true}, {u"false"_s, false}})
                           .value_or(driver.suspends);
+    driver.files = readFiles(section, reading);
     driver.preflight = readCommand(section, u"preflight"_s, reading).argv;
 }
 
@@ -330,7 +348,9 @@ const QList<KeyText> &commonKeys()
             u"whether clustd freezes the service instead of killing it when the master "
             u"loses its lease"_s},
         {u"preflight"_s, u"command"_s, u"none"_s,
-            u"a harmless test of whether the service would start, such as `nginx -t`"_s}};
+            u"a harmless test of whether the service would start, such as `nginx -t`"_s},
+        {u"files"_s, u"`[/etc/nginx, '!*.bak']`"_s, u"none"_s,
+            u"the paths that should be the same on every machine, and exceptions. `clustd sync` copies them"_s}};
     return keys;
 }
 

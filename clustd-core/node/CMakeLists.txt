@@ -16,6 +16,7 @@ add_library(clustd_node STATIC
     cluster_checks.cpp
     cluster_identity.cpp
     cluster_plan.cpp
+    file_comparison.cpp
     fleet_entry.cpp
     heartbeat_delay_statistics.cpp
     availability_tracker.cpp
@@ -58,5 +59,5 @@ add_library(clustd_node STATIC
     report_schedule.cpp
     reporter.cpp
     master_suitability.cpp)
-target_link_libraries(clustd_node PUBLIC clustd_commit clustd_control clustd_etcd clustd_http clustd_mastership clustd_notify clustd_serving clustd_storage clustd_mesh)
+target_link_libraries(clustd_node PUBLIC clustd_commit clustd_control clustd_etcd clustd_files clustd_http clustd_mastership clustd_notify clustd_serving clustd_storage clustd_mesh)
 clustd_qt_target(clustd_node)

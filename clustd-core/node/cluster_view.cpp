@@ -242,6 +242,7 @@ PeerDetail ClusterView::ownDetail() const
     detail.ignoredFailedStarts = driversWithFailedStart(m_sources, drivers::OnFailure::Ignore);
     detail.virtualIpDowntimeReport = m_sources.virtualIpProbe.result();
     detail.addresses = m_sources.virtualIpProbe.addressReport();
+    detail.fileDigests = self.fileDigests;
     detail.ports = m_sources.portPreflight.masterPorts();
     detail.isUpgradePending = self.isUpgradePending;
     detail.accessHash = accessHash(self.config.revoked);

@@ -6,6 +6,7 @@
 #include "node/cluster_identity.h"
 #include "node/disk_health.h"
 #include "node/driver_rollout.h"
+#include "node/file_comparison.h"
 #include "node/http_front.h"
 #include "node/near_miss_detector.h"
 #include "node/replication_topology_sender.h"
@@ -51,6 +52,7 @@ struct Components
     AvailabilityTracker lookout;
     AddressProbe probe;
     PortPreflight portPreflight;
+    FileComparison fileComparison;
     ServiceFailureTracker failures;
     FailedStarts failedStarts;
     notify::Notifications notifications;

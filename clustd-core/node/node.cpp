@@ -130,6 +130,7 @@ void Node::tick()
     const QString nearMiss = p.nearMiss.alarmText(m_clock.now());
     p.alarms.set(!nearMiss.isEmpty(), u"near-miss"_s, p.self.id(), nearMiss);
     updateMissedDeadlineAlarm();
+    updateFileAlarms();
     p.peers.look();
     const std::optional<NodeId> masterId = p.election.situation().master;
     const HeardPeer *master = masterId ? p.peers.find(*masterId) : nullptr;
@@ -146,6 +147,21 @@ void Node::tick()
     p.membership.updateAlarms();
     p.membershipChangeApprovals.updateReservations();
     p.reporter.refresh();
+}
+
+/// Only the master raises the alarms, so that one change causes one notification.
+void Node::updateFileAlarms()
+{
+    Components &p = *m_parts;
+    const QString code = u"files-differ"_s;
+    std::map<QString, QString> texts
+        = p.fileComparison.update(p.peers.fileDigests(), m_clock.now());
+    if (p.election.situation().role != election::Role::Master)
+        texts.clear();
+    p.alarms.clearWhere(
+        code, [&texts](const QString &machine) { return !texts.contains(machine); });
+    for (const auto &[machine, what] : texts)
+        p.alarms.set(true, code, machine, what);
 }
 
 void Node::updateMissedDeadlineAlarm()

@@ -87,6 +87,7 @@ private:
     void rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due);
     void tick();
     void updateMissedDeadlineAlarm();
+    void updateFileAlarms();
     void continueLeaving();
 
     Setup m_setup; ///< Until start()

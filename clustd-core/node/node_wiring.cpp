@@ -1,5 +1,6 @@
 // What each part of a node reports, and to whom it goes.
 
+#include "control/row_codec.h"
 #include "drivers/contract/crash_recovery_alarm.h"
 #include "drivers/contract/driver.h"
 #include "node/cluster_plan.h"
@@ -320,7 +321,12 @@ void Node::onNews(const drivers::News &news)
     if (const auto *report = drivers::newsOf<mastership::ServiceReport>(news)) {
         onReport(*report);
     } else if (const auto *event = drivers::newsOf<drivers::DriverEvent>(news)) {
-        p.events.record(event->name, event->detail);
+        if (event->name == files::kDigestsEvent) {
+            p.self.fileDigests = control::fromCbor<files::MachineDigests>(event->detail).rows;
+            p.reporter.noteFact();
+        } else {
+            p.events.record(event->name, event->detail);
+        }
     } else if (const auto *alarm = drivers::newsOf<drivers::AlarmChanged>(news)) {
         p.alarms.set(!alarm->what.isEmpty(), alarm->code, p.self.id(), alarm->what);
     } else if (const auto *result = drivers::newsOf<drivers::CheckRan>(news)) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/config.h"
+#include "files/digest_row.h"
 #include "node/missed_apply.h"
 #include "util/clock.h"
 
@@ -40,6 +41,7 @@ struct OwnMachine
     std::optional<Revision> revision = {};
     Instant revisedAt{}; ///< The time at which the configuration last changed.
     bool isUpgradePending = false; ///< See Setup.
+    std::vector<files::DigestRow> fileDigests = {};
 
     [[nodiscard]] std::optional<Revision> currentConfigRevision() const
     {

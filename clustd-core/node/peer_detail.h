@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/control_api.h"
+#include "files/digest_row.h"
 #include "mesh/mesh.h"
 #include "node/address_health.h"
 #include "node/clock_offset.h"
@@ -143,6 +144,7 @@ struct PeerDetail
     QStringList images; ///< The sender's container images; see drivers::ServiceImage::toLine().
     bool isUpgradePending = false; ///< See control::NodeRow::isUpgradePending.
     std::vector<PortRow> ports; ///< The service's ports; empty unless the sender is master.
+    std::vector<files::DigestRow> fileDigests;
 
     /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
     /// the other members explicitly.
@@ -180,6 +182,7 @@ struct PeerDetail
             Field("failover_slots", &PeerDetail::failoverSlots, Shown::IfSet),
             Field("images", &PeerDetail::images, Shown::IfSet),
             Field("upgrade_pending", &PeerDetail::isUpgradePending, Shown::IfSet),
+            Field("files", &PeerDetail::fileDigests, Shown::IfSet),
             Field("ports", &PeerDetail::ports, Shown::IfSet),
             Field("lagging", &PeerDetail::isLagging, Shown::IfSet),
             Field("failed_starts", &PeerDetail::failedStarts, Shown::IfSet),

@@ -102,6 +102,16 @@ std::optional<NodeId> Peers::displayedMaster(const election::View &view) const
     return std::nullopt;
 }
 
+std::vector<files::MachineDigests> Peers::fileDigests() const
+{
+    std::vector<files::MachineDigests> machines{{m_self.id(), m_self.fileDigests}};
+    for (const auto &[id, peer] : m_statusByMachine) {
+        if (!peer.detail.fileDigests.empty() && isUp(id))
+            machines.push_back({text(id), peer.detail.fileDigests});
+    }
+    return machines;
+}
+
 void Peers::noteHeartbeat(const NodeId &machine)
 {
     if (const auto known = m_statusByMachine.find(machine); known != m_statusByMachine.end())

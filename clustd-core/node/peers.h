@@ -39,6 +39,9 @@ public:
     /// directed to that machine.
     [[nodiscard]] std::optional<NodeId> displayedMaster(const election::View &view) const;
 
+    /// Returns the digests of this machine's listed files, and then those of each reachable peer.
+    [[nodiscard]] std::vector<files::MachineDigests> fileDigests() const;
+
     /// Records a status message from another machine.
     /// @param writtenAt the time at which the message was sent, by the sender's clock; if it is
     /// invalid, the current time is used

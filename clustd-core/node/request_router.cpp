@@ -1,5 +1,6 @@
 #include "node/request_router.h"
 
+#include "control/row_codec.h"
 #include "drivers/contract/driver_type.h"
 #include "node/node_text.h"
 #include "util/log_categories.h"
@@ -55,13 +56,23 @@ void handleResetFailedRequest(const Collaborators &parts, const std::optional<QS
         {u"id"_s, parts.viewSources.self.id()}, {u"drivers"_s, QCborArray::fromStringList(names)}});
 }
 
+void handleFileDigestsRequest(const Collaborators &parts, const std::optional<QString> & /*master*/,
+    const serving::Asker & /*asker*/, const serving::Reply &reply)
+{
+    QCborArray machines;
+    for (const files::MachineDigests &digests : parts.viewSources.peers.fileDigests())
+        machines += control::cborOf(digests);
+    reply(QCborMap{{u"machines"_s, machines}});
+}
+
 /// Returns the handlers of the requests that a machine carries out locally, by request name
 /// (docs/PROTOCOL.md).
 const QHash<QString, decltype(&handleRebuildRequest)> &localRequestHandlers()
 {
     static const QHash<QString, decltype(&handleRebuildRequest)> handlers{
         {u"rebuild"_s, &handleRebuildRequest}, {u"let_go"_s, &handleKeepServicesOnExitRequest},
-        {u"reset_failed"_s, &handleResetFailedRequest}};
+        {u"reset_failed"_s, &handleResetFailedRequest},
+        {u"file_digests"_s, &handleFileDigestsRequest}};
     return handlers;
 }
 

@@ -17,7 +17,7 @@ add_library(clustd_runner STATIC
     start_gate.cpp
     start_gate_rules.cpp
     storage_host.cpp)
-target_link_libraries(clustd_runner PUBLIC clustd_runner_line clustd_config clustd_drivers clustd_guard clustd_storage PRIVATE clustd_driver_systemd OpenSSL::Crypto)
+target_link_libraries(clustd_runner PUBLIC clustd_runner_line clustd_config clustd_drivers clustd_files clustd_guard clustd_storage PRIVATE clustd_driver_systemd OpenSSL::Crypto)
 clustd_qt_target(clustd_runner)
 
 # The daemon's end, which has no rights.

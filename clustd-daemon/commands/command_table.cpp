@@ -36,6 +36,7 @@ Command notifyCommand();
 Command reportCommand();
 Command demoCommand();
 Command keygenCommand();
+Command syncCommand();
 Command tokenCommand();
 
 namespace {
@@ -113,6 +114,8 @@ std::vector<Command> makeCommandTable()
     add(applyCommand(),
         {{u"Preview the changes in a new file."_s, u"clustd apply new.yml --dry-run"_s},
             {u"Apply the edited file of this machine on all machines."_s, u"clustd apply"_s}});
+    add(syncCommand(),
+        {{u"List the files that differ on the other machines."_s, u"clustd sync --dry-run"_s}});
     add(reloadCommand(), {{u"Show what a reload would change."_s, u"clustd reload --dry-run"_s}});
     add(keygenCommand(), {{u"Print a new secret."_s, u"clustd keygen"_s}});
     add(tokenCommand(),

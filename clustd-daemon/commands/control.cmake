@@ -50,6 +50,7 @@ target_sources(clustd_daemon PRIVATE
     commands/status_board.cpp
     commands/status_wait.cpp
     commands/switchover.cpp
+    commands/sync.cpp
     commands/upgrade.cpp
     commands/watch.cpp
     commands/whatif.cpp

@@ -4,6 +4,7 @@
 #include "commands/doctor_checks.h"
 #include "commands/load_config.h"
 #include "commands/own_daemon.h"
+#include "commands/provisioning_support.h"
 #include "commands/text_table.h"
 #include "config/config_text.h"
 #include "control/control_client.h"
@@ -12,6 +13,7 @@
 #include "output.h"
 #include "process_context.h"
 #include "provisioning/daemon_access.h"
+#include "provisioning/file_choice.h"
 #include "provisioning/service_review.h"
 #include "runner/instance_conflicts.h"
 #include "selected_instance.h"
@@ -155,6 +157,7 @@ ExitCode executeDoctor(const Arguments &arguments)
     }
     list += examineClock() + examineRights();
     if (loaded.config) {
+        OwnDaemonAccess daemon(*loaded.config);
         list += told + examineLastNets(*loaded.config)
             + examineNetwork(*loaded.config, isUp, status) + examineCertificates(*loaded.config)
             + examineState(*loaded.config) + examineDrivers(*loaded.config)
@@ -163,6 +166,8 @@ ExitCode executeDoctor(const Arguments &arguments)
             + provisioning::examineHeartbeatInterface(*loaded.config)
             + provisioning::examineDatabaseExposure(
                 *loaded.config, isUp ? provisioning::dataPeersOf(*loaded.config) : QStringList())
+            + provisioning::suggestListedFiles(*loaded.config)
+            + provisioning::examineListedFiles(*loaded.config, isUp ? &daemon : nullptr)
             + examineNotify(*loaded.config) + examineTiming(*loaded.config)
             + (status ? diagnosisFindings(*status) : examineConfiguredQuorum(*loaded.config));
     }

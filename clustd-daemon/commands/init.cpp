@@ -317,7 +317,7 @@ QString optionsKey(const Arguments &arguments)
         words += u"everywhere"_s;
     if (arguments.isSet(u"name"_s))
         words += u"name="_s + arguments.value(u"name"_s);
-    return (words + arguments.values(u"check"_s)).join(u' ');
+    return (words + arguments.values(u"check"_s) + arguments.values(u"files"_s)).join(u' ');
 }
 
 Result<void> setUp(
@@ -449,7 +449,8 @@ ExitCode executeInit(const Arguments &arguments)
         return giveUp(report({ErrorCode::Refused, file->path(), u"is in use by a running clustd"_s,
                                  u"run 'clustd%1 stop' first"_s.arg(start.instanceOption())},
             arguments));
-    if (const Result<void> inspected = inspectServices(*cluster, arguments); !inspected)
+    if (const Result<void> inspected = inspectServices(*cluster, loaded.asFarAsRead, arguments);
+        !inspected)
         return giveUp(report(inspected.error(), arguments));
     loaded = config::parseConfig(configTextOf(*cluster), file->path());
     if (!loaded.config) {
@@ -517,6 +518,9 @@ Command initCommand()
             u"A command or URL that should pass on every machine, e.g. for a database that "
             u"clustd does not manage. A master on which it fails hands over. May be repeated."_s,
             u"COMMAND"_s},
+        {u"files"_s,
+            u"A further file or directory that should be the same on all machines, or an exception such as '!*.bak'. May be repeated."_s,
+            u"PATH"_s},
         {u"no-check"_s,
             u"Do not inspect the ports of the units. Write no health check and no ports."_s}};
     for (const TypeOption &option : typeOptions())
@@ -540,7 +544,8 @@ Command initCommand()
             u"downtime."_s,
             u"NAME"_s}};
     command.options += machineOptions + FirstStart::options();
-    command.repeatableOptions = {u"vip"_s, u"service"_s, u"check"_s, u"machine"_s, u"prefer"_s};
+    command.repeatableOptions
+        = {u"vip"_s, u"service"_s, u"check"_s, u"files"_s, u"machine"_s, u"prefer"_s};
     command.isLocal = true;
     command.run = executeInit;
     return command;

@@ -9,6 +9,7 @@
 #include "output.h"
 #include "provisioning/check_choice.h"
 #include "provisioning/driver_hooks.h"
+#include "provisioning/file_choice.h"
 #include "provisioning/preflight_choice.h"
 #include "provisioning/service_ports.h"
 #include "util/shell_quoted.h"
@@ -40,7 +41,7 @@ Result<QString> entriesForExistingCluster(const config::Config &config, const Ar
     if (!done)
         return fail(done.error());
     // The new service may be a backend, which clients need not reach.
-    if (const Result<void> inspected = inspectServices(*cluster, arguments); !inspected)
+    if (const Result<void> inspected = inspectServices(*cluster, config, arguments); !inspected)
         printNote(u"warning: "_s + inspected.error().text());
     if (usesExistingVips) {
         for (const drivers::VirtualIp &vip : std::as_const(cluster->vips)) {
@@ -86,8 +87,14 @@ Result<void> checkUnitsCanBeFenced(const NewCluster &cluster)
     return {};
 }
 
-Result<void> inspectServices(NewCluster &cluster, const Arguments &arguments)
+Result<void> inspectServices(
+    NewCluster &cluster, const config::Config &config, const Arguments &arguments)
 {
+    if (arguments.isSet(u"files"_s) && driverEntriesOf(cluster).isEmpty())
+        return fail(ErrorCode::Usage, u"--files"_s, u"needs a service or a virtual IP"_s,
+            u"add --service or --vip"_s);
+    for (const QString &note : addListedFiles(cluster, arguments.values(u"files"_s), config))
+        printNote(note);
     if (arguments.isSet(u"no-check"_s))
         return {};
     PortReview review = cluster.vips.isEmpty()

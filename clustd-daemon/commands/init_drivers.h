@@ -1,6 +1,7 @@
 #pragma once
 
 #include "arguments.h"
+#include "config/config.h"
 #include "provisioning/new_cluster.h"
 
 /// Completes the drivers of `clustd init` from the state of this machine. The functions print their
@@ -13,7 +14,7 @@ void resolveServiceUnits(provisioning::NewCluster &cluster);
 /// Adds the ports and health checks of the running services, unless --no-check is given.
 /// Errors: Refused, if the services would not work at the virtual IP.
 [[nodiscard]] Result<void> inspectServices(
-    provisioning::NewCluster &cluster, const Arguments &arguments);
+    provisioning::NewCluster &cluster, const config::Config &config, const Arguments &arguments);
 
 /// Reports the @p refusal to overwrite @p file. If the options name drivers, it also prints their
 /// entries, so that the user can add them to that file.

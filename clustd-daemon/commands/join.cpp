@@ -13,6 +13,7 @@
 #include "provisioning/differences.h"
 #include "provisioning/driver_checks.h"
 #include "provisioning/driver_hooks.h"
+#include "provisioning/file_choice.h"
 #include "provisioning/join_decisions.h"
 #include "provisioning/join_request.h"
 #include "provisioning/membership.h"
@@ -22,6 +23,7 @@
 #include "provisioning/round_trips.h"
 #include "provisioning/web_page.h"
 #include "runner/control_socket.h"
+#include "selected_instance.h"
 
 #include <QFileInfo>
 #include <QHostAddress>
@@ -295,6 +297,10 @@ ExitCode finish(const config::Config &config, FirstStart &start, const JoinReque
     const QString id = QString::fromStdString(config.cluster.id.value());
     const QString next
         = start.startsClustd() && admitted->isEmpty() ? outlook(config, hasMaster) : QString();
+    if (start.startsClustd()) {
+        for (const drivers::Finding &one : examineListedFiles(config, &daemon))
+            printNote(u"warning: %1; %2"_s.arg(one.what, forSelectedInstance(one.remedy)));
+    }
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, true},
             {u"id"_s, id}, {u"file"_s, config.file}, {u"started"_s, start.startsClustd()}});

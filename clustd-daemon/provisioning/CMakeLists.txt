@@ -9,6 +9,7 @@ add_library(clustd_provisioning STATIC
     driver_checks.cpp
     driver_hooks.cpp
     config_apply_session.cpp
+    file_choice.cpp
     founder.cpp
     give_back.cpp
     host_setup.cpp
@@ -35,6 +36,10 @@ add_library(clustd_provisioning STATIC
     service_takeover.cpp
     ssh_command.cpp
     start_gates.cpp
+    sync_machine.cpp
+    sync_receiver.cpp
+    sync_services.cpp
+    sync_target.cpp
     system_unit.cpp
     unfinished.cpp
     web_page.cpp)

@@ -66,7 +66,8 @@ QString driverYamlForInitOptions(const NewCluster &cluster, TypeOption::StartOrd
                         option.driverName, option.driverType->name())
                 + option.driverType->provisioning().driverConfigYaml(
                     cluster.optionValues.value(option.name))
-                + cluster.detectedKeys.value(option.name);
+                + cluster.detectedKeys.value(option.name)
+                + filesYaml(cluster.files.value(u"--"_s + option.name));
     }
     return text;
 }
@@ -93,6 +94,7 @@ QString driverYamlForUnits(const NewCluster &cluster, QStringList &names)
         text += drivers::systemdDriverYaml(names.last(), unit, cluster.checks.value(unit));
         if (cluster.preflightCommands.contains(unit))
             text += u"    preflight: %1\n"_s.arg(yamlQuoted(cluster.preflightCommands.value(unit)));
+        text += filesYaml(cluster.files.value(unit));
         if (cluster.areServicesEverywhere)
             text += kRunOnAllYaml;
         else if (isServiceUnit(unit)) // A timer is suspended by default, and other units cannot be.
@@ -114,6 +116,13 @@ QString driverYamlForChecks(const NewCluster &cluster, QStringList &names)
 }
 
 } // namespace
+
+QString filesYaml(QStringList paths)
+{
+    for (QString &path : paths)
+        path = yamlQuoted(path);
+    return paths.isEmpty() ? QString() : u"    files: [%1]\n"_s.arg(paths.join(u", "_s));
+}
 
 bool isServiceUnit(const QString &unit)
 {
@@ -187,7 +196,7 @@ QString driverEntriesOf(const NewCluster &cluster, QStringList takenNames)
     return driverYamlForInitOptions(cluster, TypeOption::StartOrder::First)
         + (cluster.areServicesEverywhere ? units + vips : vips + units)
         + driverYamlForInitOptions(cluster, TypeOption::StartOrder::Last)
-        + driverYamlForChecks(cluster, takenNames);
+        + driverYamlForChecks(cluster, takenNames) + filesYaml(cluster.files.value({}));
 }
 
 QByteArray configTextOf(const NewCluster &cluster)

@@ -49,7 +49,13 @@ struct NewCluster
     QByteArray secret;
     QStringList machineChecks; ///< The command or URL of each `type: check` driver.
     QMap<QString, QString> preflightCommands = {}; ///< By unit.
+    /// The values of `files`, by unit or by option, such as "--compose". The last driver gets those
+    /// of the empty key.
+    QMap<QString, QStringList> files = {};
 };
+
+/// Returns a driver's line for the key `files`, or an empty string if there are no @p paths.
+[[nodiscard]] QString filesYaml(QStringList paths);
 
 /// Returns true if @p unit is a systemd service, rather than a timer, socket or other unit type.
 /// A name without a suffix, such as "nginx", counts as a service.

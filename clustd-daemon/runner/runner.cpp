@@ -4,6 +4,7 @@
 #include "config/host_record.h"
 #include "config/stored_machine_id.h"
 #include "config_warnings.h"
+#include "control/row_codec.h"
 #include "drivers/chain/former_run.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/command_run.h"
@@ -350,11 +351,18 @@ void Runner::followConfig()
     m_host.follow(m_reader.inForce());
     config::Loaded loaded = m_reader.latest();
     loaded.config->stateDir = m_setup.config.stateDir; // Another one needs a restart.
+    m_listedFiles.follow(*loaded.config);
     m_stateWorker.run([loaded] { return runner::updateRevision(loaded); },
         [this](const runner::ConfigRevision &revision) {
             m_revision = revision;
             m_line.say(revision);
         });
+}
+
+void Runner::tellFileDigests()
+{
+    m_line.say(
+        drivers::DriverEvent{files::kDigestsEvent, control::cborOf(m_listedFiles.digests())});
 }
 
 /// Commands find this clustd from then on, and so do the others of this machine: of two that claim
@@ -406,6 +414,8 @@ Result<void> Runner::startDaemon(const QString &lastEnd)
     m_line.connectTo(std::move(ours));
     m_host.greet(std::move(begin));
     m_others.tell();
+    if (!m_listedFiles.digests().rows.empty())
+        tellFileDigests();
     if (m_revision)
         m_line.say(*m_revision);
     m_machines.follow();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "files/file_monitor.h"
 #include "guard/guard_process.h"
 #include "runner/config_reader.h"
 #include "runner/control_socket.h"
@@ -56,6 +57,7 @@ public:
 
 private:
     void followConfig();
+    void tellFileDigests();
     [[nodiscard]] Result<void> openSocket();
     [[nodiscard]] Result<void> startDaemon(const QString &lastEnd);
     [[nodiscard]] DaemonProcess::Rights rights() const;
@@ -95,6 +97,7 @@ private:
     runner::NotifyHost m_notify;
     RenewedFiles m_files;
     OtherInstances m_others;
+    files::FileMonitor m_listedFiles{[this] { tellFileDigests(); }};
     MachineList m_machines;
     /// For the state directory, which may hang without holding up a reload. Its jobs use
     /// m_machines.

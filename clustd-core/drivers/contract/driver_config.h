@@ -82,6 +82,8 @@ struct DriverConfig
     std::map<QString, QString> written = {};
     QStringList preflight = {}; ///< The command that tests the service; empty if there is none.
     bool arePortsProbed = true; ///< Followers compare the service's ports with the master's.
+    /// The paths that should be the same on all machines. An exception begins with "!".
+    QStringList files = {};
 
     /// The driver, or its promotion, runs only under the master's lease.
     [[nodiscard]] bool needsLease() const

@@ -23,23 +23,6 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// Returns the argument that names the script, or an empty string. Without an extension, a word may
-/// be a subcommand, or the interpreter may complete it.
-QString scriptArgument(const QStringList &command)
-{
-    static const QRegularExpression interpreter(
-        uR"(^(python|perl|ruby|php|node|nodejs|sh|bash|dash)[\d.]*$)"_s);
-    static const QRegularExpression script(uR"(^[^-$][^$]*\.(py|pl|rb|php|[cm]?js|sh|jar)$)"_s);
-    const QString program = command.value(0).section(u'/', -1);
-    QString argument;
-    if (program == u"java" && command.contains(u"-jar"))
-        argument = command.value(command.indexOf(u"-jar") + 1);
-    else if (interpreter.match(program).hasMatch())
-        argument = command.value(command.value(1) == u"-u" ? 2 : 1);
-    const bool isSearchedInPath = program.endsWith(u"sh") && !argument.contains(u'/');
-    return script.match(argument).hasMatch() && !isSearchedInPath ? argument : QString();
-}
-
 /// A number needs no entry, and a failed lookup proves nothing.
 template <typename Entry, typename LookUp> bool isUnknownAccount(const QString &name, LookUp lookUp)
 {
@@ -54,6 +37,21 @@ template <typename Entry, typename LookUp> bool isUnknownAccount(const QString &
 }
 
 } // namespace
+
+QString scriptArgument(const QStringList &command)
+{
+    static const QRegularExpression interpreter(
+        uR"(^(python|perl|ruby|php|node|nodejs|sh|bash|dash)[\d.]*$)"_s);
+    static const QRegularExpression script(uR"(^[^-$][^$]*\.(py|pl|rb|php|[cm]?js|sh|jar)$)"_s);
+    const QString program = command.value(0).section(u'/', -1);
+    QString argument;
+    if (program == u"java" && command.contains(u"-jar"))
+        argument = command.value(command.indexOf(u"-jar") + 1);
+    else if (interpreter.match(program).hasMatch())
+        argument = command.value(command.value(1) == u"-u" ? 2 : 1);
+    const bool isSearchedInPath = program.endsWith(u"sh") && !argument.contains(u'/');
+    return script.match(argument).hasMatch() && !isSearchedInPath ? argument : QString();
+}
 
 StartNeeds::StartNeeds(std::span<const DriverConfig> earlier, const DriverConfig &driver)
     : m_driver(driver.name)

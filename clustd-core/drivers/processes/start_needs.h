@@ -10,6 +10,10 @@
 
 namespace clustd::drivers {
 
+/// Returns the argument that names the script, or an empty string. Without an extension, a word may
+/// be a subcommand, or the interpreter may complete it.
+[[nodiscard]] QString scriptArgument(const QStringList &command);
+
 /// Collects the files and accounts that a driver's start needs, and that this machine certainly
 /// lacks. In case of doubt, it reports nothing.
 ///

@@ -1,0 +1,147 @@
+#include "files/sync_plan.h"
+
+#include <QCryptographicHash>
+
+#include <algorithm>
+
+namespace clustd::files {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+constexpr qsizetype kVersionsMax = 64;
+constexpr std::size_t kRememberedPathsMax = std::size_t{2} * FileScanner::kEntriesMax;
+constexpr QLatin1StringView kAbsentVersion("-");
+
+QString versionOf(const FileState &state)
+{
+    constexpr int kVersionBytes = 12;
+    if (state.kind == FileState::Kind::Absent)
+        return kAbsentVersion;
+    return bytesToJson(QCryptographicHash::hash(state.identity(), QCryptographicHash::Sha256)
+                           .left(kVersionBytes)
+                           .toBase64());
+}
+
+/// A link is placed after what it may point to, and a file is deleted after what may have used it.
+enum class Stage { MakeRoom, Content, Links, Deletions };
+
+Stage stageOf(const FileChange &change, const Manifest &source)
+{
+    if (change.after.kind != FileState::Kind::Absent)
+        return change.after.kind == FileState::Kind::Link ? Stage::Links : Stage::Content;
+    QByteArray parent = change.path;
+    while (!source.contains(parent) && !parent.isEmpty())
+        parent.truncate(parent.lastIndexOf('/'));
+    return stateIn(source, parent).kind == FileState::Kind::Directory ? Stage::Deletions
+                                                                      : Stage::MakeRoom;
+}
+
+} // namespace
+
+QStringList FileHistory::versionsOf(const QByteArray &path) const
+{
+    const auto found = m_versions.find(path);
+    return found != m_versions.end() ? found->second : QStringList{kAbsentVersion};
+}
+
+void FileHistory::append(const QByteArray &path, const FileState &state)
+{
+    QStringList versions = versionsOf(path);
+    if (const QString version = versionOf(state); versions.last() != version)
+        versions += version;
+    // The first versions stay, because a new machine may have the package's original file.
+    if (versions.size() > kVersionsMax)
+        versions.removeAt(2);
+    m_versions[path] = versions;
+}
+
+void FileHistory::record(const std::vector<ScannedTree> &trees)
+{
+    for (const ScannedTree &tree : trees) {
+        if (!tree.entries)
+            continue;
+        for (const auto &[path, state] : *tree.entries)
+            append(path, state);
+        for (const auto &[path, versions] : m_versions) {
+            if (!tree.entries->contains(path) && tree.listed.covers(path))
+                append(path, {});
+        }
+    }
+    if (m_versions.size() > kRememberedPathsMax)
+        std::erase_if(
+            m_versions, [](const auto &entry) { return entry.second.last() == kAbsentVersion; });
+}
+
+void FileHistory::adopt(const FileHistory &source, const Manifest &present)
+{
+    for (const auto &[path, versions] : source.m_versions) {
+        const QStringList own = versionsOf(path);
+        if (versions.last() == versionOf(stateIn(present, path))
+            && (own.last() != versions.last() || own.size() <= versions.size()))
+            m_versions[path] = versions;
+    }
+}
+
+bool FileHistory::isAheadOf(const FileHistory &source, const QByteArray &path) const
+{
+    const QStringList own = versionsOf(path);
+    const QStringList other = source.versionsOf(path);
+    // A deletion is a change, and so is a return from the source's version to an older one.
+    const bool mayHaveGoneBack = own.last() == kAbsentVersion || own.contains(other.last());
+    return other.count(own.last()) < (mayHaveGoneBack ? own.count(own.last()) : 1);
+}
+
+QJsonObject FileHistory::toJson() const
+{
+    QJsonObject json;
+    for (const auto &[path, versions] : m_versions)
+        json.insert(bytesToJson(path), versions.join(u' '));
+    return json;
+}
+
+FileHistory FileHistory::fromJson(const QJsonObject &json)
+{
+    FileHistory history;
+    for (auto entry = json.begin(); entry != json.end(); ++entry)
+        history.m_versions[entry.key().toLatin1()] = entry.value().toString().split(u' ');
+    return history;
+}
+
+QString FileChange::action() const
+{
+    if (before.kind == FileState::Kind::Absent)
+        return u"create"_s;
+    return after.kind == FileState::Kind::Absent ? u"delete"_s : u"replace"_s;
+}
+
+std::vector<FileChange> planChanges(
+    const std::vector<config::ListedPath> &listed, const Manifest &source, const Manifest &target)
+{
+    Manifest all = source;
+    all.insert(target.begin(), target.end());
+    std::map<Stage, std::vector<FileChange>> stages;
+    for (const auto &entry : all) {
+        FileChange change{
+            {}, entry.first, stateIn(target, entry.first), stateIn(source, entry.first)};
+        const auto tree = std::ranges::find_if(listed, [&](const config::ListedPath &one) {
+            return one.covers(change.path) && hasContent(source, one.path);
+        });
+        const bool mustStay
+            = change.before.holdsExceptions && change.after.kind == FileState::Kind::Absent;
+        if (tree == listed.end() || mustStay || change.before == change.after)
+            continue;
+        change.root = tree->path;
+        stages[stageOf(change, source)].push_back(change);
+    }
+    std::vector<FileChange> changes;
+    for (auto &[stage, part] : stages) {
+        if (stage == Stage::MakeRoom || stage == Stage::Deletions)
+            std::ranges::reverse(part);
+        changes.insert(changes.end(), part.begin(), part.end());
+    }
+    return changes;
+}
+
+} // namespace clustd::files

@@ -1,0 +1,129 @@
+#include "provisioning/sync_target.h"
+
+#include "files/file_installer.h"
+#include "provisioning/neighbours.h"
+#include "util/and_then.h"
+
+#include <QUuid>
+
+#include <algorithm>
+#include <csignal>
+
+#include <sys/prctl.h>
+
+namespace clustd::provisioning {
+
+using namespace Qt::Literals::StringLiterals;
+
+SyncTarget::SyncTarget(const SyncMachine &source, SshOptions ssh, const QString &machine, QUrl uri)
+    : m_source(source)
+    , m_options(std::move(ssh))
+    , m_uri(std::move(uri))
+    , m_report{machine}
+{
+}
+
+Result<void> SyncTarget::connectAndVerify(bool isKnownToBeUp)
+{
+    // ssh would wait minutes for a host that is down.
+    if (!isKnownToBeUp && !isHostUp(m_uri.host(), m_uri.port()))
+        return fail(ErrorCode::Unreachable, {}, u"cannot be reached"_s,
+            u"run the command again when it is back"_s);
+    m_ssh = std::make_unique<SshCommand>(
+        m_options, m_uri.host(), m_source.config.file, QStringList{u"sync"_s, u"--receive"_s});
+    const QString nonce = QUuid::createUuid().toString();
+    const Result<QJsonObject> reply
+        = m_ssh->sendRequest({{u"step"_s, u"hello"_s}, {u"nonce"_s, nonce}});
+    if (!reply && reply.error().code == ErrorCode::System)
+        return fail(ErrorCode::Unreachable, {}, reply.error().what, reply.error().remedy);
+    if (!reply)
+        return fail(reply.error());
+    if ((*reply)[u"proof"] != m_source.proofFor(nonce, m_report.machine))
+        return fail(ErrorCode::Refused, {}, u"has another name, secret or list of 'files'"_s,
+            u"run 'clustd apply' first"_s);
+    return {};
+}
+
+void SyncTarget::plan(bool isKnownToBeUp, bool overridesConflicts)
+{
+    const Result<QJsonObject> reply = andThen(connectAndVerify(isKnownToBeUp), [this] {
+        return m_ssh->sendRequest(
+            {{u"step"_s, u"plan"_s}, {u"manifest"_s, files::manifestToJson(m_source.manifest)},
+                {u"history"_s, m_source.history.toJson()}});
+    });
+    if (!reply) {
+        m_report.error = reply.error();
+        return;
+    }
+    m_report.keptPaths = (*reply)[u"kept"].toVariant().toStringList();
+    const QJsonArray changes = (*reply)[u"changes"].toArray();
+    for (const QJsonValue change : changes)
+        m_report.changes.push_back(
+            {files::bytesFromJson(change[0]), change[1].toString(), change[2].toBool()});
+    if (!overridesConflicts && std::ranges::any_of(m_report.changes, &Change::isConflict))
+        m_report.error = Error{ErrorCode::Refused, {},
+            u"has changes that this machine has never had, and is left as it is"_s,
+            u"run 'clustd sync' there, or merge the changes here and add --force"_s};
+}
+
+Result<void> SyncTarget::stageContents() const
+{
+    qint64 bytes = 0;
+    for (const Change &change : m_report.changes)
+        bytes += files::stateIn(m_source.manifest, change.path).size;
+    Result<void> done = m_source.store.makeDirectory(SyncMachine::kTransferDirectory, bytes);
+    for (std::size_t i = 0; done && i < m_report.changes.size(); ++i) {
+        const QByteArray &path = m_report.changes[i].path;
+        const auto tree = std::ranges::find_if(m_source.trees,
+            [&path](const files::ScannedTree &one) { return one.entries->contains(path); });
+        if (tree != m_source.trees.end()
+            && tree->entries->at(path).kind == files::FileState::Kind::File)
+            done = files::copyOut(tree->listed.path, path, tree->entries->at(path),
+                m_source.transferFile(qsizetype(i)));
+    }
+    return done;
+}
+
+Result<void> SyncTarget::sendContents()
+{
+    const Result<QJsonObject> prepared = andThen(stageContents(), [this] {
+        return m_ssh->sendRequest({{u"step"_s, u"prepare"_s}});
+    });
+    if (!prepared)
+        return fail(prepared.error());
+    const QString host = m_uri.host().contains(u':') ? u"[%1]"_s.arg(m_uri.host()) : m_uri.host();
+    QProcess rsync;
+    rsync.setProcessChannelMode(QProcess::ForwardedErrorChannel);
+    rsync.setChildProcessModifier([] { ::prctl(PR_SET_PDEATHSIG, SIGTERM); });
+    rsync.start(u"rsync"_s,
+        {u"--recursive"_s, u"--protect-args"_s, u"--timeout=300"_s,
+            u"--rsh="_s + (m_options.commandLine.isEmpty() ? u"ssh"_s : m_options.commandLine),
+            u"--rsync-path="_s + (m_options.usesSudo ? u"sudo -n rsync"_s : u"rsync"_s), u"--"_s,
+            m_source.store.path(SyncMachine::kTransferDirectory) + u'/',
+            u"%1:%2/"_s.arg(host, (*prepared)[u"directory"].toString())});
+    if (rsync.waitForFinished(-1) && rsync.exitStatus() == QProcess::NormalExit
+        && rsync.exitCode() == 0)
+        return {};
+    return fail(ErrorCode::System, {}, u"rsync failed, so nothing was changed"_s,
+        u"check that both machines have rsync ('apt install rsync') and free disk space"_s);
+}
+
+void SyncTarget::install(const QStringList &runningDrivers)
+{
+    if (m_report.error)
+        return;
+    const Result<void> sent = m_report.changes.empty() ? Result<void>() : sendContents();
+    m_source.store.removeDirectory(SyncMachine::kTransferDirectory);
+    const Result<QJsonObject> reply = andThen(sent, [&] {
+        return m_ssh->sendRequest({{u"step"_s, u"install"_s},
+            {u"running"_s, QJsonArray::fromStringList(runningDrivers)}});
+    });
+    if (!reply) {
+        m_report.error = reply.error();
+        return;
+    }
+    m_report.backup = (*reply)[u"backup"].toString();
+    m_report.notes = (*reply)[u"notes"].toVariant().toStringList();
+}
+
+} // namespace clustd::provisioning

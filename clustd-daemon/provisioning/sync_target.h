@@ -1,0 +1,52 @@
+#pragma once
+
+#include "provisioning/ssh_command.h"
+#include "provisioning/sync_machine.h"
+
+#include <memory>
+#include <optional>
+
+namespace clustd::provisioning {
+
+/// The sender's side of `clustd sync` for one other machine. Thread: main; blocks.
+class SyncTarget
+{
+public:
+    struct Change
+    {
+        QByteArray path;
+        QString action; ///< See files::FileChange::action().
+        bool isConflict = false;
+    };
+    struct Report
+    {
+        QString machine;
+        std::vector<Change> changes = {};
+        QStringList keptPaths = {}; ///< The listed paths that only this machine has.
+        std::optional<Error> error = {};
+        QString backup = {};
+        QStringList notes = {};
+    };
+
+    /// @param source outlives this object
+    SyncTarget(const SyncMachine &source, SshOptions ssh, const QString &machine, QUrl uri);
+
+    /// Connects, locks the machine and finds its changes. It alters no listed file.
+    void plan(bool isKnownToBeUp, bool overridesConflicts);
+    /// Carries out the plan, unless an error has occurred.
+    void install(const QStringList &runningDrivers);
+    [[nodiscard]] const Report &report() const { return m_report; }
+
+private:
+    [[nodiscard]] Result<void> connectAndVerify(bool isKnownToBeUp);
+    [[nodiscard]] Result<void> stageContents() const;
+    [[nodiscard]] Result<void> sendContents();
+
+    const SyncMachine &m_source;
+    SshOptions m_options;
+    QUrl m_uri;
+    std::unique_ptr<SshCommand> m_ssh;
+    Report m_report;
+};
+
+} // namespace clustd::provisioning
