@@ -26,11 +26,14 @@ constexpr std::array kAlwaysExcepted{
 /// Paths below these directories may be listed, but not the directories or their parents.
 constexpr std::array kSystemDirectories{"/bin", "/etc/default", "/etc/systemd/system", "/home",
     "/lib/systemd/system", "/lib64", "/media", "/mnt", "/opt", "/root", "/sbin", "/srv", "/tmp",
-    "/usr/bin", "/usr/lib/systemd/system", "/usr/lib64", "/usr/local", "/usr/sbin", "/usr/share",
-    "/var/cache", "/var/lib", "/var/log", "/var/spool", "/var/tmp"};
+    "/usr/bin", "/usr/lib/systemd/system", "/usr/lib64", "/usr/local/bin",
+    "/usr/lib/x86_64-linux-gnu", "/usr/lib/aarch64-linux-gnu",
+    "/etc/systemd/system/multi-user.target.wants", "/usr/sbin", "/usr/share", "/var/cache",
+    "/var/lib", "/var/log", "/var/spool", "/var/tmp"};
 constexpr std::array kPathsOfMachine{"/boot", "/dev", "/etc/fstab", "/etc/group", "/etc/gshadow",
     "/etc/hostname", "/etc/machine-id", "/etc/netplan", "/etc/network", "/etc/passwd",
-    "/etc/shadow", "/etc/ssh", "/etc/systemd/network", "/proc", "/run", "/sys", "/var/run"};
+    "/etc/shadow", "/etc/ssh", "/etc/systemd/network", "/proc", "/root/.ssh", "/run", "/sys",
+    "/var/lib/dpkg", "/var/lib/rpm", "/var/run"};
 
 QByteArray cleanedPath(const QString &path)
 {
@@ -124,7 +127,7 @@ void checkListedFiles(const Config &config, const yaml::KeyReport &report)
         for (const QString &entry : config.drivers[i].files) {
             if (entry.startsWith(u'!') && entry.size() > 1)
                 continue;
-            if (!entry.startsWith(u'/') || entry.contains(u'*')
+            if (!entry.startsWith(u'/') || entry.contains(u'*') || entry.contains(QChar::Null)
                 || entry.split(u'/').contains(u".."))
                 report.fault(key, quoted(entry) + u" is not a plain absolute path"_s,
                     u"name a file or directory, without '*' or '..', or write an exception such as '!*.log'"_s);

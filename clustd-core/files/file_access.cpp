@@ -77,36 +77,37 @@ Result<Location> locate(const QByteArray &root, const QByteArray &path)
     return location;
 }
 
-int readAsPermitted(int directory, const QByteArray &name, const std::function<int()> &call)
+int readAsPermitted(int subject, const std::function<int()> &call)
 {
     int result = call();
     struct stat status = {};
-    if (result >= 0 || errno != EACCES || ::geteuid() != 0 || ::fstat(directory, &status) != 0)
+    if (result >= 0 || errno != EACCES || ::geteuid() != 0 || ::fstat(subject, &status) != 0)
         return result;
-    ::setfsgid(status.st_gid);
+
     ::setfsuid(status.st_uid);
     result = call();
-    if (result < 0 && ::fstatat(directory, name.constData(), &status, AT_SYMLINK_NOFOLLOW) == 0) {
-        ::setfsuid(status.st_uid);
-        result = call();
-    }
     ::setfsuid(0);
-    ::setfsgid(::getegid());
+
     return result;
 }
 
 Descriptor openEntry(int directory, const QByteArray &name, int flags)
 {
-    return Descriptor(readAsPermitted(directory, name, [&] {
-        return ::openat(
-            directory, name.constData(), flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
-    }));
+    // The directory and the entry may have different owners, so they are opened in two steps.
+    Descriptor entry(readAsPermitted(directory,
+        [&] { return ::openat(directory, name.constData(), O_PATH | O_NOFOLLOW | O_CLOEXEC); }));
+    if (!entry.isOpen() || flags == O_PATH)
+        return entry;
+    // This fails with ELOOP if the entry is a link.
+    const QByteArray path = "/proc/self/fd/" + QByteArray::number(entry.get());
+    return Descriptor(readAsPermitted(entry.get(),
+        [&] { return ::open(path.constData(), flags | O_NONBLOCK | O_NOCTTY | O_CLOEXEC); }));
 }
 
 QByteArray linkTarget(int directory, const QByteArray &name)
 {
     std::array<char, PATH_MAX> target{};
-    const int length = readAsPermitted(directory, name, [&] {
+    const int length = readAsPermitted(directory, [&] {
         return int(::readlinkat(directory, name.constData(), target.data(), target.size()));
     });
     return {target.data(), std::max(length, 0)};

@@ -22,10 +22,9 @@ struct Location
 /// none. Thread: any; blocks. Errors: Refused, System.
 [[nodiscard]] Result<Location> locate(const QByteArray &root, const QByteArray &path);
 
-/// Makes a system call that reads @p name in @p directory. If access is denied, it repeats the call
-/// as their owners, because root lacks CAP_DAC_OVERRIDE in clustd's unit.
-[[nodiscard]] int readAsPermitted(
-    int directory, const QByteArray &name, const std::function<int()> &call);
+/// Makes a system call that reads the open file or directory @p subject. If access is denied, it
+/// repeats the call as the owner, because root lacks CAP_DAC_OVERRIDE in clustd's unit.
+[[nodiscard]] int readAsPermitted(int subject, const std::function<int()> &call);
 /// Opens an entry in that way, and never through a link.
 [[nodiscard]] Descriptor openEntry(int directory, const QByteArray &name, int flags);
 /// Returns a link's target, or an empty array.

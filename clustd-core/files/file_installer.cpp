@@ -47,7 +47,7 @@ Result<void> copyVerified(
     return hash == state.content ? Result<void>() : changedMeanwhile(path);
 }
 
-Result<void> setOwnerAndMode(const Descriptor &entry, const FileChange &change)
+Result<std::pair<uid_t, gid_t>> newOwnerOf(const FileChange &change)
 {
     const FileState &state = change.after;
     const passwd *user = ::getpwnam(state.owner.constData());
@@ -61,13 +61,22 @@ Result<void> setOwnerAndMode(const Descriptor &entry, const FileChange &change)
             u"belongs to the %1 %2, which does not exist"_s.arg(
                 hasUser ? u"group"_s : u"user"_s, shownPath(hasUser ? state.group : state.owner)),
             u"create it on that machine"_s);
+    return std::pair(uid, gid);
+}
+
+Result<void> setOwnerAndMode(const Descriptor &entry, const FileChange &change)
+{
+    const FileState &state = change.after;
+    const auto owner = newOwnerOf(change);
+    if (!owner)
+        return fail(owner.error());
     struct stat status = {};
     if (!entry.isOpen() || ::fstat(entry.get(), &status) != 0)
         return fileFailure(change.path, "cannot be written");
     // The owner of the directory may have put another entry in the place of the new link.
     if (S_ISLNK(status.st_mode) != (state.kind == FileKind::Link))
         return changedMeanwhile(change.path);
-    const bool isSet = ::fchownat(entry.get(), "", uid, gid, AT_EMPTY_PATH) == 0
+    const bool isSet = ::fchownat(entry.get(), "", owner->first, owner->second, AT_EMPTY_PATH) == 0
         && (state.kind == FileKind::Link
             || (::fchmod(entry.get(), state.mode) == 0 && ::fsync(entry.get()) == 0));
     return isSet ? Result<void>() : fileFailure(change.path, "cannot be written");
@@ -195,14 +204,27 @@ Result<void> copyOut(
         state, path);
 }
 
+Result<void> checkChange(const FileChange &change)
+{
+    if (change.after.kind == FileKind::Absent)
+        return {};
+    if (const auto owner = newOwnerOf(change); !owner)
+        return fail(owner.error());
+    // It is not created, because its mode may be all that protects the file.
+    if (change.path == change.root
+        && !locate(change.root, change.root).value_or(Location()).directory.isOpen())
+        return fail(ErrorCode::Refused, shownPath(change.path), u"has no parent directory"_s,
+            u"create that directory, or list it in 'files'"_s);
+    return {};
+}
+
 Result<void> applyChange(const FileChange &change, const QByteArray &content)
 {
     const Result<Location> location = locate(change.root, change.path);
     if (!location)
         return fail(location.error());
-    if (!location->directory.isOpen()) // Its mode may be all that protects the file.
-        return fail(ErrorCode::Refused, shownPath(change.path), u"has no parent directory"_s,
-            u"create that directory, or list it in 'files'"_s);
+    if (!location->directory.isOpen())
+        return changedMeanwhile(change.path);
     const int directory = location->directory.get();
     removeTemporary(directory);
     Result<void> done = change.after.kind == FileKind::Absent
@@ -242,6 +264,16 @@ QByteArrayList unfinishedPaths(const SyncStore &store)
             paths += change.path;
     }
     return paths;
+}
+
+void removeLeftovers(const SyncStore &store)
+{
+    for (const QString &name : store.unfinishedBackups()) {
+        for (const FileChange &change : changesOfBackup(store.path(name))) {
+            if (const Result<Location> location = locate(change.root, change.path))
+                removeTemporary(location->directory.get());
+        }
+    }
 }
 
 /// In reverse order, each step needs only as much disk space as it had on the way forward.

@@ -10,6 +10,9 @@ namespace clustd::files {
 [[nodiscard]] Result<void> copyOut(
     const QByteArray &root, const QByteArray &path, const FileState &state, const QByteArray &copy);
 
+/// Fails if an account or the parent directory that @p change needs is missing.
+[[nodiscard]] Result<void> checkChange(const FileChange &change);
+
 /// Applies one change. It deletes no directory that still has entries.
 /// @param content the file that holds the new content, if there is any
 [[nodiscard]] Result<void> applyChange(const FileChange &change, const QByteArray &content);
@@ -21,6 +24,9 @@ namespace clustd::files {
 
 /// Returns the paths that the unfinished copies change.
 [[nodiscard]] QByteArrayList unfinishedPaths(const SyncStore &store);
+
+/// Removes the temporary entries that killed copies have left.
+void removeLeftovers(const SyncStore &store);
 
 /// Undoes the unfinished copies, except where somebody has changed an entry since.
 [[nodiscard]] Result<void> restoreUnfinished(const SyncStore &store);

@@ -3,6 +3,7 @@
 #include "config/config.h"
 #include "files/digest_row.h"
 
+#include <QSocketNotifier>
 #include <QThread>
 #include <QTimer>
 
@@ -36,6 +37,7 @@ private:
     std::shared_ptr<Work> m_work; ///< Only the worker uses it while that exists.
     std::unique_ptr<QThread> m_worker;
     QTimer m_timer;
+    QSocketNotifier m_syncWatch{QSocketNotifier::Read}; ///< Signals that the history was saved.
 };
 
 } // namespace clustd::files

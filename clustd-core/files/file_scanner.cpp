@@ -110,7 +110,9 @@ Result<void> FileScanner::addEntry(
         return refuseEntry(path.left(path.lastIndexOf('/')), u"holds the data of a database"_s);
     if (++m_entryCount > kEntriesMax || path.count('/') > kScanDepthMax)
         return refuseEntry(listed.path,
-            u"exceeds the limit of %1 files in %2 levels"_s.arg(kEntriesMax).arg(kScanDepthMax));
+            u"does not fit into the limit of %1 files for all paths, in %2 levels"_s
+                .arg(kEntriesMax)
+                .arg(kScanDepthMax));
     const Result<FileState> state = read(directory, name, path);
     if (!state)
         return fail(state.error());
@@ -146,7 +148,7 @@ Result<void> FileScanner::addEntry(
 Result<FileState> FileScanner::read(int directory, const QByteArray &name, const QByteArray &path)
 {
     struct stat status = {};
-    if (readAsPermitted(directory, name,
+    if (readAsPermitted(directory,
             [&] { return ::fstatat(directory, name.constData(), &status, AT_SYMLINK_NOFOLLOW); })
         != 0)
         return errno == ENOENT ? Result<FileState>() : fileFailure(path, "cannot be read");

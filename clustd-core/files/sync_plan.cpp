@@ -24,6 +24,15 @@ QString versionOf(const FileState &state)
                            .toBase64());
 }
 
+/// Returns how often a path has changed to @p version, or to any version if that is empty.
+int timesHad(const QList<std::pair<QString, int>> &versions, const QString &version = {})
+{
+    int total = 0;
+    for (const auto &[one, count] : versions)
+        total += version.isEmpty() || one == version ? count : 0;
+    return total;
+}
+
 /// A link is placed after what it may point to, and a file is deleted after what may have used it.
 enum class Stage { MakeRoom, Content, Links, Deletions };
 
@@ -40,17 +49,21 @@ Stage stageOf(const FileChange &change, const Manifest &source)
 
 } // namespace
 
-QStringList FileHistory::versionsOf(const QByteArray &path) const
+FileHistory::Versions FileHistory::versionsOf(const QByteArray &path) const
 {
     const auto found = m_versions.find(path);
-    return found != m_versions.end() ? found->second : QStringList{kAbsentVersion};
+    return found != m_versions.end() ? found->second : Versions{{kAbsentVersion, 1}};
 }
 
 void FileHistory::append(const QByteArray &path, const FileState &state)
 {
-    QStringList versions = versionsOf(path);
-    if (const QString version = versionOf(state); versions.last() != version)
-        versions += version;
+    Versions versions = versionsOf(path);
+    const QString version = versionOf(state);
+    if (versions.last().first == version)
+        return;
+    const int count = timesHad(versions, version) + 1;
+    versions.removeIf([&version](const auto &one) { return one.first == version; });
+    versions.emplace_back(version, count);
     // The first versions stay, because a new machine may have the package's original file.
     if (versions.size() > kVersionsMax)
         versions.removeAt(2);
@@ -70,42 +83,52 @@ void FileHistory::record(const std::vector<ScannedTree> &trees)
         }
     }
     if (m_versions.size() > kRememberedPathsMax)
-        std::erase_if(
-            m_versions, [](const auto &entry) { return entry.second.last() == kAbsentVersion; });
+        std::erase_if(m_versions,
+            [](const auto &entry) { return entry.second.last().first == kAbsentVersion; });
 }
 
 void FileHistory::adopt(const FileHistory &source, const Manifest &present)
 {
     for (const auto &[path, versions] : source.m_versions) {
-        const QStringList own = versionsOf(path);
-        if (versions.last() == versionOf(stateIn(present, path))
-            && (own.last() != versions.last() || own.size() <= versions.size()))
+        const Versions own = versionsOf(path);
+        const QString &current = versions.last().first;
+        if (current == versionOf(stateIn(present, path))
+            && (own.last().first != current || timesHad(own) <= timesHad(versions)))
             m_versions[path] = versions;
     }
 }
 
 bool FileHistory::isAheadOf(const FileHistory &source, const QByteArray &path) const
 {
-    const QStringList own = versionsOf(path);
-    const QStringList other = source.versionsOf(path);
+    const Versions own = versionsOf(path);
+    const Versions other = source.versionsOf(path);
+    const auto &[current, count] = own.last();
     // A deletion is a change, and so is a return from the source's version to an older one.
-    const bool mayHaveGoneBack = own.last() == kAbsentVersion || own.contains(other.last());
-    return other.count(own.last()) < (mayHaveGoneBack ? own.count(own.last()) : 1);
+    const bool mayHaveGoneBack = current == kAbsentVersion || timesHad(own, other.last().first) > 0;
+    return timesHad(other, current) < (mayHaveGoneBack ? count : 1);
 }
 
 QJsonObject FileHistory::toJson() const
 {
     QJsonObject json;
-    for (const auto &[path, versions] : m_versions)
-        json.insert(bytesToJson(path), versions.join(u' '));
+    for (const auto &[path, versions] : m_versions) {
+        QStringList words;
+        for (const auto &[version, count] : versions)
+            words += version + u':' + QString::number(count);
+        json.insert(bytesToJson(path), words.join(u' '));
+    }
     return json;
 }
 
 FileHistory FileHistory::fromJson(const QJsonObject &json)
 {
     FileHistory history;
-    for (auto entry = json.begin(); entry != json.end(); ++entry)
-        history.m_versions[entry.key().toLatin1()] = entry.value().toString().split(u' ');
+    for (auto entry = json.begin(); entry != json.end(); ++entry) {
+        const QStringList words = entry.value().toString().split(u' ');
+        for (const QString &word : words)
+            history.m_versions[entry.key().toLatin1()].emplace_back(
+                word.section(u':', 0, 0), word.section(u':', 1).toInt());
+    }
     return history;
 }
 
@@ -119,18 +142,20 @@ QString FileChange::action() const
 std::vector<FileChange> planChanges(
     const std::vector<config::ListedPath> &listed, const Manifest &source, const Manifest &target)
 {
+    std::vector<config::ListedPath> outermostFirst = listed;
+    std::ranges::sort(outermostFirst, {}, &config::ListedPath::path);
     Manifest all = source;
     all.insert(target.begin(), target.end());
     std::map<Stage, std::vector<FileChange>> stages;
     for (const auto &entry : all) {
         FileChange change{
             {}, entry.first, stateIn(target, entry.first), stateIn(source, entry.first)};
-        const auto tree = std::ranges::find_if(listed, [&](const config::ListedPath &one) {
+        const auto tree = std::ranges::find_if(outermostFirst, [&](const config::ListedPath &one) {
             return one.covers(change.path) && hasContent(source, one.path);
         });
         const bool mustStay
             = change.before.holdsExceptions && change.after.kind == FileState::Kind::Absent;
-        if (tree == listed.end() || mustStay || change.before == change.after)
+        if (tree == outermostFirst.end() || mustStay || change.before == change.after)
             continue;
         change.root = tree->path;
         stages[stageOf(change, source)].push_back(change);

@@ -7,7 +7,7 @@
 /// Decides what `clustd sync` changes on a machine. Thread: any; no I/O.
 namespace clustd::files {
 
-/// The versions that each path has had on one machine, oldest first. Every path begins as absent.
+/// The versions that each path has had on one machine. Every path begins as absent.
 class FileHistory
 {
 public:
@@ -24,10 +24,14 @@ public:
     friend bool operator==(const FileHistory &, const FileHistory &) = default;
 
 private:
-    [[nodiscard]] QStringList versionsOf(const QByteArray &path) const;
+    /// Each version once, with the number of times that the path has changed to it. The last is
+    /// current.
+    using Versions = QList<std::pair<QString, int>>;
+
+    [[nodiscard]] Versions versionsOf(const QByteArray &path) const;
     void append(const QByteArray &path, const FileState &state);
 
-    std::map<QByteArray, QStringList> m_versions;
+    std::map<QByteArray, Versions> m_versions;
 };
 
 struct FileChange

@@ -276,6 +276,14 @@ Result<QString> awaitAdmission(DaemonAccess &daemon, bool isListed)
     return admitted;
 }
 
+/// A new machine's files are often the latest, but rarely the right ones.
+void warnOfDifferentFiles(const config::Config &config, DaemonAccess &daemon)
+{
+    const std::optional<QString> master = daemon.status().value_or(control::ClusterStatus()).master;
+    for (const drivers::Finding &one : examineListedFiles(config, &daemon, master))
+        printNote(u"warning: %1; %2"_s.arg(one.what, forSelectedInstance(one.remedy)));
+}
+
 ExitCode finish(const config::Config &config, FirstStart &start, const JoinRequest &request,
     const Arguments &arguments)
 {
@@ -297,10 +305,8 @@ ExitCode finish(const config::Config &config, FirstStart &start, const JoinReque
     const QString id = QString::fromStdString(config.cluster.id.value());
     const QString next
         = start.startsClustd() && admitted->isEmpty() ? outlook(config, hasMaster) : QString();
-    if (start.startsClustd()) {
-        for (const drivers::Finding &one : examineListedFiles(config, &daemon))
-            printNote(u"warning: %1; %2"_s.arg(one.what, forSelectedInstance(one.remedy)));
-    }
+    if (start.startsClustd())
+        warnOfDifferentFiles(config, daemon);
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, true},
             {u"id"_s, id}, {u"file"_s, config.file}, {u"started"_s, start.startsClustd()}});

@@ -175,7 +175,7 @@ ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
                               u"see 'clustd status'"_s},
                 arguments);
     }
-    const SyncServices services{config, driversRunningOn(status->self, *status)};
+    SyncServices services{config, driversRunningOn(status->self, *status)};
     if (const Result<void> passed = services.runPreflight(); !passed)
         return report(passed.error(), arguments);
 
@@ -192,6 +192,7 @@ ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
         && !Questions(arguments).askYesOrNo(
             u"Change these files on %1?"_s.arg(names.join(u", "_s)), true))
         return ExitCode::Failed;
+    services.reportsRestarts = !names.isEmpty();
     const Result<QStringList> reloaded
         = activateSourceFiles(*source, services, pathsToReloadHere(*source, targets));
     if (!reloaded)

@@ -197,7 +197,8 @@ QList<drivers::Finding> suggestListedFiles(const config::Config &config)
     return findings;
 }
 
-QList<drivers::Finding> examineListedFiles(const config::Config &config, DaemonAccess *daemon)
+QList<drivers::Finding> examineListedFiles(
+    const config::Config &config, DaemonAccess *daemon, const std::optional<QString> &model)
 {
     QList<drivers::Finding> findings;
     const auto warn = [&findings](const QString &what, const QString &remedy) {
@@ -225,10 +226,11 @@ QList<drivers::Finding> examineListedFiles(const config::Config &config, DaemonA
     own.rows = files::digestsOf(trees, *key, own.rows);
     for (qsizetype i = 1; i < machines.size(); ++i) {
         const auto other = control::fromCbor<files::MachineDigests>(machines.at(i).toMap());
-        if (const auto differences = files::differencesBetween(other, own); !differences.empty()) {
+        if (const auto differences = files::differencesBetween(other, own);
+            !differences.empty() && (!model || model == other.machine)) {
             const Error advice
                 = files::describeDifferences(differences, other.machine, own.machine);
-            warn(advice.what, advice.remedy);
+            warn(advice.what, model ? u"run 'clustd sync --force' on "_s + *model : advice.remedy);
         }
     }
     return findings;

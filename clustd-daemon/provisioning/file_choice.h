@@ -19,7 +19,8 @@ namespace clustd::provisioning {
 
 /// Reads the listed files now, and warns of those that cannot be read or differ on another machine.
 /// @param daemon null if none is running
+/// @param model the machine whose files are known to be the right ones
 [[nodiscard]] QList<drivers::Finding> examineListedFiles(
-    const config::Config &config, DaemonAccess *daemon);
+    const config::Config &config, DaemonAccess *daemon, const std::optional<QString> &model = {});
 
 } // namespace clustd::provisioning

@@ -1,5 +1,7 @@
 #include "provisioning/sync_machine.h"
 
+#include "files/file_installer.h"
+
 #include <QFile>
 
 namespace clustd::provisioning {
@@ -20,6 +22,7 @@ Result<SyncMachine> SyncMachine::open(const config::Config &config)
         = key ? files::SyncStore::open(config.stateDir, kLockPatience) : fail(key.error());
     if (!store)
         return fail(store.error());
+    files::removeLeftovers(*store);
     std::vector<files::ScannedTree> trees = files::FileScanner().scan(config);
     const Result<files::Manifest> manifest = files::mergeTrees(trees);
     if (!manifest)

@@ -47,7 +47,7 @@ Result<QJsonObject> SyncReceiver::greet(const QJsonObject &request)
                 QString::fromStdString(m_config.cluster.id.value()))}};
 }
 
-QJsonObject SyncReceiver::plan(const QJsonObject &request)
+Result<QJsonObject> SyncReceiver::plan(const QJsonObject &request)
 {
     m_sourceHistory = files::FileHistory::fromJson(request[u"history"].toObject());
     const files::Manifest source = files::manifestFromJson(request[u"manifest"].toObject());
@@ -59,10 +59,12 @@ QJsonObject SyncReceiver::plan(const QJsonObject &request)
     }
     QJsonArray changes;
     for (const files::FileChange &change : m_changes) {
+        if (const Result<void> possible = files::checkChange(change); !possible)
+            return fail(possible.error());
         changes.append(QJsonArray{files::bytesToJson(change.path), change.action(),
             m_machine->history.isAheadOf(m_sourceHistory, change.path)});
     }
-    return {{u"ok"_s, true}, {u"changes"_s, changes}, {u"kept"_s, kept}};
+    return QJsonObject{{u"ok"_s, true}, {u"changes"_s, changes}, {u"kept"_s, kept}};
 }
 
 Result<QJsonObject> SyncReceiver::prepare() const
@@ -94,14 +96,21 @@ Result<QJsonObject> SyncReceiver::install(const QJsonObject &request)
     store.removeDirectory(SyncMachine::kTransferDirectory);
     if (!installed)
         return fail(restore(installed.error()));
+    // For a service without `preflight`, the reload is the only test.
+    const Result<QStringList> notes = services.reload(changed);
+    if (!notes) {
+        const Error restored = restore(notes.error());
+        static_cast<void>(
+            services.reload(changed)); // Another service may have taken the new files.
+        return fail(restored);
+    }
 
     for (const files::FileChange &change : m_changes)
         m_machine->manifest[change.path] = change.after;
     m_machine->history.adopt(m_sourceHistory, m_machine->manifest);
-    const Result<QStringList> notes
-        = andThen(store.saveHistory(m_machine->history), [&] { return services.reload(changed); });
-    if (const Result<void> ended = notes ? store.setUnfinishedBackups({}) : fail(notes.error());
-        !ended)
+    const Result<void> ended = andThen(
+        store.saveHistory(m_machine->history), [&] { return store.setUnfinishedBackups({}); });
+    if (!ended)
         return fail(ErrorCode::System, {}, u"the files are in place, but "_s + ended.error().text(),
             u"correct this, and run the command again"_s);
     return QJsonObject{

@@ -18,7 +18,7 @@ public:
 
 private:
     [[nodiscard]] Result<QJsonObject> greet(const QJsonObject &request);
-    [[nodiscard]] QJsonObject plan(const QJsonObject &request);
+    [[nodiscard]] Result<QJsonObject> plan(const QJsonObject &request);
     [[nodiscard]] Result<QJsonObject> prepare() const;
     [[nodiscard]] Result<QJsonObject> install(const QJsonObject &request);
     [[nodiscard]] Result<void> applyChanges() const;

@@ -117,7 +117,7 @@ Result<QStringList> SyncServices::reload(const QByteArrayList &changed) const
                           || shown->contains(u'=' + QFile::decodeName(path) + u' ');
                   });
         }
-        if (isRestartDue)
+        if (isRestartDue && reportsRestarts)
             notes
                 += u"%1 needs a restart, unless it has had one since the change"_s.arg(driver.name);
     }

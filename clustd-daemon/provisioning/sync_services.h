@@ -12,6 +12,7 @@ struct SyncServices
 {
     const config::Config &config;
     QStringList runningDrivers;
+    bool reportsRestarts = true; ///< False if it is not known whether anything has changed.
 
     /// Runs the `preflight` commands, except those that need a mount of the master. Errors:
     /// Refused.

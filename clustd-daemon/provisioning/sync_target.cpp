@@ -23,6 +23,20 @@ SyncTarget::SyncTarget(const SyncMachine &source, SshOptions ssh, const QString 
 {
 }
 
+Result<QJsonObject> SyncTarget::request(const QJsonObject &step)
+{
+    Result<QJsonObject> reply = m_ssh->sendRequest(step);
+    if (reply)
+        return reply;
+    Error error = reply.error();
+    error.where.clear(); // The report names the machine.
+    if (error.code == ErrorCode::System && step[u"step"] == u"hello"_s)
+        error.code = ErrorCode::Unreachable;
+    else if (error.code == ErrorCode::System && step[u"step"] == u"install"_s)
+        error.remedy = u"run the command again, because only some files may have been replaced"_s;
+    return fail(error);
+}
+
 Result<void> SyncTarget::connectAndVerify(bool isKnownToBeUp)
 {
     // ssh would wait minutes for a host that is down.
@@ -32,10 +46,7 @@ Result<void> SyncTarget::connectAndVerify(bool isKnownToBeUp)
     m_ssh = std::make_unique<SshCommand>(
         m_options, m_uri.host(), m_source.config.file, QStringList{u"sync"_s, u"--receive"_s});
     const QString nonce = QUuid::createUuid().toString();
-    const Result<QJsonObject> reply
-        = m_ssh->sendRequest({{u"step"_s, u"hello"_s}, {u"nonce"_s, nonce}});
-    if (!reply && reply.error().code == ErrorCode::System)
-        return fail(ErrorCode::Unreachable, {}, reply.error().what, reply.error().remedy);
+    const Result<QJsonObject> reply = request({{u"step"_s, u"hello"_s}, {u"nonce"_s, nonce}});
     if (!reply)
         return fail(reply.error());
     if ((*reply)[u"proof"] != m_source.proofFor(nonce, m_report.machine))
@@ -47,7 +58,7 @@ Result<void> SyncTarget::connectAndVerify(bool isKnownToBeUp)
 void SyncTarget::plan(bool isKnownToBeUp, bool overridesConflicts)
 {
     const Result<QJsonObject> reply = andThen(connectAndVerify(isKnownToBeUp), [this] {
-        return m_ssh->sendRequest(
+        return request(
             {{u"step"_s, u"plan"_s}, {u"manifest"_s, files::manifestToJson(m_source.manifest)},
                 {u"history"_s, m_source.history.toJson()}});
     });
@@ -87,7 +98,7 @@ Result<void> SyncTarget::stageContents() const
 Result<void> SyncTarget::sendContents()
 {
     const Result<QJsonObject> prepared = andThen(stageContents(), [this] {
-        return m_ssh->sendRequest({{u"step"_s, u"prepare"_s}});
+        return request({{u"step"_s, u"prepare"_s}});
     });
     if (!prepared)
         return fail(prepared.error());
@@ -115,7 +126,7 @@ void SyncTarget::install(const QStringList &runningDrivers)
     const Result<void> sent = m_report.changes.empty() ? Result<void>() : sendContents();
     m_source.store.removeDirectory(SyncMachine::kTransferDirectory);
     const Result<QJsonObject> reply = andThen(sent, [&] {
-        return m_ssh->sendRequest({{u"step"_s, u"install"_s},
+        return request({{u"step"_s, u"install"_s},
             {u"running"_s, QJsonArray::fromStringList(runningDrivers)}});
     });
     if (!reply) {

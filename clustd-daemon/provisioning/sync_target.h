@@ -39,6 +39,7 @@ public:
 
 private:
     [[nodiscard]] Result<void> connectAndVerify(bool isKnownToBeUp);
+    [[nodiscard]] Result<QJsonObject> request(const QJsonObject &step);
     [[nodiscard]] Result<void> stageContents() const;
     [[nodiscard]] Result<void> sendContents();
 

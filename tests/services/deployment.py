@@ -81,7 +81,8 @@ class Deployment:
             self.await_master(lambda _, state: len(self.members) == 1 or state["can_lose"])
             expected = self.members if self.variant.is_everywhere else [self.master]
             until(f"the service runs on {list(map(str, expected))} only", lambda: list(filter(self.processes, self.members)) == expected, PATIENCE)
-            check("a false alarm about a port", "port-not-listening" not in expect(self.master, "clustd events"))
+            events = expect(self.master, "clustd events")
+            check(f"a false alarm: {events}", not any(code in events for code in ("port-not-listening", "cannot-serve", "preflight-failed")))
         self.client.expect_service()
         check("only the master may have the virtual IP", self.address_holders() == [self.master])
 

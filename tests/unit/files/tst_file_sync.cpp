@@ -14,6 +14,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include <fcntl.h>
+
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
@@ -88,10 +90,11 @@ private Q_SLOTS:
 
     void refusesDangerousPaths()
     {
-        for (const char *path : {"/", "/etc/", "//etc/.", "/var", "/etc/nginx/..", "site",
-                 "/etc/*.conf", "/etc/shadow", "/etc/clustd/token", "/var/lib/postgresql/15",
-                 "/etc/systemd/system/clustd.service.d",
-                 "/etc/systemd/system/a.service.d/zz-clustd-start-gate.conf"})
+        for (const char *path :
+            {"/", "/etc/", "//etc/.", "/var", "/etc/nginx/..", "site", "/etc/*.conf", "/etc/shadow",
+                "/root/.ssh", "/etc/systemd/system/multi-user.target.wants", "/etc/clustd/token",
+                "/var/lib/postgresql/15", "/etc/systemd/system/clustd.service.d",
+                "/etc/systemd/system/a.service.d/zz-clustd-start-gate.conf"})
             QVERIFY2(load("['" + QByteArray(path) + "']").faultText().contains(u"files"), path);
         QVERIFY(load("/etc/nginx").config && load("none").config && load("[]").config);
         write(m_site / "data/PG_VERSION");
@@ -137,6 +140,7 @@ private Q_SLOTS:
         fs::rename(m_site / "inner", top / "elsewhere");
         fs::create_symlink(top / "elsewhere", m_site / "inner");
         QVERIFY(!applyChange(deletion, {}));
+        QVERIFY(!openEntry(AT_FDCWD, (m_site / "inner").c_str(), O_RDONLY).isOpen());
         QVERIFY(fs::exists(top / "elsewhere/file"));
 
         fs::rename(top / "app", top / "release");
@@ -190,6 +194,8 @@ private Q_SLOTS:
         QTest::addColumn<QString>("source");
         QTest::addColumn<QString>("target");
         QTest::addColumn<bool>("isConflict");
+        QTest::newRow("one more of many toggles")
+            << u"ab"_s.repeated(99) << u"ab"_s.repeated(99).append(u'a') << true;
         QTest::newRow("a new file") << "a"
                                     << "" << false;
         QTest::newRow("two missed updates") << "abc"
@@ -224,7 +230,7 @@ private Q_SLOTS:
     {
         const Result<SyncStore> store = SyncStore::open(m_folder->path(), {});
         write(store->path(u"history.json"_s).toStdString(),
-            R"({"paths": {"/f": "- 5RZsi/9s/qD2CIU0 -"}, "schema": 1})");
+            R"({"paths": {"/f": "5RZsi/9s/qD2CIU0:1 -:2"}, "schema": 1})");
         QVERIFY(store->history() == historyOf("a-"));
     }
 
