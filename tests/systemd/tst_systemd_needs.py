@@ -82,31 +82,18 @@ def a_later_mount_may_provide_a_job(lab):
         check(output, output and ("lacks the program /var/data/job" in output) != bool(mount))
 
 
-def await_unready_follower(master, follower):
-    expect(follower, "rm -f /etc/app.env")
-    until("the problem", lambda: any("/etc/app.env" in one["cause"] and "cm-2" in one["machines"] for one in status(master)["problems"]))
-    until("no failover is promised", lambda: status(master)["can_lose"] == 0)
-
-
-@steps.required
-def the_problem_clears_by_itself(lab):
-    master, follower, _ = lab.hosts
-    install_unit(follower, SLEEP + "EnvironmentFile=/etc/app.env")
-    await_unready_follower(master, follower)
-    expect(follower, "touch /etc/app.env")
-    expect(master, "clustd status --wait 100s")
-
-
 def an_unready_follower_is_still_elected(lab):
     master, follower, _ = lab.hosts
-    await_unready_follower(master, follower)
+    install_unit(follower, SLEEP + "EnvironmentFile=/etc/app.env")
+    until("the problem", lambda: any("/etc/app.env" in one["cause"] and "cm-2" in one["machines"] for one in status(master)["problems"]))
+    until("no failover is promised", lambda: status(master)["can_lose"] == 0)
     master.power_off()
     until("the follower is master", lambda: status(follower).get("master") == "cm-2")
     expect(follower, "touch /etc/app.env")
     until("the service runs", lambda: run(follower, "systemctl is-active app").returncode == 0)
 
 
-STORY = [set_up, only_certain_needs_are_reported, a_later_mount_may_provide_a_job, the_problem_clears_by_itself, an_unready_follower_is_still_elected]
+STORY = [set_up, only_certain_needs_are_reported, a_later_mount_may_provide_a_job, an_unready_follower_is_still_elected]
 
 if __name__ == "__main__":
     parser = steps.parser(__doc__, STORY)

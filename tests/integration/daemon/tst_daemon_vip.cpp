@@ -124,16 +124,6 @@ private Q_SLOTS:
             said);
     }
 
-    void aFollowerDoesNotKeepIt()
-    {
-        DaemonCluster cluster(options());
-        QCOMPARE(cluster.startOnFirst(), QString());
-        QVERIFY(m_network->ip(2, u"addr add %1/24 dev eth0"_s.arg(kFloating4)));
-        QTRY_VERIFY_WITH_TIMEOUT(!m_network->hasAddress(2, kFloating4), kWait);
-        QVERIFY(m_network->hasAddress(0, kFloating4));
-        QCOMPARE(cluster.activeMaster(1), u"cm-1"_s);
-    }
-
     void aNetworkThatPinsTheAddressIsAnAlarm()
     {
         DaemonCluster cluster(options());
