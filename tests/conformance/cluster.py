@@ -13,6 +13,7 @@ from rig.shell import expect, invite, run, status, until
 
 FAILOVER_WITHIN = 6  # Seconds. A busy host must not cause a failover.
 STATUS_INTERVAL = 2  # Seconds. Each query starts several programs.
+STATUS_TIMEOUT = 180  # Seconds. Preflight checks can be a minute apart, and Compose is slow on a busy host.
 
 
 class Cluster:
@@ -62,7 +63,7 @@ class Cluster:
         """Returns the first status of the host, or else of the master, that meets the condition."""
         host = host or self.master
         try:
-            return until(what, lambda: (seen := status(host)) and condition(seen) and seen, interval=STATUS_INTERVAL)
+            return until(what, lambda: (seen := status(host)) and condition(seen) and seen, patience=STATUS_TIMEOUT, interval=STATUS_INTERVAL)
         except Timeout as timeout:
             raise Timeout(f"{timeout}\n{run(host, 'clustd status').stdout}") from None
 
