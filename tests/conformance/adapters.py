@@ -275,12 +275,19 @@ class Postgresql(Adapter):
 class Pgbouncer(Adapter):
     type = "pgbouncer"
     init_options = Postgresql.init_options
-    keys = f"poolers: ['host={providers.ADDRESS} port=6432 user=app']"
+    console = f"host={providers.ADDRESS} port=6432 user=app"
+    keys = f"poolers: ['{console}'], preflight: [psql, '{console} dbname=pgbouncer', -wc, SHOW VERSION]"
+    prerequisite = "preflight"
     programs = ("pgbouncer",)
     has_postgresql = True
     is_routed = True
-    not_applicable = {"wrong_start": "the pooler runs outside the cluster, so a follower has nothing to start",
-                      "unready_follower": "a failover succeeds without this driver. A switchover needs it, but followers do not test their access"}
+    not_applicable = {"wrong_start": "the pooler runs outside the cluster, so a follower has nothing to start"}
+
+    def break_follower(self, host):
+        expect(host, f"ip route add unreachable {providers.ADDRESS}")
+
+    def repair_follower(self, host):
+        expect(host, f"ip route delete unreachable {providers.ADDRESS}")
 
     def start_servers(self, cluster):
         pooler = postgresql.start_pooler(cluster.directory, [], VIP, f"{postgresql.FOR_POOLERS}[databases]\npostgres = host={VIP} user=postgres\n")

@@ -210,6 +210,15 @@ public:
                 u"parameter %1: %2"_s.arg(faults.front().name, faults.front().what), details);
         if (answer->code == 0 || answer->code == kUnimplemented)
             return say(Health::Ok, u"%1 accepts the parameters"_s.arg(own.agent.name()), {});
+        // This is the message of check_binary in the agents' shell library.
+        if (const QString program = answer->lastLine.section(u"couldn't find command: "_s, 1);
+            !program.isEmpty()) {
+            QList<Finding> list
+                = say(Health::Fault, u"%1 lacks the program %2"_s.arg(own.agent.name(), program),
+                    u"install it on that machine"_s);
+            list.front().isMissingFile = true;
+            return list;
+        }
         // Some find fault with what works: nginx does with Debian's own configuration.
         return say(Health::Warning,
             u"%1 says: %2 (exit code %3)"_s.arg(own.agent.name(),
