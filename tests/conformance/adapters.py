@@ -275,7 +275,7 @@ class Postgresql(Adapter):
 class Pgbouncer(Adapter):
     type = "pgbouncer"
     init_options = Postgresql.init_options
-    console = f"host={providers.ADDRESS} port=6432 user=app"
+    console = "host=pooler port=6432 user=app"
     keys = f"poolers: ['{console}'], preflight: [psql, '{console} dbname=pgbouncer', -wc, SHOW VERSION]"
     prerequisite = "preflight"
     programs = ("pgbouncer",)
@@ -283,11 +283,15 @@ class Pgbouncer(Adapter):
     is_routed = True
     not_applicable = {"wrong_start": "the pooler runs outside the cluster, so a follower has nothing to start"}
 
+    def prepare(self, host):
+        super().prepare(host)
+        self.repair_follower(host)
+
     def break_follower(self, host):
-        expect(host, f"ip route add unreachable {providers.ADDRESS}")
+        expect(host, "sed -i /pooler/d /etc/hosts")
 
     def repair_follower(self, host):
-        expect(host, f"ip route delete unreachable {providers.ADDRESS}")
+        expect(host, f"echo {providers.ADDRESS} pooler >>/etc/hosts")
 
     def start_servers(self, cluster):
         pooler = postgresql.start_pooler(cluster.directory, [], VIP, f"{postgresql.FOR_POOLERS}[databases]\npostgres = host={VIP} user=postgres\n")
