@@ -37,11 +37,12 @@ SETUP_TIMEOUT = 180  # Seconds for a step that only prepares a host.
 
 # This stand-in passes its streams to the test, which runs the command on the other host.
 SSH = """#!/usr/bin/python3 -IS
-import signal, socket, sys
+import getopt, signal, socket, sys
 signal.signal(signal.SIGINT, signal.SIG_DFL)
 server = socket.socket(socket.AF_UNIX)
 server.connect("/exchange/ssh")
-socket.send_fds(server, [" ".join(sys.argv[-2:]).encode()], [0, 1, 2])
+_, host_and_command = getopt.getopt(sys.argv[1:], "46qTi:l:o:p:")
+socket.send_fds(server, [" ".join(host_and_command).encode()], [0, 1, 2])
 sys.exit(int(server.recv(16) or 255))
 """
 MOUNT_DISK = """

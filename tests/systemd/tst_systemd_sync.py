@@ -1,0 +1,259 @@
+#!/usr/bin/env python3
+"""Does `clustd sync` copy the listed files, and lose none to a stale source, a failed test, a kill or a full disk?
+
+    tst_systemd_sync.py --program build/dev/bin/clustd
+
+Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, no rsync, no strace).
+"""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+
+from rig import hosts, steps
+from rig.checks import check
+from rig.shell import TIMEOUT, expect, invite, run, until
+
+APP = "/etc/app"
+STORE = "/var/lib/clustd/sync"
+UNIT_FILE = "/etc/systemd/system/app.service"
+UNIT = """[Unit]
+DefaultDependencies=no
+[Service]
+EnvironmentFile=/etc/app.env
+ExecStart=/bin/sh /var/app.sh
+ExecReload=/bin/cp /etc/app/conf /var/loaded
+"""
+INSTALL = f"""mkdir {APP}; echo packaged >{APP}/conf; echo A=1 >/etc/app.env; echo exec sleep infinity >/var/app.sh
+systemctl daemon-reload"""
+PREFLIGHT = f"""    preflight: sh -c 'test ! -e {APP}/breaks-$(hostname)'\n"""
+SYNC = "clustd sync --yes"
+SYNC_PAIR = f"{SYNC} --without cm-3"
+# These wrappers of ssh pass rsync's connection through. The first kills its caller once that has sent a certain request.
+KILL_SENDER = """case $2 in rsync*) exec ssh "$@";; esac
+while read -r request; do
+    case $request in *'"step":"{step}"'*) kill -KILL $PPID;; esac
+    printf '%s\\n' "$request"
+done | ssh "$@"
+"""
+KILL_RECEIVER = """case $2 in rsync*) exec ssh "$@";; esac
+exec ssh $1 strace -o /var/trace -P {path} -e inject={call}:signal=KILL:when={count} "$2"
+"""
+
+
+def files_of(host):
+    """Returns the mode, the owners and the content or link target of everything below APP, by relative path."""
+    root, found = host.disk / APP[1:], {}
+    for path in root.rglob("*"):
+        stat = path.lstat()
+        content = os.readlink(path) if path.is_symlink() else path.read_bytes() if path.is_file() else None
+        found[str(path.relative_to(root))] = stat.st_mode, stat.st_uid, stat.st_gid, content
+    return found
+
+
+def check_files(wanted, *machines):
+    for host in machines:
+        difference = files_of(host).items() ^ wanted.items()
+        check(f"{host} differs in {difference}", not difference)
+
+
+def sync(host, options="", code=0):
+    """Returns the report's entries by machine."""
+    report = json.loads(expect(host, f"{SYNC} --json {options}", code))
+    check(f"{report}", report["ok"] == (code == 0) and report["dry_run"] == ("--dry-run" in options))
+    return {machine["id"]: machine for machine in report["machines"]}
+
+
+def init_finds_the_files_and_join_warns(lab):
+    first, second, third, witness = (lab.add_host() for _ in range(4))
+    for host in lab.hosts:
+        host.boot()
+    for host in first, second, third:
+        host.write(UNIT_FILE, UNIT)
+        host.set_up(INSTALL)
+    expect(first, f"clustd init --yes --service app --files {APP}", text="/var/app.sh")
+    config = first.read(hosts.CONFIG)
+    listed = next(line for line in config.splitlines() if line.startswith("    files:"))
+    check(listed, all(f"'{path}'" in listed for path in (UNIT_FILE, f"{UNIT_FILE}.d", "/etc/app.env", "/var/app.sh", APP)) and "/bin/" not in listed)
+    first.write(hosts.CONFIG, config.replace(listed, PREFLIGHT + listed))
+    expect(first, "clustd reload")
+    expect(second, f"echo own >{APP}/conf; {invite(first)}", text=f"differs from cm-1 in {APP}")
+    expect(third, invite(first))
+    expect(witness, f"{invite(first)} --witness")
+    expect(first, "clustd status --wait 100s && clustd switchover --if-needed --to cm-1")
+    expect(first, "clustd doctor | grep ^warning", text=f"differs from cm-2 in {APP}")
+
+
+@steps.required
+def a_new_machine_needs_force(lab):
+    first, second, *_ = lab.hosts
+    expect(first, SYNC, 1, f"cm-2: replace {APP}/conf (conflict)")
+    backup = sync(first, "--force")["cm-2"]["backup"]
+    check_files(files_of(first), second)
+    check("the backup has the previous file", second.read(f"{backup}{APP}/conf") == "own\n")
+    modes = expect(second, f"stat -c %U:%a {STORE} {backup} {backup}{APP}/conf").split()
+    check(f"only root reads the backup: {modes}", modes == ["root:700", "root:700", "root:600"])
+
+
+def a_dry_run_changes_nothing(lab):
+    first, second, third, _ = lab.hosts
+    before = files_of(second)
+    expect(first, f"rm -f /var/loaded; echo planned >{APP}/conf")
+    machines = sync(first, "--dry-run")
+    entry = {"ok": True, "reachable": True, "error": "", "backup": "", "notes": [],
+             "changes": [{"path": f"{APP}/conf", "action": "replace", "conflict": False}]}
+    check(f"{machines}", machines == {name: {"id": name, **entry} for name in ("cm-2", "cm-3")})
+    check_files(before, second, third)
+    check("nothing is reloaded", first.read("/var/loaded") is None)
+
+
+def names_links_modes_and_owners_are_copied(lab):
+    first, second, third, _ = lab.hosts
+    expect(first, f"mkdir -m 700 {APP}/odd; cd {APP}/odd; ln -s /etc/hosts link; ln -s nowhere dangling; chown -hR nobody: .")
+    for name in "a b", "--delete", "'\"\\", "$(id);*", "two\nlines", "ü", os.fsdecode(b"\xff"), "x" * 255:
+        first.write(f"{APP}/odd/{name}", ascii(name))
+    sync(first)
+    check_files(files_of(first), second, third)
+    expect(first, f"rm -r {APP}/odd")
+    backup = sync(first)["cm-2"]["backup"]
+    check_files(files_of(first), second, third)
+    check("a deleted file is kept", second.read(f"{backup}{APP}/odd/a b") == "'a b'")
+
+
+def exceptions_and_a_missing_source_delete_nothing(lab):
+    first, second, *_ = lab.hosts
+    second.write(f"{APP}/own.log", "")
+    expect(first, f"mv /var/app.sh /var/away; {SYNC} --force; mv /var/away /var/app.sh", text="/var/app.sh is missing")
+    expect(second, f"test -s /var/app.sh; rm {APP}/own.log")
+
+
+def a_stale_source_is_refused(lab):
+    first, second, third, _ = lab.hosts
+    expect(first, f"echo newest >{APP}/conf; touch -d 2001-01-01 {APP}/conf; {SYNC_PAIR}")
+    newest = files_of(first)
+    expect(third, f"touch {APP}/conf {APP}/unrelated; {SYNC}", 1, f"cm-1: replace {APP}/conf (conflict)")
+    check_files(newest, first, second)
+    sync(third, "--force")
+    check_files(files_of(third), first, second)
+
+
+def a_failed_preflight_restores_the_machine(lab):
+    first, second, third, _ = lab.hosts
+    before = files_of(second)
+    expect(first, f"echo untested >{APP}/conf; touch {APP}/breaks-cm-1; {SYNC}", 1, "preflight")
+    check_files(before, second, third)
+    expect(first, f"mv {APP}/breaks-cm-1 {APP}/breaks-cm-2; {SYNC}", 1, "the previous files were restored")
+    check_files(before, second)
+    check_files(files_of(first), third)
+    expect(first, f"rm {APP}/breaks-cm-2; {SYNC}")
+    check_files(files_of(first), second, third)
+
+
+def services_are_reloaded_but_not_restarted(lab):
+    master, second, third, _ = lab.hosts
+    process = expect(master, "systemctl show -P MainPID app")
+    expect(master, f"echo local >{APP}/conf; {SYNC}; grep local /var/loaded", text="cm-1: reloaded app")
+    second.write(f"{APP}/conf", "remote")
+    machines = sync(second)
+    check(f"{machines}", machines["cm-1"]["notes"] == ["reloaded app"] and not machines["cm-3"]["notes"] and master.read("/var/loaded") == "remote")
+    expect(second, f"echo A=2 >/etc/app.env; {SYNC}", text="cm-1: app needs a restart")
+    expect(second, f"echo Environment=B=1 >>{UNIT_FILE}; {SYNC}", text="cm-1: app needs a restart")
+    for host in master, second, third:
+        expect(host, f"test -f {UNIT_FILE}.d/*clustd-start-gate.conf; systemctl show -P Environment app", text="B=1")
+    check("the same process serves", expect(master, "systemctl show -P MainPID app") == process != "0")
+
+
+def interrupt_sync(source, target, wrapper, version):
+    """Changes three files, and copies them through this wrapper of ssh. Returns the exit code and how many have arrived."""
+    names = "one", "two", "three"
+    for name in names:
+        source.write(f"{APP}/{name}", version)
+    old, new = files_of(target), files_of(source)
+    source.write("/var/wrapper", wrapper)
+    code = run(source, f"{SYNC_PAIR} --ssh 'sh /var/wrapper' || exit $?").returncode
+    until("the receiver ends", lambda: all(session.poll() is not None for session in source.ssh_sessions))
+    present = files_of(target)
+    check(f"{version}: each file is old or new: {present}", all(present.get(name) in (old.get(name), new.get(name)) for name in old | new))
+    return code, sum(present.get(name) == new[name] for name in names)
+
+
+def a_killed_sender_loses_nothing(lab):
+    first, second, *_ = lab.hosts
+    for step in "plan", "prepare", "install":
+        result = interrupt_sync(first, second, KILL_SENDER.format(step=step), step)
+        check(f"{step}: {result}", result == (137, 3 if step == "install" else 0))
+        expect(first, SYNC_PAIR)
+        check_files(files_of(first), second)
+
+
+def a_killed_receiver_loses_nothing(lab):
+    master, second, *_ = lab.hosts
+    for path, call, count, arrived in (f"{STORE}/transfer/0", "read", 1, 0), (APP, "/^rename", 2, 1), (APP, "fsync", 3, 3):
+        expect(master, "rm -f /var/loaded")
+        result = interrupt_sync(second, master, KILL_RECEIVER.format(path=path, call=call, count=count), call)
+        check(f"{call}: {result}", result == (1, arrived) and "killed by SIGKILL" in master.read("/var/trace"))
+        expect(master, SYNC, 1, "was interrupted")
+        expect(second, SYNC_PAIR)
+        check_files(files_of(second), master)
+        check(f"{call}: the second run reloads the service", master.read("/var/loaded"))
+
+
+def a_full_disk_changes_nothing(lab):
+    first, second, *_ = lab.hosts
+    expect(first, f"mkdir {APP}/disk; echo small >{APP}/disk/file; {SYNC}")
+    before = files_of(second)
+    expect(first, f"echo large >{APP}/conf; head -c 2M /dev/zero >{APP}/disk/file")
+    for directory in STORE, f"{APP}/disk":
+        expect(second, f"mkdir -p /var/small; mount -t tmpfs -o size=1m,mode=700 small /var/small; flock {STORE} cp -a {directory}/. /var/small")
+        expect(second, f"mount --bind /var/small {directory}")
+        expect(first, SYNC_PAIR, 1, "No space left on device")
+        check("the old file is whole and alone", expect(second, f"cd {APP}/disk; ls -A; cat file") == "file\nsmall")
+        expect(second, f"umount --lazy {directory} /var/small")
+        check_files(before, second)
+    sync(first)
+    check_files(files_of(first), second)
+
+
+def two_senders_do_not_mix_their_files(lab):
+    first, second, third, _ = lab.hosts
+    for host in first, second:
+        expect(host, f"hostname | tee {APP}/certificate {APP}/key")
+    own = {host: files_of(host) for host in (first, second, third)}
+    for process in [host.start(SYNC, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) for host in (first, second)]:
+        output = process.communicate(timeout=TIMEOUT)[0]
+        check(output, process.returncode == 1 and ("(conflict)" in output or "another 'clustd sync'" in output))
+    for host in first, second:
+        check_files(own[host], host)
+    check("the third has the files of one machine", files_of(third) in own.values())
+    sync(first, "--force")
+    check_files(own[first], second, third)
+
+
+def an_unreachable_machine_stops_no_other(lab):
+    first, second, third, _ = lab.hosts
+    second.power_off()
+    first.write(f"{APP}/conf", "during the outage")
+    machines = sync(first, code=4)
+    check(f"{machines}", not machines["cm-2"]["reachable"] and not machines["cm-2"]["ok"] and machines["cm-3"]["ok"])
+    check_files(files_of(first), third)
+
+
+def the_witness_has_got_nothing(lab):
+    witness = lab.hosts[3]
+    expect(witness, SYNC, 1, "a witness neither sends nor receives")
+    expect(witness, f"for path in {APP} {UNIT_FILE} {STORE}; do test ! -e $path; done")
+
+
+STORY = [init_finds_the_files_and_join_warns, a_new_machine_needs_force, a_dry_run_changes_nothing, names_links_modes_and_owners_are_copied,
+         exceptions_and_a_missing_source_delete_nothing, a_stale_source_is_refused, a_failed_preflight_restores_the_machine,
+         services_are_reloaded_but_not_restarted, a_killed_sender_loses_nothing, a_killed_receiver_loses_nothing, a_full_disk_changes_nothing,
+         two_senders_do_not_mix_their_files, an_unreachable_machine_stops_no_other, the_witness_has_got_nothing]
+
+if __name__ == "__main__":
+    parser = steps.parser(__doc__, STORY)
+    parser.add_argument("--program", required=True)
+    options = parser.parse_args()
+    steps.skip_unless(shutil.which("rsync") and shutil.which("strace"), "rsync and strace")
+    sys.exit(hosts.play(STORY, options))
