@@ -79,7 +79,7 @@ def init_finds_the_files_and_join_warns(lab):
     check(listed, all(f"'{path}'" in listed for path in (UNIT_FILE, f"{UNIT_FILE}.d", "/etc/app.env", "/var/app.sh", APP)) and "/bin/" not in listed)
     first.write(hosts.CONFIG, config.replace(listed, PREFLIGHT + listed))
     expect(first, "clustd reload")
-    expect(second, f"echo own >{APP}/conf; {invite(first)}", text=f"differs from cm-1 in {APP}")
+    expect(second, f"echo own >{APP}/conf; {invite(first)}", text="run 'clustd sync --force' on cm-1")
     expect(third, invite(first))
     expect(witness, f"{invite(first)} --witness")
     expect(first, "clustd status --wait 100s && clustd switchover --if-needed --to cm-1")
@@ -116,10 +116,18 @@ def names_links_modes_and_owners_are_copied(lab):
         first.write(f"{APP}/odd/{name}", ascii(name))
     sync(first)
     check_files(files_of(first), second, third)
+    until("the daemons read root's files in a user's directory, and agree", lambda: APP not in run(first, "clustd doctor").stdout)
     expect(first, f"rm -r {APP}/odd")
     backup = sync(first)["cm-2"]["backup"]
     check_files(files_of(first), second, third)
     check("a deleted file is kept", second.read(f"{backup}{APP}/odd/a b") == "'a b'")
+
+
+def a_dry_run_finds_a_missing_owner(lab):
+    first = lab.hosts[0]
+    expect(first, f"echo shop:x:4321:4321::/:/bin/false >>/etc/passwd; install -o shop /dev/null {APP}/owned")
+    expect(first, f"{SYNC} --dry-run", 1, f"cm-2: {APP}/owned: belongs to the user shop")
+    expect(first, f"rm {APP}/owned")
 
 
 def exceptions_and_a_missing_source_delete_nothing(lab):
@@ -165,6 +173,15 @@ def services_are_reloaded_but_not_restarted(lab):
     check("the same process serves", expect(master, "systemctl show -P MainPID app") == process != "0")
 
 
+def a_failed_reload_restores_the_machine(lab):
+    master, second, *_ = lab.hosts
+    before = files_of(master)
+    expect(second, f"rm {APP}/conf; touch {APP}/other; {SYNC_PAIR}", 1, "the previous files were restored")
+    check_files(before, master)
+    sync(master, "--force")
+    check_files(before, second)
+
+
 def interrupt_sync(source, target, wrapper, version):
     """Changes three files, and copies them through this wrapper of ssh. Returns the exit code and how many have arrived."""
     names = "one", "two", "three"
@@ -198,6 +215,15 @@ def a_killed_receiver_loses_nothing(lab):
         expect(second, SYNC_PAIR)
         check_files(files_of(second), master)
         check(f"{call}: the second run reloads the service", master.read("/var/loaded"))
+
+
+def a_killed_change_of_type_leaves_nothing_behind(lab):
+    first, second, *_ = lab.hosts
+    expect(first, f"touch {APP}/site; {SYNC}; rm {APP}/site; mkdir {APP}/site")
+    first.write("/var/wrapper", KILL_RECEIVER.format(path=APP, call="fsync", count=1))
+    expect(first, f"{SYNC_PAIR} --ssh 'sh /var/wrapper'", 1, "only some files may have been replaced")
+    sync(first)
+    check_files(files_of(first), second)
 
 
 def a_full_disk_changes_nothing(lab):
@@ -240,6 +266,12 @@ def an_unreachable_machine_stops_no_other(lab):
     check_files(files_of(first), third)
 
 
+def an_outage_of_all_others_asks_for_no_restart(lab):
+    lab.hosts[1].power_off()
+    output = expect(lab.hosts[0], SYNC_PAIR, 4, "cm-1: reloaded app")
+    check(output, "restart" not in output)
+
+
 def the_witness_has_got_nothing(lab):
     witness = lab.hosts[3]
     expect(witness, SYNC, 1, "a witness neither sends nor receives")
@@ -247,9 +279,11 @@ def the_witness_has_got_nothing(lab):
 
 
 STORY = [init_finds_the_files_and_join_warns, a_new_machine_needs_force, a_dry_run_changes_nothing, names_links_modes_and_owners_are_copied,
-         exceptions_and_a_missing_source_delete_nothing, a_stale_source_is_refused, a_failed_preflight_restores_the_machine,
-         services_are_reloaded_but_not_restarted, a_killed_sender_loses_nothing, a_killed_receiver_loses_nothing, a_full_disk_changes_nothing,
-         two_senders_do_not_mix_their_files, an_unreachable_machine_stops_no_other, the_witness_has_got_nothing]
+         a_dry_run_finds_a_missing_owner, exceptions_and_a_missing_source_delete_nothing, a_stale_source_is_refused,
+         a_failed_preflight_restores_the_machine, services_are_reloaded_but_not_restarted, a_failed_reload_restores_the_machine,
+         a_killed_sender_loses_nothing, a_killed_receiver_loses_nothing, a_killed_change_of_type_leaves_nothing_behind, a_full_disk_changes_nothing,
+         two_senders_do_not_mix_their_files, an_unreachable_machine_stops_no_other, an_outage_of_all_others_asks_for_no_restart,
+         the_witness_has_got_nothing]
 
 if __name__ == "__main__":
     parser = steps.parser(__doc__, STORY)
