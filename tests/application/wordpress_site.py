@@ -1,11 +1,11 @@
 """The cluster of docs/TUTORIAL-WORDPRESS.md, with a certificate authority on the client, and the judges of its promises."""
 
 import itertools
-import json
 import pathlib
 import re
 import time
 
+import pebble
 import tutorial
 from reader import Reader, follow_page
 from rig import ROOT
@@ -16,20 +16,6 @@ from wordpress_client import NAME, VIP, Author
 
 CLIENT = "10.0.0.50"
 LOGIN, SHORT_LOGIN = re.compile(r"admin:\S+"), "admin:..."
-PEBBLE = {"listenAddress": f"{CLIENT}:14000", "managementListenAddress": f"{CLIENT}:15000", "certificate": "/root/acme.pem", "privateKey": "/root/acme.key",
-          "httpPort": 80, "tlsPort": 443}
-START_PEBBLE = f"""
-echo {VIP} {NAME} >>/etc/hosts
-openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pebble -addext subjectAltName=IP:{CLIENT} -keyout acme.key -out acme.pem
-echo '{json.dumps({"pebble": PEBBLE})}' >pebble.json
-systemd-run --unit=pebble -E PEBBLE_VA_NOSLEEP=1 -E PEBBLE_WFE_NONCEREJECT=0 -E PEBBLE_AUTHZREUSE=0 pebble -config /root/pebble.json
-curl -fs --retry 60 --retry-delay 1 --retry-connrefused --cacert acme.pem -o /etc/ssl/certs/ca-certificates.crt https://{CLIENT}:15000/roots/0
-"""
-PREPARE_MACHINE = f"""
-cp /exchange/acme.pem /etc/ssl/certs/ca-certificates.crt
-printf '\\nserver = https://{CLIENT}:14000/dir\\n' >>/etc/letsencrypt/cli.ini
-install -D -m 644 -t /var/lib/wordpress/wp-content/mu-plugins /exchange/probe.php
-"""
 RUN_JOB_CONSTANTLY = """
 install -o www-data /dev/null /exchange/job
 sed -i 's|^OnCalendar=.*|OnCalendar=*:*:*|; s|^AccuracySec=.*|AccuracySec=1ms|' /etc/systemd/system/wordpress-cron.timer
@@ -71,14 +57,13 @@ class Site:
 
     def follow_tutorial(self):
         on_each(self.lab.hosts, lambda host: host.boot())
-        self.client.set_up(START_PEBBLE)
+        pebble.start(self.client, self.machines, NAME, VIP)
         for host in self.machines:
-            host.box.write("exchange/acme.pem", self.client.read("/root/acme.pem"))
             host.box.write("exchange/probe.php", (ROOT / "tests/application/wordpress_probe.php").read_text())
-            host.set_up(PREPARE_MACHINE)
+            host.set_up("install -D -m 644 -t /var/lib/wordpress/wp-content/mu-plugins /exchange/probe.php")
         reader = WordPressReader(self.lab, {}, self.options.update)
         follow_page(tutorial.WORDPRESS, reader)
-        self.author = Author(self.client, reader.login, self.client.read("/etc/ssl/certs/ca-certificates.crt"))
+        self.author = Author(self.client, reader.login, self.client.read(pebble.TRUSTED))
 
     def running(self):
         return [host for host in self.machines if host.is_on]

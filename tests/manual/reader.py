@@ -18,6 +18,7 @@ PASSWORD = "change-me"
 NO_ANSWER = "no answer"
 # What differs from run to run. Either cm-2 or cm-3 may succeed cm-1.
 VARYING = (
+    (r"/sync/backup-\S+", "/sync/BACKUP"),
     (r"(\d{4}-\d\d-\d\d )?\d\d:\d\d:\d\d(\.\d+)?Z?", "TIME"),
     (r"\b\d+(\.\d+)? ?(ms|s|min)\b", "DURATION"),
     (r"\b\d+ MB behind", "N MB behind"),
@@ -147,8 +148,8 @@ def difference(shown, output):
     return "".join(difflib.unified_diff(shown.splitlines(True), output.splitlines(True), "the page", "the real output"))
 
 
-def follow_page(page, reader):
-    text, page_steps = tutorial.read(page)
+def follow_page(page, reader, end=None):
+    text, page_steps = tutorial.read(page, end)
     outputs = []
     is_outdated = False
     for step in page_steps:

@@ -36,6 +36,8 @@ ELSEWHERE = {
     "./dev bench": "bench_link",
     "./dev application wordpress --program $clustd --step master_loses_power --repeat 5": "tst_wordpress",
     "./dev application patroni": "tst_patroni",
+    "clustd sync": "tst_https",
+    "clustd sync --dry-run": "tst_https",
     "clustd -i db init --prefer cm-1 --postgresql 15/main": "tst_systemd_instances",
     "clustd -i web init --prefer cm-2 --service nginx --vip 10.0.0.100/24": "tst_systemd_instances",
     "clustd -i db init": "tst_systemd_instances",
@@ -86,7 +88,7 @@ ELSEWHERE = {
     "systemctl start nginx": "tst_systemd_gate",
     "systemctl disable --now clustd": "tst_systemd_gate",
     "systemctl reload": "tst_systemd_suspension",
-} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials or tst_wordpress")
+} | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials, tst_https or tst_wordpress")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}
 ELSEWHERE |= {command: "tst_postgresql_recipes" for command, where in PAGES.items() if where.startswith("docs/POSTGRESQL-REPLICAS.md")}
 # Run by hand, and why.
