@@ -62,6 +62,8 @@ ELSEWHERE = {
     "clustd pause --for 2h": "tst_postgresql_debian",
     "clustd pause --for 1h": "tst_postgresql_debian",
     "clustd reset-failed cm-2": "tst_daemon_ready",
+    "clustd reset-failed": "tst_systemd_preflight",
+    "clustd switchover --ignore-preflight": "tst_systemd_preflight",
     "clustd rebuild cm-3": "tst_postgresql_debian",
     "clustd rebuild ID": "tst_postgresql_commits",
     "clustd rebuild cm-1": "tst_postgresql_commits",
