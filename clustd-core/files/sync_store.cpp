@@ -88,7 +88,7 @@ Result<void> SyncStore::makeDirectory(const QString &name, qint64 bytes) const
     const QByteArray directory = QFile::encodeName(path(name));
     struct statvfs disk = {};
     if (::fstatvfs(m_lock.get(), &disk) == 0 && disk.f_blocks > 0
-        && qint64(disk.f_bfree * disk.f_frsize) < bytes + kDiskReserveBytes)
+        && qint64(disk.f_bfree) * qint64(disk.f_frsize) < bytes + kDiskReserveBytes)
         errno = ENOSPC;
     else if (::mkdir(directory.constData(), S_IRWXU) == 0)
         return {};

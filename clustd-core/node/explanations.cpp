@@ -174,6 +174,8 @@ QString Explanations::noHandOver(const std::string &why, const std::optional<Nod
         const PeerDetail &detail = peer->detail;
         if (isOfPreflight)
             return unable(*to, *peer) + overruling;
+        if (status.service.lastRun == election::LastRun::CannotStart && !status.eligible)
+            return unable(*to, *peer);
         if (!status.eligible && status.state == "follower") {
             for (const control::DriverRow &driver : detail.drivers) {
                 if (!driver.isUp() && driver.state != u"stopped")

@@ -61,8 +61,8 @@ QString MasterSuitability::doubt() const
         const auto *driver = findBy(m_self.config.drivers, &drivers::DriverConfig::name, row.name);
         if (driver != nullptr && driver->type->directsClients(driver->own) && row.healthy
             && row.state == u"stopped" && m_settings.current().failedStarts.contains(row.name))
-            return u"%1: its last start did not move the clients. To fix: give this machine "
-                   u"write access at the provider, and run 'clustd reset-failed %2'"_s.arg(
+            return u"%1: its last start did not move the clients. To fix: check the provider "
+                   u"and the write access of this machine, and run 'clustd reset-failed %2'"_s.arg(
                        row.name, m_self.id());
     }
     return m_portFault;

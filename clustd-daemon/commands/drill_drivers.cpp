@@ -39,7 +39,9 @@ QString awaitDriverStarts(ControlSession &session, const QString &id,
         trouble.clear();
         for (const control::DriverRow &row : master->drivers) {
             const auto *same = findBy(previous->drivers, &control::DriverRow::name, row.name);
-            if (same == nullptr || !same->isUp() || (row.isUp() && row.healthy))
+            // A `check` driver starts nothing, and --ignore-redundancy lets it fail.
+            if (row.type == u"check" || same == nullptr || !same->isUp()
+                || (row.isUp() && row.healthy))
                 continue;
             trouble = row.healthy ? u"%1 did not start on %2 in time"_s.arg(row.name, id)
                                   : u"%1 failed on %2: %3"_s.arg(row.name, id, row.detail);

@@ -191,7 +191,7 @@ QList<drivers::Finding> suggestListedFiles(const config::Config &config)
         if (!paths.isEmpty())
             findings += drivers::Finding{u"files"_s, drivers::Health::Warning,
                 u"%1: its files are not compared between the machines"_s.arg(driver.name),
-                u"add this line to the driver, or 'files: none' to keep it so: "_s
+                u"once all machines are fully upgraded, give the driver 'files: none' or this line: "_s
                     + filesYaml(paths).trimmed()};
     }
     return findings;

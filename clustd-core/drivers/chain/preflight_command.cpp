@@ -97,7 +97,8 @@ void PreflightCommand::run()
     m_probe = new ServiceProbe(this);
     m_probe->start(
         check, spec, config.timeouts.start, [this, probe = m_probe](const Outcome &outcome) {
-            probe->deleteLater();
+            // The probe still has to move a hung command out of clustd's unit.
+            QTimer::singleShot(std::chrono::seconds(1), probe, &QObject::deleteLater);
             if (probe == m_probe)
                 handleOutcome(outcome);
         });
@@ -111,10 +112,9 @@ void PreflightCommand::handleOutcome(const Outcome &outcome)
             << u"%1: preflight %2"_s.arg(m_driver.config().name, outcome.why)
                 + (outcome.output.isEmpty() ? QString() : u": "_s + outcome.output);
     const PreflightLauncher *launcher = launcherOf(m_driver);
-    if (outcome.isOk)
-        setFailureCount(0);
-    else if (launcher == nullptr || !launcher->isLaunchFailure(outcome))
-        setFailureCount(std::min(m_failureCount + 1, kCommandFailuresMin));
+    const bool hasFailed
+        = !outcome.isOk && (launcher == nullptr || !launcher->isLaunchFailure(outcome));
+    setFailureCount(hasFailed ? std::min(m_failureCount + 1, kCommandFailuresMin) : 0);
     const int divisor
         = m_failureCount < kCommandFailuresMin ? kPromptRunDivisor : kFailingRunDivisor;
     m_timer.start(timerSpan(m_failureCount == 0 ? m_interval : m_interval / divisor));

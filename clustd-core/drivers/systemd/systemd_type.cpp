@@ -150,7 +150,8 @@ public:
 
     [[nodiscard]] bool isLaunchFailure(const Outcome &failure) const override
     {
-        return failure.output.contains(u"Failed to ");
+        // If the unit still exists, the previous run hangs.
+        return failure.output.contains(u"Failed to ") && !failure.output.contains(u" already ");
     }
 
     [[nodiscard]] bool defersWork(const DriverConfig &driver) const override
