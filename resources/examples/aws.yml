@@ -19,7 +19,7 @@ drivers:
     start: 'aws ec2 associate-address --allocation-id "$ALLOCATION" --instance-id "$(cat /etc/clustd/instance-id)" --allow-reassociation'
     stop: 'true'                           # the next master takes over the address
     check: 'aws ec2 describe-addresses --allocation-ids "$ALLOCATION" --query "Addresses[0].InstanceId" --output text | grep -qxFf /etc/clustd/instance-id'
-    preflight: 'aws ec2 describe-addresses --allocation-ids "$ALLOCATION"'   # followers verify their access
+    preflight: 'aws ec2 describe-addresses --allocation-ids "$ALLOCATION" --query "Addresses[0].InstanceId" --output text'
     check_interval: 15s                    # 240 requests an hour
     timeouts: {check: 20s}
     retries: 0                             # a failed check runs start again, which repairs the association

@@ -486,6 +486,22 @@
         <translation>prüfen, ob die Replikate laufen und den Port der Datenbank auf %1 erreichen</translation>
     </message>
     <message>
+        <source>the driver %1 has not pointed clients to %2</source>
+        <translation>der Treiber %1 hat die Clients nicht zu %2 geleitet</translation>
+    </message>
+    <message>
+        <source>restore the access of %1 to the provider, or move the service with &apos;clustd switchover&apos;</source>
+        <translation>stellen Sie den Zugriff von %1 auf den Anbieter wieder her, oder verschieben Sie den Dienst mit &apos;clustd switchover&apos;</translation>
+    </message>
+    <message>
+        <source>the previous version of clustd still manages the service on %1</source>
+        <translation>auf %1 verwaltet noch die vorige Version von clustd den Dienst</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd switchover&apos; when convenient; %1 completes its upgrade a minute later</source>
+        <translation>führen Sie bei Gelegenheit &apos;clustd switchover&apos; aus; %1 schließt das Upgrade eine Minute später ab</translation>
+    </message>
+    <message>
         <source>the virtual IP %1 on %2 no longer answers</source>
         <translation>die virtuelle IP %1 auf %2 antwortet nicht mehr</translation>
     </message>

@@ -486,6 +486,22 @@
         <translation>检查副本是否在运行，以及能否访问 %1 上的数据库端口</translation>
     </message>
     <message>
+        <source>the driver %1 has not pointed clients to %2</source>
+        <translation>驱动 %1 尚未将客户端指向 %2</translation>
+    </message>
+    <message>
+        <source>restore the access of %1 to the provider, or move the service with &apos;clustd switchover&apos;</source>
+        <translation>恢复 %1 对服务商的访问，或使用 &apos;clustd switchover&apos; 迁移服务</translation>
+    </message>
+    <message>
+        <source>the previous version of clustd still manages the service on %1</source>
+        <translation>%1 上的服务仍由旧版本的 clustd 管理</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd switchover&apos; when convenient; %1 completes its upgrade a minute later</source>
+        <translation>请在方便时运行 &apos;clustd switchover&apos;；%1 将在一分钟后完成升级</translation>
+    </message>
+    <message>
         <source>the virtual IP %1 on %2 no longer answers</source>
         <translation>%2 上的虚拟 IP %1 不再响应</translation>
     </message>

@@ -150,7 +150,7 @@ private Q_SLOTS:
     {
         LastingFindings findings;
         QString confirmed;
-        for (const QChar round : u"xx-xxx--x---"_s) {
+        for (const QChar round : QStringView(u"xx-xxx--x---")) {
             findings.record(round == u'x' ? QStringList{u"x"_s} : QStringList());
             confirmed += findings.confirmed().value(0, u"-"_s);
         }
