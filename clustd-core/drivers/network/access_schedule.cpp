@@ -9,13 +9,13 @@ namespace {
 
 /// An API counts as down after this many failures in a row.
 constexpr int kUnavailableCountMin = 3;
-constexpr int kUnavailableRetryDivisor = 6;
+constexpr int kUnavailableRetryDivisor = 10;
 
 } // namespace
 
 Duration AccessSchedule::intervalFor(Duration masterInterval, int machineCount)
 {
-    return masterInterval * std::max(machineCount - 1, 2) / 2;
+    return masterInterval * std::max(machineCount - 1, 2) * 3 / 4;
 }
 
 bool AccessSchedule::isDue(const QByteArray &secretVersion, Instant now) const

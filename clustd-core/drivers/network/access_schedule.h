@@ -28,7 +28,7 @@ public:
     static constexpr std::chrono::minutes kRefusalBackOffMin{10};
     static constexpr std::chrono::minutes kRefusalBackOffMax{60};
 
-    /// Returns the interval at which all followers together ask twice as often as the master.
+    /// Returns the interval at which all followers together ask a third more often than the master.
     [[nodiscard]] static Duration intervalFor(Duration masterInterval, int machineCount);
 
     /// @param secretVersion any value that changes together with the secret

@@ -90,8 +90,8 @@ private Q_SLOTS:
 
     void moreFollowersSendNoMoreRequests()
     {
-        QVERIFY(AccessSchedule::intervalFor(30s, 3) == 30s);
-        QVERIFY(AccessSchedule::intervalFor(30s, 21) == 300s);
+        QVERIFY(AccessSchedule::intervalFor(30s, 3) == 45s);
+        QVERIFY(AccessSchedule::intervalFor(30s, 21) == 450s);
     }
 };
 
