@@ -25,4 +25,4 @@ drivers:
       field: reserved_ip.droplet.id
     retry_on: 422                          # the Droplet has a pending event
     move_timeout: 30s
-    look_every: 30s                        # 120 of the token's 5,000 requests an hour
+    look_every: 30s                        # three machines use 280 of the token's 5,000 requests an hour

@@ -28,4 +28,4 @@ drivers:
       field: floating_ip.server
     retry_on: [409, 423]                   # another action is running
     move_timeout: 30s
-    look_every: 30s                        # 120 of the project's 3,600 requests an hour
+    look_every: 30s                        # three machines use 280 of the project's 3,600 requests an hour

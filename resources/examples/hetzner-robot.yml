@@ -27,4 +27,4 @@ drivers:
       field: failover.active_server_ip
     retry_on: [403, 409]                   # 403 is the rate limit; 409 means locked or already routed
     move_timeout: 90s
-    look_every: 15m                        # 4 requests an hour
+    look_every: 15m                        # three machines send 10 requests an hour

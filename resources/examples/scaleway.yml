@@ -28,4 +28,4 @@ drivers:
       field: ip.server.id
     retry_on: 409
     move_timeout: 30s
-    look_every: 30s                        # 120 requests an hour
+    look_every: 30s                        # three machines send 280 requests an hour
