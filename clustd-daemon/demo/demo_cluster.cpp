@@ -6,11 +6,11 @@
 
 #include <QCoreApplication>
 #include <QFile>
-#include <QHostAddress>
-#include <QTcpServer>
 
+#include <netinet/in.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace clustd::daemon {
@@ -23,6 +23,24 @@ namespace {
 constexpr auto kDemoName = "demo";
 constexpr auto kFailoverWithin = 2s;
 constexpr int kStartMs = 5000;
+
+/// Binds @p socket to a free port without listening. A server with SO_REUSEADDR can still use the
+/// port, but the kernel does not give it to an outgoing connection while that server is down.
+Result<quint16> reservePort(Descriptor &socket)
+{
+    socket = Descriptor(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    auto *name = reinterpret_cast<sockaddr *>(&address);
+    socklen_t size = sizeof address;
+    const int on = 1;
+    if (::bind(socket.get(), name, size) != 0 || ::getsockname(socket.get(), name, &size) != 0
+        || ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0)
+        return fail(ErrorCode::System, u"127.0.0.1"_s, qt_error_string(),
+            u"the demo needs the loopback interface"_s);
+    return ntohs(address.sin_port);
+}
 
 } // namespace
 
@@ -42,15 +60,11 @@ DemoCluster::~DemoCluster()
 
 Result<void> DemoCluster::prepare()
 {
-    // Ports are found by binding them and let go at once: another program could take one before
-    // the daemon does, which is rare and loud.
-    std::vector<std::unique_ptr<QTcpServer>> servers;
     for (int i = 0; i <= 2 * kMachines; ++i) {
-        servers.push_back(std::make_unique<QTcpServer>());
-        if (!servers.back()->listen(QHostAddress::LocalHost))
-            return fail(ErrorCode::System, u"127.0.0.1"_s, servers.back()->errorString(),
-                u"the demo needs the loopback interface"_s);
-        m_ports.push_back(servers.back()->serverPort());
+        const Result<quint16> port = reservePort(m_reservations.emplace_back());
+        if (!port)
+            return fail(port.error());
+        m_ports.push_back(*port);
     }
     m_servicePort = m_ports.back();
     m_httpPorts.assign(m_ports.begin() + kMachines, m_ports.end() - 1);

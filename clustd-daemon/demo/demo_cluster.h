@@ -3,6 +3,7 @@
 #include "crypto/key_schedule.h"
 #include "demo/relays.h"
 #include "election/timing.h"
+#include "util/descriptor.h"
 #include "util/result.h"
 
 #include <QDir>
@@ -64,6 +65,7 @@ private:
     QDir m_folder;
     Relays m_cables;
     election::Timing m_timing;
+    std::vector<Descriptor> m_reservations; ///< One bound socket for each port of the machines.
     std::vector<quint16> m_ports;
     std::vector<quint16> m_httpPorts;
     std::vector<std::vector<quint16>> m_cablePorts; ///< [from][to]

@@ -3,8 +3,11 @@
 
 #include "demo/cluster_watch.h"
 #include "demo/demo_board.h"
+#include "demo/demo_cluster.h"
 #include "demo/service_runs.h"
 
+#include <QTcpServer>
+#include <QTcpSocket>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -88,6 +91,16 @@ class TestDemo : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void reservesThePortWhileTheServiceIsDown()
+    {
+        const QTemporaryDir directory;
+        DemoCluster cluster(directory.path());
+        QVERIFY(cluster.prepare());
+        QVERIFY(!QTcpSocket().bind(
+            QHostAddress::LocalHost, cluster.servicePort(), QTcpSocket::DontShareAddress));
+        QVERIFY(QTcpServer().listen(QHostAddress::LocalHost, cluster.servicePort()));
+    }
+
     void init() { QTest::failOnWarning(QRegularExpression(u".*"_s)); }
 
     void theMasterWearsTheCrown()
