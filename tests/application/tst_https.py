@@ -12,20 +12,16 @@ import contextlib
 import functools
 import json
 import os
-import pathlib
 import re
-import shutil
 import sys
-import tempfile
 
 import pebble
 import tutorial
 from reader import Reader, follow_page
-from rig import debian, debian_host, steps
+from rig import debian_host, steps
 from rig.checks import check
 from rig.hosts import Lab
-from rig.sandbox import skip_without_sandboxes
-from rig.shell import expect, run, status, until
+from rig.shell import await_master, expect, run, until
 
 PACKAGES = ["nginx", "certbot", "pebble", "openssh-server", "rsync", "sudo", "curl"]
 NAME, VIP = "www.example.com", "10.0.0.100"
@@ -70,11 +66,7 @@ class Site:
         return [host for host in self.machines if host.is_on]
 
     def master(self):
-        def serves(host):
-            state = status(host)
-            return state.get("active") and state["master"] == host.name
-
-        return until("a master serves", lambda: next(filter(serves, self.running()), None))
+        return await_master(self.running())
 
     def switch_over(self, target):
         command = f"clustd switchover --to {target.name}"
@@ -198,20 +190,13 @@ def main():
     parser.add_argument("--program", required=True, help="clustd")
     parser.add_argument("--update", action="store_true", help="write the real output into the page if that is out of date")
     options = parser.parse_args()
-    skip_without_sandboxes()
-    steps.skip_unless(debian.host_release() and shutil.which("mmdebstrap"), "Debian and mmdebstrap")
-    steps.exit_on_signals()
-    os.umask(0o022)
-    with tempfile.TemporaryDirectory(prefix="clustd-lab-") as directory:
-        root = pathlib.Path(directory) / "root"
-        debian.unpack_base(debian.host_release(), PACKAGES, root)
-        debian_host.install_clustd(options.program, root)
-        with contextlib.closing(Lab(pathlib.Path(directory), options.program, host_type=functools.partial(debian_host.DebianHost, root))) as lab:
-            site = Site(lab, options.update)
-            if code := steps.run(STORY, options, site, site.judge):
-                for host in lab.hosts:
-                    print(f"---- {host} ----\n{host.journal(30)}")
-            return code
+    with (debian_host.temporary_root(options.program, PACKAGES) as root,
+          contextlib.closing(Lab(root.parent, options.program, host_type=functools.partial(debian_host.DebianHost, root))) as lab):
+        site = Site(lab, options.update)
+        if code := steps.run(STORY, options, site, site.judge):
+            for host in lab.hosts:
+                print(f"---- {host} ----\n{host.journal(30)}")
+    return code
 
 
 if __name__ == "__main__":

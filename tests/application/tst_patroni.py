@@ -9,17 +9,14 @@ import contextlib
 import functools
 import json
 import os
-import pathlib
 import re
 import shutil
 import sys
-import tempfile
 
-from rig import ROOT, debian, debian_host, steps
+from rig import ROOT, debian_host, steps
 from rig.checks import check
 from rig.checks import run as run_here
 from rig.hosts import CONFIG, Lab
-from rig.sandbox import skip_without_sandboxes
 from rig.shell import expect, run, until
 
 PAGE = (ROOT / "docs/PATRONI.md").read_text()
@@ -192,19 +189,12 @@ def main():
     parser.add_argument("--program", required=True, help="clustd")
     parser.add_argument("--layout", action="append", choices=LAYOUTS, help="default: both")
     options = parser.parse_args()
-    skip_without_sandboxes()
-    steps.skip_unless(debian.host_release() and shutil.which("mmdebstrap"), "Debian and mmdebstrap")
-    steps.exit_on_signals()
-    os.umask(0o022)
-    with tempfile.TemporaryDirectory(prefix="clustd-lab-") as directory:
-        root = pathlib.Path(directory) / "root"
-        debian.unpack_base(debian.host_release(), PACKAGES, root)
-        debian_host.install_clustd(options.program, root)
+    with debian_host.temporary_root(options.program, PACKAGES) as root:
         run_here("chroot", root, "systemctl", "disable", "etcd", "patroni")
         version, = os.listdir(root / "usr/lib/postgresql")
         for parent in ("etc", "var/lib"):
             shutil.rmtree(root / parent / "postgresql" / version)
-        with contextlib.closing(Lab(pathlib.Path(directory), options.program, host_type=functools.partial(debian_host.DebianHost, root))) as lab:
+        with contextlib.closing(Lab(root.parent, options.program, host_type=functools.partial(debian_host.DebianHost, root))) as lab:
             for layout in options.layout or LAYOUTS:
                 print(f"layout: {layout}", flush=True)
                 if code := steps.run(STORY, options, Migration(lab, layout, version)):

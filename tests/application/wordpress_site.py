@@ -11,7 +11,7 @@ from reader import Reader, follow_page
 from rig import ROOT
 from rig.checks import check
 from rig.engine import on_each
-from rig.shell import expect, run, status, until
+from rig.shell import await_master, expect, run, until
 from wordpress_client import NAME, VIP, Author
 
 CLIENT = "10.0.0.50"
@@ -69,11 +69,7 @@ class Site:
         return [host for host in self.machines if host.is_on]
 
     def master(self):
-        def serves(host):
-            state = status(host)
-            return state.get("active") and state["master"] == host.name
-
-        return until("a master serves", lambda: next(filter(serves, self.running()), None))
+        return await_master(self.running())
 
     def followers(self):
         master = self.master()

@@ -1,12 +1,15 @@
 """Hosts of a Lab that boot a complete Debian, with unmodified units, journald and systemd-tmpfiles."""
 
+import contextlib
 import os
 import pathlib
 import shutil
+import tempfile
 
-from . import ROOT, debian
+from . import ROOT, debian, steps
 from .checks import run
 from .hosts import Host
+from .sandbox import skip_without_sandboxes
 
 PACKAGES = ["python3-minimal"]  # For the stand-in of ssh.
 FILES = {
@@ -24,6 +27,20 @@ def install_clustd(program, root):
         run("install", "-D", "-m", "644", ROOT / source, root / target)
     run("install", "-d", root / "etc/clustd")
     run("systemd-sysusers", f"--root={root}")
+
+
+@contextlib.contextmanager
+def temporary_root(program, packages):
+    """Yields a root with clustd and the packages, whose parent directory can hold a Lab. Skips the test where that is impossible."""
+    skip_without_sandboxes()
+    steps.skip_unless(debian.host_release() and shutil.which("mmdebstrap"), "Debian and mmdebstrap")
+    steps.exit_on_signals()
+    os.umask(0o022)
+    with tempfile.TemporaryDirectory(prefix="clustd-lab-") as directory:
+        root = pathlib.Path(directory) / "root"
+        debian.unpack_base(debian.host_release(), packages, root)
+        install_clustd(program, root)
+        yield root
 
 
 class DebianHost(Host):

@@ -27,5 +27,13 @@ def status(host):
     return json.loads(run(host, "clustd status --json").stdout or "{}")
 
 
+def await_master(hosts):
+    def serves(host):
+        state = status(host)
+        return state.get("active") and state["master"] == host.name
+
+    return until("a master serves", lambda: next(filter(serves, hosts), None))
+
+
 def invite(host, words="--new"):
     return json.loads(expect(host, f"clustd invite --json {words}"))["invitations"][0]["command"]
