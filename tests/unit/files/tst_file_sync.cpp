@@ -15,6 +15,7 @@
 #include <fstream>
 
 #include <fcntl.h>
+#include <sys/xattr.h>
 
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
@@ -148,6 +149,22 @@ private Q_SLOTS:
         QCOMPARE(scan().size(), 3U);
         fs::permissions(top, fs::perms::all);
         QVERIFY(!mergeTrees(trees()));
+    }
+
+    void refusesToCopyAFileWithAnAcl()
+    {
+        // This is the kernel's encoding of "user::rw-, user:1:r--, group::---, mask::r--,
+        // other::---".
+        const QByteArray acl
+            = QByteArray::fromHex("02000000 01000600ffffffff 0200040001000000 04000000ffffffff "
+                                  "10000400ffffffff 20000000ffffffff");
+        const QByteArray path((m_site / "index").c_str());
+        if (::setxattr(path.constData(), "system.posix_acl_access", acl.constData(),
+                std::size_t(acl.size()), 0)
+            != 0)
+            QSKIP("the temporary directory supports no ACLs");
+        const Result<void> copied = copyOut(m_site.c_str(), path, scan().at(path), path + ".copy");
+        QVERIFY(!copied && copied.error().what.contains(u"ACL"));
     }
 
     void anEditAfterThePlanIsKept()
