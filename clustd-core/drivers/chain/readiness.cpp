@@ -107,9 +107,10 @@ void Readiness::checkMount(const QString &path)
 {
     m_mountAnswer.forget();
     probeMount(m_mountProbe, {}, path, std::min(m_timeout / 2, kSlowMountDelayMax),
-        m_mountAnswer.whileOn([this](const MountState &state) {
+        m_mountAnswer.whileOn([this, path](const MountState &state) {
             m_why = state.error;
-            if (m_why.isEmpty())
+            // If the mount was removed meanwhile, the bare directory has answered the probe.
+            if (m_why.isEmpty() && isMountPoint(QFile::encodeName(path)))
                 next();
             else
                 m_look.start(kLookInterval);

@@ -17,6 +17,7 @@ clustd_test(NAME tst_machine_examination LABEL unit SOURCES tst_machine_examinat
 clustd_test(NAME tst_start_time LABEL unit SOURCES tst_start_time.cpp exec_fixture.h recording_driver.h LIBS clustd_drivers)
 clustd_test(NAME tst_start_needs LABEL unit SOURCES tst_start_needs.cpp driver_by_hand.h LIBS clustd_config)
 clustd_test(NAME tst_preflight LABEL unit SOURCES tst_preflight.cpp driver_by_hand.h LIBS clustd_config)
+clustd_test(NAME tst_mount_readiness LABEL unit SOURCES tst_mount_readiness.cpp LIBS clustd_drivers)
 add_subdirectory(checks)
 add_subdirectory(webhook)
 add_subdirectory(dns)
