@@ -46,7 +46,7 @@ struct Machine
 
 enum class ElectionMode {
     Quorum,
-    Etcd, ///< A register on etcd decides (E1 to E10 of docs/RULES.md)
+    Etcd, ///< A register on etcd decides (E1 to E11 of docs/RULES.md)
     Naive ///< Two machines without a witness; split brain is possible
 };
 

@@ -620,6 +620,16 @@ QList<AlarmText> electionAlarms()
             u"Run `clustd doctor` on {machine}, which queries each etcd member. Restore "
             u"etcd's quorum or the machine's connection to etcd, or correct the endpoints and "
             u"credentials under `cluster.etcd`."_s},
+        {u"etcd-changed"_s,
+            u"The machine was last used with another etcd, prefix or cluster name. Another machine "
+            u"may still be master there, so this one cannot become master."_s,
+            u"Undo the change, or make sure that no machine runs clustd with the previous "
+            u"settings and run `clustd adopt` on {machine}."_s},
+        {u"etcd-member-down"_s,
+            u"An etcd member does not answer the master, or has no contact with etcd's leader. The "
+            u"service stops if etcd loses its quorum."_s,
+            u"Start or reconnect that member. If it was removed, correct "
+            u"`cluster.etcd.endpoints`."_s},
         {u"etcd-full"_s,
             u"etcd's database has reached three quarters of its quota. A full etcd refuses "
             u"writes, and the cluster then has no master."_s,

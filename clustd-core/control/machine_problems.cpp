@@ -162,7 +162,8 @@ void ProblemFinder::addLostRedundancy()
         return;
     }
     if (m_status.canLose > 0 || m_status.election == u"naive" || m_status.hearsay
-        || !m_status.brokenLinks.empty() || !hasSpareVoter(m_status))
+        || !m_status.brokenLinks.empty() || !hasSpareVoter(m_status)
+        || findBy(m_status.alarms, &AlarmRow::code, u"etcd-member-down"))
         return;
     const QStringList starting
         = machinesWhere([](const NodeRow &node) { return node.state == u"starting"; });

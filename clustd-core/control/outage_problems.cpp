@@ -42,6 +42,13 @@ const NodeRow *findNewestWaitingMachine(const ClusterStatus &status)
     return newest;
 }
 
+const AlarmRow *findOwnAlarm(const ClusterStatus &status, QStringView code)
+{
+    const auto found = std::ranges::find_if(status.alarms,
+        [&](const AlarmRow &alarm) { return alarm.code == code && alarm.node == status.self; });
+    return found == status.alarms.end() ? nullptr : &*found;
+}
+
 /// Whether this machine lacks a quorum that the machines beyond its reach could have.
 bool mayOthersHaveMaster(const ClusterStatus &status)
 {
@@ -131,6 +138,16 @@ void ProblemFinder::addMissingMaster()
 {
     if (const NodeRow *waiting = findNewestWaitingMachine(m_status))
         return addWaitAfterShutdown(*waiting);
+    if (const AlarmRow *moved = findOwnAlarm(m_status, u"etcd-changed"))
+        return add(Level::Critical, u"no-candidate"_s, {moved->node},
+            tr("%1 has another etcd, prefix or cluster name than before").arg(moved->node),
+            tr("undo the change, or make sure that no machine runs clustd with the previous "
+               "settings and run 'clustd adopt' on %1")
+                .arg(moved->node));
+    if (findOwnAlarm(m_status, u"etcd-unreachable") != nullptr)
+        return add(Level::Critical, u"election-failed"_s, {m_status.self},
+            tr("%1 cannot write to etcd").arg(m_status.self),
+            tr("repair etcd as the alarm etcd-unreachable says"));
     QStringList obstacles;
     for (const NodeRow &node : m_status.nodes)
         obstacles << obstacleOf(node);

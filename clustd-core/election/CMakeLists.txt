@@ -7,7 +7,7 @@ set(election_sources
     incarnation_memory.cpp join_name_reservations.cpp kept_set.cpp known_master.cpp lag_tracker.cpp last_machine.cpp
     lease.cpp local_machine.cpp move_checker.cpp naive_election.cpp naive_rules.cpp nominee.cpp outbox.cpp
     peer_table.cpp pre_voter.cpp promise.cpp recovery.cpp register_access.cpp register_election.cpp
-    register_master.cpp register_rules.cpp released_incarnations.cpp replica_tracker.cpp restart_turns.cpp
+    register_master.cpp register_rules.cpp register_transition.cpp released_incarnations.cpp replica_tracker.cpp restart_turns.cpp
     set_change.cpp status_pace.cpp step_clock.cpp succession.cpp texts.cpp timing.cpp transition.cpp vote_record.cpp
     vote_tally.cpp voter_set.cpp voter_set_changer.cpp)
 add_library(clustd_election STATIC ${election_sources})

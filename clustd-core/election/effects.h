@@ -206,6 +206,7 @@ struct FormerIncarnationDead
 };
 
 /// V4: a person's word that these machines are gone for good and need not be asked.
+/// E11: the confirmation that no machine uses the previous register any more.
 struct Adopted
 {
     std::vector<NodeId> gone;
@@ -326,7 +327,8 @@ enum class ElectionAlarm {
     ForeignState,
     NaiveElection,
     NaiveMachines,
-    BothActive
+    BothActive,
+    RegisterChanged
 };
 /// How long TwoMasters is shown: the older one has stopped before anybody has seen the alarm.
 inline constexpr Duration kTwoMastersShown = std::chrono::minutes(1);

@@ -75,6 +75,7 @@ struct View
     bool isWriting = false; ///< A write is in flight, and messages wait for it
     bool isRecovering = false; ///< V4: no state file yet, or T4
     bool isMoving = false; ///< T4: others may hold the role by the former way of electing
+    bool needsConfirmation = false; ///< E11: the state belongs to another register.
     bool hasJustStarted = false; ///< V3: it votes for nobody yet
     bool isPaused = false;
     std::vector<NodeId> learners; ///< J3: this machine too, if it is one.
@@ -108,6 +109,7 @@ struct Options
     bool trace = false;
     std::string registerName = "the register"; ///< As people know it: "etcd"
     std::string registerKey; ///< T4: where in it this cluster's value is
+    std::string registerEndpoints; ///< E11: the configured addresses of its servers, sorted.
 };
 
 /// One machine's part in an election: ElectionEngine (quorum), RegisterElection or NaiveElection.

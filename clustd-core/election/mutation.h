@@ -144,6 +144,12 @@ enum class Mutation {
     RecoveryAwaitedForEver, ///< R12
     IgnoredLeftLying, ///< on_failure: ignore
     PauseUnheeded, ///< C4: what has stopped during a pause is started again
+    AnyRegisterIsOwn, ///< E11: a machine campaigns in whichever register answers
+    RestoreNeedsConfirmation, ///< E11: only the cluster ID identifies a register
+    AnyMasterConfirms, ///< E11: a master that has not moved confirms the move of others
+    LostTermUnpublished, ///< E9: a follower keeps silent when the register's term is lower
+    ReleaseKeepsOldTerm, ///< E9: a restored value is released with the term of the backup
+    NewcomerAwaitsNoTerms, ///< E9: a machine without state does not wait for the others' terms
     FailbackAtOnce,
     FailbackToUnhealthy,
     SilentGuardKeepsRole ///< G4

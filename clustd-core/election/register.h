@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 /// The one value that decides who is master where a register does (E1), and what is asked of it.
 /// A register is linearizable: an answer shows every write that had succeeded before the call.
@@ -18,6 +19,7 @@ struct MasterRecord
     bool isReleased = false; ///< Nothing of the holder is active any more
     std::optional<NodeId> successor; ///< Of a released one: who takes over next (E6)
     Duration promise{}; ///< T3: how long others wait for the next renewal; 0: it does not say
+    std::string movedFrom = {}; ///< E11: the elector that the holder has left with a confirmation.
 
     friend bool operator==(const MasterRecord &, const MasterRecord &) = default;
 };

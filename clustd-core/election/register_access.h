@@ -39,6 +39,11 @@ public:
 
     /// Nothing before the first answer.
     [[nodiscard]] const std::optional<RegisterState> &known() const { return m_known; }
+    /// The term of the known value, or 0 if there is none.
+    [[nodiscard]] Term term() const
+    {
+        return m_known && m_known->record ? m_known->record->term : Term{};
+    }
     /// E3: when the known value was first received.
     [[nodiscard]] Instant knownSince() const { return m_knownSince; }
     /// The register's last word, whatever it was; the start of this process before the first one.

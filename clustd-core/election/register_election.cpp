@@ -1,6 +1,5 @@
 #include "election/register_election.h"
 
-#include "election/kept_set.h"
 #include "election/mutation.h"
 #include "election/trace_text.h"
 #include "util/assert.h"
@@ -31,6 +30,7 @@ RegisterElection::RegisterElection(Options options, Instant start)
     , m_timing(options.timing)
     , m_registerName(std::move(options.registerName))
     , m_registerKey(std::move(options.registerKey))
+    , m_registerEndpoints(std::move(options.registerEndpoints))
     , m_machine(std::move(options.machine))
     , m_wanted(std::move(options.wanted))
     , m_isPaused(options.isPaused)
@@ -49,6 +49,10 @@ RegisterElection::RegisterElection(Options options, Instant start)
         m_set = options.stored->set;
         m_commitment = options.stored->commitment;
         m_promisedUntil = start + m_commitment.promise;
+    } else if (options.leftover) {
+        m_commitment.elector = options.leftover->elector;
+        m_commitment.endpoints = options.leftover->endpoints;
+        m_highestSaid = options.leftover->formerTerm;
     }
     if (options.resumed)
         goOn(*options.resumed);
@@ -61,17 +65,7 @@ Effects RegisterElection::step(const Event &event, Instant now)
     std::visit([this](const auto &what) { on(what); }, event);
     decide();
     publish();
-    // What a release before did not store can wait until nothing else does.
-    if (m_now >= m_settledAt && !m_gate.isWriting() && m_gate.durable()
-        && m_gate.durable()->commitment.elector != m_commitment.elector)
-        m_gate.touch();
-    if (m_gate.isTouched()) {
-        // A file that names nobody else does not mean that this machine may elect itself.
-        m_set
-            = keptSet(m_set, m_wanted.others.empty() ? WantedChanged{} : m_wanted, m_self.machine);
-        m_commitment.others = presentMachines();
-        m_effects.persist = m_gate.begin({m_term, m_votedFor, m_set, m_commitment});
-    }
+    storeState();
     m_effects.wakeAt = nextDeadline();
     remember();
     checkInvariants();
@@ -91,6 +85,9 @@ void RegisterElection::on(const Received &event)
                                                                 : nullptr;
     if (!peer)
         return;
+    if (peer->incarnation == Incarnation{}
+        && std::ranges::count(m_commitment.others, peer->id) == 0)
+        m_storePeersAt = std::min(m_storePeersAt, m_now + m_timing.promise);
     peer->incarnation = event.from.incarnation;
     peer->heardAt = m_now;
     peer->isEligible = status->eligible;
@@ -104,7 +101,7 @@ void RegisterElection::on(const Received &event)
         m_stillBound.push_back(event.from.machine);
     } else if (m_transition && !m_transition->isOver()) {
         m_transition->noteHere(event.from.machine);
-        considerTransition({});
+        considerTransition();
     }
 }
 
@@ -118,24 +115,34 @@ void RegisterElection::on(const PeerExpired &event)
 
 void RegisterElection::on(const RegisterSeen &event)
 {
-    const bool hadValue = m_register.known().has_value();
+    const std::optional<RegisterState> before = m_register.known();
+    const bool hadValue = before.has_value();
     const bool isNews = m_register.meet(event, m_now);
     const std::optional<MasterRecord> &record = event.state.record;
+    const bool isRenewal = isNews && record && !record->isReleased && before && before->record
+        && before->record->holder == record->holder;
     if (!event.store.empty())
-        considerTransition(event.store);
+        identifyRegister(event, isRenewal);
+    if (m_isForeign)
+        return;
+    // E9: the value may come from a backup, and only the others may know the newest term.
+    if (!hadValue && record && (m_term == Term{} || record->term < m_term)
+        && !mutated(Mutation::NewcomerAwaitsNoTerms))
+        m_awaitsTermsUntil = m_now + m_timing.promise + m_timing.failoverWithin;
+    else if (isNews && record && (!record->isReleased || record->successor))
+        m_awaitsTermsUntil = Instant::min();
+    followRegisterTerm();
     if (isNews && record) {
         // T4: it is renewed, so somebody is master by this register.
         if (hadValue && !record->isReleased && record->holder.machine != m_self.machine
             && m_transition && !m_transition->isOver()) {
             m_transition->end();
-            considerTransition({});
+            considerTransition();
         }
         m_alarms.compareTimes(m_self.machine, m_timing.promise, record->holder.machine,
             record->holder == m_self ? Duration::zero() : record->promise, m_term,
             m_effects.notices);
         m_seenPromise = m_heardPace.promiseAfter(record->holder, record->renewal, m_now, m_timing);
-        if (record->term > m_term)
-            setTerm(record->term, std::nullopt);
         if (hadValue && record->successor)
             m_calledUntil = m_now + m_timing.failoverWithin;
     }
@@ -159,55 +166,6 @@ void RegisterElection::on(const Persisted &event)
 {
     std::vector<Envelope> none;
     m_gate.finish(event.write, none);
-}
-
-void RegisterElection::considerTransition(const std::string &store)
-{
-    // One that is restored from a backup is another one; whoever was there goes on.
-    if (!store.empty())
-        m_elector = "etcd " + store + ' ' + m_registerKey;
-    if (!m_transition) {
-        m_transition.emplace(m_gate.durable(), m_elector, m_self.machine);
-        for (const NodeId &id : presentMachines()) {
-            if (std::find(m_stillBound.begin(), m_stillBound.end(), id) == m_stillBound.end())
-                m_transition->noteHere(id);
-        }
-    }
-    if (!m_transition->isOver()) {
-        m_alarms.raise(ElectionAlarm::Recovering, m_self.machine, m_term,
-            m_transition->text()
-                + " -> this machine cannot become master until they use the same method. If they "
-                  "are permanently lost, run 'clustd adopt'.",
-            m_effects.notices);
-        return;
-    }
-    m_alarms.clear(ElectionAlarm::Recovering, m_self.machine, m_term, m_effects.notices);
-    if (m_commitment.elector == m_elector)
-        return;
-    if (!m_commitment.elector.empty()) {
-        m_movedUntil = m_now + std::max(m_timing.promise, m_commitment.promise);
-        m_gate.touch();
-    }
-    m_commitment.elector = m_elector;
-    m_commitment.promise = {};
-}
-
-void RegisterElection::on(const Adopted &event)
-{
-    if (!m_transition)
-        return;
-    m_transition->giveUp(event.gone);
-    considerTransition({});
-}
-
-std::vector<NodeId> RegisterElection::presentMachines() const
-{
-    std::vector<NodeId> present;
-    for (const Peer &peer : m_peers.all()) {
-        if (peer.incarnation != Incarnation{})
-            present.push_back(peer.id);
-    }
-    return present;
 }
 
 void RegisterElection::on(const SelfChanged &event)
@@ -293,9 +251,16 @@ View RegisterElection::view(Instant now) const
         view.isMoving = view.isRecovering = !m_transition->isOver();
         view.waitingFor = m_transition->waitingFor();
     }
+    view.needsConfirmation = m_isForeign;
     view.isPaused = m_isPaused;
     view.alarms = m_alarms.all();
     return view;
+}
+
+void RegisterElection::followRegisterTerm()
+{
+    if (m_register.term() > m_term)
+        setTerm(m_register.term(), std::nullopt);
 }
 
 void RegisterElection::setTerm(Term term, std::optional<NodeIncarnation> votedFor)
@@ -329,7 +294,11 @@ void RegisterElection::publish()
     if (m_mandate)
         status.master = m_self.machine;
     status.paused = m_isPaused;
-    if (m_published && isSameStatus(*m_published, status))
+    // E9: a new term alone is worth a write only if the register has lost it.
+    const bool isTermLost = m_published && m_register.known()
+        && m_term > std::max(m_published->term, m_register.term())
+        && !mutated(Mutation::LostTermUnpublished);
+    if (m_published && isSameStatus(*m_published, status) && !isTermLost)
         return;
     m_published = status;
     m_effects.publish = std::move(status);

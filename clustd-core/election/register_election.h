@@ -27,13 +27,14 @@ struct RegisterMandate
     bool isReassertDue = false; ///< The register is reached again: announce the service anew
 };
 
-/// One machine of a fleet in which a register decides who is master (E1-E10 of docs/RULES.md):
+/// One machine of a fleet in which a register decides who is master (E1-E11 of docs/RULES.md):
 /// etcd, or whatever else keeps one value with compare-and-swap. It knows no servers: what it asks
 /// leaves as Effects::call, what it says of this machine as Effects::publish, and what others say
 /// of themselves comes as Received with a NodeStatus.
 ///
 /// By file: register_election.cpp time and events, register_rules.cpp who takes over and what is
-/// asked of the register, register_master.cpp the mandate.
+/// asked of the register, register_master.cpp the mandate, register_transition.cpp the change from
+/// another register or election mode.
 class RegisterElection final : public Election
 {
 public:
@@ -52,7 +53,6 @@ private:
     // Events: register_election.cpp
     void on(const Timeout &) { }
     void on(const PeerUp &) { }
-    void on(const Adopted &event); // T4. V4 is a rule of the quorum: the register forgets nothing.
     void on(const Received &event);
     void on(const PeerExpired &event);
     void on(const RegisterSeen &event);
@@ -85,8 +85,6 @@ private:
     [[nodiscard]] std::string standingRefusal(Instant now) const;
     [[nodiscard]] bool isReached(Instant now) const;
     [[nodiscard]] bool isDead(const NodeIncarnation &node) const;
-    /// T4: which register this is shows with its first answer.
-    void considerTransition(const std::string &store);
     /// E3, T3: how long a value holds that nobody renews.
     [[nodiscard]] Duration patience() const;
     /// E3: from when on somebody else than the holder may take over; kNever: not yet known.
@@ -120,10 +118,19 @@ private:
     void command(ServiceCommand::Kind kind, const std::string &reason);
     void goOn(const IncarnationMemory &memory);
 
+    // The change from another register or election mode: register_transition.cpp
+    void on(const Adopted &event);
+    /// @param isRenewal whether @p event shows that the known master has renewed its lease
+    void identifyRegister(const RegisterSeen &event, bool isRenewal);
+    [[nodiscard]] bool isOwnRegister(bool hasValue) const;
+    void confirmMove();
+    void considerTransition();
+    void storeState();
     [[nodiscard]] std::vector<NodeId> presentMachines() const;
 
     // Out: register_election.cpp
     void noteDead(const NodeIncarnation &node);
+    void followRegisterTerm();
     void setTerm(Term term, std::optional<NodeIncarnation> votedFor);
     void notice(EventKind kind, const NodeId &node, Term term, std::string text);
     [[nodiscard]] Standing standing() const
@@ -139,6 +146,7 @@ private:
     const Timing m_timing;
     const std::string m_registerName;
     const std::string m_registerKey;
+    const std::string m_registerEndpoints;
     std::string m_elector; ///< As in Commitment, once a register has answered
     SelfChanged m_machine;
     WantedChanged m_wanted;
@@ -176,6 +184,10 @@ private:
     /// T4: its promise as a voter may hold until then, and be longer than any that the others know.
     Instant m_promisedUntil = Instant::min();
     std::vector<NodeId> m_stillBound; ///< Those that say the same of themselves
+    bool m_isForeign = false; ///< E11: the state belongs to another register than `m_elector`.
+    std::string m_movedFrom; ///< See MasterRecord::movedFrom.
+    Instant m_storePeersAt = kNever; ///< T4: set while a machine is missing in the stored list.
+    Instant m_awaitsTermsUntil = Instant::min(); ///< E9
     HeartbeatPace m_heardPace;
     Duration m_seenPromise{}; ///< T3: where the record names none
     AlarmBoard m_alarms;

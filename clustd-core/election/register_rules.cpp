@@ -30,6 +30,8 @@ std::string RegisterElection::ownRefusal() const
         return "maintenance";
     if (m_machine.unhealthy)
         return "unhealthy";
+    if (m_isForeign)
+        return "its state belongs to another etcd, prefix or cluster name";
     if (m_transition && !m_transition->isOver())
         return m_transition->text();
     return m_machine.barred;
@@ -65,12 +67,13 @@ Instant RegisterElection::freeAt() const
     if (!m_register.known() || isReleaseDue())
         return kNever;
     const std::optional<MasterRecord> &record = m_register.known()->record;
+    const Instant earliest = std::max(m_movedUntil, m_awaitsTermsUntil);
     if (record && (record->isReleased || isDead(record->holder)))
-        return m_movedUntil;
+        return earliest;
     const bool isMutated = record && mutated(Mutation::PatienceFromTakeOver);
     const Duration patience
         = mutated(Mutation::PromiseShorterThanLease) ? m_timing.lease / 2 : this->patience();
-    return std::max(m_movedUntil, (isMutated ? m_masterSince : m_register.knownSince()) + patience);
+    return std::max(earliest, (isMutated ? m_masterSince : m_register.knownSince()) + patience);
 }
 
 bool RegisterElection::mayStand() const
@@ -138,7 +141,8 @@ void RegisterElection::considerCall()
     } else if (m_mandate) {
         if (m_now < renewAt())
             return;
-        m_effects.call = m_register.write({m_self, m_mandate->token, 0, false, {}}, m_now);
+        m_effects.call
+            = m_register.write({m_self, m_mandate->token, 0, false, {}, {}, m_movedFrom}, m_now);
         if (mutated(Mutation::UnansweredWriteCounts))
             renewLease(m_now);
     } else if (isReleaseDue()) {
@@ -164,7 +168,7 @@ void RegisterElection::takeOver()
 
 bool RegisterElection::isReleaseDue() const
 {
-    if (m_mandate || !m_register.known() || !m_register.known()->record)
+    if (m_mandate || m_isForeign || !m_register.known() || !m_register.known()->record)
         return false;
     const MasterRecord &record = *m_register.known()->record;
     return !record.isReleased && record.holder.machine == m_self.machine
@@ -174,7 +178,10 @@ bool RegisterElection::isReleaseDue() const
 void RegisterElection::release()
 {
     const MasterRecord &record = *m_register.known()->record;
-    m_effects.call = m_register.write({record.holder, record.term, 0, true, m_successor}, m_now);
+    // E9: others take a released value over at once, so it must not keep the term of a backup.
+    const Term term
+        = mutated(Mutation::ReleaseKeepsOldTerm) ? record.term : std::max(record.term, m_term);
+    m_effects.call = m_register.write({record.holder, term, 0, true, m_successor}, m_now);
     // What is found from now on may be void in the next moment.
     m_writesBefore = m_register.lastWrite();
 }

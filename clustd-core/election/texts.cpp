@@ -65,6 +65,8 @@ const char *toText(HandOverReason reason)
 const char *toText(ElectionAlarm alarm)
 {
     switch (alarm) {
+    case ElectionAlarm::RegisterChanged:
+        return "etcd-changed";
     case ElectionAlarm::Recovering:
         return "recovering";
     case ElectionAlarm::VoterSetMismatch:

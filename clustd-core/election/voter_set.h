@@ -168,6 +168,8 @@ struct Commitment
     /// J3: DataRules::dataDirectoryHash when the machine was last no learner; 0 if unknown.
     std::uint64_t dataDirectoryHash = 0;
     DataPosition issuedFloor = {}; ///< D12: the last floor that this machine set as master.
+    std::string endpoints = {}; ///< E11: where the elector's servers were; empty if unknown.
+    Term formerTerm = {}; ///< E11: the term of a state file that was set aside.
 
     friend bool operator==(const Commitment &, const Commitment &) = default;
 };

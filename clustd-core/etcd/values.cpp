@@ -67,6 +67,8 @@ QByteArray encode(const election::MasterRecord &record)
         object[u"successor"] = text(record.successor->value());
     if (record.promise > Duration::zero())
         object[u"promise_us"] = number(std::uint64_t(record.promise / 1us));
+    if (!record.movedFrom.empty())
+        object[u"moved_from"] = text(record.movedFrom);
     return QJsonDocument(object).toJson(QJsonDocument::Compact);
 }
 
@@ -80,6 +82,7 @@ election::MasterRecord decodeRecord(const QByteArray &value)
     record.isReleased = object[u"released"].toBool();
     if (object[u"successor"].isString())
         record.successor = idOf(object[u"successor"]);
+    record.movedFrom = object[u"moved_from"].toString().toStdString();
     // Left out by machines of an earlier release
     record.promise = std::min<Duration>(
         std::chrono::microseconds(positiveOf(object[u"promise_us"])), election::kPromiseMax);

@@ -20,7 +20,7 @@ struct Presence
 {
     election::NodeIncarnation node;
     election::NodeStatus status;
-    QJsonObject detail = QJsonObject(); ///< For people; the register does not look into it
+    QJsonObject detail = QJsonObject(); ///< For people; the election does not look into it
 };
 [[nodiscard]] QByteArray encode(const Presence &presence);
 /// Nothing if it is not of that shape.

@@ -51,6 +51,11 @@ std::unique_ptr<election::Election> createElection(
     options.registerName = "etcd";
     options.registerKey
         = (self.config.cluster.etcd.prefix + u'/' + self.config.cluster.name).toStdString();
+    QStringList endpoints;
+    for (const QUrl &endpoint : self.config.cluster.etcd.endpoints)
+        endpoints << endpoint.authority();
+    endpoints.sort();
+    options.registerEndpoints = endpoints.join(u',').toStdString();
     options.machine
         = mastership::MastershipPolicy(mastershipPolicyOptions(self, parts.suitability)).self();
     options.random = Random(QRandomGenerator::system()->generate64());

@@ -364,6 +364,13 @@ void RoleRequests::handleDeclareMachinesLost(
 {
     const QString self = m_collaborators.self.id();
     const election::View view = m_collaborators.election.view();
+    if (view.needsConfirmation && ids.isEmpty()) {
+        m_collaborators.events.record(EventKind::Alarm,
+            {{u"code"_s, u"adopted"_s}, {u"by"_s, asker},
+                {u"text"_s, u"an operator confirmed the new etcd, prefix or cluster name"_s}});
+        m_collaborators.election.feed(election::Adopted{});
+        return reply(QCborMap{{u"gone"_s, QCborArray()}});
+    }
     if (!view.isRecovering)
         return refuse(reply, u"refused"_s,
             u"this machine has its state file and is not waiting for any machine; there is nothing "

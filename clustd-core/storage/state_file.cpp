@@ -198,6 +198,11 @@ QByteArray formatCommitment(const election::Commitment &commitment)
             + '\n';
     if (commitment.issuedFloor != election::DataPosition{})
         text += "issued_floor " + positionText(commitment.issuedFloor) + '\n';
+    if (!commitment.endpoints.empty())
+        text += "endpoints " + QByteArray::fromStdString(commitment.endpoints) + '\n';
+    if (commitment.formerTerm != Term{})
+        text += "former_term " + QByteArray::number(qulonglong(commitment.formerTerm.value()))
+            + '\n';
     return text;
 }
 
@@ -212,6 +217,10 @@ election::Commitment parseCommitment(const QByteArray &text)
                 std::min<std::uint64_t>(number(value).value_or(0), kMost));
         else if (line.startsWith("elector "))
             commitment.elector = value.toStdString();
+        else if (line.startsWith("endpoints "))
+            commitment.endpoints = value.toStdString();
+        else if (line.startsWith("former_term "))
+            commitment.formerTerm = Term{number(value).value_or(0)};
         else if (line.startsWith("other ") && isName(value))
             commitment.others.push_back(NodeId{value.toStdString()});
         else if (line == "learner")

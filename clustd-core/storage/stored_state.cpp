@@ -17,14 +17,21 @@ Result<election::DurableState> restoreState(
 }
 
 std::optional<election::Commitment> commitmentAfterForeignVote(
-    const QByteArray &vote, const StateOwner &owner)
+    const StateFiles &files, const StateOwner &owner)
 {
-    const std::optional<StateOwner> writer = ownerOf(vote);
-    if (!writer || writer->cluster != owner.cluster
-        || !parseState(*writer, vote)->set->contains(owner.machine))
+    const std::optional<StateOwner> writer = ownerOf(files.vote);
+    if (!writer)
         return std::nullopt;
+    const election::DurableState state = *parseState(*writer, files.vote);
+    const election::Commitment former = parseCommitment(files.commitment);
     election::Commitment commitment;
-    commitment.hasLeft = true;
+    commitment.hasLeft = writer->cluster == owner.cluster && state.set->contains(owner.machine);
+    if (!commitment.hasLeft && former.elector.empty())
+        return std::nullopt;
+    commitment.isLearner = true; // J3: this commitment says nothing about the machine's data.
+    commitment.elector = former.elector;
+    commitment.endpoints = former.endpoints;
+    commitment.formerTerm = state.term;
     return commitment;
 }
 

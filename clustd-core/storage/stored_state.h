@@ -21,10 +21,11 @@ struct StateFiles
 [[nodiscard]] Result<election::DurableState> restoreState(
     const StateFiles &files, const StateOwner &owner, const MachineNames &names);
 
-/// Returns the commitment with which @p owner starts after setting another machine's @p vote aside.
+/// Returns the commitment with which @p owner starts after setting another machine's vote aside.
 /// If the vote shows that @p owner is the name of a voter in the same cluster, that cluster may
-/// still be running. The commitment then forbids a first start (T5). Otherwise there is none.
+/// still be running. The commitment then forbids a first start (T5). It also keeps the
+/// previous elector and term, because a renamed cluster may still have a master there (E11).
 [[nodiscard]] std::optional<election::Commitment> commitmentAfterForeignVote(
-    const QByteArray &vote, const StateOwner &owner);
+    const StateFiles &files, const StateOwner &owner);
 
 } // namespace clustd::storage

@@ -240,7 +240,8 @@ bool VoteStore::setStrangerAside() const
     const QByteArray bytes
         = file ? readAll(*file, m_directory, kFileBytesMax).value_or(QByteArray()) : QByteArray();
     const std::optional<StateOwner> owner = ownerOf(bytes);
-    if (!owner || *owner == m_owner || !moveVoteAside(commitmentAfterForeignVote(bytes, m_owner)))
+    if (!owner || *owner == m_owner
+        || !moveVoteAside(commitmentAfterForeignVote({bytes, m_commitment, {}}, m_owner)))
         return false;
     qCWarning(lcCluster).noquote()
         << u"the state file in %1 belongs to machine '%2' in cluster '%3' -> moved to %4; this "

@@ -6,6 +6,7 @@
 #include <QCborArray>
 #include <QTextStream>
 
+#include <algorithm>
 #include <cstdio>
 
 #include <unistd.h>
@@ -15,9 +16,44 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-bool isConfirmed()
+struct AdoptionTexts
 {
-    printOut(u"Type 'yes' if all of these machines are permanently off: "_s);
+    QString consequences;
+    QString condition; ///< What the user confirms.
+    QString result;
+};
+
+AdoptionTexts textsForNewRegister(const QString &self)
+{
+    return {u"%1 was last used with another etcd, prefix or cluster name. If a machine still runs "
+            u"with the previous settings, two masters will be active at the same time."_s.arg(self),
+        u"no machine runs clustd with the previous settings"_s,
+        u"%1 uses the new settings; the other machines follow when it is master"_s.arg(self)};
+}
+
+AdoptionTexts textsForLostMachines(const QString &self, const QStringList &ids)
+{
+    const QString condition = u"all of these machines are permanently off"_s;
+    if (ids.contains(self))
+        return {u"%1 replaces the only voter, or it has left a cluster before. It cannot tell "
+                u"whether the previous voters are dead or only partitioned.\nIf you confirm that "
+                u"they are gone for good, it continues without them. If one of them is still "
+                u"running, two masters may be active at the same time.\nA replacement's own data "
+                u"never count: a database continues from a replica, and writes that only the "
+                u"previous voter had are lost."_s.arg(self),
+            condition, u"%1 continues without the previous voters"_s.arg(self)};
+    const QString names = printable(ids.join(u", "_s));
+    return {u"%1 has lost its state file and is waiting for an answer from: %2.\nIf you confirm "
+            u"that these machines are gone for good, it continues without them. If one of them is "
+            u"still running, even cut off from here, two masters may be active at the same "
+            u"time."_s.arg(self, names),
+        condition, u"%1 continues without %2"_s.arg(self, names)};
+}
+
+bool isConfirmed(const AdoptionTexts &texts)
+{
+    printError(texts.consequences);
+    printOut(u"Type 'yes' if %1: "_s.arg(texts.condition));
     QTextStream input(stdin);
     return input.readLine().trimmed() == u"yes";
 }
@@ -39,7 +75,10 @@ ExitCode executeAdopt(const Arguments &arguments)
     for (const QString &one : status->waitingFor)
         (one.contains(u"://") ? strangers : awaited).append(one);
     const QStringList ids = arguments.positional().isEmpty() ? awaited : arguments.positional();
-    if (ids.isEmpty()) {
+    const bool hasMoved = std::ranges::any_of(status->alarms, [&](const control::AlarmRow &alarm) {
+        return alarm.code == u"etcd-changed" && alarm.node == status->self;
+    });
+    if (ids.isEmpty() && !hasMoved) {
         const QString why = strangers.isEmpty()
             ? u"%1 is not waiting for any machine; there is nothing to adopt"_s.arg(status->self)
             : u"%1 has never seen %2, so they cannot be adopted by name; remove machines that will "
@@ -48,26 +87,14 @@ ExitCode executeAdopt(const Arguments &arguments)
         return reportRefusal(arguments, {u"refused"_s, why, {}}, (*session)->where());
     }
 
-    const bool replacesVoter = ids.contains(status->self);
-    const QString what = replacesVoter
-        ? u"%1 replaces the only voter, or it has left a cluster before. It cannot tell whether "
-          u"the previous voters are dead or only partitioned.\nIf you confirm that they are gone "
-          u"for "
-          u"good, it continues without them. If one of them is still running, two masters may be "
-          u"active at the same time.\nA replacement's own data never count: a database continues "
-          u"from a replica, and writes that only the previous voter had are lost."_s.arg(
-              status->self)
-        : u"%1 has lost its state file and is waiting for an answer from: %2.\nIf you confirm that "
-          u"these machines are gone for good, it continues without them. If one of them is still "
-          u"running, even cut off from here, two masters may be active at the same time."_s.arg(
-              status->self, printable(ids.join(u", "_s)));
+    const AdoptionTexts texts = ids.isEmpty() ? textsForNewRegister(status->self)
+                                              : textsForLostMachines(status->self, ids);
     if (!arguments.isSet(u"yes"_s)) {
         if (isatty(STDIN_FILENO) == 0)
             return report(
                 {ErrorCode::Usage, u"adopt"_s, u"cannot ask for confirmation without a terminal"_s,
-                    u"use --yes if you are sure that they are gone for good"_s});
-        printError(what);
-        if (!isConfirmed()) {
+                    u"use --yes if you are sure that "_s + texts.condition});
+        if (!isConfirmed(texts)) {
             printNote(u"nothing was changed"_s);
             return ExitCode::Failed;
         }
@@ -78,10 +105,8 @@ ExitCode executeAdopt(const Arguments &arguments)
         return reportRefusal(arguments, adopted.error(), (*session)->where());
     if (arguments.isJson())
         printJson(doneJson(*adopted));
-    else if (replacesVoter)
-        printOut(u"%1 continues without the previous voters\n"_s.arg(status->self));
     else
-        printOut(u"%1 continues without %2\n"_s.arg(status->self, printable(ids.join(u", "_s))));
+        printOut(texts.result + u'\n');
     return ExitCode::Done;
 }
 
@@ -96,7 +121,8 @@ Command adoptCommand()
           u"voter, or if the first start of the cluster can never complete. Without an ID, "
           u"it applies to all machines that this machine is waiting for. It explains the "
           u"consequences and asks for confirmation. Never start the lost machines again "
-          u"with their old state: that can cause split brain."_s,
+          u"with their old state: that can cause split brain. With etcd, the command also "
+          u"confirms a move to another etcd, prefix or cluster name."_s,
         .argumentsSyntax = u"[ID...]"_s,
         .argumentsMax = 64,
         .options = {{u"yes"_s, u"Do not ask for confirmation."_s}},

@@ -45,10 +45,13 @@ bool isFounderWithoutPeers(const config::Config &config)
 {
     bool isRecorded = false;
     const int before = runner::readStateFile(config.stateDir, kFounderFileName).toInt(&isRecorded);
-    // A commitment without a vote belongs to a member that has lost its state file.
+    // A commitment without a vote belongs to a member that has lost its state file, unless
+    // the daemon has set that file aside.
+    const election::Commitment commitment = readCommitmentFile(config);
+    const bool wasSetAside = commitment.formerTerm != Term{} && !commitment.hasLeft;
     const bool hasNoOtherVoter = storedState(config)
         ? isOnlyVoter(config)
-        : readCommitmentFile(config) == election::Commitment();
+        : wasSetAside || commitment == election::Commitment();
     return isRecorded && hasNoOtherVoter && countLoggedConnections(config) == before;
 }
 

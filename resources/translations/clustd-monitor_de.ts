@@ -486,6 +486,22 @@
         <translation>prüfen, ob die Replikate laufen und den Port der Datenbank auf %1 erreichen</translation>
     </message>
     <message>
+        <source>%1 has another etcd, prefix or cluster name than before</source>
+        <translation>%1 hat ein anderes etcd, ein anderes Präfix oder einen anderen Clusternamen als zuvor</translation>
+    </message>
+    <message>
+        <source>undo the change, or make sure that no machine runs clustd with the previous settings and run &apos;clustd adopt&apos; on %1</source>
+        <translation>machen Sie die Änderung rückgängig, oder stellen Sie sicher, dass clustd nirgends mehr mit den vorigen Einstellungen läuft, und führen Sie &apos;clustd adopt&apos; auf %1 aus</translation>
+    </message>
+    <message>
+        <source>%1 cannot write to etcd</source>
+        <translation>%1 kann nicht in etcd schreiben</translation>
+    </message>
+    <message>
+        <source>repair etcd as the alarm etcd-unreachable says</source>
+        <translation>reparieren Sie etcd, wie es der Alarm etcd-unreachable angibt</translation>
+    </message>
+    <message>
         <source>the driver %1 has not pointed clients to %2</source>
         <translation>der Treiber %1 hat die Clients nicht zu %2 geleitet</translation>
     </message>

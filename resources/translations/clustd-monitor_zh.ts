@@ -486,6 +486,22 @@
         <translation>检查副本是否在运行，以及能否访问 %1 上的数据库端口</translation>
     </message>
     <message>
+        <source>%1 has another etcd, prefix or cluster name than before</source>
+        <translation>%1 的 etcd、前缀或集群名称与之前不同</translation>
+    </message>
+    <message>
+        <source>undo the change, or make sure that no machine runs clustd with the previous settings and run &apos;clustd adopt&apos; on %1</source>
+        <translation>撤销更改，或确认没有机器仍以旧设置运行 clustd，然后在 %1 上运行 &apos;clustd adopt&apos;</translation>
+    </message>
+    <message>
+        <source>%1 cannot write to etcd</source>
+        <translation>%1 无法写入 etcd</translation>
+    </message>
+    <message>
+        <source>repair etcd as the alarm etcd-unreachable says</source>
+        <translation>按照告警 etcd-unreachable 的说明修复 etcd</translation>
+    </message>
+    <message>
         <source>the driver %1 has not pointed clients to %2</source>
         <translation>驱动 %1 尚未将客户端指向 %2</translation>
     </message>

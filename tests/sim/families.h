@@ -32,6 +32,8 @@ void runSingle(SimCluster &cluster);
 void runFlapping(SimCluster &cluster);
 void runFailing(SimCluster &cluster);
 void runRegister(SimCluster &cluster);
+/// Moves the cluster to another register, or restores the register from a backup (E9, E11).
+void runRegisterMove(SimCluster &cluster);
 void runMembership(SimCluster &cluster);
 void runSuspension(SimCluster &cluster);
 void runSites(SimCluster &cluster);

@@ -171,6 +171,12 @@ void Machine::startDaemon(bool goesOn)
     options.timing = m_timing;
     options.stored = m_file;
     options.leftover = m_leftover;
+    if (m_usesRegister) {
+        if (m_register == nullptr)
+            m_register = m_cluster.sharedRegister();
+        options.registerKey = m_register->identity.key;
+        options.registerEndpoints = m_register->identity.endpoints;
+    }
     options.cleanStop = m_cleanStop;
     if (goesOn) // As bytes, in which the processes hand it on.
         options.resumed = election::IncarnationMemory::decode(m_memory->encode());
@@ -526,10 +532,10 @@ void Machine::carryOut(election::Effects &effects)
     if (effects.call) {
         if (dies())
             return;
-        m_cluster.sharedRegister()->call(m_index, m_process, *effects.call);
+        m_register->call(m_index, m_process, *effects.call);
     }
     if (effects.publish)
-        m_cluster.sharedRegister()->publish(m_index, m_node, *effects.publish);
+        m_register->publish(m_index, m_node, *effects.publish);
     if (dies())
         return;
     if (effects.remember && isLate)

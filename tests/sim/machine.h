@@ -19,6 +19,7 @@
 namespace clustd::sim {
 
 class SimCluster;
+class SimRegister;
 
 /// How the service fares on a machine.
 enum class Fitness {
@@ -72,6 +73,8 @@ public:
     void addData();
     /// T4: its file says so from now on; it counts after the next start.
     void nameRegister() { m_fileNamesRegister = true; }
+    /// E11: its file names @p other from now on. Call this while the machine is off.
+    void moveToRegister(SimRegister &other) { m_register = &other; }
     /// One that runs and no longer can is found out in a moment.
     void setFitness(Fitness fitness);
     /// What its examination says, right or wrong.
@@ -264,6 +267,7 @@ private:
     Fitness m_fitness = Fitness::Works;
     drivers::CheckResult m_checkResult;
     bool m_hasDataInFile = false;
+    SimRegister *m_register = nullptr;
     bool m_fileNamesRegister = false;
     bool m_usesRegister = false; ///< In force
     bool m_isHelperAble = true;

@@ -135,13 +135,8 @@ void Machine::prefer(std::int64_t priority, std::optional<Duration> failback)
 
 void Machine::hear(const election::Event &event)
 {
-    if (!m_usesRegister)
-        return;
-    election::Event named = event;
-    if (auto *seen = std::get_if<election::RegisterSeen>(&named);
-        seen && m_cluster.plan().beginsWithVotes)
-        seen->store = "the only one";
-    step(named);
+    if (m_usesRegister)
+        step(event);
 }
 
 void Machine::addData()

@@ -69,7 +69,7 @@ void SimRegister::take(
     }
     m_seats[machine].reachedAt = m_cluster.now();
     if (!call.write) {
-        answer(machine, process, election::RegisterSeen{call.number, m_state});
+        answer(machine, process, election::RegisterSeen{call.number, m_state, identity.store});
         return;
     }
     const bool isTakeOver = !call.write->record.isReleased && call.write->expected.record
@@ -83,8 +83,9 @@ void SimRegister::take(
         m_state = {++m_revision, call.write->record};
         m_cluster.after(span, [this] { tellChange(); });
     }
-    m_cluster.after(
-        span, [this, machine, process, seen = election::RegisterSeen{call.number, m_state}] {
+    m_cluster.after(span,
+        [this, machine, process,
+            seen = election::RegisterSeen{call.number, m_state, identity.store}] {
             answer(machine, process, seen);
         });
 }
@@ -95,7 +96,8 @@ void SimRegister::tellChange()
         return;
     for (std::size_t machine = 0; machine < m_seats.size(); ++machine) {
         if (!m_seats[machine].losesCalls)
-            answer(machine, m_seats[machine].process, election::RegisterSeen{0, m_state});
+            answer(machine, m_seats[machine].process,
+                election::RegisterSeen{0, m_state, identity.store});
     }
 }
 
@@ -104,6 +106,12 @@ void SimRegister::lose()
     m_cluster.sayWorld("the register's value is deleted");
     m_state = {};
     ++m_revision;
+}
+
+void SimRegister::replace(const election::RegisterState &state)
+{
+    m_state = state;
+    m_revision = state.revision;
 }
 
 void SimRegister::resume()

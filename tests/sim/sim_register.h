@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 namespace clustd::sim {
@@ -18,6 +19,15 @@ class SimCluster;
 class SimRegister
 {
 public:
+    /// How a file names the register, and the cluster ID with which the register answers (E11).
+    struct Identity
+    {
+        std::string endpoints = "old";
+        std::string key = "/clustd/web";
+        std::string store = "1";
+    };
+    Identity identity;
+
     explicit SimRegister(SimCluster &cluster);
 
     // ---- from machines
@@ -36,6 +46,8 @@ public:
     void refuse(bool isRefusing) { m_isRefusing = isRefusing; }
     /// Somebody deletes the value, against A5.
     void lose();
+    /// Replaces the value, as a restore from a backup or a writer outside the cluster does.
+    void replace(const election::RegisterState &state);
 
     [[nodiscard]] const election::RegisterState &state() const { return m_state; }
 

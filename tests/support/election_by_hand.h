@@ -96,6 +96,8 @@ public:
                 setup.isNaive || setup.isRegister ? Commitment{}
                                                   : Commitment{timing.promise, kByVotes, {}}});
         options.stored = m_file;
+        options.registerKey = "/clustd/web";
+        options.registerEndpoints = "a,b,c";
         options.leftover = setup.leftover;
         options.resumed = setup.resumed;
         m_memory = setup.resumed;

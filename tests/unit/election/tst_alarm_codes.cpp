@@ -19,6 +19,7 @@ private Q_SLOTS:
         const QByteArray reference = file.readAll();
         const std::vector<std::pair<ElectionAlarm, const char *>> codes{
             {ElectionAlarm::Recovering, "recovering"},
+            {ElectionAlarm::RegisterChanged, "etcd-changed"},
             {ElectionAlarm::VoterSetMismatch, "voter-set-mismatch"},
             {ElectionAlarm::TimingMismatch, "timing-mismatch"},
             {ElectionAlarm::TwoMasters, "two-masters"},

@@ -462,6 +462,74 @@ private Q_SLOTS:
         QVERIFY(next.call && !next.call->canWait);
     }
 
+    void e11TwoOfThreeSignsIdentifyTheRegister_data()
+    {
+        QTest::addColumn<QByteArray>("elector");
+        QTest::addColumn<QByteArray>("endpoints");
+        QTest::addColumn<bool>("hasValue");
+        QTest::addColumn<bool>("isOwn");
+        const QByteArray sameId = "etcd 1 /clustd/web";
+        const QByteArray otherId = "etcd 2 /clustd/web";
+        const QByteArray here = "a,b,c";
+        const QByteArray elsewhere = "a,b,d";
+        QTest::newRow("deleted keys") << sameId << here << false << true;
+        QTest::newRow("replaced member") << sameId << elsewhere << true << true;
+        QTest::newRow("restore") << otherId << here << true << true;
+        QTest::newRow("earlier release") << sameId << QByteArray() << false << true;
+        QTest::newRow("earlier release, moved") << otherId << QByteArray() << true << false;
+        QTest::newRow("copy elsewhere") << otherId << elsewhere << true << false;
+        QTest::newRow("new etcd, same names") << otherId << here << false << false;
+        QTest::newRow("new etcd, default ID") << sameId << elsewhere << false << false;
+        QTest::newRow("prefix") << QByteArray("etcd 1 /x/clustd/web") << here << true << false;
+        QTest::newRow("renamed quorum") << QByteArray(kByVotes) << QByteArray() << false << false;
+    }
+    void e11TwoOfThreeSignsIdentifyTheRegister()
+    {
+        QFETCH(QByteArray, elector);
+        QFETCH(QByteArray, endpoints);
+        QFETCH(bool, hasValue);
+        QFETCH(bool, isOwn);
+        ElectionByHand::Setup setup;
+        setup.isRegister = true;
+        setup.hasFile = false;
+        setup.leftover.emplace().elector = elector.toStdString();
+        setup.leftover->endpoints = endpoints.toStdString();
+        setup.leftover->formerTerm = Term{20};
+        ElectionByHand hand(setup);
+        Register reg;
+        if (hasValue)
+            reg.hold(heldBy("n2"));
+        hand.step(RegisterSeen{0, reg.state, "1"});
+        QCOMPARE(hasCommand(run(hand, reg, 10s), Kind::Start), isOwn);
+        hand.step(Adopted{});
+        run(hand, reg, 20s);
+        QCOMPARE(hand.view().token, Term{21});
+    }
+
+    void e11AMasterStopsWhenAnotherEtcdAnswers()
+    {
+        ElectionByHand hand = machine();
+        Register reg;
+        hand.step(RegisterSeen{0, {}, "1"});
+        becomeMaster(hand, reg);
+        const RegisterCall renewal = hand.wakeUntil(1450ms).call.value();
+        const Effects effects = hand.step(RegisterSeen{renewal.number, {}, "2"});
+        QVERIFY(hasCommand(effects, Kind::Fence));
+        QVERIFY(!effects.call);
+    }
+
+    void t4AMachineThatAppearsLaterIsStored()
+    {
+        ElectionByHand hand = machine();
+        Register reg;
+        hand.step(RegisterSeen{0, {}, "1"});
+        becomeMaster(hand, reg);
+        hand.step(Received{node("n2"), {}, NodeStatus{}});
+        const Effects later = run(hand, reg, 4s);
+        QVERIFY(later.persist);
+        QCOMPARE(later.persist->state.commitment.others, std::vector{NodeId{"n2"}});
+    }
+
     void c4UnderAPauseOnlyAPersonMovesTheRole()
     {
         ElectionByHand hand = machine();

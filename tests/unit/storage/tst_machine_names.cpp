@@ -114,8 +114,8 @@ private Q_SLOTS:
         const StateOwner renamed{"web", NodeId{"cm-1"}};
         QVERIFY(!restoreState(
             {file, {}, "cm-2 ws://b\ncm-1 ws://a\n"}, renamed, names({{"cm-1", "ws://b"}})));
-        QVERIFY(commitmentAfterForeignVote(file, renamed)->hasLeft);
-        QVERIFY(!commitmentAfterForeignVote(file, {"another", NodeId{"cm-1"}}));
+        QVERIFY(commitmentAfterForeignVote({file, {}, {}}, renamed)->hasLeft);
+        QVERIFY(!commitmentAfterForeignVote({file, {}, {}}, {"another", NodeId{"cm-1"}}));
     }
 
     void nothingIsKnownOfAnEarlierRelease()
