@@ -1,5 +1,7 @@
 #include "etcd/etcd_register.h"
 
+#include <QJsonDocument>
+
 #include <algorithm>
 
 using namespace Qt::Literals::StringLiterals;
@@ -47,8 +49,14 @@ EtcdRegister::EtcdRegister(
     , m_masterKey(masterKey(place))
     , m_servers(std::move(credentials), patienceOf(timing))
     , m_watch(m_servers, m_root)
-    , m_presence(m_servers, machineKey(m_root, place.self), lifetimeOf(timing))
+    , m_presence(m_servers, machineKey(m_root, place.self), lifetimeOf(timing),
+          [this](const QByteArray &value) { return isOwnEntry(value); })
+    , m_duplicateMark(m_servers,
+          m_root + "duplicates/" + QByteArray::fromStdString(place.self.value()),
+          lifetimeOf(timing), [](const QByteArray &) { return false; })
 {
+    for (const PresenceKey *key : {&m_presence, &m_duplicateMark})
+        connect(key, &PresenceKey::requestEnded, this, &EtcdRegister::noteEntryState);
     connect(&m_watch, &Watch::found, this, &EtcdRegister::noteFound);
     connect(&m_watch, &Watch::changed, this, [this](const KeyValue &change) {
         // Somebody has written, and who only follows asks for nothing itself.
@@ -59,24 +67,21 @@ EtcdRegister::EtcdRegister(
 
 void EtcdRegister::call(const election::RegisterCall &call)
 {
-    if (!call.write) {
-        m_servers.ask(
-            u"/v3/kv/range"_s, rangeOf(m_masterKey),
-            [this, number = call.number](
-                const Result<QJsonObject> &answer) { noteAnswer(number, answer, false); },
+    const auto done = [this, call](const Result<QJsonObject> &answer) { noteAnswer(call, answer); };
+    if (call.write)
+        m_servers.ask(u"/v3/kv/txn"_s,
+            putIfUnchanged(heldIn(call.write->expected), encode(call.write->record)), done,
+            Urgency::Lease);
+    else
+        m_servers.ask(u"/v3/kv/range"_s, rangeOf(m_masterKey), done,
             call.canWait ? Urgency::OneServer : Urgency::Now);
-        return;
-    }
-    m_servers.ask(u"/v3/kv/txn"_s,
-        putIfUnchanged(heldIn(call.write->expected), encode(call.write->record)),
-        [this, number = call.number](
-            const Result<QJsonObject> &answer) { noteAnswer(number, answer, true); });
 }
 
-void EtcdRegister::noteAnswer(std::uint64_t call, const Result<QJsonObject> &answer, bool isWrite)
+void EtcdRegister::noteAnswer(const election::RegisterCall &call, const Result<QJsonObject> &answer)
 {
+    const bool hadTrouble = !m_trouble.isEmpty();
     std::optional<KeyValue> held;
-    if (answer && isWrite)
+    if (answer && call.write)
         held = heldAfter(*answer);
     else if (answer)
         held = keyValuesOf(*answer).value(0);
@@ -85,12 +90,15 @@ void EtcdRegister::noteAnswer(std::uint64_t call, const Result<QJsonObject> &ans
                                  : answer.error().what;
     noteTrouble(trouble, answer ? QString() : answer.error().remedy);
     if (!held) {
-        Q_EMIT heard(election::RegisterFailed{call});
+        Q_EMIT heard(election::RegisterFailed{call.number});
         return;
     }
     m_watch.expect(held->revision);
-    const QString store = (*answer)[u"header"][u"cluster_id"].toString();
-    Q_EMIT heard(election::RegisterSeen{call, stateOf(*held), store.toStdString()});
+    // E9: a machine that may take over soon must see the terms of the others.
+    if (hadTrouble && !call.canWait)
+        m_watch.retryNow();
+    Q_EMIT heard(
+        election::RegisterSeen{call.number, stateOf(*held), clusterIdOf(*answer).toStdString()});
 }
 
 void EtcdRegister::noteTrouble(const QString &why, const QString &remedy)
@@ -102,12 +110,46 @@ void EtcdRegister::noteTrouble(const QString &why, const QString &remedy)
 void EtcdRegister::publish(const election::NodeIncarnation &self,
     const election::NodeStatus &status, const QJsonObject &detail)
 {
-    m_presence.set(encode(Presence{self, status, detail}));
+    m_published = {self, status, detail};
+    m_presence.set(encode(m_published));
+}
+
+void EtcdRegister::withdraw()
+{
+    m_isWithdrawing = true;
+    m_presence.withdraw();
+    noteEntryState();
+}
+
+/// An earlier daemon of this machine had the same address, and has not written since this one did.
+bool EtcdRegister::isOwnEntry(const QByteArray &value) const
+{
+    const std::optional<Presence> found = decodePresence(m_published.node.machine, value);
+    if (!found || found->node == m_published.node)
+        return true;
+    const auto writtenAt
+        = QDateTime::fromString(found->detail[u"written_at"].toString(), Qt::ISODateWithMs);
+    return found->detail[u"uri"] == m_published.detail[u"uri"]
+        && (!m_firstWrittenAt.isValid() || writtenAt < m_firstWrittenAt);
+}
+
+void EtcdRegister::noteEntryState()
+{
+    if (!m_firstWrittenAt.isValid() && m_presence.isWritten())
+        m_firstWrittenAt = QDateTime::currentDateTimeUtc();
+    if (m_presence.isOccupied() && !m_isWithdrawing)
+        m_duplicateMark.set(QJsonDocument(QJsonObject{{u"uri"_s, m_published.detail.value(u"uri")}})
+                                .toJson(QJsonDocument::Compact));
+    else
+        m_duplicateMark.withdraw();
+    if (m_isWithdrawing && m_presence.isWithdrawn() && m_duplicateMark.isWithdrawn())
+        Q_EMIT withdrawn();
 }
 
 void EtcdRegister::noteFound(const QList<KeyValue> &all)
 {
     noteTrouble({}, {});
+    m_isDuplicateMarked = false;
     QSet<QByteArray> gone = std::exchange(m_machines, {});
     for (const KeyValue &keyValue : all) {
         gone.remove(keyValue.key);
@@ -123,9 +165,14 @@ void EtcdRegister::noteChange(const KeyValue &change)
 {
     if (change.key == m_masterKey) {
         if (!change.isDeleted)
-            Q_EMIT heard(election::RegisterSeen{0, stateOf(change)});
+            Q_EMIT heard(
+                election::RegisterSeen{0, stateOf(change), m_watch.clusterId().toStdString()});
         return;
     }
+    if (change.key == m_duplicateMark.key())
+        m_isDuplicateMarked = !change.isDeleted;
+    if (change.key == m_presence.key() && change.isDeleted)
+        m_presence.verify();
     const std::optional<NodeId> machine = machineOf(change.key);
     if (!machine)
         return;

@@ -8,6 +8,7 @@
 #include "etcd/values.h"
 #include "etcd/watch.h"
 
+#include <QDateTime>
 #include <QSet>
 
 #include <deque>
@@ -16,7 +17,8 @@
 namespace clustd::etcd {
 
 /// The register of election::RegisterElection, kept in etcd: PREFIX/NAME/master, and beside it what
-/// each machine says of itself, PREFIX/NAME/machines/ID.
+/// each machine says of itself, PREFIX/NAME/machines/ID. A machine that finds its id in use
+/// writes PREFIX/NAME/duplicates/ID instead.
 ///
 /// It carries out Effects::call and Effects::publish, and what it hears is to be fed to the
 /// election as it comes. Holds no rule of its own. Thread: the cluster thread. Owner: Node.
@@ -40,11 +42,16 @@ public:
     void call(const clustd::election::RegisterCall &call);
     void publish(const clustd::election::NodeIncarnation &self,
         const clustd::election::NodeStatus &status, const QJsonObject &detail = {});
+    /// Deletes this machine's keys once their last values are written, and emits withdrawn().
+    void withdraw();
 
-    /// See etcd::lookAtServers().
-    void lookAtServers(std::function<void(const std::vector<ServerState> &)> done)
+    [[nodiscard]] Servers &servers() { return m_servers; }
+    /// Why this machine cannot write its entry, if it cannot.
+    [[nodiscard]] const std::optional<Error> &entryFailure() const { return m_presence.failure(); }
+    /// Whether another running machine has the id of this one.
+    [[nodiscard]] bool hasDuplicate() const
     {
-        etcd::lookAtServers(m_servers, std::move(done));
+        return m_isDuplicateMarked || m_presence.isOccupied();
     }
     /// The key of who is master, in etcd: "/clustd/NAME/master".
     [[nodiscard]] static QByteArray masterKey(const Place &place);
@@ -62,11 +69,14 @@ Q_SIGNALS:
     void gone(const clustd::NodeId &machine);
     /// @param remedy empty where none is known
     void troubleChanged(const QString &why, const QString &remedy);
+    void withdrawn();
 
 private:
+    [[nodiscard]] bool isOwnEntry(const QByteArray &value) const;
+    void noteEntryState();
     void noteFound(const QList<KeyValue> &all);
     void noteChange(const KeyValue &change);
-    void noteAnswer(std::uint64_t call, const Result<QJsonObject> &answer, bool isWrite);
+    void noteAnswer(const election::RegisterCall &call, const Result<QJsonObject> &answer);
     void noteTrouble(const QString &why, const QString &remedy);
     [[nodiscard]] election::RegisterState stateOf(const KeyValue &held);
     [[nodiscard]] KeyValue heldIn(const election::RegisterState &state) const;
@@ -77,6 +87,11 @@ private:
     Servers m_servers;
     Watch m_watch;
     PresenceKey m_presence;
+    PresenceKey m_duplicateMark;
+    Presence m_published;
+    QDateTime m_firstWrittenAt; ///< Invalid until this process has written its entry.
+    bool m_isDuplicateMarked = false;
+    bool m_isWithdrawing = false;
     /// The bytes of what the election was told last: it compares with one of them.
     std::deque<std::pair<election::RegisterState, QByteArray>> m_told;
     QSet<QByteArray> m_machines; ///< Whose keys are there

@@ -33,7 +33,24 @@ QByteArray endOf(QByteArray prefix)
 KeyValue keyValueOf(const QJsonObject &object)
 {
     return {decoded(object[u"key"]), decoded(object[u"value"]), numberOf(object[u"mod_revision"]),
-        false};
+        false, object[u"lease"].toString()};
+}
+
+QJsonObject hasRevision(const QByteArray &key, quint64 revision)
+{
+    return {{u"key"_s, encoded(key)}, {u"target"_s, u"MOD"_s},
+        {u"mod_revision"_s, QString::number(revision)}, {u"result"_s, u"EQUAL"_s}};
+}
+
+QJsonObject putIf(const QJsonArray &conditions, const KeyValue &wanted)
+{
+    QJsonObject put{{u"key"_s, encoded(wanted.key)}, {u"value"_s, encoded(wanted.value)}};
+    if (!wanted.lease.isEmpty())
+        put[u"lease"] = wanted.lease;
+    const QJsonObject look{{u"request_range"_s, rangeOf(wanted.key)}};
+    const QJsonObject write{{u"request_put"_s, put}};
+    return {{u"compare"_s, conditions}, {u"success"_s, QJsonArray{write, look}},
+        {u"failure"_s, QJsonArray{look}}};
 }
 
 } // namespace
@@ -51,22 +68,23 @@ QJsonObject rangeUnder(const QByteArray &prefix)
 QJsonObject putIfUnchanged(const KeyValue &expected, const QByteArray &value)
 {
     const QString key = encoded(expected.key);
-    QJsonArray compare{QJsonObject{{u"key"_s, key}, {u"target"_s, u"MOD"_s},
-        {u"mod_revision"_s, QString::number(expected.revision)}, {u"result"_s, u"EQUAL"_s}}};
+    QJsonArray compare{hasRevision(expected.key, expected.revision)};
     // After a restored backup revisions come again.
     if (expected.revision != 0)
         compare.append(QJsonObject{{u"key"_s, key}, {u"target"_s, u"VALUE"_s},
             {u"value"_s, encoded(expected.value)}, {u"result"_s, u"EQUAL"_s}});
-    const QJsonObject look{{u"request_range"_s, rangeOf(expected.key)}};
-    const QJsonObject write{
-        {u"request_put"_s, QJsonObject{{u"key"_s, key}, {u"value"_s, encoded(value)}}}};
-    return {{u"compare"_s, compare}, {u"success"_s, QJsonArray{write, look}},
-        {u"failure"_s, QJsonArray{look}}};
+    return putIf(compare, {expected.key, value});
 }
 
-QJsonObject put(const QByteArray &key, const QByteArray &value, const QString &lease)
+QJsonObject putIfAtRevision(const KeyValue &wanted, quint64 revision)
 {
-    return {{u"key"_s, encoded(key)}, {u"value"_s, encoded(value)}, {u"lease"_s, lease}};
+    return putIf({hasRevision(wanted.key, revision)}, wanted);
+}
+
+QJsonObject trialPut(const QByteArray &key)
+{
+    // No key has two revisions, but etcd checks permission and quota before it compares.
+    return putIf({hasRevision(key, 0), hasRevision(key, 1)}, {key, {}});
 }
 
 QJsonObject watchUnder(const QByteArray &prefix, quint64 fromRevision)
@@ -100,6 +118,11 @@ quint64 storeRevisionOf(const QJsonObject &answer)
     return numberOf(answer[u"header"][u"revision"]);
 }
 
+QString clusterIdOf(const QJsonObject &answer)
+{
+    return answer[u"header"][u"cluster_id"].toString();
+}
+
 std::optional<WatchLine> watchLineOf(const QByteArray &line)
 {
     const QJsonDocument document = QJsonDocument::fromJson(line);
@@ -107,6 +130,7 @@ std::optional<WatchLine> watchLineOf(const QByteArray &line)
         return std::nullopt;
     const QJsonObject result = document[u"result"].toObject();
     WatchLine found;
+    found.clusterId = clusterIdOf(result);
     if (const QJsonValue error = document[u"error"]; !error.isUndefined())
         found.end = error.isObject() ? error[u"message"].toString(u"an error"_s)
                                      : error.toString(u"an error"_s);

@@ -18,6 +18,7 @@ struct KeyValue
     QByteArray value;
     quint64 revision = 0; ///< Of its last write; 0: there is no such key
     bool isDeleted = false; ///< In changes only
+    QString lease = {}; ///< The ID of the lease to which the key is attached, if any.
 
     friend bool operator==(const KeyValue &, const KeyValue &) = default;
 };
@@ -28,16 +29,20 @@ struct KeyValue
 [[nodiscard]] QJsonObject rangeUnder(const QByteArray &prefix);
 /// Writes @p value if the key still holds exactly @p expected; answers what it holds afterwards.
 [[nodiscard]] QJsonObject putIfUnchanged(const KeyValue &expected, const QByteArray &value);
-[[nodiscard]] QJsonObject put(const QByteArray &key, const QByteArray &value, const QString &lease);
+/// Writes @p wanted with its lease if the key still has @p revision, and reads the key afterwards.
+[[nodiscard]] QJsonObject putIfAtRevision(const KeyValue &wanted, quint64 revision);
+/// Only reads @p key, but fails if a write would: without permission, or in a full database.
+[[nodiscard]] QJsonObject trialPut(const QByteArray &key);
 [[nodiscard]] QJsonObject watchUnder(const QByteArray &prefix, quint64 fromRevision);
 
 // ---- answered
 /// The keys and values of a range.
 [[nodiscard]] QList<KeyValue> keyValuesOf(const QJsonObject &answer);
-/// What the key holds after putIfUnchanged().
+/// What the key holds after one of the transactions above.
 [[nodiscard]] std::optional<KeyValue> heldAfter(const QJsonObject &answer);
 /// The revision of the whole store at that moment.
 [[nodiscard]] quint64 storeRevisionOf(const QJsonObject &answer);
+[[nodiscard]] QString clusterIdOf(const QJsonObject &answer);
 
 /// One line of a watch.
 struct WatchLine
@@ -47,6 +52,7 @@ struct WatchLine
     std::optional<quint64> begunAt;
     /// Why nothing more comes on this watch; empty while it goes on.
     QString end;
+    QString clusterId;
 };
 /// Nothing if it is not JSON of that shape.
 [[nodiscard]] std::optional<WatchLine> watchLineOf(const QByteArray &line);

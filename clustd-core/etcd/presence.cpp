@@ -1,7 +1,5 @@
 #include "etcd/presence.h"
 
-#include "etcd/gateway.h"
-
 #include <QPointer>
 
 #include <utility>
@@ -11,11 +9,11 @@ using namespace Qt::Literals::StringLiterals;
 namespace clustd::etcd {
 
 PresenceKey::PresenceKey(
-    Servers &servers, QByteArray key, std::chrono::seconds lifetime, QObject *parent)
-    : QObject(parent)
-    , m_servers(servers)
-    , m_key(std::move(key))
+    Servers &servers, QByteArray key, std::chrono::seconds lifetime, IsOwn isOwn)
+    : m_servers(servers)
     , m_lifetime(lifetime)
+    , m_isOwn(std::move(isOwn))
+    , m_wanted{std::move(key), {}}
 {
     m_next.setSingleShot(true);
     connect(&m_next, &QTimer::timeout, this, [this] { goOn(); });
@@ -23,23 +21,40 @@ PresenceKey::PresenceKey(
 
 void PresenceKey::set(const QByteArray &value)
 {
-    m_value = value;
-    m_isWritten = false;
+    m_isWithdrawing = false;
+    if (std::exchange(m_wanted.value, value) != value)
+        verify();
+}
+
+void PresenceKey::verify()
+{
+    m_isVerified = false;
     goOn();
 }
 
+void PresenceKey::withdraw()
+{
+    if (!std::exchange(m_isWithdrawing, true))
+        goOn();
+}
+
 /// One request at a time: what changes meanwhile is written afterwards. To write does not renew the
-/// lease, so that goes first when it is due.
+/// lease, so that goes first when it is due. After a failure it waits for a successful write, so
+/// the key of a machine that may no longer write expires.
 void PresenceKey::goOn()
 {
-    if (m_isAsking || m_value.isEmpty())
+    if (m_isAsking || isWithdrawn())
         return;
-    if (m_lease.isEmpty())
+    if (m_wanted.lease.isEmpty() && m_isWithdrawing)
+        m_wanted.value.clear();
+    else if (m_wanted.lease.isEmpty())
         takeLease();
-    else if (m_renew.hasExpired())
+    else if (m_renew.hasExpired() && !m_failure)
         keepAlive();
-    else if (!m_isWritten)
+    else if (!m_isVerified || m_failure)
         write();
+    else if (m_isWithdrawing)
+        revoke();
     else
         m_next.start(int(m_renew.remainingTime()) + 1);
 }
@@ -55,44 +70,65 @@ void PresenceKey::ask(
             if (!key)
                 return;
             m_isAsking = false;
-            then(answer.value_or(QJsonObject()));
-            if (answer && !m_lease.isEmpty())
-                return goOn();
-            m_next.start(
-                std::chrono::ceil<std::chrono::milliseconds>(m_servers.patience().retryAfter));
+            if (answer && (answer->contains(u"header") || answer->contains(u"result"))) {
+                then(*answer);
+                goOn();
+            } else if (!answer && answer.error().code == ErrorCode::Refused
+                && !m_wanted.lease.isEmpty()) {
+                m_wanted.lease.clear();
+                goOn();
+            } else {
+                m_failure = answer
+                    ? Error{ErrorCode::Malformed, {}, u"etcd's reply is malformed"_s, {}}
+                    : answer.error();
+                m_next.start(
+                    std::chrono::ceil<std::chrono::milliseconds>(m_servers.patience().retryAfter));
+            }
+            Q_EMIT requestEnded();
         },
-        Urgency::CanWait);
+        m_isWithdrawing ? Urgency::Now : Urgency::CanWait);
 }
 
 void PresenceKey::takeLease()
 {
     ask(u"/v3/lease/grant"_s, {{u"TTL"_s, QString::number(m_lifetime.count())}},
         [this](const QJsonObject &answer) {
-            m_lease = answer[u"ID"].toString();
+            m_wanted.lease = answer[u"ID"].toString();
             m_renew.setRemainingTime(renewAfter());
-            m_isWritten = false;
+            m_isVerified = false;
         });
 }
 
 void PresenceKey::write()
 {
-    m_isWritten = true; // Unless it changes while it is under way.
-    ask(u"/v3/kv/put"_s, put(m_key, m_value, m_lease), [this](const QJsonObject &answer) {
-        if (answer.isEmpty()) // The lease may be over; a new one costs little.
-            m_lease.clear();
-    });
+    m_isVerified = true; // Unless it changes while it is under way.
+    ask(u"/v3/kv/txn"_s,
+        isWritten() || m_isOccupied ? trialPut(key()) : putIfAtRevision(m_wanted, m_held.revision),
+        [this](const QJsonObject &answer) {
+            m_failure.reset();
+            m_held = heldAfter(answer).value_or(KeyValue());
+            // A key without a lease belongs to no running machine, and would never expire.
+            m_isOccupied = !m_held.lease.isEmpty() && m_held.lease != m_wanted.lease
+                && !m_isOwn(m_held.value);
+            m_isVerified = m_isVerified && (isWritten() || m_isOccupied);
+        });
 }
 
 void PresenceKey::keepAlive()
 {
-    ask(u"/v3/lease/keepalive"_s, {{u"ID"_s, m_lease}}, [this](const QJsonObject &answer) {
-        if (answer.isEmpty())
-            return;
+    ask(u"/v3/lease/keepalive"_s, {{u"ID"_s, m_wanted.lease}}, [this](const QJsonObject &answer) {
         m_renew.setRemainingTime(renewAfter());
+        m_isVerified = false;
         // A lease that is over has no time left, and zero is left out.
         if (!answer[u"result"][u"TTL"].isString())
-            m_lease.clear();
+            m_wanted.lease.clear();
     });
+}
+
+void PresenceKey::revoke()
+{
+    ask(u"/v3/lease/revoke"_s, {{u"ID"_s, m_wanted.lease}},
+        [this](const QJsonObject &) { m_wanted.lease.clear(); });
 }
 
 } // namespace clustd::etcd

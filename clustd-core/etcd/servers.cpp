@@ -1,188 +1,33 @@
 #include "etcd/servers.h"
 
+#include "etcd/gateway.h"
+#include "etcd/question.h"
 #include "etcd/trouble.h"
 
 #include <QJsonDocument>
 #include <QNetworkReply>
 #include <QNetworkRequest>
-#include <QPointer>
-#include <QTimer>
+#include <QRandomGenerator>
 
 #include <algorithm>
 #include <utility>
 
 using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
 
 namespace clustd::etcd {
 namespace {
 
-constexpr int kCalm = 10; ///< How many times as long is waited for what can wait
 constexpr int kRefusalsCounted = 3; ///< Then the time between two logins doubles no more
+/// `etcdctl endpoint health` reads this key too. etcd confirms its quorum before it checks access.
+constexpr const char *kProbedKey = "health";
 
-std::chrono::milliseconds rounded(Duration span)
+auto withoutCode(Servers::Done done)
 {
-    return std::chrono::ceil<std::chrono::milliseconds>(span);
+    return [done = std::move(done)](const Result<QJsonObject> &answer, int) { done(answer); };
 }
 
 } // namespace
-
-/// One request, at one server after the other.
-class Servers::Question : public QObject
-{
-public:
-    /// @p code of the last trouble, see Trouble::code
-    using Ended = std::function<void(const Result<QJsonObject> &answer, int code)>;
-
-    Question(Servers &servers, QString path, const QJsonObject &body, bool isLogin, Ended done,
-        Urgency urgency)
-        : QObject(&servers)
-        , m_servers(servers)
-        , m_path(std::move(path))
-        , m_body(body)
-        , m_isLogin(isLogin)
-        , m_done(std::move(done))
-        , m_slowAfter(
-              rounded(servers.m_patience.slowAfter * (urgency == Urgency::CanWait ? kCalm : 1)))
-        , m_giveUpAfter(
-              rounded(servers.m_patience.giveUpAfter * (urgency == Urgency::CanWait ? kCalm : 1)))
-        , m_first(servers.m_preferred)
-        , m_askedMax(urgency == Urgency::OneServer ? 1 : servers.count())
-    {
-        if (urgency == Urgency::OneServer) // Until it answers.
-            servers.m_preferred = (m_first + 1) % servers.count();
-        for (QTimer *timer : {&m_slow, &m_giveUp}) {
-            timer->setSingleShot(true);
-            timer->setTimerType(Qt::PreciseTimer);
-        }
-        connect(&m_slow, &QTimer::timeout, this, [this] { askNext(); });
-        connect(&m_giveUp, &QTimer::timeout, this, [this] { giveUp(); });
-        m_giveUp.start(m_giveUpAfter);
-    }
-
-    void begin()
-    {
-        if (m_isLogin) {
-            askNext();
-            return;
-        }
-        m_servers.logIn([question = QPointer(this)](const Result<void> &loggedIn) {
-            if (!question || !question->m_done)
-                return;
-            if (!loggedIn) {
-                question->m_remedy = loggedIn.error().remedy;
-                question->end(question->failure(loggedIn.error().what));
-                return;
-            }
-            question->m_token = question->m_servers.m_token;
-            question->askNext();
-        });
-    }
-
-private:
-    void giveUp()
-    {
-        end(failure(m_silent.join(u", "_s) + u": no answer within "_s
-            + QString::number(m_giveUpAfter.count()) + u" ms"_s));
-    }
-
-    void askNext()
-    {
-        if (m_asked >= m_askedMax)
-            return;
-        const qsizetype server = (m_first + m_asked++) % m_servers.count();
-        m_silent.append(m_servers.nameOf(server));
-        QNetworkReply *reply = m_servers.stream(*m_servers.m_manager, server, m_path, m_body);
-        reply->setParent(this);
-        connect(reply, &QNetworkReply::finished, this, [this, reply, server] {
-            m_silent.removeOne(m_servers.nameOf(server));
-            take(*reply, server);
-        });
-        if (m_asked < m_askedMax)
-            m_slow.start(m_slowAfter);
-    }
-
-    void take(QNetworkReply &reply, qsizetype server)
-    {
-        if (!m_done)
-            return;
-        const QByteArray body = reply.readAll();
-        const std::optional<Trouble> trouble = troubleOf(reply, body);
-        if (!trouble) {
-            m_servers.m_preferred = server;
-            end(QJsonDocument::fromJson(body).object());
-            return;
-        }
-        m_code = trouble->code;
-        // Also what a server says to a token from before its users were changed.
-        if ((m_code == kUnauthenticated || m_code == kInvalidArgument) && logInAgain())
-            return;
-        m_troubles.append(m_servers.nameOf(server) + u": "_s + trouble->what);
-        if (!trouble->remedy.isEmpty())
-            m_remedy = trouble->remedy;
-        m_isHungUp = m_isHungUp || reply.error() == QNetworkReply::RemoteHostClosedError;
-        if (m_isLogin && (m_code == kInvalidArgument || m_code == kFailedPrecondition))
-            end(failure({})); // All servers have the same users.
-        else if (m_asked < m_askedMax)
-            askNext();
-        // Some releases say nothing to a token that is no longer good.
-        else if (m_silent.isEmpty()
-            && !(m_isHungUp && m_askedMax == m_servers.count() && logInAgain()))
-            end(failure({}));
-    }
-
-    /// False: that was done already, or is of no use.
-    [[nodiscard]] bool logInAgain()
-    {
-        if (m_isLogin || m_servers.m_credentials.user.isEmpty()
-            || std::exchange(m_hasLoggedIn, true))
-            return false;
-        // Somebody else may have done so since.
-        if (m_servers.m_token == m_token)
-            m_servers.forgetToken();
-        m_slow.stop();
-        m_asked = 0;
-        begin();
-        return true;
-    }
-
-    [[nodiscard]] tl::unexpected<Error> failure(const QString &why) const
-    {
-        QStringList troubles = m_troubles;
-        if (!why.isEmpty())
-            troubles.append(why);
-        return fail(ErrorCode::Unreachable, u"etcd"_s, troubles.join(u"; "_s), m_remedy);
-    }
-
-    void end(const Result<QJsonObject> &result)
-    {
-        m_slow.stop();
-        m_giveUp.stop();
-        deleteLater();
-        // Replies that are still open end with this object, and their connections with them.
-        if (const Ended done = std::exchange(m_done, {}))
-            done(result, m_code);
-    }
-
-    Servers &m_servers;
-    const QString m_path;
-    const QJsonObject m_body;
-    const bool m_isLogin;
-    Ended m_done;
-    const std::chrono::milliseconds m_slowAfter;
-    const std::chrono::milliseconds m_giveUpAfter;
-    const qsizetype m_first;
-    const qsizetype m_askedMax;
-    qsizetype m_asked = 0;
-    QStringList m_silent; ///< Asked, and has not answered
-    QByteArray m_token; ///< With which it asks
-    bool m_hasLoggedIn = false; ///< Once more, since that was refused
-    bool m_isHungUp = false; ///< By a server, without an answer
-    int m_code = 0;
-    QStringList m_troubles;
-    QString m_remedy;
-    QTimer m_slow;
-    QTimer m_giveUp;
-};
 
 Servers::Servers(Credentials credentials, Patience patience, QObject *parent)
     : QObject(parent)
@@ -219,9 +64,52 @@ void Servers::renew(const Credentials &credentials)
 
 void Servers::ask(const QString &path, const QJsonObject &body, Done done, Urgency urgency)
 {
-    const auto ended = [done = std::move(done)](
-                           const Result<QJsonObject> &answer, int /*code*/) { done(answer); };
-    (new Question(*this, path, body, false, ended, urgency))->begin();
+    const auto ended = [this, done = std::move(done)](const Result<QJsonObject> &answer, int code) {
+        if (code == kDeadlineExceeded)
+            testToken();
+        done(answer);
+    };
+    (new Question(*this, Question::Kind::Request, path, body, urgency, ended))->begin();
+}
+
+void Servers::probe(qsizetype server, Done done)
+{
+    (new Question(*this, Question::Kind::Probe, u"/v3/kv/range"_s, rangeOf(kProbedKey),
+         Urgency::Now, withoutCode(std::move(done))))
+        ->beginAt(server);
+}
+
+void Servers::findWorkingServer(Done done)
+{
+    (new Question(*this, Question::Kind::Probe, u"/v3/kv/range"_s, rangeOf(kProbedKey),
+         Urgency::Now, withoutCode(std::move(done))))
+        ->begin();
+}
+
+/// etcd's default tokens contain a Raft index. After a restore, etcd waits for that index instead
+/// of refusing the token. A timeout alone does not justify a login, which would add to an overload.
+void Servers::testToken()
+{
+    if (m_token.isEmpty() || std::exchange(m_isTestingToken, true))
+        return;
+    const auto ended = [this, token = m_token](const Result<QJsonObject> &, int code) {
+        m_isTestingToken = false;
+        if (code != kDeadlineExceeded || token != m_token)
+            return;
+        forgetToken();
+        for (QObject *child : QObjectList(children())) {
+            if (auto *question = dynamic_cast<Question *>(child))
+                question->logInAgain();
+        }
+    };
+    const QDeadlineTimer prompt(m_patience.giveUpAfter / 2);
+    findWorkingServer([this, ended, prompt](const Result<QJsonObject> &withoutToken) {
+        m_isTestingToken = withoutToken && !prompt.hasExpired();
+        if (m_isTestingToken)
+            (new Question(*this, Question::Kind::Request, u"/v3/kv/range"_s, rangeOf(kProbedKey),
+                 Urgency::Now, ended))
+                ->beginAt(m_preferred);
+    });
 }
 
 QNetworkRequest Servers::requestTo(qsizetype server, const QString &path) const
@@ -235,24 +123,23 @@ QNetworkRequest Servers::requestTo(qsizetype server, const QString &path) const
         QNetworkRequest::RedirectPolicyAttribute, QNetworkRequest::ManualRedirectPolicy);
     if (url.scheme() == u"https")
         request.setSslConfiguration(m_credentials.tls);
-    if (!m_token.isEmpty())
-        request.setRawHeader("Authorization", m_token);
     return request;
 }
 
 QNetworkReply *Servers::stream(QNetworkAccessManager &manager, qsizetype server,
-    const QString &path, const QJsonObject &body) const
+    const QString &path, const QJsonObject &body, const QByteArray &token) const
 {
     QNetworkRequest request = requestTo(server, path);
     request.setHeader(QNetworkRequest::ContentTypeHeader, u"application/json"_s);
+    if (!token.isEmpty())
+        request.setRawHeader("Authorization", token);
     return manager.post(request, QJsonDocument(body).toJson(QJsonDocument::Compact));
 }
 
 QNetworkReply *Servers::read(qsizetype server, const QString &path)
 {
     QNetworkRequest request = requestTo(server, path);
-    request.setTransferTimeout(
-        int(std::max(rounded(m_patience.giveUpAfter), std::chrono::milliseconds(1000)).count()));
+    request.setTransferTimeout(int(std::max<Duration>(m_patience.giveUpAfter, 1s) / 1ms));
     return m_manager->get(request);
 }
 
@@ -262,20 +149,30 @@ void Servers::forgetToken()
     m_needsNoLogin = false;
 }
 
-void Servers::logIn(LoggedIn then)
+void Servers::logIn(LoggedIn then, Urgency urgency)
 {
     if (m_credentials.user.isEmpty() || !m_token.isEmpty() || m_needsNoLogin) {
         then({});
         return;
     }
     m_waiting.push_back(std::move(then));
+    m_isLoginUrgent = m_isLoginUrgent || urgency == Urgency::Lease;
+    if (m_isLoginUrgent && m_login)
+        m_login->hurry();
     if (m_waiting.size() > 1)
         return;
-    if (m_refusedUntil.hasExpired())
-        tryLogin(present());
-    else
+    if (!m_refusedUntil.hasExpired() && (m_wasPasswordRefused || !m_isLoginUrgent)) {
         QMetaObject::invokeMethod(
             this, [this] { endLogin(fail(m_refusal)); }, Qt::QueuedConnection);
+        return;
+    }
+    // A login waits long for one server, so a cheap request chooses that server.
+    findWorkingServer([this](const Result<QJsonObject> &answer) {
+        if (answer)
+            tryLogin(present());
+        else
+            endLogin(fail(answer.error()));
+    });
 }
 
 void Servers::tryLogin(const Login &login)
@@ -298,21 +195,34 @@ void Servers::tryLogin(const Login &login)
             endLogin({});
             return;
         }
-        m_refusal = answer ? Error{ErrorCode::Unreachable, {}, u"etcd returned no auth token"_s, {}}
-                           : answer.error();
-        m_refusal.what = u"login as "_s + login.user + u": "_s + m_refusal.what;
-        if (isRefused) {
-            m_refusedUntil.setRemainingTime(rounded(m_patience.retryAfter * (1 << m_refusals)));
-            m_refusals = std::min(m_refusals + 1, kRefusalsCounted);
-        }
-        endLogin(fail(m_refusal));
+        Error error = answer
+            ? Error{ErrorCode::Unreachable, {}, u"etcd returned no auth token"_s, {}}
+            : answer.error();
+        error.what = u"login as "_s + login.user + u": "_s + error.what;
+        backOff(error, isRefused);
+        endLogin(fail(error));
     };
     const QJsonObject body{{u"name"_s, login.user}, {u"password"_s, login.password}};
-    (new Question(*this, u"/v3/auth/authenticate"_s, body, true, done, Urgency::Now))->begin();
+    m_login = new Question(
+        *this, Question::Kind::Login, u"/v3/auth/authenticate"_s, body, Urgency::Now, done);
+    if (m_isLoginUrgent)
+        m_login->hurry();
+    m_login->begin();
+}
+
+void Servers::backOff(const Error &error, bool isRefused)
+{
+    m_refusal = error;
+    m_wasPasswordRefused = isRefused;
+    const qint64 pauseMs = m_patience.retryAfter * (1 << m_refusals) / 1ms;
+    m_refusedUntil.setRemainingTime(
+        pauseMs / 2 + QRandomGenerator::global()->bounded(pauseMs / 2 + 1));
+    m_refusals = std::min(m_refusals + 1, kRefusalsCounted);
 }
 
 void Servers::endLogin(const Result<void> &result)
 {
+    m_isLoginUrgent = false;
     for (const LoggedIn &waiting : std::exchange(m_waiting, {}))
         waiting(result);
 }

@@ -7,6 +7,7 @@
 #include <QJsonObject>
 #include <QNetworkAccessManager>
 #include <QObject>
+#include <QPointer>
 
 #include <functional>
 #include <memory>
@@ -25,6 +26,7 @@ struct Patience
 };
 
 enum class Urgency {
+    Lease, ///< As Now, and so is a login that it needs: the lease depends on this request
     Now, ///< The next server is asked soon
     CanWait, ///< Ten times as long; a server that is merely busy gets no more to do
     OneServer ///< No second one: many ask at once. If it is silent, the next request begins
@@ -46,24 +48,29 @@ public:
     void renew(const Credentials &credentials);
 
     using Done = std::function<void(const Result<QJsonObject> &)>;
-    /// @p done is called once, later; never after this object is gone.
+    /// @p done is called once, later; never after this object is gone. The error is Refused if
+    /// the request names a lease that has expired, and otherwise Unreachable.
     /// @param path below the endpoint: "/v3/kv/range"
     void ask(
         const QString &path, const QJsonObject &body, Done done, Urgency urgency = Urgency::Now);
 
+    /// Tests whether @p server is part of etcd's quorum. This needs no login.
+    void probe(qsizetype server, Done done);
+
     using LoggedIn = std::function<void(const Result<void> &)>;
     /// @p then is called once, at once where there is a token or none is needed; never after this
     /// object is gone.
-    void logIn(LoggedIn then);
+    void logIn(LoggedIn then, Urgency urgency = Urgency::CanWait);
     /// A request that streams its answer, for who reads it itself, after logIn(). @p manager is the
     /// reader's own: one manager opens only six connections to a server.
     [[nodiscard]] QNetworkReply *stream(QNetworkAccessManager &manager, qsizetype server,
-        const QString &path, const QJsonObject &body) const;
+        const QString &path, const QJsonObject &body, const QByteArray &token) const;
     /// What a server answers to a GET. Ends after Patience::giveUpAfter, or a second.
     [[nodiscard]] QNetworkReply *read(qsizetype server, const QString &path);
     [[nodiscard]] qsizetype count() const { return m_credentials.endpoints.size(); }
     [[nodiscard]] QString nameOf(qsizetype server) const;
     [[nodiscard]] const Patience &patience() const { return m_patience; }
+    [[nodiscard]] const QByteArray &token() const { return m_token; }
     /// The token is no longer good: the next request logs in again.
     void forgetToken();
 
@@ -81,7 +88,10 @@ private:
         friend bool operator==(const Login &, const Login &) = default;
     };
     [[nodiscard]] Login present() const { return {m_credentials.user, m_credentials.password}; }
+    void findWorkingServer(Done done);
+    void testToken();
     void tryLogin(const Login &login);
+    void backOff(const Error &error, bool isRefused);
     void endLogin(const Result<void> &result);
 
     Credentials m_credentials;
@@ -95,6 +105,10 @@ private:
     QByteArray m_token;
     bool m_needsNoLogin = false; ///< etcd has no users
     std::vector<LoggedIn> m_waiting; ///< For the token
+    QPointer<Question> m_login; ///< Null unless a password is being checked.
+    bool m_isLoginUrgent = false; ///< A request of Urgency::Lease waits for the token.
+    bool m_isTestingToken = false;
+    bool m_wasPasswordRefused = false; ///< By the last login, as opposed to a failure of etcd.
     Error m_refusal; ///< Of the last login, until m_refusedUntil
     QDeadlineTimer m_refusedUntil; ///< A login costs etcd more than a hundred other requests
     int m_refusals = 0; ///< In a row

@@ -27,7 +27,7 @@ bool lacksClientAuthKeyUsage(const QSslCertificate &certificate)
 /// forwards them to the etcd server as a gRPC client.
 /// @param isPlainText true if the reply is not JSON, which means that the gateway rejected the
 /// request without forwarding it
-QString suggestRemedy(int code, const QNetworkReply &reply, bool isPlainText)
+QString suggestRemedy(const Trouble &trouble, const QNetworkReply &reply, bool isPlainText)
 {
     const int status = reply.attribute(QNetworkRequest::HttpStatusCodeAttribute).toInt();
     if (status == kHttpNotFound && isPlainText)
@@ -38,13 +38,15 @@ QString suggestRemedy(int code, const QNetworkReply &reply, bool isPlainText)
         && !tls.localCertificate().subjectInfo(QSslCertificate::CommonName).isEmpty())
         return u"with authentication on, etcd's JSON interface refuses certificates with a common "
                u"name: use one without, or only a password"_s;
-    switch (code) {
+    switch (trouble.code) {
     case kUnavailable:
         return lacksClientAuthKeyUsage(tls.peerCertificate())
             ? u"etcd's certificate lacks the extended key usage 'clientAuth', which its JSON "
               u"interface needs: reissue it with serverAuth and clientAuth"_s
             : QString();
     case kResourceExhausted:
+        if (trouble.what.contains(u"too many requests"))
+            return u"etcd is overloaded: check its disk, its CPU and its other clients"_s;
         return u"free space: 'etcdctl compact', 'etcdctl defrag', then 'etcdctl alarm disarm'"_s;
     case kPermissionDenied:
         return u"let the user read and write below cluster.etcd.prefix ('etcdctl role "
@@ -81,7 +83,7 @@ std::optional<Trouble> troubleOf(const QNetworkReply &reply, const QByteArray &b
         trouble = Trouble{0, visible(QString::fromUtf8(body.left(kTextMax)).simplified()), {}};
     if (trouble->what.isEmpty())
         trouble->what = reply.errorString();
-    trouble->remedy = suggestRemedy(trouble->code, reply, !answer.isObject() && !body.isEmpty());
+    trouble->remedy = suggestRemedy(*trouble, reply, !answer.isObject() && !body.isEmpty());
     return trouble;
 }
 

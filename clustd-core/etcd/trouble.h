@@ -15,6 +15,8 @@ namespace clustd::etcd {
 /// etcd also returns this code for a wrong user name or password, and for an authentication
 /// token that a change to etcd's user accounts has invalidated.
 inline constexpr int kInvalidArgument = 3;
+inline constexpr int kDeadlineExceeded = 4;
+inline constexpr int kNotFound = 5; ///< The lease that a request names has expired.
 inline constexpr int kPermissionDenied = 7;
 inline constexpr int kResourceExhausted = 8;
 /// In reply to a login, this means that authentication is not enabled.

@@ -59,6 +59,7 @@ void Watch::begin()
                 return;
             }
             m_revision = storeRevisionOf(*answer);
+            m_clusterId = clusterIdOf(*answer);
             open(m_revision + 1);
             Q_EMIT found(keyValuesOf(*answer));
         },
@@ -79,9 +80,10 @@ void Watch::listen(quint64 fromRevision)
 {
     m_rest.clear();
     m_hasBegun = false;
+    m_token = m_servers.token();
     m_manager.clearConnectionCache(); // It would show the certificate of the first stream for ever.
-    m_stream
-        = m_servers.stream(m_manager, m_server, u"/v3/watch"_s, watchUnder(m_prefix, fromRevision));
+    m_stream = m_servers.stream(
+        m_manager, m_server, u"/v3/watch"_s, watchUnder(m_prefix, fromRevision), m_token);
     connect(m_stream, &QNetworkReply::readyRead, this, [this] { read(); });
     connect(m_stream, &QNetworkReply::finished, this, [this] {
         // What a server says instead of beginning may be about what was asked of it.
@@ -91,8 +93,16 @@ void Watch::listen(quint64 fromRevision)
     });
 }
 
+void Watch::retryNow()
+{
+    if (m_again.isActive())
+        m_again.start(0);
+}
+
 void Watch::expect(quint64 revision)
 {
+    if (m_stream && !m_hasBegun && m_token != m_servers.token())
+        beginAgain(u"the server has not accepted the previous token"_s, true);
     if (!m_stream || revision <= m_revision || m_hangs.isActive())
         return;
     m_expected = revision;
@@ -114,8 +124,9 @@ void Watch::read()
         const std::optional<WatchLine> line = watchLineOf(m_rest.left(end));
         m_rest.remove(0, end + 1);
         if (!line || !line->end.isEmpty()) {
-            // A token that is no longer good ends it as well, and costs a login at most.
-            m_servers.forgetToken();
+            // etcd checks the token only when a watch begins.
+            if (!m_hasBegun && m_token == m_servers.token())
+                m_servers.forgetToken();
             beginAgain(line ? line->end : u"the reply is malformed"_s, false);
             return;
         }
@@ -125,6 +136,7 @@ void Watch::read()
                 checkHistory();
         }
         for (const KeyValue &change : line->changes) {
+            m_clusterId = line->clusterId;
             m_revision = std::max(m_revision, change.revision);
             m_doublings = 0;
             Q_EMIT changed(change);

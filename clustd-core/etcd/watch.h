@@ -23,6 +23,10 @@ public:
     void begin();
     /// A server has shown that revision. If the stream does not soon, it hangs.
     void expect(quint64 revision);
+    /// Ends the pause before the next attempt, because etcd answers again.
+    void retryNow();
+    /// The ID of the etcd cluster from which the latest keys came.
+    [[nodiscard]] const QString &clusterId() const { return m_clusterId; }
 
 Q_SIGNALS:
     /// All there is. What is not in it does not exist.
@@ -42,6 +46,8 @@ private:
     QNetworkAccessManager m_manager;
     QPointer<QNetworkReply> m_stream;
     qsizetype m_server = 0;
+    QString m_clusterId;
+    QByteArray m_token; ///< With which the stream was opened.
     QByteArray m_rest; ///< Of a line that has not come whole
     quint64 m_revision = 0; ///< The latest that it has told
     bool m_hasBegun = false; ///< The present stream

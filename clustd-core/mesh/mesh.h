@@ -154,6 +154,8 @@ public:
     /// Returns the id of a previous secret if a link to a configured machine still uses one, and
     /// otherwise the id of the current secret.
     [[nodiscard]] QByteArray sharedKeyId() const;
+    /// Returns the ids that a handshake shows for the current and the previous secrets, in hex.
+    [[nodiscard]] QStringList keyIds() const;
     /// Returns credentials under each configured secret, the current one last.
     [[nodiscard]] std::vector<crypto::Credentials> adminCredentials(const std::string &name) const;
     /// S5: who is of this cluster beside the machines of the file. Of others only a few may link.

@@ -149,6 +149,14 @@ std::vector<crypto::Credentials> Mesh::adminCredentials(const std::string &name)
     return all;
 }
 
+QStringList Mesh::keyIds() const
+{
+    QStringList ids;
+    for (std::size_t i = 0; i < d->keysToDial; ++i)
+        ids << QString::fromLatin1(d->keys->at(i).keyId().toHex());
+    return ids;
+}
+
 QByteArray Mesh::sharedKeyId() const
 {
     std::size_t shared = 0;

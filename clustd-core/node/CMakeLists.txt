@@ -28,6 +28,7 @@ add_library(clustd_node STATIC
     disk_health.cpp
     driver_rollout.cpp
     etcd_fleet.cpp
+    etcd_health.cpp
     event_log.cpp
     failed_starts.cpp
     failover_slot_readiness.cpp

@@ -5,7 +5,6 @@
 #include "crypto/client_name.h"
 #include "node/fleet_entry.h"
 #include "node/node_text.h"
-#include "util/expiry.h"
 #include "util/words.h"
 
 #include <QCborArray>
@@ -32,7 +31,7 @@ constexpr int kTellAfterMsPerMachine = 20;
 /// After a longer outage, an operator may well have started the service by hand.
 constexpr Duration kBriefOutageMax = 1min;
 constexpr int kCleanUpSpreadMs = 60'000;
-constexpr Duration kLookEvery = 1h; ///< It fills up in days at the earliest
+constexpr auto kWithdrawalTimeout = 2s;
 
 /// The address by which this machine reaches @p endpoint. Nothing is sent.
 QString ownAddressTowards(const QUrl &endpoint)
@@ -52,8 +51,10 @@ EtcdFleet::EtcdFleet(const OwnMachine &self, const mesh::Mesh &mesh,
     , m_peers(peers)
     , m_events(events)
     , m_alarms(alarms)
+    , m_health(self, alarms)
     , m_publish(this)
     , m_cleanUp(this)
+    , m_masterOverdueAt(self.startedAt + 2 * self.config.timing.failoverWithin)
 {
     m_cleanUp.setSingleShot(true);
     connect(&m_cleanUp, &QTimer::timeout, this, &EtcdFleet::cleanUpDue);
@@ -89,17 +90,15 @@ Result<void> EtcdFleet::connectTo(
         [this](const election::Event &event) { m_election.feed(event); });
     connect(servers, &etcd::EtcdRegister::said, this, &EtcdFleet::onSaid);
     connect(servers, &etcd::EtcdRegister::listed, this, &EtcdFleet::onListed);
-    connect(servers, &etcd::EtcdRegister::gone, &m_peers, &Peers::expire);
+    connect(servers, &etcd::EtcdRegister::gone, this, [this](const NodeId &machine) {
+        m_keyIds.erase(machine);
+        m_peers.expire(machine);
+    });
     connect(servers, &etcd::EtcdRegister::troubleChanged, this,
         [this](const QString &why, const QString &remedy) {
             m_troubleChangedAt = m_self.clock.now();
-            m_alarms.set(!why.isEmpty(), u"etcd-unreachable"_s, m_self.id(),
-                u"etcd cannot be used: %1; without it the master stops at the end of its lease, "
-                u"and nobody takes over: %2"_s.arg(why,
-                    remedy.isEmpty()
-                        ? u"check the servers of cluster.etcd.endpoints and the connection to "
-                          u"them"_s
-                        : remedy));
+            m_trouble = {ErrorCode::Unreachable, {}, why, remedy};
+            updateAccessAlarm();
         });
     connect(
         &m_election, &mastership::ElectionLoop::call, m_register.get(), &etcd::EtcdRegister::call);
@@ -123,8 +122,19 @@ bool EtcdFleet::renew(const config::Etcd &fresh)
     return credentials.has_value();
 }
 
-/// A full etcd refuses all writes, and one whose certificate has ended is trusted by nobody: then
-/// there is no master, so people must hear of it before.
+void EtcdFleet::end(const std::function<void()> &done)
+{
+    publish();
+    m_hasLeft = true;
+    auto *timeout = new QTimer(this);
+    timeout->setSingleShot(true);
+    connect(timeout, &QTimer::timeout, this, done, Qt::SingleShotConnection);
+    connect(m_register.get(), &etcd::EtcdRegister::withdrawn, timeout,
+        [timeout] { timeout->start(0); });
+    timeout->start(kWithdrawalTimeout);
+    m_register->withdraw();
+}
+
 void EtcdFleet::look()
 {
     if (!m_isSizeKnown && m_register->trouble().isEmpty()
@@ -135,40 +145,54 @@ void EtcdFleet::look()
             m_cleanUp.start(0);
         publishSoon();
     }
-    const auto isLeading = [this] { return m_election.situation().role == election::Role::Master; };
-    if (!isLeading()) {
-        m_lookAt = Instant::min();
-        m_alarms.set(false, u"etcd-full"_s, m_self.id(), {});
-        m_alarms.set(false, u"certificate-expires"_s, u"etcd"_s, {});
-        return;
-    }
-    if (m_self.clock.now() < m_lookAt)
-        return;
-    m_lookAt = m_self.clock.now() + kLookEvery;
-    m_register->lookAtServers([this, isLeading](const std::vector<etcd::ServerState> &servers) {
-        if (isLeading())
-            noteServers(servers);
-    });
+    const election::Situation situation = m_election.situation();
+    m_health.update(m_register->servers(), situation.role == election::Role::Master);
+    updateAccessAlarm();
+    updateDoubt(situation.master);
+    m_alarms.set(m_register->hasDuplicate(), u"duplicate-id"_s, m_self.id(),
+        u"another machine has the id %1, too: give each its own (hostnamectl set-hostname NAME, or "
+        u"cluster.id)"_s.arg(m_self.id()));
 }
 
-void EtcdFleet::noteServers(const std::vector<etcd::ServerState> &servers)
+void EtcdFleet::updateAccessAlarm()
 {
-    if (const etcd::ServerState *fullest = etcd::fullestOf(servers))
-        m_alarms.set(fullest->fill->isNearlyFull(), u"etcd-full"_s, m_self.id(),
-            u"the database of etcd at %1 uses %2. A full etcd refuses writes, and there is then no "
-            u"master. To fix: compact and defragment it, set --auto-compaction-retention=1h, and "
-            u"run "
-            u"'etcdctl alarm disarm' if it is already full"_s.arg(
-                fullest->server, fullest->fill->text()));
-    QStringList ending;
-    const QDateTime now = QDateTime::currentDateTimeUtc();
-    for (const etcd::ServerState &one : servers) {
-        const QDateTime end = one.certificate.expiryDate();
-        if (!one.certificate.isNull() && endsSoon(one.certificate.effectiveDate(), end, now))
-            ending += u"the certificate of %1 %2"_s.arg(one.server, expiryText(end, now));
-    }
-    m_alarms.set(!ending.isEmpty(), u"certificate-expires"_s, u"etcd"_s,
-        ending.join(u", "_s) + u": renew it, or no machine can connect to etcd"_s);
+    const Error error
+        = m_trouble.what.isEmpty() ? m_register->entryFailure().value_or(m_trouble) : m_trouble;
+    m_alarms.set(!error.what.isEmpty(), u"etcd-unreachable"_s, m_self.id(),
+        u"etcd cannot be used: %1; without it the master stops at the end of its lease, and nobody "
+        u"takes over: %2"_s.arg(error.what,
+            error.remedy.isEmpty()
+                ? u"check the servers of cluster.etcd.endpoints and the connection to them"_s
+                : error.remedy));
+}
+
+/// Only a working master shows that the fault is this machine's, so a doubt neither begins nor ends
+/// without one. The delay lets a new password or secret reach all machines.
+void EtcdFleet::updateDoubt(const std::optional<NodeId> &master)
+{
+    const QString doubt = master && master != m_self.nodeId() ? doubtBeside(*master) : QString();
+    const Instant now = m_self.clock.now();
+    if (doubt.isEmpty())
+        m_doubtFrom = kNever;
+    else
+        m_doubtFrom = std::min(m_doubtFrom, now + m_self.config.timing.failoverWithin);
+    if (master && (doubt.isEmpty() || now >= m_doubtFrom))
+        m_doubt = doubt;
+}
+
+QString EtcdFleet::doubtBeside(const NodeId &master) const
+{
+    if (m_register->entryFailure())
+        return u"it cannot write its entry to etcd"_s;
+    const auto theirs = m_keyIds.find(master);
+    // An earlier release publishes no key ids.
+    if (theirs == m_keyIds.end() || theirs->second.isEmpty()
+        || std::ranges::any_of(
+            m_mesh.keyIds(), [&](const QString &id) { return theirs->second.contains(id); }))
+        return {};
+    return u"its cluster.secret differs from that of the master. To fix: give both the same "
+           u"secret or, if they belong to different clusters, give each cluster its own "
+           u"cluster.name"_s;
 }
 
 bool EtcdFleet::isSmall() const
@@ -176,15 +200,30 @@ bool EtcdFleet::isSmall() const
     return m_isSizeKnown && m_peers.all().size() < kSmallFleetMax;
 }
 
-/// A clean-up reads the whole process table. If hundreds of machines that share hardware with etcd
-/// do that together, they cause the next outage, and with it the next clean-up.
 void EtcdFleet::onNotice(const election::Notice &notice)
 {
-    if (notice.kind == EventKind::QuorumLost)
-        m_etcdLostAt = m_self.clock.now();
-    if (notice.kind != EventKind::QuorumRegained)
-        return;
-    if (isSmall() || m_self.clock.now() - m_etcdLostAt > kBriefOutageMax)
+    const Instant now = m_self.clock.now();
+    const EventKind kind = notice.kind;
+    if (kind == EventKind::QuorumLost) {
+        m_etcdLostAt = now;
+        m_peers.setEtcdReachable(false);
+    } else if (kind == EventKind::QuorumRegained) {
+        m_peers.setEtcdReachable(true);
+        cleanUpAfter(now - m_etcdLostAt);
+    } else if (kind == EventKind::Inactive || kind == EventKind::MasterLost
+        || kind == EventKind::MasterDied || kind == EventKind::MasterReleased) {
+        m_masterOverdueAt = now + m_self.config.timing.heartbeat;
+    } else if (kind == EventKind::MasterElected) {
+        if (const Instant overdueAt = std::exchange(m_masterOverdueAt, kNever); now > overdueAt)
+            cleanUpAfter(now - overdueAt);
+    }
+}
+
+/// A clean-up reads the whole process table. If hundreds of machines that share hardware with etcd
+/// do that together, they cause the next outage, and with it the next clean-up.
+void EtcdFleet::cleanUpAfter(Duration outage)
+{
+    if (isSmall() || outage > kBriefOutageMax)
         Q_EMIT cleanUpDue();
     else if (!m_cleanUp.isActive())
         m_cleanUp.start(QRandomGenerator::global()->bounded(kCleanUpSpreadMs));
@@ -231,8 +270,9 @@ void EtcdFleet::publish()
         symptoms = Symptoms::VerdictsOnly;
     PeerDetail own = m_detail();
     own.isShuttingDown = m_isLeaving;
-    const QCborMap entry = buildFleetEntry(
+    QCborMap entry = buildFleetEntry(
         std::move(own), m_events.journal(), symptoms, QDateTime::currentDateTimeUtc());
+    entry[u"key_ids"_s] = QCborArray::fromStringList(m_mesh.keyIds());
     if (situation.role != election::Role::Master && !hasNewsForFleet(m_written, entry, m_self.id()))
         return;
     m_written = entry;
@@ -246,15 +286,9 @@ void EtcdFleet::onSaid(const election::NodeIncarnation &machine, const election:
     if (machine.machine == m_self.nodeId()) {
         if (machine.incarnation == m_self.incarnation)
             m_registeredAt = std::min(m_registeredAt, m_self.clock.now());
-        // The first read may find the entry from before a restart. A duplicate writes again.
-        const bool isOther = knowsMachines() && machine.incarnation != m_self.incarnation;
-        if (isOther || m_alarms.find(u"duplicate-id"_s, m_self.id()))
-            m_alarms.set(isOther, u"duplicate-id"_s, m_self.id(),
-                u"another machine has the id %1, too: give each its own (hostnamectl set-hostname "
-                u"NAME, or "
-                u"cluster.id)"_s.arg(m_self.id()));
         return;
     }
+    m_keyIds[machine.machine] = told[u"key_ids"].toVariant().toStringList();
     // Who comes later reads what was written long ago.
     m_peers.take(machine, {status, detail},
         QDateTime::fromString(detail[u"written_at"_s].toString(), Qt::ISODateWithMs));

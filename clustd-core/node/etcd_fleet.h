@@ -1,6 +1,7 @@
 #pragma once
 
 #include "etcd/etcd_register.h"
+#include "node/etcd_health.h"
 #include "node/event_log.h"
 #include "node/peers.h"
 #include "serving/control_backend.h"
@@ -38,12 +39,14 @@ public:
     void publishSoon();
     /// Marks this machine as leaving on purpose, so that its peers do not report it as missing.
     void leave() { m_isLeaving = true; }
-    /// Stops publishing this machine's status.
-    void end() { m_hasLeft = true; }
-    /// Raises alarms if etcd is nearly full or a certificate expires soon. Call it about once a
-    /// second.
+    /// Writes this machine's last status and deletes its entry. Calls @p done later, within two
+    /// seconds even if etcd does not answer.
+    void end(const std::function<void()> &done);
+    /// Updates the alarms about etcd, and doubt(). Call it about once a second.
     void look();
 
+    /// Returns why this machine probably cannot take over (R13), or an empty string.
+    [[nodiscard]] const QString &doubt() const { return m_doubt; }
     /// Returns false until this daemon has read the other machines' entries for the first time.
     [[nodiscard]] bool knowsMachines() const { return m_listedAt != kNever; }
     /// Returns the address at which the other machines reach this one.
@@ -58,7 +61,7 @@ public:
 Q_SIGNALS:
     /// Emitted when knowsMachines() becomes true.
     void machinesListed();
-    /// Emitted when it is time to look for a service that was started while etcd was unreachable.
+    /// Emitted when it is time to look for a service that was started during an outage.
     void cleanUpDue();
 
 private:
@@ -68,7 +71,10 @@ private:
     void publish();
     void onSaid(const election::NodeIncarnation &machine, const election::NodeStatus &status,
         const QJsonObject &detailJson);
-    void noteServers(const std::vector<etcd::ServerState> &servers);
+    void cleanUpAfter(Duration outage);
+    void updateAccessAlarm();
+    void updateDoubt(const std::optional<NodeId> &master);
+    [[nodiscard]] QString doubtBeside(const NodeId &master) const;
 
     const OwnMachine &m_self;
     const mesh::Mesh &m_mesh;
@@ -77,11 +83,14 @@ private:
     EventLog &m_events;
     Alarms &m_alarms;
     std::function<PeerDetail()> m_detail;
+    EtcdHealth m_health;
     std::unique_ptr<etcd::EtcdRegister> m_register;
     std::optional<election::NodeStatus> m_status; ///< The election status to publish in etcd.
     QTimer m_publish; ///< Combines simultaneous changes into one write to etcd.
     QTimer m_cleanUp;
     Instant m_etcdLostAt;
+    /// An election after this time ends an outage, as opposed to an ordinary failover or start.
+    Instant m_masterOverdueAt;
     QUrl m_address;
     /// The last entry that was written with `m_status`; empty if there is none yet.
     QCborMap m_written;
@@ -92,8 +101,10 @@ private:
     /// False while machines that started together with this one may still be registering.
     bool m_isSizeKnown = false;
     Instant m_troubleChangedAt = Instant::min();
-    /// The time at which this machine, if it is master, next checks the state of the etcd servers.
-    Instant m_lookAt = Instant::min();
+    Error m_trouble; ///< Of the last call to the register; its text is empty after a success.
+    std::map<NodeId, QStringList> m_keyIds; ///< The ids of each machine's secrets.
+    QString m_doubt;
+    Instant m_doubtFrom = kNever;
     bool m_isLeaving = false;
     bool m_hasLeft = false;
 };

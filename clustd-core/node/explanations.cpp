@@ -91,6 +91,8 @@ QStringList explainEvent(const storage::Journal &journal, quint64 seq, const QSt
 
 QString Explanations::why(const election::View &view, const control::ClusterStatus &status) const
 {
+    if (view.needsConfirmation && !status.master)
+        return u"the etcd, prefix or cluster name has changed, and nobody has confirmed that"_s;
     if (view.isRecovering) {
         if (status.waitingFor.isEmpty())
             return u"no state file yet: asking the other machines"_s;
@@ -263,6 +265,9 @@ Explanations::WhatIf Explanations::whatIf(
                 .arg(reach->quorumSize == 1 ? u"is"_s : u"are"_s)};
     if (m_facts.fleet && !control::hasQuorum(status))
         return {{}, u"etcd does not answer"_s};
+    if (m_facts.fleet && !down.isEmpty()
+        && spareEtcdMembers(m_facts.self.config.cluster.etcd, status, down).value_or(0) < 0)
+        return {{}, u"etcd would lose its quorum"_s};
     const Takeover takeover(m_facts, view, status);
     const QString caveat = takeover.spareReplicas(down).value_or(0) < 0
         ? u"; but commits would wait for a missing replica"_s

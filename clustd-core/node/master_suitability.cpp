@@ -65,7 +65,7 @@ QString MasterSuitability::doubt() const
                    u"and the write access of this machine, and run 'clustd reset-failed %2'"_s.arg(
                        row.name, m_self.id());
     }
-    return m_portFault;
+    return m_etcdFault.isEmpty() ? m_portFault : m_etcdFault;
 }
 
 bool MasterSuitability::setPortFault(const QString &fault)

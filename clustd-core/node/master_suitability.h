@@ -42,6 +42,8 @@ public:
     bool setSynchronous(bool isSynchronous);
     /// Sets what PortPreflight has found against this machine; empty if it has found nothing.
     bool setPortFault(const QString &fault);
+    /// See EtcdFleet::doubt().
+    void setEtcdFault(const QString &fault) { m_etcdFault = fault; }
 
 private:
     /// Returns the first failed preflight test with its remedy, or an empty string (rule R13).
@@ -54,6 +56,7 @@ private:
     bool m_isElectionDueForNewDatabase = false;
     bool m_isDatabaseRestartPending = false;
     bool m_isSynchronous = false;
+    QString m_etcdFault;
     QString m_portFault;
 };
 

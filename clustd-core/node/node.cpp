@@ -116,6 +116,8 @@ void Node::tick()
             p.fleet ? p.fleet->advertisedAddress() : p.self.config.server.remoteAddress))
         p.reporter.noteFact();
     p.suitability.setPortFault(p.portPreflight.fault());
+    if (p.fleet)
+        p.suitability.setEtcdFault(p.fleet->doubt());
     const QString outdated = p.portPreflight.warning();
     p.alarms.set(!outdated.isEmpty(), u"certificate-outdated"_s, p.self.id(), outdated);
     p.policy.tell(p.suitability.now());
@@ -406,16 +408,15 @@ void Node::continueLeaving()
     if (situation.isWriting && now < m_inactiveSince + p.self.config.timing.promise)
         return;
     m_hasLeft = true;
-    if (p.fleet)
-        p.fleet->end();
+    const auto close = [&p] {
+        p.control.sendLastEvents();
+        p.mesh.shutdown(u"going-away"_s);
+    };
     // After the step under way, whose last messages (Released) must be on the links first.
-    QMetaObject::invokeMethod(
-        this,
-        [&p] {
-            p.control.sendLastEvents();
-            p.mesh.shutdown(u"going-away"_s);
-        },
-        Qt::QueuedConnection);
+    if (p.fleet)
+        p.fleet->end(close);
+    else
+        QMetaObject::invokeMethod(this, close, Qt::QueuedConnection);
 }
 
 } // namespace clustd::node

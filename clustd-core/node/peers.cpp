@@ -42,7 +42,7 @@ bool Peers::isUp(const NodeId &machine) const
     if (!m_usesEtcd)
         return m_mesh.isUp(machine);
     const HeardPeer *known = find(machine);
-    return known != nullptr && !known->expiredAt;
+    return known != nullptr && !known->expiredAt && m_isEtcdReachable;
 }
 
 /// Returns true if @p machine is neither in the configuration nor a member according to the
@@ -75,9 +75,11 @@ std::vector<mesh::PeerView> Peers::machinesRegisteredInEtcd() const
         mesh::PeerView view;
         view.id = id;
         view.uri = QUrl(peer.detail.uri);
-        view.state = peer.expiredAt ? mesh::LinkState::Down : mesh::LinkState::Up;
-        if (peer.expiredAt)
-            view.detail = u"the machine has lost its connection to etcd"_s;
+        view.state = isUp(id) ? mesh::LinkState::Up : mesh::LinkState::Down;
+        if (!m_isEtcdReachable)
+            view.detail = u"its state is unknown, because etcd does not answer"_s;
+        else if (peer.expiredAt)
+            view.detail = u"the machine no longer writes to etcd"_s;
         view.incarnation = peer.incarnation;
         machines.push_back(std::move(view));
     }

@@ -48,6 +48,8 @@ public:
     void take(const election::NodeIncarnation &machine, const wire::NodeStatusMessage &message,
         const QDateTime &writtenAt = {});
     void noteHeartbeat(const NodeId &machine);
+    /// No peer counts as up while etcd is unreachable, because the entries may be out of date.
+    void setEtcdReachable(bool isReachable) { m_isEtcdReachable = isReachable; }
     /// Records that the entry of @p machine in etcd has expired.
     void expire(const NodeId &machine);
 
@@ -80,6 +82,7 @@ private:
     Alarms &m_alarms;
     /// True if etcd elects the master. The machines then have no direct connections to each other.
     const bool m_usesEtcd;
+    bool m_isEtcdReachable = true;
     std::map<NodeId, HeardPeer> m_statusByMachine;
     StrangerWatch m_nonMemberTracker;
 };

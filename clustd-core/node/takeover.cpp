@@ -1,6 +1,7 @@
 #include "node/takeover.h"
 
 #include "control/stopped_replica.h"
+#include "control/verdict.h"
 #include "node/node_text.h"
 #include "util/find_by.h"
 
@@ -130,8 +131,12 @@ std::vector<Takeover::Contender> Takeover::electable(const QStringList &down) co
 int Takeover::toleratedFailures() const
 {
     const int spareCandidates = std::max(int(m_candidates.size()) - (m_view.master ? 0 : 1), 0);
+    if (m_sources.fleet && control::hasQuorum(m_status)) {
+        const auto spareMembers = spareEtcdMembers(m_sources.self.config.cluster.etcd, m_status);
+        return std::clamp(spareMembers.value_or(spareCandidates), 0, spareCandidates);
+    }
     if (!m_electorate) // A naive election promises nothing.
-        return m_sources.fleet ? spareCandidates : 0;
+        return 0;
     const int limit
         = std::clamp(m_electorate->votersLeft({}) - m_electorate->quorumSize, 0, spareCandidates);
     if (m_electorate->broken.empty() && m_electorate->slow.empty())

@@ -95,7 +95,8 @@ public:
         compareSpan(u"timing.fence"_s, m_status.fenceMs, m_file.timing.fence);
         if (const control::NodeRow *own = m_status.find(m_status.self))
             compareOwnRow(*own);
-        compareMachines();
+        if (cluster.election != config::ElectionMode::Etcd)
+            compareMachines();
         compareVoters();
         for (const control::AlarmRow &alarm : m_status.alarms) {
             if (kAlarms.contains(alarm.code))
@@ -253,6 +254,22 @@ tl::expected<ClusterStatus, wire::ResponseError> statusOf(const Config &file, co
     return std::move(*status);
 }
 
+/// With etcd, the file lists no machines, so this adds those that the local daemon knows.
+Config withRegisteredMachines(Config file)
+{
+    if (file.cluster.election != config::ElectionMode::Etcd)
+        return file;
+    const ClusterStatus own = statusOf(file, listedIn(file, {}).front()).value_or(ClusterStatus());
+    for (const control::NodeRow &row : own.nodes) {
+        if (row.id == own.self)
+            continue;
+        config::Machine &machine = file.cluster.machines.emplace_back();
+        machine.uri = QUrl(row.uri);
+        machine.id = NodeId{row.id.toStdString()};
+    }
+    return file;
+}
+
 /// A witness needs no open port. If it has none, uses this machine's status @p own instead. Other
 /// differences of the witness appear as alarms in that status.
 void compareIndirectly(PeerReport &report, Comparison comparison, const ClusterStatus &own)
@@ -286,8 +303,9 @@ std::vector<PeerDifference> differencesOf(const Config &file, const QString &uri
                                    : Comparison(file, listed, *machine, status).all();
 }
 
-std::vector<PeerReport> askPeers(const Config &file)
+std::vector<PeerReport> askPeers(const Config &written)
 {
+    const Config file = withRegisteredMachines(written);
     std::vector<PeerReport> reports;
     std::vector<std::optional<ClusterStatus>> answers;
     std::map<QString, QString> ids;

@@ -47,7 +47,7 @@ struct PeerReport
 
 /// Asks the daemon of this machine and every other of the file, one after the other, under the
 /// secret of the file. Changes nothing. Thread: main; blocks in an event loop of its own.
-[[nodiscard]] std::vector<PeerReport> askPeers(const config::Config &file);
+[[nodiscard]] std::vector<PeerReport> askPeers(const config::Config &written);
 
 [[nodiscard]] QString peersText(const std::vector<PeerReport> &reports);
 [[nodiscard]] QJsonArray peersJson(const std::vector<PeerReport> &reports);

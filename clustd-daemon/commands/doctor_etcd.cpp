@@ -71,7 +71,8 @@ QList<Finding> checkEtcdStorageAndCertificate(const etcd::ServerState &state)
     return list;
 }
 
-QList<Finding> checkEtcdMember(const etcd::Credentials &credentials, const QByteArray &key)
+QList<Finding> checkEtcdMember(
+    const etcd::Credentials &credentials, const QByteArray &key, QSet<QString> &clusterIds)
 {
     etcd::Servers server(credentials, kEtcdTimeouts);
     const Result<QJsonObject> read
@@ -85,7 +86,16 @@ QList<Finding> checkEtcdMember(const etcd::Credentials &credentials, const QByte
     else
         list.push_back(
             {kEtcdFindingSubject, Health::Fault, read.error().what, read.error().remedy});
-    list += checkEtcdNoSpaceAlarm(server);
+    const QList<Finding> full = checkEtcdNoSpaceAlarm(server);
+    list += full;
+    if (read)
+        clusterIds << etcd::clusterIdOf(*read);
+    if (read && full.isEmpty()) {
+        if (const auto trial = sendEtcdRequestAndWait(server, u"/v3/kv/txn"_s, etcd::trialPut(key));
+            !trial)
+            list.push_back({kEtcdFindingSubject, Health::Fault,
+                u"cannot write to "_s + trial.error().what, trial.error().remedy});
+    }
     QEventLoop loop;
     etcd::lookAtServers(server, [&](const std::vector<etcd::ServerState> &states) {
         for (const etcd::ServerState &state : states)
@@ -109,11 +119,16 @@ QList<Finding> examineEtcd(const config::Config &config)
     const QByteArray key
         = etcd::EtcdRegister::masterKey({cluster.etcd.prefix, cluster.name, cluster.id});
     QList<Finding> list;
+    QSet<QString> clusterIds;
     for (const QUrl &endpoint : credentials->endpoints) {
         etcd::Credentials one = *credentials;
         one.endpoints = {endpoint};
-        list += checkEtcdMember(one, key);
+        list += checkEtcdMember(one, key, clusterIds);
     }
+    if (clusterIds.size() > 1)
+        list.push_back({kEtcdFindingSubject, Health::Fault,
+            u"the endpoints belong to different etcd clusters, which can cause split brain"_s,
+            u"list only the members of one etcd in cluster.etcd.endpoints"_s});
     return list;
 }
 

@@ -8,3 +8,4 @@ clustd_test(NAME tst_etcd_register LABEL integration TIMEOUT 240 SOURCES tst_etc
 clustd_test(NAME tst_etcd_login LABEL integration TIMEOUT 240 SOURCES tst_etcd_login.cpp LIBS clustd_etcd_test_support)
 clustd_test(NAME tst_etcd_election LABEL integration TIMEOUT 240 SOURCES tst_etcd_election.cpp LIBS clustd_etcd_test_support clustd_mastership)
 clustd_test(NAME tst_etcd_daemon LABEL integration TIMEOUT 600 SOURCES tst_etcd_daemon.cpp LIBS clustd_etcd_test_support clustd_daemon_cluster)
+clustd_test(NAME tst_etcd_operations LABEL integration TIMEOUT 600 SOURCES tst_etcd_operations.cpp LIBS clustd_etcd_test_support clustd_daemon_cluster)

@@ -39,6 +39,8 @@ public:
     QByteArray password = "secret";
     QByteArray token = "first";
     QByteArray refusal; ///< Of another token; empty: it hangs up
+    bool ignoresOtherTokens = false; ///< As etcd does after a restore.
+    bool holdsLogins = false;
     int logins = 0;
     int watches = 0;
     QTcpSocket *stream = nullptr; ///< The connection of the latest watch.
@@ -63,6 +65,8 @@ private:
         logins += isLogin ? 1 : 0;
         if (const auto act = isLogin ? std::exchange(onLogin, {}) : nullptr)
             act();
+        if (isLogin && holdsLogins)
+            return;
         const QByteArray shown
             = QJsonDocument::fromJson(asked.mid(end + 4))[u"password"].toString().toUtf8();
         if (isLogin && shown == password)
@@ -71,6 +75,10 @@ private:
             say(socket, "400 Bad Request", R"({"message":"invalid user ID or password","code":3})");
         else if (asked.toLower().contains("authorization: " + token + "\r\n"))
             say(socket, "200 OK", R"({"result":{"ID":"7","TTL":"60"}})");
+        else if (!asked.toLower().contains("authorization: "))
+            say(socket, "400 Bad Request", R"({"message":"user name is empty","code":3})");
+        else if (ignoresOtherTokens)
+            return;
         else if (refusal.isEmpty())
             socket.close();
         else
@@ -83,11 +91,12 @@ private:
     }
 };
 
-Result<QJsonObject> answerOf(Servers &servers)
+Result<QJsonObject> answerOf(Servers &servers, Urgency urgency = Urgency::Now)
 {
     std::optional<Result<QJsonObject>> answer;
-    servers.ask(u"/v3/lease/keepalive"_s, {{u"ID"_s, u"7"_s}},
-        [&answer](const Result<QJsonObject> &said) { answer = said; });
+    servers.ask(
+        u"/v3/lease/keepalive"_s, {{u"ID"_s, u"7"_s}},
+        [&answer](const Result<QJsonObject> &said) { answer = said; }, urgency);
     if (!QTest::qWaitFor([&answer] { return answer.has_value(); }, 30'000))
         return fail(ErrorCode::Timeout, {}, u"silence"_s);
     return *answer;
@@ -127,6 +136,45 @@ private Q_SLOTS:
         const Result<QJsonObject> answer = answerOf(servers);
         QVERIFY2(answer, answer ? "" : qPrintable(answer.error().text()));
         QCOMPARE(gateway.logins, 2);
+    }
+
+    void aTokenThatARestoredServerIgnoresIsRenewed()
+    {
+        Gateway gateway;
+        Servers servers(credentialsFor(gateway), {100ms, 400ms, 10ms});
+        QVERIFY(answerOf(servers, Urgency::CanWait));
+        gateway.token = "second";
+        gateway.ignoresOtherTokens = true;
+        QVERIFY(!answerOf(servers));
+        QVERIFY(QTest::qWaitFor([&] { return answerOf(servers).has_value(); }, 30'000));
+        QCOMPARE(gateway.logins, 2);
+    }
+
+    void aSlowLoginIsRepeatedOnlyForTheLease()
+    {
+        Gateway busy;
+        busy.holdsLogins = true;
+        Credentials credentials = credentialsFor(busy);
+        credentials.endpoints << busy.url();
+        Servers servers(credentials, {50ms, 300ms, 10ms});
+        for (int request = 0; request < 3; ++request)
+            QVERIFY(!answerOf(servers));
+        QCOMPARE(busy.logins, 1);
+        busy.holdsLogins = false;
+        servers.logIn([](const Result<void> &) {}, Urgency::Lease);
+        QTRY_COMPARE(servers.token(), busy.token);
+    }
+
+    void aLoginAvoidsAServerThatHangs()
+    {
+        Gateway hung;
+        hung.server.pauseAccepting();
+        Gateway working;
+        Credentials credentials = credentialsFor(hung);
+        credentials.endpoints << working.url();
+        Servers servers(credentials, {50ms, 10s, 10ms});
+        QVERIFY(answerOf(servers));
+        QCOMPARE(working.logins, 1);
     }
 
     void aWatchThatIsCatchingUpIsKept()
