@@ -4,7 +4,7 @@
 Usage: etcd_fleet.py BUILD_DIR [--machines 3,30,100,300] [--rounds 3] [--brief]
        etcd_fleet.py BUILD_DIR --faults [--rounds 3] [--kinds WORD,WORD] [--failover-within 10]
 Needs root, for network namespaces, and Debian's etcd-server and etcd-client. An etcd of three members and all machines run on this host.
-Prints a Markdown table; --faults has one of its own (etcd_faults.py).
+Except with --faults, etcd requires TLS and a login. Prints a Markdown table; --faults has one of its own (etcd_faults.py).
 
 Times are those of the services, which stamp the boot clock: from the last stamp on one machine to the first on another. With many
 machines a small host is busy with all of them at once. The machines start together. The script fails if they do not reach `OK`,
@@ -23,7 +23,7 @@ import time
 
 import etcd_faults
 from cluster_bench import cpu_seconds, memory_mib
-from etcd_rig import Etcd, Fleet, Folder, Stamps, loopback, marked_under
+from etcd_rig import Fleet, Folder, ProtectedEtcd, Stamps, loopback, marked_under
 from rig.checks import Failure, until
 from rig.processes import boot_ns
 
@@ -53,7 +53,7 @@ def cpu_of(pids):
 class Measurement:
     def __init__(self, build, machines, within, folder):
         self.folder, self.count, self.within = folder, machines, within
-        self.etcd = Etcd(folder)
+        self.etcd = ProtectedEtcd(folder, [self.way(i) for i in range(machines)])
         self.fleet = Fleet(build, machines, self.within, folder, self.etcd, way=self.way)
         subprocess.run(["nft", "add table inet cut; add chain inet cut input { type filter hook input priority 0; }"], check=True, timeout=20)
 
@@ -84,7 +84,7 @@ class Measurement:
         return len(status.get("nodes", [])) == self.count and status["verdict"].upper() == "OK"
 
     def wait_complete(self):
-        until("all machines are there", lambda: self.etcd.machines() == self.count, 60 + self.count, 0.2)
+        until("all machines are there", lambda: self.etcd.machines() == self.count, 60 + self.count, 1)
 
     def stamps(self, since):
         return Stamps(self.folder.glob("stamps-*"), since)

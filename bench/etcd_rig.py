@@ -1,7 +1,6 @@
 """A real etcd and real daemons that use it, for etcd_fleet.py and etcd_faults.py: started, counted, judged by the stamps of their
 services, and ended with the script."""
 
-import base64
 import json
 import os
 import pathlib
@@ -10,8 +9,6 @@ import signal
 import subprocess
 import tempfile
 import time
-import urllib.error
-import urllib.request
 
 from cluster_bench import SECRET, LoopbackCluster
 from rig.checks import Failure, until
@@ -47,12 +44,17 @@ class Etcd:
     @param host where a member listens; nothing: at all addresses, so that each machine can have its own way to it.
     @param enter the words before a command that starts it there."""
 
+    scheme = "http"
+    server_options: tuple[str, ...] = ()
+    client_options: tuple[str, ...] = ()
+    access_keys = ""  # More keys of `cluster.etcd`, each after a comma.
+
     def __init__(self, folder, host=None, enter=lambda member: []):
         self.folder, self.enter = folder, enter
         self.ports = [2379 + 10 * member if host is None else 2379 for member in range(3)]
         self.hosts = [host(member) if host else "127.0.0.1" for member in range(3)]
         self.listening = self.hosts if host else ["0.0.0.0"] * 3
-        self.urls = [f"http://{name}:{port}" for name, port in zip(self.hosts, self.ports)]
+        self.urls = [f"{self.scheme}://{name}:{port}" for name, port in zip(self.hosts, self.ports)]
         self.peers = [f"http://{name}:{port + 1}" for name, port in zip(self.hosts, self.ports)]
         self.members = [None] * 3
         for member in range(3):
@@ -65,8 +67,9 @@ class Etcd:
         with open(self.folder / f"log-etcd-{member}", "ab") as log:
             self.members[member] = subprocess.Popen(
                 [*self.enter(member), "etcd", "--name", f"m{member}", "--data-dir", f"{self.folder}/etcd-{member}",
-                 "--listen-client-urls", f"http://{self.listening[member]}:{self.ports[member]}", "--advertise-client-urls", url, "--listen-peer-urls", peer,
-                 "--initial-advertise-peer-urls", peer, "--initial-cluster", peers, "--log-level", "error"],
+                 "--listen-client-urls", f"{self.scheme}://{self.listening[member]}:{self.ports[member]}",
+                 "--advertise-client-urls", url, "--listen-peer-urls", peer,
+                 "--initial-advertise-peer-urls", peer, "--initial-cluster", peers, "--log-level", "error", *self.server_options],
                 stdout=log, stderr=log, stdin=subprocess.DEVNULL, preexec_fn=die_with_parent)
 
     def signal(self, member, number):
@@ -86,7 +89,7 @@ class Etcd:
 
     def ctl(self, *arguments):
         """What etcdctl prints; nothing if it fails."""
-        done = subprocess.run([*self.enter(None), "etcdctl", "--endpoints", ",".join(self.urls), *arguments],
+        done = subprocess.run([*self.enter(None), "etcdctl", "--endpoints", ",".join(self.urls), *self.client_options, *arguments],
                               capture_output=True, timeout=30, check=False, env={**os.environ, "ETCDCTL_API": "3"})
         return done.stdout if done.returncode == 0 else b""
 
@@ -100,7 +103,7 @@ class Etcd:
 
     def urls_by(self, way):
         """The members, as who reaches them at the address @p way knows them."""
-        return [f"http://{way}:{port}" for port in self.ports]
+        return [f"{self.scheme}://{way}:{port}" for port in self.ports]
 
     def leader(self):
         """The member that leads, as a list of one; empty if there is none."""
@@ -108,13 +111,36 @@ class Etcd:
 
     def machines(self):
         """How many clustd machines tell of themselves."""
-        key = f"/clustd/{NAME}/machines/".encode()
-        body = {"key": base64.b64encode(key).decode(), "range_end": base64.b64encode(key[:-1] + b"0").decode(), "count_only": True}
-        try:
-            with urllib.request.urlopen(self.urls[0] + "/v3/kv/range", json.dumps(body).encode(), timeout=10) as answer:
-                return int(json.load(answer).get("count", 0))
-        except (OSError, urllib.error.URLError):
-            return 0
+        return len(self.ctl("get", "--prefix", "--keys-only", f"/clustd/{NAME}/machines/").split())
+
+
+class ProtectedEtcd(Etcd):
+    """An etcd as docs/ETCD.md recommends it: with TLS, client certificates and a login. Clients reach it at `addresses`."""
+
+    scheme = "https"
+
+    def __init__(self, folder: pathlib.Path, addresses: list[str]) -> None:
+        def issue(name: str, subject: str, *options: str) -> None:
+            subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "365",
+                            "-keyout", f"{name}.key", "-out", f"{name}.pem", "-subj", subject, *options], cwd=folder, capture_output=True, check=True)
+
+        signed = ("-CA", "ca.pem", "-CAkey", "ca.key", "-addext", "basicConstraints=CA:FALSE")
+        issue("ca", "/O=authority")
+        issue("server", "/O=etcd", *signed, "-addext", "subjectAltName=IP:" + ",IP:".join(["127.0.0.1", *addresses]))
+        issue("client", "/O=clustd", *signed)
+        issue("root", "/CN=root", *signed)  # With this name, etcdctl needs no login, which would add to the load.
+        (folder / "password").write_text("secret")
+        (folder / "password").chmod(0o600)
+        self.server_options = (f"--cert-file={folder}/server.pem", f"--key-file={folder}/server.key", f"--trusted-ca-file={folder}/ca.pem",
+                               "--client-cert-auth")
+        self.client_options = (f"--cacert={folder}/ca.pem", f"--cert={folder}/root.pem", f"--key={folder}/root.key")
+        self.access_keys = (f", ca_file: {folder}/ca.pem, cert_file: {folder}/client.pem, key_file: {folder}/client.key"
+                            f", user: clustd, password_file: {folder}/password")
+        super().__init__(folder)
+        for command in ("user add root:secret", "user add clustd:secret", "role add clustd", "user grant-role clustd clustd",
+                        "role grant-permission clustd --prefix=true readwrite /clustd/", "auth enable"):
+            if not self.ctl(*command.split()):
+                raise Failure(f"etcdctl {command} failed")
 
 
 class Fleet(LoopbackCluster):
@@ -135,7 +161,7 @@ class Fleet(LoopbackCluster):
             file.write_text(
                 f"server: {{bind_address: {host(i)}, bind_port: 3001, remote_address: 'ws://{host(i)}:3001'}}\n"
                 f"cluster:\n  name: {NAME}\n  id: {self.name(i)}\n  secret: '{SECRET}'\n  election: etcd\n"
-                f"  etcd: {{endpoints: [{endpoints}]}}\n  failover_within: {failover_within}s\n"
+                f"  etcd: {{endpoints: [{endpoints}]{etcd.access_keys}}}\n  failover_within: {failover_within}s\n"
                 f"drivers:\n  - name: stamp\n    type: exec\n    run: ['{self.stamp}', '{self.stamps_of(i)}']\n"
                 f"state_dir: {self.states}/{i}\nlog: {{level: warning}}\n")
             file.chmod(0o600)
