@@ -131,8 +131,8 @@ private Q_SLOTS:
         QTemporaryDir directory;
         QFile running(directory.filePath(u"running"_s));
         m_fleet->replaceInConfig(1, u"drivers:\n"_s,
-            u"drivers:\n  - {name: job, type: exec, start: 'touch %1', stop: 'rm -f %1'}\n"_s.arg(
-                running.fileName()));
+            u"drivers:\n  - {name: job, type: exec, start: 'touch %1', stop: 'rm -f %1', "
+            u"check: 'test -e %1'}\n"_s.arg(running.fileName()));
         m_fleet->start(1);
         QTRY_COMPARE_WITH_TIMEOUT(countInState(0, u"follower"_s), 1, kWait);
         QCOMPARE(m_fleet->command(1, {u"maintenance"_s, u"on"_s}).code, 0);

@@ -64,6 +64,14 @@ class TestStateFile : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void readsTheCommitmentOfARenamedCluster()
+    {
+        const QByteArray text = "promise_us 0\nelector etcd 21 /clustd/web\nlearner\n"
+                                "endpoints 10.0.0.1:2379,10.0.0.2:2379\nformer_term 3\n";
+        QCOMPARE(parseCommitment(text).formerTerm, Term{3});
+        QCOMPARE(formatCommitment(parseCommitment(text)), text);
+    }
+
     void formatTwoIsWrittenOnlyForASetWithAPolicy()
     {
         election::DurableState state = sample();
