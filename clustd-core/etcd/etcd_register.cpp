@@ -69,12 +69,23 @@ void EtcdRegister::call(const election::RegisterCall &call)
 {
     const auto done = [this, call](const Result<QJsonObject> &answer) { noteAnswer(call, answer); };
     if (call.write)
-        m_servers.ask(u"/v3/kv/txn"_s,
+        return m_servers.ask(u"/v3/kv/txn"_s,
             putIfUnchanged(heldIn(call.write->expected), encode(call.write->record)), done,
             Urgency::Lease);
-    else
-        m_servers.ask(u"/v3/kv/range"_s, rangeOf(m_masterKey), done,
-            call.canWait ? Urgency::OneServer : Urgency::Now);
+    // Until it has read the entries, each machine of a fleet takes itself for the next in line.
+    if (!call.canWait && (m_isListed || call.number == 1))
+        return m_servers.ask(u"/v3/kv/range"_s, rangeOf(m_masterKey), done);
+    // Each further request would need a new TLS connection, which sustains an overload.
+    if (m_patientReads == m_servers.count())
+        return;
+    ++m_patientReads;
+    m_servers.ask(
+        u"/v3/kv/range"_s, rangeOf(m_masterKey),
+        [this, done](const Result<QJsonObject> &answer) {
+            --m_patientReads;
+            done(answer);
+        },
+        Urgency::OneServer);
 }
 
 void EtcdRegister::noteAnswer(const election::RegisterCall &call, const Result<QJsonObject> &answer)
@@ -149,6 +160,7 @@ void EtcdRegister::noteEntryState()
 void EtcdRegister::noteFound(const QList<KeyValue> &all)
 {
     noteTrouble({}, {});
+    m_isListed = true;
     m_isDuplicateMarked = false;
     QSet<QByteArray> gone = std::exchange(m_machines, {});
     for (const KeyValue &keyValue : all) {

@@ -90,6 +90,8 @@ private:
     PresenceKey m_duplicateMark;
     Presence m_published;
     QDateTime m_firstWrittenAt; ///< Invalid until this process has written its entry.
+    qsizetype m_patientReads = 0; ///< The pending reads with Urgency::OneServer.
+    bool m_isListed = false;
     bool m_isDuplicateMarked = false;
     bool m_isWithdrawing = false;
     /// The bytes of what the election was told last: it compares with one of them.

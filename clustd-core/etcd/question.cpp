@@ -41,7 +41,8 @@ Servers::Question::Question(
     connect(&m_slow, &QTimer::timeout, this, [this] { askNext(); });
     connect(&m_giveUp, &QTimer::timeout, this, [this] { giveUp(); });
     const Patience &patience = servers.m_patience;
-    const int factor = urgency == Urgency::CanWait ? kCanWaitFactor : 1;
+    const int factor
+        = urgency == Urgency::CanWait || urgency == Urgency::OneServer ? kCanWaitFactor : 1;
     const bool isLogin = kind == Kind::Login;
     m_slow.setInterval(isLogin ? kLoginTimeout / 2 : rounded(patience.slowAfter * factor));
     m_giveUp.start(isLogin ? kLoginTimeout : rounded(patience.giveUpAfter * factor));

@@ -29,8 +29,7 @@ enum class Urgency {
     Lease, ///< As Now, and so is a login that it needs: the lease depends on this request
     Now, ///< The next server is asked soon
     CanWait, ///< Ten times as long; a server that is merely busy gets no more to do
-    OneServer ///< No second one: many ask at once. If it is silent, the next request begins
-              ///< elsewhere
+    OneServer ///< As CanWait, but no second one. If it is silent, the next request begins elsewhere
 };
 
 /// The servers of one etcd: asks them one after the other until one has answered, in the middle of

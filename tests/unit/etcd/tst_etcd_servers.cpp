@@ -1,6 +1,7 @@
 // Does a machine stay logged in, however a release of etcd says that its token is no longer good?
 // The real ones are asked in tests/integration/etcd.
 
+#include "etcd/etcd_register.h"
 #include "etcd/servers.h"
 #include "etcd/watch.h"
 
@@ -175,6 +176,20 @@ private Q_SLOTS:
         Servers servers(credentials, {50ms, 10s, 10ms});
         QVERIFY(answerOf(servers));
         QCOMPARE(working.logins, 1);
+    }
+
+    void readsThatCanWaitDoNotPileUp()
+    {
+        Gateway gateway;
+        EtcdRegister reg(credentialsFor(gateway), {u"/clustd"_s, u"web"_s, NodeId{"n1"}},
+            election::Timing::derive(20s));
+        int answers = 0;
+        connect(&reg, &EtcdRegister::heard, this, [&answers] { ++answers; });
+        for (std::uint64_t number = 1; number <= 5; ++number)
+            reg.call({number, std::nullopt, true});
+        QTRY_VERIFY(answers > 0);
+        QVERIFY(answerOf(reg.servers()));
+        QCOMPARE(answers, 1);
     }
 
     void aWatchThatIsCatchingUpIsKept()
