@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """What do fleets with `election: etcd` cost, and how fast do they fail over?
 
-Usage: etcd_fleet.py BUILD_DIR [--machines 3,30,100,300] [--rounds 3] [--brief]
+Usage: etcd_fleet.py BUILD_DIR [--machines 3,30,100,150] [--rounds 3] [--brief] [--plain]
        etcd_fleet.py BUILD_DIR --faults [--rounds 3] [--kinds WORD,WORD] [--failover-within 10]
 Needs root, for network namespaces, and Debian's etcd-server and etcd-client. An etcd of three members and all machines run on this host.
-Except with --faults, etcd requires TLS and a login. Prints a Markdown table; --faults has one of its own (etcd_faults.py).
+Except with --plain or --faults, etcd requires TLS and a login. Prints a Markdown table; --faults has one of its own (etcd_faults.py).
 
 Times are those of the services, which stamp the boot clock: from the last stamp on one machine to the first on another. With many
 machines a small host is busy with all of them at once. The machines start together. The script fails if they do not reach `OK`,
@@ -23,7 +23,7 @@ import time
 
 import etcd_faults
 from cluster_bench import cpu_seconds, memory_mib
-from etcd_rig import Fleet, Folder, ProtectedEtcd, Stamps, loopback, marked_under
+from etcd_rig import Etcd, Fleet, Folder, ProtectedEtcd, Stamps, loopback, marked_under
 from rig.checks import Failure, until
 from rig.processes import boot_ns
 
@@ -51,9 +51,9 @@ def cpu_of(pids):
 
 
 class Measurement:
-    def __init__(self, build, machines, within, folder):
+    def __init__(self, build, machines, within, folder, is_plain=False):
         self.folder, self.count, self.within = folder, machines, within
-        self.etcd = ProtectedEtcd(folder, [self.way(i) for i in range(machines)])
+        self.etcd = Etcd(folder) if is_plain else ProtectedEtcd(folder, [self.way(i) for i in range(machines)])
         self.fleet = Fleet(build, machines, self.within, folder, self.etcd, way=self.way)
         subprocess.run(["nft", "add table inet cut; add chain inet cut input { type filter hook input priority 0; }"], check=True, timeout=20)
 
@@ -147,9 +147,9 @@ class Measurement:
                        capture_output=True, timeout=60, check=False)
 
 
-def measure(build, machines, rounds, within, is_brief):
+def measure(build, machines, rounds, within, is_brief, is_plain):
     with Folder() as folder:
-        it = Measurement(build, machines, within, folder)
+        it = Measurement(build, machines, within, folder, is_plain)
         try:
             first, there = it.start()
             note(f"{machines} machines are OK after {there:.0f} s, the first master after {first:.1f} s")
@@ -189,9 +189,10 @@ def measure(build, machines, rounds, within, is_brief):
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("build", type=pathlib.Path)
-    parser.add_argument("--machines", type=lambda text: [int(word) for word in text.split(",")], default=[3, 30, 100, 300])
+    parser.add_argument("--machines", type=lambda text: [int(word) for word in text.split(",")], default=[3, 30, 100, 150])
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--brief", action="store_true", help="stop after the first power cut")
+    parser.add_argument("--plain", action="store_true", help="use neither TLS nor a login")
     parser.add_argument("--faults", action="store_true")
     parser.add_argument("--kinds", type=lambda text: text.split(","), default=list(etcd_faults.FAULTS), help=",".join(etcd_faults.FAULTS))
     parser.add_argument("--failover-within", type=int, default=10, help="seconds")
@@ -207,7 +208,7 @@ def main():
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True, timeout=20)
     print("| " + " | ".join(COLUMNS) + " |\n|" + "---|" * len(COLUMNS), flush=True)
     for machines in options.machines:
-        print("| " + " | ".join(measure(build, machines, options.rounds, options.failover_within, options.brief)) + " |", flush=True)
+        print("| " + " | ".join(measure(build, machines, options.rounds, options.failover_within, options.brief, options.plain)) + " |", flush=True)
 
 
 if __name__ == "__main__":
