@@ -112,7 +112,9 @@ private Q_SLOTS:
         QCOMPARE(memberCount<IncarnationMemory>(), 8U);
         QCOMPARE(memberCount<IncarnationMemory::Mastership>(), 5U);
         QCOMPARE(memberCount<DurableState>(), 4U);
-        QCOMPARE(memberCount<Commitment>(), 8U);
+        // The sample omits two members that an older runner may drop. Only the runner writes
+        // `formerTerm`, and without `endpoints`, the cluster ID alone identifies etcd (E11).
+        QCOMPARE(memberCount<Commitment>(), 10U);
         QCOMPARE(memberCount<SetPolicy>(), 3U);
         QCOMPARE(memberCount<Member>(), 2U);
         QCOMPARE(memberCount<Identity>(), 2U);
