@@ -3,30 +3,26 @@
 
 Three clean machines, each with a systemd of its own; the service stamps the time while it runs. As root:
 
-    tst_rolling_upgrade.py --packages build/package --earlier FOLDER
+    tst_rolling_upgrade.py --packages build/package --earlier REVISION
 
-FOLDER: the sources of that release, with its program in build/demo/bin; './dev package --test --earlier REVISION' makes it.
+The first run builds the package of that revision.
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
 import functools
-import os
-import pathlib
 import re
 import signal
+import subprocess
 import sys
 
-from cluster import CONFIG, DROP_IN, all_at_once, config_of, package_parser, play, repacked
+from cluster import CONFIG, DROP_IN, all_at_once, config_of, package_parser, play
 from rig import ROOT, steps
 from rig.checks import check, until
 
-VERSION = "0.0.1"  # Lower than any
 UNIT = "clustd.service"
 
 
-def starts_with_the_earlier_release(earlier, cluster):
-    package = repacked(cluster.package, VERSION, cluster.folder, [
-        ("usr/bin/clustd", os.path.join(earlier, "build/demo/bin/clustd")),
-        (f"lib/systemd/system/{UNIT}", os.path.join(earlier, "resources/systemd", UNIT))])
+def starts_with_the_earlier_release(options, cluster):
+    package = subprocess.check_output([ROOT / ".dev/earlier-package", options.earlier, options.release], text=True).strip()
     all_at_once(cluster.machines, lambda machine: machine.install(package))
     secret = cluster.machines[0].done("keygen").strip()
     for machine in cluster.machines:
@@ -65,14 +61,15 @@ def the_role_moves_between_releases(cluster):
     cluster.moves("switchover to the old one again", lambda new: new.done("switchover", "--to", last.name))
 
 
-def runner_protocol(sources):
-    header = pathlib.Path(sources, "clustd-core/runner/protocol_version.h")
-    return re.search(r"kProtocolVersion = (.*);", header.read_text())[1] if header.exists() else None
+def runner_protocol(*revision):
+    """Returns the version in that revision, or in the checkout. A revision without a runner has none."""
+    found = subprocess.run(["git", "-C", ROOT, "grep", "-h", "kProtocolVersion = ", *revision, "--", "clustd-core/runner"], stdout=subprocess.PIPE, text=True, check=False)
+    return re.findall(r"= (.*);", found.stdout)
 
 
-def the_master_is_upgraded(earlier, cluster):
+def the_master_is_upgraded(options, cluster):
     """The service keeps running if the old runner understands the new daemon. Otherwise the master hands over."""
-    expect = cluster.stays if runner_protocol(earlier) == runner_protocol(ROOT) else cluster.moves
+    expect = cluster.stays if runner_protocol(options.earlier) == runner_protocol() else cluster.moves
     expect("upgrade of the old master", lambda old: old.upgrade(cluster.package))
     agree(cluster)
 
@@ -80,7 +77,7 @@ def the_master_is_upgraded(earlier, cluster):
 if __name__ == "__main__":
     story = [starts_with_the_earlier_release, followers_are_upgraded, the_role_moves_between_releases, the_master_is_upgraded]
     parser = package_parser(__doc__, story)
-    parser.add_argument("--earlier", required=True, help="folder with the sources and the program of an earlier release")
+    parser.add_argument("--earlier", required=True, help="the revision of an earlier release")
     options = parser.parse_args()
-    first, last = (functools.update_wrapper(functools.partial(step, options.earlier), step) for step in (story[0], story[-1]))
+    first, last = (functools.update_wrapper(functools.partial(step, options), step) for step in (story[0], story[-1]))
     sys.exit(play([first, *story[1:-1], last], options))
