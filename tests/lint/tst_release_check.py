@@ -23,7 +23,7 @@ class TestReleaseCheck(unittest.TestCase):
         self.top = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.published = self.top / "build/publish"
         (self.top / ".dev").mkdir()
-        for name in (".dev/commit", ".dev/release-check"):
+        for name in (".dev/at-idle-priority", ".dev/commit", ".dev/release-check", ".dev/release-scheduler"):
             shutil.copy(TOP / name, self.top / name)
         (self.top / ".dev/release-steps").write_text(STEPS)
         self.shell(f"git init -q; mkdir build; echo build >.gitignore; echo good >code; {COMMIT}")
@@ -137,6 +137,42 @@ class TestReleaseCheck(unittest.TestCase):
         self.shell(COMMIT)
         self.assertEqual(self.steps_run(code=1), ["code", "candidate"])
         self.assertFalse(self.published.exists())
+
+    def use_steps(self, *lines):
+        (self.top / ".dev/release-steps").write_text("\n".join(["lanes=2", *lines]))
+        self.shell(f"mkfifo build/pipe; {COMMIT}")
+
+    def test_only_a_full_run_needs_the_optional_steps(self):
+        self.use_steps("full step extra code 'echo extra >>build/ran; false'", STEPS)
+        self.assertEqual(self.steps_run(), ["code", "candidate"])
+        self.assertTrue(self.published.exists())
+        self.assertEqual(self.steps_run("--full", code=1), ["extra"])
+        self.assertFalse(self.published.exists())
+
+    def test_waiting_steps_share_the_lanes_and_other_steps_run_alone(self):
+        ended = "cat build/release-check/*.passed >/dev/null"
+        self.use_steps("waiting step a code 'timeout 30 cat build/pipe >>build/ran'",
+                       "step alone code 'cat build/release-check/{a,b,c}.passed; echo alone >>build/ran'",
+                       "waiting step b code 'echo together | timeout 30 tee build/pipe'", f"waiting step c code '{ended}'")
+        self.assertEqual(self.steps_run("a alone b c"), ["together", "alone"])
+
+    def test_one_idle_step_runs_beside_any_other(self):
+        self.use_steps("step alone code 'timeout 30 cat build/pipe >>build/ran'", "idle step a code 'chrt -p $$ | timeout 30 tee build/pipe'",
+                       "idle step b code 'cat build/release-check/a.passed'")
+        self.assertIn("SCHED_IDLE", self.steps_run("alone a b"))
+
+    def test_a_step_waits_for_its_prerequisite_although_a_lane_is_free(self):
+        self.use_steps("waiting step a code 'echo a >>build/ran'", "waiting step b code 'echo b >>build/ran' a", "waiting step c code 'echo c >>build/ran' b")
+        self.assertEqual(self.steps_run("a b c"), ["a", "b", "c"])
+
+    def test_a_step_receives_sigint(self):
+        self.use_step('trap "echo interrupted >>build/ran" INT; kill -INT $$')
+        self.assertEqual(self.steps_run("code"), ["interrupted"])
+
+    def test_an_interrupted_run_stops_its_steps(self):
+        self.use_steps("""step a code 'trap "echo stopped >>build/ran" TERM; kill $PPID; read -t 30 <>build/pipe & wait'""")
+        self.shell("! .dev/release-check a")
+        self.assertEqual((self.top / "build/ran").read_text(), "stopped\n")
 
     def test_single_steps_publish_nothing(self):
         self.assertEqual(self.steps_run("code candidate"), ["code", "candidate"])
