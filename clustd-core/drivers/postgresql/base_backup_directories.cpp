@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/database_entries.h"
 #include "drivers/processes/scoped_file_system_user.h"
+#include "util/mount_table.h"
 #include "util/shell_quoted.h"
 
 #include <QDateTime>
@@ -39,13 +40,6 @@ tl::unexpected<Error> pathError(const QString &path, const QString &why, const Q
 QString currentErrnoMessage()
 {
     return QString::fromLocal8Bit(std::strerror(errno));
-}
-
-/// Whether @p path is a mount point. This matters because rename() cannot move files between
-/// mounts, even if they are on the same disk.
-bool isMountPoint(const QString &path)
-{
-    return QStorageInfo(path).rootPath() == path;
 }
 
 dev_t deviceIdOfPath(const QString &path)
@@ -233,7 +227,7 @@ bool BaseBackupDirectories::backupFitsOnDisks(qint64 (QStorageInfo::*bytes)() co
 bool BaseBackupDirectories::canPreserveOldData() const
 {
     if (!m_walDirectory.isEmpty() || !m_oldTablespacePaths.isEmpty()
-        || isMountPoint(m_dataDirectory))
+        || isMountPoint(QFile::encodeName(m_dataDirectory))) // A mount point cannot be renamed.
         return false;
     // Test for write access by creating a directory. access(2) is unsuitable, because it checks the
     // real user id and not the account to which ScopedFileSystemUser switches.

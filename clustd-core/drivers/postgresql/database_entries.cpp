@@ -1,12 +1,12 @@
 #include "drivers/postgresql/database_entries.h"
 
 #include "drivers/processes/scoped_file_system_user.h"
+#include "util/mount_table.h"
 
 #include <QDir>
 #include <QDirIterator>
 #include <QFile>
 #include <QRegularExpression>
-#include <QStorageInfo>
 
 #include <algorithm>
 
@@ -83,7 +83,7 @@ QString findSeparateWalDirectory(const QString &dataDirectory)
 {
     const QFileInfo wal(dataDirectory + u"/pg_wal"_s);
     const QString path = wal.canonicalFilePath();
-    return wal.isDir() && (wal.isSymLink() || QStorageInfo(path).rootPath() == path) ? path
+    return wal.isDir() && (wal.isSymLink() || isMountPoint(QFile::encodeName(path))) ? path
                                                                                      : QString();
 }
 

@@ -6,7 +6,6 @@
 #include "drivers/postgresql/persistent_replication_state.h"
 
 #include <QDirIterator>
-#include <QFile>
 #include <QFileInfo>
 
 #include <unistd.h>
@@ -101,9 +100,8 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
 QList<Finding> LocalDatabase::examineExposure(const QStringList &peers) const
 {
     const ServerConfig files = readServerConfig(m_settings);
-    const QString lastOptions = QString::fromLocal8Bit(
-        readUntrustedFile(m_settings.dataDirectory + u"/postmaster.opts"_s, m_settings.ownerAccount)
-            .value_or(""));
+    const DataDirectory data(m_settings.dataDirectory, m_settings.ownerAccount);
+    const QString lastOptions = QString::fromLocal8Bit(data.readFile(u"postmaster.opts"_s));
     const Finding rules{u"access"_s, Health::Ok,
         u"clustd opens port %1 to the network. Its rules precede yours in pg_hba.conf: the role "
         u"clustd may log in from any host with its password, and the user %2 locally without one"_s

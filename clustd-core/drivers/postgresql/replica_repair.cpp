@@ -6,7 +6,9 @@
 #include "drivers/postgresql/server_config.h"
 #include "drivers/postgresql/wal_end.h"
 #include "util/log_categories.h"
+#include "util/mount_table.h"
 
+#include <QFile>
 #include <QFileInfo>
 
 #include <algorithm>
@@ -41,7 +43,7 @@ bool containsStorage(const QString &dataDirectory, const FileTree &tree)
     paths += findSeparateWalDirectory(dataDirectory);
     return std::ranges::any_of(tree.directories, [&](const QString &directory) {
         const QString path = dataDirectory + u'/' + directory;
-        return paths.contains(path) || QStorageInfo(path).rootPath() == path;
+        return paths.contains(path) || isMountPoint(QFile::encodeName(path));
     });
 }
 

@@ -62,9 +62,9 @@ QMap<quint32, quint64> readTimelineEnds(const DataDirectory &data, const QString
     return ends;
 }
 
-} // namespace
-
-std::optional<quint64> WalFile::startLsnFromName(const QString &name, quint64 size)
+/// The position at which the WAL file @p name begins; nothing if it is not a WAL file name.
+/// @param size the segment size in bytes
+std::optional<quint64> startLsnFromName(const QString &name, quint64 size)
 {
     static const QRegularExpression form(u"^[0-9A-F]{8}([0-9A-F]{8})([0-9A-F]{8})$"_s);
     const QRegularExpressionMatch match = form.match(name);
@@ -75,6 +75,8 @@ std::optional<quint64> WalFile::startLsnFromName(const QString &name, quint64 si
                + match.captured(2).toULongLong(nullptr, 16))
         * size;
 }
+
+} // namespace
 
 std::optional<WalFile> WalFile::findNewestInUse(
     const DataDirectory &data, quint64 size, std::optional<quint32> timelineMax)

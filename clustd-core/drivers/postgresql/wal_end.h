@@ -26,9 +26,6 @@ struct WalFile
         const DataDirectory &data, quint64 size, std::optional<quint32> timelineMax = {});
     /// The file name, such as "000000020000000000000001".
     [[nodiscard]] QString name() const;
-    /// The position at which the WAL file @p name begins; nothing if it is not a WAL file name.
-    /// @param size the segment size in bytes
-    [[nodiscard]] static std::optional<quint64> startLsnFromName(const QString &name, quint64 size);
 
     /// The end position of the record that pg_waldump describes in @p line; nothing if the line
     /// describes no record.
