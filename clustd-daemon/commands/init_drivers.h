@@ -11,8 +11,9 @@ namespace clustd::daemon {
 /// Replaces each alias and wrapper among the services with the units that do the work.
 void resolveServiceUnits(provisioning::NewCluster &cluster);
 
-/// Adds the ports and health checks of the running services, unless --no-check is given.
-/// Errors: Refused, if the services would not work at the virtual IP.
+/// Adds the services' files. Unless --no-check is given, it also adds their ports, health checks
+/// and preflight commands.
+/// Errors: Refused, if the services would not work at the virtual IP; Usage.
 [[nodiscard]] Result<void> inspectServices(
     provisioning::NewCluster &cluster, const config::Config &config, const Arguments &arguments);
 

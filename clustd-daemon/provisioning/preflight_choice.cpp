@@ -1,6 +1,7 @@
 #include "provisioning/preflight_choice.h"
 
 #include "drivers/systemd/unit_names.h"
+#include "provisioning/listening_ports.h"
 #include "util/run_to_end.h"
 
 #include <algorithm>
@@ -9,6 +10,10 @@ namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
+namespace {
+
+/// Returns the configuration test of @p unit, if one is known that is harmless and can pass on a
+/// follower. Otherwise it returns an empty string.
 QString knownPreflightCommand(
     const QString &unit, const QList<ListeningSocket> &sockets, const NewCluster &cluster)
 {
@@ -29,6 +34,8 @@ QString knownPreflightCommand(
         return u"unbound-checkconf"_s;
     return {};
 }
+
+} // namespace
 
 QStringList addPreflightCommands(NewCluster &cluster)
 {
