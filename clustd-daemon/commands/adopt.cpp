@@ -37,16 +37,16 @@ AdoptionTexts textsForLostMachines(const QString &self, const QStringList &ids)
     if (ids.contains(self))
         return {u"%1 replaces the only voter, or it has left a cluster before. It cannot tell "
                 u"whether the previous voters are dead or only partitioned.\nIf you confirm that "
-                u"they are gone for good, it continues without them. If one of them is still "
+                u"they are permanently off, it continues without them. If one of them is still "
                 u"running, two masters may be active at the same time.\nA replacement's own data "
                 u"never count: a database continues from a replica, and writes that only the "
                 u"previous voter had are lost."_s.arg(self),
             condition, u"%1 continues without the previous voters"_s.arg(self)};
     const QString names = printable(ids.join(u", "_s));
     return {u"%1 has lost its state file and is waiting for an answer from: %2.\nIf you confirm "
-            u"that these machines are gone for good, it continues without them. If one of them is "
-            u"still running, even cut off from here, two masters may be active at the same "
-            u"time."_s.arg(self, names),
+            u"that these machines are permanently off, it continues without them. If one of them "
+            u"is still running, even behind a network partition, two masters may be active at the "
+            u"same time."_s.arg(self, names),
         condition, u"%1 continues without %2"_s.arg(self, names)};
 }
 

@@ -22,7 +22,7 @@ clustd_wait: 300
 
 # Variables of one machine.
 
-# present: a member. absent: the machine leaves. dead: it is gone for good, and is not contacted.
+# present: a member. absent: the machine leaves. dead: it is permanently lost, and is not contacted.
 clustd_state: present
 # voter, witness or standby. If this is empty, a member keeps its role, and a new machine is a voter.
 clustd_role: ""

@@ -28,7 +28,7 @@
     that: clustd_found is not unreachable
     fail_msg: >-
       {{ inventory_hostname }} is unreachable, so nothing was changed. Start it and repeat the run.
-      If it is gone for good, set clustd_state to dead for it.
+      If it is permanently lost, set clustd_state to dead for it.
     quiet: true
 
 - name: Inspect the members
