@@ -4,6 +4,7 @@
 #include "drivers/contract/timer_limits.h"
 
 #include <algorithm>
+#include <initializer_list>
 
 namespace clustd::drivers::container_rules {
 
@@ -42,6 +43,15 @@ struct Decider
     const Wanted &wanted = state.wanted;
     const RequestLog<Action> &requests = state.requests;
     RequestLog<Action>::Entry list = requests[Action::List];
+
+    [[nodiscard]] Step firstOf(std::initializer_list<Step (Decider::*)() const> parts) const
+    {
+        for (const auto part : parts) {
+            if (Step step = (this->*part)())
+                return step;
+        }
+        return {};
+    }
 
     [[nodiscard]] bool isDue(Action action, Duration interval) const
     {
@@ -90,7 +100,20 @@ struct Decider
         return Decision{Action::DisablePolicies, idsOf(enabled)};
     }
 
-    [[nodiscard]] Step prepare() const
+    /// A start has one command in progress at a time.
+    [[nodiscard]] Step awaitCommand() const
+    {
+        for (const Action action : {Action::ReadServices, Action::DisablePolicies, Action::Create,
+                 Action::PublishPlan, Action::RepairNetworkMode, Action::StartProject,
+                 Action::StartServices, Action::Stop}) {
+            if (requests[action].isPending())
+                return Decision();
+        }
+        return {};
+    }
+
+    /// Gives the later parts a current list without strays, which sets State::wasFoundRunning.
+    [[nodiscard]] Step inspectProject() const
     {
         if (!facts.hasProjectLock
             && now < wanted.since + std::min(kProjectLockTimeout, facts.startTimeout / 2))
@@ -105,6 +128,11 @@ struct Decider
             return Decision{Action::Stop, idsOf(runningContainersOf(state.containers))};
         if (facts.isProject && state.areServicesOutdated)
             return Decision{Action::ReadServices};
+        return {};
+    }
+
+    [[nodiscard]] Step createMissing() const
+    {
         for (const Action action : {Action::Create, Action::RepairNetworkMode}) {
             if (requests[action].hasFailed())
                 return failure(u"Compose failed in "_s + facts.subject, action);
@@ -125,14 +153,30 @@ struct Decider
         if (!facts.isProject && (services.isEmpty() || services.first().isAutoRemoved))
             return failure(u"there is no container %1 that can be restarted; remedy: 'docker "
                            u"create --name %1 ...'"_s.arg(facts.subject));
+        return {};
+    }
+
+    /// Docker must not undo a kill, and the guard must know the containers before they run (G1).
+    [[nodiscard]] Step prepareFencing() const
+    {
         if (requests[Action::DisablePolicies].hasFailed())
             return failure(u"cannot disable the restart policies"_s, Action::DisablePolicies);
-        return disablePolicies();
+        if (Step step = disablePolicies())
+            return step;
+        if (!facts.isPlanCurrent && !requests[Action::PublishPlan].isSent()
+            && !mutated(Mutation::StartsBeforePlan))
+            return Decision{Action::PublishPlan};
+        return {};
+    }
+
+    [[nodiscard]] bool hasAnyRun() const
+    {
+        return std::ranges::any_of(state.history, &History::hasRun);
     }
 
     /// Returns the containers that Compose must be asked for by name: those that an adopted project
     /// lacks, and those of other profiles that Docker would keep running.
-    [[nodiscard]] Containers unselectedContainers(bool hasAnyRun) const
+    [[nodiscard]] Containers unselectedContainers() const
     {
         const Containers idle = containersWhere(state.containers, [this](const Container &one) {
             return !one.isOneOff && one.source.isDeclared && !state.history[one.id].hasRun;
@@ -140,55 +184,64 @@ struct Decider
         const Containers needed = containersWhere(idle, [this](const Container &one) {
             return one.isPermanent() || conditionOf(state, one) == Condition::NotStarted;
         });
-        return needed.isEmpty() && !hasAnyRun ? idle : needed;
+        return needed.isEmpty() && !hasAnyRun() ? idle : needed;
     }
 
-    [[nodiscard]] Decision start() const
+    /// A running project is not started as a whole, because that would repeat its jobs.
+    [[nodiscard]] bool isAdopted() const
     {
-        for (const Action action : {Action::ReadServices, Action::DisablePolicies, Action::Create,
-                 Action::PublishPlan, Action::RepairNetworkMode, Action::StartProject,
-                 Action::StartServices, Action::Stop}) {
-            if (requests[action].isPending())
-                return {};
-        }
-        if (const Step step = prepare())
-            return *step;
-        // G1: the guard must know the containers before they run.
-        if (!facts.isPlanCurrent && !requests[Action::PublishPlan].isSent()
-            && !mutated(Mutation::StartsBeforePlan))
-            return {Action::PublishPlan};
+        return *state.wasFoundRunning && (unselectedContainers().isEmpty() || !facts.isComposeV1)
+            && !mutated(Mutation::AdoptionRunsJobs);
+    }
+
+    [[nodiscard]] Step startProject() const
+    {
         const QStringList all = idsOf(withoutOneOffContainers(state.containers));
         if (facts.mayNeedNetworkRepair && !requests[Action::RepairNetworkMode].isSent())
-            return {Action::RepairNetworkMode, all};
+            return Decision{Action::RepairNetworkMode, all};
+        if (!isAdopted() && !requests[Action::StartProject].isSent())
+            return Decision{Action::StartProject, all};
+        return {};
+    }
 
-        const bool hasAnyRun = std::ranges::any_of(state.history, &History::hasRun);
-        const Containers unselected = unselectedContainers(hasAnyRun);
-        const bool isAdopted = *state.wasFoundRunning
-            && (unselected.isEmpty() || !facts.isComposeV1) && !mutated(Mutation::AdoptionRunsJobs);
-        if (!isAdopted && !requests[Action::StartProject].isSent())
-            return {Action::StartProject, all};
-        // Compose also fails if it has nothing to start, because every service has a profile.
-        const bool isIdle = !hasAnyRun && state.activeServices == QStringList();
-        for (const Action action : {Action::StartProject, Action::StartServices}) {
-            if (!requests[action].hasFailed()
-                || (action == Action::StartProject
-                    && (isIdle || requests[Action::StartServices].isSent())))
-                continue;
+    [[nodiscard]] Step retryFailedStart() const
+    {
+        const Action last = requests[Action::StartServices].isSent() ? Action::StartServices
+                                                                     : Action::StartProject;
+        if (!requests[last].hasFailed())
+            return {};
+        if (last == Action::StartProject) {
+            // Compose also fails if it has nothing to start, because every service has a profile.
+            if (!hasAnyRun() && state.activeServices == QStringList())
+                return {};
             if (!containersIn(state, Condition::Crashed).isEmpty()
-                && wanted.startAttempts < kStartAttemptsMax && action == Action::StartProject)
-                return {action, all};
-            // The project's network may have been pruned, so one more attempt follows its creation.
-            return requests[Action::Create].isSent()
-                ? failure(u"Docker cannot start the containers"_s, action)
-                : Decision{Action::Create};
+                && wanted.startAttempts < kStartAttemptsMax)
+                return Decision{last, idsOf(withoutOneOffContainers(state.containers))};
         }
-        const bool hasComposeRefused = !isAdopted && state.activeServices
+        // The project's network may have been pruned, so one more attempt follows its creation.
+        return requests[Action::Create].isSent()
+            ? failure(u"Docker cannot start the containers"_s, last)
+            : Decision{Action::Create};
+    }
+
+    [[nodiscard]] Step startUnselected() const
+    {
+        const Containers unselected = unselectedContainers();
+        const bool hasComposeRefused = !isAdopted() && state.activeServices
             && std::ranges::any_of(containersIn(state, Condition::NotStarted),
                 [this](const Container &one) { return isActive(state, one.composeService); });
         if (!facts.isProject || unselected.isEmpty() || hasComposeRefused
             || requests[Action::StartServices].isSent())
-            return {Action::Supervise};
-        return {Action::StartServices, idsOf(unselected)};
+            return {};
+        return Decision{Action::StartServices, idsOf(unselected)};
+    }
+
+    [[nodiscard]] Decision start() const
+    {
+        const Step step = firstOf({&Decider::awaitCommand, &Decider::inspectProject,
+            &Decider::createMissing, &Decider::prepareFencing, &Decider::startProject,
+            &Decider::retryFailedStart, &Decider::startUnselected});
+        return step.value_or(Decision{Action::Supervise});
     }
 
     [[nodiscard]] Step restart(const Container &one) const
@@ -321,12 +374,8 @@ struct Decider
             return reportFailureWithoutDocker();
         if (!list.hasSucceeded() || requests[Action::Restart].isPending())
             return {};
-        for (const auto part : {&Decider::reportFailedRestarts, &Decider::restartExited,
-                 &Decider::restartStaleNamespaces, &Decider::reportLastingTrouble}) {
-            if (Step step = (this->*part)())
-                return step;
-        }
-        return {};
+        return firstOf({&Decider::reportFailedRestarts, &Decider::restartExited,
+            &Decider::restartStaleNamespaces, &Decider::reportLastingTrouble});
     }
 
     [[nodiscard]] Step awaitReady() const
@@ -340,38 +389,68 @@ struct Decider
         return {};
     }
 
+    [[nodiscard]] bool isFence() const { return wanted.stopKind == StopKind::Fence; }
+    [[nodiscard]] bool isAlive() const { return !facts.aliveIds.isEmpty(); }
+    [[nodiscard]] bool mayStart() const { return !state.startingIds.isEmpty(); }
+
+    [[nodiscard]] bool isDockerFailing() const
+    {
+        return list.hasFailed() || requests[Action::Stop].hasFailed();
+    }
+
+    [[nodiscard]] bool needsListForStop() const
+    {
+        return wanted.needsList || (!facts.findsUnlisted && !requests[Action::Kill].isSent());
+    }
+
+    /// Signals need no answer from Docker, so they come first.
+    [[nodiscard]] Step signalProcesses() const
+    {
+        const auto kill = requests[Action::Kill];
+        if ((isFence() || isDockerFailing()) && isAlive() && !requests[Action::Terminate].isSent())
+            return Decision{Action::Terminate};
+        if (now >= wanted.since + wanted.killAfter && !mutated(Mutation::NeverKills)
+            && (!kill.isSent() || (isAlive() && now >= kill.sentAt + kStopPollInterval)))
+            return Decision{Action::Kill, {},
+                isAlive() && !kill.isSent() ? aliveNames() + u" not stopped yet -> SIGKILL"_s
+                                            : QString()};
+        return {};
+    }
+
+    [[nodiscard]] Step prepareStop() const
+    {
+        if (needsListForStop() && !list.isSent())
+            return Decision{Action::List};
+        return isFence() ? Step() : disablePolicies();
+    }
+
+    [[nodiscard]] Step reportStop() const
+    {
+        const auto kill = requests[Action::Kill];
+        if (!isAlive() && !mayStart() && !(needsListForStop() && list.isPending())
+            && (kill.isSent() || !requests[Action::DisablePolicies].isPending()))
+            return Decision{Action::ReportSuccess};
+        if (kill.isSent() && now >= kill.firstSentAt + wanted.killWithin)
+            return Decision{Action::ReportFailure, {},
+                isAlive() ? u"processes of the containers survived SIGKILL"_s
+                          : u"Docker does not respond, and may still start a container"_s};
+        return {};
+    }
+
+    /// For a container that is starting, `docker stop` waits for the start and then stops it.
+    [[nodiscard]] Step requestStop() const
+    {
+        if ((mayStart() || (isAlive() && !isFence())) && !wanted.needsList
+            && isDue(Action::Stop, isDockerFailing() ? kDockerRetryInterval : kStopPollInterval))
+            return Decision{Action::Stop, (state.startingIds + idSet(facts.aliveIds)).values()};
+        return {};
+    }
+
     [[nodiscard]] Decision stop() const
     {
-        const bool isFence = wanted.stopKind == StopKind::Fence;
-        const bool isAlive = !facts.aliveIds.isEmpty();
-        const bool mayStart = !state.startingIds.isEmpty();
-        const auto kill = requests[Action::Kill];
-        const bool isDockerFailing = list.hasFailed() || requests[Action::Stop].hasFailed();
-        if ((isFence || isDockerFailing) && isAlive && !requests[Action::Terminate].isSent())
-            return {Action::Terminate};
-        if (now >= wanted.since + wanted.killAfter && !mutated(Mutation::NeverKills)
-            && (!kill.isSent() || (isAlive && now >= kill.sentAt + kStopPollInterval)))
-            return {Action::Kill, {},
-                isAlive && !kill.isSent() ? aliveNames() + u" not stopped yet -> SIGKILL"_s
-                                          : QString()};
-
-        const bool needsList = wanted.needsList || (!facts.findsUnlisted && !kill.isSent());
-        if (needsList && !list.isSent())
-            return {Action::List};
-        if (const Step step = isFence ? Step() : disablePolicies())
-            return *step;
-        if (!isAlive && !mayStart && !(needsList && list.isPending())
-            && (kill.isSent() || !requests[Action::DisablePolicies].isPending()))
-            return {Action::ReportSuccess};
-        if (kill.isSent() && now >= kill.firstSentAt + wanted.killWithin)
-            return {Action::ReportFailure, {},
-                isAlive ? u"processes of the containers survived SIGKILL"_s
-                        : u"Docker does not respond, and may still start a container"_s};
-        // For a container that is starting, `docker stop` waits for the start and then stops it.
-        if ((mayStart || (isAlive && !isFence)) && !wanted.needsList
-            && isDue(Action::Stop, isDockerFailing ? kDockerRetryInterval : kStopPollInterval))
-            return {Action::Stop, (state.startingIds + idSet(facts.aliveIds)).values()};
-        return {};
+        const Step step = firstOf({&Decider::signalProcesses, &Decider::prepareStop,
+            &Decider::reportStop, &Decider::requestStop});
+        return step.value_or(Decision());
     }
 
     /// Keeps the list current, with or without events, and the restart policies disabled.
