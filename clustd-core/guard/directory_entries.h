@@ -3,6 +3,7 @@
 #include "util/descriptor.h"
 
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <cstddef>
 #include <cstring>
@@ -15,6 +16,19 @@
 #include <unistd.h>
 
 namespace clustd::guard {
+
+/// Whether an error from a file of /proc means that the process no longer exists.
+[[nodiscard]] inline bool isGone(int error)
+{
+    return error == ENOENT || error == ESRCH;
+}
+
+/// Whether such an error is temporary, for want of memory or descriptors. Denied access is
+/// permanent, and nearly always concerns an unrelated process.
+[[nodiscard]] inline bool isUnknown(int error)
+{
+    return !isGone(error) && error != EACCES && error != EPERM;
+}
 
 /// Calls @p visit with the name and the type (DT_DIR and so on) of each entry of an open directory.
 /// Unlike readdir(), it does not allocate. Returns false if an entry may have been missed.

@@ -27,12 +27,6 @@ namespace {
 constexpr int kMarkPassesMax = 8;
 constexpr Duration kBlockedSearchMin = std::chrono::milliseconds(2);
 
-/// Whether errno says that a process could not be inspected for want of memory or descriptors.
-bool isTemporaryError()
-{
-    return errno != ENOENT && errno != ESRCH && errno != EACCES && errno != EPERM;
-}
-
 /// Searches the first 64 KiB of the environment. Returns nothing if it cannot be read at present.
 std::optional<bool> hasEnvironmentEntry(pid_t pid, std::string_view entry)
 {
@@ -41,7 +35,7 @@ std::optional<bool> hasEnvironmentEntry(pid_t pid, std::string_view entry)
     const ssize_t size
         = file.isOpen() ? read(file.get(), environment.data(), environment.size()) : -1;
     if (size < 0)
-        return isTemporaryError() ? std::nullopt : std::optional(false);
+        return isUnknown(errno) ? std::nullopt : std::optional(false);
     std::string_view rest(environment.data(), std::size_t(size));
     while (!rest.empty()) {
         const std::string_view line = rest.substr(0, rest.find('\0'));
@@ -193,7 +187,7 @@ bool MarkScan::inspect(pid_t pid, pid_t owner) const
     record.inspected = pid;
     const std::optional<ProcessStat> process = readProcessStat(pid);
     if (!process)
-        return !isTemporaryError();
+        return !isUnknown(errno);
     const auto isKnown = [&](const Record::Found &found) {
         return found.pid == pid && found.start == process->start;
     };

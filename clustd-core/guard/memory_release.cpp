@@ -24,11 +24,6 @@ std::array<char, 64> procPath(pid_t pid, const char *name)
     return path;
 }
 
-bool hasProcessVanished()
-{
-    return errno == ENOENT || errno == ESRCH;
-}
-
 /// The first process of a PID namespace ends its exit by sleeping until all others are reaped. It
 /// has closed its files by then, and has left its mount namespace, which EINVAL shows.
 bool isInitAwaitingItsContainer(const ProcessStat &thread)
@@ -82,7 +77,7 @@ bool isOnlyReleasingMemory(pid_t pid)
             return;
         const std::optional<ProcessStat> thread = readThreadStat(pid, id);
         if (!thread)
-            mayWork = !hasProcessVanished();
+            mayWork = !isGone(errno);
         else if (thread->isThreadFinished() || isInitAwaitingItsContainer(*thread))
             ++finished;
         else
@@ -93,7 +88,7 @@ bool isOnlyReleasingMemory(pid_t pid)
         return false;
     // The count reveals a thread that the listing has missed.
     const std::optional<ProcessStat> process = readProcessStat(pid);
-    return process ? process->threads <= finished : hasProcessVanished();
+    return process ? process->threads <= finished : isGone(errno);
 }
 
 bool forEachExitingMember(std::string_view directory, const std::function<void(pid_t)> &visit)
@@ -108,7 +103,7 @@ bool forEachExitingMember(std::string_view directory, const std::function<void(p
         std::array<char, 8192> text{'\n'};
         const auto buffer = std::span(text).subspan(1, text.size() - 2);
         if (!process || readWhole(procPath(pid, "cgroup").data(), buffer) < 0)
-            isComplete = isComplete && hasProcessVanished();
+            isComplete = isComplete && isGone(errno);
         else if (isCgroupWithin(valueAfter(text.data(), "\n0::"), directory))
             visit(pid);
     });

@@ -22,26 +22,6 @@
 namespace clustd::guard {
 namespace {
 
-/// What open() or read() said of a file of /proc: there is no such process.
-bool isGone(int error)
-{
-    return error == ENOENT || error == ESRCH;
-}
-
-/// The same where all processes are looked through: this one could not be looked at now, for want
-/// of memory or of files. What is forbidden stays so, and nearly all of it is none of our business.
-bool isUnknown(int error)
-{
-    return !isGone(error) && error != EACCES && error != EPERM;
-}
-
-/// Calls @p visit with each number that names an entry of /proc. opendir() would allocate.
-/// @return all were named
-template <typename Visit> bool forEachProcess(Visit visit)
-{
-    return forEachNumberedEntry("/proc", visit);
-}
-
 /// Calls @p visit with each child of each thread of @p parent. Returns false if one may be missing.
 template <typename Visit> bool forEachChild(pid_t parent, Visit &visit)
 {
@@ -62,7 +42,7 @@ template <typename Visit> bool forEachChild(pid_t parent, Visit &visit)
 template <typename Visit> bool forEachPossibleDescendant(pid_t root, Visit visit)
 {
     if (access("/proc/thread-self/children", F_OK) != 0)
-        return forEachProcess(visit);
+        return forEachNumberedEntry("/proc", visit);
     static std::array<pid_t, 4096> tree;
     std::size_t count = 0;
     bool isComplete = true;
@@ -251,7 +231,7 @@ void moveHungChecksOutOfUnit()
     readWhole("/proc/self/cgroup", std::span(own).first(own.size() - 1));
     if (!std::string_view(own.data()).ends_with(".service\n"))
         return;
-    forEachProcess([&own](pid_t pid) {
+    forEachNumberedEntry("/proc", [&own](pid_t pid) {
         const std::optional<ProcessStat> stat = readProcessStat(pid);
         if (!stat || !stat->isHungCheck())
             return;
