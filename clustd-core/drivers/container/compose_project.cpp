@@ -110,6 +110,13 @@ ComposeProject ComposeProject::parse(const QStringList &lines)
     return project;
 }
 
+QString composeServiceText(const QString &config, const QString &service)
+{
+    const QRegularExpression block(
+        uR"(\n  ["']?%1["']?:(\n   .*)+)"_s.arg(QRegularExpression::escape(service)));
+    return block.match(config, config.indexOf(u"\nservices:")).captured();
+}
+
 ComposeProjectLock::ComposeProjectLock(const ContainerSettings &settings, const ProcessScope &scope)
 {
     const QByteArray hash = QCryptographicHash::hash(

@@ -50,6 +50,10 @@ struct ComposeProject
     [[nodiscard]] static ComposeProject parse(const QStringList &lines);
 };
 
+/// Returns a service's lines in the output of `docker compose config`, or an empty text.
+/// @param config the output, with a line break before `services:`
+[[nodiscard]] QString composeServiceText(const QString &config, const QString &service);
+
 /// A machine-wide file lock that lets only one thread or process at a time create a project's
 /// containers. Compose fails if two do so at once. The lock is released when its process exits.
 class ComposeProjectLock

@@ -9,8 +9,8 @@
 
 namespace clustd::drivers {
 
-/// Follows `docker events` on the local engine, and signals when a container is created, starts or
-/// exits. The signals are only hints: the receiver must query the current state.
+/// Follows `docker events` on the local engine, and signals when the state of a container changes.
+/// The signal is only a hint: the receiver must query the current state.
 ///
 /// Thread: the thread that calls ensureListening(); it needs an event loop. Owner: QObject parent.
 class DockerEvents : public QObject

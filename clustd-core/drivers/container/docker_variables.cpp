@@ -58,10 +58,7 @@ QString uninterpolatedText(
 {
     if (!config)
         return concatenatedFiles(topLevelComposeFiles(settings));
-    const QString text = u'\n' + config->join(u'\n');
-    const QRegularExpression block(
-        uR"(\n  ["']?%1["']?:(\n   .*)+)"_s.arg(QRegularExpression::escape(service)));
-    return block.match(text, text.indexOf(u"\nservices:")).captured();
+    return composeServiceText(u'\n' + config->join(u'\n'), service);
 }
 
 /// Without a hash, an optional variable cannot be told from one that had a value. Only the

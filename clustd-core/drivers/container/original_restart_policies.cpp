@@ -18,9 +18,8 @@ Result<void> OriginalRestartPolicies::record(const Containers &containers)
     QHash<QString, QString> newPolicies;
     QByteArray text;
     for (const Container &one : containers) {
-        QString &policy = newPolicies[one.id];
-        policy = one.originalRestartPolicy;
-        text += one.id.toUtf8() + ' ' + policy.toUtf8() + '\n';
+        newPolicies[one.id] = one.originalRestartPolicy;
+        text += one.id.toUtf8() + ' ' + one.originalRestartPolicy.toUtf8() + '\n';
     }
     if (std::exchange(m_policyByContainerId, newPolicies) == newPolicies && !m_isFileOutdated)
         return {};
