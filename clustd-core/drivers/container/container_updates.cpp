@@ -1,6 +1,7 @@
 #include "drivers/container/container_updates.h"
 
 #include "drivers/container/blocking_calls.h"
+#include "drivers/container/compose_project.h"
 #include "drivers/container/docker_command.h"
 #include "drivers/contract/driver_state_file.h"
 #include "util/read_file.h"
@@ -170,8 +171,7 @@ std::optional<Finding> ContainerUpdates::compareFiles(const QStringList &relevan
                           (hasComposeV2OrLater() ? u"compose version --short"_s : u"echo 1"_s)
                               + uR"( && compose "$@" config)"_s))
               .join(u'\n');
-    const qsizetype servicesAt = config.indexOf(u"\nservices:");
-    if (servicesAt < 0)
+    if (!config.contains(u"\nservices:"))
         return std::nullopt;
     const DriverStateFile file(scope, driver, u"definitions"_s);
     const QStringList before = QString::fromUtf8(file.readAll()).split(u'\n');
@@ -181,9 +181,7 @@ std::optional<Finding> ContainerUpdates::compareFiles(const QStringList &relevan
     bool hasQueriedHashes = false;
     QDateTime startedAt;
     for (const Container &one : containers) {
-        const QRegularExpression block(uR"(\n  ["']?%1["']?:(\n   .*)+)"_s.arg(
-            QRegularExpression::escape(one.composeService)));
-        const QString definition = block.match(config, servicesAt).captured();
+        const QString definition = composeServiceText(config, one.composeService);
         const QString key = u"%1 %2 "_s.arg(one.id, config.section(u'\n', 0, 0));
         const QString record = key + abbreviatedHash(definition);
         const QStringList known = before.filter(key);
@@ -226,8 +224,8 @@ ContainerUpdates::Files ContainerUpdates::followFiles(const Files &before) const
     Files files{inputs, compareFiles(relevantIds), isUp};
     if (files.warning && isUp)
         files.warning->remedy
-            = renewalAdvice(u"cd %1 && %2"_s.arg(shellQuoted(settings.projectDirectory),
-                composeCommandLine(settings.composeOptions, u"up -d"_s)));
+            = u"run 'cd %1 && %2' on this machine"_s.arg(shellQuoted(settings.projectDirectory),
+                composeCommandLine(settings.composeOptions, u"up -d"_s));
     return files;
 }
 

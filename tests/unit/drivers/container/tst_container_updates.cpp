@@ -116,7 +116,7 @@ private Q_SLOTS:
         QVERIFY(!files.warning);
         app.startedAt = app.createdAt.addDays(2);
         files = m_project.followFiles(files);
-        QVERIFY(files.warning.value_or(Finding()).remedy.contains(u"up -d'"));
+        QVERIFY(files.warning.value_or(Finding()).remedy.endsWith(u"up -d' on this machine"));
         write(u"label"_s, "c1 app resolved\n");
         QVERIFY(!m_project.followFiles(files).warning);
     }
