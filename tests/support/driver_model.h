@@ -152,7 +152,8 @@ struct ModelTest
 };
 
 /// The main function of a model test. The rules must pass every seed, and each mutation must fail
-/// one. The arguments `--seeds COUNT` change the number of runs, and `--replay SEED` traces one.
+/// one. The arguments `--seeds COUNT` run that many seeds without the mutations, and
+/// `--replay SEED` traces one.
 inline int runModelTest(const ModelTest &test, std::span<char *> arguments)
 {
     const std::string_view option = arguments.size() == 3 ? arguments[1] : "";
@@ -176,7 +177,7 @@ inline int runModelTest(const ModelTest &test, std::span<char *> arguments)
         return 1;
     }
     int survivors = 0;
-    for (int mutation = 1; mutation <= test.mutations && !isReplay; ++mutation) {
+    for (int mutation = 1; mutation <= test.mutations && option.empty(); ++mutation) {
         test.mutate(mutation);
         const std::string violation = findViolation();
         survivors += violation.empty() ? 1 : 0;

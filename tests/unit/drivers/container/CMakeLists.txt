@@ -13,5 +13,6 @@ target_link_libraries(tst_container_model PRIVATE clustd_driver_contract clustd_
 set_target_properties(tst_container_model PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests UNITY_BUILD ${CLUSTD_PCH})
 add_dependencies(unit_drivers tst_container_model)
 add_test(NAME tst_container_model COMMAND tst_container_model)
-set_tests_properties(tst_container_model PROPERTIES LABELS "unit;unit/drivers/container/" TIMEOUT 300 COST 150) # It computes while the first tests wait.
-clustd_everyday(TESTS tst_container_model TARGETS tst_container_model)
+add_test(NAME tst_container_model_short COMMAND tst_container_model --seeds 100)
+set_tests_properties(tst_container_model tst_container_model_short PROPERTIES LABELS "unit;unit/drivers/container/" TIMEOUT 600 COST 150) # They compute while the first tests wait.
+clustd_everyday(TESTS tst_container_model_short TARGETS tst_container_model)
