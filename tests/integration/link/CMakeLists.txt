@@ -8,6 +8,7 @@ foreach(name tst_mesh tst_mesh_identity tst_mesh_access tst_link_attacks tst_lin
     tst_link_stalls tst_link_strangers tst_link_hour)
     clustd_test(NAME ${name} LABEL integration TIMEOUT 120 SOURCES ${name}.cpp LIBS clustd_link_test_support)
 endforeach()
+set_property(TEST tst_link_stalls APPEND PROPERTY ENVIRONMENT QT_NO_GLIB=1)
 foreach(name tst_link_secrets tst_link_addresses)
     clustd_test(NAME ${name} LABEL integration TIMEOUT 120 SOURCES ${name}.cpp LIBS clustd_link_test_support clustd_control)
 endforeach()

@@ -1,14 +1,19 @@
 // Does a process that stands still, here or at the other end, cause no further connections?
 // Each sleep is the input of its test: it blocks the event loop.
 
+#include "link/connection_race.h"
 #include "link/link.h"
 #include "mesh/dial_slots.h"
 #include "support/hand_client.h"
 #include "support/mesh_machine.h"
 #include "support/raw_socket.h"
 
+#include <QAbstractEventDispatcher>
+#include <QCryptographicHash>
 #include <QPointer>
 #include <QSignalSpy>
+#include <QTcpServer>
+#include <QTcpSocket>
 #include <QTest>
 #include <QWebSocket>
 #include <QWebSocketHandshakeOptions>
@@ -36,17 +41,31 @@ QPointer<link::Link> dialAsSecondMachine(quint16 port, MeshMachine &owner)
     return made;
 }
 
+/// Accepts a WebSocket upgrade (RFC 6455, section 4.2.2).
+QByteArray upgradeResponseTo(const QByteArray &request)
+{
+    const QByteArray header = "sec-websocket-key: ";
+    QByteArray key = request.mid(request.toLower().indexOf(header) + header.size(), 24);
+    key += "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+    return "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+           "Sec-WebSocket-Accept: "
+        + QCryptographicHash::hash(key, QCryptographicHash::Sha1).toBase64() + "\r\n\r\n";
+}
+
 } // namespace
 
 class TestLinkStalls : public QObject
 {
     Q_OBJECT
 
-public:
-    /// Uses the event loop of the daemon, because that of glib defers timers while data arrive.
-    static void initMain() { qputenv("QT_NO_GLIB", "1"); }
-
 private Q_SLOTS:
+    /// The event loop of glib defers timers while data arrive, which would hide a missing grace.
+    void initTestCase()
+    {
+        QVERIFY2(QAbstractEventDispatcher::instance()->inherits("QEventDispatcherUNIX"),
+            "set QT_NO_GLIB=1, as the daemon does");
+    }
+
     void frozenPeersDoNotKeepAVoterWaiting()
     {
         MeshMachine a("n1"), b("n2");
@@ -85,6 +104,26 @@ private Q_SLOTS:
         std::this_thread::sleep_for(300ms);
         QTRY_VERIFY(client.bytesAvailable() > 0);
         QVERIFY(client.readAll().startsWith("HTTP/1.1 101"));
+    }
+
+    void aWaitingUpgradeResponseIsRead()
+    {
+        MeshMachine a("n1");
+        QTcpServer server;
+        QVERIFY(server.listen(QHostAddress::LocalHost));
+        connect(&server, &QTcpServer::newConnection, &server, [&server] {
+            QTcpSocket *socket = server.nextPendingConnection();
+            // After a stall in a socket's slot, the timers run before the next poll.
+            connect(socket, &QTcpSocket::readyRead, socket, [socket] {
+                socket->write(upgradeResponseTo(socket->readAll()));
+                socket->flush();
+                std::this_thread::sleep_for(link::kHandshakeTime + 200ms);
+            });
+        });
+        link::ConnectionRace race(MeshMachine::uriOf(server.serverPort()), a.clock, nullptr);
+        QSignalSpy wins(&race, &link::ConnectionRace::won);
+        race.start({});
+        QVERIFY(wins.wait(8000));
     }
 
     void aWaitingHelloIsRead()
