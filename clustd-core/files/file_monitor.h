@@ -13,7 +13,7 @@
 namespace clustd::files {
 
 /// Scans the listed paths repeatedly on a worker thread, and keeps their history up to date.
-/// Thread: any with an event loop. Nothing waits for a scan that hangs.
+/// Thread: any with an event loop. Only the end of the process waits for a scan that hangs.
 class FileMonitor
 {
 public:

@@ -20,7 +20,7 @@ struct ScannedTree
     Result<Manifest> entries;
 };
 
-/// Reads the listed paths. It never accesses a mount that could hang, and hashes a file again only
+/// Reads the listed paths. It never accesses one of barredMounts(), and hashes a file again only
 /// after its inode has changed. Thread: one at a time; blocks.
 class FileScanner
 {

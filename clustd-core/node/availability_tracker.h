@@ -36,7 +36,7 @@ public:
     /// a second.
     /// @param provenAddresses the virtual IPs that have answered before
     [[nodiscard]] bool updateClientOutage(const Alarms &alarms, const QStringList &provenAddresses,
-        const std::vector<control::DriverRow> &drivers = {});
+        const std::vector<control::DriverRow> &drivers);
     /// Returns the client outage that the active master has found, if any.
     [[nodiscard]] std::optional<control::OutageRow> clientOutage() const;
     /// Records a passed health check or a driver failure on this machine.

@@ -101,7 +101,7 @@ private:
     /// False while machines that started together with this one may still be registering.
     bool m_isSizeKnown = false;
     Instant m_troubleChangedAt = Instant::min();
-    Error m_trouble; ///< Of the last call to the register; its text is empty after a success.
+    Error m_trouble; ///< EtcdRegister::trouble() with its remedy.
     std::map<NodeId, QStringList> m_keyIds; ///< The ids of each machine's secrets.
     QString m_doubt;
     Instant m_doubtFrom = kNever;

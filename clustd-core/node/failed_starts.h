@@ -11,7 +11,7 @@ namespace clustd::node {
 
 /// Remembers which drivers failed to start or to promote while this machine was master. A record
 /// ends when a start succeeds, the driver's configuration changes, or an administrator resets it.
-/// It only informs users, and never affects an election.
+/// It affects an election only if the driver directs clients: the machine is then doubted (R13).
 ///
 /// A driver that runs on followers needs no record: it is retried there, and its failure stays
 /// visible until it works. Thread: the cluster thread.
