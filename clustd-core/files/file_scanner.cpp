@@ -1,7 +1,7 @@
 #include "files/file_scanner.h"
 
 #include "drivers/contract/mount_provider.h"
-#include "util/mount_table.h"
+#include "util/file_system_types.h"
 
 #include <QFile>
 
@@ -46,11 +46,11 @@ QByteArray accountName(std::map<Id, QByteArray> &known, Id id, LookUp lookUp, ch
 
 } // namespace
 
-QByteArrayList barredMounts(const config::Config &config)
+QByteArrayList barredMounts(const config::Config &config, const std::vector<MountEntry> &table)
 {
     QByteArrayList paths;
-    for (const MountEntry &mount : readMountTable()) {
-        if (mount.isNetwork() || mount.isFuseStorage() || mount.fileSystemType == "autofs"
+    for (const MountEntry &mount : table) {
+        if (isSharedType(mount.fileSystemType.constData()) || mount.fileSystemType == "autofs"
             || mount.root.contains("/systemd/inaccessible")
             || mount.root.contains("/systemd-private-"))
             paths += mount.mountPoint;

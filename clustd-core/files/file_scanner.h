@@ -3,6 +3,7 @@
 #include "config/listed_files.h"
 #include "files/file_access.h"
 #include "files/file_state.h"
+#include "util/mount_table.h"
 
 #include <map>
 #include <tuple>
@@ -61,7 +62,8 @@ private:
 
 /// Returns the mounts that may hang, that only the master has, or that hide files from clustd's
 /// unit.
-[[nodiscard]] QByteArrayList barredMounts(const config::Config &config);
+[[nodiscard]] QByteArrayList barredMounts(
+    const config::Config &config, const std::vector<MountEntry> &table = readMountTable());
 
 /// Returns the entries of all @p trees, or the first error.
 [[nodiscard]] Result<Manifest> mergeTrees(const std::vector<ScannedTree> &trees);

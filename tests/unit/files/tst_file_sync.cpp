@@ -81,6 +81,15 @@ class TestFileSync : public QObject
     config::Config m_config;
 
 private Q_SLOTS:
+    void sharedStorageIsNotScanned()
+    {
+        QByteArray table;
+        for (const QByteArray &type : QByteArrayList{"ext4", "nfs4", "ocfs2", "virtiofs", "xfs"})
+            table += "30 1 8:1 / /srv/" + type + " rw - " + type + " source rw\n";
+        QCOMPARE(barredMounts({}, parseMountTable(table)),
+            (QByteArrayList{"/srv/nfs4", "/srv/ocfs2", "/srv/virtiofs"}));
+    }
+
     void init()
     {
         m_folder = std::make_unique<QTemporaryDir>();
