@@ -110,7 +110,7 @@ enum class Mutation {
     SuspendedForEver, ///< U4: no limit
     NoWaitForMaster, ///< U6
     ThawWithoutGuard, ///< G9: the service is thawed, and the guard keeps its lifted deadline
-    // A register decides, E1-E10
+    // A register decides, E1-E11
     PatienceFromTakeOver, ///< E3: the others count from the holder's first write, not its last
     UnansweredWriteCounts, ///< E2: a write without an answer renews the lease
     TakeOverComparesNothing, ///< E5

@@ -95,7 +95,7 @@ private:
     QDateTime m_until;
 };
 
-/// The last start of a driver on this machine failed. Only the status uses this record.
+/// The last start of a driver on this machine failed.
 struct FailedStart
 {
     QString configHash; ///< Identifies the driver's configuration at that time.

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-/// A register decides who is master (E1-E10): faults of machines, of the register and on the way
+/// A register decides who is master (E1-E11): faults of machines, of the register and on the way
 /// between them; or one of them in calm weather, and guarantees 3 and 4.
 namespace clustd::sim {
 

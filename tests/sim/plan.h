@@ -19,7 +19,7 @@ enum class Family {
     Single, ///< One fault in calm weather: guarantee 3 against failover_within
     Flapping, ///< A minority comes and goes: guarantee 4, the master stays
     Failing, ///< Services that fail here and there: guarantee 5, it runs where it can
-    Register, ///< No mesh: a register decides (E1-E10). All of chaos and single
+    Register, ///< No mesh: a register decides (E1-E11). All of chaos and single
     Data, ///< Chaos, with a database: no confirmed write is lost (D1-D8)
     Membership, ///< Machines join, leave and are replaced among faults (J1-J6)
     Suspension, ///< Outages and stalls of every length, with a service that can be frozen (U1-U6)

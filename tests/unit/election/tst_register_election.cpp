@@ -1,4 +1,4 @@
-// Who is master where a register decides, until when, and what becomes of late answers (E1-E10)?
+// Who is master where a register decides, until when, and what becomes of late answers (E1-E11)?
 
 #include "support/election_by_hand.h"
 
