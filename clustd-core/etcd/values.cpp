@@ -93,7 +93,7 @@ QByteArray encode(const Presence &presence)
 {
     const election::NodeStatus &status = presence.status;
     const election::ServiceRecord &service = status.service;
-    // As wire/codec.cpp
+    // As wire/field_reader.cpp
     const bool isNow = service.lastRun == election::LastRun::CannotStart;
     QJsonObject record{{u"last_run"_s, QString::fromLatin1(toText(service.lastRun))},
         {u"failed_in"_s, number((isNow ? election::kAtPresent : service.failedIn).value())},
