@@ -9,7 +9,7 @@ add_library(clustd_driver_postgresql STATIC wal_archive_directories.cpp control_
     commit_acknowledgements.cpp commit_mark.cpp commit_protection.cpp
     connection_probe.cpp crash_recovery_monitor.cpp postmaster_watch.cpp recovery_progress.cpp
     alarm_source.h sql_session.h action_queue.cpp aged_commits.cpp local_server.cpp access_rules.cpp local_database.cpp postgresql_provisioning.cpp standalone_server.cpp
-    aside_directory.cpp follower_repair.cpp follower_stream.cpp master_probe.cpp network_exposure.cpp server_log_keeper.cpp server_log_location.cpp server_units.cpp socket_directories.cpp unit_definition.cpp user_directory.cpp)
+    aside_directory.cpp follower_decision.cpp follower_repair.cpp follower_stream.cpp master_probe.cpp network_exposure.cpp server_log_keeper.cpp server_log_location.cpp server_units.cpp socket_directories.cpp unit_definition.cpp user_directory.cpp)
 target_link_libraries(clustd_driver_postgresql PUBLIC clustd_driver_exec PRIVATE Qt6::Network)
 clustd_qt_target(clustd_driver_postgresql)
 clustd_driver_drop_in(clustd_driver_postgresql resources/systemd/postgresql.conf)
