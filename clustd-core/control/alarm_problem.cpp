@@ -72,18 +72,18 @@ RemedyNames remedyNamesOf(const AlarmRow &alarm)
 
 Problem describeAlarm(const AlarmRow &alarm)
 {
-    const QStringList parts = alarm.text.split(u". To fix: "_s);
+    const AlarmMessage message = alarm.message();
     // A full stop would become part of a path at the end of an unquoted command.
     static const QRegularExpression endsWithPath(uR"( (/[^\s')]*(?<!\.md)|'/[^']*')$)"_s);
-    const bool hasFix = parts.size() == 2 && !parts.last().contains(endsWithPath);
-    QString cause = hasFix ? parts.first() : alarm.text;
+    const bool hasFix = !message.remedy.isEmpty() && !message.remedy.contains(endsWithPath);
+    QString cause = hasFix ? message.fact : alarm.text;
     if (!cause.contains(alarm.node))
         cause.prepend(alarm.node + u": "_s);
     // A later release may raise an alarm that this table lacks.
     const AlarmText *known = findBy(alarmTable(), &AlarmText::code, alarm.code);
     const QString pattern = known ? withoutMarkdown(known->remedy)
                                   : u"[[%1]]"_s.arg(ProblemFinder::tr("see 'man clustd-alarms'"));
-    const QString fix = hasFix ? locateFix(parts.last(), alarm.node) : QString();
+    const QString fix = hasFix ? locateFix(message.remedy, alarm.node) : QString();
     return {alarm.code, Problem::Level::Warning,
         alarm.node.isEmpty() ? QStringList() : QStringList{alarm.node}, cause,
         fillRemedy(pattern, remedyNamesOf(alarm), fix), alarm.output, true};

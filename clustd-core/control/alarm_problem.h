@@ -4,9 +4,6 @@
 #include "control/diagnosis.h"
 
 /// Combines an alarm's message with its entry in the alarm table. Thread: any.
-///
-/// A message has the format "FACT" or "FACT. To fix: CLAUSE". Only that label has a meaning. A
-/// message without it, or with several, is shown whole.
 namespace clustd::control {
 
 /// Returns the problem that @p alarm reports. The caller sets its level.

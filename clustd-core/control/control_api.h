@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "control/output.h"
 #include "control/row_fields.h"
 #include "util/result.h"
@@ -56,6 +57,24 @@ struct CheckRow
     friend bool operator==(const CheckRow &, const CheckRow &) = default;
 };
 
+/// What a driver reports for comparison with the other machines. It counts only while the driver is
+/// healthy. A new member needs no new runner protocol; see runner/optional_fields.h.
+struct DriverReports
+{
+    /// The usable failover slots; absent if the driver does not support them.
+    std::optional<QStringList> failoverSlots = {};
+    QStringList images = {}; ///< See drivers::ImageReport, as for the next.
+    QString imageRenewalCommand = {};
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        return std::tuple(Field("failover_slots", &DriverReports::failoverSlots, Shown::IfSet),
+            Field("images", &DriverReports::images, Shown::IfSet),
+            Field("image_renewal_command", &DriverReports::imageRenewalCommand, Shown::IfSet));
+    }
+    friend bool operator==(const DriverReports &, const DriverReports &) = default;
+};
+
 /// One driver of one machine.
 struct DriverRow
 {
@@ -76,11 +95,12 @@ struct DriverRow
     /// lack. Known on its own machine alone, as the next.
     bool isLate = false;
     bool isDelayed = false; ///< Behind on purpose, and so the last to take over
-    std::map<QString, QString> alarms = {}; ///< What people are to put right, by code
+    std::map<QString, control::AlarmMessage> alarms = {}; ///< What people are to put right, by code
     std::map<QString, QString> keys = {}; ///< See drivers::DriverConfig::written
     std::optional<CheckRow> check = {}; ///< Absent until an HTTP check has a result.
     /// The driver runs on all machines, and has not started or does not pass its check here.
     bool isPending = false;
+    DriverReports reports = {};
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -97,7 +117,8 @@ struct DriverRow
             Field("alarms", &DriverRow::alarms, Shown::Here),
             Field("keys", &DriverRow::keys, Shown::ToMachines),
             Field("check", &DriverRow::check, Shown::ToMachines),
-            Field("pending", &DriverRow::isPending, Shown::IfSet));
+            Field("pending", &DriverRow::isPending, Shown::IfSet),
+            Field("reports", &DriverRow::reports, Shown::Here));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };
@@ -109,11 +130,19 @@ struct AlarmRow
     QString node; ///< Whom it is about
     QString text; ///< The fact and its remedy
     Output output = QString(); ///< Of the drivers that it is about
+    /// The remedy with which `text` ends; empty if there is none. It is absent in the rows of
+    /// earlier releases, and in those that come from an event or from a notice of the election.
+    std::optional<QString> remedy = {};
+
+    [[nodiscard]] static AlarmRow of(const QString &code, const QString &node,
+        const AlarmMessage &message, const Output &output = QString());
+    [[nodiscard]] AlarmMessage message() const;
 
     [[nodiscard]] static constexpr auto fields()
     {
         return std::tuple(Field("code", &AlarmRow::code), Field("node", &AlarmRow::node),
-            Field("text", &AlarmRow::text), Field("output", &AlarmRow::output, Shown::IfSet));
+            Field("text", &AlarmRow::text), Field("output", &AlarmRow::output, Shown::IfSet),
+            Field("remedy", &AlarmRow::remedy, Shown::ToMachines));
     }
     void usePresentNames(); ///< Of a row that was read
     friend bool operator==(const AlarmRow &, const AlarmRow &) = default;

@@ -20,6 +20,11 @@ QString forInstance(QString text, const QString &instance)
     return text.replace(command, u"\\1 -i "_s + instance).replace(unit, u"\\1@"_s + instance);
 }
 
+AlarmMessage forInstance(const AlarmMessage &message, const QString &instance)
+{
+    return {forInstance(message.fact, instance), forInstance(message.remedy, instance)};
+}
+
 QString asSentence(QString clause)
 {
     if (clause.isEmpty())

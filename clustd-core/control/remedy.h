@@ -1,5 +1,7 @@
 #pragma once
 
+#include "control/alarm_message.h"
+
 #include <QString>
 
 /// Prepares advice for display. Thread: any.
@@ -10,6 +12,7 @@ namespace clustd::control {
 /// cluster stays as it is. Do not pass text that a user wrote, such as the reason for a pause.
 /// @param instance the name that `-i` takes; empty for the default instance
 [[nodiscard]] QString forInstance(QString text, const QString &instance);
+[[nodiscard]] AlarmMessage forInstance(const AlarmMessage &message, const QString &instance);
 
 /// Returns @p clause, which must begin with an ordinary word, with a capital and a full stop.
 [[nodiscard]] QString asSentence(QString clause);

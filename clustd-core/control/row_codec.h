@@ -25,6 +25,8 @@ template <typename T> inline constexpr bool kIsOptional = false;
 template <typename T> inline constexpr bool kIsOptional<std::optional<T>> = true;
 template <typename T> inline constexpr bool kIsVector = false;
 template <typename T> inline constexpr bool kIsVector<std::vector<T>> = true;
+template <typename T> inline constexpr bool kIsMap = false;
+template <typename T> inline constexpr bool kIsMap<std::map<QString, T>> = true;
 template <typename T>
 inline constexpr bool kIsNumber = std::is_integral_v<T> && !std::is_same_v<T, bool>;
 
@@ -55,10 +57,10 @@ template <typename Format, typename T> typename Format::Value encodeValue(const 
         for (const auto &one : value)
             array.append(encodeValue<Format>(one));
         return array;
-    } else if constexpr (std::is_same_v<T, std::map<QString, QString>>) {
+    } else if constexpr (kIsMap<T>) {
         typename Format::Map map;
-        for (const auto &[key, text] : value)
-            map.insert(key, text);
+        for (const auto &[key, one] : value)
+            map.insert(key, encodeValue<Format>(one));
         return map;
     } else if constexpr (std::is_same_v<T, QStringList>) {
         return Format::Array::fromStringList(value);
@@ -129,6 +131,12 @@ template <typename T> void readValue(MapReader &reader, const QString &key, T &v
         const QCborMap map = reader.map(key);
         for (auto it = map.begin(); it != map.end(); ++it)
             value[it.key().toString()] = it.value().toString();
+    } else if constexpr (kIsMap<T>) {
+        const QCborMap map = reader.map(key);
+        MapReader inner(map, reader.where(key) + u'.');
+        for (auto it = map.begin(); it != map.end(); ++it)
+            readValue(inner, it.key().toString(), value[it.key().toString()]);
+        reader.absorb(inner);
     } else if constexpr (std::is_same_v<T, QStringList>) {
         value = reader.texts(key);
     } else if constexpr (std::is_same_v<T, bool>) {

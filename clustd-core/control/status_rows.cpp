@@ -10,6 +10,7 @@ using namespace Qt::Literals::StringLiterals;
 
 static_assert(
     kFieldsCoverAllMembers<CopyRow> && kFieldsCoverAllMembers<DriverRow> && kFieldsCoverAllMembers<AlarmRow> && kFieldsCoverAllMembers<LinkRow> && kFieldsCoverAllMembers<OrderRow> && kFieldsCoverAllMembers<NodeRow> && kFieldsCoverAllMembers<Quorum> && kFieldsCoverAllMembers<SetRow> && kFieldsCoverAllMembers<DelayRow> && kFieldsCoverAllMembers<OutageRow> && kFieldsCoverAllMembers<HearsayRow> && kFieldsCoverAllMembers<ClusterStatus>, "a member is missing in fields(): nobody would be told of it");
+static_assert(kFieldsCoverAllMembers<DriverReports>);
 
 namespace {
 
@@ -24,6 +25,17 @@ template <typename Row> Result<Row> parseRowStrictly(const QCborMap &map)
 }
 
 } // namespace
+
+AlarmRow AlarmRow::of(
+    const QString &code, const QString &node, const AlarmMessage &message, const Output &output)
+{
+    return {code, node, message.text(), output, message.remedy};
+}
+
+AlarmMessage AlarmRow::message() const
+{
+    return remedy ? AlarmMessage::fromText(text, *remedy) : AlarmMessage::guessFromText(text);
+}
 
 void AlarmRow::usePresentNames()
 {

@@ -139,6 +139,7 @@ void MastershipPolicy::on(const MachineExamined &event)
     if (event.lacks.empty() && !m_lacks.empty())
         m_service.forgive();
     m_lacks = event.lacks == m_refuted ? std::string() : event.lacks;
+    m_lacksRemedy = event.remedy;
     m_service.noteExamined(!m_lacks.empty());
 }
 
@@ -200,10 +201,12 @@ void MastershipPolicy::tellServiceAlarms()
     // Whoever works on a machine may take things away from it.
     setAlarm(PolicyAlarm::CannotServe,
         obstacle.empty() || m_settings.maintenance ? std::string()
-                                                   : "cannot run the service: " + obstacle);
+                                                   : "cannot run the service: " + obstacle,
+        m_lacks.empty() ? m_settings.doubtRemedy : m_lacksRemedy);
     const std::string where = !m_refusal.empty() ? "failover is not possible: " + m_refusal
         : m_outlook->successors.empty()          ? "no other machine can run the service now"
                                         : "the service also failed on all eligible machines";
+    const char *const readLog = "check the driver's output in the log";
     const bool isHeld = m_settings.isPaused;
     const FailedDrivers &vital = m_service.vital();
     if (m_service.isFailing() && isHeld && !vital.isEmpty() && !vital.isRestarting())
@@ -211,9 +214,8 @@ void MastershipPolicy::tellServiceAlarms()
     else if (m_service.isFailing() && m_service.isStranded() && !vital.isEmpty())
         setAlarm(PolicyAlarm::ServiceUnhealthy,
             vital.text() + "; " + where
-                + " -> the service is restarted here, with increasing delays. To fix: check the "
-                  "driver's "
-                  "output in the log");
+                + " -> the service is restarted here, with increasing delays",
+            readLog);
     else if (!m_service.isStranded())
         setAlarm(PolicyAlarm::ServiceUnhealthy, {});
     const bool isOutsideRole = !vital.isEmpty() && !m_service.isFailing();
@@ -226,12 +228,11 @@ void MastershipPolicy::tellServiceAlarms()
     setAlarm(PolicyAlarm::ServiceIgnored,
         isOutsideRole ? vital.text()
                 + " -> the driver is restarted, and other machines are preferred as the next "
-                  "master. To fix: check the driver's output in the log"
+                  "master"
             : ignored.isEmpty() ? std::string()
                                 : ignored.text()
-                + " -> the driver is restarted without a failover (on_failure: ignore). To fix: "
-                  "check the "
-                  "driver's output in the log");
+                + " -> the driver is restarted without a failover (on_failure: ignore)",
+        readLog);
 }
 
 void MastershipPolicy::on(const HandOverAnswered &event)
@@ -260,15 +261,14 @@ void MastershipPolicy::on(const CleanUpEnded &event)
         !isStopBroken ? std::string()
                       : "a stop command fails even though nothing is running (" + event.why
                 + "), so this machine could not hand the service over, or rejoin after a crash of "
-                  "clustd. To fix: correct the command; clustd retries it every minute. If you "
-                  "change the "
-                  "configuration file, restart clustd");
+                  "clustd",
+        "correct the command; clustd retries it every minute. If you change the configuration "
+        "file, restart clustd");
     setAlarm(PolicyAlarm::NotCleanedUp,
         event.isClean ? std::string()
                       : "a service from a previous run may still be running here (" + event.why
-                + "), so this machine cannot become master. To fix: stop it by hand; clustd checks "
-                  "again "
-                  "every 10 s");
+                + "), so this machine cannot become master",
+        "stop it by hand; clustd checks again every 10 s");
 }
 
 /// After a heal it is looked for again: somebody may have started it by hand while this machine was
@@ -421,16 +421,16 @@ void MastershipPolicy::considerFailback()
 
 // ---- out
 
-void MastershipPolicy::setAlarm(PolicyAlarm alarm, std::string text)
+void MastershipPolicy::setAlarm(PolicyAlarm alarm, std::string text, std::string remedy)
 {
-    const auto known = m_raised.find(alarm);
-    if (text == (known == m_raised.end() ? std::string() : known->second))
+    if (text.empty()) {
+        if (m_raised.erase(alarm) > 0)
+            m_actions.alarms.push_back({alarm, false, {}});
         return;
-    m_actions.alarms.push_back({alarm, !text.empty(), text});
-    if (text.empty())
-        m_raised.erase(known);
-    else
-        m_raised[alarm] = std::move(text);
+    }
+    const AlarmChange change{alarm, true, std::move(text), std::move(remedy)};
+    if (std::exchange(m_raised[alarm], change) != change)
+        m_actions.alarms.push_back(change);
 }
 
 void MastershipPolicy::order(ServiceOrder::Kind kind, std::vector<std::string> drivers)

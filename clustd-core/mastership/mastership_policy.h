@@ -79,7 +79,7 @@ private:
     void restartOrMove();
     void tellServiceAlarms();
     /// Empty: it is over.
-    void setAlarm(PolicyAlarm alarm, std::string text);
+    void setAlarm(PolicyAlarm alarm, std::string text, std::string remedy = {});
     void order(ServiceOrder::Kind kind, std::vector<std::string> drivers = {});
     void handOver(election::HandOverReason reason, std::optional<NodeId> to = {});
     [[nodiscard]] bool isLeading() const;
@@ -102,6 +102,7 @@ private:
     GrowingPause m_stopPause;
     Instant m_restartFrom = Instant::min(); ///< After the end of a pause
     std::string m_lacks; ///< As MachineExamined has it
+    std::string m_lacksRemedy;
     std::string m_refuted; ///< The same, where the service has worked here all the same
     bool m_isClean = false; ///< Before that, this machine may not be master
     bool m_wasCleanedUp = false; ///< Tried at least once
@@ -116,7 +117,7 @@ private:
     bool m_isLeaving = false;
     std::string m_refusal; ///< Why the role could not be handed over, the last time
     Instant m_askAgainAt = Instant::min(); ///< For guard, storage, checks and new data
-    std::map<PolicyAlarm, std::string> m_raised;
+    std::map<PolicyAlarm, AlarmChange> m_raised;
 
     std::optional<election::SelfChanged> m_told;
     const Outlook *m_outlook = nullptr; ///< Of the step under way

@@ -82,7 +82,8 @@ struct RoleSettings
     bool isDeparting = false; ///< See election::SelfChanged, as for the next.
     bool isRestartDue = false;
     bool isMountPending = false; ///< R11: the service would have to wait for a mount here.
-    std::string doubt = {}; ///< R13: the failed preflight tests, with their remedies.
+    std::string doubt = {}; ///< R13: the failed preflight tests.
+    std::string doubtRemedy = {};
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };
@@ -161,7 +162,10 @@ struct AlarmChange
 {
     PolicyAlarm alarm = PolicyAlarm::ServiceUnhealthy;
     bool isRaised = false;
-    std::string text;
+    std::string text; ///< The fact
+    std::string remedy = {};
+
+    friend bool operator==(const AlarmChange &, const AlarmChange &) = default;
 };
 
 /// What the caller must do after a step, in the order of the members.

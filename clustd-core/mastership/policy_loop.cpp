@@ -101,8 +101,8 @@ void PolicyLoop::carryOut(const Actions &actions)
     if (actions.fence)
         m_election.feed(*actions.fence);
     for (const AlarmChange &change : actions.alarms)
-        Q_EMIT alarmChanged(
-            codeOf(change.alarm), change.isRaised, QString::fromStdString(change.text));
+        Q_EMIT alarmChanged(codeOf(change.alarm), change.isRaised,
+            control::AlarmMessage::fromStd(change.text, change.remedy));
     if (actions.isUnhealthy)
         Q_EMIT unhealthy();
     if (actions.takesData)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "election/planned_move.h"
 #include "mastership/hand_overs.h"
 #include "mastership/mastership_policy.h"
@@ -46,7 +47,8 @@ public:
     [[nodiscard]] const MastershipPolicy &policy() const { return m_policy; }
 
 Q_SIGNALS:
-    void alarmChanged(const QString &code, bool isRaised, const QString &text);
+    void alarmChanged(
+        const QString &code, bool isRaised, const clustd::control::AlarmMessage &message);
     /// The service failed here and restarting it did not help.
     void unhealthy();
     /// The role goes to @p to, nobody asked for it.

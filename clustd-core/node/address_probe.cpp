@@ -290,24 +290,25 @@ void AddressProbe::updateAlarm()
     const Target &target = m_targetsToProbe[m_schedule.currentAddressIndex()];
     if (!target.tunnel.isEmpty()) {
         m_alarms.set(true, code, master,
-            u"%1 has the virtual IP %2, but %3 gets no answer from that address through the tunnel "
-            u"%4. A tunnel has no ARP, so it does not learn that the address has moved; WireGuard "
-            u"sends it to the one peer whose AllowedIPs contain it. To fix: use a dns driver "
-            u"instead, or "
-            u"put the address on a layer-2 network, such as VXLAN over the tunnel"_s.arg(
-                master, target.address.toString(), m_self.id(), target.tunnel));
+            {u"%1 has the virtual IP %2, but %3 gets no answer from that address through "
+             u"the tunnel %4. A tunnel has no ARP, so it does not learn that the address "
+             u"has moved; WireGuard sends it to the one peer whose AllowedIPs contain it"_s.arg(
+                 master, target.address.toString(), m_self.id(), target.tunnel),
+                u"use a dns driver instead, or put the address on a layer-2 network, such as "
+                u"VXLAN over the tunnel"_s});
         return;
     }
     m_alarms.set(true, code, master,
-        withManualPath(
-            u"%1 has the virtual IP %2, but %3 gets no answer from that address, so clients "
-            u"probably get none either. To fix: check that the firewall of %1 allows the "
-            u"service's ports and port %4 at this address, and that %1 and %3 have a link to the "
-            u"clients' network. Otherwise the network probably filters ARP or ties the address to "
-            u"one server, as most hosting providers do: move the address with the provider's API "
-            u"(/usr/share/doc/clustd/PROVIDERS.md)"_s)
-            .arg(master, m_targetsToProbe[m_schedule.currentAddressIndex()].address.toString(),
-                m_self.id(), QString::number(m_masterPort)));
+        {u"%1 has the virtual IP %2, but %3 gets no answer from that address, so "
+         u"clients probably get none either"_s.arg(master,
+             m_targetsToProbe[m_schedule.currentAddressIndex()].address.toString(), m_self.id()),
+            withManualPath(
+                u"check that the firewall of %1 allows the service's ports and port %3 at this "
+                u"address, and that %1 and %2 have a link to the clients' network. Otherwise "
+                u"the network probably filters ARP or ties the address to one server, as most "
+                u"hosting providers do: move the address with the provider's API "
+                u"(/usr/share/doc/clustd/PROVIDERS.md)"_s)
+                .arg(master, m_self.id(), QString::number(m_masterPort))});
 }
 
 } // namespace clustd::node

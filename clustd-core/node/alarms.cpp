@@ -8,8 +8,8 @@ namespace clustd::node {
 
 using namespace Qt::Literals::StringLiterals;
 
-void Alarms::set(bool isRaised, const QString &code, const QString &machine, const QString &what,
-    const QString &output)
+void Alarms::set(bool isRaised, const QString &code, const QString &machine,
+    const control::AlarmMessage &what, const QString &output)
 {
     const std::pair key(code, machine);
     if (!isRaised) {
@@ -20,21 +20,21 @@ void Alarms::set(bool isRaised, const QString &code, const QString &machine, con
         Q_EMIT cleared(known.mapped());
         return;
     }
-    const QString message = control::forInstance(what, m_instance);
+    const control::AlarmMessage message = control::forInstance(what, m_instance);
     const auto [alarm, isNew]
-        = m_alarms.insert_or_assign(key, control::AlarmRow{code, machine, message, output});
+        = m_alarms.insert_or_assign(key, control::AlarmRow::of(code, machine, message, output));
     if (!isNew)
         return;
-    qCWarning(lcCluster).noquote() << code << machine << "->" << message;
+    qCWarning(lcCluster).noquote() << code << machine << "->" << message.text();
     Q_EMIT raised(alarm->second);
 }
 
 void Alarms::setOfDrivers(const std::vector<control::DriverRow> &rows, const QString &machine)
 {
-    std::map<QString, QStringList> current;
+    std::map<QString, QList<control::AlarmMessage>> current;
     for (const control::DriverRow &row : rows) {
         for (const auto &[code, what] : row.alarms)
-            current[code] += row.name + u": "_s + what;
+            current[code] += what.prefixed(row.name + u": "_s);
     }
     current.erase(drivers::kCannotServeAlarm); // The mastership policy raises it (rule R13).
     for (const auto &[code, what] : std::exchange(m_driverAlarmTexts, current)) {
@@ -42,7 +42,7 @@ void Alarms::setOfDrivers(const std::vector<control::DriverRow> &rows, const QSt
             set(false, code, machine, {});
     }
     for (const auto &[code, what] : current)
-        set(true, code, machine, what.join(u"; "_s));
+        set(true, code, machine, control::AlarmMessage::join(what));
 }
 
 const QString *Alarms::find(const QString &code, const QString &machine) const

@@ -22,8 +22,8 @@ public:
 
     /// Raises or clears an alarm. Raising it again only updates its text and emits no signal.
     /// @param output what a program has printed; only admins see it
-    void set(bool isRaised, const QString &code, const QString &machine, const QString &what,
-        const QString &output = {});
+    void set(bool isRaised, const QString &code, const QString &machine,
+        const control::AlarmMessage &what, const QString &output = {});
     /// Updates the driver alarms of @p machine to match those that @p rows report. If several
     /// drivers report the same alarm code, their reports are merged into one alarm.
     void setOfDrivers(const std::vector<control::DriverRow> &rows, const QString &machine);
@@ -50,7 +50,7 @@ private:
     /// The raised alarms, by alarm code and machine id.
     std::map<std::pair<QString, QString>, control::AlarmRow> m_alarms;
     /// The texts of the alarms that drivers have raised, by alarm code.
-    std::map<QString, QStringList> m_driverAlarmTexts;
+    std::map<QString, QList<control::AlarmMessage>> m_driverAlarmTexts;
 };
 
 } // namespace clustd::node

@@ -330,7 +330,7 @@ bool AvailabilityTracker::updateSlowLinks(Alarms &alarms)
     Duration slowest{};
     for (const control::LinkRow &link : slowLinksOfCluster())
         slowest = std::max(slowest, reportedRoundTrip(link.rttUs));
-    const QString alarm = m_slowLinks.alarmText(m_self.config.timing, slowest);
+    const control::AlarmMessage alarm = m_slowLinks.alarm(m_self.config.timing, slowest);
     alarms.set(!alarm.isEmpty(), u"link-slow"_s, m_self.id(), alarm);
     return hasChanged;
 }

@@ -121,10 +121,11 @@ void ClusterChecks::update()
     m_awaitsResults = mayHandOver || (gap && gap->kind == RedundancyGap::Kind::Outdated);
     m_judged = mastership::judgeChecks(m_own, machines, now);
 
-    updateAlarm(u"check-failed"_s, false,
-        u"clustd restarts nothing. To fix: repair what the check tests"_s);
+    updateAlarm(
+        u"check-failed"_s, false, {u"clustd restarts nothing"_s, u"repair what the check tests"_s});
     updateAlarm(u"redundancy-lost"_s, true,
-        u"the data may not survive the loss of a machine. To fix: keep all machines running until the check passes"_s);
+        {u"the data may not survive the loss of a machine"_s,
+            u"keep all machines running until the check passes"_s});
     if (before != std::tie(m_judged, m_ownGap, m_clusterGap, m_awaitsResults)) {
         m_policy.tell(m_judged);
         Q_EMIT changed();
@@ -152,7 +153,8 @@ MachineChecks ClusterChecks::updateOwnChecks()
     return own;
 }
 
-void ClusterChecks::updateAlarm(const QString &code, bool isRedundancy, const QString &advice)
+void ClusterChecks::updateAlarm(
+    const QString &code, bool isRedundancy, const control::AlarmMessage &advice)
 {
     QStringList reasons;
     QStringList outputs;
@@ -165,8 +167,8 @@ void ClusterChecks::updateAlarm(const QString &code, bool isRedundancy, const QS
     }
     outputs.removeAll(QString());
     outputs.removeDuplicates();
-    m_alarms.set(!reasons.isEmpty(), code, m_self.id(), reasons.join(u"; "_s) + u" -> "_s + advice,
-        outputs.join(u"; "_s));
+    m_alarms.set(!reasons.isEmpty(), code, m_self.id(),
+        advice.prefixed(reasons.join(u"; "_s) + u" -> "_s), outputs.join(u"; "_s));
 }
 
 /// Returns null if the peer's last status no longer says anything about its checks.

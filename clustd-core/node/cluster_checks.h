@@ -39,7 +39,7 @@ Q_SIGNALS:
 
 private:
     [[nodiscard]] mastership::MachineChecks updateOwnChecks();
-    void updateAlarm(const QString &code, bool isRedundancy, const QString &advice);
+    void updateAlarm(const QString &code, bool isRedundancy, const control::AlarmMessage &advice);
     [[nodiscard]] const HeardPeer *currentStatusOf(const mesh::PeerView &peer) const;
     [[nodiscard]] mastership::MachineChecks checksOf(const mesh::PeerView &peer) const;
 

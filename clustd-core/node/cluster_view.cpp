@@ -109,10 +109,8 @@ QStringList driversWithFailedStart(const ViewSources &sources, drivers::OnFailur
 
 std::optional<QStringList> usableFailoverSlots(const ViewSources &sources, const QString &id)
 {
-    if (id == sources.self.id()) {
-        std::vector<control::DriverRow> rows = sources.services.drivers();
-        return drivers::takeFailoverSlots(rows);
-    }
+    if (id == sources.self.id())
+        return drivers::failoverSlotsOf(sources.services.drivers());
     const HeardPeer *peer = sources.peers.find(NodeId{id.toStdString()});
     return peer != nullptr ? peer->detail.failoverSlots : std::nullopt;
 }
@@ -160,7 +158,8 @@ void addLastFailures(control::ClusterStatus &status, const storage::Journal &jou
 void selectInstanceInCommands(control::ClusterStatus &status)
 {
     for (control::AlarmRow &alarm : status.alarms)
-        alarm.text = control::forInstance(alarm.text, status.instance);
+        alarm = control::AlarmRow::of(alarm.code, alarm.node,
+            control::forInstance(alarm.message(), status.instance), alarm.output);
     for (control::NodeRow &node : status.nodes) {
         for (control::DriverRow &driver : node.drivers)
             driver.detail = control::forInstance(driver.detail, status.instance);
@@ -216,8 +215,8 @@ PeerDetail ClusterView::ownDetail() const
     detail.commit = QString::fromLatin1(buildCommit());
     detail.uptimeSeconds = (self.clock.now() - self.startedAt) / std::chrono::seconds(1);
     detail.drivers = m_sources.services.drivers();
-    detail.failoverSlots = drivers::takeFailoverSlots(detail.drivers);
-    for (const drivers::ImageReport &report : drivers::takeImageReports(detail.drivers))
+    detail.failoverSlots = drivers::failoverSlotsOf(detail.drivers);
+    for (const drivers::ImageReport &report : drivers::imageReportsOf(detail.drivers))
         detail.images += report.images;
     if (m_sources.fleet)
         detail.links.push_back(m_sources.fleet->link());

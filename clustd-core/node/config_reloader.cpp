@@ -146,9 +146,9 @@ QStringList ConfigReloader::acceptConfig(const FreshConfig &newConfig)
     m_alarms.set(false, u"config-invalid"_s, m_self.id(), {});
     m_events.record(EventKind::ConfigReloaded, {{u"changes"_s, QCborArray::fromStringList(lines)}});
     m_alarms.set(needsRestart, u"restart-required"_s, m_self.id(),
-        u"some changed settings take effect only after a restart. To fix: restart clustd on this "
-        u"machine; "
-        u"restart several machines one at a time, the master last"_s);
+        {u"some changed settings take effect only after a restart"_s,
+            u"restart clustd on this machine; restart several machines one at a time, the "
+            u"master last"_s});
     return lines;
 }
 

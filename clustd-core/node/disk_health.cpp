@@ -46,10 +46,10 @@ void DiskHealth::updateSlowDiskAlarm()
 {
     const std::optional<Duration> took = m_diskProbeTracker.slowVote();
     m_alarms.set(took.has_value(), u"slow-disk"_s, m_machineId,
-        u"storing the vote took %1 ms, longer than timing.write (%2 ms): elections may take longer "
-        u"than failover_within. To fix: use a faster disk for state_dir or raise failover_within"_s
-            .arg(took.value_or(Duration{}) / 1ms)
-            .arg(m_writeDurationMax / 1ms));
+        {u"storing the vote took %1 ms, longer than timing.write (%2 ms): elections may "
+         u"take longer than failover_within"_s.arg(took.value_or(Duration{}) / 1ms)
+                .arg(m_writeDurationMax / 1ms),
+            u"use a faster disk for state_dir or raise failover_within"_s});
 }
 
 } // namespace clustd::node

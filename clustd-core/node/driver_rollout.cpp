@@ -69,7 +69,7 @@ std::optional<DriverRollout::Drivers> DriverRollout::look()
         m_allHaveNewDatabaseSince
             = isAgreed ? std::min(m_allHaveNewDatabaseSince, m_self.clock.now()) : kNever;
     }
-    m_alarms.set(true, u"reload-waits"_s, m_self.id(), waitText());
+    m_alarms.set(true, u"reload-waits"_s, m_self.id(), waitMessage());
     return std::nullopt;
 }
 
@@ -130,14 +130,14 @@ bool DriverRollout::isRestartDue() const
     return !drivers::goesOn(*m_self.dataDriver(), *reloaded) && driverMoveWaitReason().isEmpty();
 }
 
-QString DriverRollout::waitText() const
+control::AlarmMessage DriverRollout::waitMessage() const
 {
     if (!m_pendingDriverConfigs)
         return {};
     if (isRestartDue() && m_hasRestartCheckFailed)
-        return u"the restart of %1 is postponed, because a configuration file now has an error. "
-               u"To fix: run 'clustd reload' here, and correct the error that it reports"_s.arg(
-                   m_self.dataDriver()->name);
+        return {u"the restart of %1 is postponed, because a configuration file now has an "
+                u"error"_s.arg(m_self.dataDriver()->name),
+            u"run 'clustd reload' here, and correct the error that it reports"_s};
     if (isRestartDue())
         return u"%1 restarts when it is this machine's turn: one server at a time, the primary "
                u"last"_s.arg(m_self.dataDriver()->name);

@@ -41,7 +41,7 @@ public:
     }
     /// Returns a message that explains why the pending driver settings have not taken effect yet.
     /// Returns an empty string if none are pending.
-    [[nodiscard]] QString waitText() const;
+    [[nodiscard]] control::AlarmMessage waitMessage() const;
     /// Checks whether the pending driver settings may take effect now. If so, removes and returns
     /// them, and the caller must apply them. Call it when a peer's status arrives, and about once a
     /// second.

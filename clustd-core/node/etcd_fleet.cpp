@@ -170,7 +170,8 @@ void EtcdFleet::updateAccessAlarm()
 /// without one. The delay lets a new password or secret reach all machines.
 void EtcdFleet::updateDoubt(const std::optional<NodeId> &master)
 {
-    const QString doubt = master && master != m_self.nodeId() ? doubtBeside(*master) : QString();
+    const control::AlarmMessage doubt
+        = master && master != m_self.nodeId() ? doubtBeside(*master) : QString();
     const Instant now = m_self.clock.now();
     if (doubt.isEmpty())
         m_doubtFrom = kNever;
@@ -180,7 +181,7 @@ void EtcdFleet::updateDoubt(const std::optional<NodeId> &master)
         m_doubt = doubt;
 }
 
-QString EtcdFleet::doubtBeside(const NodeId &master) const
+control::AlarmMessage EtcdFleet::doubtBeside(const NodeId &master) const
 {
     if (m_register->entryFailure())
         return u"it cannot write its entry to etcd"_s;
@@ -190,9 +191,9 @@ QString EtcdFleet::doubtBeside(const NodeId &master) const
         || std::ranges::any_of(
             m_mesh.keyIds(), [&](const QString &id) { return theirs->second.contains(id); }))
         return {};
-    return u"its cluster.secret differs from that of the master. To fix: give both the same "
-           u"secret or, if they belong to different clusters, give each cluster its own "
-           u"cluster.name"_s;
+    return {u"its cluster.secret differs from that of the master"_s,
+        u"give both the same secret or, if they belong to different clusters, give "
+        u"each cluster its own cluster.name"_s};
 }
 
 bool EtcdFleet::isSmall() const

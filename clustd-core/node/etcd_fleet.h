@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "etcd/etcd_register.h"
 #include "node/etcd_health.h"
 #include "node/event_log.h"
@@ -46,7 +47,7 @@ public:
     void look();
 
     /// Returns why this machine probably cannot take over (R13), or an empty string.
-    [[nodiscard]] const QString &doubt() const { return m_doubt; }
+    [[nodiscard]] const control::AlarmMessage &doubt() const { return m_doubt; }
     /// Returns false until this daemon has read the other machines' entries for the first time.
     [[nodiscard]] bool knowsMachines() const { return m_listedAt != kNever; }
     /// Returns the address at which the other machines reach this one.
@@ -74,7 +75,7 @@ private:
     void cleanUpAfter(Duration outage);
     void updateAccessAlarm();
     void updateDoubt(const std::optional<NodeId> &master);
-    [[nodiscard]] QString doubtBeside(const NodeId &master) const;
+    [[nodiscard]] control::AlarmMessage doubtBeside(const NodeId &master) const;
 
     const OwnMachine &m_self;
     const mesh::Mesh &m_mesh;
@@ -103,7 +104,7 @@ private:
     Instant m_troubleChangedAt = Instant::min();
     Error m_trouble; ///< EtcdRegister::trouble() with its remedy.
     std::map<NodeId, QStringList> m_keyIds; ///< The ids of each machine's secrets.
-    QString m_doubt;
+    control::AlarmMessage m_doubt;
     Instant m_doubtFrom = kNever;
     bool m_isLeaving = false;
     bool m_hasLeft = false;

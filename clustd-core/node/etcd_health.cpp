@@ -68,10 +68,10 @@ void EtcdHealth::noteServers(const std::vector<etcd::ServerState> &servers)
 {
     if (const etcd::ServerState *fullest = etcd::fullestOf(servers))
         m_alarms.set(fullest->fill->isNearlyFull(), u"etcd-full"_s, m_self.id(),
-            u"the database of etcd at %1 uses %2. A full etcd refuses writes, and there is then no "
-            u"master. To fix: compact and defragment it, set --auto-compaction-retention=1h, and "
-            u"run 'etcdctl alarm disarm' if it is already full"_s.arg(
-                fullest->server, fullest->fill->text()));
+            {u"the database of etcd at %1 uses %2. A full etcd refuses writes, and there is "
+             u"then no master"_s.arg(fullest->server, fullest->fill->text()),
+                u"compact and defragment it, set --auto-compaction-retention=1h, and run "
+                u"'etcdctl alarm disarm' if it is already full"_s});
     QStringList ending;
     const QDateTime now = QDateTime::currentDateTimeUtc();
     for (const etcd::ServerState &one : servers) {

@@ -12,8 +12,8 @@ EventLog::EventLog(std::unique_ptr<storage::Journal> journal, Alarms &alarms)
     connect(
         m_journal.get(), &storage::Journal::fileFailed, this, [this, &alarms](const QString &why) {
             alarms.set(!why.isEmpty(), u"journal-failed"_s, m_journal->node(),
-                u"events are kept in memory only: %1. To fix: free up disk space or change "
-                u"log.journal"_s.arg(why));
+                {u"events are kept in memory only: %1"_s.arg(why),
+                    u"free up disk space or change log.journal"_s});
         });
     connect(&alarms, &Alarms::raised, this, [this](const control::AlarmRow &alarm) {
         QCborMap detail{{u"code"_s, alarm.code}, {u"node"_s, alarm.node}, {u"text"_s, alarm.text}};

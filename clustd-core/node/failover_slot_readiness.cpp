@@ -41,11 +41,11 @@ void addSlotNotReadyAlarms(control::ClusterStatus &status,
         QStringList missing = required;
         missing.removeIf([&](const QString &name) { return usable && usable->contains(name); });
         if (!missing.isEmpty())
-            status.alarms.push_back({control::kSlotNotReadyCode, node.id,
-                u"%1 has no usable copy of the failover slot %2 yet. To fix: wait while a client "
-                u"reads the slot. If none does, start the client, or drop the slot on %3 with "
-                u"pg_drop_replication_slot()"_s.arg(
-                    node.id, missing.join(u", "_s), *status.master)});
+            status.alarms.push_back(control::AlarmRow::of(control::kSlotNotReadyCode, node.id,
+                {u"%1 has no usable copy of the failover slot %2 yet"_s.arg(
+                     node.id, missing.join(u", "_s)),
+                    u"wait while a client reads the slot. If none does, start the client, or drop "
+                    u"the slot on %1 with pg_drop_replication_slot()"_s.arg(*status.master)}));
     }
 }
 

@@ -6,11 +6,11 @@ namespace clustd::node {
 
 using namespace Qt::Literals::StringLiterals;
 
-std::map<QString, QString> FileComparison::update(
+std::map<QString, control::AlarmMessage> FileComparison::update(
     const std::vector<files::MachineDigests> &machines, Instant now)
 {
     auto before = std::exchange(m_differsSince, {});
-    std::map<QString, QString> alarms;
+    std::map<QString, control::AlarmMessage> alarms;
     const files::MachineDigests &own = machines.front();
     for (const files::MachineDigests &other : machines) {
         std::vector<files::FileDifference> lasting;
@@ -23,7 +23,7 @@ std::map<QString, QString> FileComparison::update(
         if (lasting.empty())
             continue;
         const Error advice = files::describeDifferences(lasting, own.machine, other.machine);
-        alarms[other.machine] = advice.what + u". To fix: "_s + advice.remedy;
+        alarms[other.machine] = {advice.what, advice.remedy};
     }
     return alarms;
 }

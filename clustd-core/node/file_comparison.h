@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "files/digest_row.h"
 #include "util/instant.h"
 
@@ -19,7 +20,7 @@ public:
 
     /// Returns the text of the alarm `files-differ` for each other machine that needs it.
     /// @param machines this machine, and then the others
-    [[nodiscard]] std::map<QString, QString> update(
+    [[nodiscard]] std::map<QString, control::AlarmMessage> update(
         const std::vector<files::MachineDigests> &machines, Instant now);
 
 private:

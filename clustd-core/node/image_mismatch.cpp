@@ -28,7 +28,7 @@ bool isOtherImageVersion(const drivers::ServiceImage &own, const drivers::Servic
     return std::ranges::find_first_of(own.digests, other.digests) == own.digests.end();
 }
 
-QString describeDriverImages(
+control::AlarmMessage describeDriverImages(
     const drivers::ImageReport &report, const std::vector<drivers::ServiceImage> &masterImages)
 {
     QString driver;
@@ -55,24 +55,26 @@ QString describeDriverImages(
     facts.removeDuplicates();
     commands.removeDuplicates();
     commands += report.renewalCommand;
-    return u"%1: %2. To fix: update the master if it is behind, or else %3%4"_s.arg(driver,
-        facts.join(u", "_s), needsFiles ? u"copy its files and "_s : QString(),
-        drivers::renewalAdvice(
-            report.renewalCommand.isEmpty() ? QString() : commands.join(u" && "_s)));
+    return {u"%1: %2"_s.arg(driver, facts.join(u", "_s)),
+        u"update the master if it is behind, or else %1%2"_s.arg(
+            needsFiles ? u"copy its files and "_s : QString(),
+            drivers::renewalAdvice(
+                report.renewalCommand.isEmpty() ? QString() : commands.join(u" && "_s)))};
 }
 
 } // namespace
 
-QString describeImageMismatch(std::vector<control::DriverRow> rows, const QStringList &masterImages)
+control::AlarmMessage describeImageMismatch(
+    const std::vector<control::DriverRow> &rows, const QStringList &masterImages)
 {
     std::vector<drivers::ServiceImage> parsed(std::size_t(masterImages.size()));
     std::ranges::transform(masterImages, parsed.begin(), &drivers::ServiceImage::fromLine);
-    QStringList texts;
-    for (const drivers::ImageReport &report : drivers::takeImageReports(rows)) {
-        if (const QString one = describeDriverImages(report, parsed); !one.isEmpty())
+    QList<control::AlarmMessage> texts;
+    for (const drivers::ImageReport &report : drivers::imageReportsOf(rows)) {
+        if (const control::AlarmMessage one = describeDriverImages(report, parsed); !one.isEmpty())
             texts += one;
     }
-    return texts.join(u"; "_s);
+    return control::AlarmMessage::join(texts);
 }
 
 } // namespace clustd::node

@@ -8,10 +8,10 @@
 
 namespace clustd::node {
 
-/// Returns the text of the alarm `image-mismatch`, or an empty string if no difference is known.
+/// Returns the alarm `image-mismatch`, or an empty message if no difference is known.
 /// @param rows the drivers of this machine
 /// @param masterImages the master's PeerDetail::images
-[[nodiscard]] QString describeImageMismatch(
-    std::vector<control::DriverRow> rows, const QStringList &masterImages);
+[[nodiscard]] control::AlarmMessage describeImageMismatch(
+    const std::vector<control::DriverRow> &rows, const QStringList &masterImages);
 
 } // namespace clustd::node

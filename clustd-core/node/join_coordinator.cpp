@@ -254,7 +254,7 @@ void JoinCoordinator::tell(const election::View &view, Alarms &alarms) const
         ? u"add a third machine with 'clustd invite'; it may be a small host ('join --witness')"_s
         : u"add two machines with 'clustd invite'; one may be a small host ('join --witness')"_s;
     alarms.set(isSingle, u"single-voter"_s, m_self.id(),
-        u"if this machine fails, no other can take over yet. To fix: "_s + remedy);
+        {u"if this machine fails, no other can take over yet"_s, remedy});
 }
 
 } // namespace clustd::node

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <QStringList>
+#include <QList>
 
 #include <algorithm>
 #include <map>
@@ -9,14 +9,14 @@ namespace clustd::node {
 
 /// Filters the findings of repeated rounds. A finding begins and ends only after kRounds rounds in
 /// a row agree, so that a restart or a lost packet changes nothing.
-class LastingFindings
+template <typename Finding> class LastingFindings
 {
 public:
     static constexpr int kRounds = 3;
 
-    void record(const QStringList &found)
+    void record(const QList<Finding> &found)
     {
-        for (const QString &finding : found)
+        for (const Finding &finding : found)
             m_states.try_emplace(finding);
         for (auto &[finding, state] : m_states) {
             state.contraryRounds
@@ -29,9 +29,9 @@ public:
         });
     }
 
-    [[nodiscard]] QStringList confirmed() const
+    [[nodiscard]] QList<Finding> confirmed() const
     {
-        QStringList findings;
+        QList<Finding> findings;
         for (const auto &[finding, state] : m_states) {
             if (state.isConfirmed)
                 findings += finding;
@@ -53,7 +53,7 @@ private:
         int contraryRounds = 0;
     };
 
-    std::map<QString, State> m_states;
+    std::map<Finding, State> m_states;
 };
 
 } // namespace clustd::node

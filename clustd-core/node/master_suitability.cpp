@@ -20,7 +20,9 @@ mastership::RoleSettings MasterSuitability::now() const
     mastership::RoleSettings result{stored.maintenance.holds(now), priority(),
         m_self.config.cluster.failback, stored.failures.isLate(now), stored.pause.holds(now)};
     result.isDataDue = m_isElectionDueForNewDatabase;
-    result.doubt = doubt().toStdString();
+    const control::AlarmMessage failedTest = doubt();
+    result.doubt = failedTest.fact.toStdString();
+    result.doubtRemedy = failedTest.remedy.toStdString();
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isDatabaseRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter
@@ -49,26 +51,26 @@ mastership::RoleSettings MasterSuitability::now() const
     return result;
 }
 
-QString MasterSuitability::doubt() const
+control::AlarmMessage MasterSuitability::doubt() const
 {
     if (m_self.isWitness())
         return {};
     for (const control::DriverRow &row : m_services.drivers()) {
         if (const auto alarm = row.alarms.find(drivers::kCannotServeAlarm);
             alarm != row.alarms.end())
-            return row.name + u": "_s + alarm->second;
+            return alarm->second.prefixed(row.name + u": "_s);
         // Most providers reveal only at a start that a token may read but not write.
         const auto *driver = findBy(m_self.config.drivers, &drivers::DriverConfig::name, row.name);
         if (driver != nullptr && driver->type->directsClients(driver->own) && row.healthy
             && row.state == u"stopped" && m_settings.current().failedStarts.contains(row.name))
-            return u"%1: its last start did not move the clients. To fix: check the provider "
-                   u"and the write access of this machine, and run 'clustd reset-failed %2'"_s.arg(
-                       row.name, m_self.id());
+            return {u"%1: its last start did not move the clients"_s.arg(row.name),
+                u"check the provider and the write access of this machine, and run 'clustd "
+                u"reset-failed %1'"_s.arg(m_self.id())};
     }
     return m_etcdFault.isEmpty() ? m_portFault : m_etcdFault;
 }
 
-bool MasterSuitability::setPortFault(const QString &fault)
+bool MasterSuitability::setPortFault(const control::AlarmMessage &fault)
 {
     return std::exchange(m_portFault, fault) != fault;
 }

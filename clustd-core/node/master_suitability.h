@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "mastership/policy_events.h"
 #include "mastership/services.h"
 #include "node/own_machine.h"
@@ -41,13 +42,13 @@ public:
     /// from the local configuration (rule J1).
     bool setSynchronous(bool isSynchronous);
     /// Sets what PortPreflight has found against this machine; empty if it has found nothing.
-    bool setPortFault(const QString &fault);
+    bool setPortFault(const control::AlarmMessage &fault);
     /// See EtcdFleet::doubt().
-    void setEtcdFault(const QString &fault) { m_etcdFault = fault; }
+    void setEtcdFault(const control::AlarmMessage &fault) { m_etcdFault = fault; }
 
 private:
     /// Returns the first failed preflight test with its remedy, or an empty string (rule R13).
-    [[nodiscard]] QString doubt() const;
+    [[nodiscard]] control::AlarmMessage doubt() const;
 
     const OwnMachine &m_self;
     const PersistentSettings &m_settings;
@@ -56,8 +57,8 @@ private:
     bool m_isElectionDueForNewDatabase = false;
     bool m_isDatabaseRestartPending = false;
     bool m_isSynchronous = false;
-    QString m_etcdFault;
-    QString m_portFault;
+    control::AlarmMessage m_etcdFault;
+    control::AlarmMessage m_portFault;
 };
 
 } // namespace clustd::node

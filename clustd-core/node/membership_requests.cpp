@@ -172,9 +172,8 @@ void MembershipRequests::updateAlarms()
 {
     const OwnMachine &self = m_collaborators.viewSources.self;
     m_collaborators.alarms.set(isLeavingCluster(), u"leave-unfinished"_s, self.id(),
-        u"'clustd leave' has begun on %1 and has not finished. To fix: run it again there, or "
-        u"cancel it "
-        u"with 'clustd maintenance off %1'"_s.arg(self.id()));
+        {u"'clustd leave' has begun on %1 and has not finished"_s.arg(self.id()),
+            u"run it again there, or cancel it with 'clustd maintenance off %1'"_s.arg(self.id())});
 
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
     const election::SharedVoterSet set
@@ -197,9 +196,11 @@ void MembershipRequests::updateAlarms()
     const bool isRaised = differs && now >= m_syncSettingMismatchSince + kReplicationModeAlarmDelay;
     m_collaborators.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
         !isDecided
-            ? u"'synchronous' is %1 on %2, but not on %3, so a failover can lose commits. To fix: run 'clustd apply' with the configuration that you want"_s
-                  .arg(wantsSynchronous ? u"true"_s : u"false"_s, self.id(),
-                      disagreeing.join(u", "_s))
+            ? control::AlarmMessage{u"'synchronous' is %1 on %2, but not on %3, "
+                                    u"so a failover can lose commits"_s.arg(
+                                        wantsSynchronous ? u"true"_s : u"false"_s, self.id(),
+                                        disagreeing.join(u", "_s)),
+                u"run 'clustd apply' with the configuration that you want"_s}
             : u"replication is %1, but the configuration of %2 says otherwise. It changes only "
               u"when all "
               u"reachable machines agree: run 'clustd apply' with the configuration that you want"_s

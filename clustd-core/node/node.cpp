@@ -59,8 +59,9 @@ Result<void> Node::start()
         p.alarms.set(true, u"config-invalid"_s, p.self.id(), m_setup.configTrouble);
     if (p.self.advise && !p.self.config.drivers.empty())
         p.alarms.set(true, u"advise"_s, p.self.id(),
-            u"clustd runs with --advise: as master it would start no drivers, and the service "
-            u"would run nowhere. To fix: restart it without --advise, or run 'clustd maintenance on'"_s);
+            {u"clustd runs with --advise: as master it would start no drivers, and the "
+             u"service would run nowhere"_s,
+                u"restart it without --advise, or run 'clustd maintenance on'"_s});
     if (auto listening = p.mesh.listen(); !listening)
         return listening;
     connectMesh();
@@ -118,7 +119,7 @@ void Node::tick()
     p.suitability.setPortFault(p.portPreflight.fault());
     if (p.fleet)
         p.suitability.setEtcdFault(p.fleet->doubt());
-    const QString outdated = p.portPreflight.warning();
+    const control::AlarmMessage outdated = p.portPreflight.warning();
     p.alarms.set(!outdated.isEmpty(), u"certificate-outdated"_s, p.self.id(), outdated);
     p.policy.tell(p.suitability.now());
     p.topology.tell();
@@ -136,7 +137,7 @@ void Node::tick()
     p.peers.look();
     const std::optional<NodeId> masterId = p.election.situation().master;
     const HeardPeer *master = masterId ? p.peers.find(*masterId) : nullptr;
-    const QString images
+    const control::AlarmMessage images
         = master ? describeImageMismatch(p.services->drivers(), master->detail.images) : QString();
     p.alarms.set(!images.isEmpty(), u"image-mismatch"_s, p.self.id(), images);
     updateSlowLinks();
@@ -156,7 +157,7 @@ void Node::updateFileAlarms()
 {
     Components &p = *m_parts;
     const QString code = u"files-differ"_s;
-    std::map<QString, QString> texts
+    std::map<QString, control::AlarmMessage> texts
         = p.fileComparison.update(p.peers.fileDigests(), m_clock.now());
     if (p.election.situation().role != election::Role::Master)
         texts.clear();
@@ -171,10 +172,9 @@ void Node::updateMissedDeadlineAlarm()
     m_parts->alarms.set(
         !m_setup.missedDeadline.isEmpty() && m_clock.now() < m_setup.missedDeadlineAt + 1h,
         u"fence-late"_s, m_parts->self.id(),
-        m_setup.missedDeadline
-            + u", so two machines may have been active. To fix: check the service's data, then "
-              u"restart "
-              u"clustd on this machine to clear the alarm"_s);
+        {m_setup.missedDeadline + u", so two machines may have been active"_s,
+            u"check the service's data, then restart clustd on this machine to clear the "
+            u"alarm"_s});
 }
 
 void Node::onStep()
@@ -271,7 +271,7 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
             = c.cluster.role != election::MachineRole::Voter || !takeDrivers(before.drivers);
     p.rollout.want(fresh.drivers);
     if (const auto due = p.rollout.look(); !due) {
-        if (const QString why = p.rollout.waitText(); !why.isEmpty())
+        if (const QString why = p.rollout.waitMessage().text(); !why.isEmpty())
             lines << u"drivers: "_s + why;
     } else if (const Result<void> taken = takeDrivers(*due); !taken) {
         needsRestart = true;
@@ -285,7 +285,7 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
     p.mesh.reconfigure(meshConfig(p.self));
     p.election.feed(wantedMachines(p.self, p.mesh.roster()));
     p.policy.tell(p.suitability.now());
-    onReport(mastership::MachineExamined{m_lacks}); // Of a witness nobody expects a service.
+    onReport(m_examined); // Of a witness nobody expects a service.
     if (c.http != before.http)
         p.http.serve();
     p.peers.compareAccess();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "election/election.h"
+#include "mastership/policy_events.h"
 #include "node/setup.h"
 #include "wire/messages.h"
 
@@ -97,7 +98,7 @@ private:
 
     election::Phase m_phase = election::Phase::None; ///< As last seen
     QString m_previousMaster; ///< Whom this machine has replaced as master
-    std::string m_lacks; ///< As mastership::MachineExamined has it
+    mastership::MachineExamined m_examined; ///< The latest report
     Instant m_stallSaidAt{};
     Instant m_suspendedAt{}; ///< When the service was last suspended.
     Instant m_inactiveSince = kNever; ///< While leaving

@@ -293,7 +293,7 @@ void Node::connectServices()
     Components &p = *m_parts;
     connect(p.services.get(), &Services::said, this, &Node::onNews);
     connect(&p.policy, &PolicyLoop::alarmChanged, this,
-        [&p](const QString &code, bool isRaised, const QString &what) {
+        [&p](const QString &code, bool isRaised, const control::AlarmMessage &what) {
             p.alarms.set(isRaised, code, p.self.id(), what);
         });
     connect(&p.policy, &PolicyLoop::selfChanged, &p.reporter, &Reporter::noteFact);
@@ -345,8 +345,8 @@ void Node::onReport(const mastership::ServiceReport &report)
     using namespace mastership;
     Components &p = *m_parts;
     if (const auto *examined = std::get_if<MachineExamined>(&report)) {
-        m_lacks = examined->lacks;
-        p.policy.tell(MachineExamined{p.self.isWitness() ? std::string() : m_lacks});
+        m_examined = *examined;
+        p.policy.tell(p.self.isWitness() ? MachineExamined{} : m_examined);
         return;
     }
     if (std::holds_alternative<GuardLost>(report))

@@ -198,9 +198,9 @@ void Peers::checkLocalConfigOutdated()
             source = text(id);
     }
     m_alarms.set(!source.isEmpty(), u"missed-apply"_s, m_self.id(),
-        u"%1 has missed a 'clustd apply' and runs an older configuration than %2. To fix: run "
-        u"'clustd "
-        u"apply' on %2"_s.arg(m_self.id(), source));
+        {u"%1 has missed a 'clustd apply' and runs an older configuration than %2"_s.arg(
+             m_self.id(), source),
+            u"run 'clustd apply' on %1"_s.arg(source)});
 }
 
 void Peers::compareAccess()

@@ -53,7 +53,7 @@ PortPreflight::~PortPreflight()
     m_worker->wait();
 }
 
-QString PortPreflight::warning() const
+control::AlarmMessage PortPreflight::warning() const
 {
     const bool isDue = m_warnedSince != kNever
         && m_self.clock.now() >= m_warnedSince + kOutdatedCertificateDelay;

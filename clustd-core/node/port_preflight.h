@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "node/lasting_findings.h"
 #include "node/peers.h"
 
@@ -30,10 +31,10 @@ public:
 
     /// Returns what this machine tells its followers; empty unless it is master.
     [[nodiscard]] const std::vector<PortRow> &masterPorts() const { return m_ownPorts; }
-    /// Returns why this follower would fail clients, or an empty string.
-    [[nodiscard]] QString fault() const { return m_faults.confirmed().value(0); }
-    /// Returns the text of the alarm `certificate-outdated`, or an empty string.
-    [[nodiscard]] QString warning() const;
+    /// Returns why this follower would fail clients, or an empty message.
+    [[nodiscard]] control::AlarmMessage fault() const { return m_faults.confirmed().value(0); }
+    /// Returns the alarm `certificate-outdated`, or an empty message.
+    [[nodiscard]] control::AlarmMessage warning() const;
 
 private:
     void beginTerm(Term term, bool isMaster);
@@ -49,9 +50,9 @@ private:
     Instant m_dueAt{};
     std::vector<PortRow> m_ownPorts;
     std::vector<PortRow> m_heardPorts; ///< The master's ports at the time of the last survey.
-    LastingFindings m_closedPorts;
-    LastingFindings m_faults;
-    LastingFindings m_warnings;
+    LastingFindings<QString> m_closedPorts;
+    LastingFindings<control::AlarmMessage> m_faults;
+    LastingFindings<control::AlarmMessage> m_warnings;
     Instant m_warnedSince = kNever;
     const std::unique_ptr<PortObserver> m_observer;
     /// The worker writes its result here. It is reset if the master changes meanwhile.

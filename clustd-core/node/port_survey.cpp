@@ -171,11 +171,11 @@ void compareCertificate(
         || !endsSoon(QDateTime::fromSecsSinceEpoch(own->validFrom), end, plan.now))
         return;
     const bool hasExpired = end < plan.now;
-    (hasExpired ? survey.faults : survey.warnings)
-        += u"%1: the certificate for %2 on port %3 %4 on %5, and the master has a newer one. To "
-           u"fix: install the master's certificate and key here, and reload the service"_s.arg(
-               row.driver, *name, QString::number(row.port),
-               hasExpired ? u"expired"_s : u"expires"_s, end.date().toString(Qt::ISODate));
+    (hasExpired ? survey.faults : survey.warnings) += control::AlarmMessage{
+        u"%1: the certificate for %2 on port %3 %4 on %5, and the master has a newer "
+        u"one"_s.arg(row.driver, *name, QString::number(row.port),
+            hasExpired ? u"expired"_s : u"expires"_s, end.date().toString(Qt::ISODate)),
+        u"install the master's certificate and key here, and reload the service"_s};
     if (!hasExpired && (!survey.nextExpiry.isValid() || end < survey.nextExpiry))
         survey.nextExpiry = end;
 }
@@ -236,17 +236,17 @@ PortSurvey surveyPortsAsFollower(const PortSurveyPlan &plan, PortObserver &obser
         if (!row.isEverywhere()) {
             if (const QString holder = findPortHolder(plan, *driver, row, observer);
                 !holder.isEmpty())
-                survey.faults
-                    += u"%1 is in use by %2. To fix: stop and disable that program here"_s.arg(
-                        port, holder);
+                survey.faults += control::AlarmMessage{u"%1 is in use by %2"_s.arg(port, holder),
+                    u"stop and disable that program here"_s};
             continue;
         }
         // A firewall may close the port at every machine's own address, and open it only at the
         // virtual IP. The master cannot see that from inside, so the follower tries in return.
         if (row.closedOn.contains(plan.self.id)
             && !observer.reachable({{plan.others.front().host, quint16(row.port)}}).empty())
-            survey.faults += u"%1 answers on the master, but not at %2. To fix: check the firewall "
-                             u"and the service's configuration here"_s.arg(port, plan.self.host);
+            survey.faults += control::AlarmMessage{
+                u"%1 answers on the master, but not at %2"_s.arg(port, plan.self.host),
+                u"check the firewall and the service's configuration here"_s};
         compareCertificate(plan, row, observer, survey);
     }
     return survey;

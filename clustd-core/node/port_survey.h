@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/contract/driver_config.h"
 #include "node/port_observer.h"
 
@@ -30,8 +31,9 @@ struct PortSurveyPlan
 struct PortSurvey
 {
     std::vector<PortRow> ports; ///< The master's result.
-    QStringList faults; ///< Why this follower would fail clients, with the remedies.
-    QStringList warnings;
+    QList<control::AlarmMessage>
+        faults; ///< Why this follower would fail clients, with the remedies.
+    QList<control::AlarmMessage> warnings;
     QDateTime nextExpiry; ///< When a warning will become a fault; invalid if there is none.
 };
 

@@ -69,10 +69,8 @@ RoleRequests::RoleRequests(const Collaborators &parts)
 FailoverSlotWait::Sources RoleRequests::slotWaitSources() const
 {
     const auto slotsOf = [this](const NodeId &machine) -> std::optional<QStringList> {
-        if (machine == m_collaborators.self.nodeId()) {
-            std::vector<control::DriverRow> rows = m_collaborators.services.drivers();
-            return drivers::takeFailoverSlots(rows);
-        }
+        if (machine == m_collaborators.self.nodeId())
+            return drivers::failoverSlotsOf(m_collaborators.services.drivers());
         const HeardPeer *peer = m_collaborators.peers.find(machine);
         return peer != nullptr ? peer->detail.failoverSlots : std::nullopt;
     };

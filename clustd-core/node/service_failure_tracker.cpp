@@ -61,14 +61,13 @@ void ServiceFailureTracker::tell(const Peers &peers, const std::optional<NodeId>
     const storage::FailureRecord &failures = m_settings.current().failures;
     const bool isFailbackDelayed = m_self.config.cluster.failback && known != nullptr
         && known->status.priority < priority && failures.isLate(QDateTime::currentDateTimeUtc());
-    QString what;
+    control::AlarmMessage what;
     if (isFailbackDelayed)
-        what = u"the service has failed here %1, so it stays on %2 until %3 at least. To fix: once "
-               u"this "
-               u"machine is repaired, 'clustd maintenance off %4' allows the failback"_s.arg(
-                   failures.count() == 1 ? u"lately"_s : u"%1 times"_s.arg(failures.count()),
-                   text(*master), failures.until().toUTC().toString(u"yyyy-MM-dd HH:mm:ss'Z'"_s),
-                   m_self.id());
+        what = {u"the service has failed here %1, so it stays on %2 until %3 at least"_s.arg(
+                    failures.count() == 1 ? u"lately"_s : u"%1 times"_s.arg(failures.count()),
+                    text(*master), failures.until().toUTC().toString(u"yyyy-MM-dd HH:mm:ss'Z'"_s)),
+            u"once this machine is repaired, 'clustd maintenance off %1' allows the "
+            u"failback"_s.arg(m_self.id())};
     alarms.set(isFailbackDelayed, u"failback-waits"_s, m_self.id(), what);
 }
 

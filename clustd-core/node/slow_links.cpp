@@ -61,7 +61,8 @@ std::vector<control::LinkRow> SlowLinks::rows() const
     return slow;
 }
 
-QString SlowLinks::alarmText(const election::Timing &timing, Duration slowestInCluster) const
+control::AlarmMessage SlowLinks::alarm(
+    const election::Timing &timing, Duration slowestInCluster) const
 {
     const Measurement *worst = nullptr;
     for (const auto &[ids, direction] : m_directions) {
@@ -81,9 +82,11 @@ QString SlowLinks::alarmText(const election::Timing &timing, Duration slowestInC
     if (worst->one.hasShortPreVote)
         remedy = u"upgrade clustd on "_s + worst->one.id
             + (isCuredByUpgrade(*worst) ? QString() : u", "_s + remedy);
-    return u"the link between %1 and %2 is too slow for a failover (round trip %3 ms, limit %4 ms). To fix: %5"_s
-        .arg(worst->one.id, worst->other.id, QString::number(worst->roundTrip / 1ms),
-            QString::number(usableRoundTripOf(worst->one) / 1ms), remedy);
+    return {u"the link between %1 and %2 is too slow for a failover (round trip %3 ms, "
+            u"limit %4 ms)"_s.arg(worst->one.id, worst->other.id,
+                QString::number(worst->roundTrip / 1ms),
+                QString::number(usableRoundTripOf(worst->one) / 1ms)),
+        remedy};
 }
 
 } // namespace clustd::node

@@ -40,7 +40,7 @@ public:
     [[nodiscard]] std::vector<control::LinkRow> rows() const;
     /// Returns the text of the alarm `link-slow`, or an empty string.
     /// @param slowestInCluster the round trip that the advice must allow for as well
-    [[nodiscard]] QString alarmText(
+    [[nodiscard]] control::AlarmMessage alarm(
         const election::Timing &timing, Duration slowestInCluster) const;
 
 private:

@@ -1,5 +1,6 @@
 #include "runner/daemon_line.h"
 
+#include "runner/optional_fields.h"
 #include "runner/packets.h"
 #include "util/log_categories.h"
 
@@ -38,20 +39,22 @@ void DaemonLine::say(const FromRunner &news)
 {
     if (!m_socket)
         return;
-    QByteArray packet = pack(news);
+    QByteArrayList packets = packWithOptionalFields(news);
     const auto *ofServices = std::get_if<FromServices>(&news);
     const auto *told = ofServices ? std::get_if<drivers::News>(ofServices) : nullptr;
     if (const auto *rows = told ? drivers::newsOf<drivers::Rows>(*told) : nullptr;
-        rows && packet.size() > PacketSocket::kBytesMax) {
+        rows && packets.constLast().size() > PacketSocket::kBytesMax) {
         // Hundreds of drivers that all say why they fail: that stands in the log.
         drivers::Rows shorter = *rows;
         for (control::DriverRow &row : shorter.rows) {
             row.output = QString();
+            row.reports = {};
             row.detail.truncate(100);
         }
-        packet = pack<FromRunner>(shorter);
+        packets = packWithOptionalFields(shorter);
     }
-    m_socket->send(packet);
+    for (const QByteArray &packet : std::as_const(packets))
+        m_socket->send(packet);
 }
 
 } // namespace clustd::runner

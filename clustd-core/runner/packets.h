@@ -28,6 +28,12 @@ template <typename T> struct IsList<std::vector<T>> : std::true_type
 template <typename T> struct IsList<QList<T>> : std::true_type
 {
 };
+template <typename T> struct IsTextMap : std::false_type
+{
+};
+template <typename T> struct IsTextMap<std::map<QString, T>> : std::true_type
+{
+};
 template <typename T> struct IsOptional : std::false_type
 {
 };
@@ -62,11 +68,19 @@ template <typename T> void put(QDataStream &out, const T &value)
             put(out, *value);
     } else if constexpr (requires { value.value(); })
         put(out, value.value()); // StrongId
+    else if constexpr (std::is_same_v<T, control::DriverReports>)
+        return; // See optional_fields.h, as for an alarm's remedy.
+    else if constexpr (std::is_same_v<T, control::AlarmMessage>)
+        out << value.text();
     else if constexpr (control::IsRow<T>) {
         std::apply(
             [&](const auto &...field) { (put(out, value.*field.member), ...); }, T::fields());
-    } else if constexpr (std::is_same_v<T, std::map<QString, QString>>) {
-        out << QMap(value);
+    } else if constexpr (IsTextMap<T>::value) {
+        out << quint32(value.size());
+        for (const auto &[key, one] : value) {
+            out << key;
+            put(out, one);
+        }
     } else if constexpr (IsList<T>::value) {
         out << quint32(value.size());
         for (const auto &one : value)
@@ -105,13 +119,17 @@ template <typename T> void take(QDataStream &in, T &value)
         std::decay_t<decltype(value.value())> inner{};
         take(in, inner);
         value = T(std::move(inner));
+    } else if constexpr (std::is_same_v<T, control::DriverReports>) {
+        value = {};
+    } else if constexpr (std::is_same_v<T, control::AlarmMessage>) {
+        in >> value.fact;
     } else if constexpr (control::IsRow<T>) {
         std::apply(
             [&](const auto &...field) { (take(in, value.*field.member), ...); }, T::fields());
-    } else if constexpr (std::is_same_v<T, std::map<QString, QString>>) {
+    } else if constexpr (IsTextMap<T>::value) {
         QMap<QString, QString> map;
         in >> map;
-        value = map.toStdMap();
+        value = T(map.constKeyValueBegin(), map.constKeyValueEnd());
     } else if constexpr (IsList<T>::value) {
         quint32 size = 0;
         in >> size;

@@ -33,7 +33,7 @@ QString secondCopyAlarmsIn(const std::vector<control::DriverRow> &rows)
     QString texts;
     for (const control::DriverRow &row : rows) {
         if (const auto alarm = row.alarms.find(u"second-copy"_s); alarm != row.alarms.end())
-            texts += alarm->second;
+            texts += alarm->second.text();
     }
     return texts;
 }
@@ -101,7 +101,9 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
         },
         Qt::DirectConnection);
     connect(&m_examination, &drivers::MachineExamination::examined, this,
-        [this](const QString &lacks) { say(MachineExamined{lacks.toStdString()}); });
+        [this](const control::AlarmMessage &lacks) {
+            say(MachineExamined{lacks.fact.toStdString(), lacks.remedy.toStdString()});
+        });
     connect(&m_examination, &drivers::MachineExamination::freshExamined, this,
         [this](const QString &lacks) { Q_EMIT said(drivers::FreshExamined{lacks}); });
     connect(m_chain, &MachineDrivers::fencePlanChanged, this,

@@ -85,7 +85,7 @@ void ServicesHost::follow(const config::Config &config)
         take(*m_said);
 }
 
-void ServicesHost::setAlarm(const QString &code, const QString &what)
+void ServicesHost::setAlarm(const QString &code, const control::AlarmMessage &what)
 {
     if (what.isEmpty())
         m_alarms.erase(code);
@@ -194,10 +194,12 @@ void ServicesHost::take(const drivers::Topology &said)
         return;
     }
     const QString stranger = known->master == said.master ? QString() : said.master;
-    const QString what = stranger.isEmpty()
+    const control::AlarmMessage what = stranger.isEmpty()
         ? QString()
-        : u"%1 is master, but cluster.machines does not list it here, so its data are not "
-          u"copied to this machine. To fix: add it, then run 'clustd reload'"_s.arg(stranger);
+        : control::AlarmMessage{
+            u"%1 is master, but cluster.machines does not list it here, so its data are "
+            u"not copied to this machine"_s.arg(stranger),
+            u"add it, then run 'clustd reload'"_s};
     if (m_alarms.contains(kStrangeMaster) || !what.isEmpty())
         setAlarm(kStrangeMaster, what);
     m_services.tell(*known);

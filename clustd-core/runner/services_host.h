@@ -34,7 +34,7 @@ public:
     void follow(const config::Config &config);
 
     /// An alarm of this process itself; the next daemons hear it too. @param what empty: it is over
-    void setAlarm(const QString &code, const QString &what);
+    void setAlarm(const QString &code, const control::AlarmMessage &what);
 
     /// Where a new process can go on from here: nothing is being started or stopped.
     [[nodiscard]] bool isSettled() const;
@@ -111,7 +111,7 @@ private:
     bool m_isSuspendable = false;
     bool m_isChecked = false;
     std::map<std::string, mastership::DriverFailed> m_failures; ///< Not recovered since
-    std::map<QString, QString> m_alarms; ///< Raised, by code
+    std::map<QString, control::AlarmMessage> m_alarms; ///< Raised, by code
     std::map<QString, drivers::CheckRan> m_checks; ///< The latest result of each check.
     std::optional<mastership::CleanUpEnded> m_cleanUp; ///< The last one
     std::optional<mastership::MachineExamined> m_examined; ///< The last one

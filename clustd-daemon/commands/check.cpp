@@ -81,7 +81,7 @@ Lacks lacksOf(const config::Config &config)
 {
     if (config.drivers.empty() || config.cluster.role == election::MachineRole::Witness)
         return {};
-    QStringList lacks{drivers::lackingFor(config.drivers, config::scopeOf(config)).what};
+    QStringList lacks{drivers::lackingFor(config.drivers, config::scopeOf(config)).what.text()};
     for (const Finding &one : examineLastNets(config)) {
         if (one.health == Health::Fault)
             lacks += one.remedy.isEmpty() ? one.what : one.what + u"; "_s + one.remedy;

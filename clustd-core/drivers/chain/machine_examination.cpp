@@ -30,7 +30,7 @@ constexpr int kInconclusiveChecksMax = 5;
 MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers, const ProcessScope &scope,
     bool mayOthersStop, const std::vector<DriverConfig> &fullList)
 {
-    QStringList faults;
+    QList<control::AlarmMessage> faults;
     bool mayFilesAppear = false;
     bool isSilence = true;
     for (const DriverConfig &driver : drivers) {
@@ -48,12 +48,12 @@ MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers, const 
             if (one.remedy.isEmpty()) // After a fix, it would read as a part of that fix.
                 faults.prepend(one.what);
             else
-                faults += one.what + u". To fix: "_s + one.remedy;
+                faults += control::AlarmMessage{one.what, one.remedy};
             isSilence = isSilence && one.isSilence;
         }
         mayFilesAppear = mayFilesAppear || driver.type->mayBringFiles(driver.own);
     }
-    return {faults.join(u"; "_s), isSilence && !faults.isEmpty()};
+    return {control::AlarmMessage::join(faults), isSilence && !faults.isEmpty()};
 }
 
 Duration nextPreflightDelay(bool hasFault, Duration took)
@@ -82,7 +82,7 @@ MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, Proces
 void MachineExamination::setDrivers(const std::vector<DriverConfig> &drivers)
 {
     m_drivers = drivers;
-    m_lastReportedFaultText.reset();
+    m_lastReportedFault.reset();
     if (!m_isServiceRunning)
         m_nextCheckTimer.start(0);
 }
@@ -120,11 +120,13 @@ void MachineExamination::examineFresh(const std::vector<DriverConfig> &drivers)
     checkPrerequisitesOnWorker(newOrChanged, fullList, isAnyLeaving, false,
         [this, newOrChanged, fullList, isAnyLeaving](const MissingPrerequisites &first) {
             if (!first.isCheckInconclusive) {
-                Q_EMIT freshExamined(first.what);
+                Q_EMIT freshExamined(first.what.text());
                 return;
             }
             checkPrerequisitesOnWorker(newOrChanged, fullList, isAnyLeaving, false,
-                [this](const MissingPrerequisites &second) { Q_EMIT freshExamined(second.what); });
+                [this](const MissingPrerequisites &second) {
+                    Q_EMIT freshExamined(second.what.text());
+                });
         });
 }
 
@@ -138,7 +140,8 @@ void MachineExamination::startCheck()
                 return;
             const QString other = m_findNonDriverFault ? m_findNonDriverFault() : QString();
             const MissingPrerequisites combined{
-                found.what.isEmpty() ? other : found.what + u"; "_s + other, false};
+                found.what.isEmpty() ? other : control::AlarmMessage::join({found.what, other}),
+                false};
             handleResult(other.isEmpty() ? found : combined, clusterNow() - since);
         }));
 }
@@ -147,18 +150,19 @@ void MachineExamination::handleResult(const MissingPrerequisites &missing, Durat
 {
     m_consecutiveInconclusiveChecks
         = missing.isCheckInconclusive ? m_consecutiveInconclusiveChecks + 1 : 0;
-    const bool isNewFault = !missing.what.isEmpty() && m_lastReportedFaultText == QString();
+    const bool isNewFault
+        = !missing.what.isEmpty() && m_lastReportedFault == control::AlarmMessage();
     const bool isTolerated = missing.isCheckInconclusive
         && m_consecutiveInconclusiveChecks < kInconclusiveChecksMax
-        && m_lastReportedFaultText != missing.what;
+        && m_lastReportedFault != missing.what;
     if (isTolerated || (isNewFault && !std::exchange(m_isAwaitingFaultRecheck, true))) {
         m_nextCheckTimer.start(kPreflightRecheckDelay);
         return;
     }
     m_isAwaitingFaultRecheck = false;
     m_nextCheckTimer.start(timerSpan(nextPreflightDelay(!missing.what.isEmpty(), took)));
-    if (m_lastReportedFaultText != missing.what) {
-        m_lastReportedFaultText = missing.what;
+    if (m_lastReportedFault != missing.what) {
+        m_lastReportedFault = missing.what;
         Q_EMIT examined(missing.what);
     }
 }

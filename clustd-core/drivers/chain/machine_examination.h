@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/contract/driver_config.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/contract/process_scope.h"
@@ -17,7 +18,7 @@ namespace clustd::drivers {
 /// The prerequisites of the service that are missing on this machine.
 struct MissingPrerequisites
 {
-    QString what; ///< The faults and their remedies; empty if none was found.
+    control::AlarmMessage what; ///< The faults and their remedies; empty if none was found.
     /// True if the only faults are unanswered queries, for example to a busy systemd.
     bool isCheckInconclusive = false;
 };
@@ -67,7 +68,7 @@ public:
 Q_SIGNALS:
     /// Emitted after the first preflight check, and whenever the result changes. The argument
     /// describes what this machine is missing, and is empty if the check passed.
-    void examined(const QString &missing);
+    void examined(const clustd::control::AlarmMessage &missing);
     void freshExamined(const QString &missing);
 
 private:
@@ -87,7 +88,7 @@ private:
     bool m_isAwaitingFaultRecheck = false;
     /// The number of consecutive preflight checks that failed only because a query got no answer.
     int m_consecutiveInconclusiveChecks = 0;
-    std::optional<QString> m_lastReportedFaultText;
+    std::optional<control::AlarmMessage> m_lastReportedFault;
     QTimer m_nextCheckTimer;
     /// Runs the checks. It is the last member, so that its destructor waits for a running check
     /// before the other members are destroyed.

@@ -141,9 +141,9 @@ control::DriverRow ManagedDriver::row() const
             check.rejection, check.rejectedIn, check.passedIn, check.isPassing, check.isTolerated};
     if (check.isTolerated && m_isActive)
         row.alarms[u"check-rejected"_s]
-            = u"the check gets HTTP status %1 on every machine that could run the service, so "
-              u"clustd keeps the service running. To fix: correct 'check' or the service, and run 'clustd apply'"_s
-                  .arg(check.rejection);
+            = {u"the check gets HTTP status %1 on every machine that could run the service, "
+               u"so clustd keeps the service running"_s.arg(check.rejection),
+                u"correct 'check' or the service, and run 'clustd apply'"_s};
     m_preflight.describe(row);
     m_driver->describe(row);
     return row;
@@ -190,7 +190,7 @@ void ManagedDriver::setHealth(bool isHealthy, const QString &why, const QString 
         Q_EMIT unhealthy(name(), why, hasWorked);
 }
 
-void ManagedDriver::setAlarm(const QString &code, const QString &what)
+void ManagedDriver::setAlarm(const QString &code, const control::AlarmMessage &what)
 {
     if (what.isEmpty())
         m_alarms.erase(code);

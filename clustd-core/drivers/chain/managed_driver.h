@@ -193,7 +193,7 @@ private:
     void recordCheckAnswer(int httpStatus);
     void setPhase(Phase phase, const QString &detail = {}, const QString &output = {});
     void setHealth(bool isHealthy, const QString &why = {}, const QString &output = {});
-    void setAlarm(const QString &code, const QString &what);
+    void setAlarm(const QString &code, const control::AlarmMessage &what);
     void reportEvent(const QString &name, Action action, const QString &why,
         const QString &output = {}, std::optional<Duration> took = {});
     /// Returns true if starting the driver promotes its service, for example from replica to
@@ -217,7 +217,8 @@ private:
     QString m_statusDetail;
     /// The output of the program that failed; empty unless the driver has failed.
     QString m_failureOutput;
-    std::map<QString, QString> m_alarms; ///< The text of each active alarm, by alarm code.
+    std::map<QString, control::AlarmMessage>
+        m_alarms; ///< The text of each active alarm, by alarm code.
     bool m_isActive = false;
     bool m_isAddedByReload = false;
     bool m_isServiceStateUnknown = true;

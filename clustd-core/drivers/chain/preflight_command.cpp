@@ -65,12 +65,12 @@ void PreflightCommand::describe(control::DriverRow &row) const
     if (m_failureCount < kCommandFailuresMin)
         return;
     // Neither the command nor its output is shown, because both may contain a password.
-    const QString fix = u". To fix: run that command here to see why, and correct the cause"_s;
+    const QString fix = u"run that command here to see why, and correct the cause"_s;
     if (m_duty.role == Duty::Role::Follower && m_driver.config().runOn != RunOn::Others)
-        row.alarms[kCannotServeAlarm] = u"its preflight command fails"_s + fix;
+        row.alarms[kCannotServeAlarm] = {u"its preflight command fails"_s, fix};
     else
         row.alarms[u"preflight-failed"_s]
-            = u"its preflight command fails, so its next restart will probably fail"_s + fix;
+            = {u"its preflight command fails, so its next restart will probably fail"_s, fix};
 }
 
 /// A test beside a start could take the service's port, or miss what an earlier driver provides.

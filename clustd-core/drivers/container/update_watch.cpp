@@ -34,14 +34,15 @@ UpdateWatch::UpdateWatch(Driver *driver)
 
 void UpdateWatch::describe(control::DriverRow &row) const
 {
-    attachImageReport(row, m_images.report);
+    row.reports.images = m_images.report.images;
+    row.reports.imageRenewalCommand = m_images.report.renewalCommand;
     const bool isUp = row.isUp() || row.state == u"starting";
     // On the master, a newer image is the first step of an ordinary update.
     std::optional<Finding> warning = isUp ? std::nullopt : m_images.warning;
     if (m_files.warning && m_files.isUp == isUp)
         warning = m_files.warning;
     if (warning)
-        row.alarms[u"image-outdated"_s] = warning->what + u". To fix: "_s + warning->remedy;
+        row.alarms[u"image-outdated"_s] = {warning->what, warning->remedy};
 }
 
 void UpdateWatch::compare(const Result<Containers> &found)

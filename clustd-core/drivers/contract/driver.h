@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/contract/activation.h"
 #include "drivers/contract/driver_config.h"
 #include "drivers/contract/duty.h"
@@ -194,8 +195,8 @@ Q_SIGNALS:
     /// What only people can put right, while the service goes on: an alarm of this machine until it
     /// is taken back, at the latest by a stop.
     /// @param code one of docs/ALARMS.md: "address-conflict"
-    /// @param what with the remedy; empty: it is over
-    void alarmed(const QString &code, const QString &what);
+    /// @param what an empty message clears the alarm
+    void alarmed(const QString &code, const clustd::control::AlarmMessage &what);
     void checkAnswered(int httpStatus); ///< See Outcome::httpStatus.
     void rowChanged(); ///< See describe()
     /// What only the daemon can make something of.

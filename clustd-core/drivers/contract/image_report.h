@@ -6,9 +6,7 @@
 
 #include <vector>
 
-/// Carries the images of a driver's containers to the daemon, which compares them with the
-/// master's. Like the failover slots, they travel in DriverRow::output of a healthy driver, so that
-/// the runner's protocol stays the same.
+/// The images of a driver's containers, which the daemon compares with the master's.
 namespace clustd::drivers {
 
 /// The image from which the containers of one service were created.
@@ -48,26 +46,13 @@ inline QString renewalAdvice(const QString &command)
         : QStringLiteral("run '%1' on this machine while it is a follower").arg(command);
 }
 
-inline constexpr QStringView kImageReportTag = u"container images\n";
-
-inline void attachImageReport(control::DriverRow &row, const ImageReport &report)
-{
-    if (row.healthy && !report.images.isEmpty())
-        row.output = kImageReportTag.toString() + report.renewalCommand + u'\n'
-            + report.images.join(u'\n');
-}
-
-/// Removes the reports from @p rows and returns them.
-inline std::vector<ImageReport> takeImageReports(std::vector<control::DriverRow> &rows)
+/// Returns the reports of the healthy drivers among @p rows.
+inline std::vector<ImageReport> imageReportsOf(const std::vector<control::DriverRow> &rows)
 {
     std::vector<ImageReport> reports;
-    for (control::DriverRow &row : rows) {
-        const QString text = row.output.value_or(QString());
-        if (row.healthy && text.startsWith(kImageReportTag)) {
-            const QStringList lines = text.split(u'\n');
-            reports.push_back({lines.value(1), lines.mid(2)});
-            row.output = QString();
-        }
+    for (const control::DriverRow &row : rows) {
+        if (row.healthy && !row.reports.images.isEmpty())
+            reports.push_back({row.reports.imageRenewalCommand, row.reports.images});
     }
     return reports;
 }

@@ -53,7 +53,7 @@ struct FreshExamined
 struct AlarmChanged
 {
     QString code;
-    QString what; ///< The alarm's text and remedy; empty if the alarm is cleared.
+    control::AlarmMessage what; ///< Empty if the alarm is cleared.
     [[nodiscard]] auto fields() { return std::tie(code, what); }
 };
 

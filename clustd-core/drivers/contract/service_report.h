@@ -115,7 +115,8 @@ struct GuardLost
 /// without starting them. Sent at startup and whenever the result changes.
 struct MachineExamined
 {
-    std::string lacks; ///< What is missing, with the remedy; empty if the check passed.
+    std::string lacks; ///< What is missing; empty if the check passed.
+    std::string remedy = {}; ///< An optional field; see runner/optional_fields.h.
     [[nodiscard]] auto fields() { return std::tie(lacks); }
 };
 

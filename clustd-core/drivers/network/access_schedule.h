@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "util/instant.h"
 
 #include <QByteArray>
@@ -16,6 +17,7 @@ struct AccessResult
 
     Kind kind = Kind::Granted;
     QString why = {};
+    QString remedy = {};
 };
 
 /// Decides when a follower verifies its access to a provider, and what counts as a fault. This
@@ -35,15 +37,15 @@ public:
     [[nodiscard]] bool isDue(const QByteArray &secretVersion, Instant now) const;
     void record(const AccessResult &result, const QByteArray &secretVersion, Duration interval,
         Instant now);
-    /// Returns why this machine could not move the clients, or an empty string.
-    [[nodiscard]] const QString &fault() const { return m_fault; }
+    /// Returns why this machine could not move the clients, or an empty message.
+    [[nodiscard]] const control::AlarmMessage &fault() const { return m_fault; }
 
 private:
     Instant m_dueAt{};
     QByteArray m_secretVersion;
     Duration m_refusalBackOff{};
     int m_unavailableCount = 0;
-    QString m_fault;
+    control::AlarmMessage m_fault;
 };
 
 } // namespace clustd::drivers

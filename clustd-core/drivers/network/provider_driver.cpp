@@ -27,14 +27,14 @@ QByteArray versionOfSecret(const QString &path)
     return changedAt.isValid() ? QByteArray::number(changedAt.toMSecsSinceEpoch()) : QByteArray();
 }
 
-/// Returns a missing program or secret with its remedy, or an empty string.
-QString localProviderFault(const Driver &driver)
+/// Returns a missing program or secret with its remedy, or an empty message.
+control::AlarmMessage localProviderFault(const Driver &driver)
 {
     const DriverConfig &config = driver.config();
     for (const Finding &finding : config.type->examine(config, driver.scope())) {
         if (finding.health == Health::Fault)
-            return u"%1. To fix: %2"_s.arg(finding.what.section(u": "_s, 1),
-                finding.remedy.isEmpty() ? u"copy the master's file here"_s : finding.remedy);
+            return {finding.what.section(u": "_s, 1),
+                finding.remedy.isEmpty() ? u"copy the master's file here"_s : finding.remedy};
     }
     return {};
 }
@@ -78,7 +78,7 @@ void ProviderDriver::verifyIfDue()
     const QByteArray version = versionOfSecret(path);
     if (!m_schedule.isDue(version, clusterNow()))
         return;
-    if (const QString fault = localProviderFault(*this); !fault.isEmpty()) {
+    if (const control::AlarmMessage fault = localProviderFault(*this); !fault.isEmpty()) {
         m_schedule = {};
         return setAccessFault(fault);
     }
@@ -90,11 +90,12 @@ void ProviderDriver::verifyIfDue()
                 return;
             AccessResult access
                 = result->value_or(AccessResult{AccessResult::Kind::Unavailable, outcome.why});
-            if (access.kind != AccessResult::Kind::Granted)
-                access.why = u"it could not move the clients: %1. To fix: %2"_s.arg(access.why,
-                    access.kind == AccessResult::Kind::Refused
-                        ? u"replace the secret here, or restore its permissions and then touch its file"_s
-                        : u"check the provider's status, and the connection to it from this machine"_s);
+            if (access.kind != AccessResult::Kind::Granted) {
+                access.why.prepend(u"it could not move the clients: "_s);
+                access.remedy = access.kind == AccessResult::Kind::Refused
+                    ? u"replace the secret here, or restore its permissions and then touch its file"_s
+                    : u"check the provider's status, and the connection to it from this machine"_s;
+            }
             m_schedule.record(access, version,
                 AccessSchedule::intervalFor(settings.lookEvery, settings.machineCount),
                 clusterNow());
@@ -107,7 +108,7 @@ void ProviderDriver::verifyIfDue()
     });
 }
 
-void ProviderDriver::setAccessFault(const QString &fault)
+void ProviderDriver::setAccessFault(const control::AlarmMessage &fault)
 {
     if (std::exchange(m_accessFault, fault) != fault)
         Q_EMIT alarmed(kCannotServeAlarm, fault);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/network/access_schedule.h"
 #include "drivers/network/network_driver.h"
 
@@ -42,14 +43,14 @@ protected:
 
 private:
     void verifyIfDue();
-    void setAccessFault(const QString &fault);
+    void setAccessFault(const control::AlarmMessage &fault);
     void updateStranding();
 
     Duty m_duty;
     AccessSchedule m_schedule;
     QTimer m_accessTimer;
     QPointer<NetworkTask> m_verification;
-    QString m_accessFault;
+    control::AlarmMessage m_accessFault;
     std::optional<Pointing> m_pointing; ///< Empty if the provider has never answered.
     /// Since when the master has been waiting for its clients; kNever if it is not waiting.
     Instant m_strandedSince = kNever;

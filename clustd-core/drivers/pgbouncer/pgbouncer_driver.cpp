@@ -90,16 +90,16 @@ void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const QString
         console.psql->start(adminConsoleCommand(address, u"SET server_login_retry = '0.1'"_s),
             u"psql"_s, kSettingsPollInterval, [](const auto &) {});
     }
-    QStringList texts;
+    QList<control::AlarmMessage> texts;
     for (const auto &[otherAddress, otherConsole] : m_adminConsoles) {
-        if (const QStringList advice = otherConsole.config.recommendedChanges(); !advice.isEmpty())
-            texts += u"the pooler at %1 %2"_s.arg(
-                poolerHostAndPort(otherAddress), advice.join(u"; it "_s));
+        if (const auto advice = otherConsole.config.recommendedChanges(); !advice.isEmpty())
+            texts += control::AlarmMessage::join(advice, u"; it ")
+                         .prefixed(u"the pooler at %1 "_s.arg(poolerHostAndPort(otherAddress)));
     }
-    setMisconfigurationAlarm(texts.join(u"; "_s));
+    setMisconfigurationAlarm(control::AlarmMessage::join(texts));
 }
 
-void PgbouncerDriver::setMisconfigurationAlarm(const QString &what)
+void PgbouncerDriver::setMisconfigurationAlarm(const control::AlarmMessage &what)
 {
     if (std::exchange(m_settingsAlarmText, what) != what)
         Q_EMIT alarmed(u"pooler-settings"_s, what);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/pgbouncer/pooler_config.h"
 #include "drivers/processes/account.h"
@@ -77,7 +78,7 @@ private:
         const QString &address, const QString &command) const;
     void pollPoolerSettings();
     void onPoolerSettingsRead(const QString &address, const QStringList &lines);
-    void setMisconfigurationAlarm(const QString &what);
+    void setMisconfigurationAlarm(const control::AlarmMessage &what);
     void stopPollingSettings();
     void sendCommand(PauseCommandConnection &pooler, const QString &command);
     void resumePausedDatabases();
@@ -89,7 +90,7 @@ private:
     /// master.
     std::map<QString, AdminConsole> m_adminConsoles;
     QTimer m_settingsPollTimer;
-    QString m_settingsAlarmText;
+    control::AlarmMessage m_settingsAlarmText;
     /// True if the driver was started. Only then does a stop send PAUSE.
     bool m_isStarted = false;
     PendingAction m_pendingAction; ///< The driver action that has not completed yet.

@@ -35,20 +35,21 @@ bool PoolerConfig::hasDefaultLoginRetryDelay() const
         m_numericSettings.value(u"server_login_retry"_s), kDefaultLoginRetrySeconds);
 }
 
-QStringList PoolerConfig::recommendedChanges() const
+QList<control::AlarmMessage> PoolerConfig::recommendedChanges() const
 {
-    QStringList texts;
+    QList<control::AlarmMessage> texts;
     if (sharesPortWithOtherProcesses())
-        texts += u"has several processes on one port (so_reuseport), so clustd cannot pause its "
-                 u"clients. To fix: list each process in poolers, by its Unix socket or a port of "
-                 u"its "
-                 u"own"_s;
+        texts += control::AlarmMessage{
+            u"has several processes on one port (so_reuseport), so clustd cannot pause its "
+            u"clients"_s,
+            u"list each process in poolers, by its Unix socket or a port of its own"_s};
     if (m_numericSettings.value(u"server_login_retry"_s) > 1 && !hasDefaultLoginRetryDelay())
-        texts += u"refuses clients for %1 s after a database crash. To fix: set server_login_retry "
-                 u"= 0.1"_s.arg(m_numericSettings.value(u"server_login_retry"_s));
+        texts += control::AlarmMessage{u"refuses clients for %1 s after a database crash"_s.arg(
+                                           m_numericSettings.value(u"server_login_retry"_s)),
+            u"set server_login_retry = 0.1"_s};
     if (m_numericSettings.value(u"tcp_keepidle"_s, 1) <= 0)
-        texts += u"may wait for hours for a machine that has lost power. To fix: set tcp_keepidle "
-                 u"= 1, tcp_keepintvl = 1 and tcp_keepcnt = 35"_s;
+        texts += control::AlarmMessage{u"may wait for hours for a machine that has lost power"_s,
+            u"set tcp_keepidle = 1, tcp_keepintvl = 1 and tcp_keepcnt = 35"_s};
     return texts;
 }
 

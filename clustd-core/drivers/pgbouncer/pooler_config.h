@@ -1,5 +1,7 @@
 #pragma once
 
+#include "control/alarm_message.h"
+
 #include <QMap>
 #include <QStringList>
 
@@ -22,7 +24,7 @@ public:
     /// errors for 15 s after the database has refused one connection.
     [[nodiscard]] bool hasDefaultLoginRetryDelay() const;
     /// The settings that the operator should change, each with its reason; empty if there are none.
-    [[nodiscard]] QStringList recommendedChanges() const;
+    [[nodiscard]] QList<control::AlarmMessage> recommendedChanges() const;
 
 private:
     QMap<QString, double> m_numericSettings;

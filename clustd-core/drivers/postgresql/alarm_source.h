@@ -1,5 +1,7 @@
 #pragma once
 
+#include "control/alarm_message.h"
+
 #include <QMap>
 #include <QObject>
 
@@ -16,11 +18,11 @@ public:
 
 Q_SIGNALS:
     /// Raises the alarm @p code with the message @p what. An empty message clears the alarm.
-    void alarmed(const QString &code, const QString &what);
+    void alarmed(const QString &code, const clustd::control::AlarmMessage &what);
 
 protected:
     /// Emits alarmed() unless the message is unchanged.
-    void reportAlarm(const QString &code, const QString &what)
+    void reportAlarm(const QString &code, const control::AlarmMessage &what)
     {
         if (std::exchange(m_messages[code], what) != what)
             Q_EMIT alarmed(code, what);
@@ -29,7 +31,7 @@ protected:
     [[nodiscard]] QStringList reportedCodes() const { return m_messages.keys(); }
 
 private:
-    QMap<QString, QString> m_messages;
+    QMap<QString, control::AlarmMessage> m_messages;
 };
 
 } // namespace clustd::drivers

@@ -262,15 +262,17 @@ void CommitProtection::recordConsent()
 
 void CommitProtection::reportHold(const QString &reason)
 {
-    const QString text = reason.isEmpty()
+    const control::AlarmMessage text = reason.isEmpty()
         ? QString()
-        : withManualPath(
-            u"%1 -> clustd leaves the data on %2 untouched. That machine does not replicate, so "
-            u"commits that need it wait. To fix: save both databases, then choose one. To lose "
-            u"the commits that only %3 has, run 'clustd switchover --to %2 --accept-loss'. To "
-            u"lose those that only %2 has, run 'clustd rebuild %2'. See 'The primary lacks "
-            u"commits' in /usr/share/doc/clustd/TROUBLESHOOTING.md"_s)
-              .arg(reason, m_localMachine, m_topology.master);
+        : control::AlarmMessage{
+            u"%1 -> clustd leaves the data on %2 untouched. That machine does not "
+            u"replicate, so commits that need it wait"_s.arg(reason, m_localMachine),
+            withManualPath(
+                u"save both databases, then choose one. To lose the commits that only %2 has, "
+                u"run 'clustd switchover --to %1 --accept-loss'. To lose those that only %1 "
+                u"has, run 'clustd rebuild %1'. See 'The primary lacks commits' in "
+                u"/usr/share/doc/clustd/TROUBLESHOOTING.md"_s)
+                .arg(m_localMachine, m_topology.master)};
     reportAlarm(u"commits-missing"_s, text);
 }
 

@@ -114,9 +114,9 @@ void DiskProbe::poll()
 {
     if (const bool isHanging = isDiskHung(); std::exchange(m_isAlarmRaised, isHanging) != isHanging)
         Q_EMIT alarmed(u"disk-hangs"_s,
-            isHanging ? hangDescription()
-                    + u". This machine cannot be the primary until the disk responds. To fix: "
-                      u"check the storage, and whether a backup has frozen it"_s
+            isHanging ? control::AlarmMessage{hangDescription()
+                    + u". This machine cannot be the primary until the disk responds"_s,
+                u"check the storage, and whether a backup has frozen it"_s}
                       : QString());
     if (m_testWrite && !m_testWrite->isFinished)
         return;

@@ -87,8 +87,8 @@ void Follower::recordProgress(const queries::ReplicationProgress &row)
         row.replayedPosition, row.primaryWalEnd, {}, row.hasApplyDelay};
     if (isPaused)
         progress.replayBlockedReason
-            = u"WAL replay is paused here, so a failover to this machine would be slow. To fix: "
-              u"run SELECT pg_wal_replay_resume()"_s;
+            = {u"WAL replay is paused here, so a failover to this machine would be slow"_s,
+                u"run SELECT pg_wal_replay_resume()"_s};
     else if (isInConflict)
         progress.replayBlockedReason
             = u"a query is blocking WAL replay here; a switchover to this machine would "

@@ -144,7 +144,7 @@ void Follower::onRepairFinished(bool isRepaired)
 
 void Follower::reportRepairProblem(const RepairProblem &problem)
 {
-    Q_EMIT alarmed(u"replica-not-whole"_s, problem.alarmText());
+    Q_EMIT alarmed(u"replica-not-whole"_s, problem.alarm());
 }
 
 } // namespace clustd::drivers

@@ -127,11 +127,11 @@ void LocalServer::checkConfigFiles(bool isSynchronous)
     reportAlarm(u"data-directory-differs"_s,
         other.isEmpty()
             ? QString()
-            : withManualPath(
-                u"%1 sets data_directory to %2, but clustd runs the server in %3. To fix: undo "
-                u"that change, or follow 'Move the data to another disk' in "
-                u"/usr/share/doc/clustd/POSTGRESQL.md"_s)
-                  .arg(settings().postgresqlConfPath(), other, m_dataDirectory.path()));
+            : control::AlarmMessage{
+                u"%1 sets data_directory to %2, but clustd runs the server in %3"_s.arg(
+                    settings().postgresqlConfPath(), other, m_dataDirectory.path()),
+                withManualPath(u"undo that change, or follow 'Move the data to another disk' in "
+                               u"/usr/share/doc/clustd/POSTGRESQL.md"_s)});
     restoreParametersIfReset(isSynchronous);
 }
 
@@ -187,9 +187,11 @@ void LocalServer::restoreHbaRulesIfFileChanged()
     Q_EMIT alarmed(u"replicas-refused"_s,
         admitted
             ? QString()
-            : u"replicas cannot connect, because clustd cannot add its access rules to %1. To "
-              u"fix: add these lines at the top of that file: '%2'"_s.arg(admitted.error().what,
-                  requiredHbaRules(userName()).trimmed().replace(u'\n', u" / "_s)));
+            : control::AlarmMessage{
+                u"replicas cannot connect, because clustd cannot add its access rules to %1"_s.arg(
+                    admitted.error().what),
+                u"add these lines at the top of that file: '%1'"_s.arg(
+                    requiredHbaRules(userName()).trimmed().replace(u'\n', u" / "_s))});
     if (!admitted || !*admitted)
         return;
     qCWarning(lcDrivers).noquote()

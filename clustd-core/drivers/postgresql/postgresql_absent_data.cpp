@@ -11,7 +11,7 @@ using namespace Qt::Literals::StringLiterals;
 void PostgresqlDriver::awaitAbsentData(const DataAbsence &absence)
 {
     if (m_activation.isOfMaster())
-        return m_actions.fail(absence.problem.alarmText());
+        return m_actions.fail(absence.problem.alarm().text());
     m_actions.setStep(Step::StoppedOrFailed);
     m_actions.finish(Outcome::ok());
     pollAbsentData({});
@@ -35,7 +35,7 @@ void PostgresqlDriver::pollAbsentData(const QString &reported)
     if (const QString invalid = settings().pathValidationError();
         absence && !absence->isVolumeMissing && !invalid.isEmpty())
         problem.remedy = u"mount their volume. They cannot be rebuilt, because "_s + invalid;
-    const QString text = problem.alarmText();
+    const QString text = problem.alarm().text();
     if (text != reported) {
         m_follower.reportRepairProblem(problem);
         m_follower.scheduleMasterPoll({});

@@ -1,6 +1,5 @@
 #include "drivers/postgresql/postgresql_driver.h"
 
-#include "drivers/contract/failover_slot_report.h"
 #include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
 
@@ -116,10 +115,11 @@ PostgresqlDriver::PostgresqlDriver(
         &PostgresqlDriver::shutDownIfAutoConfIsUnreadable);
     connect(&m_standbys, &SynchronousStandbys::commitsBlockedChanged, this, [this](bool isDelayed) {
         Q_EMIT alarmed(u"no-synchronous-standby"_s,
-            isDelayed ? u"too few replicas confirm transactions -> commits wait. To fix: bring a "
-                        u"replica back. To commit without a "
-                        u"replica in one session, run SET synchronous_commit = local"_s
-                      : QString());
+            isDelayed
+                ? control::AlarmMessage{u"too few replicas confirm transactions -> commits wait"_s,
+                    u"bring a replica back. To commit without a replica in one session, run SET "
+                    u"synchronous_commit = local"_s}
+                : QString());
     });
 }
 
@@ -219,7 +219,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
         row.detail = u"its data have diverged from the primary's"_s;
     }
     if (m_supportsFailoverSlots)
-        attachFailoverSlots(row, m_failoverSlotMonitor.usableSlots());
+        row.reports.failoverSlots = m_failoverSlotMonitor.usableSlots();
     const QStringList &atRisk = m_follower.thirdPartySlots().slotsAtRisk();
     if (m_actions.step() == Step::RunningAsPrimary && !atRisk.isEmpty() && row.healthy
         && row.detail.isEmpty())

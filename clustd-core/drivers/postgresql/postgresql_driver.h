@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/contract/database_server.h"
 #include "drivers/exec/exec_driver.h"
 #include "drivers/postgresql/connection_probe.h"
@@ -155,7 +156,7 @@ private:
     /// limits these restarts to one per term.
     Term m_termOfLastRestartForSettings;
     /// The text of the alarm `settings-differ`; empty while the alarm is not raised.
-    QString m_settingsMismatchMessage;
+    control::AlarmMessage m_settingsMismatchMessage;
     Instant m_settingsComparedAt{};
     quint64 m_lastCpuTicks = 0; ///< The server's CPU time at the last progress check.
     /// Watches standby.signal, which the server deletes when it leaves recovery.

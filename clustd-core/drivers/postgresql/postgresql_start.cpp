@@ -355,10 +355,12 @@ void PostgresqlDriver::compareSettingsWithPrimary(const std::function<void(bool 
                 return then(false);
             const QStringList smaller
                 = describeSettingsLowerThanPrimary(m_server.loadConfig(), *control);
-            const QString text = smaller.isEmpty() ? QString()
-                                                   : smaller.join(u", "_s)
-                    + u" -> the replica runs with the larger value. To fix: set it here too, or "
-                      u"the lower limit will apply after a failover to this machine"_s;
+            const control::AlarmMessage text = smaller.isEmpty()
+                ? QString()
+                : control::AlarmMessage{
+                    smaller.join(u", "_s) + u" -> the replica runs with the larger value"_s,
+                    u"set it here too, or the lower limit will apply after a failover to this "
+                    u"machine"_s};
             if (std::exchange(m_settingsMismatchMessage, text) != text)
                 Q_EMIT alarmed(u"settings-differ"_s, text);
             if (smaller.isEmpty()) {

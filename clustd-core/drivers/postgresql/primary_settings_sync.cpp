@@ -159,16 +159,18 @@ void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSett
     if (const QStringList rules = quotedHbaRulesNotIn(local, {});
         std::exchange(m_loadedHbaRules, rules) != rules)
         m_localSession.runQuery(u"SELECT pg_reload_conf();"_s, 5s, [](const auto &) {});
-    QStringList texts;
+    QList<control::AlarmMessage> texts;
     if (const QStringList lacking = quotedHbaRulesNotIn(onPrimary, local); !lacking.isEmpty())
-        texts += u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
-                 u"failover. To fix: copy the lines here"_s.arg(joinHbaRulesTruncated(lacking));
+        texts += control::AlarmMessage{
+            u"pg_hba.conf here lacks the primary's %1, so clients may be refused after a "
+            u"failover"_s.arg(joinHbaRulesTruncated(lacking)),
+            u"copy the lines here"_s};
     static const QRegularExpression refusal(u" reject'$"_s);
     if (const QStringList more = quotedHbaRulesNotIn(local, onPrimary).filter(refusal);
         !more.isEmpty())
-        texts
-            += u"pg_hba.conf has %1 here and not on the primary. To fix: make the files identical"_s
-                   .arg(joinHbaRulesTruncated(more));
+        texts += control::AlarmMessage{
+            u"pg_hba.conf has %1 here and not on the primary"_s.arg(joinHbaRulesTruncated(more)),
+            u"make the files identical"_s};
     const QMap<QString, QString> &localValues = local.valuesByName;
     const QMap<QString, QString> &primaryValues = onPrimary.valuesByName;
     QStringList settings;
@@ -178,17 +180,18 @@ void PrimarySettingsSync::compareWithPrimary(const queries::FailoverRelevantSett
                 it.key(), it.value(), primaryValues.value(it.key()));
     }
     if (!settings.isEmpty())
-        texts += settings.join(u", "_s)
-            + u". To fix: make postgresql.conf identical on all machines, then run 'clustd "
-              u"reload' and 'SELECT pg_reload_conf()'"_s;
+        texts += control::AlarmMessage{settings.join(u", "_s),
+            u"make postgresql.conf identical on all machines, then run 'clustd reload' and "
+            u"'SELECT pg_reload_conf()'"_s};
     // The values are left out, because a command among them may contain a password.
     if (!m_differingAutoConfNames.isEmpty())
-        texts += u"postgresql.auto.conf here differs from the primary's in %1. To fix: repeat the "
-                 u"ALTER SYSTEM statement and 'SELECT pg_reload_conf()' on the machine that has "
-                 u"missed "
-                 u"it. Put a value for only one machine into its postgresql.conf"_s.arg(
-                     m_differingAutoConfNames.join(u", "_s));
-    reportAlarm(u"differs-from-primary"_s, texts.join(u"; "_s));
+        texts += control::AlarmMessage{
+            u"postgresql.auto.conf here differs from the primary's in %1"_s.arg(
+                m_differingAutoConfNames.join(u", "_s)),
+            u"repeat the ALTER SYSTEM statement and 'SELECT pg_reload_conf()' on the "
+            u"machine that has missed it. Put a value for only one machine into its "
+            u"postgresql.conf"_s};
+    reportAlarm(u"differs-from-primary"_s, control::AlarmMessage::join(texts));
 }
 
 } // namespace clustd::drivers

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "util/error.h"
 
 #include <QString>
@@ -18,8 +19,8 @@ struct RepairProblem
         return {Error{error.code, error.where, error.what, {}}.text(), error.remedy};
     }
 
-    /// The text of the alarm `replica-not-whole`.
-    [[nodiscard]] QString alarmText() const
+    /// The message of the alarm `replica-not-whole`.
+    [[nodiscard]] control::AlarmMessage alarm() const
     {
         if (description.isEmpty())
             return {};
@@ -27,8 +28,7 @@ struct RepairProblem
             return QStringLiteral("%1 -> clustd is repairing the replica. Until it has finished, "
                                   "this machine cannot become master")
                 .arg(description);
-        return QStringLiteral("%1. This machine cannot become master. To fix: %2")
-            .arg(description, remedy);
+        return {description + QStringLiteral(". This machine cannot become master"), remedy};
     }
 };
 

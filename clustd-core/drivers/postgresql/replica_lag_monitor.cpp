@@ -104,7 +104,7 @@ void ReplicaLagMonitor::updateReplayAlarm(const WalProgress &progress)
         || std::exchange(m_replayedPosition, progress.replayedPosition)
             != progress.replayedPosition)
         m_lastReplayProgressAt = now;
-    const QString text = now - m_lastReplayProgressAt < kReplayBlockedAlarmDelay
+    const control::AlarmMessage text = now - m_lastReplayProgressAt < kReplayBlockedAlarmDelay
         ? QString()
         : progress.replayBlockedReason;
     reportAlarm(u"replay-held-up"_s, text);

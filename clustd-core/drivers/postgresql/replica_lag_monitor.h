@@ -31,7 +31,8 @@ public:
         /// The end of the master's WAL, as last reported over the replication connection; 0 if
         /// unknown.
         qint64 primaryWalEnd = 0;
-        QString replayBlockedReason; ///< Describes what blocks the replay; empty if nothing does.
+        control::AlarmMessage
+            replayBlockedReason; ///< Describes what blocks the replay; empty if nothing does.
         bool hasApplyDelay = false; ///< Whether recovery_min_apply_delay is set.
     };
     void recordProgress(const WalProgress &progress);

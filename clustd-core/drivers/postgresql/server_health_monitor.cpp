@@ -127,12 +127,11 @@ void ServerHealthMonitor::poll()
             reportAlarm(u"data-damaged"_s,
                 health->checksumFailures == 0
                     ? QString()
-                    : u"a page of the database has failed its checksum; the server's log names it. "
-                      u"To "
-                      u"fix: switch over to a machine whose base backup was taken before the "
-                      u"damage, "
-                      u"and check its data. Then discard the other machines' data: run 'clustd "
-                      u"rebuild' on the others"_s);
+                    : control::AlarmMessage{
+                        u"a page of the database has failed its checksum; the server's log names it"_s,
+                        u"switch over to a machine whose base backup was taken before the damage, "
+                        u"and check its data. Then discard the other machines' data: run 'clustd "
+                        u"rebuild' on the others"_s});
             checkSynchronousCommit(*health);
         });
 }
@@ -150,19 +149,24 @@ void ServerHealthMonitor::checkCollations()
             const bool isRefused = !lines && lines.error().what.startsWith("ERROR:"_L1);
             if (!m_pollTimer.isActive() || (!lines && !isRefused))
                 return;
+            if (isRefused)
+                return reportAlarm(u"collation-differs"_s,
+                    {u"a collation that a database needs is not available on this machine "
+                     u"(%1)"_s.arg(lines.error().what),
+                        u"install that locale"_s});
             const QString remedy = m_isPrimary
-                ? u"To fix: REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
-                : u"A failover prefers the other machines. To fix: upgrade them too, and run "
-                  u"REINDEX as soon as an upgraded machine is the primary"_s;
+                ? u"REINDEX each of them, then ALTER DATABASE ... REFRESH COLLATION VERSION"_s
+                : u"upgrade them too, and run REINDEX as soon as an upgraded machine is the primary"_s;
+            const QString effect
+                = m_isPrimary ? QString() : u". A failover prefers the other machines"_s;
             reportAlarm(u"collation-differs"_s,
-                isRefused ? u"a collation that a database needs is not available on this machine "
-                            u"(%1). To "
-                            u"fix: install that locale"_s.arg(lines.error().what)
-                    : lines->isEmpty()
+                lines->isEmpty()
                     ? QString()
-                    : u"this machine's collation version differs from that of the indexes of "
-                      u"database %1, so queries here may miss rows. %2"_s.arg(
-                          lines->join(u", "_s), remedy));
+                    : control::AlarmMessage{
+                        u"this machine's collation version differs from that of the indexes of "
+                        u"database %1, so queries here may miss rows%2"_s.arg(
+                            lines->join(u", "_s), effect),
+                        remedy});
         });
 }
 
@@ -223,7 +227,7 @@ void ServerHealthMonitor::handleRestartReasons(const QStringList &waiting)
     const QString remedy = what.isEmpty() ? QString() : adviceForPendingRestart();
     if (what.isEmpty() || !remedy.isEmpty())
         reportAlarm(
-            u"pending-restart"_s, what.isEmpty() ? QString() : what + u". To fix: "_s + remedy);
+            u"pending-restart"_s, what.isEmpty() ? QString() : control::AlarmMessage{what, remedy});
 }
 
 /// Returns the advice in the alarm that the primary needs a restart. The usual advice is to run
@@ -260,8 +264,9 @@ void ServerHealthMonitor::checkDiskSpace()
     }
     reportAlarm(u"disk-nearly-full"_s,
         full.isEmpty() ? QString()
-                       : full.join(u", "_s)
-                + u". A database stops when its disk is full. To fix: free disk space"_s);
+                       : control::AlarmMessage{
+                           full.join(u", "_s) + u". A database stops when its disk is full"_s,
+                           u"free disk space"_s});
 }
 
 /// Raises an alarm if WAL archiving has been failing for kArchiveAlarmDelay.
@@ -281,20 +286,23 @@ void ServerHealthMonitor::checkArchiving(const QString &failing)
 
 void ServerHealthMonitor::checkSynchronousCommit(const queries::PrimaryHealth &health)
 {
-    QStringList problems;
+    QList<control::AlarmMessage> problems;
     if (m_standbyNamesEditRevertedAt
         && clusterNow() - *m_standbyNamesEditRevertedAt < kUnsafeCommitsAlarmDuration)
         problems += u"synchronous_standby_names was changed, so that commits did not wait for "
                     u"replicas; clustd has set it again. Do not change this setting"_s;
     for (const QString &scope : health.scopesWithWeakSyncCommit)
-        problems
-            += u"sessions of %1 do not wait for replicas, so that what they commit may be lost. "
-               u"To fix: reset synchronous_commit there"_s.arg(scope);
+        problems += control::AlarmMessage{
+            u"sessions of %1 do not wait for replicas, so that what they commit may be "
+            u"lost"_s.arg(scope),
+            u"reset synchronous_commit there"_s};
     if (!health.configFileWeakeningSyncCommit.isEmpty())
-        problems += u"synchronous_commit in %1 is overridden, because it is too weak for "
-                    u"'synchronous: true'. To fix: remove it there"_s.arg(
-                        health.configFileWeakeningSyncCommit);
-    reportAlarm(u"unsafe-commits"_s, m_isSynchronous ? problems.join(u"; "_s) : QString());
+        problems += control::AlarmMessage{
+            u"synchronous_commit in %1 is overridden, because it is too weak for "
+            u"'synchronous: true'"_s.arg(health.configFileWeakeningSyncCommit),
+            u"remove it there"_s};
+    reportAlarm(
+        u"unsafe-commits"_s, m_isSynchronous ? control::AlarmMessage::join(problems) : QString());
 }
 
 } // namespace clustd::drivers

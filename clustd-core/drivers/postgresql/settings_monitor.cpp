@@ -126,15 +126,17 @@ void SettingsMonitor::recordTrial(
 
 void SettingsMonitor::updateAlarm()
 {
-    QStringList texts;
+    QList<control::AlarmMessage> texts;
     if (wouldStartFail())
-        texts += u"PostgreSQL would not start again: %1. To fix: %2"_s.arg(
-            m_startFault.what, m_startFault.remedy);
+        texts += control::AlarmMessage{
+            u"PostgreSQL would not start again: %1"_s.arg(m_startFault.what), m_startFault.remedy};
     const InvalidParameters invalid = invalidParameters();
     for (auto it = invalid.begin(); it != invalid.end(); ++it)
-        texts += u"the server runs without %1 from 'parameters', which PostgreSQL rejects: %2. To "
-                 u"fix: correct it, and run 'clustd apply'"_s.arg(it.key(), it.value());
-    reportAlarm(u"settings-invalid"_s, texts.join(u"; "_s));
+        texts += control::AlarmMessage{
+            u"the server runs without %1 from 'parameters', which PostgreSQL rejects: %2"_s.arg(
+                it.key(), it.value()),
+            u"correct it, and run 'clustd apply'"_s};
+    reportAlarm(u"settings-invalid"_s, control::AlarmMessage::join(texts));
 }
 
 } // namespace clustd::drivers

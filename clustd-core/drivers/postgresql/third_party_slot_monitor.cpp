@@ -100,14 +100,15 @@ void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
     const Instant now = clusterNow();
     QSet<QString> names;
     QString sql;
-    QStringList texts;
+    QList<control::AlarmMessage> texts;
     for (const queries::ReplicationSlot &slot : rows) {
         names += slot.name;
         if (isLocalPrimary && slot.hasLostWal)
             texts
-                += u"the replication slot %1 has fallen behind by more than max_slot_wal_keep_size."
-                   u" To fix: drop it and create it again; the slot's client has lost its position "
-                   u"in the WAL"_s.arg(slot.name);
+                += control::AlarmMessage{u"the replication slot %1 has fallen behind by more than "
+                                         u"max_slot_wal_keep_size"_s.arg(slot.name),
+                    u"drop it and create it again; the slot's client has lost its position in the "
+                    u"WAL"_s};
         if (!isLocalPrimary && slot.isPhysical)
             sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
     }
@@ -126,10 +127,11 @@ void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
         return names.contains(lost.first) || now - lost.second >= kLostSlotAlarmDuration;
     });
     if (const QStringList missing = m_slotLossTimes.keys(); !missing.isEmpty())
-        texts += u"the former primary had the replication slot %1, and %2 does not. To fix: "
-                 u"create it there; the slot's client has lost its position in the WAL"_s.arg(
-                     missing.join(u", "_s), master);
-    reportAlarm(u"slot-lost"_s, texts.join(u"; "_s));
+        texts += control::AlarmMessage{
+            u"the former primary had the replication slot %1, and %2 does not"_s.arg(
+                missing.join(u", "_s), master),
+            u"create it there; the slot's client has lost its position in the WAL"_s};
+    reportAlarm(u"slot-lost"_s, control::AlarmMessage::join(texts));
     if (!sql.isEmpty())
         m_localSession.runQuery(sql, 5s, [](const auto &) {});
     m_localSession.runQuery(queries::inactiveThirdPartySlots(), 5s,
@@ -158,18 +160,18 @@ void ThirdPartySlotMonitor::recordSlotsAtRisk(const QList<queries::ReplicationSl
 void ThirdPartySlotMonitor::reportUnusedSlots(
     const QList<queries::ReplicationSlot> &rows, bool isLocalPrimary)
 {
-    QStringList texts;
+    QList<control::AlarmMessage> texts;
     for (const queries::ReplicationSlot &slot : rows) {
         const QString &name = slot.name;
         // Do not report a replica's copies of the primary's physical slots. They are expected to
         // have no reader until a failover.
         if (isLocalPrimary || !m_primarySlotNames.contains(name) || !slot.isPhysical)
-            texts
-                += u"no client reads the replication slot %1, which retains WAL here. To fix: start"
-                   u" its client, or SELECT pg_drop_replication_slot('%1') on this machine"_s.arg(
-                       name);
+            texts += control::AlarmMessage{
+                u"no client reads the replication slot %1, which retains WAL here"_s.arg(name),
+                u"start its client, or SELECT pg_drop_replication_slot('%1') on this machine"_s.arg(
+                    name)};
     }
-    reportAlarm(u"slot-unused"_s, texts.join(u"; "_s));
+    reportAlarm(u"slot-unused"_s, control::AlarmMessage::join(texts));
 }
 
 } // namespace clustd::drivers

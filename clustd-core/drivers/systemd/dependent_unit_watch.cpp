@@ -78,10 +78,11 @@ void DependentUnitWatch::report(QStringList running)
     Q_EMIT alarmed(u"second-copy"_s,
         running.isEmpty()
             ? QString()
-            : u"this machine is not master, but runs the service, a part of it, or a unit that "
-              u"requires it: %1. To fix: run 'systemctl stop %2'. If a unit may run on every "
-              u"machine, remove its PartOf= or Requires= instead"_s.arg(
-                  running.join(u", "_s), running.join(u' ')));
+            : control::AlarmMessage{
+                u"this machine is not master, but runs the service, a part of it, or a unit "
+                u"that requires it: %1"_s.arg(running.join(u", "_s)),
+                u"run 'systemctl stop %1'. If a unit may run on every machine, remove its "
+                u"PartOf= or Requires= instead"_s.arg(running.join(u' '))});
 }
 
 } // namespace clustd::drivers

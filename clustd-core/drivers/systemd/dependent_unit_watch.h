@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/systemd/unit_state.h"
 
 #include <QObject>
@@ -23,7 +24,7 @@ public:
     void update(const QList<UnitState> &units, bool isPaused);
 
 Q_SIGNALS:
-    void alarmed(const QString &code, const QString &what);
+    void alarmed(const QString &code, const clustd::control::AlarmMessage &what);
 
 private:
     struct Search

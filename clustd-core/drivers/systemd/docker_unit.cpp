@@ -118,7 +118,7 @@ DockerUnitWatch::DockerUnitWatch(QObject *parent)
     , m_examination(this)
 {
     connect(&m_examination, &QFutureWatcherBase::resultReadyAt, this, [this] {
-        const QString text = m_examination.result();
+        const control::AlarmMessage text = m_examination.result();
         if (std::exchange(m_alarmText, text) != text)
             Q_EMIT alarmed(u"unit-not-fenced"_s, text);
     });
@@ -130,12 +130,12 @@ void DockerUnitWatch::update(const QList<UnitState> &units)
     if (std::exchange(m_examined, commands) == commands)
         return;
     // The promise is shared because the pool copies its task, which may outlive this object.
-    const auto promise = std::make_shared<QPromise<QString>>();
+    const auto promise = std::make_shared<QPromise<control::AlarmMessage>>();
     promise->start();
     m_examination.setFuture(promise->future());
     QThreadPool::globalInstance()->start([promise, commands] {
         const std::optional<Finding> found = findDockerUnit(commands);
-        promise->addResult(found ? found->what + u". To fix: "_s + found->remedy : QString());
+        promise->addResult(found ? control::AlarmMessage{found->what, found->remedy} : QString());
         promise->finish();
     });
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/contract/finding.h"
 
 #include <QFutureWatcher>
@@ -46,12 +47,12 @@ public:
     [[nodiscard]] bool startsContainers() const { return !m_alarmText.isEmpty(); }
 
 Q_SIGNALS:
-    void alarmed(const QString &code, const QString &what);
+    void alarmed(const QString &code, const clustd::control::AlarmMessage &what);
 
 private:
     QList<UnitCommands> m_examined;
-    QFutureWatcher<QString> m_examination;
-    QString m_alarmText;
+    QFutureWatcher<control::AlarmMessage> m_examination;
+    control::AlarmMessage m_alarmText;
 };
 
 } // namespace clustd::drivers

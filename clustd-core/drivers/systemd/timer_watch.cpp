@@ -148,10 +148,10 @@ void TimerWatch::resume()
         return;
     m_clearSkippedJobAlarmTimer.start(kSkippedRunAlarmDuration);
     Q_EMIT alarmed(u"job-skipped"_s,
-        u"a run of %1 %2 while the service was suspended. To fix: see 'journalctl -u %1', and if "
-        u"the "
-        u"run is needed, run 'systemctl start %1' on the master"_s.arg(m_triggeredUnit,
-            m_wasJobInterrupted ? u"was interrupted"_s : u"may have been skipped"_s));
+        {u"a run of %1 %2 while the service was suspended"_s.arg(m_triggeredUnit,
+             m_wasJobInterrupted ? u"was interrupted"_s : u"may have been skipped"_s),
+            u"see 'journalctl -u %1', and if the run is needed, run 'systemctl start %1' "
+            u"on the master"_s.arg(m_triggeredUnit)});
 }
 
 void TimerWatch::stop()
@@ -207,10 +207,10 @@ void TimerWatch::checkForSkippedRun(const UnitState &timer, const Activation &ac
                 return;
             m_clearSkippedJobAlarmTimer.start(kSkippedRunAlarmDuration);
             Q_EMIT alarmed(u"job-skipped"_s,
-                u"%1 was due at %2, around the change of master, so that run may have been skipped "
-                u"or interrupted. To fix: see 'journalctl -u %1' on %3, and if the run is missing, "
-                u"run 'systemctl start %1' on the master"_s.arg(
-                    m_triggeredUnit, due.toString(Qt::ISODate), previous));
+                {u"%1 was due at %2, around the change of master, so that run may have been "
+                 u"skipped or interrupted"_s.arg(m_triggeredUnit, due.toString(Qt::ISODate)),
+                    u"see 'journalctl -u %1' on %2, and if the run is missing, run 'systemctl "
+                    u"start %1' on the master"_s.arg(m_triggeredUnit, previous)});
         });
 }
 
@@ -219,7 +219,9 @@ void TimerWatch::setJobFailedAlarm(const QString &why)
     if (std::exchange(m_jobFailureReason, why) == why)
         return;
     Q_EMIT alarmed(u"job-failed"_s,
-        why.isEmpty() ? why : u"%1. To fix: see 'journalctl -u %2'"_s.arg(why, m_triggeredUnit));
+        why.isEmpty()
+            ? why
+            : control::AlarmMessage{why, u"see 'journalctl -u %1'"_s.arg(m_triggeredUnit)});
 }
 
 void TimerWatch::clearSkippedRunAlarm()

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/contract/activation.h"
 #include "drivers/systemd/unit_state.h"
 
@@ -47,7 +48,7 @@ public:
 Q_SIGNALS:
     /// Emitted when an alarm about the timer's job is raised or cleared.
     /// @param what the alarm's message; empty if the alarm is cleared
-    void alarmed(const QString &code, const QString &what);
+    void alarmed(const QString &code, const clustd::control::AlarmMessage &what);
 
 private:
     void checkForSkippedRun(const UnitState &timer, const Activation &activation);

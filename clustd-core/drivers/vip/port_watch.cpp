@@ -143,19 +143,18 @@ void PortWatch::handleScan()
     const bool isOverdue
         = m_closedSince != kNever && m_lastScan.rulesReadAt >= m_closedSince + m_grace;
     // A restart of the service does not end the alarm unless it opens the ports.
-    QString alarm = isClosed ? m_alarm : QString();
+    control::AlarmMessage alarm = isClosed ? m_alarm : QString();
     if (isOverdue)
-        alarm
-            = u"nothing listens on %1, so clients cannot reach the service there. To fix: make the "
-              u"service listen on the virtual IP or on all addresses. If it binds to each address "
-              u"when it starts, put the vip driver before it in `drivers`. If the port is no "
-              u"longer used, remove it from `ports`"_s.arg(
-                  joinFirstFew(m_lastScan.closedPorts, u", nor on "_s));
+        alarm = {u"nothing listens on %1, so clients cannot reach the service there"_s.arg(
+                     joinFirstFew(m_lastScan.closedPorts, u", nor on "_s)),
+            u"make the service listen on the virtual IP or on all addresses. If it binds "
+            u"to each address when it starts, put the vip driver before it in `drivers`. "
+            u"If the port is no longer used, remove it from `ports`"_s};
     m_pollTimer.start(isClosed && alarm.isEmpty() ? kClosedPortPollInterval : kPortPollInterval);
     setState(isClosed, alarm);
 }
 
-void PortWatch::setState(bool isWaiting, const QString &alarm)
+void PortWatch::setState(bool isWaiting, const control::AlarmMessage &alarm)
 {
     const bool wasWaiting = std::exchange(m_isWaiting, isWaiting);
     if (std::exchange(m_alarm, alarm) != alarm)

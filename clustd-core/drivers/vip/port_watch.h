@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_message.h"
 #include "drivers/vip/forwarding_rules.h"
 #include "drivers/vip/vip_settings.h"
 #include "util/instant.h"
@@ -41,7 +42,7 @@ public:
 Q_SIGNALS:
     void waitingChanged();
     /// @p text names the closed ports and the remedy. It is empty when the alarm ends.
-    void alarmChanged(const QString &text);
+    void alarmChanged(const clustd::control::AlarmMessage &message);
 
 private:
     struct Scan
@@ -54,7 +55,7 @@ private:
     [[nodiscard]] static Scan scanPorts(const VipSettings &settings, Scan scan, bool mayReadRules);
     void startScan();
     void handleScan();
-    void setState(bool isWaiting, const QString &alarm);
+    void setState(bool isWaiting, const control::AlarmMessage &alarm);
 
     const std::function<bool()> m_shouldListen;
     const Duration m_grace;
@@ -62,7 +63,7 @@ private:
     Scan m_lastScan;
     Instant m_closedSince = kNever;
     bool m_isWaiting = false;
-    QString m_alarm;
+    control::AlarmMessage m_alarm;
     QTimer m_pollTimer;
     QFutureWatcher<Scan> m_runningScan;
 };

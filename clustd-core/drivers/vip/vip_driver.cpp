@@ -38,8 +38,9 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     connect(&m_later, &QTimer::timeout, this, &VipDriver::look);
     connect(&m_announcer, &Announcer::conflictChanged, this,
         [this](const QString &what) { Q_EMIT alarmed(u"address-conflict"_s, what); });
-    connect(&m_ports, &PortWatch::alarmChanged, this,
-        [this](const QString &what) { Q_EMIT alarmed(control::kPortAlarmCode, what); });
+    connect(&m_ports, &PortWatch::alarmChanged, this, [this](const control::AlarmMessage &what) {
+        Q_EMIT alarmed(control::kPortAlarmCode, what);
+    });
     connect(&m_ports, &PortWatch::waitingChanged, this, &Driver::rowChanged);
 }
 

@@ -37,7 +37,7 @@ template <typename T> void fillValue(T &value, int number)
         value = static_cast<T>(number);
     else if constexpr (std::is_same_v<T, Instant>)
         value = Instant(Duration(number));
-    else if constexpr (std::is_same_v<T, QString>)
+    else if constexpr (std::is_same_v<T, QString> || std::is_same_v<T, control::AlarmMessage>)
         value = text;
     else if constexpr (std::is_same_v<T, QByteArray>)
         value = text.toLatin1();

@@ -36,7 +36,9 @@ public:
         QObject::connect(driver.get(), &Driver::output, driver.get(),
             [this](const QString &line) { output += line; });
         QObject::connect(driver.get(), &Driver::alarmed, driver.get(),
-            [this](const QString &code, const QString &text) { alarms[code] = text; });
+            [this](const QString &code, const clustd::control::AlarmMessage &text) {
+                alarms[code] = text.text();
+            });
         return {};
     }
 

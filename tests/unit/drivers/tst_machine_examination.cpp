@@ -36,7 +36,10 @@ class TestMachineExamination : public QObject
     Q_OBJECT
 
 private:
-    static QString lacking(const ExecFixture &f) { return lackingFor(f.configs(), f.scope()).what; }
+    static QString lacking(const ExecFixture &f)
+    {
+        return lackingFor(f.configs(), f.scope()).what.text();
+    }
     static ExecFixture::Added &addMissing(ExecFixture &f)
     {
         ExecFixture::Added &web = f.addRun(u"web"_s, {});
@@ -108,12 +111,13 @@ private Q_SLOTS:
         MachineExamination examination(f.configs(), f.scope());
         QSignalSpy said(&examination, &MachineExamination::examined);
         QTRY_COMPARE(said.size(), 1);
-        QCOMPARE(said[0][0].toString(), QString());
+        QCOMPARE(said[0][0].value<clustd::control::AlarmMessage>().text(), QString());
         f.added.clear();
         addMissing(f);
         examination.setDrivers(f.configs());
         QTRY_COMPARE(said.size(), 2);
-        QVERIFY(said[1][0].toString().contains(u"/no/such/server"_s));
+        QVERIFY(said[1][0].value<clustd::control::AlarmMessage>().text().contains(
+            u"/no/such/server"_s));
     }
 
     /// systemd answers nobody while it reads its units again.
@@ -127,7 +131,7 @@ private Q_SLOTS:
         MachineExamination examination({driver}, {});
         QSignalSpy said(&examination, &MachineExamination::examined);
         QTRY_COMPARE_WITH_TIMEOUT(said.size(), 1, 20000);
-        QCOMPARE(said[0][0].toString(), QString());
+        QCOMPARE(said[0][0].value<clustd::control::AlarmMessage>().text(), QString());
 
         QSignalSpy fresh(&examination, &MachineExamination::freshExamined);
         driver.name = u"mail"_s;

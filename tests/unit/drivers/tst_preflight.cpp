@@ -69,13 +69,13 @@ private Q_SLOTS:
         Instant now{1h};
         for (const Duration delay : {10min, 20min, 40min, 60min, 60min}) {
             schedule.record({AccessResult::Kind::Refused, u"403"_s}, "old", 30s, now);
-            QCOMPARE(schedule.fault(), u"403"_s);
+            QCOMPARE(schedule.fault().text(), u"403"_s);
             QVERIFY(schedule.isDue("new", now));
             now += delay;
             QVERIFY(!schedule.isDue("old", now - 1s) && schedule.isDue("old", now));
         }
         schedule.record({}, "new", 30s, now);
-        QCOMPARE(schedule.fault(), QString());
+        QCOMPARE(schedule.fault().text(), QString());
         QVERIFY(schedule.isDue("new", now + 30s));
     }
 

@@ -39,8 +39,8 @@ public:
                 return localProbeOf(driver, driver.config().own.as<ExecSettings>());
             },
             {1ms, 1ms});
-        QObject::connect(
-            &driver, &Driver::alarmed, &driver, [this](const QString &code, const QString &what) {
+        QObject::connect(&driver, &Driver::alarmed, &driver,
+            [this](const QString &code, const clustd::control::AlarmMessage &what) {
                 history += code + (what.isEmpty() ? u" cleared"_s : u" raised"_s);
             });
         return {};

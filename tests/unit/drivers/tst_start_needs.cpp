@@ -63,7 +63,7 @@ private Q_SLOTS:
             "{name: first, " + earlier + "}, {name: web, type: exec, run: sh /absent/a.sh}");
         QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
         const auto &list = loaded.config->drivers;
-        const QString fault = lackingFor({list.back()}, {}, false, list).what;
+        const QString fault = lackingFor({list.back()}, {}, false, list).what.text();
         QCOMPARE(fault.startsWith(u"web: this machine lacks the script /absent/a.sh"), isMissing);
     }
 };

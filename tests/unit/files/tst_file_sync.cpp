@@ -270,7 +270,7 @@ private Q_SLOTS:
         QVERIFY(comparison.update(machines, Instant(1h + 299s)).empty());
         const auto alarms = comparison.update(machines, Instant(1h + 300s));
         QCOMPARE(alarms.size(), 1U);
-        QVERIFY(alarms.at(u"b"_s).startsWith(u"b differs from a in /f (changed last on b)"));
+        QVERIFY(alarms.at(u"b"_s).fact.startsWith(u"b differs from a in /f (changed last on b)"));
     }
 };
 

@@ -1,6 +1,5 @@
 // Which differences from the master's images raise an alarm?
 
-#include "drivers/contract/image_report.h"
 #include "node/image_mismatch.h"
 
 #include <QTest>
@@ -34,14 +33,15 @@ private Q_SLOTS:
         QFETCH(QString, master);
         QFETCH(QString, remedy);
         control::DriverRow row;
-        drivers::attachImageReport(row, {u"renew"_s, {u"web\tapp\t"_s + own.replace(u' ', u'\t')}});
+        row.reports.imageRenewalCommand = u"renew"_s;
+        row.reports.images = QStringList{u"web\tapp\t"_s + own.replace(u' ', u'\t')};
         master.replace(u' ', u'\t');
-        const QString alarm = node::describeImageMismatch({row}, {u"web\tapp\t"_s + master});
+        const QString alarm = node::describeImageMismatch({row}, {u"web\tapp\t"_s + master}).text();
         QCOMPARE(alarm.isEmpty(), remedy.isEmpty());
         QVERIFY2(alarm.contains(remedy), qPrintable(alarm));
-        QCOMPARE(node::describeImageMismatch({row}, {u"web\tdb\t"_s + master}), QString());
+        QCOMPARE(node::describeImageMismatch({row}, {u"web\tdb\t"_s + master}).text(), QString());
         // A master of an earlier release reports no images.
-        QCOMPARE(node::describeImageMismatch({row}, {}), QString());
+        QCOMPARE(node::describeImageMismatch({row}, {}).text(), QString());
     }
 };
 

@@ -114,7 +114,8 @@ private Q_SLOTS:
         QVERIFY(survey("run_on: all").faults.isEmpty());
         QCOMPARE(m_master.probeCount + m_follower.probeCount, 1);
         m_master.reachesOther = false;
-        QVERIFY(survey("run_on: all").faults.value(0).contains(u"443/tcp answers on the master"));
+        QVERIFY(
+            survey("run_on: all").faults.value(0).fact.contains(u"443/tcp answers on the master"));
         QVERIFY(survey("run_on: all, probe: false").faults.isEmpty());
         m_follower.reachesOther = false;
         QVERIFY(survey("run_on: all").faults.isEmpty());
@@ -148,7 +149,7 @@ private Q_SLOTS:
 
     void aFindingBeginsAndEndsAfterThreeRounds()
     {
-        LastingFindings findings;
+        LastingFindings<QString> findings;
         QString confirmed;
         for (const QChar round : QStringView(u"xx-xxx--x---")) {
             findings.record(round == u'x' ? QStringList{u"x"_s} : QStringList());

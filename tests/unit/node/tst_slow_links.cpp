@@ -58,17 +58,17 @@ private Q_SLOTS:
         QVERIFY(!links.update({linkOf(260ms)}, m_start));
         QCOMPARE(links.rows().size(), 2U);
         QVERIFY(links.update({linkOf(252ms)}, m_start));
-        QCOMPARE(links.alarmText(m_timing, {}), QString());
+        QCOMPARE(links.alarm(m_timing, {}).text(), QString());
     }
 
     void theAlarmAllowsForTheSlowestLinkAndEndsWithItsLink()
     {
         SlowLinks links;
         links.update({linkOf(400ms)}, m_start);
-        QVERIFY(links.alarmText(m_timing, {}).contains(u"'failover_within: 4s'"));
-        QVERIFY(links.alarmText(m_timing, 1s).contains(u"'failover_within: 10s'"));
+        QVERIFY(links.alarm(m_timing, {}).text().contains(u"'failover_within: 4s'"));
+        QVERIFY(links.alarm(m_timing, 1s).text().contains(u"'failover_within: 10s'"));
         QVERIFY(links.update({}, m_start));
-        QCOMPARE(links.alarmText(m_timing, 1s), QString());
+        QCOMPARE(links.alarm(m_timing, 1s).text(), QString());
     }
 
     void aLinkThatCarriesNoVoteMayBeSlow()
@@ -89,10 +89,10 @@ private Q_SLOTS:
         links.update({mixed}, m_start);
         QCOMPARE(links.rows().size(), 1U);
         QCOMPARE(links.rows().front().from, u"b"_s);
-        QCOMPARE(links.alarmText(m_timing, {}), QString());
+        QCOMPARE(links.alarm(m_timing, {}).text(), QString());
         mixed.one.isWitness = true;
         links.update({mixed}, m_start);
-        QVERIFY(links.alarmText(m_timing, {}).endsWith(u"upgrade clustd on b"));
+        QVERIFY(links.alarm(m_timing, {}).text().endsWith(u"upgrade clustd on b"));
     }
 
     void aSmoothedTimeMustStayHigh()

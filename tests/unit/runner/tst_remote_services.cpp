@@ -259,7 +259,7 @@ private Q_SLOTS:
         f.host.follow(clusterOf({u"ws://10.0.0.2:3001"_s, u"ws://10.0.0.3:3001"_s}));
         QCOMPARE(f.services.asked.last(), u"follow cm-3 at 10.0.0.3 of , alone since 0"_s);
         QTRY_COMPARE(alarms.size(), qsizetype(2));
-        QCOMPARE(alarms[1].what, QString());
+        QCOMPARE(alarms[1].what.text(), QString());
     }
 
     /// The runner shares this thread, so a daemon that waited for it would get no answer.

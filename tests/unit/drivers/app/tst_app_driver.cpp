@@ -140,8 +140,9 @@ private Q_SLOTS:
         const DriverByHand d;
         const auto list = d.read("{name: w, type: exec, run: 'true'}, " + kDriver).config->drivers;
         const ProgramAbsence absence(d.scope, list.back().name, clusterNow() - 1min);
-        QVERIFY(lackingFor({list.back()}, d.scope).what.contains(u"no program is connected"));
-        QCOMPARE(lackingFor(list, d.scope).what, QString());
+        QVERIFY(
+            lackingFor({list.back()}, d.scope).what.text().contains(u"no program is connected"));
+        QCOMPARE(lackingFor(list, d.scope).what.text(), QString());
     }
 
     /// Nobody renews, nobody says stop: as if the daemon were dead, and its guard too.

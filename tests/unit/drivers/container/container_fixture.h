@@ -62,7 +62,7 @@ protected:
     }
     [[nodiscard]] QString lacking() const
     {
-        return lackingFor({m_hand->config}, m_hand->driver->scope()).what;
+        return lackingFor({m_hand->config}, m_hand->driver->scope()).what.text();
     }
     void byHand(const QString &verb, const QString &name) const
     {

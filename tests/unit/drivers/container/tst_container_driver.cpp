@@ -91,7 +91,7 @@ private Q_SLOTS:
         QCOMPARE(found.size(), 1);
         QVERIFY(found.front().programOutput.contains(u"$2a$x"_s));
         const QString lacks
-            = lackingFor(loaded.config->drivers, config::scopeOf(*loaded.config)).what;
+            = lackingFor(loaded.config->drivers, config::scopeOf(*loaded.config)).what.text();
         QVERIFY2(lacks.startsWith(u"web: Compose failed in"_s), qPrintable(lacks));
         QVERIFY2(!lacks.contains(u'$'), qPrintable(lacks));
     }
@@ -138,7 +138,7 @@ private Q_SLOTS:
         write(u"config"_s, "services:\n  app:\n    image: tiny\n");
         ProcessScope scope = m_hand->driver->scope();
         scope.isReadOnly = true;
-        QCOMPARE(lackingFor({m_hand->config}, scope).what, QString());
+        QCOMPARE(lackingFor({m_hand->config}, scope).what.text(), QString());
         QVERIFY(!QFile::exists(path(u"all/web-app-1"_s)));
     }
 
@@ -171,11 +171,14 @@ private Q_SLOTS:
         QVERIFY(
             lacking().startsWith(u"web: port %1/tcp is already in use"_s.arg(other.serverPort())));
         // A driver that stops first may have it.
-        QCOMPARE(lackingFor({m_hand->config}, m_hand->driver->scope(), true).what, QString());
+        QCOMPARE(
+            lackingFor({m_hand->config}, m_hand->driver->scope(), true).what.text(), QString());
         // Not so clustd, which need not even run yet.
         ProcessScope scope = m_hand->driver->scope();
         scope.port = other.serverPort();
-        QVERIFY(lackingFor({m_hand->config}, scope, true).what.contains(u"used by clustd itself"));
+        QVERIFY(lackingFor({m_hand->config}, scope, true)
+                    .what.text()
+                    .contains(u"used by clustd itself"));
         publishAt("127.0.0.2");
         QCOMPARE(lacking(), QString());
         write(
@@ -532,7 +535,7 @@ private Q_SLOTS:
         QVERIFY(isRunning(u"bot"_s));
         m_hand->driver->setPaused(false);
         QTRY_VERIFY(!isRunning(u"bot"_s));
-        QCOMPARE(alarmed.constLast()[1].toString(), QString());
+        QCOMPARE(alarmed.constLast()[1].value<clustd::control::AlarmMessage>().text(), QString());
     }
 
     void whatHasJustBeenReplacedStopsToo_data()

@@ -26,7 +26,9 @@ struct ProtectedMachine
         timer->setInterval(10);
         QObject::connect(timer, &QTimer::timeout, &protection, [this] { ++pollCount; });
         QObject::connect(&protection, &CommitProtection::alarmed, &protection,
-            [this](const QString &code, const QString &what) { alarms[code] = what; });
+            [this](const QString &code, const clustd::control::AlarmMessage &what) {
+                alarms[code] = what.text();
+            });
         protection.setSynchronous(true);
         setClusterNumber(77);
     }

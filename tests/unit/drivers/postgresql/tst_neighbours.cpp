@@ -86,11 +86,11 @@ private Q_SLOTS:
 
     void onlyARemedyAsksTheOperatorToAct()
     {
-        QCOMPARE(RepairProblem().alarmText(), QString());
-        QVERIFY(RepairProblem{u"a -> b: no such link"_s}.alarmText().contains(
+        QCOMPARE(RepairProblem().alarm().text(), QString());
+        QVERIFY(RepairProblem{u"a -> b: no such link"_s}.alarm().text().contains(
             u"is repairing the replica"));
         const RepairProblem full{u"the disk is full"_s, u"make room"_s};
-        QCOMPARE(full.alarmText(),
+        QCOMPARE(full.alarm().text(),
             u"the disk is full. This machine cannot become master. To fix: make room"_s);
     }
 

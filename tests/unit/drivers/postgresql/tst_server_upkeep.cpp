@@ -46,9 +46,9 @@ private Q_SLOTS:
         });
         QStringList texts;
         connect(&watch, &ServerHealthMonitor::alarmed, this,
-            [&texts](const QString &code, const QString &what) {
+            [&texts](const QString &code, const clustd::control::AlarmMessage &what) {
                 if (code == u"disk-nearly-full")
-                    texts += what;
+                    texts += what.text();
             });
         const QList<QTimer *> timers = watch.findChildren<QTimer *>();
         for (QTimer *timer : timers)
@@ -72,7 +72,9 @@ private Q_SLOTS:
             session, {u"c"_s, u"cm-1"_s, directory.path()}, u"db"_s, nullptr);
         QMap<QString, QString> alarms;
         connect(&watch, &ThirdPartySlotMonitor::alarmed, this,
-            [&alarms](const QString &code, const QString &what) { alarms[code] = what; });
+            [&alarms](const QString &code, const clustd::control::AlarmMessage &what) {
+                alarms[code] = what.text();
+            });
 
         session.setPsqlCommand(psqlWithSlot(u"debezium|logical||lost"_s));
         watch.syncFromPrimary(u"cm-1"_s, session);

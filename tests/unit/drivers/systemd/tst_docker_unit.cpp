@@ -54,11 +54,12 @@ private Q_SLOTS:
         QVERIFY(script.open() && script.write("#!/bin/sh\ndocker run app") > 0 && script.flush());
         watch.update(unitRunning(script.fileName(), 1));
         QTRY_COMPARE(alarms.size(), 1);
-        QVERIFY(alarms.last().at(1).toString().contains(u"--compose"));
+        QVERIFY(alarms.last().at(1).value<clustd::control::AlarmMessage>().text().contains(
+            u"--compose"));
         QVERIFY(script.resize(0));
         watch.update(unitRunning(script.fileName(), 2));
         QTRY_COMPARE(alarms.size(), 2);
-        QVERIFY(alarms.last().at(1).toString().isEmpty());
+        QVERIFY(alarms.last().at(1).value<clustd::control::AlarmMessage>().text().isEmpty());
     }
 };
 

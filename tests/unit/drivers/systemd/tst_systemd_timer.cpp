@@ -90,7 +90,9 @@ private Q_SLOTS:
         config.own = Settings(own);
         m_driver = std::make_unique<SystemdDriver>(config, ProcessScope{u"test"_s, u"n1"_s, {}});
         connect(m_driver.get(), &Driver::alarmed, this,
-            [this](const QString &code, const QString &what) { m_alarms[code] = what; });
+            [this](const QString &code, const clustd::control::AlarmMessage &what) {
+                m_alarms[code] = what.text();
+            });
         connect(m_driver.get(), &Driver::ended, this, [this] { m_hasEnded = true; });
     }
     void cleanup()

@@ -107,13 +107,14 @@ private Q_SLOTS:
         QSignalSpy alarms(&watch, &PortWatch::alarmChanged);
         watch.start(withPorts(u"127.0.0.100:1 2 [fd00::100]:2 3 127.0.0.100:3 4 5 6 6/udp 7"_s));
         QVERIFY(alarms.wait(kWait));
-        QCOMPARE(alarms[0][0].toString().section(u", so"_s, 0, 0),
+        QCOMPARE(
+            alarms[0][0].value<clustd::control::AlarmMessage>().text().section(u", so"_s, 0, 0),
             u"nothing listens on port 2/tcp at fd00::100 (only at 0.0.0.0), nor on port 3/tcp at "
             u"127.0.0.100 (only at ::), nor on port 5/tcp at 127.0.0.100 or fd00::100 (only at "
             u"127.0.0.1), nor on port 6/tcp at 127.0.0.100 or fd00::100"_s);
         QVERIFY(!atVip.hasPendingConnections());
         watch.stop();
-        QCOMPARE(alarms.last()[0].toString(), QString());
+        QCOMPARE(alarms.last()[0].value<clustd::control::AlarmMessage>().text(), QString());
     }
 
     void waitsForTheServiceAndClearsTheAlarm()
@@ -131,7 +132,7 @@ private Q_SLOTS:
         QTcpServer server;
         QVERIFY(server.listen(QHostAddress::Any, 80));
         QVERIFY(alarms.wait(kWait));
-        QCOMPARE(alarms.last()[0].toString(), QString());
+        QCOMPARE(alarms.last()[0].value<clustd::control::AlarmMessage>().text(), QString());
         QVERIFY(!watch.isWaiting());
     }
 };

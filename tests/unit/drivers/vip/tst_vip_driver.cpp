@@ -61,7 +61,9 @@ public:
             connect(driver.get(), &Driver::inDoubt, this,
                 [this](const QString &why) { doubts += why; });
             connect(driver.get(), &Driver::alarmed, this,
-                [this](const QString &code, const QString &what) { alarms[code] = what; });
+                [this](const QString &code, const clustd::control::AlarmMessage &what) {
+                    alarms[code] = what.text();
+                });
             connect(driver.get(), &Driver::intruderStopped, this,
                 [this](const QString &what) { intruders += what; });
         });

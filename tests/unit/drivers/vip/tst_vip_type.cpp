@@ -104,7 +104,7 @@ private Q_SLOTS:
                                  .config.value()
                                  .drivers;
             const auto vip = std::ranges::find(all, u"a"_s, &DriverConfig::name);
-            return lackingFor({*vip}, {}, false, all).what.contains(u"no interface none0");
+            return lackingFor({*vip}, {}, false, all).what.text().contains(u"no interface none0");
         };
         const QByteArray dial = "{name: dial, type: exec, run: pppd}";
         const QByteArray start = "{name: a, type: vip, address: 10.0.0.100/24, interface: ";

@@ -50,7 +50,9 @@ private:
             + keys + "}");
         if (faults.isEmpty())
             connect(m_hand->driver.get(), &Driver::alarmed, this,
-                [this](const QString & /*code*/, const QString &text) { m_alarm = text; });
+                [this](const QString & /*code*/, const clustd::control::AlarmMessage &text) {
+                    m_alarm = text.text();
+                });
         return faults;
     }
 
