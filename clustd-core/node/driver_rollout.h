@@ -40,7 +40,7 @@ public:
         return m_pendingDriverConfigs ? *m_pendingDriverConfigs : m_self.config.drivers;
     }
     /// Returns a message that explains why the pending driver settings have not taken effect yet.
-    /// Returns an empty string if none are pending.
+    /// Returns an empty message if none are pending.
     [[nodiscard]] control::AlarmMessage waitMessage() const;
     /// Checks whether the pending driver settings may take effect now. If so, removes and returns
     /// them, and the caller must apply them. Call it when a peer's status arrives, and about once a

@@ -46,7 +46,7 @@ public:
     /// Updates the alarms about etcd, and doubt(). Call it about once a second.
     void look();
 
-    /// Returns why this machine probably cannot take over (R13), or an empty string.
+    /// Returns why this machine probably cannot take over (R13), or an empty message.
     [[nodiscard]] const control::AlarmMessage &doubt() const { return m_doubt; }
     /// Returns false until this daemon has read the other machines' entries for the first time.
     [[nodiscard]] bool knowsMachines() const { return m_listedAt != kNever; }

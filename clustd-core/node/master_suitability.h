@@ -47,7 +47,7 @@ public:
     void setEtcdFault(const control::AlarmMessage &fault) { m_etcdFault = fault; }
 
 private:
-    /// Returns the first failed preflight test with its remedy, or an empty string (rule R13).
+    /// Returns the first failed preflight test with its remedy, or an empty message (rule R13).
     [[nodiscard]] control::AlarmMessage doubt() const;
 
     const OwnMachine &m_self;

@@ -1,5 +1,6 @@
 // Configures the stream from the master, and keeps it working.
 
+#include "drivers/postgresql/failover_slot_monitor.h"
 #include "drivers/postgresql/follower.h"
 #include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/shared_sql.h"
@@ -16,8 +17,6 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The first PostgreSQL version in which replicas can synchronize logical slots.
-constexpr int kSlotSyncVersionMin = 17;
 /// How long a replica may wait for restore_command to deliver WAL that the master has removed.
 /// After that, it takes a base backup.
 constexpr Duration kRestoreCommandWaitMax = 1min;
@@ -29,7 +28,8 @@ constexpr Duration kRestoreCommandWaitMax = 1min;
 void Follower::chooseSlotName()
 {
     static const QRegularExpression invalidCharacters(u"[^a-z0-9]"_s);
-    const bool hasSlots = m_server.directory().majorVersion() >= kSlotSyncVersionMin
+    const bool hasSlots
+        = m_server.directory().majorVersion() >= FailoverSlotMonitor::kServerVersionMin
         && m_server.loadConfig().value(u"wal_level"_s).toLower() == u"logical";
     m_replicationSlotName = hasSlots ? truncateToIdentifierLength(u"clustd_"_s
                                 + m_server.machine().toLower().replace(invalidCharacters, u"_"_s))

@@ -8,7 +8,6 @@
 #include "util/manual_path.h"
 
 #include <QDir>
-#include <QFile>
 #include <QFileInfo>
 
 #include <algorithm>
