@@ -37,6 +37,11 @@ template <typename T> void fillOptional(std::vector<T> &value)
     fill(value.emplace_back());
 }
 
+template <typename T> void fillOptional(std::map<QString, T> &value)
+{
+    fill(value[QStringLiteral("key")]);
+}
+
 template <typename T> void fill(T &value)
 {
     if constexpr (control::IsRow<T>)
@@ -49,8 +54,6 @@ template <typename T> void fill(T &value)
         value = QStringLiteral("said");
     else if constexpr (std::is_same_v<T, QStringList>)
         value = {QStringLiteral("said")};
-    else if constexpr (std::is_same_v<T, std::map<QString, QString>>)
-        value = {{QStringLiteral("key"), QStringLiteral("said")}};
     else
         fillOptional(value);
 }
