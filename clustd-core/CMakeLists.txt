@@ -13,6 +13,9 @@ foreach(layer util drivers)
         endif()
     endif()
 endforeach()
+if(CLUSTD_PCH AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    target_precompile_headers(clustd_drivers_pch PRIVATE drivers/contract/pending_action.h drivers/processes/command_run.h)
+endif()
 
 # These directories do not use the drivers.
 block()

@@ -40,7 +40,9 @@ find_program(CLUSTD_CCACHE ccache)
 if(CLUSTD_CCACHE)
     # The base folder makes one clone's objects serve another, and depend mode saves a preprocessor run per cache miss.
     # The rest lets ccache see through precompiled headers.
-    set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
+    # A compiler allocates millions of small objects, so it is faster with huge pages and a larger cache of free blocks.
+    set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=4000
+        CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
         CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CLUSTD_CCACHE})
 endif()
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Does every include of the product point downwards in the diagram of docs/ARCHITECTURE.md?"""
 
+import functools
 import pathlib
 import re
 import tempfile
@@ -16,6 +17,7 @@ def documented_heights():
     return {name: height for height, row in enumerate(reversed(rows)) for name in row.split()}
 
 
+@functools.cache
 def layer_of(top, path):
     parts = path.resolve().relative_to(top.resolve()).parts
     return parts[1] if parts[0] == "clustd-core" else parts[0]

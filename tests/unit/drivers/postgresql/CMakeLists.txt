@@ -8,7 +8,7 @@ clustd_test(NAME tst_data_generation LABEL unit SOURCES tst_data_generation.cpp 
 clustd_test(NAME tst_server_files LABEL unit SOURCES tst_server_files.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_persistent_replication_state LABEL unit SOURCES tst_persistent_replication_state.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_base_backup_directories LABEL unit SOURCES tst_base_backup_directories.cpp LIBS clustd_driver_postgresql)
-clustd_test(NAME tst_replica_repair LABEL unit SOURCES tst_replica_repair.cpp LIBS clustd_driver_postgresql)
+clustd_test(NAME tst_replica_repair SLOW LABEL unit SOURCES tst_replica_repair.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_links_of_the_owner LABEL unit SOURCES tst_links_of_the_owner.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_data_location LABEL unit SOURCES tst_data_location.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_broken_files LABEL unit SOURCES tst_broken_files.cpp LIBS clustd_driver_postgresql)
