@@ -43,7 +43,7 @@ QString codeOf(PolicyAlarm alarm)
 PolicyLoop::PolicyLoop(MastershipPolicy::Options options, ElectionLoop &election,
     Services &services, const Clock &clock, QObject *parent)
     : QObject(parent)
-    , m_policy(options)
+    , m_policy(std::move(options))
     , m_election(election)
     , m_services(services)
     , m_clock(clock)
