@@ -165,6 +165,10 @@ class TestReleaseCheck(unittest.TestCase):
         self.use_steps("waiting step a code 'echo a >>build/ran'", "waiting step b code 'echo b >>build/ran' a", "waiting step c code 'echo c >>build/ran' b")
         self.assertEqual(self.steps_run("a b c"), ["a", "b", "c"])
 
+    def test_a_second_run_is_refused(self):
+        self.use_steps("step a code '.dev/release-check b || echo refused >>build/ran'", "step b code 'echo b >>build/ran'")
+        self.assertEqual(self.steps_run("a"), ["refused"])
+
     def test_a_step_receives_sigint(self):
         self.use_step('trap "echo interrupted >>build/ran" INT; kill -INT $$')
         self.assertEqual(self.steps_run("code"), ["interrupted"])
