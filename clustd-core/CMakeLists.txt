@@ -9,12 +9,13 @@ foreach(layer util drivers)
         target_compile_options(clustd_${layer}_pch PRIVATE ${clustd_pch_options})
         target_precompile_headers(clustd_${layer}_pch PRIVATE ${layer}/precompiled.h)
         if(CMAKE_CXX_COMPILER_ID STREQUAL Clang) # It loads only what a file uses, so the headers behind <QTest> cost the other files nothing.
-            target_precompile_headers(clustd_${layer}_pch PRIVATE <QAbstractItemModel> <QMetaMethod> <QRandomGenerator> <QTemporaryDir> <QThread> <QUuid>)
+            target_precompile_headers(clustd_${layer}_pch PRIVATE <QAbstractItemModel> <QMetaMethod> <QRandomGenerator> <QTemporaryDir> <QThread> <QUuid>
+                <QSocketNotifier> <QtNetwork/QHostAddress> util/descriptor.h util/instant.h util/interfaces.h util/result.h)
         endif()
     endif()
 endforeach()
 if(CLUSTD_PCH AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
-    target_precompile_headers(clustd_drivers_pch PRIVATE drivers/contract/pending_action.h drivers/processes/command_run.h)
+    target_precompile_headers(clustd_drivers_pch PRIVATE drivers/checks/service_probe.h drivers/network/web_request.h drivers/processes/driver_processes.h)
 endif()
 
 # These directories do not use the drivers.

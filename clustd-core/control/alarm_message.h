@@ -46,7 +46,7 @@ struct AlarmMessage
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(
+        return fieldList(
             Field("fact", &AlarmMessage::fact), Field("remedy", &AlarmMessage::remedy));
     }
     friend bool operator==(const AlarmMessage &, const AlarmMessage &) = default;

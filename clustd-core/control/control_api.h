@@ -32,7 +32,7 @@ struct CopyRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("bytes", &CopyRow::doneBytes),
+        return fieldList(Field("bytes", &CopyRow::doneBytes),
             Field("total_bytes", &CopyRow::totalBytes),
             Field("seconds_left", &CopyRow::secondsLeft));
     }
@@ -50,7 +50,7 @@ struct CheckRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("rejection", &CheckRow::rejection),
+        return fieldList(Field("rejection", &CheckRow::rejection),
             Field("rejected_in", &CheckRow::rejectedIn), Field("passed_in", &CheckRow::passedIn),
             Field("passing", &CheckRow::isPassing), Field("tolerated", &CheckRow::isTolerated));
     }
@@ -68,7 +68,7 @@ struct DriverReports
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("failover_slots", &DriverReports::failoverSlots, Shown::IfSet),
+        return fieldList(Field("failover_slots", &DriverReports::failoverSlots, Shown::IfSet),
             Field("images", &DriverReports::images, Shown::IfSet),
             Field("image_renewal_command", &DriverReports::imageRenewalCommand, Shown::IfSet));
     }
@@ -106,7 +106,7 @@ struct DriverRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("name", &DriverRow::name), Field("type", &DriverRow::type),
+        return fieldList(Field("name", &DriverRow::name), Field("type", &DriverRow::type),
             Field("state", &DriverRow::state), Field("healthy", &DriverRow::healthy),
             Field("detail", &DriverRow::detail), Field("output", &DriverRow::output, Shown::IfSet),
             Field("lag_bytes", &DriverRow::lagBytes, Shown::IfSet),
@@ -140,7 +140,7 @@ struct AlarmRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("code", &AlarmRow::code), Field("node", &AlarmRow::node),
+        return fieldList(Field("code", &AlarmRow::code), Field("node", &AlarmRow::node),
             Field("text", &AlarmRow::text), Field("output", &AlarmRow::output, Shown::IfSet),
             Field("remedy", &AlarmRow::remedy, Shown::ToMachines));
     }
@@ -159,7 +159,7 @@ struct LinkRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("from", &LinkRow::from), Field("to", &LinkRow::to),
+        return fieldList(Field("from", &LinkRow::from), Field("to", &LinkRow::to),
             Field("state", &LinkRow::state), Field("rtt_us", &LinkRow::rttUs),
             Field("loss_ppm", &LinkRow::lossPpm));
     }
@@ -175,7 +175,7 @@ struct OrderRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("by", &OrderRow::by), Field("reason", &OrderRow::reason),
+        return fieldList(Field("by", &OrderRow::by), Field("reason", &OrderRow::reason),
             Field("until", &OrderRow::until, Shown::NullIfEmpty));
     }
     friend bool operator==(const OrderRow &, const OrderRow &) = default;
@@ -190,7 +190,7 @@ struct DelayRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("worst_us", &DelayRow::worstUs),
+        return fieldList(Field("worst_us", &DelayRow::worstUs),
             Field("write_us", &DelayRow::writeUs), Field("observed_s", &DelayRow::observedS));
     }
 
@@ -206,7 +206,7 @@ struct ProbeRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("term", &ProbeRow::term),
+        return fieldList(Field("term", &ProbeRow::term),
             Field("downtime_ms", &ProbeRow::downtimeMs, Shown::IfSet));
     }
     friend bool operator==(const ProbeRow &, const ProbeRow &) = default;
@@ -259,7 +259,7 @@ struct NodeRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("id", &NodeRow::id), Field("uri", &NodeRow::uri),
+        return fieldList(Field("id", &NodeRow::id), Field("uri", &NodeRow::uri),
             Field("role", &NodeRow::role), Field("state", &NodeRow::state),
             Field("priority", &NodeRow::priority), Field("link", &NodeRow::link),
             Field("detail", &NodeRow::detail), Field("rtt_us", &NodeRow::rttUs),
@@ -292,7 +292,7 @@ struct Quorum
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("voters", &Quorum::voters), Field("needed", &Quorum::needed),
+        return fieldList(Field("voters", &Quorum::voters), Field("needed", &Quorum::needed),
             Field("reachable", &Quorum::reachable));
     }
     friend bool operator==(const Quorum &, const Quorum &) = default;
@@ -307,7 +307,7 @@ struct SetRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(
+        return fieldList(
             Field("term", &SetRow::term), Field("n", &SetRow::n), Field("voters", &SetRow::voters));
     }
     friend bool operator==(const SetRow &, const SetRow &) = default;
@@ -326,7 +326,7 @@ struct OutageRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("since", &OutageRow::since), Field("for_ms", &OutageRow::forMs),
+        return fieldList(Field("since", &OutageRow::since), Field("for_ms", &OutageRow::forMs),
             Field("failed_on", &OutageRow::failedOn, Shown::NullIfEmpty),
             Field("driver", &OutageRow::driver, Shown::NullIfEmpty),
             Field("code", &OutageRow::code, Shown::IfSet),
@@ -344,7 +344,7 @@ struct HearsayRow
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(
+        return fieldList(
             Field("master", &HearsayRow::master), Field("said_by", &HearsayRow::saidBy));
     }
 
@@ -407,7 +407,7 @@ struct ClusterStatus
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(Field("cluster", &ClusterStatus::cluster),
+        return fieldList(Field("cluster", &ClusterStatus::cluster),
             Field("self", &ClusterStatus::self), Field("master", &ClusterStatus::master),
             Field("active", &ClusterStatus::active), Field("term", &ClusterStatus::term),
             Field("token", &ClusterStatus::token), Field("since", &ClusterStatus::since),

@@ -99,7 +99,7 @@ template <typename Format, typename Row> typename Format::Map encodeRow(const Ro
         }
         map.insert(key, shown);
     };
-    std::apply([&add](const auto &...field) { (add(field), ...); }, Row::fields());
+    forEachField<Row>(add);
     return map;
 }
 
@@ -154,10 +154,7 @@ template <typename T> void readValue(MapReader &reader, const QString &key, T &v
 
 template <typename Row> void readRow(MapReader &reader, Row &row)
 {
-    std::apply(
-        [&reader, &row](
-            const auto &...field) { (readValue(reader, field.key, row.*field.member), ...); },
-        Row::fields());
+    forEachField<Row>([&](const auto &field) { readValue(reader, field.key, row.*field.member); });
     if constexpr (requires { row.usePresentNames(); })
         row.usePresentNames();
 }

@@ -2,7 +2,6 @@
 
 #include <QLatin1StringView>
 
-#include <tuple>
 #include <utility>
 
 /// Field lists for serializing the cluster status. The status consists of structs called rows. Each
@@ -39,6 +38,19 @@ template <typename Row, typename Value> struct Field
     Shown visibility;
 };
 
+/// Builds the result of fields(): a function that passes all @p fields to its argument. A long
+/// std::tuple would take a second to compile in every file that includes the status.
+template <typename Row, typename... Value> constexpr auto fieldList(Field<Row, Value>... fields)
+{
+    return [fields...](const auto &visit) { return visit(fields...); };
+}
+
+/// Calls @p visit with each Field of @p Row, in declaration order.
+template <typename Row, typename Visitor> void forEachField(const Visitor &visit)
+{
+    Row::fields()([&visit](const auto &...field) { (visit(field), ...); });
+}
+
 template <typename T>
 concept IsRow = requires
 {
@@ -48,7 +60,7 @@ concept IsRow = requires
 namespace detail {
 
 template <typename Row, typename... Value>
-consteval bool fieldsCoverAllRowMembers(const std::tuple<Field<Row, Value>...> & /*fields*/)
+constexpr bool fieldsCoverAllRowMembers(const Field<Row, Value> &.../*fields*/)
 {
     // Detect a member that fields() omits, by trying to initialize Row with one value more than
     // fields() lists. That compiles only if Row has another member.
@@ -66,6 +78,7 @@ consteval bool fieldsCoverAllRowMembers(const std::tuple<Field<Row, Value>...> &
 
 /// True if the fields() of @p Row list all of its members, in declaration order.
 template <typename Row>
-inline constexpr bool kFieldsCoverAllMembers = detail::fieldsCoverAllRowMembers(Row::fields());
+inline constexpr bool kFieldsCoverAllMembers = Row::fields()(
+    [](const auto &...field) { return detail::fieldsCoverAllRowMembers(field...); });
 
 } // namespace clustd::control

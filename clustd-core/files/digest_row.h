@@ -27,7 +27,7 @@ struct DigestRow
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(Field("path", &DigestRow::path), Field("basis", &DigestRow::basis),
+        return fieldList(Field("path", &DigestRow::path), Field("basis", &DigestRow::basis),
             Field("digest", &DigestRow::digest), Field("changed_at", &DigestRow::changedAt));
     }
     friend bool operator==(const DigestRow &, const DigestRow &) = default;
@@ -41,7 +41,7 @@ struct MachineDigests
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(
+        return fieldList(
             Field("machine", &MachineDigests::machine), Field("files", &MachineDigests::rows));
     }
 };

@@ -27,7 +27,7 @@ struct AddressReport
     {
         using control::Field;
         using control::Shown;
-        return std::tuple(Field("term", &AddressReport::term),
+        return fieldList(Field("term", &AddressReport::term),
             Field("reached", &AddressReport::reached, Shown::IfSet),
             Field("pending", &AddressReport::pending, Shown::IfSet),
             Field("down", &AddressReport::down, Shown::IfSet),

@@ -25,7 +25,7 @@ struct Revision
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(Field("fingerprint", &Revision::configFingerprint),
+        return fieldList(Field("fingerprint", &Revision::configFingerprint),
             Field("age_ms", &Revision::ageMs), Field("applied", &Revision::isFromApplyCommand));
     }
 

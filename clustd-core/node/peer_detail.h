@@ -34,7 +34,7 @@ struct ConnectivityReport
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(Field("unheard", &ConnectivityReport::unreachableVoters),
+        return fieldList(Field("unheard", &ConnectivityReport::unreachableVoters),
             Field("master", &ConnectivityReport::reachableMaster),
             Field("heartbeat_ms_ago", &ConnectivityReport::masterHeartbeatAgeMs));
     }
@@ -57,7 +57,7 @@ struct CheckReportRow
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(Field("name", &CheckReportRow::name),
+        return fieldList(Field("name", &CheckReportRow::name),
             Field("handover", &CheckReportRow::decidesMaster),
             Field("redundancy", &CheckReportRow::isRedundancy),
             Field("on_witness", &CheckReportRow::runsOnWitness),
@@ -152,7 +152,7 @@ struct PeerDetail
     {
         using control::Field;
         using control::Shown;
-        return std::tuple(Field("uri", &PeerDetail::uri), Field("role", &PeerDetail::role),
+        return fieldList(Field("uri", &PeerDetail::uri), Field("role", &PeerDetail::role),
             Field("healthy", &PeerDetail::isHealthy),
             Field("maintenance", &PeerDetail::isInMaintenance),
             Field("fencing", &PeerDetail::fencingMechanisms, Shown::IfSet),

@@ -19,7 +19,7 @@ struct CertificateRow
     [[nodiscard]] static constexpr auto fields()
     {
         using control::Field;
-        return std::tuple(Field("names", &CertificateRow::names),
+        return fieldList(Field("names", &CertificateRow::names),
             Field("from", &CertificateRow::validFrom), Field("until", &CertificateRow::validUntil));
     }
     friend bool operator==(const CertificateRow &, const CertificateRow &) = default;
@@ -43,7 +43,7 @@ struct PortRow
     {
         using control::Field;
         using control::Shown;
-        return std::tuple(Field("driver", &PortRow::driver), Field("port", &PortRow::port),
+        return fieldList(Field("driver", &PortRow::driver), Field("port", &PortRow::port),
             Field("udp", &PortRow::isUdp, Shown::IfSet),
             Field("address", &PortRow::address, Shown::IfSet),
             Field("v6_only", &PortRow::isV6Only, Shown::IfSet),

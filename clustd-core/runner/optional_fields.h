@@ -22,7 +22,7 @@ struct OptionalFields
 
     [[nodiscard]] static constexpr auto fields()
     {
-        return std::tuple(control::Field("alarms", &OptionalFields::alarms),
+        return fieldList(control::Field("alarms", &OptionalFields::alarms),
             control::Field("reports", &OptionalFields::reports));
     }
 };

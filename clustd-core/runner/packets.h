@@ -73,8 +73,7 @@ template <typename T> void put(QDataStream &out, const T &value)
     else if constexpr (std::is_same_v<T, control::AlarmMessage>)
         out << value.text();
     else if constexpr (control::IsRow<T>) {
-        std::apply(
-            [&](const auto &...field) { (put(out, value.*field.member), ...); }, T::fields());
+        control::forEachField<T>([&](const auto &field) { put(out, value.*field.member); });
     } else if constexpr (IsTextMap<T>::value) {
         out << quint32(value.size());
         for (const auto &[key, one] : value) {
@@ -124,8 +123,7 @@ template <typename T> void take(QDataStream &in, T &value)
     } else if constexpr (std::is_same_v<T, control::AlarmMessage>) {
         in >> value.fact;
     } else if constexpr (control::IsRow<T>) {
-        std::apply(
-            [&](const auto &...field) { (take(in, value.*field.member), ...); }, T::fields());
+        control::forEachField<T>([&](const auto &field) { take(in, value.*field.member); });
     } else if constexpr (IsTextMap<T>::value) {
         QMap<QString, QString> map;
         in >> map;
@@ -201,5 +199,11 @@ template <typename Message> [[nodiscard]] std::optional<Message> unpack(const QB
         message.reset();
     return message;
 }
+
+// These functions take seconds to compile, so only packets.cpp instantiates them.
+extern template QByteArray pack(FromDaemon message);
+extern template QByteArray pack(FromRunner message);
+extern template std::optional<FromDaemon> unpack(const QByteArray &bytes);
+extern template std::optional<FromRunner> unpack(const QByteArray &bytes);
 
 } // namespace clustd::runner

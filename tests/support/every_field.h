@@ -23,7 +23,7 @@ template <control::IsRow Row> [[nodiscard]] Row filledRow(bool isHere = false)
         if (isHere || field.visibility != control::Shown::Here)
             fill(row.*field.member);
     };
-    std::apply([&fillOne](const auto &...field) { (fillOne(field), ...); }, Row::fields());
+    control::forEachField<Row>(fillOne);
     return row;
 }
 

@@ -15,4 +15,9 @@ RunnerLine::RunnerLine(Descriptor end, QObject *parent)
     });
 }
 
+void RunnerLine::say(const FromDaemon &message)
+{
+    m_socket.send(pack(message));
+}
+
 } // namespace clustd::runner

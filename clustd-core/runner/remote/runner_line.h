@@ -19,7 +19,7 @@ class RunnerLine : public QObject
 public:
     explicit RunnerLine(Descriptor end, QObject *parent = nullptr);
 
-    void say(const FromDaemon &message) { m_socket.send(pack(message)); }
+    void say(const FromDaemon &message);
 
     /// See PacketSocket.
     [[nodiscard]] Instant unreadSince() const { return m_socket.unreadSince(); }

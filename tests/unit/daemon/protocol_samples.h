@@ -49,8 +49,8 @@ template <typename T> void fillValue(T &value, int number)
         fillValue(value.emplace_back(), number);
     else if constexpr (requires { typename T::mapped_type; })
         value[QStringLiteral("key")] = text;
-    else if constexpr (control::IsRow<T>)
-        std::apply([&](const auto &...field) { fillFields(value.*field.member...); }, T::fields());
+    else if constexpr (control::IsRow<T> && !std::is_empty_v<T>)
+        T::fields()([&](const auto &...field) { fillFields(value.*field.member...); });
     else if constexpr (requires { value.fields(); })
         std::apply([](auto &...field) { fillFields(field...); }, value.fields());
     else { // A StrongId
