@@ -1,12 +1,13 @@
 """Turns the moves of the plan into commands. No command here accepts a loss, except the `leave --force` that a purge runs."""
 
+import math
 import time
 
 import config_text
 import plan
 from cluster import wait_until
 from faults import Faults, Loss
-from history import Outcome
+from history import Outcome, Span
 from lag_faults import LagFaults
 from observer import now
 from planned_moves import MoveWatch
@@ -165,6 +166,8 @@ class Administrator:
         this_round.has_new_role = True
         if "witness" in (role, cluster.role(host)):
             this_round.restarts.add(host)
+        if cluster.is_witness(host):
+            cluster.history.former_witnesses.append(Span(host.name, now(), math.inf))
         cluster.commands["new role"] += 1
         return self._apply(rng, f"with {host.name} as a {role}", lambda text: config_text.with_role(text, host.address, role))
 

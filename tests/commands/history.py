@@ -194,6 +194,7 @@ class History:
     majorities: list = dataclasses.field(default_factory=list)
     catch_ups: list = dataclasses.field(default_factory=list)
     alarms: list = dataclasses.field(default_factory=list)
+    former_witnesses: list = dataclasses.field(default_factory=list)  # Spans from a witness's new role to the end of that round, by machine name.
     verdicts: list = dataclasses.field(default_factory=list)
     power_cuts: list = dataclasses.field(default_factory=list)
     unsteady_states: int = 0  # How often no verdict could be judged.

@@ -182,10 +182,16 @@ def mode_survives(history):
             yield f"replication was synchronous before all machines lost power, but not from {blackout.end:.1f} to {blackout.deadline:.1f} s"
 
 
+def is_about_unrelated_database(history, alarm):
+    """A witness joins without replacing its database. When it gets another role, clustd must protect what another cluster wrote there."""
+    return (alarm.code == "commits-missing" and f"the database on {alarm.machine} was written in another cluster" in alarm.text
+            and any(span.host == alarm.machine and span.begin <= alarm.time <= span.end for span in history.former_witnesses))
+
+
 def no_forbidden_alarm(history):
     """No machine reported missing commits or a second master."""
     for code in FORBIDDEN_ALARMS:
-        if alarm := next((one for one in history.alarms if one.code == code), None):
+        if alarm := next((one for one in history.alarms if one.code == code and not is_about_unrelated_database(history, one)), None):
             yield f"{alarm.machine} raised {code} at {alarm.time:.1f} s: {alarm.text}"
 
 

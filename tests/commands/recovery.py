@@ -10,7 +10,7 @@ import random
 import config_text
 import judge
 from cluster import Round, wait_until
-from history import Blackout, Outcome, Recovery
+from history import Alarm, Blackout, Outcome, Recovery
 from observer import now
 from rig.hosts import CONFIG
 from terminal import Job
@@ -36,6 +36,8 @@ def recover(administrator):
     cluster.history.recoveries.append(recovery)
     if not recovery.problem:
         cluster.say(_summary(cluster))
+        for span in cluster.history.former_witnesses:
+            span.end = min(span.end, now())
         cluster.in_maintenance -= {host.name for host in cluster.members()}
         master, status = cluster.master()
         cluster.round = Round(now(), bool(master) and cluster.observers[master].is_synchronous(status))
@@ -74,7 +76,8 @@ def _finish_role_changes(cluster):
                 host.install_drop_in()
             cluster.systemctl(host, "restart")
         elif cluster.round.has_new_role and (status := cluster.status(host)):
-            if any(one["node"] == host.name and one["code"] == "replica-not-whole" and "clustd rebuild" in one["text"] for one in status["alarms"]):
+            alarms = [Alarm(now(), host.name, one["code"], one["text"]) for one in status["alarms"] if one["node"] == host.name and "clustd rebuild" in one["text"]]
+            if any(one.code == "replica-not-whole" or judge.is_about_unrelated_database(cluster.history, one) for one in alarms):
                 cluster.run(Job("rebuild", host, "clustd rebuild"))
 
 

@@ -217,6 +217,14 @@ class Alarms(unittest.TestCase):
     def test_missing_commits_are_reported_once(self):
         self.assertEqual(failed(alarms=[Alarm(time, "a", "commits-missing", "") for time in (1, 2)]), ["no_forbidden_alarm"])
 
+    def test_only_a_former_witness_may_hold_the_database_of_another_cluster(self):
+        def judged(time, machine, text="the database on {} was written in another cluster"):
+            return failed(former_witnesses=[Span("a", 2, 4)], alarms=[Alarm(time, machine, "commits-missing", text.format(machine))])
+
+        self.assertEqual(judged(3, "a"), [])
+        for case in ((1, "a"), (5, "a"), (3, "b"), (3, "a", "{} has commits that the primary lacks")):
+            self.assertEqual(judged(*case), ["no_forbidden_alarm"], case)
+
     def test_a_fault_may_raise_other_alarms(self):
         self.assertEqual(failed(alarms=[Alarm(1, "a", "replica-not-streaming", "")]), [])
 
