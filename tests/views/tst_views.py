@@ -28,6 +28,11 @@ def is_in_state(state, verdict, problem):
     return (verdict, problem.get("code")) == (state.verdict, state.code) and state.cause in problem.get("cause", "") and state.remedy in problem.get("remedy", "")
 
 
+def comparable(text):
+    """Each program refers to the manual of its own installation, and the monitor capitalizes sentences."""
+    return re.sub(r"\S*/share/doc/clustd/", "", text).lower()
+
+
 class Judge:
     """Compares each view with one status."""
 
@@ -68,7 +73,7 @@ class Judge:
         return detail.get("verdict") in self.verdicts and detail.get("code") == self.state.code
 
     def is_header(self, header):
-        return header["verdict"] in self.verdicts and all(text.lower() in header["problem"].lower() for text in (self.cause, self.remedy))
+        return header["verdict"] in self.verdicts and all(comparable(text) in comparable(header["problem"]) for text in (self.cause, self.remedy))
 
 
 def check_alerts(state, before, after):
