@@ -83,7 +83,10 @@ std::optional<election::MandateEnd> MasterChangeTracker::lastEnd() const
 
 void MasterChangeTracker::noteEnd(const NodeId &master, const election::MandateEnd &end)
 {
-    if (!m_downtime)
+    // A peer's relay of the release can arrive first, and it has neither the cause nor the time.
+    const bool isOnlyRelayed = m_downtime && m_downtime->previousMaster == master
+        && m_downtime->tenureEndReason.cause == masterLossCauseText(EventKind::MasterReleased);
+    if (!m_downtime || isOnlyRelayed)
         m_downtime = Downtime{master, m_clock.now() - end.unserved, end};
 }
 

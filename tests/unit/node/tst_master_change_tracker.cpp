@@ -78,6 +78,29 @@ private Q_SLOTS:
         QVERIFY(next.change.detail().isEmpty());
     }
 
+    void theMastersOwnReportReplacesARelayedRelease()
+    {
+        test::HandClock clock;
+        Machine next("cm-3", clock);
+        next.change.noteLoss(NodeId{"cm-1"}, EventKind::MasterReleased, clock.now());
+        clock.advance(150ms);
+        next.change.noteEnd(NodeId{"cm-2"}, {"unhealthy", {}, {}, 1ms});
+        next.change.noteEnd(NodeId{"cm-1"}, {"switchover", "admin/alice", {}, 20ms});
+        QCOMPARE(next.change.detail(),
+            (QCborMap{{u"from"_s, u"cm-1"_s}, {u"cause"_s, u"switchover"_s},
+                {u"by"_s, u"admin/alice"_s}, {u"gap_us"_s, 20'000}}));
+    }
+
+    void aLateReportDoesNotShortenTheSilenceOfAMaster()
+    {
+        test::HandClock clock;
+        Machine next("cm-3", clock);
+        next.change.noteLoss(NodeId{"cm-1"}, EventKind::MasterLost, clock.now());
+        clock.advance(2s);
+        next.change.noteEnd(NodeId{"cm-1"}, {"fenced", {}, {}, 20ms});
+        QCOMPARE(next.change.detail()[u"gap_us"_s].toInteger(), 2'000'000);
+    }
+
     void ofOneThatIsLostTheLastHeartbeatCounts()
     {
         test::HandClock clock;
