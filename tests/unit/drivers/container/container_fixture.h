@@ -7,6 +7,7 @@
 #include <QDir>
 #include <QFile>
 #include <QProcess>
+#include <QThreadPool>
 
 #include <csignal>
 
@@ -95,6 +96,9 @@ protected:
                 ::kill(pidOf(name), SIGKILL);
         }
         m_hand.reset();
+        // UpdateWatch's worker must not reach the next test's Docker. Its thread also deletes its
+        // last objects only if it ends before the application.
+        QThreadPool::globalInstance()->waitForDone();
         qputenv("PATH", m_path);
     }
 };
