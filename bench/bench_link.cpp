@@ -13,6 +13,8 @@
 #include <QTcpSocket>
 #include <QThread>
 
+#include <openssl/crypto.h>
+
 #include <functional>
 #include <memory>
 
@@ -53,6 +55,8 @@ public:
     ~OtherSide()
     {
         run([this] { m_content.reset(); });
+        // wait() returns before the thread-local destructors, which would race with exit().
+        run(OPENSSL_thread_stop);
         m_thread.quit();
         m_thread.wait();
     }
