@@ -94,6 +94,7 @@ public:
         m_socket.connectToHost(QHostAddress::LocalHost, port);
     }
 
+    [[nodiscard]] bool awaitConnection() { return m_socket.waitForConnected(kWait); }
     void say(const QByteArray &text) { m_socket.write(text); }
     [[nodiscard]] QByteArray heard()
     {
@@ -431,12 +432,16 @@ private Q_SLOTS:
         std::vector<std::unique_ptr<Client>> idle;
         for (int i = 0; i < 300; ++i) {
             idle.push_back(std::make_unique<Client>(m_server->webPort()));
+            // After an overflow of the backlog, it could arrive later and displace the request.
+            QVERIFY(idle.back()->awaitConnection());
             idle.back()->say("GET /mas");
         }
         QCOMPARE(ask("/master").status, 200);
         std::vector<std::unique_ptr<Client>> mute;
-        for (int i = 0; i < 300; ++i)
+        for (int i = 0; i < 300; ++i) {
             mute.push_back(std::make_unique<Client>(m_server->agentPort()));
+            QVERIFY(mute.back()->awaitConnection());
+        }
         QCOMPARE(askAgent(), "ready up\n"_ba);
     }
 
