@@ -58,7 +58,8 @@ bool usesReplacedLibrary(pid_t server)
 DiskSpace readDiskSpace(const QString &directory)
 {
     const QStorageInfo disk(directory);
-    return {disk.rootPath(), disk.bytesAvailable(), disk.bytesTotal()};
+    return {disk.rootPath(), disk.bytesAvailable(), disk.bytesTotal(),
+        disk.bytesFree() - disk.bytesAvailable()};
 }
 
 ServerHealthMonitor::ServerHealthMonitor(SqlSession &server,
@@ -255,10 +256,11 @@ void ServerHealthMonitor::checkDiskSpace()
     QStringList full;
     for (const QString &directory : directories) {
         const DiskSpace disk = m_readDiskSpace(directory);
-        const QString text
-            = u"%1 has %2 % free"_s.arg(disk.mountPoint)
-                  .arg(disk.availableBytes * 100 / std::max<qint64>(disk.totalBytes, 1));
-        if (disk.totalBytes > 0 && disk.availableBytes * 100 < disk.totalBytes * kFreeDiskPercentMin
+        // As in the output of df, the reserve counts as neither used nor free.
+        const qint64 usableBytes = disk.totalBytes - disk.reservedBytes;
+        const QString text = u"%1 has %2 % free"_s.arg(disk.mountPoint)
+                                 .arg(disk.availableBytes * 100 / std::max<qint64>(usableBytes, 1));
+        if (disk.totalBytes > 0 && disk.availableBytes * 100 < usableBytes * kFreeDiskPercentMin
             && !full.contains(text))
             full += text;
     }

@@ -19,6 +19,7 @@ struct DiskSpace
     QString mountPoint;
     qint64 availableBytes = 0;
     qint64 totalBytes = 0; ///< Not positive if the disk cannot be read.
+    qint64 reservedBytes = 0; ///< Free, but not available to ordinary users.
 };
 [[nodiscard]] DiskSpace readDiskSpace(const QString &directory);
 

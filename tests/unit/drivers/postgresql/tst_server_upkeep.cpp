@@ -42,7 +42,7 @@ private Q_SLOTS:
         PsqlSession session;
         qint64 available = 0;
         ServerHealthMonitor watch(session, {}, settings, nullptr, [&available](const QString &) {
-            return DiskSpace{u"/srv"_s, available, 100};
+            return DiskSpace{u"/srv"_s, available, 1000, 900};
         });
         QStringList texts;
         connect(&watch, &ServerHealthMonitor::alarmed, this,
@@ -59,7 +59,7 @@ private Q_SLOTS:
         watch.startPolling(false);
         watch.stopPolling();
         QCOMPARE(texts.size(), 1);
-        available = 50;
+        available = 50; // This is half of the space outside the reserve.
         QTRY_COMPARE(texts.size(), 2);
         QCOMPARE(texts.constLast(), QString());
     }
