@@ -44,6 +44,8 @@ struct Successor
     bool wasUnhealthyLately = false;
     bool isUnlisted = false; ///< The local replica would not follow it (J1).
     bool isDoubted = false; ///< See ServiceRecord.
+    /// Its data have reached this master's tenure. This is known while the service fails (R14).
+    bool isReplicating = false;
 
     /// Whether the service can be expected to work with that machine as master.
     [[nodiscard]] bool isSuitable() const { return lastRun == LastRun::Good && !isUnlisted; }

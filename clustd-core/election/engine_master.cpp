@@ -58,13 +58,15 @@ void ElectionEngine::sendHeartbeats()
     const bool pollsLag = isLeading() && m_mandate->lag.startPollIfDue(m_clock.now());
     if (pollsLag)
         m_outbox.requestDataRead();
+    const bool seeksSuccessor = m_local.dataRules() && m_local.state().unhealthy; // R14
     for (const Peer &peer : m_cluster.peers().all()) {
         Heartbeat own{heartbeat.term, heartbeat.seq, heartbeat.set, heartbeat.promise};
         own.isCaughtUp
             = peer.membership.isLearner && m_replicas.hasReachedFirstBarrier(*m_mandate, peer.id);
         if (own.isCaughtUp)
             own.caughtUpGeneration = peer.membership.dataGeneration;
-        own.asksPosition = pollsLag || m_mandate->barriers.areRequested(m_clock.now());
+        own.asksPosition
+            = pollsLag || seeksSuccessor || m_mandate->barriers.areRequested(m_clock.now());
         own.mayRestart = m_restarts.isTurnOf(peer.id);
         own.isResuming = isSuspended();
         // J3: a later incarnation may be yet another machine.

@@ -138,8 +138,10 @@ std::vector<Successor> ElectionEngine::succession(Instant now) const
             standing.record.isDoubted};
     };
     std::vector<Successor> result;
-    for (const Peer *peer : m_cluster.peers().eligible(2 * m_timing.heartbeat, now))
+    for (const Peer *peer : m_cluster.peers().eligible(2 * m_timing.heartbeat, now)) {
         result.push_back(successor({peer->id, peer->priority, peer->service}));
+        result.back().isReplicating = m_mandate && peer->hasReached({m_mandate->token, 0});
+    }
     if (standingRefusal().empty()) {
         const auto rank = m_cluster.peers().rankOf(m_local.standing(), 2 * m_timing.heartbeat, now);
         result.insert(result.begin() + std::ptrdiff_t(rank), successor(m_local.standing()));

@@ -130,6 +130,8 @@ enum class Mutation {
     NoTurnOfOthers, ///< R4
     TurnsInOrder, ///< R4: the first in order has its turn, not the one that tried longest ago
     RepairNotHeeded, ///< R4
+    HandOversNeverBackOff, ///< R14
+    RepairedReplicaWaits, ///< R14
     PausesForWhatWorked, ///< R4
     AnyStartIsProof, ///< R5
     IgnoredMovesRole, ///< on_failure: ignore

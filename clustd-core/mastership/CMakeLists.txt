@@ -1,5 +1,5 @@
 # The policy of the role, pure as the election: no Qt target is linked here on purpose.
-set(policy_sources check_back_off.cpp check_rules.cpp crash_recovery_wait.cpp failback.cpp mastership_policy.cpp rejected_check.cpp service_watch.cpp)
+set(policy_sources check_back_off.cpp check_rules.cpp crash_recovery_wait.cpp failback.cpp hand_over_back_off.cpp mastership_policy.cpp rejected_check.cpp service_watch.cpp)
 add_library(clustd_policy STATIC ${policy_sources})
 target_link_libraries(clustd_policy PUBLIC clustd_election PRIVATE clustd_warnings)
 

@@ -165,6 +165,7 @@ void MastershipPolicy::considerService()
             m_refuted = refuted;
         }
     }
+    m_handOverBackOff.update(m_outlook->situation, m_service.isFailing(), m_now);
     if (mayRestart())
         restartOrMove();
     tellServiceAlarms();
@@ -176,12 +177,19 @@ bool MastershipPolicy::mayRestart() const
         || mutated(election::Mutation::PauseUnheeded);
 }
 
+/// R14. While the service works, M7 keeps the master from moving to a replica that lacks data.
+std::vector<election::Successor> MastershipPolicy::dueSuccessors() const
+{
+    return m_service.isFailing() ? m_handOverBackOff.due(m_outlook->successors, m_now)
+                                 : m_outlook->successors;
+}
+
 void MastershipPolicy::restartOrMove()
 {
     const Phase phase = m_outlook->situation.phase;
     if (phase == Phase::Active || phase == Phase::Starting) {
         const ServiceWatch::Decision decision
-            = m_service.decide(m_outlook->successors, !m_isLeaving && !isUnconfirmed(), m_now);
+            = m_service.decide(dueSuccessors(), !m_isLeaving && !isUnconfirmed(), m_now);
         m_actions.isUnhealthy = decision.isUnhealthy;
         if (!decision.restart.empty() && !m_isLeaving)
             order(ServiceOrder::Kind::Restart, decision.restart);
@@ -194,6 +202,17 @@ void MastershipPolicy::restartOrMove()
     }
 }
 
+std::string MastershipPolicy::whyServiceStays() const
+{
+    if (!m_refusal.empty())
+        return "failover is not possible: " + m_refusal;
+    if (m_outlook->successors.empty())
+        return "no other machine can run the service now";
+    if (dueSuccessors().size() < m_outlook->successors.size())
+        return "a failover did not succeed, probably because a replica lacks the newest data";
+    return "the service also failed on all eligible machines";
+}
+
 void MastershipPolicy::tellServiceAlarms()
 {
     // A missing prerequisite usually explains a failed test too.
@@ -203,17 +222,15 @@ void MastershipPolicy::tellServiceAlarms()
         obstacle.empty() || m_settings.maintenance ? std::string()
                                                    : "cannot run the service: " + obstacle,
         m_lacks.empty() ? m_settings.doubtRemedy : m_lacksRemedy);
-    const std::string where = !m_refusal.empty() ? "failover is not possible: " + m_refusal
-        : m_outlook->successors.empty()          ? "no other machine can run the service now"
-                                        : "the service also failed on all eligible machines";
     const char *const readLog = "check the driver's output in the log";
     const bool isHeld = m_settings.isPaused;
+    const bool isStaying = m_service.isStranded() && isLeading() && m_actions.handOvers.empty();
     const FailedDrivers &vital = m_service.vital();
     if (m_service.isFailing() && isHeld && !vital.isEmpty() && !vital.isRestarting())
         setAlarm(PolicyAlarm::ServiceUnhealthy, vital.text() + kHeld);
-    else if (m_service.isFailing() && m_service.isStranded() && !vital.isEmpty())
+    else if (m_service.isFailing() && isStaying && !vital.isEmpty())
         setAlarm(PolicyAlarm::ServiceUnhealthy,
-            vital.text() + "; " + where
+            vital.text() + "; " + whyServiceStays()
                 + " -> the service is restarted here, with increasing delays",
             readLog);
     else if (!m_service.isStranded())
@@ -238,6 +255,8 @@ void MastershipPolicy::tellServiceAlarms()
 void MastershipPolicy::on(const HandOverAnswered &event)
 {
     if (event.isAccepted) {
+        if (m_settings.data && m_service.isFailing())
+            m_handOverBackOff.recordHandOver(m_outlook->successors, m_now);
         m_refusal.clear();
         return;
     }
@@ -364,12 +383,12 @@ void MastershipPolicy::considerChecks()
         || m_now < m_askAgainAt)
         return;
     m_askAgainAt = m_now + kAskAgainAfter;
-    const auto better
-        = std::ranges::find_if(m_outlook->successors, [this](const election::Successor &one) {
-              return one.isSuitable() && std::ranges::count(m_checks.betterMachines, one.id) > 0
-                  && m_checkBackOff.allowsMoveTo(one.id, m_now);
-          });
-    if (better == m_outlook->successors.end() || isUnconfirmed())
+    const std::vector<election::Successor> successors = dueSuccessors();
+    const auto better = std::ranges::find_if(successors, [this](const election::Successor &one) {
+        return one.isSuitable() && std::ranges::count(m_checks.betterMachines, one.id) > 0
+            && m_checkBackOff.allowsMoveTo(one.id, m_now);
+    });
+    if (better == successors.end() || isUnconfirmed())
         return;
     handOver(HandOverReason::FailedCheck, better->id);
     // Failback would keep returning the service to this machine, so it backs off too (R6).
@@ -415,7 +434,7 @@ void MastershipPolicy::considerFailback()
     }
     // C4: during a pause the time is only counted.
     const Duration after = m_settings.isPaused ? Duration::max() : *m_settings.failback;
-    if (const auto to = m_failback.due(m_outlook->successors, m_settings.priority, after, m_now))
+    if (const auto to = m_failback.due(dueSuccessors(), m_settings.priority, after, m_now))
         handOver(HandOverReason::Failback, to);
 }
 

@@ -3,6 +3,7 @@
 #include "mastership/check_back_off.h"
 #include "mastership/crash_recovery_wait.h"
 #include "mastership/failback.h"
+#include "mastership/hand_over_back_off.h"
 #include "mastership/service_watch.h"
 
 #include <map>
@@ -77,6 +78,8 @@ private:
     void considerFailback();
     void considerData();
     void restartOrMove();
+    [[nodiscard]] std::vector<election::Successor> dueSuccessors() const;
+    [[nodiscard]] std::string whyServiceStays() const;
     void tellServiceAlarms();
     /// Empty: it is over.
     void setAlarm(PolicyAlarm alarm, std::string text, std::string remedy = {});
@@ -97,6 +100,7 @@ private:
     bool m_areCommitsAtRisk = false;
     ChecksJudged m_checks;
     CheckBackOff m_checkBackOff;
+    HandOverBackOff m_handOverBackOff;
     Term m_failbackDelayedIn; ///< The last tenure in which a failed check has delayed the failback.
     Failback m_failback;
     GrowingPause m_stopPause;

@@ -140,6 +140,27 @@ class TestStoppedReplica(TestPostgresql):
         until("the forecast", lambda: f"{running.id} takes over only if {stopped.id}" in primary.command("whatif", primary.id).stdout)
 
 
+class TestFailingMaster(TestPostgresql):
+    def prepare(self):
+        test = f"test ! -e {self.folder}/broken-$CLUSTD_NODE"
+        self.keys = f"    synchronous: true\n  - {{name: web, type: exec, start: '{test}', check: '{test}', stop: 'true'}}\n"
+
+    def test_it_waits_for_a_replica_that_cannot_replicate(self):
+        primary, replica, lost = self.machines
+        until("a replica that can take over", lambda: primary.status().get("can_lose") == 1)
+        primary.refuse(replica)
+        self.writer.goes_on()
+        lost.cut_power()
+        (self.folder / f"broken-{primary.id}").touch()
+        until("the back-off", lambda: "a replica lacks the newest data" in primary.alarm("service-unhealthy"))
+        primary.refuse(None)
+        until("the failover", lambda: replica.ask("SELECT pg_is_in_recovery()") == "f")
+        lost.start()
+        self.await_replicas(2)
+        self.writer.goes_on()
+        self.assert_nothing_is_lost()
+
+
 class TestFirewall(ThreeMachines):
     def test_a_replica_without_a_base_backup_is_no_successor(self):
         primary, replica, witness = self.machines

@@ -1,4 +1,5 @@
 // Does a replica that cannot start (D15) help to elect a current machine, and never a stale one?
+// Does a failing master wait for a replica that cannot replicate (R14)?
 
 #include "sim/families.h"
 #include "sim/grown_cluster.h"
@@ -76,8 +77,52 @@ void healthyReplicaTakesOver(SimCluster &cluster)
     grown.expect([&] { return cluster.master() == 2U; }, "a failover beside a broken replica");
 }
 
+/// The service starts on no machine that has the newest data. Later, @p replica is repaired.
+void failUntilRepair(GrownCluster &grown, std::size_t replica)
+{
+    constexpr int kTenuresMax = 24;
+    constexpr Duration kSettledAfter = std::chrono::seconds(100);
+    SimCluster &cluster = grown.cluster;
+    grown.wait(1);
+    cluster.data()->setIdle(true);
+    cluster.data()->keepPrimaryRunning();
+    grown[0].setAble(false);
+
+    const auto token = [&] { return cluster.data()->read(0).position.token; };
+    const auto awaitNextTenure = [&](Duration limit) {
+        return cluster.runUntil([&, last = token()] { return token() != last; }, limit);
+    };
+    for (int tenures = 0; awaitNextTenure(kSettledAfter); ++tenures) {
+        if (tenures == kTenuresMax)
+            return cluster.judge().report(5, cluster.now(), "the elections do not end");
+    }
+    // The repair comes near the beginning of a long delay.
+    if (!awaitNextTenure(kSettledAfter * 3))
+        cluster.judge().report(3, cluster.now(), "the master has stopped trying to hand over");
+    cluster.data()->setBlocked(replica, false);
+    grown.expect([&] { return cluster.master() == replica; }, "a failover after the repair");
+}
+
+void failingMasterWaitsForAReplica(SimCluster &cluster)
+{
+    GrownCluster grown(cluster, 3, kSynchronous);
+    const std::size_t repaired = cluster.random().chance(1, 2) ? 1 : 2;
+    grown.blockReplicas(true);
+    grown.powerOff({3 - repaired});
+    failUntilRepair(grown, repaired);
+}
+
+void twoFailingMastersWaitForAReplica(SimCluster &cluster)
+{
+    GrownCluster grown(cluster, 3, kSynchronous);
+    grown[1].setAble(false);
+    cluster.data()->setBlocked(2, true);
+    failUntilRepair(grown, 2);
+}
+
 constexpr std::array kBrokenReplicaStories{damagedReplicaHasNoBound, replicaBreaksTwice,
-    operatorChoosesOnlyARunningReplica, healthyReplicaTakesOver};
+    operatorChoosesOnlyARunningReplica, healthyReplicaTakesOver, failingMasterWaitsForAReplica,
+    twoFailingMastersWaitForAReplica};
 
 } // namespace
 

@@ -274,7 +274,9 @@ void ReplicatedData::tick()
 {
     for (std::size_t master = 0; master < m_cluster.size(); ++master) {
         const Machine &machine = m_cluster.machine(master);
-        if (!machine.isServing() || !machine.keepsData() || machine.isFrozen()
+        const bool isPrimary
+            = machine.isServing() || (m_keepsPrimaryRunning && m_cluster.master() == master);
+        if (!isPrimary || !machine.keepsData() || machine.isFrozen()
             || m_replicas[master].log.empty() || isDown(master))
             continue;
         Log &log = m_replicas[master].log;

@@ -82,6 +82,8 @@ public:
     /// Every write that the machine with the newest data has now must survive (D13).
     void expectNoLoss();
     void setIdle(bool isIdle) { m_isIdle = isIdle; } ///< Stops or resumes the clients' writes.
+    /// From now on only a later driver fails, so a failing master still replicates.
+    void keepPrimaryRunning() { m_keepsPrimaryRunning = true; }
     /// A crash has left the last write of the machine incomplete.
     void dropLastWrite(std::size_t machine) { m_replicas[machine].log.pop_back(); }
     /// An administrator has destroyed data beyond what the guarantees assume.
@@ -154,6 +156,7 @@ private:
     bool m_isProtectionExpected;
     std::optional<std::size_t> m_lossMax;
     bool m_isIdle = false;
+    bool m_keepsPrimaryRunning = false;
     std::vector<std::size_t> m_restarts;
 };
 
