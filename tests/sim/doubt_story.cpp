@@ -2,6 +2,8 @@
 
 #include "sim/families.h"
 
+#include <algorithm>
+
 namespace clustd::sim {
 
 using namespace std::chrono_literals;
@@ -24,6 +26,10 @@ void runDoubtStory(SimCluster &cluster, std::size_t master)
     cluster.machine(master).handOver({}, election::HandOverReason::Switchover);
     cluster.runFor(longestTry(cluster));
     cluster.judge().expectNothing();
+
+    // The ranking decides only if the first candidate stores its vote within its turn (C1).
+    Duration &writeMax = cluster.network().weather.writeMax;
+    writeMax = std::min(writeMax, cluster.plan().timing.stagger / 4);
 
     enum class Ending { Override, FailedService, PowerCut, PowerCutAfterRepair };
     const auto ending = Ending(cluster.random().below(4));
