@@ -76,6 +76,7 @@ enum class Mutation {
     LeavingForgotten, ///< J3: a machine that has left may start a cluster
     ApprovalsOverlap, ///< J4: the master approves commands without waiting for the previous one
     TwoVotersRemain, ///< J5
+    OnlyWitnessesRemain, ///< S2
     RestartsAtOnce, ///< J6
     LeaveWithoutDaemon, ///< J7: without a daemon, the stored set decides who is the last machine
     PolicyNotLoaded, ///< T6: a restart drops the replication mode and the floor

@@ -1,5 +1,6 @@
 #include "election/set_change.h"
 
+#include "election/mutation.h"
 #include "election/quorum.h"
 
 namespace clustd::election {
@@ -42,6 +43,9 @@ std::vector<SetStep> nextSteps(
         step.members.erase(step.members.begin() + std::ptrdiff_t(i));
         steps.push_back(std::move(step));
     }
+    // Witnesses compare no data (D1), and a stored set without a voter reads as lost state (V4).
+    if (!mutated(Mutation::OnlyWitnessesRemain))
+        std::erase_if(steps, [](const SetStep &step) { return countElectable(step.members) == 0; });
     return steps;
 }
 

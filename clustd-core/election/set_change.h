@@ -21,7 +21,8 @@ struct SetStep
 };
 
 /// Every set that is one change nearer to @p wanted, the better ones first: additions, then changes
-/// of role, then removals. Changes of @p master itself are left out (M5 comes before them).
+/// of role, then removals. Changes of @p master itself are left out (M5 comes before them), and so
+/// are sets that contain only witnesses.
 [[nodiscard]] std::vector<SetStep> nextSteps(
     const std::vector<Member> &present, const std::vector<Member> &wanted, const NodeId &master);
 

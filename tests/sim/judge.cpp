@@ -1,5 +1,7 @@
 #include "sim/judge.h"
 
+#include "election/kept_set.h"
+
 #include <cstdio>
 
 namespace clustd::sim {
@@ -141,6 +143,8 @@ void Judge::stored(std::size_t machine, const election::DurableState &state, Tru
             report(2, now, name(machine) + " changed its vote in term " + number(state.term));
         if (state.set && before->set && state.set->epoch() < before->set->epoch())
             report(1, now, name(machine) + " went back to an older voter set");
+        if (election::hasVoters(before) && !election::hasVoters(state))
+            report(3, now, name(machine) + " stored a voter set that has only witnesses");
     }
     before = state;
 }

@@ -215,6 +215,8 @@ constexpr std::array kMutations = {
         "the master approves several commands at once (J4)", 3, Family::Membership},
     MutationCase{Mutation::TwoVotersRemain, "two-voters-remain", "three voters become two (J5)", 4,
         Family::Membership},
+    MutationCase{Mutation::OnlyWitnessesRemain, "only-witnesses-remain",
+        "a change may leave only witnesses in the voter set (S2)", 3, Family::Membership, 49},
     MutationCase{Mutation::RestartsAtOnce, "restarts-at-once",
         "database servers restart without taking turns (J6)", 5, Family::Membership},
     MutationCase{Mutation::ResumeWithoutMajority, "resume-without-majority",

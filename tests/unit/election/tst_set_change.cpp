@@ -96,6 +96,16 @@ class TestSetChange : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void noStepLeavesOnlyWitnesses()
+    {
+        const NodeId master{"n1"};
+        const NodeId voter{"n2"};
+        const Member witness{NodeId{"n3"}, true};
+        QCOMPARE(steps({{voter}, witness}, {{master}}), "add n1; remove n3");
+        QCOMPARE(steps({{master, true}, {voter}, witness}, {{master}, {voter, true}, witness}),
+            "make n1 a voter");
+    }
+
     void additionsComeBeforeRemovals()
     {
         QCOMPARE(steps(voters({"n1", "n2", "n3"}), voters({"n1", "n2", "n4"})),
