@@ -4,6 +4,7 @@ import contextlib
 import re
 
 import pymysql
+from pymysql.constants import ER
 
 from .engine import VIP, WRITE_TIMEOUT, Engine, commands_under
 from .shell import expect, run, until
@@ -51,7 +52,17 @@ class Galera(Engine):
         query(f"INSERT INTO app.records VALUES ({number})", WRITE_TIMEOUT)
 
     def read_all(self):
-        return {number for number, in query("SELECT id FROM app.records", 60)}
+        """Galera refuses a read while its members change, as MARIADB.md says. The first answer counts, so a stale one fails the audit."""
+        def answers() -> list[set[int]]:
+            try:
+                return [{number for number, in query("SELECT id FROM app.records", 60)}]
+            except pymysql.OperationalError as error:
+                if error.args[0] != ER.LOCK_WAIT_TIMEOUT:
+                    raise
+                print(f"Galera has refused a read: {error}")
+                return []
+
+        return until("Galera answers a read", answers, patience=10)[0]
 
     def await_synced(self) -> None:
         """Waits without asking clustd."""
