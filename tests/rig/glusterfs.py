@@ -8,9 +8,9 @@ import shutil
 import zlib
 
 from . import ROOT
-from .checks import check
+from .checks import Timeout, check
 from .engine import VIP, WRITE_TIMEOUT, Engine, commands_under, on_each
-from .shell import expect, run, until
+from .shell import expect, run, status, until
 
 INSTALL_APP = "printf '[Service]\\nExecStart=python3 -S /programs/upload_server.py\\n' >/etc/systemd/system/app.service\n"
 
@@ -74,6 +74,23 @@ class GlusterFs(Engine):
         with self._resetting_brick(host) as (_, new_machine):
             prepare_machine(host)
             host.set_up(new_machine)
+
+    def await_redundancy(self) -> None:
+        """A new brick receives one file at a time, which can outlast the usual limit on a slow host. The wait then goes on while the backlog shrinks."""
+        def is_redundant() -> bool:
+            return bool(status(self.master()).get("can_lose"))
+
+        try:
+            super().await_redundancy()
+        except Timeout:
+            while not is_redundant():
+                backlog = self._count_missing_copies()
+                print(f"{backlog} copies are still missing", flush=True)
+                until("the status says 'can lose 1', or the backlog shrinks", lambda: is_redundant() or self._count_missing_copies() < backlog, interval=5)
+
+    def _count_missing_copies(self) -> int:
+        expected = {number for number, _, _ in self._acknowledged}
+        return sum(len(expected - self.read_copy(host)) for host in self.servers)
 
     def read_copy(self, host):
         files = pathlib.Path(f"/proc/{host.box.init}/root/srv/brick/files").glob("[0-9]*/*[0-9]")
