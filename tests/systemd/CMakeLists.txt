@@ -31,7 +31,8 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     set_tests_properties(tst_cmake_install PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
     # Three Docker engines and Compose keep two CPUs busy, so other tests must not share them.
     # On a starved host, the guard rightly kills a service before it can be suspended.
-    set_tests_properties(tst_systemd_container tst_systemd_suspension PROPERTIES PROCESSORS 5)
+    # These tests start early. Later, ctest would find room for them only after all other tests had ended.
+    set_tests_properties(tst_systemd_container tst_systemd_suspension PROPERTIES PROCESSORS 5 COST 1900)
     # This story is CPU-bound, so its total time depends on the host. Each wait in it has its own deadline.
     set_tests_properties(tst_systemd_container PROPERTIES TIMEOUT 1200)
 endif()
