@@ -10,7 +10,8 @@ from cluster import package_parser, play
 from rig import steps
 from rig.checks import check, until
 
-KEYS = "  failover_within: 10s\n"  # An emulated machine is held up for seconds
+# The emulated machine stalls for seconds. On a slow host, it needs about 5 s to replace its daemon, and the lease must outlast that.
+KEYS = "  failover_within: 20s\n"
 
 
 def emulated(cluster):
