@@ -298,7 +298,8 @@ private Q_SLOTS:
         QVERIFY2(started.why.contains(u"took longer than 300 ms")
                 && started.why.contains(u"activating (start-pre)"),
             qPrintable(started.why));
-        QVERIFY(m_systemd->calls.contains(u"StopUnit "_s + m_unit));
+        // The driver reports the failure without waiting for the reply to its stop request.
+        QTRY_VERIFY(m_systemd->calls.contains(u"StopUnit "_s + m_unit));
         QVERIFY(!m_driver->keepRunningAfterFailedStart());
     }
 
