@@ -247,7 +247,8 @@ class Story:
         master, follower = self.roles()
         until("the gates", lambda: all(has_gate(host, "jail") for host in self.hosts) and is_active(master, "jail"))
         expect(master, "systemctl restart jail; systemctl is-active jail")
-        expect(follower, "systemctl enable --now extra.socket extra.service; bash -c ': </dev/tcp/127.0.0.1/7000'")
+        # A follower stops the unit of a new driver once, which would cancel a start by hand. The socket repeats its start.
+        expect(follower, "systemctl enable extra.service; systemctl enable --now extra.socket; bash -c ': </dev/tcp/127.0.0.1/7000'")
         until("the socket gives up", lambda: not is_active(follower, "extra.socket"))
         check("the socket has started its service", not is_active(follower, "extra"))
         expect(follower, "systemctl restart extra.socket; clustd doctor | grep ^warning", text="only its start gate")
