@@ -1,7 +1,7 @@
 # The unit under a real systemd in namespaces of its own. Sanitizers need what the unit forbids.
 find_package(Python3 COMPONENTS Interpreter)
 if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
-    foreach(name tst_systemd tst_systemd_container tst_systemd_driver tst_systemd_fence tst_systemd_gate tst_systemd_growing tst_systemd_init tst_systemd_instances tst_systemd_names tst_systemd_postgresql tst_systemd_suspension)
+    foreach(name tst_systemd tst_systemd_driver tst_systemd_fence tst_systemd_gate tst_systemd_growing tst_systemd_init tst_systemd_instances tst_systemd_names tst_systemd_postgresql tst_systemd_suspension)
         add_test(NAME ${name} COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/${name}.py
             --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
         set_tests_properties(${name} PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 COST 600)
@@ -29,12 +29,15 @@ if(Python3_FOUND AND NOT CLUSTD_SANITIZER)
     set_tests_properties(tst_systemd_stop_commands PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
     add_test(NAME tst_cmake_install COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_cmake_install.py --build ${CMAKE_BINARY_DIR})
     set_tests_properties(tst_cmake_install PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77)
+    # These steps cover moves, fences and suspensions. The release checklist runs the whole story.
+    add_test(NAME tst_systemd_container COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_systemd_container.py
+        --program ${system_test_program} --service $<TARGET_FILE:stamp_service> --through engine_comes_back)
     # Three Docker engines and Compose keep two CPUs busy, so other tests must not share them.
     # On a starved host, the guard rightly kills a service before it can be suspended.
     # These tests start early. Later, ctest would find room for them only after all other tests had ended.
     set_tests_properties(tst_systemd_container tst_systemd_suspension PROPERTIES PROCESSORS 5 COST 1900)
     # This story is CPU-bound, so its total time depends on the host. Each wait in it has its own deadline.
-    set_tests_properties(tst_systemd_container PROPERTIES TIMEOUT 1200)
+    set_tests_properties(tst_systemd_container PROPERTIES LABELS integration TIMEOUT 1200 SKIP_RETURN_CODE 77)
 endif()
 if(Python3_FOUND)
     add_test(NAME tst_package_scripts COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_package_scripts.py)
