@@ -388,7 +388,8 @@ private Q_SLOTS:
         QVERIFY(m_network->ip(0, u"route add 10.96.0.0/16 dev vip0"_s));
         for (const QString &to : {u"10.98.0.7"_s, u"10.96.0.7"_s})
             QTRY_COMPARE_WITH_TIMEOUT(sourceTo(to), u"10.98.0.1"_s, kWait);
-        QVERIFY(addresses(0).contains(host));
+        // The source changes with the removal, before the driver adds its address again.
+        QTRY_VERIFY_WITH_TIMEOUT(addresses(0).contains(host), kWait);
         QVERIFY(machine.doubts.isEmpty());
         QVERIFY(m_network->ip(0, u"link del vip0"_s));
     }
@@ -508,7 +509,11 @@ private Q_SLOTS:
         const VipSettings own = settings({u"10.98.0.100/24"_s, u"fd00:98::100/64"_s}, u"vip0"_s);
         Machine machine(m_network->name(0), own);
         QCOMPARE(machine.start(), QString());
+        // Without a pause, the driver would remove its address and add it behind the new one.
+        machine.run([&] { machine.driver->setPaused(true); });
         QVERIFY(m_network->ip(0, u"addr add 10.98.0.1/24 dev vip0"_s));
+        QCOMPARE(machine.check(), QString());
+        QVERIFY(addresses(0).contains("10.98.0.1/24 scope global secondary"));
         QVERIFY(addresses(0).contains("10.98.0.100") && addresses(0).contains("fd00:98::100"));
         machine.fenceByPlan();
         QVERIFY(!addresses(0).contains("10.98.0.100") && !addresses(0).contains("fd00:98::100"));
