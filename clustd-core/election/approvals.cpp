@@ -113,6 +113,12 @@ bool Approvals::hasJustReserved() const
         < m_reservedAt + std::max(2 * m_clock.timing().heartbeat, m_clock.timing().roundTripMax());
 }
 
+void Approvals::beginTenure()
+{
+    if (!mutated(Mutation::NewMasterApprovesAtOnce))
+        m_reservedAt = m_clock.now();
+}
+
 void Approvals::endTenure()
 {
     m_reservation.reset();

@@ -34,6 +34,8 @@ public:
     [[nodiscard]] std::optional<NodeId> reservedMachine() const;
     /// Whether a status from before the last reservation may still arrive.
     [[nodiscard]] bool hasJustReserved() const;
+    /// The previous master may have just approved a command, so this counts as a reservation.
+    void beginTenure();
     void endTenure();
 
 private:

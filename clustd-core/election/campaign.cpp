@@ -85,6 +85,12 @@ void Question::scheduleBy(const PreVoteRound &round, Instant now)
     m_next = Turn{std::max(freeAt, now + Duration(1))};
 }
 
+void Question::scheduleAfresh(const Turn &turn)
+{
+    m_scheduledByRoundAt = m_rounds.back().askedAt() + Duration(1);
+    m_next = turn;
+}
+
 bool CrossedPreVotes::decideToYield(const PreVoteRound &round)
 {
     m_hasYielded = !m_hasYielded && m_grantedAt >= round.askedAt() - round.roundTrip()

@@ -74,6 +74,8 @@ public:
     [[nodiscard]] const std::optional<Turn> &next() const { return m_next; }
     /// Sets it as the refusals of @p round say, unless a later round has already done so.
     void scheduleBy(const PreVoteRound &round, Instant now);
+    /// Sets it to @p turn. The refusals of the rounds so far no longer change it.
+    void scheduleAfresh(const Turn &turn);
 
 private:
     std::vector<PreVoteRound> m_rounds;

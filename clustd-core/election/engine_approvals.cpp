@@ -28,11 +28,12 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
         return {Verdict::Pending, "a command for " + busy->value() + " is in progress"};
     std::optional<NodeId> heir = m_moves.successor(*m_mandate, std::nullopt);
     if (request.machine == m_self.machine && !m_local.isDeparting(request.machine)) {
-        // The master itself wants to leave or enter maintenance, so it needs a successor. If it has
-        // just approved such a command for a peer, wait for at least a round trip. A delayed status
-        // message could still show that peer as eligible, and the master might hand over to it.
+        // The master itself wants to leave or enter maintenance, so it needs a successor. If it or
+        // its predecessor may have just approved such a command for a peer, wait for at least a
+        // round trip. A delayed status message could still show that peer as eligible, and the
+        // master might hand over to it.
         if (m_approvals.hasJustReserved())
-            return {Verdict::Pending, "a command for another machine is in progress"};
+            return {Verdict::Pending, "a command for another machine may be in progress"};
         // Any recent barrier will do here, because the handover itself is checked again (M7). For
         // a maintenance, which changes nothing before that check, the handover also does the
         // waiting.

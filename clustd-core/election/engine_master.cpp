@@ -29,6 +29,7 @@ void ElectionEngine::win()
     m_mandate.emplace(term, askedAt, std::move(lease));
     m_knownMaster.beginTenure(term);
     m_replicas.beginTenure();
+    m_approvals.beginTenure();
     m_local.endLearning("this machine was elected with its own data");
     const bool isLossAccepted = m_dataJudge.isLossAccepted();
     m_dataJudge.endLossAcceptance();

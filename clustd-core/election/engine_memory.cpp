@@ -45,6 +45,7 @@ void ElectionEngine::goOnAsMaster(const IncarnationMemory::Mastership &master)
     m_mandate->phase = Phase::Active;
     m_seq = master.lastHeartbeat;
     m_knownMaster.beginTenure(master.token);
+    m_approvals.beginTenure();
     m_outbox.moveDeadline({master.token, m_mandate->lease.until()});
 }
 

@@ -275,6 +275,12 @@ void ElectionEngine::takeIn(
     const bool isFreedNow = isPromiseMatched && wasPromised;
     if (!isFreedNow && !m_preVoter.isAsking() && !isSuccessorNews)
         return;
+    if (!isFreedNow && !successor && !mutated(Mutation::ReleaseDropsAnswers)) {
+        // The answers to the open rounds may be older than the released term.
+        if (released.upTo != kForEver)
+            m_highestAnswer = std::max(m_highestAnswer, released.upTo);
+        return m_preVoter.askAgain();
+    }
     m_preVoter.startTurn(successor ? 2 : 0);
     if (successor == m_self.machine)
         m_preVoter.takeTurnNow();

@@ -75,6 +75,7 @@ enum class Mutation {
     AdoptedTermContinues, ///< J3: no jump of the term when the only voter is replaced
     LeavingForgotten, ///< J3: a machine that has left may start a cluster
     ApprovalsOverlap, ///< J4: the master approves commands without waiting for the previous one
+    NewMasterApprovesAtOnce, ///< J4: a new master does not wait for its predecessor's approvals
     TwoVotersRemain, ///< J5
     OnlyWitnessesRemain, ///< S2
     RestartsAtOnce, ///< J6
@@ -96,6 +97,7 @@ enum class Mutation {
     RelayNamesNoSuccessor, ///< M6
     DistantSuccessorOvertaken, ///< M6
     LateAnswersDropped, ///< C2
+    ReleaseDropsAnswers, ///< C2: any release ends the open rounds of the pre-vote
     NobodyYields, ///< C5
     SplitVotesRepeat, ///< C5
     NoExtraHeartbeats, ///< M9

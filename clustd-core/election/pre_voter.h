@@ -48,6 +48,9 @@ public:
     /// Returns null unless the round is open.
     [[nodiscard]] PreVoteRound *findRound(std::uint64_t nonce);
     void scheduleRetry(const PreVoteRound &round) { m_question->scheduleBy(round, m_clock.now()); }
+    /// Repeats the pre-vote in this machine's turn. The open rounds still count. Requires
+    /// isAsking().
+    void askAgain() { m_question->scheduleAfresh({m_clock.now(), m_extraTurns}); }
     /// Ends the pre-vote after a majority has granted @p round, and destroys that round. Returns
     /// true if this machine yields and asks again later, which a chosen successor never does.
     [[nodiscard]] bool finishOrYield(const PreVoteRound &round, bool isChosen);

@@ -39,6 +39,19 @@ private Q_SLOTS:
         QVERIFY(!approvals.reservedMachine());
     }
 
+    void newMasterWaitsForItsPredecessorsApprovals()
+    {
+        EngineComponents rig;
+        VoterSetChanger changer(
+            rig.clock, rig.outbox, rig.votes, rig.cluster, rig.local, rig.replicas);
+        Approvals approvals(rig.clock, rig.cluster, rig.local, rig.replicas, changer);
+        approvals.beginTenure();
+        QVERIFY(approvals.hasJustReserved());
+        QVERIFY(!approvals.reservedMachine());
+        rig.advance(rig.timing.failoverWithin / 2);
+        QVERIFY(!approvals.hasJustReserved());
+    }
+
     void reservationEndsWithTheTenure()
     {
         EngineComponents rig;

@@ -368,6 +368,17 @@ private Q_SLOTS:
             hand.tell(node("n2"), Released{Incarnation{44}, kForEver, std::nullopt, hand.set})));
     }
 
+    void c2AnswersStillCountAfterARelease()
+    {
+        ElectionByHand hand;
+        const std::uint64_t nonce = startAsking(hand);
+        hand.setNow(hand.now() + 30ms);
+        hand.tell(node("n2"), Released{Incarnation{44}, Term{9}, std::nullopt, hand.set});
+        hand.tell(node("n3"), granted(hand, nonce));
+        QVERIFY(hand.view().role == Role::Candidate);
+        QCOMPARE(hand.view().term, Term{10});
+    }
+
     void c3GivesUpAfterC()
     {
         ElectionByHand hand;

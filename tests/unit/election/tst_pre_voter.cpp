@@ -39,6 +39,19 @@ private Q_SLOTS:
         QVERIFY(preVoter.hasTurn());
     }
 
+    void askingAgainKeepsTheOpenRound()
+    {
+        EngineComponents rig;
+        const Nominee nominee(rig.clock, rig.cluster, rig.local, rig.master);
+        PreVoter preVoter(rig.clock, rig.cluster, rig.local, nominee);
+        Random random(1);
+        const std::uint64_t nonce = preVoter.openRound(random, kNever).nonce();
+        QVERIFY(preVoter.dueAt() > rig.clock.now());
+        preVoter.askAgain();
+        QVERIFY(preVoter.dueAt() == rig.clock.now());
+        QVERIFY(preVoter.findRound(nonce));
+    }
+
     void onlyAChosenSuccessorIgnoresACrossedPreVote()
     {
         EngineComponents rig;
