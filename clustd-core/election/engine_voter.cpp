@@ -306,6 +306,9 @@ void ElectionEngine::handleRelease(const ReleasedIncarnation &released,
     if (!isNew)
         return;
     m_nominee.record(nomination->successor, nomination->acceptsLoss, released);
+    // M6: the successor may still be making way for this master, if it has missed its heartbeats.
+    if (nomination->successor == m_self.machine && !mutated(Mutation::SuccessorHeldBack))
+        m_preVoter.holdBackUntil(Instant::min());
     // M7: the operator's consent covers only the election that follows this release.
     if (nomination->acceptsLoss && nomination->successor == m_self.machine
         && !m_knownMaster.current() && !m_candidacy)

@@ -96,6 +96,7 @@ enum class Mutation {
     // Planned moves, M7 and M8
     RelayNamesNoSuccessor, ///< M6
     DistantSuccessorOvertaken, ///< M6
+    SuccessorHeldBack, ///< M6: a successor keeps waiting for the master that has named it
     LateAnswersDropped, ///< C2
     ReleaseDropsAnswers, ///< C2: any release ends the open rounds of the pre-vote
     NobodyYields, ///< C5

@@ -246,6 +246,8 @@ constexpr std::array kMutations = {
         "no back-off after a split vote (C5)", 3, Family::Sites, 259},
     MutationCase{Mutation::DistantSuccessorOvertaken, "distant-successor-overtaken",
         "the others do not wait for a successor's vote request (M6)", 3, Family::Sites},
+    MutationCase{Mutation::SuccessorHeldBack, "successor-held-back",
+        "a successor waits for the master that named it (M6)", 5, Family::Suspension, 200219634},
     MutationCase{
         Mutation::NoExtraHeartbeats, "no-extra-heartbeats", "M9 dropped", 4, Family::Sites},
     MutationCase{Mutation::NoRestartInPlace, "no-restart-in-place",

@@ -379,6 +379,18 @@ private Q_SLOTS:
         QCOMPARE(hand.view().term, Term{10});
     }
 
+    void m6SuccessorStopsMakingWayForTheMasterThatNamesIt()
+    {
+        ElectionByHand hand(second());
+        settle(hand);
+        hand.tell(node("n1"), Released{Incarnation{1}, Term{5}, NodeId{"n3"}, hand.set});
+        hand.tell(node("n3"), PreVote{7, std::nullopt, hand.set, {}, {}});
+        QVERIFY(!asks(hand.wakeUntil(hand.now() + 30ms)));
+        // n3 wins and hands over, but none of its heartbeats arrives.
+        QVERIFY(
+            asks(hand.tell(node("n3"), Released{Incarnation{1}, Term{6}, NodeId{"n2"}, hand.set})));
+    }
+
     void c3GivesUpAfterC()
     {
         ElectionByHand hand;
