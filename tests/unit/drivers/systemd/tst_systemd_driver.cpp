@@ -650,9 +650,10 @@ private Q_SLOTS:
     void whatNothingEndsIsAFailure()
     {
         QVERIFY(start().isOk);
-        m_systemd->onStop = [this](const QString &name) {
-            m_systemd->become(name, u"deactivating"_s, u"stop-sigkill"_s);
-        };
+        m_systemd->onStop = [](const QString &) {};
+        // The driver must know this state beforehand, because the bus may be slower than the fence.
+        m_systemd->become(m_unit, u"deactivating"_s, u"stop-sigkill"_s);
+        QTRY_COMPARE(m_ended.size(), 1);
         const Outcome fenced
             = await([this](auto done) { m_driver->fence(Activation(), 100ms, 100ms, done); });
         QVERIFY2(
