@@ -53,11 +53,11 @@ class TestAsynchronous(TestPostgresql):
         self.writer.goes_on()
         new = self.primary()
         new.ask("INSERT INTO told VALUES ('after')")
-        self.assertIn("after", new.ask(taken))
+        self.assertIn("after", new.ask(taken.replace("get_changes", "peek_changes")))
         self.writer.goes_on()
         old.start()
         self.await_replicas(2)
-        # No client reads the slot now, so the new copy on the previous primary cannot catch up.
+        # A peek does not advance the slot, so it is older than the previous primary's data, and the new copy there stays unusable.
         for option in ("--dry-run", "--wait=2s"):
             self.assertRegex(new.command("switchover", "--to", old.id, option).stderr, "failover slot sub .*--accept-slot-loss")
         for machine in self.machines:
