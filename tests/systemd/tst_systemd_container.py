@@ -278,6 +278,8 @@ def a_job_ends_the_suspension(_):
 def engine_comes_back(_):
     """As at a boot: on a machine that was master, with `restart: always` in the file."""
     master = await_master()
+    # A preflight check that failed during an earlier step's outage counts until the next check, which can be a minute later.
+    until("a possible successor", lambda: run(master, "clustd switchover --dry-run").returncode == 0, 90)
     good(master, "clustd switchover")
     heir = moves_from(master)
     good(master, "systemctl restart docker.service")
