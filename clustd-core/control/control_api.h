@@ -58,7 +58,7 @@ struct CheckRow
 };
 
 /// What a driver reports for comparison with the other machines. It counts only while the driver is
-/// healthy. A new member needs no new runner protocol; see runner/optional_fields.h.
+/// healthy. A member at the end needs no new runner protocol; see runner/packets.h.
 struct DriverReports
 {
     /// The usable failover slots; absent if the driver does not support them.

@@ -1,5 +1,5 @@
 # The process that runs the services, with root's rights, and what it and the daemon say to each other.
-add_library(clustd_runner_line STATIC optional_fields.cpp packet_socket.cpp packets.cpp)
+add_library(clustd_runner_line STATIC packet_socket.cpp packets.cpp)
 target_link_libraries(clustd_runner_line PUBLIC clustd_mastership clustd_notify)
 clustd_qt_target(clustd_runner_line)
 

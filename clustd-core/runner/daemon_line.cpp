@@ -1,6 +1,5 @@
 #include "runner/daemon_line.h"
 
-#include "runner/optional_fields.h"
 #include "runner/packets.h"
 #include "util/log_categories.h"
 
@@ -39,11 +38,11 @@ void DaemonLine::say(const FromRunner &news)
 {
     if (!m_socket)
         return;
-    QByteArrayList packets = packWithOptionalFields(news);
+    QByteArray packet = pack(news);
     const auto *ofServices = std::get_if<FromServices>(&news);
     const auto *told = ofServices ? std::get_if<drivers::News>(ofServices) : nullptr;
     if (const auto *rows = told ? drivers::newsOf<drivers::Rows>(*told) : nullptr;
-        rows && packets.constLast().size() > PacketSocket::kBytesMax) {
+        rows && packet.size() > PacketSocket::kBytesMax) {
         // Hundreds of drivers that all say why they fail: that stands in the log.
         drivers::Rows shorter = *rows;
         for (control::DriverRow &row : shorter.rows) {
@@ -51,10 +50,9 @@ void DaemonLine::say(const FromRunner &news)
             row.reports = {};
             row.detail.truncate(100);
         }
-        packets = packWithOptionalFields(shorter);
+        packet = pack<FromRunner>(shorter);
     }
-    for (const QByteArray &packet : std::as_const(packets))
-        m_socket->send(packet);
+    m_socket->send(packet);
 }
 
 } // namespace clustd::runner

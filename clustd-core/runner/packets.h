@@ -12,6 +12,10 @@
 
 /// Bytes of a message: its place in each variant, then its fields, by QDataStream. Reading never
 /// fails harder than with nothing.
+///
+/// A row (control::IsRow) begins with its length, so a release can append a field to it without a
+/// new kProtocolVersion. Everything else must match exactly. The daemon's commands, which the
+/// runner reads as root, contain no rows.
 namespace clustd::runner {
 
 namespace detail {
@@ -50,6 +54,34 @@ template <typename... T> struct IsVariant<std::variant<T...>> : std::true_type
 /// Qt would make room for as many as the bytes say that there are.
 inline constexpr quint32 kElementsMax = 10'000;
 
+template <typename Row> void putRow(QDataStream &out, const Row &row)
+{
+    QByteArray bytes;
+    QDataStream fields(&bytes, QIODevice::WriteOnly);
+    control::forEachField<Row>([&](const auto &field) { put(fields, row.*field.member); });
+    out << quint32(bytes.size());
+    out.writeRawData(bytes.constData(), int(bytes.size()));
+}
+
+/// Skips the fields that a later release has appended. The fields that an earlier release lacks
+/// keep their values. A row that ends inside a known field is corrupt.
+template <typename Row> void takeRow(QDataStream &in, Row &row)
+{
+    quint32 size = 0;
+    in >> size;
+    if (size > in.device()->bytesAvailable()) {
+        in.setStatus(QDataStream::ReadPastEnd);
+        return;
+    }
+    QDataStream fields(in.device()->read(size));
+    control::forEachField<Row>([&](const auto &field) {
+        if (!fields.atEnd())
+            take(fields, row.*field.member);
+    });
+    if (fields.status() != QDataStream::Ok)
+        in.setStatus(QDataStream::ReadCorruptData);
+}
+
 template <typename T> void put(QDataStream &out, const T &value)
 {
     if constexpr (std::is_same_v<T, bool>)
@@ -68,13 +100,9 @@ template <typename T> void put(QDataStream &out, const T &value)
             put(out, *value);
     } else if constexpr (requires { value.value(); })
         put(out, value.value()); // StrongId
-    else if constexpr (std::is_same_v<T, control::DriverReports>)
-        return; // See optional_fields.h, as for an alarm's remedy.
-    else if constexpr (std::is_same_v<T, control::AlarmMessage>)
-        out << value.text();
-    else if constexpr (control::IsRow<T>) {
-        control::forEachField<T>([&](const auto &field) { put(out, value.*field.member); });
-    } else if constexpr (IsTextMap<T>::value) {
+    else if constexpr (control::IsRow<T>)
+        putRow(out, value);
+    else if constexpr (IsTextMap<T>::value) {
         out << quint32(value.size());
         for (const auto &[key, one] : value) {
             out << key;
@@ -118,16 +146,15 @@ template <typename T> void take(QDataStream &in, T &value)
         std::decay_t<decltype(value.value())> inner{};
         take(in, inner);
         value = T(std::move(inner));
-    } else if constexpr (std::is_same_v<T, control::DriverReports>) {
-        value = {};
-    } else if constexpr (std::is_same_v<T, control::AlarmMessage>) {
-        in >> value.fact;
     } else if constexpr (control::IsRow<T>) {
-        control::forEachField<T>([&](const auto &field) { take(in, value.*field.member); });
+        takeRow(in, value);
     } else if constexpr (IsTextMap<T>::value) {
-        QMap<QString, QString> map;
-        in >> map;
-        value = T(map.constKeyValueBegin(), map.constKeyValueEnd());
+        quint32 size = 0;
+        for (in >> size; size > 0 && in.status() == QDataStream::Ok; --size) {
+            QString key;
+            in >> key;
+            take(in, value[key]);
+        }
     } else if constexpr (IsList<T>::value) {
         quint32 size = 0;
         in >> size;

@@ -6,8 +6,9 @@ namespace clustd::runner {
 /// replaces the daemon without stopping the services only if the old and the new clustd binary have
 /// the same protocol version.
 ///
-/// Raise the version whenever the encoding or the meaning of a message changes. tst_runner_protocol
-/// detects only changes of the encoding. CONTRIBUTING.md describes the steps.
-inline constexpr const char *kProtocolVersion = "10";
+/// Raise the version whenever the encoding or the meaning of a message changes, unless a row only
+/// gains a field at its end. tst_runner_protocol detects only changes of the encoding. RECIPES.md
+/// describes the steps.
+inline constexpr const char *kProtocolVersion = "11";
 
 } // namespace clustd::runner

@@ -18,5 +18,7 @@ int LLVMFuzzerTestOneInput(const std::uint8_t *data, std::size_t size)
     const auto again = runner::unpack<runner::FromDaemon>(written);
     FUZZ_PROMISE(again && again->index() == message->index());
     FUZZ_PROMISE(runner::pack(*again) == written);
+    // Unlike a row of the runner, a command cannot have an appended field.
+    FUZZ_PROMISE(!runner::unpack<runner::FromDaemon>(written + '\0'));
     return 0;
 }

@@ -65,6 +65,9 @@ int main()
     // Commands: drivers do not travel, so these are the file's.
     say(TakeDrivers{});
     say(Restart{{"; touch " + folder.toStdString() + "/by-order"}});
+    // The runner must survive a piece that is no table of connections.
+    say(drivers::ReadConnections{true});
+    say(drivers::WakeClients{begin->active, "hostile"});
     // The service for ever.
     say(MoveDeadline{{begin->active, Instant::max()}});
     for (;;)

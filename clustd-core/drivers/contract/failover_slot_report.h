@@ -10,7 +10,7 @@
 namespace clustd::drivers {
 
 /// Returns the database's usable failover slots. There is no report if the database is failing or
-/// does not support failover slots, or if the runner is of an earlier release.
+/// does not support failover slots.
 inline std::optional<QStringList> failoverSlotsOf(const std::vector<control::DriverRow> &rows)
 {
     for (const control::DriverRow &row : rows) {

@@ -71,8 +71,15 @@ struct CheckRan
     }
 };
 
+/// The reply to ReadConnections. It contains the addresses of clients, so it must not be logged.
+struct ConnectionsChanged
+{
+    QByteArray piece; ///< See ConnectionTable.
+    [[nodiscard]] auto fields() { return std::tie(piece); }
+};
+
 using News = std::variant<ServiceReport, DriverEvent, Rows, ReadyToStop, FreshExamined,
-    AlarmChanged, CheckRan>;
+    AlarmChanged, CheckRan, ConnectionsChanged>;
 
 namespace detail {
 template <typename T, typename Variant> inline constexpr bool kIsVariantAlternative = false;

@@ -2,6 +2,9 @@
 
 #include "drivers/contract/replication.h"
 #include "util/instant.h"
+#include "util/strong_id.h"
+
+#include <QByteArray>
 
 #include <tuple>
 #include <variant>
@@ -66,7 +69,23 @@ struct TolerateRejection
     [[nodiscard]] auto fields() { return std::tie(driver, status); }
 };
 
+/// Asks for one ConnectionsChanged, as soon as there is a change. The daemon repeats the command
+/// after each reply, so that the replies cannot pile up in front of other reports.
+struct ReadConnections
+{
+    bool isFirst = false; ///< The daemon is new, so every page counts as changed.
+    [[nodiscard]] auto fields() { return std::tie(isFirst); }
+};
+
+/// Names connections of the previous master, whose clients the tenure `token` must wake.
+struct WakeClients
+{
+    Term token;
+    QByteArray piece; ///< See ConnectionTable.
+    [[nodiscard]] auto fields() { return std::tie(token, piece); }
+};
+
 using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
-    LetGo, CommitRule, TolerateRejection>;
+    LetGo, CommitRule, TolerateRejection, ReadConnections, WakeClients>;
 
 } // namespace clustd::drivers

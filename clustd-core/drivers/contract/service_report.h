@@ -116,8 +116,8 @@ struct GuardLost
 struct MachineExamined
 {
     std::string lacks; ///< What is missing; empty if the check passed.
-    std::string remedy = {}; ///< An optional field; see runner/optional_fields.h.
-    [[nodiscard]] auto fields() { return std::tie(lacks); }
+    std::string remedy = {}; ///< How to provide it; may be empty.
+    [[nodiscard]] auto fields() { return std::tie(lacks, remedy); }
 };
 
 /// Reports the replication position of the data on this machine. The election needs the position

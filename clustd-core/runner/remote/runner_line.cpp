@@ -10,7 +10,7 @@ RunnerLine::RunnerLine(Descriptor end, QObject *parent)
 {
     connect(&m_socket, &PacketSocket::lost, this, &RunnerLine::lost);
     connect(&m_socket, &PacketSocket::received, this, [this](const QByteArray &packet) {
-        if (const std::optional<FromRunner> news = m_reader.read(packet))
+        if (const std::optional<FromRunner> news = unpack<FromRunner>(packet))
             Q_EMIT heard(*news);
     });
 }

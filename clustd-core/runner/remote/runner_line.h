@@ -1,7 +1,6 @@
 #pragma once
 
 #include "runner/messages.h"
-#include "runner/optional_fields.h"
 #include "runner/packet_socket.h"
 #include "runner/packets.h"
 
@@ -30,7 +29,6 @@ Q_SIGNALS:
 
 private:
     PacketSocket m_socket;
-    RunnerPacketReader m_reader;
 };
 
 } // namespace clustd::runner

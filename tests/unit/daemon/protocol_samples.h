@@ -37,7 +37,7 @@ template <typename T> void fillValue(T &value, int number)
         value = static_cast<T>(number);
     else if constexpr (std::is_same_v<T, Instant>)
         value = Instant(Duration(number));
-    else if constexpr (std::is_same_v<T, QString> || std::is_same_v<T, control::AlarmMessage>)
+    else if constexpr (std::is_same_v<T, QString>)
         value = text;
     else if constexpr (std::is_same_v<T, QByteArray>)
         value = text.toLatin1();
@@ -47,6 +47,8 @@ template <typename T> void fillValue(T &value, int number)
         fillValue(value.emplace(), number);
     else if constexpr (runner::detail::IsList<T>::value)
         fillValue(value.emplace_back(), number);
+    else if constexpr (runner::detail::IsTextMap<T>::value)
+        fillValue(value[QStringLiteral("key")], number);
     else if constexpr (requires { typename T::mapped_type; })
         value[QStringLiteral("key")] = text;
     else if constexpr (control::IsRow<T> && !std::is_empty_v<T>)
@@ -67,6 +69,33 @@ template <typename T> QByteArray typeName()
     return QByteArray(name.get()).split(':').last();
 }
 
+/// The names of the samples that may grow at their end within one version begin with this prefix.
+inline constexpr const char *kRowPrefix = "row/";
+
+/// Gives each row in @p value a sample of its own, and leaves an empty row in its place in @p
+/// bytes. A field that is appended to a row thus changes only the end of that row's sample.
+template <typename T> void extractRows(Samples &samples, QByteArray &bytes, const T &value)
+{
+    if constexpr (runner::detail::IsOptional<T>::value) {
+        if (value)
+            extractRows(samples, bytes, *value);
+    } else if constexpr (runner::detail::IsList<T>::value) {
+        extractRows(samples, bytes, value.front());
+    } else if constexpr (runner::detail::IsTextMap<T>::value) {
+        extractRows(samples, bytes, value.begin()->second);
+    } else if constexpr (control::IsRow<T>) {
+        QByteArray row;
+        QDataStream out(&row, QIODevice::WriteOnly);
+        runner::detail::put(out, value);
+        const QByteArray emptyRow(sizeof(quint32), '\0');
+        bytes.replace(row, emptyRow);
+        QByteArray fields = row.sliced(emptyRow.size());
+        control::forEachField<T>(
+            [&](const auto &field) { extractRows(samples, fields, value.*field.member); });
+        samples[kRowPrefix + typeName<T>()] = fields.toHex();
+    }
+}
+
 /// Adds one packet for each message in @p Message, which may be a variant of variants.
 template <typename Packet, typename Message = Packet>
 void addPackets(Samples &samples, const QByteArray &direction)
@@ -82,7 +111,10 @@ void addPackets(Samples &samples, const QByteArray &direction)
         QByteArray name = direction + typeName<Message>();
         while (samples.contains(name)) // Two namespaces may use the same name.
             name += '+';
-        samples[name] = runner::pack<Packet>(message).toHex();
+        QByteArray packet = runner::pack<Packet>(message);
+        std::apply([&](const auto &...field) { (extractRows(samples, packet, field), ...); },
+            message.fields());
+        samples[name] = packet.toHex();
     }
 }
 

@@ -41,9 +41,14 @@ struct GoldenFile
 
     /// Records @p fresh as the samples of @p version. Returns false if that version already stands
     /// for other bytes. Names are not part of the checksum, so that a message can be renamed.
+    /// Nor are rows, so that they can grow.
     bool update(const QByteArray &version, const Samples &fresh)
     {
-        QByteArrayList bytes = fresh.values();
+        QByteArrayList bytes;
+        for (auto one = fresh.begin(); one != fresh.end(); ++one) {
+            if (!one.key().startsWith(kRowPrefix))
+                bytes += one.value();
+        }
         std::sort(bytes.begin(), bytes.end());
         const QByteArray checksum
             = QCryptographicHash::hash(bytes.join('\n'), QCryptographicHash::Sha256).toHex();
@@ -58,7 +63,9 @@ struct GoldenFile
     [[nodiscard]] bool isAnyChanged(const Samples &fresh) const
     {
         return std::any_of(fresh.keyBegin(), fresh.keyEnd(), [&](const QByteArray &name) {
-            return samples.value(name, fresh[name]) != fresh[name];
+            const QByteArray stored = samples.value(name, fresh[name]);
+            return name.startsWith(kRowPrefix) ? !fresh[name].startsWith(stored)
+                                               : fresh[name] != stored;
         });
     }
 };
@@ -126,6 +133,30 @@ private Q_SLOTS:
             SetPolicy policy;
         };
         QCOMPARE(sizeof(VoterSet), sizeof(VoterSetMembers));
+    }
+
+    void commandsAreStrict()
+    {
+        Samples commands;
+        addPackets<runner::FromDaemon>(commands, "daemon/");
+        for (auto one = commands.cbegin(); one != commands.cend(); ++one) {
+            const char *name = one.key().constData();
+            QVERIFY2(!one.key().startsWith(kRowPrefix), name);
+            const QByteArray packet = QByteArray::fromHex(one.value());
+            QVERIFY2(runner::unpack<runner::FromDaemon>(packet), name);
+            QVERIFY2(!runner::unpack<runner::FromDaemon>(packet + '\0'), name);
+            for (qsizetype size = 0; size < packet.size(); ++size)
+                QVERIFY2(!runner::unpack<runner::FromDaemon>(packet.first(size)), name);
+        }
+    }
+
+    void aRowMayOnlyGrowAtItsEnd()
+    {
+        GoldenFile golden;
+        QVERIFY(golden.update("1", {{"row/A", "0102"}}));
+        QVERIFY2(!golden.update("1", {{"row/A", "010302"}}), "an inserted field");
+        QVERIFY2(golden.update("1", {{"row/A", "010203"}}), "an appended field");
+        QVERIFY2(!golden.update("1", {{"row/A", "0102"}}), "a removed field");
     }
 
     void aUsedVersionCannotStandForOtherBytes()

@@ -5,4 +5,4 @@ clustd_test(NAME tst_start_gate_rules LABEL unit SOURCES tst_start_gate_rules.cp
 clustd_test(NAME tst_admissions LABEL unit SOURCES tst_admissions.cpp LIBS clustd_runner)
 clustd_test(NAME tst_released_membership LABEL unit SOURCES tst_released_membership.cpp LIBS clustd_runner)
 clustd_test(NAME tst_notify_host LABEL unit SOURCES tst_notify_host.cpp LIBS clustd_remote clustd_runner)
-clustd_test(NAME tst_optional_fields LABEL unit SOURCES tst_optional_fields.cpp LIBS clustd_runner)
+clustd_test(NAME tst_packet_rows LABEL unit SOURCES tst_packet_rows.cpp LIBS clustd_runner)
