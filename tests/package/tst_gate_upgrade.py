@@ -32,10 +32,14 @@ def has_gate(machine):
     return "clustd" in shell(machine, "systemctl show -P DropInPaths worker")
 
 
+def await_service(machine):
+    until("the service runs", lambda: shell(machine, STATUS) and worker(machine))
+
+
 def survives(cluster, work):
     """The worker keeps running through work(machine), and restarts after a crash."""
     machine, = cluster.machines
-    until("the service runs", lambda: shell(machine, STATUS) and worker(machine))
+    await_service(machine)
     before = worker(machine)
     work(machine)
     check("the worker was restarted", worker(machine) == before)
@@ -63,19 +67,20 @@ def an_upgrade_fails(cluster):
     check("the earlier runner has a gate", not has_gate(machine))
 
 
-def a_live_upgrade_installs_no_gate(cluster):
-    machine = survives(cluster, lambda machine: machine.upgrade(cluster.package))
-    check("doctor does not miss the gate", "has no start gate" in machine.clustd("doctor").stdout)
-    restart_with_gate(machine)
+def an_upgrade_restarts_clustd_and_installs_the_gate(cluster):
+    machine, = cluster.machines
+    check("clustd was not restarted", "clustd is restarted" in machine.install(cluster.package))
+    until("the gate", lambda: has_gate(machine))
+    survives(cluster, lambda machine: check("doctor misses the gate", "has no start gate" not in machine.clustd("doctor").stdout))
 
 
 def a_downgrade_removes_the_gate(cluster):
     machine, = cluster.machines
     shell(machine, "systemctl enable worker; systemctl revert worker")
     check("revert has deleted the gate", has_gate(machine))
-    survives(cluster, lambda machine: shell(machine, f"{DOWNGRADE} 2>&1 | grep 'disabled worker.service'; ! systemctl is-enabled worker"))
+    await_service(machine)
+    shell(machine, f"{DOWNGRADE} 2>&1 | grep 'disabled worker.service'; ! systemctl is-enabled worker")
     check("files are left", not shell(machine, FIND_GATES))
-    shell(machine, "clustd reload; systemctl restart clustd")
     survives(cluster, lambda machine: check("the gate is left", not has_gate(machine)))
 
 
@@ -84,7 +89,7 @@ def a_dependency_strands_no_gate_at_a_downgrade(cluster):
     machine.upgrade(cluster.package)
     restart_with_gate(machine)
     machine.put("/etc/systemd/system/app.target", "[Unit]\nWants=worker.service\n")
-    until("the service runs", lambda: shell(machine, STATUS) and worker(machine))
+    await_service(machine)
     shell(machine, f"systemctl start app.target; {DOWNGRADE} 2>&1 | grep 'app.target can start it'")
     check("files are left", not shell(machine, FIND_GATES))
     shell(machine, "systemctl stop app.target; rm /etc/systemd/system/app.target; systemctl daemon-reload; systemctl restart clustd")
@@ -94,12 +99,13 @@ def a_dependency_strands_no_gate_at_a_downgrade(cluster):
 def a_program_that_is_replaced_by_hand_finds_the_gate_open(cluster):
     machine, = cluster.machines
     machine.upgrade(cluster.package)
-    for command in ("systemctl restart clustd", "clustd upgrade"):
-        shell(machine, "clustd pause")  # Without a master, `upgrade` replaces the runner too.
-        restart_with_gate(machine)
-        shell(machine, f"{REPLACE_PROGRAM.format('earlier')}; {command}; clustd resume")
-        survives(cluster, lambda machine: shell(machine, "cmp /usr/bin/clustd /proc/$(systemctl show -P MainPID clustd)/exe"))
-        shell(machine, REPLACE_PROGRAM.format("clustd"))
+    shell(machine, "clustd pause")
+    restart_with_gate(machine)
+    shell(machine, REPLACE_PROGRAM.format("earlier"))
+    check("the earlier program does not refuse a live upgrade", machine.clustd("upgrade").returncode == 1)
+    shell(machine, "systemctl restart clustd; clustd resume")
+    survives(cluster, lambda machine: shell(machine, "cmp /usr/bin/clustd /proc/$(systemctl show -P MainPID clustd)/exe"))
+    shell(machine, REPLACE_PROGRAM.format("clustd"))
 
 
 def the_unit_starts_by_hand_after_a_removal(cluster):
@@ -122,7 +128,7 @@ def a_removal_leaves_a_unit_that_was_taken_back(cluster):
     check("files are left", not shell(machine, FIND_GATES))
 
 
-STORY = [starts_with_the_earlier_release, an_upgrade_fails, a_live_upgrade_installs_no_gate, a_downgrade_removes_the_gate,
+STORY = [starts_with_the_earlier_release, an_upgrade_fails, an_upgrade_restarts_clustd_and_installs_the_gate, a_downgrade_removes_the_gate,
          a_dependency_strands_no_gate_at_a_downgrade, a_program_that_is_replaced_by_hand_finds_the_gate_open,
          the_unit_starts_by_hand_after_a_removal, a_removal_leaves_a_unit_that_was_taken_back]
 

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Can three fresh hosts with the previous release upgrade from the site of ./dev publish under a client, and then survive a power cut? As root:
 
-    tst_site_upgrade.py --packages build/package --earlier clustd_0.9.0_amd64.deb
+    tst_site_upgrade.py --packages build/package --earlier clustd_0.10.0_amd64.deb
 
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
@@ -17,6 +17,10 @@ from package_site import VIP, all_requests_answered, live_upgrade, play
 from rig import steps
 from rig.checks import check
 from rig.shell import await_master, expect, run, status, until
+
+
+def runner_protocol(host):
+    return expect(host, "grep -z ^CLUSTD_DAEMON_LANGUAGE= /proc/$(pgrep -xo clustd)/environ")
 
 
 def three_hosts_run_the_earlier_release(site):
@@ -37,10 +41,25 @@ def they_upgrade_from_the_site(site):
     site.publish(site.packages)
     repository = expect(site.client, ". /etc/os-release; echo $ID$VERSION_ID")
     version = next(site.root.glob(f"apt/{repository}/clustd_*.deb")).name.split("_")[1]
-    with all_requests_answered(site.client, "cm-1"), live_upgrade(site.machines):
-        for host in reversed(site.machines):
-            site.install(host, f"apt-{repository}")
-            expect(host, "clustd status --wait 1m; dpkg-query -W clustd", text=version)
+    master, *followers = site.machines
+
+    def upgrade(host):
+        site.install(host, f"apt-{repository}")
+        expect(host, "clustd status --wait 1m; dpkg-query -W clustd", text=version)
+
+    with all_requests_answered(site.client, master.name):
+        for host in followers:
+            upgrade(host)
+        if runner_protocol(master) == runner_protocol(followers[0]):
+            with live_upgrade([master]):
+                upgrade(master)
+            return
+    # The previous runner cannot run the new daemon, so the package restarts clustd.
+    upgrade(master)
+    successor = await_master(site.machines)
+    check("the master did not switch over", successor is not master)
+    check("the master still runs the previous release", runner_protocol(master) == runner_protocol(successor))
+    until("the successor answers", lambda: run(site.client, f"curl -s -m 0.3 http://{VIP}/").stdout == successor.name)
 
 
 def the_service_survives_a_power_cut(site):
