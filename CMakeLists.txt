@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(clustd VERSION 0.10.0 LANGUAGES CXX DESCRIPTION "Keeps a service running on exactly one of several machines")
+project(clustd VERSION 0.11.0 LANGUAGES CXX DESCRIPTION "Keeps a service running on exactly one of several machines")
 
 find_package(Threads REQUIRED)
 if(NOT PROJECT_IS_TOP_LEVEL)
