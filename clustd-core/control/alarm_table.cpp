@@ -45,6 +45,12 @@ QList<AlarmText> serviceAlarms()
             u"A path in a driver's `files` has differed between the master and this machine for "
             u"five minutes. The alarm is only advice, and does not change the verdict."_s,
             u"[[Run `clustd sync` on the machine that has the right files.]] It lists the changes before it copies them."_s},
+        {u"clients-not-covered"_s,
+            u"The virtual IPs have more TCP connections than clustd can reset in a move. The "
+            u"remaining clients would wait for their own timeout. The alarm is only advice, and "
+            u"does not change the verdict."_s,
+            u"Give the clients a timeout or TCP keepalives. The alarm ends below 40,000 "
+            u"connections."_s},
         {u"image-outdated"_s,
             u"The machine's containers are older than its images or Compose files. A follower "
             u"can take over, but then runs the old version."_s,

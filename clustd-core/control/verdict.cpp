@@ -62,7 +62,7 @@ QString redundancyRefusal(const ClusterStatus &status)
 bool isAdvisory(const AlarmRow &alarm)
 {
     return alarm.code == u"near-miss" || alarm.code == u"job-skipped"
-        || alarm.code == u"files-differ";
+        || alarm.code == u"files-differ" || alarm.code == u"clients-not-covered";
 }
 
 bool isMasterLost(const ClusterStatus &status)

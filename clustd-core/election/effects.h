@@ -281,6 +281,9 @@ struct ServiceCommand
     Instant deadline; ///< q + L when the command was given
     std::string reason;
     bool isLossAccepted = false; ///< For Start: an operator chose this master with `--accept-loss`.
+    /// For Stop: this machine may be master again at once, because the move can still be cancelled
+    /// (M8), or because the election only compares new data (D9). It decides nothing here.
+    bool mayStayHere = false;
 };
 
 /// G2: the lease of `token` now ends at `deadline` (q + L). Never falls for one token.

@@ -32,8 +32,11 @@ const SharedVoterSet &Outbox::durableSet() const
 void Outbox::command(const Mandate &mandate, ServiceCommand::Kind kind, const std::string &reason,
     bool isLossAccepted)
 {
+    const bool mayStayHere = mandate.handOver
+        && (mandate.handOver->needsFinalCheck
+            || mandate.handOver->reason == HandOverReason::NewData);
     m_effects.service.push_back(
-        {kind, mandate.token, mandate.lease.until(), reason, isLossAccepted});
+        {kind, mandate.token, mandate.lease.until(), reason, isLossAccepted, mayStayHere});
 }
 
 void Outbox::notice(EventKind kind, const NodeId &node, Term term, std::string text)

@@ -35,6 +35,7 @@ add_library(clustd_node STATIC
     failover_slot_wait.cpp
     service_failure_tracker.cpp
     config_reloader.cpp
+    connection_relay.cpp
     peer_detail.cpp
     http_front.cpp
     image_mismatch.cpp

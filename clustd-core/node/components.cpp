@@ -108,6 +108,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
               return detail;
           })
     , topology(self, mesh, peers, election, *services)
+    , connections(self, mesh, peers, election, *services)
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , nearMiss(self.config.timing)
     , pause(self, persistentSettings, peers, election, policy, events, fleet.get())

@@ -4,6 +4,7 @@
 #include "mastership/policy_loop.h"
 #include "node/address_probe.h"
 #include "node/cluster_identity.h"
+#include "node/connection_relay.h"
 #include "node/disk_health.h"
 #include "node/driver_rollout.h"
 #include "node/file_comparison.h"
@@ -65,6 +66,7 @@ struct Components
 
     StatusSender sender;
     ReplicationTopologySender topology;
+    ConnectionRelay connections;
     DiskHealth disk;
     NearMissDetector nearMiss;
     PauseOrders pause;

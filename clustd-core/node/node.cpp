@@ -86,6 +86,8 @@ Result<void> Node::start()
     p.events.record(m_setup.resumed ? EventKind::DaemonReplaced : EventKind::Started, detail);
     p.topology.sendCommitRule(p.election.situation());
     p.services->tell(drivers::Pause{p.pause.isOn()});
+    if (m_setup.resumed)
+        p.services->tell(drivers::ReadConnections{true});
     m_awaitsElection = !m_setup.resumed;
     p.services->tell(drivers::AwaitElection{m_awaitsElection});
     p.checks.update();
@@ -123,6 +125,7 @@ void Node::tick()
     p.alarms.set(!outdated.isEmpty(), u"certificate-outdated"_s, p.self.id(), outdated);
     p.policy.tell(p.suitability.now());
     p.topology.tell();
+    p.connections.updateReceivers();
     updateCheckTolerance(p.self, p.peers, p.election, *p.services);
     p.checks.update();
     p.disk.look();
@@ -201,6 +204,8 @@ void Node::onStep()
             this, [this] { rollOut(m_parts->rollout.look()); }, Qt::QueuedConnection);
     if (p.topology.note(situation) || isOtherMaster)
         p.topology.tell();
+    if (isOtherMaster)
+        p.connections.updateReceivers();
     if (isOtherMaster && p.rollout.isDataDue())
         p.policy.tell(mastership::TimePassed{});
     p.role.note(situation);

@@ -209,7 +209,13 @@ void Node::order(const election::ServiceCommand &command)
     if (command.kind == election::ServiceCommand::Kind::Start)
         m_previousMaster = p.history.lastKnown();
     p.change.noteStop(command);
+    // Only a shutdown can end a tenure during a pause, or without a successor.
+    if (command.kind == election::ServiceCommand::Kind::Stop && !command.mayStayHere
+        && !(m_isLeaving && (p.pause.isOn() || p.election.succession().empty())))
+        p.services->tell(drivers::AnnounceMove{command.token});
     p.services->carryOut(command, {p.self.id(), m_previousMaster});
+    if (command.kind == election::ServiceCommand::Kind::Start)
+        p.connections.beginTenure(command.token);
 }
 
 void Node::onNotice(const election::Notice &notice)

@@ -72,6 +72,9 @@ public:
     {
         return find(NLMSG_HDRLEN + NLMSG_ALIGN(sizeof(Body)), type);
     }
+    /// Searches the attributes that begin at the offset @p from. The result is empty without a
+    /// match.
+    [[nodiscard]] std::span<const std::byte> find(std::size_t from, std::uint16_t type) const;
 
 private:
     /// Zeroes where the message is shorter.
@@ -82,7 +85,6 @@ private:
             std::memcpy(&result, m_message.data() + at, sizeof result);
         return result;
     }
-    [[nodiscard]] std::span<const std::byte> find(std::size_t from, std::uint16_t type) const;
 
     std::span<const std::byte> m_message;
 };

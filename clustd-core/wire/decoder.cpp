@@ -40,6 +40,8 @@ std::optional<Content> message(std::string_view name, FieldReader &f)
     if (name == "recover-reply")
         return RecoverReply{f.u("nonce"), f.term(), f.b("has_file"), f.b("leased"), f.wanted(),
             f.set(), f.promise()};
+    if (name == "connections")
+        return Connections{f.bytes("piece")};
     return std::nullopt;
 }
 

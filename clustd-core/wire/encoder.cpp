@@ -274,6 +274,10 @@ CborBytes toMap(const Bye &m)
 {
     return CborBytes::map({{"event", "bye"}, {"reason", m.reason}});
 }
+CborBytes toMap(const Connections &m)
+{
+    return CborBytes::map({{"msg", "connections"}, {"piece", CborBytes(QCborValue(m.piece))}});
+}
 CborBytes toMap(const Request &m)
 {
     QCborMap params = m.params;

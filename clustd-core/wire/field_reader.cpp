@@ -49,6 +49,14 @@ bool FieldReader::b(std::string_view key)
     return check(item.isBool()) && item.toBool();
 }
 
+QByteArray FieldReader::bytes(std::string_view key)
+{
+    const CborItem item = m_map.find(key);
+    const QCborValue value = item ? item.toCbor() : QCborValue();
+    check(value.isByteArray());
+    return value.toByteArray();
+}
+
 QCborMap FieldReader::map(std::string_view key)
 {
     const CborItem item = m_map.find(key);

@@ -29,6 +29,7 @@ public:
     std::string_view t(std::string_view key) { return asText(m_map.find(key)); }
     QString string(std::string_view key) { return asString(m_map.find(key)); }
     QCborMap map(std::string_view key);
+    QByteArray bytes(std::string_view key);
 
     std::uint64_t asU(const CborItem &item);
     std::string_view asText(const CborItem &item);

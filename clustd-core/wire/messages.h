@@ -48,6 +48,12 @@ struct NodeStatusMessage
     std::optional<QCborMap> detail;
 };
 
+/// A part of the list of the clients' connections, from a master to a likely successor.
+struct Connections
+{
+    QByteArray piece; ///< See drivers::ConnectionTable.
+};
+
 struct Request
 {
     std::uint64_t id = 0;
@@ -96,6 +102,6 @@ struct Encoded
 using Content = std::variant<Ready, Bye, Ping, Pong, election::Heartbeat, election::HeartbeatAck,
     election::PreVote, election::PreVoteReply, election::RequestVote, election::VoteReply,
     election::Released, election::Recover, election::RecoverReply, NodeStatusMessage, Request,
-    Response, Progress, ClientEvent, Unknown, Encoded>;
+    Response, Progress, ClientEvent, Connections, Unknown, Encoded>;
 
 } // namespace clustd::wire

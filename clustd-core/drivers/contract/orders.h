@@ -85,7 +85,15 @@ struct WakeClients
     [[nodiscard]] auto fields() { return std::tie(token, piece); }
 };
 
+/// Precedes the stop of the tenure `token` if another machine is certain to be tried next. Without
+/// it, the clients' connections may survive the stop, so they are not reset.
+struct AnnounceMove
+{
+    Term token;
+    [[nodiscard]] auto fields() { return std::tie(token); }
+};
+
 using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
-    LetGo, CommitRule, TolerateRejection, ReadConnections, WakeClients>;
+    LetGo, CommitRule, TolerateRejection, ReadConnections, WakeClients, AnnounceMove>;
 
 } // namespace clustd::drivers

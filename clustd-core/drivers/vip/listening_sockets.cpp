@@ -14,8 +14,6 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
-namespace {
-
 ListeningSocket listeningSocketIn(const RouteReply &reply)
 {
     const auto body = reply.body<inet_diag_msg>();
@@ -25,10 +23,9 @@ ListeningSocket listeningSocketIn(const RouteReply &reply)
             ? QHostAddress(qFromBigEndian(body.id.idiag_src[0]))
             : QHostAddress(reinterpret_cast<const quint8 *>(body.id.idiag_src)),
         qFromBigEndian(body.id.idiag_sport), !v6Only.empty() && v6Only.front() != std::byte{0},
-        cgroup.size() == sizeof(quint64) ? qFromUnaligned<quint64>(cgroup.data()) : 0};
+        cgroup.size() == sizeof(quint64) ? qFromUnaligned<quint64>(cgroup.data()) : 0,
+        body.idiag_inode};
 }
-
-} // namespace
 
 bool ListeningSocket::receivesAt(const QHostAddress &destination) const
 {

@@ -22,6 +22,10 @@ constexpr Duration kPutBackEvery = 60s;
 /// `ip addr flush` goes on until nothing is left, or gives up after ten looks.
 constexpr Duration kOneGo = 3s;
 constexpr Duration kPutBackPause = 200ms;
+/// How long a planned move waits for the resets while the service still accepts connections.
+constexpr std::chrono::milliseconds kResetTimeoutWhileServing = 1s;
+/// Otherwise the wait adds to the downtime. The successor wakes the remaining clients.
+constexpr std::chrono::milliseconds kResetTimeout = 30ms;
 
 } // namespace
 
@@ -29,7 +33,7 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
     , m_interface(configured())
     , m_announcer(this)
-    , m_refuser(this)
+    , m_clients(this)
     , m_ports([this] { return m_isServiceRunning && !isPaused(); }, PortWatch::kDefaultGrace, this)
     , m_strays(*this)
     , m_later(this)
@@ -42,6 +46,14 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
         Q_EMIT alarmed(control::kPortAlarmCode, what);
     });
     connect(&m_ports, &PortWatch::waitingChanged, this, &Driver::rowChanged);
+    connect(&m_clients, &ClientTracker::connectionsChanged, this,
+        [this](const QByteArray &piece) { Q_EMIT said(ConnectionsChanged{piece}); });
+    connect(&m_clients, &ClientTracker::limitChanged, this, [this](bool isExceeded) {
+        Q_EMIT alarmed(u"clients-not-covered"_s,
+            isExceeded ? u"the virtual IPs have more than %1 connections, so some clients would "
+                         u"not be told of a move"_s.arg(kConnectionsMax)
+                       : QString());
+    });
 }
 
 VipDriver::~VipDriver()
@@ -59,7 +71,8 @@ void VipDriver::start(const Activation &activation, Done done)
     m_carrierLostAt = kNever;
     m_reloadFailure.clear();
     m_strays.end();
-    m_refuser.stop();
+    m_token = activation.token;
+    m_isMoveAnnounced = false;
     const QString why = bringUp();
     m_isUp = why.isEmpty();
     if (m_isUp) {
@@ -92,7 +105,24 @@ QString VipDriver::bringUp()
         return deaf;
     if (QString mute = openAnnouncer(); !mute.isEmpty())
         return mute;
+    trackClients();
     return m_interface.add();
+}
+
+/// An address that every machine has, on its loopback interface, never moves.
+void VipDriver::trackClients()
+{
+    if (config().runOn != RunOn::Master)
+        return;
+    auto held = std::make_shared<HeldAddresses>();
+    held->driver = config().name;
+    held->token = m_token;
+    held->interface = m_interface.found();
+    for (const IpPrefix &prefix : parsedAddresses())
+        held->addresses.emplace_back(std::span(prefix.bytes).first(prefix.isV6 ? 16 : 4));
+    held->daemonPort = scope().port;
+    held->isTracked = own().resetsConnections;
+    m_clients.hold(std::move(held));
 }
 
 QString VipDriver::watchNetwork()
@@ -123,13 +153,23 @@ QString VipDriver::openAnnouncer()
 
 void VipDriver::refuseConnectionsDuringMove(std::uint16_t port)
 {
-    if (m_isUp && !m_isLeft)
-        m_refuser.start(m_interface.found(), parsedAddresses(), port);
+    m_databasePorts.insert(port);
 }
 
-void VipDriver::stop(const Activation & /*activation*/, Done done)
+void VipDriver::take(const DriverOrder &order)
 {
-    answer(std::move(done), takeDown());
+    if (const auto *move = std::get_if<AnnounceMove>(&order))
+        m_isMoveAnnounced = move->token == m_token;
+    m_clients.handle(order);
+}
+
+void VipDriver::stop(const Activation &activation, Done done)
+{
+    if (!activation.isRoleEnding || !m_isUp || m_isLeft)
+        return answer(std::move(done), takeDown());
+    m_clients.beginMove({m_isMoveAnnounced, std::exchange(m_databasePorts, {})},
+        m_isServiceRunning ? kResetTimeoutWhileServing : kResetTimeout,
+        [this, done = std::move(done)] { answer(done, takeDown()); });
 }
 
 void VipDriver::fence(
@@ -153,7 +193,8 @@ QString VipDriver::takeDown()
     m_announcer.close();
     if (std::exchange(m_isRefused, false))
         return {}; // Nothing was added.
-    QString stuck = removeAll();
+    QString stuck;
+    m_clients.release([&] { stuck = removeAll(); });
     if (stuck.isEmpty()) {
         m_interface.setSettings(configured());
         watchStrays();
@@ -183,8 +224,10 @@ void VipDriver::killNow()
     m_announcer.close(); // It would defend the addresses against the next master.
     if (m_isRefused)
         return;
-    if (const QString stuck = m_interface.remove(); !stuck.isEmpty())
-        qCWarning(lcDrivers).noquote() << config().name + u": "_s + stuck;
+    m_clients.release([this] {
+        if (const QString stuck = m_interface.remove(); !stuck.isEmpty())
+            qCWarning(lcDrivers).noquote() << config().name + u": "_s + stuck;
+    });
 }
 
 void VipDriver::check(const Activation & /*activation*/, Done done)
@@ -195,12 +238,15 @@ void VipDriver::check(const Activation & /*activation*/, Done done)
 void VipDriver::reassert()
 {
     look(); // Of what was taken away during a pause there is no more news.
-    if (m_isUp)
-        m_announcer.announce();
+    if (!m_isUp)
+        return;
+    m_announcer.announce();
+    m_clients.wakeClients();
 }
 
 Outcome VipDriver::suspend()
 {
+    m_clients.setSuspended(true);
     const QString stuck = m_interface.remove();
     return stuck.isEmpty() ? Outcome::ok() : Outcome::failed(stuck);
 }
@@ -212,6 +258,7 @@ void VipDriver::resume()
     m_carrierLostAt = kNever;
     if (m_isUp && m_interface.add().isEmpty())
         m_announcer.announce();
+    m_clients.setSuspended(false);
     m_later.start(0);
 }
 
@@ -223,7 +270,9 @@ void VipDriver::describe(control::DriverRow &row) const
 
 void VipDriver::setServiceRunning(bool isRunning)
 {
-    m_isServiceRunning = isRunning;
+    // A driver with `on_failure: ignore` may start after the chain has called reassert().
+    if (!std::exchange(m_isServiceRunning, isRunning) && isRunning && m_isUp)
+        m_clients.wakeClients();
     if (!isRunning)
         m_ports.restartGracePeriod();
 }
@@ -262,6 +311,7 @@ void VipDriver::onAdjusted()
     if (!m_isUp)
         return;
     m_reloadFailure = applyReload();
+    trackClients();
     m_ports.start(own());
     m_later.start(0);
 }

@@ -5,7 +5,7 @@
 #include "drivers/contract/service_observer.h"
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/vip/announcer.h"
-#include "drivers/vip/connection_refuser.h"
+#include "drivers/vip/clients/client_tracker.h"
 #include "drivers/vip/port_watch.h"
 #include "drivers/vip/vip_interface.h"
 #include "drivers/vip/vip_settings.h"
@@ -23,7 +23,8 @@ namespace clustd::drivers {
 ///
 /// start: they are added, and the neighbours are told. Fails at once where the interface cannot
 /// serve, or where an address is the machine's own.
-/// stop, fence, sweep: they are gone; by all three ways alike, at once.
+/// stop, fence, sweep: they are gone at once. Only the stop of a planned move first resets the
+/// clients' connections (ClientTracker).
 /// The kernel tells of each change: an interface that is removed, renamed or down is inDoubt(), as
 /// is one whose carrier stays lost for Activation::outageTolerance. A tracked interface may have
 /// any of these faults for that long. An address or a route that
@@ -48,7 +49,7 @@ public:
     void sweep(Duration killWithin, Done done) override;
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
     void check(const Activation &activation, Done done) override;
-    void cutShort() override { } // Nothing takes long enough.
+    void cutShort() override { m_clients.endWait(); }
     void killNow() override;
     void reassert() override;
     [[nodiscard]] Outcome suspend() override;
@@ -58,6 +59,7 @@ public:
     void leaveRunning() override { m_isLeft = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
+    void take(const DriverOrder &order) override;
     void describe(control::DriverRow &row) const override;
     void setServiceRunning(bool isRunning) override;
     void refuseConnectionsDuringMove(std::uint16_t port) override;
@@ -73,6 +75,7 @@ private:
     [[nodiscard]] QString watchNetwork();
     [[nodiscard]] std::vector<IpPrefix> parsedAddresses() const;
     [[nodiscard]] QString openAnnouncer();
+    void trackClients();
     void watchStrays();
     [[nodiscard]] QString bringUp();
     [[nodiscard]] QString takeDown();
@@ -87,7 +90,10 @@ private:
 
     VipInterface m_interface;
     Announcer m_announcer;
-    ConnectionRefuser m_refuser;
+    ClientTracker m_clients;
+    std::set<std::uint16_t> m_databasePorts; ///< For the next stop.
+    Term m_token; ///< Of the last start.
+    bool m_isMoveAnnounced = false; ///< For that tenure.
     PortWatch m_ports;
     StrayAddresses m_strays; ///< While it is down
     std::unique_ptr<RouteSocket> m_news; ///< While it is up

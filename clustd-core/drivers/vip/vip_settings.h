@@ -32,6 +32,7 @@ struct VipSettings
     /// An address that is the only one of the interface is not taken for the machine's own.
     bool mayBeOnlyAddress = false;
     std::vector<ServicePort> ports = {};
+    bool resetsConnections = true; ///< Connected clients are told of a move.
 
     friend bool operator==(const VipSettings &, const VipSettings &) = default;
 };

@@ -268,7 +268,9 @@ public:
             {u"label"_s, u"`eth0:web`"_s, u"none"_s,
                 u"an address label, which `ip` and `ifconfig` show"_s},
             {u"probe"_s, u"`true`, `false`"_s, u"true"_s,
-                u"whether the other machines check that the virtual IP answers"_s}};
+                u"whether the other machines check that the virtual IP answers"_s},
+            {u"reset_connections"_s, u"`true`, `false`"_s, u"true"_s,
+                u"whether a move resets the TCP connections of clients, so that they reconnect"_s}};
     }
 
     [[nodiscard]] Settings read(const Section &section, Reading &reading) const override
@@ -282,6 +284,9 @@ public:
                            .value_or(true);
         own.isProbed = section.choice<bool>(u"probe"_s, {{u"true"_s, true}, {u"false"_s, false}})
                            .value_or(true);
+        own.resetsConnections
+            = section.choice<bool>(u"reset_connections"_s, {{u"true"_s, true}, {u"false"_s, false}})
+                  .value_or(true);
         own.trackedInterfaces = readTrackedInterfaces(section, reading);
         own.mayBeOnlyAddress
             = section.choice<bool>(u"only_address"_s, {{u"true"_s, true}, {u"false"_s, false}})
@@ -426,6 +431,8 @@ public:
         if (list.isEmpty())
             list.push_back({u"driver"_s, Health::Ok,
                 u"%1: %2 is up, and addresses can be added"_s.arg(driver.name, own.interface), {}});
+        if (own.resetsConnections && driver.runOn == RunOn::Master)
+            list += ClientTracker::examine(driver.name);
         if (const QString far = interface.outOfReach(); !far.isEmpty())
             list.push_back(
                 {u"driver"_s, Health::Warning, driver.name + u": "_s + far, kOutOfReachRemedy});

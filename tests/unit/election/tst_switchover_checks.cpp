@@ -153,6 +153,22 @@ private Q_SLOTS:
         QVERIFY(!sent<PreVote>(effects).empty());
     }
 
+    void theStopSaysWhetherTheServiceMayStay()
+    {
+        const auto mayStayHere = [](ScriptedCluster &&cluster, HandOverReason reason) {
+            cluster.runFor(1s);
+            HandOverAsked request{1, reason, std::nullopt, true};
+            request.waitUntil = cluster.now() + 2s;
+            Effects effects = cluster.hand.step(request);
+            ElectionByHand::add(effects, cluster.runFor(2s));
+            return effects.service.at(0).mayStayHere;
+        };
+        QVERIFY(!mayStayHere(ScriptedCluster(), HandOverReason::Switchover));
+        QVERIFY(mayStayHere(ScriptedCluster(), HandOverReason::NewData));
+        QVERIFY(mayStayHere(
+            ScriptedCluster(ScriptedCluster::kAsynchronous), HandOverReason::Switchover));
+    }
+
     void noSuccessorIsNamedIfTheLeaseEndsDuringTheFinalCheck()
     {
         ScriptedCluster cluster(ScriptedCluster::kAsynchronous);

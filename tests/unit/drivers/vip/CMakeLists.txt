@@ -1,5 +1,7 @@
 clustd_test(NAME tst_vip_type LABEL unit SOURCES tst_vip_type.cpp LIBS clustd_config)
 clustd_test(NAME tst_neighbour_packets LABEL unit SOURCES tst_neighbour_packets.cpp LIBS clustd_driver_vip)
-clustd_test(NAME tst_connection_refuser LABEL unit SOURCES tst_connection_refuser.cpp LIBS clustd_driver_vip)
+clustd_test(NAME tst_tcp_segment LABEL unit SOURCES tst_tcp_segment.cpp LIBS clustd_driver_vip)
 clustd_test(NAME tst_port_watch LABEL unit SOURCES tst_port_watch.cpp LIBS clustd_driver_vip)
 clustd_test(NAME tst_vip_driver LABEL unit SHARDS 2 TIMEOUT 240 SOURCES tst_vip_driver.cpp LIBS clustd_driver_vip)
+clustd_test(NAME tst_connection_table LABEL unit SOURCES tst_connection_table.cpp LIBS clustd_driver_vip)
+clustd_test(NAME tst_client_worker LABEL unit SOURCES tst_client_worker.cpp LIBS clustd_driver_vip)

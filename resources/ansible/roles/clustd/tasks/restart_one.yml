@@ -6,7 +6,8 @@
     - name: Wait until the cluster can do without {{ clustd_turn }}
       vars:
         clustd_seen: "{{ clustd_ready.stdout | default('{}', true) | from_json }}"
-        clustd_harmless: [restart-required, timing-mismatch, single-voter, near-miss, job-skipped, files-differ, certificate-outdated, link-slow]
+        clustd_harmless: [restart-required, timing-mismatch, single-voter, near-miss, job-skipped,
+          files-differ, clients-not-covered, certificate-outdated, link-slow]
       ansible.builtin.command: clustd status --json --config {{ clustd_file }}
       register: clustd_ready
       changed_when: false

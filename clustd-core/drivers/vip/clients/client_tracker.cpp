@@ -1,0 +1,183 @@
+#include "drivers/vip/clients/client_tracker.h"
+
+#include "drivers/vip/clients/client_worker.h"
+#include "drivers/vip/clients/nat_connections.h"
+#include "util/capability.h"
+
+#include <QAbstractEventDispatcher>
+#include <QThread>
+
+#include <utility>
+
+#include <linux/capability.h>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+using AddressState = HeldAddresses::State;
+
+/// The thread of the ClientWorker. It lives as long as the drivers' thread, so that a reload never
+/// waits for it. Its destructor lets the last move finish.
+class ClientThread : public QObject
+{
+public:
+    explicit ClientThread(QObject *parent)
+        : QObject(parent)
+    {
+        m_worker->moveToThread(&m_thread);
+        connect(&m_thread, &QThread::finished, m_worker, &QObject::deleteLater);
+        connect(m_worker, &ClientWorker::connectionsChanged, this, [this](const QByteArray &piece) {
+            if (!trackers.isEmpty())
+                Q_EMIT trackers.constFirst()->connectionsChanged(piece);
+            else // Nobody will ask for more, and the next start sends every page again.
+                post([](ClientWorker &worker) { worker.requestChanges(false); });
+        });
+        connect(m_worker, &ClientWorker::limitChanged, this, [this](bool isExceeded) {
+            if (!trackers.isEmpty())
+                Q_EMIT trackers.constFirst()->limitChanged(isExceeded);
+        });
+        m_thread.setObjectName(u"clients"_s);
+        m_thread.start();
+    }
+    ~ClientThread() override
+    {
+        post(&ClientWorker::quitAfterMove);
+        m_thread.wait();
+    }
+
+    void post(const std::function<void(ClientWorker &)> &job)
+    {
+        QMetaObject::invokeMethod(
+            m_worker, [worker = m_worker, job] { job(*worker); }, Qt::QueuedConnection);
+    }
+
+    QList<ClientTracker *> trackers;
+
+private:
+    QThread m_thread;
+    ClientWorker *m_worker = new ClientWorker;
+};
+
+ClientTracker::ClientTracker(QObject *parent)
+    : QObject(parent)
+    , m_waitTimer(this)
+{
+    m_waitTimer.setSingleShot(true);
+    m_waitTimer.setTimerType(Qt::PreciseTimer);
+    connect(&m_waitTimer, &QTimer::timeout, this, &ClientTracker::endWait);
+}
+
+ClientTracker::~ClientTracker()
+{
+    if (m_thread.isNull())
+        return;
+    release([] {});
+    m_thread->trackers.removeOne(this);
+}
+
+/// A driver is created on another thread than the one on which it runs, so this cannot happen in
+/// the constructor.
+ClientThread &ClientTracker::sharedThread()
+{
+    static thread_local QPointer<ClientThread> shared;
+    if (m_thread.isNull()) {
+        if (shared.isNull())
+            shared = new ClientThread(QAbstractEventDispatcher::instance());
+        m_thread = shared;
+        m_thread->trackers += this;
+    }
+    return *m_thread;
+}
+
+QList<Finding> ClientTracker::examine(const QString &driver)
+{
+    QList<Finding> notes;
+    const auto addNote = [&](const QString &option, const QString &effect) {
+        notes.push_back({u"driver"_s, Health::Ok,
+            u"%1: the kernel lacks %2, so %3"_s.arg(driver, option, effect), {}});
+    };
+    TcpSockets sockets;
+    if (!sockets.canList())
+        addNote(u"CONFIG_INET_TCP_DIAG"_s, u"connected clients are not told of a move"_s);
+    else if (!sockets.canDestroy())
+        addNote(u"CONFIG_INET_DIAG_DESTROY"_s,
+            u"after a planned move, connected clients wait for the new master to wake them"_s);
+    if (NatConnections::isTracking() && !NatConnections().canList() && hasCapability(CAP_NET_ADMIN))
+        addNote(u"CONFIG_NF_CT_NETLINK"_s,
+            u"the clients of ports that Docker publishes are not told of a move"_s);
+    return notes;
+}
+
+void ClientTracker::hold(std::shared_ptr<HeldAddresses> held)
+{
+    if (const auto previous = std::exchange(m_held, std::move(held)))
+        previous->state = AddressState::Superseded;
+    sharedThread().post([held = m_held](ClientWorker &worker) { worker.hold(held); });
+}
+
+void ClientTracker::setSuspended(bool isSuspended)
+{
+    if (m_held && m_held->state != AddressState::Removed)
+        m_held->state = isSuspended ? AddressState::Suspended : AddressState::Held;
+}
+
+void ClientTracker::wakeClients()
+{
+    if (m_held)
+        sharedThread().post(&ClientWorker::wakeClients);
+}
+
+void ClientTracker::beginMove(
+    const PlannedMove &move, std::chrono::milliseconds timeout, std::function<void()> then)
+{
+    if (!m_held || m_held->state != AddressState::Held
+        || (!m_held->isTracked && move.databasePorts.empty()))
+        return then();
+    m_afterResets = std::move(then);
+    m_waitTimer.start(timeout);
+    ClientThread *shared = &sharedThread();
+    shared->post([shared, self = QPointer(this), held = m_held, move](ClientWorker &worker) {
+        worker.beginMove(held, move);
+        QMetaObject::invokeMethod(
+            shared,
+            [self, held] {
+                if (!self.isNull() && self->m_held == held)
+                    self->endWait();
+            },
+            Qt::QueuedConnection);
+    });
+}
+
+void ClientTracker::endWait()
+{
+    m_waitTimer.stop();
+    if (const auto then = std::exchange(m_afterResets, {}))
+        then();
+}
+
+void ClientTracker::release(const std::function<void()> &remove)
+{
+    const bool wasHeld
+        = m_held && m_held->state.exchange(AddressState::Removed) != AddressState::Removed;
+    remove();
+    if (wasHeld)
+        sharedThread().post([held = m_held](ClientWorker &worker) { worker.release(held); });
+}
+
+void ClientTracker::handle(const DriverOrder &order)
+{
+    const auto *read = std::get_if<ReadConnections>(&order);
+    const auto *wake = std::get_if<WakeClients>(&order);
+    // Every driver receives the command, but the worker needs it only once.
+    if ((read == nullptr && wake == nullptr) || sharedThread().trackers.constFirst() != this)
+        return;
+    if (read != nullptr)
+        m_thread->post(
+            [read = *read](ClientWorker &worker) { worker.requestChanges(read.isFirst); });
+    else
+        m_thread->post([wake = *wake](ClientWorker &worker) {
+            worker.addClientsToWake(wake.token, wake.piece);
+        });
+}
+
+} // namespace clustd::drivers

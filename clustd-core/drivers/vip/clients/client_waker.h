@@ -1,0 +1,58 @@
+#pragma once
+
+#include "drivers/vip/clients/held_addresses.h"
+#include "util/descriptor.h"
+#include "util/instant.h"
+
+#include <QObject>
+#include <QTimer>
+
+#include <deque>
+#include <set>
+
+namespace clustd::drivers {
+
+/// Wakes the clients of the previous master, during one tenure.
+///
+/// A *tickle* is an empty segment with wrong sequence numbers. The client answers it with the right
+/// ones (RFC 5961, 4.2), and this machine's kernel then resets the connection, which it does not
+/// know. The tickle is a SYN-ACK, because a Linux NAT drops a plain ACK outside its window.
+///
+/// The list comes from the daemon, which is not trusted. The limits of this class bound the packets
+/// that a hijacked daemon can cause (docs/SECURITY.md).
+///
+/// Thread: the ClientWorker's. Errors: ignored; the client then waits for its own timeout.
+class ClientWaker : public QObject
+{
+    Q_OBJECT
+public:
+    /// @param held outlives this object
+    explicit ClientWaker(const AddressesByDriver &held);
+
+    void add(const std::vector<TcpConnection> &connections);
+    /// Starts the 10 s in which tickles are sent. Call it only once.
+    void begin();
+    /// The connections that have not had their first tickle.
+    [[nodiscard]] std::vector<TcpConnection> waiting() const;
+
+private:
+    struct Tickle
+    {
+        TcpConnection connection;
+        Instant dueAt{};
+    };
+    static constexpr std::size_t kRoundCount = 4;
+
+    void sendDueTickles();
+    void send(const TcpConnection &connection, int interface);
+    void end();
+
+    const AddressesByDriver &m_held;
+    std::set<TcpConnection> m_added;
+    std::array<std::deque<Tickle>, kRoundCount> m_rounds; ///< Each is ordered by time.
+    std::map<IpAddress, Descriptor> m_sockets; ///< By virtual IP.
+    Instant m_endsAt = kNever;
+    QTimer m_batchTimer;
+};
+
+} // namespace clustd::drivers

@@ -1,0 +1,187 @@
+#include "drivers/vip/clients/client_worker.h"
+
+#include <QThread>
+
+#include <iterator>
+
+namespace clustd::drivers {
+
+namespace {
+
+/// This leaves half a second to list a connection and to send it, before it is two seconds old.
+constexpr std::chrono::milliseconds kConnectionScanInterval{1500};
+/// The alarm ends well below the limit, so that a load near the limit raises it only once.
+constexpr std::size_t kConnectionsEndingAlarm = kConnectionsMax * 8 / 10;
+/// A successor usually has the address by then. The full refusal would delay every restart.
+constexpr std::chrono::milliseconds kRefusalAtShutdown{500};
+constexpr std::size_t kResetsBetweenReads = 64;
+
+/// Destroys those of @p sockets that belong to @p held, as long as that has @p state.
+void destroySockets(const std::vector<TcpSocket> &sockets, const HeldAddresses &held,
+    HeldAddresses::State state, ConnectionRefuser &refuser)
+{
+    TcpSockets kernel;
+    for (std::size_t i = 0; i < sockets.size() && held.state == state; ++i) {
+        if (held.contains(sockets[i].connection.server) && kernel.destroy(sockets[i]) == EOPNOTSUPP)
+            return;
+        if (i % kResetsBetweenReads == 0)
+            refuser.readPackets();
+    }
+}
+
+} // namespace
+
+ClientWorker::ClientWorker()
+    : m_scanTimer(this)
+{
+    m_scanTimer.setInterval(kConnectionScanInterval);
+    connect(&m_scanTimer, &QTimer::timeout, this, &ClientWorker::scan);
+}
+
+void ClientWorker::enterTenure(Term token)
+{
+    if (m_tenure.waker && m_tenure.token == token)
+        return;
+    m_tenure = {.token = token, .waker = std::make_unique<ClientWaker>(m_held)};
+    m_backlog = {};
+}
+
+void ClientWorker::hold(const SharedAddresses &held)
+{
+    enterTenure(held->token);
+    std::erase_if(m_tenure.released,
+        [&held](const TcpConnection &connection) { return held->contains(connection.server); });
+    if (held->isTracked)
+        m_held[held->driver] = held;
+    else if (m_held.erase(held->driver) > 0)
+        scan();
+    if (!m_held.empty() && !m_scanTimer.isActive())
+        m_scanTimer.start();
+}
+
+void ClientWorker::beginMove(const SharedAddresses &held, const PlannedMove &move)
+{
+    // The refuser comes first, so that it sees every connection that the scan misses.
+    auto *refuser = new ConnectionRefuser(held, this);
+    m_moves[held->driver] = {refuser, held->isTracked && move.isCertain};
+    refuser->addPorts(move.databasePorts);
+    if (!held->isTracked)
+        return;
+    m_tenure.scanner.distrustPorts();
+    const std::vector<TcpSocket> sockets = scan();
+    refuser->addPorts(m_tenure.scanner.usedPorts());
+    // The successor tickles these clients too, in case a reset is lost.
+    retainConnections(*held);
+    if (move.isCertain)
+        destroySockets(sockets, *held, HeldAddresses::State::Held, *refuser);
+}
+
+void ClientWorker::release(const SharedAddresses &held)
+{
+    if (const auto move = m_moves.extract(held->driver)) {
+        ConnectionRefuser &refuser = *move.mapped().refuser;
+        m_quitDeadline.setRemainingTime(kRefusalAtShutdown);
+        std::vector<TcpSocket> sockets = held->isTracked ? scan() : std::vector<TcpSocket>();
+        if (!move.mapped().resetsConnections)
+            sockets.clear();
+        std::set<TcpConnection> latecomers;
+        for (const TcpSocket &socket : sockets)
+            latecomers.insert(socket.connection);
+        refuser.finish(std::move(latecomers));
+        // The service would otherwise keep them open, and wait for them when it stops.
+        destroySockets(sockets, *held, HeldAddresses::State::Removed, refuser);
+    }
+    retainConnections(*held);
+    m_held.erase(held->driver);
+    if (m_held.empty()) {
+        m_scanTimer.stop();
+        setLimitExceeded(false);
+    }
+}
+
+void ClientWorker::quitAfterMove()
+{
+    QTimer::singleShot(int(m_quitDeadline.remainingTime()), this, [this] { thread()->quit(); });
+}
+
+void ClientWorker::addClientsToWake(Term token, const QByteArray &piece)
+{
+    // Only a start can replace a tenure that holds addresses, so its limits cannot be renewed.
+    if (m_held.empty())
+        enterTenure(token);
+    if (m_tenure.token == token)
+        m_tenure.waker->add(connectionsIn(piece));
+}
+
+void ClientWorker::wakeClients()
+{
+    if (m_held.empty() || std::exchange(m_tenure.hasServed, true))
+        return;
+    m_tenure.waker->begin();
+    scan(); // The service may close its ports before the first regular scan.
+}
+
+std::vector<TcpSocket> ClientWorker::scan()
+{
+    ConnectionScanner::Scan found = m_tenure.scanner.scan(m_held);
+    m_tenure.listed = std::move(found.translated);
+    std::ranges::transform(
+        found.sockets, std::back_inserter(m_tenure.listed), &TcpSocket::connection);
+    if (!found.isComplete || m_tenure.listed.size() < kConnectionsEndingAlarm)
+        setLimitExceeded(!found.isComplete);
+    if (m_held.empty())
+        m_scanTimer.stop();
+    publish();
+    return std::move(found.sockets);
+}
+
+void ClientWorker::retainConnections(const HeldAddresses &held)
+{
+    for (const TcpConnection &connection : std::exchange(m_tenure.listed, {})) {
+        if (!held.contains(connection.server))
+            m_tenure.listed.push_back(connection);
+        else if (m_tenure.released.size() < kConnectionsMax)
+            m_tenure.released.push_back(connection);
+    }
+}
+
+/// The list includes the clients that this master has yet to wake, because its start may fail.
+void ClientWorker::publish()
+{
+    std::vector<TcpConnection> connections = m_tenure.listed;
+    const auto append = [&connections](const std::vector<TcpConnection> &more) {
+        const std::size_t count = std::min(more.size(), kConnectionsMax - connections.size());
+        std::copy_n(more.begin(), count, std::back_inserter(connections));
+    };
+    append(m_tenure.released);
+    append(m_tenure.waker->waiting());
+    if (!connections.empty() || !m_isTableEmpty) {
+        m_isTableEmpty = connections.empty();
+        m_backlog.pages |= m_table.update(toPages(std::move(connections)));
+    }
+    if (!std::exchange(m_tenure.hasPublished, true))
+        m_backlog.pages.set(); // The daemon has the table of the previous master.
+    sendChanges();
+}
+
+void ClientWorker::requestChanges(bool isFirst)
+{
+    m_areChangesRequested = true;
+    if (isFirst && !m_held.empty() && m_tenure.hasPublished)
+        m_backlog.pages.set();
+    sendChanges();
+}
+
+void ClientWorker::sendChanges()
+{
+    if (m_backlog.pages.any() && std::exchange(m_areChangesRequested, false))
+        Q_EMIT connectionsChanged(m_table.takePiece(m_backlog));
+}
+
+void ClientWorker::setLimitExceeded(bool isExceeded)
+{
+    if (std::exchange(m_isLimitExceeded, isExceeded) != isExceeded)
+        Q_EMIT limitChanged(isExceeded);
+}
+
+} // namespace clustd::drivers
