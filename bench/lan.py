@@ -1,6 +1,7 @@
 """Three servers and a client on one switch, in network namespaces, with clustd or keepalived holding a floating address."""
 
 import contextlib
+import json
 import os
 import pathlib
 import signal
@@ -8,6 +9,7 @@ import subprocess
 import tempfile
 import time
 from collections.abc import Iterable, Iterator
+from typing import Any
 
 from rig.checks import run, until
 from rig.network import Network
@@ -110,9 +112,9 @@ def open_lan() -> Iterator[Lan]:
 
 
 class Clustd:
-    """A cluster that holds the address PREFIX + `number`."""
+    """A cluster that holds the address PREFIX + `number`. `vip_keys` are more keys of that driver, each after a comma."""
 
-    def __init__(self, lan: Lan, program: str, number: int, failover_within: str, runs_nginx: bool = False) -> None:
+    def __init__(self, lan: Lan, program: str, number: int, failover_within: str, runs_nginx: bool = False, vip_keys: str = "") -> None:
         self.name, self.number = f"clustd {failover_within}", number
         self._lan, self._program = lan, program
         secret = run(program, "keygen").split()[-1]
@@ -123,13 +125,17 @@ class Clustd:
             self._config(host).write_text(
                 f"cluster:\n  name: {lan.folder.name.replace('_', '-')}-{number}\n  id: s{host}\n  secret: '{secret}'\n"
                 f"  failover_within: {failover_within}\n  machines:\n{machines}state_dir: {self._config(host).parent}/state\n"
-                f"drivers:\n{web}  - {{name: address, type: vip, address: {PREFIX}{number}/24, interface: eth0}}\n")
+                f"drivers:\n{web}  - {{name: address, type: vip, address: {PREFIX}{number}/24, interface: eth0{vip_keys}}}\n")
 
     def start(self, host: int) -> None:
         self._lan.start(host, str(self.number), [self._program, "run", "--config", str(self._config(host))])
 
     def hand_over(self, host: int) -> None:
         run(*self._lan.enter(host), self._program, "switchover", "--config", str(self._config(host)))
+
+    def status(self, host: int) -> Any:
+        words = [*self._lan.enter(host), self._program, "status", "--json", "--config", str(self._config(host))]
+        return json.loads(subprocess.run(words, capture_output=True, text=True, timeout=60, check=False).stdout or "{}")
 
     def _config(self, host: int) -> pathlib.Path:
         return self._lan.place(host, str(self.number)) / "config.yml"

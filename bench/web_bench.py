@@ -26,12 +26,17 @@ from rig.sandbox import skip_without_sandboxes
 VIP = f"{NETWORK}.100"
 
 
-def set_up(servers: list[Host]) -> None:
+def set_up(servers: list[Host], is_everywhere: bool = True, preparation: str = "true") -> None:
+    """`preparation` is a shell line that each host runs before nginx starts."""
     for host in servers:
         host.boot()
         host.install("nginx.service", "/etc/nginx", "/var/lib/nginx", "/var/log/nginx", "/var/www")
-        host.set_up("systemctl start nginx")
+        host.set_up(preparation)
+        if is_everywhere or host is servers[0]:
+            host.set_up("systemctl start nginx")
     [init] = re.findall(r"^ *(clustd init .*)$", (ROOT / "README.md").read_text(encoding="utf-8"), re.M)
+    if not is_everywhere:
+        init = init.replace(" --everywhere", "")
     print(init, flush=True)
     output = servers[0].set_up(init.replace("10.0.0.100", VIP) + " --yes")
     for host, join in zip(servers[1:], re.findall(r"clustd join ws://.*", output), strict=True):
@@ -54,12 +59,18 @@ def holds_address(host: Host) -> bool:
     return host.is_on and f" {VIP}/" in host.set_up("ip -o address")
 
 
-def measure(servers: list[Host], client: AnswerLog, fault: str) -> float:
-    """Returns the longest time between two answers, in seconds."""
+def await_master(servers: list[Host], client: AnswerLog) -> Host:
+    """Waits until the master serves steadily and may fail."""
     master = until("a host has the virtual IP", lambda: [host for host in servers if holds_address(host)])[0]
     until("a machine may fail", lambda: re.match(r"OK: .*can lose 1", master.set_up("clustd status || true")), 60, 0.3)
     time.sleep(1.5)  # A machine that has just started does not vote yet (V3).
     until("steady service", lambda: client.is_steady(1))
+    return master
+
+
+def measure(servers: list[Host], client: AnswerLog, fault: str) -> float:
+    """Returns the longest time between two answers, in seconds."""
+    master = await_master(servers, client)
     since = time.monotonic() - 0.05
     if fault == "power cut":
         master.power_off()
