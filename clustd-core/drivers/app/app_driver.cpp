@@ -32,6 +32,8 @@ namespace {
 
 constexpr qint64 kLineMax = 1024;
 constexpr std::chrono::milliseconds kProgramLookInterval = 20ms;
+/// A program may always take this long between requests, even if its lease is shorter.
+constexpr Duration kSilenceTolerated = 1s;
 
 /// A little less than the lease: clocks of one machine may run at rates that differ by some
 /// percent.
@@ -162,9 +164,8 @@ void AppDriver::onConnection()
         const bool isSame
             = m_program && m_program->pid == peer.pid && m_program->startTicks == startTicks;
         if (!isSame)
-            m_program = Program{peer.pid, startTicks, {}, {}};
+            m_program = Program{peer.pid, startTicks, {}, {}, {}};
         m_socket = socket;
-        m_absence.reset();
         socket->setReadBufferSize(kLineMax + 1);
         connect(socket, &QLocalSocket::readyRead, this, &AppDriver::onLines);
         connect(socket, &QLocalSocket::disconnected, this, &AppDriver::onDisconnected);
@@ -195,11 +196,13 @@ void AppDriver::answer(const QByteArray &line)
         m_socket->disconnectFromServer();
         return;
     }
+    const Instant now = clusterNow();
+    m_program->askedAt = now;
+    m_absence.emplace(scope(), config().name, now);
     const Term said{quint64(question[u"token"_s].toInteger())};
     const bool hasChanged = std::exchange(m_program->token, said) != said;
     QJsonObject answer{{u"answer"_s, number}, {u"token"_s, 0}, {u"lease_ms"_s, 0}};
     if (m_wanted) {
-        const Instant now = clusterNow();
         const Instant end = m_wanted->lease ? m_wanted->lease->end() : m_wanted->deadline;
         const Duration lease = granted(end - now);
         answer[u"token"_s] = qint64(m_wanted->token.value());
@@ -229,7 +232,6 @@ void AppDriver::answer(const QByteArray &line)
 void AppDriver::onDisconnected()
 {
     m_socket = nullptr;
-    m_absence.emplace(scope(), config().name, clusterNow());
     onStopped(isAlive() ? u"the program closed its connection"_s : u"the program has ended"_s);
     if (m_action.isOn())
         look();
@@ -291,6 +293,20 @@ void AppDriver::fence(const Activation &, Duration within, Duration killWithin, 
 void AppDriver::sweep(Duration killWithin, Done done)
 {
     begin(std::move(done), Duration::zero(), killWithin);
+}
+
+void AppDriver::check(const Activation &, Done done)
+{
+    if (!m_server) // As in `clustd driver test`.
+        return reportLater(
+            done, Outcome::failed(u"only the daemon can check the program: run 'clustd status'"_s));
+    if (!m_isStarted)
+        return reportLater(done, Outcome::failed(u"no program is active"_s));
+    if (clusterNow() < std::max(m_program->until, m_program->askedAt + kSilenceTolerated))
+        return reportLater(done);
+    reportLater(done,
+        Outcome::failed(u"pid %1 has stopped sending requests, and its lease has expired"_s.arg(
+            m_program->pid)));
 }
 
 /// It is told to stop, and killed after @p within.

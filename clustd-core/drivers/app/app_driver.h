@@ -42,8 +42,9 @@ public:
     void fence(
         const Activation &activation, Duration within, Duration killWithin, Done done) override;
     void sweep(Duration killWithin, Done done) override;
-    [[nodiscard]] bool hasCheck() const override { return false; }
-    void check(const Activation &, Done done) override { reportLater(done); }
+    [[nodiscard]] bool isCheckedByStart() const override { return true; }
+    /// Succeeds while the program is started and keeps renewing its lease.
+    void check(const Activation &activation, Done done) override;
     void cutShort() override;
     void killNow() override;
     [[nodiscard]] bool canOutliveUs() const override { return false; }
@@ -61,6 +62,7 @@ private:
         quint64 startTicks = 0;
         Term token; ///< Under which it says to be active; 0: it is not
         Instant until{}; ///< No lease that it was granted ends later
+        Instant askedAt{}; ///< When its latest request arrived.
     };
 
     [[nodiscard]] Result<void> listen();

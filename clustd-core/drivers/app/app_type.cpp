@@ -59,8 +59,9 @@ public:
         if (scope.isReadOnly || std::ranges::any_of(earlier, mayStartProgram)
             || !ProgramAbsence::isOverdue(scope, driver.name, clusterNow()))
             return examine(driver, scope);
-        return {{u"driver"_s, Health::Fault, driver.name + u": no program is connected"_s,
-            u"start the program on that machine, and check its socket and its user"_s}};
+        return {{u"driver"_s, Health::Fault,
+            driver.name + u": no program is connected, or it sends no requests"_s,
+            u"start or restart the program on that machine, and check its socket and its user"_s}};
     }
     [[nodiscard]] std::unique_ptr<Driver> make(
         const DriverConfig &driver, const ProcessScope &scope) const override

@@ -7,8 +7,8 @@
 
 namespace clustd::drivers {
 
-/// Exists while no program is connected to an `app` driver. It lets the preflight check, which runs
-/// on another thread, see that state. Thread: any.
+/// The time since an `app` driver last received a request, or began to listen. It lets the
+/// preflight check, which runs on another thread, see a missing or hung program. Thread: any.
 class ProgramAbsence
 {
 public:
@@ -20,7 +20,7 @@ public:
     ProgramAbsence &operator=(const ProgramAbsence &) = delete;
     ~ProgramAbsence();
 
-    /// Returns true if that driver of this process has had no program for kTolerated.
+    /// Returns true if that driver of this process has had no request for kTolerated.
     [[nodiscard]] static bool isOverdue(
         const ProcessScope &scope, const QString &driver, Instant now);
 
