@@ -184,6 +184,7 @@ private:
         const Nanoseconds lease = Nanoseconds(numberAt(line, "lease_ms")) * kMillisecond;
         const std::uint64_t offered = numberAt(line, "token");
         const bool isWanted = lease > 0 && m_askedAt + lease > now();
+        m_leaseMax = std::max(m_leaseMax, lease);
         if (m_isActive && (!isWanted || offered != token))
             stop();
         else if (isWanted && m_isActive)
@@ -211,10 +212,21 @@ private:
         token = 0;
         if (m_events.stop)
             m_events.stop();
+        else
+            sleepUntil(now() + m_leaseMax); // Nothing tells us when the last job ends.
+        m_leaseMax = 0;
         m_isActive = false;
         m_askAt = 0;
         if (m_isEnding && m_socket >= 0)
             ask();
+    }
+
+    /// The destructor ends the sleep early.
+    void sleepUntil(Nanoseconds end) const
+    {
+        pollfd wake{m_wake, POLLIN, 0};
+        for (Nanoseconds left = end - now(); left > 0 && !m_isEnding; left = end - now())
+            ::poll(&wake, 1, int(left / kMillisecond) + 1);
     }
 
     void hangUp(const std::string &why)
@@ -241,6 +253,7 @@ private:
     Nanoseconds m_dialAt = 0;
     /// When stop() is due. It is later than `until` only before the first renewal.
     Nanoseconds m_stopAt = 0;
+    Nanoseconds m_leaseMax = 0; ///< The longest lease that was granted since the last stop.
     bool m_isActive = false;
     std::atomic<bool> m_isEnding{false};
     mutable std::mutex m_mutex;

@@ -19,6 +19,8 @@ namespace clustd {
 /// when it looks.
 ///
 /// Connects by itself, and again whenever the connection ends.
+///
+/// The child of a fork() must neither use nor destroy the object, because it lacks the thread.
 class App
 {
 public:
@@ -30,8 +32,10 @@ public:
         /// The lease is renewed only after that, so isMaster() can become false during a slow call.
         /// If the machine has lost its role meanwhile, stop() follows.
         std::function<void(std::uint64_t token)> start;
-        /// This machine is master no longer. Another machine waits until this returns, or until the
-        /// lease ends.
+        /// This machine is master no longer, and isMaster() is already false. The callback must
+        /// wait for the work in progress, because another machine may start as soon as it returns.
+        /// Without this callback, the object waits for the length of one lease instead.
+        /// If the stop takes longer than clustd can wait, clustd kills the program.
         std::function<void()> stop;
     };
 
