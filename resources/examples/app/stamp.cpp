@@ -9,6 +9,7 @@
 #include <csignal>
 #include <cstdio>
 #include <iostream>
+#include <mutex>
 #include <thread>
 
 #include <fcntl.h>
@@ -37,15 +38,20 @@ int main(int argc, char **argv)
     if (file < 0)
         return 1;
 
+    std::mutex working; // Each step of the work holds this mutex.
+
     // Opening and closing what the work needs belongs here. Both may take their time.
     clustd::App::Events events;
     events.start = [](std::uint64_t token) { std::clog << "master, token " << token << std::endl; };
-    events.stop = [] { std::clog << "not master any more" << std::endl; };
+    events.stop = [&working] {
+        const std::lock_guard lock(working); // The next master waits for the step in progress.
+        std::clog << "not master any more" << std::endl;
+    };
     clustd::App app(argv[1], events);
 
     while (!isEnding) {
         // The work, in small steps. Each is asked for: this process may have been stopped since.
-        if (const std::uint64_t token = app.token()) {
+        if (const std::lock_guard lock(working); const std::uint64_t token = app.token()) {
             char line[96];
             const int size = std::snprintf(line, sizeof line, "%d %llu %lld\n", getpid(),
                 static_cast<unsigned long long>(token), bootNanoseconds());

@@ -3,9 +3,10 @@
 again, and is never two. Usage: stamp.py SOCKET FILE
 
 Two rules make it safe: the lease counts from when it was asked for, and only the answer to the last
-question counts."""
+question counts. Each step of the work must be shorter than the lease."""
 import json
 import os
+import select
 import socket
 import sys
 import time
@@ -21,37 +22,39 @@ class Master:
         self.asked, self.question, self.token, self.until = 0.0, 0, 0, 0.0
 
     def ask(self):
-        """To be called often; asks ten times a second. Returns the token while we are master, or 0."""
+        """Returns the fencing token if the program may do one step of its work, or else 0.
+
+        Call this only between two steps, because it may tell clustd that the work has stopped."""
         try:
-            if not self.link:
-                self.link, self.rest = socket.socket(socket.AF_UNIX), b""
-                self.link.connect(self.path)
-                self.link.setblocking(False)
-                self.asked = 0.0
-            if now() - self.asked >= 0.1:
-                self.asked, self.question = now(), self.question + 1
-                held = self.token if now() < self.until else 0
-                self.link.sendall(json.dumps({"ask": self.question, "token": held}).encode() + b"\n")
-            self.read()
-        except BlockingIOError:
-            pass  # Nothing new.
+            if now() - self.asked >= 0.1 or (self.link and select.select([self.link], [], [], 0)[0]):
+                while self.renew():
+                    pass  # clustd waits for the confirmation of each start and stop.
         except OSError:
-            self.link = None  # Until the lease ends we are master all the same.
+            if self.link:
+                self.link.close()
+            self.link, self.token = None, 0
         return self.token if now() < self.until else 0
 
+    def renew(self):
+        """Sends one request and waits for its answer. Returns true if the token has changed."""
+        self.asked, self.question, before = now(), self.question + 1, self.token
+        if not self.link:
+            self.link, self.rest = socket.socket(socket.AF_UNIX), b""
+            self.link.connect(self.path)
+        self.link.sendall(json.dumps({"ask": self.question, "token": self.token}).encode() + b"\n")
+        while (answer := self.read()).get("answer") != self.question:
+            pass
+        self.until = self.asked + answer["lease_ms"] / 1000
+        self.token = answer["token"] if answer["lease_ms"] else 0
+        return self.token != before
+
     def read(self):
-        data = self.link.recv(4096)
-        if not data:
-            raise ConnectionError("clustd has closed the connection")
-        *lines, self.rest = (self.rest + data).split(b"\n")
-        for answer in map(json.loads, lines):
-            if answer.get("answer") == self.question:
-                self.until, before = self.asked + answer["lease_ms"] / 1000, self.token
-                self.token = answer["token"]
-                if before != self.token:
-                    self.asked = 0.0  # Say so at once.
-            elif "answer" not in answer:
-                self.asked = 0.0  # Something has changed: what, the next answer says.
+        while b"\n" not in self.rest:
+            if not (data := self.link.recv(4096)):
+                raise ConnectionError("clustd has closed the connection")
+            self.rest += data
+        line, self.rest = self.rest.split(b"\n", 1)
+        return json.loads(line)
 
 
 master = Master(sys.argv[1])

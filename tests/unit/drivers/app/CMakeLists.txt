@@ -2,7 +2,22 @@
 add_executable(stamp_app ${CMAKE_SOURCE_DIR}/resources/examples/app/stamp.cpp)
 target_link_libraries(stamp_app PRIVATE clustd::app clustd_warnings)
 set_target_properties(stamp_app PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
-clustd_test(NAME tst_app_driver LABEL unit SOURCES tst_app_driver.cpp LIBS clustd::app clustd_config Qt6::Network DEPENDS stamp_app)
+
+# The manual's loop as it is printed, and the same loop without its callback.
+set(manual ${CMAKE_SOURCE_DIR}/docs/drivers/app.md)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${manual})
+file(READ ${manual} page)
+string(REGEX MATCH "```cpp\n(#include[^\n]*\n)*([^`]*)```" block "${page}")
+string(REPLACE "\"/run/clustd/app/jobs.sock\"" "socket" loop "${CMAKE_MATCH_2}")
+string(REPLACE "(socket, events)" "(socket)" bare_loop "${loop}")
+file(CONFIGURE OUTPUT manual_loop.inc CONTENT "@loop@" @ONLY)
+file(CONFIGURE OUTPUT manual_loop_without_callback.inc CONTENT "@bare_loop@" @ONLY)
+add_executable(manual_app manual_app.cpp)
+target_include_directories(manual_app PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
+target_link_libraries(manual_app PRIVATE clustd::app clustd_warnings)
+set_target_properties(manual_app PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
+
+clustd_test(NAME tst_app_driver LABEL unit SOURCES tst_app_driver.cpp LIBS clustd::app clustd_config Qt6::Network DEPENDS stamp_app manual_app)
 
 # The example as a project of its own, as others would build it: from the sources, and from what is installed.
 if(CLUSTD_SANITIZER OR CLUSTD_COVERAGE)

@@ -11,6 +11,7 @@
 #include <QProcess>
 #include <QSemaphore>
 #include <QSignalSpy>
+#include <QTimer>
 
 #include <array>
 #include <atomic>
@@ -36,17 +37,27 @@ private:
         Duration at{}; ///< CLOCK_BOOTTIME
     };
 
-    /// One of the two examples, connected to a driver.
+    /// One of the examples, connected to a driver.
     struct Program
     {
         explicit Program(const QString &language, DriverByHand &driver)
             : stamps(driver.folder.filePath(u"stamps"_s))
         {
             const QString socket = driver.folder.filePath(u"app/jobs.sock"_s);
+            const QString script
+                = QStringLiteral(CLUSTD_SOURCE_DIR "/resources/examples/app/stamp.py");
+            const QString manual = QStringLiteral(CLUSTD_BINARY_DIR "/tests/manual_app");
+            // Like a job of manual_app, the work then writes a line before and after 300 ms.
+            const QString withJobs = uR"(import re, sys
+exec(re.sub(r"(file.write.*)  # the work", r"\1; time.sleep(0.3); \1", open(sys.argv[3]).read())))"_s;
             if (language == u"python")
-                process.start(u"python3"_s,
-                    {QStringLiteral(CLUSTD_SOURCE_DIR "/resources/examples/app/stamp.py"), socket,
-                        stamps});
+                process.start(u"python3"_s, {script, socket, stamps});
+            else if (language == u"python-jobs")
+                process.start(u"python3"_s, {u"-c"_s, withJobs, socket, stamps, script});
+            else if (language == u"manual")
+                process.start(manual, {socket, stamps});
+            else if (language == u"without-callback")
+                process.start(manual, {socket, stamps, language});
             else
                 process.start(
                     QStringLiteral(CLUSTD_BINARY_DIR "/tests/stamp_app"), {socket, stamps});
@@ -88,6 +99,16 @@ private:
         QString stamps;
     };
 
+    /// Renews the machine's lease for as long as the driver exists.
+    static void keepRenewing(DriverByHand &d, Duration length)
+    {
+        const auto lease = std::make_shared<LeaseEnd>(clusterNow() + length);
+        d.activation.lease = lease;
+        auto *timer = new QTimer(d.driver.get());
+        timer->callOnTimeout([lease, length] { lease->moveTo(clusterNow() + length); });
+        timer->start(20ms);
+    }
+
     static const QByteArray kDriver;
 
 private Q_SLOTS:
@@ -119,8 +140,87 @@ private Q_SLOTS:
         QCOMPARE(program.process.state(), QProcess::Running);
     }
 
+    void aStopWaitsForTheJobInProgress_data()
+    {
+        QTest::addColumn<QString>("example");
+        for (const char *example : {"manual", "without-callback", "python-jobs"})
+            QTest::newRow(example) << QString::fromLatin1(example);
+    }
+    void aStopWaitsForTheJobInProgress()
+    {
+        QFETCH(QString, example);
+        DriverByHand d;
+        QCOMPARE(d.make(kDriver), QString());
+        keepRenewing(d, 2s);
+        QCOMPARE(d.stop(), u"ok"_s);
+        const Program program(example, d);
+        const QSignalSpy ended(d.driver.get(), &Driver::ended);
+        QCOMPARE(d.start(), u"ok"_s);
+        // Seven jobs outlast the first lease.
+        QTRY_VERIFY_WITH_TIMEOUT(program.read().size() >= 14, 20000);
+        QVERIFY(QTest::qWaitFor([&program] { return program.read().size() % 2 == 1; }));
+        QCOMPARE(d.check(), u"ok"_s);
+        QCOMPARE(d.stop(), u"ok"_s);
+        QCOMPARE(program.read().size() % 2, std::size_t(0));
+        d.activation.token = Term{9};
+        QCOMPARE(d.start(), u"ok"_s);
+        QTRY_COMPARE(program.read().back().token, quint64(9));
+        QCOMPARE(ended.size(), 0);
+    }
+
+    void aFenceKillsAProgramWithoutACallback()
+    {
+        DriverByHand d;
+        QCOMPARE(d.make(kDriver), QString());
+        QCOMPARE(d.stop(), u"ok"_s);
+        const Program program(u"without-callback"_s, d);
+        QCOMPARE(d.start(), u"ok"_s);
+        QCOMPARE(
+            d.await([&d](auto done) { d.driver->fence(d.activation, 100ms, 10s, done); }), u"ok"_s);
+        QTRY_COMPARE(program.process.state(), QProcess::NotRunning);
+    }
+
+    void theDestructorConfirmsTheStopWithoutACallback()
+    {
+        DriverByHand d;
+        QCOMPARE(d.make(kDriver), QString());
+        QCOMPARE(d.stop(), u"ok"_s);
+        std::optional<App> app(std::in_place, d.folder.filePath(u"app/jobs.sock"_s).toStdString());
+        QCOMPARE(d.start(), u"ok"_s); // The lease lasts an hour.
+        bool isStopped = false;
+        d.driver->stop(d.activation, [&isStopped](const Outcome &how) { isStopped = how.isOk; });
+        QTRY_VERIFY(!app->isMaster());
+        QVERIFY(!isStopped);
+        app.reset();
+        QTRY_VERIFY(isStopped);
+    }
+
+    void aProgramThatStopsAskingFailsTheCheck()
+    {
+        DriverByHand d;
+        QCOMPARE(d.make(kDriver), QString());
+        QVERIFY(d.driver->hasCheck());
+        keepRenewing(d, 2s);
+        QCOMPARE(d.stop(), u"ok"_s);
+        const Program program(u"python"_s, d);
+        QCOMPARE(d.check(), u"no program is active"_s);
+        QCOMPARE(d.start(), u"ok"_s);
+        QCOMPARE(d.check(), u"ok"_s);
+        QVERIFY(program.suspend());
+        QTRY_VERIFY(d.check().contains(u"has stopped sending requests"));
+        program.signal(SIGCONT);
+        QTRY_COMPARE(d.check(), u"ok"_s);
+    }
+
+    void isUnreadyWithoutAProgram_data()
+    {
+        QTest::addColumn<int>("signal");
+        QTest::newRow("ended") << SIGKILL;
+        QTest::newRow("hung") << SIGSTOP;
+    }
     void isUnreadyWithoutAProgram()
     {
+        QFETCH(int, signal);
         DriverByHand d;
         QCOMPARE(d.make(kDriver), QString());
         const auto isOverdueAfter = [&d](Duration span) {
@@ -129,10 +229,12 @@ private Q_SLOTS:
         QCOMPARE(d.stop(), u"ok"_s);
         QVERIFY(!isOverdueAfter(0s));
         QVERIFY(isOverdueAfter(1min));
+        const Duration almost = ProgramAbsence::kTolerated - 300ms;
+        QTRY_VERIFY(isOverdueAfter(almost));
         const Program program(u"c++"_s, d);
-        QTRY_VERIFY(!isOverdueAfter(1min));
-        program.signal(SIGKILL);
-        QTRY_VERIFY(isOverdueAfter(1min));
+        QTRY_VERIFY(!isOverdueAfter(almost));
+        program.signal(signal);
+        QTRY_VERIFY(isOverdueAfter(almost));
     }
 
     void anEarlierDriverMayStartTheProgram()
