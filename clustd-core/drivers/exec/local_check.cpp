@@ -47,6 +47,39 @@ bool connectsOnlyToLoopback(const ServiceCheck &check)
     return !commands.empty() && std::ranges::all_of(commands, isLoopbackCurl);
 }
 
+/// Whether @p check consists only of programs that connect to no service.
+bool isPassive(const ServiceCheck &check)
+{
+    static const QStringList passive{u"systemctl"_s, u"pgrep"_s, u"pidof"_s, u"ps"_s, u"kill"_s,
+        u"test"_s, u"cat"_s, u"grep"_s, u"mountpoint"_s, u"findmnt"_s};
+    return check.address.isEmpty()
+        && std::ranges::all_of(simpleCommands(check.command), [](const SimpleCommand &command) {
+               return passive.contains(QFileInfo(command.first()).fileName());
+           });
+}
+
+CheckReach reachOf(const ExecSettings &own, LocalCheck kind)
+{
+    CheckReach reach{.commandText = own.check.command.argv.join(u' ')};
+    QStringList words{own.check.address.toString()};
+    for (const SimpleCommand &command : simpleCommands(own.check.command))
+        words += command;
+    for (const QString &word : std::as_const(words)) {
+        if (kind != LocalCheck::Loopback || !namesLoopback(word))
+            continue;
+        const QUrl url(word.contains(u"://") ? word : u"http://"_s + word);
+        reach.loopbackPorts += url.port(url.scheme() == u"https" ? 443 : 80);
+    }
+    for (const SimpleCommand &command : simpleCommands(own.start)) {
+        const auto manager = std::ranges::find_if(command, [](const QString &word) {
+            const QString program = QFileInfo(word).fileName();
+            return program == u"systemctl" || program == u"service";
+        });
+        reach.units += QStringList(manager, command.end());
+    }
+    return reach;
+}
+
 } // namespace
 
 LocalCheck localCheckOf(const ExecSettings &own, bool sharesNetwork)
@@ -65,6 +98,10 @@ std::optional<SecondCopyProbe> localProbeOf(const Driver &driver, const ExecSett
         return std::nullopt;
     SecondCopyProbe probe{own.check, followerCheckSpec(driver, own)};
     probe.spec.isOffline = kind == LocalCheck::Offline;
+    if (!isPassive(own.check)) {
+        probe.socketListCommand = socketListCommand();
+        probe.reach = reachOf(own, kind);
+    }
     return probe;
 }
 

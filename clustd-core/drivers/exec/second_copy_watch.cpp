@@ -10,12 +10,15 @@ namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
 
+constexpr Duration kSocketQueryTimeout = std::chrono::seconds(10);
+
 SecondCopyWatch::SecondCopyWatch(Driver &driver, ProbeSource source, Timing timing)
     : QObject(&driver)
     , m_driver(driver)
     , m_source(std::move(source))
     , m_timing(timing)
     , m_probe(this)
+    , m_socketQuery(this)
     , m_run(this)
     , m_timer(this)
 {
@@ -72,6 +75,7 @@ void SecondCopyWatch::cancelRun()
     if (!m_run.isOn())
         return;
     m_run.forget();
+    m_socketQuery.cancel();
     m_probe.cutShort();
 }
 
@@ -94,7 +98,32 @@ void SecondCopyWatch::run()
     probe->spec.argv = probe->check.command.argv;
     m_checkTag = checkTagOf(probe->spec);
     m_run.begin([this, probe = *probe](const Outcome &outcome) { handleResult(probe, outcome); });
-    m_probe.start(probe->check, probe->spec, m_driver.config().timeouts.check, m_run.answerer());
+    if (probe->socketListCommand.isEmpty())
+        startCheck(*probe);
+    else
+        startCheckUnlessItActivates(*probe);
+}
+
+void SecondCopyWatch::startCheckUnlessItActivates(const SecondCopyProbe &probe)
+{
+    const ChildSpec query{probe.socketListCommand, {"PATH=/usr/bin:/bin:" + qgetenv("PATH")}};
+    m_socketQuery.start(query, u"the query for systemd's sockets"_s, kSocketQueryTimeout,
+        m_run.whileOn([this, probe](const Result<QStringList> &listing) {
+            if (listing && !reachesActivationSocket(probe.reach, *listing)) {
+                startCheck(probe);
+                return;
+            }
+            // If systemd has not answered, the check is unsafe, and the alarm stays as it is.
+            m_run.forget();
+            scheduleNextRun();
+            if (listing)
+                setAlarm(false);
+        }));
+}
+
+void SecondCopyWatch::startCheck(const SecondCopyProbe &probe)
+{
+    m_probe.start(probe.check, probe.spec, m_driver.config().timeouts.check, m_run.answerer());
 }
 
 void SecondCopyWatch::handleResult(const SecondCopyProbe &probe, const Outcome &outcome)

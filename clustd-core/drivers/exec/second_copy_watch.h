@@ -1,6 +1,8 @@
 #pragma once
 
 #include "drivers/checks/service_probe.h"
+#include "drivers/exec/activation_sockets.h"
+#include "drivers/processes/tool_run.h"
 
 #include <QTimer>
 
@@ -17,6 +19,9 @@ struct SecondCopyProbe
     /// Set if the exit code is defined to tell whether the service runs on this machine. Such a
     /// check needs no baseline. The function returns nothing for a code that leaves this open.
     std::optional<bool> (*isRunningCode)(int exitCode) = nullptr;
+    /// If set, this command runs before each check, which is skipped if it reaches a listed socket.
+    QStringList socketListCommand = {};
+    CheckReach reach = {};
 };
 
 /// Runs the check of a stopped driver periodically, and raises the alarm `second-copy` while it
@@ -53,6 +58,8 @@ private:
     void scheduleNextRun();
     void cancelRun();
     void run();
+    void startCheckUnlessItActivates(const SecondCopyProbe &probe);
+    void startCheck(const SecondCopyProbe &probe);
     void handleResult(const SecondCopyProbe &probe, const Outcome &outcome);
     void setAlarm(bool isRaised);
 
@@ -60,6 +67,7 @@ private:
     const ProbeSource m_source;
     const Timing m_timing;
     ServiceProbe m_probe;
+    ToolRun m_socketQuery;
     PendingAction m_run;
     QTimer m_timer;
     guard::CheckTag m_checkTag = 0; ///< The tag of the most recent check command.

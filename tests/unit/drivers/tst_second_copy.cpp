@@ -36,7 +36,10 @@ public:
         watch = new SecondCopyWatch(driver,
             [this, &driver] {
                 ++m_turns;
-                return localProbeOf(driver, driver.config().own.as<ExecSettings>());
+                auto probe = localProbeOf(driver, driver.config().own.as<ExecSettings>());
+                if (probe)
+                    probe->socketListCommand = listSockets;
+                return probe;
             },
             {1ms, 1ms});
         QObject::connect(&driver, &Driver::alarmed, &driver,
@@ -62,6 +65,7 @@ public:
     }
 
     QStringList history;
+    QStringList listSockets; ///< This command replaces the query to systemd.
     DriverByHand hand;
     SecondCopyWatch *watch = nullptr; ///< The driver owns it.
 
@@ -196,6 +200,74 @@ private Q_SLOTS:
         f.watch->setOtherDriverStarting(false);
         QVERIFY(f.awaitTurn() && f.awaitTurn());
         QCOMPARE(f.history, expected);
+    }
+
+    void findsActivationSockets_data()
+    {
+        QTest::addColumn<QByteArray>("start");
+        QTest::addColumn<QByteArray>("check");
+        QTest::addColumn<bool>("isSkipped");
+        const auto row = [](const char *start, const char *check, bool isSkipped) {
+            QTest::addRow("%s, %s", start, check)
+                << QByteArray(start) << QByteArray(check) << isSkipped;
+        };
+        row("a", "http://127.0.0.1:8080/", true);
+        row("a", "tcp://localhost:8080", true);
+        row("a", "curl -f localhost:8080/up | grep -q yes", true);
+        row("a", "curl -fk \"https://[::1]/\"", true);
+        row("a", "curl --unix-socket /var/run/app.sock http://localhost/", true);
+        row("a", "socat - ABSTRACT-CONNECT:cache", true);
+        row("systemctl start app", "/usr/local/bin/is-up", true);
+        row("sudo /bin/systemctl start app.socket", "http://127.0.0.1/", true);
+        row("systemctl start app", "systemctl is-active app", false);
+        row("a", "test -S /run/app.sock", false);
+        row("a", "http://127.0.0.1/", false);
+        row("a", "tcp://127.0.0.1:53", false);
+        row("a", "tcp://127.0.0.1:9000", false);
+        row("systemctl start web", "nc -z localhost 8080", false); // It runs without a network.
+        row("docker start web", "docker top web", false);
+    }
+    void findsActivationSockets()
+    {
+        QFETCH(QByteArray, start);
+        QFETCH(QByteArray, check);
+        QFETCH(bool, isSkipped);
+        const QStringList listing{u"127.0.0.1:8080   Stream   web.socket    web.service"_s,
+            u"[::]:443         Stream   tls.socket"_s,
+            u"0.0.0.0:53       Datagram dns.socket    dns.service"_s,
+            u"192.0.2.1:9000   Stream   far.socket    far.service"_s,
+            u"/run/app.sock    Stream   app.socket    app.service"_s,
+            u"/run/docker.sock Stream   docker.socket docker.service"_s,
+            u"@cache           Stream   cache.socket  cache.service"_s};
+        DriverByHand hand;
+        QCOMPARE(hand.make("{name: web, type: exec, stop: b, start: '" + start + "', check: '"
+                     + check + "'}"),
+            QString());
+        const auto probe = localProbeOf(*hand.driver, hand.config.own.as<ExecSettings>());
+        QCOMPARE(probe && reachesActivationSocket(probe->reach, listing), isSkipped);
+    }
+
+    void checkRunsOnlyWhileSystemdDoesNotHoldItsSocket()
+    {
+        FastWatch f;
+        QCOMPARE(f.make(kStartAndStop + "check: 'touch DIR/app.sock; test -e DIR/up'"), QString());
+        const QString socket = f.hand.folder.filePath(u"app.sock"_s);
+        const QStringList held{u"echo"_s, socket + u" Stream app.socket app.service"_s};
+        for (const QStringList &query : {held, QStringList{u"false"_s}}) {
+            f.listSockets = query;
+            f.watch->begin();
+            QVERIFY(f.awaitTurn());
+            QVERIFY(!QFile::exists(socket));
+        }
+        f.listSockets = {u"true"_s};
+        QVERIFY(f.awaitTurn() && f.create(u"up"_s) && f.awaitTurn());
+        QCOMPARE(f.history, kRaised);
+        f.listSockets = {u"false"_s};
+        QVERIFY(f.awaitTurn());
+        QCOMPARE(f.history, kRaised);
+        f.listSockets = held;
+        QVERIFY(f.awaitTurn());
+        QCOMPARE(f.history, kRaisedAndCleared);
     }
 
     void masterRaisesNoAlarm()
