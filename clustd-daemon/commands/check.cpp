@@ -207,6 +207,14 @@ void findUnknownPreference(config::Loaded &loaded)
     }
 }
 
+void warnAboutUnitParts(config::Loaded &loaded)
+{
+    if (!loaded.config)
+        return;
+    for (const Finding &one : provisioning::examineUnitParts(*loaded.config))
+        yaml::KeyReport(loaded.lines, loaded.findings).warn(u"drivers"_s, one.what, one.remedy);
+}
+
 /// A machine that differs is worse than one that does not answer. Whether the daemon of this
 /// machine runs is not asked.
 ExitCode exitCodeForPeers(const std::vector<PeerReport> &peers)
@@ -234,8 +242,10 @@ ExitCode executeCheck(const Arguments &arguments)
         += config::endingCertificates(loaded.asFarAsRead.renewed, QDateTime::currentDateTimeUtc());
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
     findUnknownPreference(loaded);
-    if (!arguments.isSet(u"file-only"_s))
+    if (!arguments.isSet(u"file-only"_s)) {
         config::refuseRejectedValues(loaded);
+        warnAboutUnitParts(loaded);
+    }
     printFaults(loaded);
     printWarnings(loaded);
     QStringList changes;

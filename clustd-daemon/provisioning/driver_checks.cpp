@@ -2,8 +2,10 @@
 
 #include "drivers/check_only/check_settings.h"
 #include "drivers/contract/earlier_drivers.h"
+#include "drivers/systemd/unstarted_parts.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/neighbours.h"
+#include "runner/start_gate.h"
 
 #include <QHostAddress>
 
@@ -40,7 +42,17 @@ QList<Finding> examineDrivers(const config::Config &config)
             + driver.type->provisioning().checkOwnAddressNotManaged(driver, self.host(), resolve);
     if (config.lastResort == config::LastResort::Reset)
         findings.removeIf([](const Finding &finding) { return finding.isForLastResort; });
-    return findings;
+    return findings + examineUnitParts(config);
+}
+
+QList<Finding> examineUnitParts(const config::Config &config)
+{
+    const drivers::ConfiguredUnits units = drivers::configuredUnitsOf(config.drivers);
+    if (config.cluster.role == election::MachineRole::Witness || units.gated.isEmpty())
+        return {};
+    const auto instance = config::Instance::ofFile(config.file);
+    return drivers::findUnstartedParts(
+        units, instance ? runner::unitsOfOtherInstances(*instance) : QStringList());
 }
 
 QList<Finding> examineHeartbeatInterface(const config::Config &config)

@@ -19,6 +19,10 @@ using drivers::Health;
 /// `on_witness`.
 [[nodiscard]] QList<Finding> examineDrivers(const config::Config &config);
 
+/// Returns a warning for each gated part of a systemd unit that nothing starts on the master.
+/// examineDrivers() includes these warnings.
+[[nodiscard]] QList<Finding> examineUnitParts(const config::Config &config);
+
 /// Returns a warning for each virtual IP whose network interface does not carry the heartbeats.
 [[nodiscard]] QList<Finding> examineHeartbeatInterface(const config::Config &config);
 

@@ -142,6 +142,10 @@ class Story:
         expect(follower, f"sed s/job@a/worker/ /etc/systemd/system/scheduler.service >{late}; systemctl daemon-reload; systemctl start late reporter")
         until("the alarm", lambda: "late.service, reporter.service" in second_copies(master))
         until("the new part has a gate", lambda: has_gate(follower, "late"))
+        for command in "check", "doctor":
+            output = run(follower, f"clustd {command} 2>&1").stdout
+            check(f"{command} does not name exactly the part that nothing starts: {output}",
+                  output.count("nothing starts it") == 1 and "add-wants worker.service late.service" in output)
         expect(follower, "systemctl stop late reporter; systemctl start worker")
         until("the end of the alarm", lambda: not second_copies(master))
         expect(follower, f"rm {late}; systemctl daemon-reload; clustd reload")

@@ -87,7 +87,7 @@ Result<QList<UnitProperties>> showUnits(const QStringList &units)
     const QString properties
         = u"--property=Id,LoadState,ActiveState,UnitFileState,DropInPaths,Triggers,TriggeredBy,"
           "WantedBy,RequiredBy,BoundBy,UpheldBy,Wants,Requires,BindsTo,Upholds,PartOf,ConsistsOf,"
-          "Restart,RootDirectory,RootImage,TemporaryFileSystem"_s;
+          "OnFailure,OnSuccess,Restart,RootDirectory,RootImage,TemporaryFileSystem"_s;
     const ProgramResult result
         = runToEnd(QStringList{u"systemctl"_s, u"show"_s, properties, u"--"_s} + units,
             {.timeout = kShowUnitsTimeout});

@@ -3,6 +3,7 @@
 #include "drivers/systemd/gate_drop_in.h"
 #include "drivers/systemd/gated_parts.h"
 #include "drivers/systemd/gated_unit.h"
+#include "drivers/systemd/unstarted_parts.h"
 
 #include <QTest>
 
@@ -113,6 +114,35 @@ private Q_SLOTS:
         QCOMPARE(
             planGateChanges(startPermitIn(u"/run/clustd/db"_s), {user}, {}, installed).toRelease,
             QStringList{id});
+    }
+
+    void warnsAboutAPartThatNothingStarts()
+    {
+        const QMap<QString, UnitProperties> units{
+            {u"group.target"_s, {{u"Wants"_s, u"helper.service backup.timer group.target"_s}}},
+            {u"backup.timer"_s, {{u"Triggers"_s, u"backup.service"_s}}},
+            {u"backup.service"_s, {{u"TriggeredBy"_s, u"backup.timer"_s}}},
+            {u"api.service"_s, {{u"TriggeredBy"_s, u"api.socket"_s}}}};
+        const auto show = [&units](const QStringList &names) {
+            QList<UnitProperties> shown;
+            for (const QString &name : names)
+                shown.emplace_back(units.value(name)).insert(u"Id"_s, name);
+            return shown;
+        };
+        QList<GatedPart> parts;
+        for (const UnitProperties &unit :
+            show({u"api.service"_s, u"backup.service"_s, u"backup.timer"_s, u"helper.service"_s}))
+            parts += GatedPart{unit, m_name};
+        const auto advised = [&](const QString &wants) {
+            QStringList names;
+            for (const Finding &one : warnAboutUnstartedParts({{{u"Wants"_s, wants}}}, parts, show))
+                names += one.remedy.section(u"add-wants web.service "_s, 1).section(u'\'', 0, 0);
+            return names.join(u' ');
+        };
+        QCOMPARE(advised({}), u"api.socket backup.timer helper.service"_s);
+        QCOMPARE(advised(u"backup.timer"_s), u"api.socket helper.service"_s);
+        QCOMPARE(advised(u"group.target"_s), u"api.socket"_s);
+        QCOMPARE(advised(u"group.target api.service"_s), QString());
     }
 
     void aDependencyEscapesUnlessItRunsAnyway()
