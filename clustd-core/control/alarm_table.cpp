@@ -274,11 +274,11 @@ QList<AlarmText> databaseAlarms()
             u"[[Start the program that reads the slot. If the slot is no longer required, "
             u"drop it on {machine} with `pg_drop_replication_slot()`.]]"_s},
         {u"pooler-settings"_s,
-            u"A PgBouncer has settings that would make clients wait or fail for longer than "
-            u"necessary during a failover or switchover."_s,
-            u"[[In PgBouncer, set `server_login_retry = 0.1`, `tcp_keepidle = 1`, "
-            u"`tcp_keepintvl = 1` and `tcp_keepcnt = 35`. If several PgBouncer processes "
-            u"share a port, list each one in `poolers` by its Unix socket.]]"_s},
+            u"Clients of a PgBouncer would fail, or wait longer than necessary, during a failover "
+            u"or switchover. Its settings are unsuitable, it rejects the master's login, or "
+            u"`poolers` does not list it by a fixed address."_s,
+            u"[[Make the change that the alarm names.]] See "
+            u"[pgbouncer.md](drivers/pgbouncer.md#what-clustd-checks)."_s},
         {u"second-primary"_s,
             u"Somebody has promoted the replica on the machine while the cluster is paused. It "
             u"is accepting writes, and **clustd will discard those writes** when the pause "

@@ -3,6 +3,7 @@
 #include "drivers/chain/fence_plan_of.h"
 #include "drivers/chain/readiness.h"
 #include "drivers/contract/interface_address.h"
+#include "drivers/contract/virtual_ip_user.h"
 #include "drivers/processes/read_commands.h"
 #include "util/duration_text.h"
 #include "util/manual_path.h"
@@ -310,6 +311,17 @@ void checkFenceTime(
             durationText(failover)));
 }
 
+void passVirtualIpsToUsers(std::vector<DriverConfig> &drivers)
+{
+    QStringList virtualIps;
+    for (const DriverConfig &driver : drivers)
+        virtualIps += driver.type->virtualIps(driver.own);
+    for (DriverConfig &driver : drivers) {
+        if (const auto *type = dynamic_cast<const UsesVirtualIps *>(driver.type))
+            driver.own = type->withVirtualIps(driver.own, virtualIps);
+    }
+}
+
 /// DRBD can be driven by an agent, a unit or a command, so any value of the entry may name it.
 bool mentionsDrbd(const YamlNode &node)
 {
@@ -383,6 +395,7 @@ std::vector<DriverConfig> readDrivers(const Section &top, DriverTypes types, Rea
         firstLines.insert(driver->name, elements[i].line);
         drivers.push_back(*driver);
     }
+    passVirtualIpsToUsers(drivers);
     return drivers;
 }
 

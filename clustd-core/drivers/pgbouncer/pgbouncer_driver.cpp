@@ -1,7 +1,8 @@
 #include "drivers/pgbouncer/pgbouncer_driver.h"
 
-#include "drivers/processes/command_environment.h"
 #include "util/log_categories.h"
+
+#include <QFileInfo>
 
 #include <algorithm>
 #include <utility>
@@ -25,13 +26,10 @@ PgbouncerDriver::PgbouncerDriver(DriverConfig config, ProcessScope scope, QObjec
     , m_settingsPollTimer(this)
     , m_pendingAction(this)
 {
-    const QStringList databases = pgbouncerSettings().databasesToPause.isEmpty()
-        ? QStringList{QString()}
-        : pgbouncerSettings().databasesToPause;
     for (const QString &address : pgbouncerSettings().connectionStrings) {
-        for (const QString &database : databases)
+        for (const QString &argument : pauseArguments(pgbouncerSettings()))
             m_pauseCommandConnections.push_back(std::make_unique<PauseCommandConnection>(
-                PauseCommandConnection{address, database, {}, false, {}}));
+                PauseCommandConnection{address, argument, {}, false, {}}));
     }
     connect(&m_settingsPollTimer, &QTimer::timeout, this, &PgbouncerDriver::pollPoolerSettings);
 }
@@ -48,19 +46,28 @@ void PgbouncerDriver::onPauseTimeout()
     m_pendingAction.answer(Outcome::ok());
 }
 
-ChildSpec PgbouncerDriver::adminConsoleCommand(const QString &address, const QString &command) const
+/// Returns true if the next master would reach a different PgBouncer at @p address.
+bool PgbouncerDriver::isLocalToThisMachine(const QString &address) const
 {
-    ChildSpec spec;
-    spec.argv = {pgbouncerSettings().psqlPath, u"-XAtqw"_s, u"-d"_s,
-        address + u" dbname=pgbouncer connect_timeout=2"_s, u"-c"_s, command};
-    spec.environment = forPostgresql(inheritedEnvironment());
-    if (pgbouncerSettings().psqlAccount)
-        spec.environment
-            = withEnvironment(spec.environment, pgbouncerSettings().psqlAccount->environment());
-    spec.account = pgbouncerSettings().psqlAccount;
-    spec.folder = "/";
-    spec.isPowerless = true;
-    return spec;
+    return !scope().sharesNetwork && pgbouncerSettings().machineLocalPoolers.contains(address);
+}
+
+void PgbouncerDriver::setDuty(const Duty &duty)
+{
+    m_isFollower = duty.role == Duty::Role::Follower;
+    updatePolling();
+}
+
+void PgbouncerDriver::updatePolling()
+{
+    if (!m_isStarted && !m_isFollower) {
+        m_settingsPollTimer.stop();
+        m_adminConsoles.clear();
+    } else if (!m_settingsPollTimer.isActive()) {
+        m_settingsPollTimer.start(kSettingsPollInterval);
+        pollPoolerSettings();
+    }
+    updateAlarms();
 }
 
 /// Reads each PgBouncer's settings. The driver lowers server_login_retry at run time, and a
@@ -71,51 +78,67 @@ void PgbouncerDriver::pollPoolerSettings()
         ToolRun &psql = *m_adminConsoles[address].psql;
         if (psql.isRunning())
             continue;
-        psql.start(adminConsoleCommand(address, u"SHOW CONFIG"_s), u"psql"_s, kSettingsPollInterval,
-            [this, address](const Result<QStringList> &lines) {
-                if (lines)
-                    onPoolerSettingsRead(address, *lines);
+        psql.start(adminConsoleCommand(
+                       pgbouncerSettings(), address, {u"SHOW CONFIG"_s, u"SHOW DATABASES"_s}),
+            u"psql"_s, kSettingsPollInterval, [this, address](const Result<QStringList> &lines) {
+                onPoolerSettingsRead(address, lines);
             });
     }
 }
 
-void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const QStringList &lines)
+void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const Result<QStringList> &lines)
 {
     AdminConsole &console = m_adminConsoles[address];
-    console.config = PoolerConfig(lines, address);
-    if (console.config.hasDefaultLoginRetryDelay()) {
+    console.loginFault = {};
+    if (lines)
+        console.config = PoolerConfig(*lines, pgbouncerSettings().databasesToPause);
+    else if (!QFileInfo(pgbouncerSettings().psqlPath).isExecutable())
+        console.loginFault
+            = {u"cannot be reached without psql"_s, u"run 'apt-get install postgresql-client'"_s};
+    else if (isLoginRejected(lines.error().text()))
+        console.loginFault = {u"rejects the login of this machine (%1)"_s.arg(lines.error().text()),
+            loginRemedy(pgbouncerSettings())};
+    if (lines && m_isStarted && console.config.hasDefaultLoginRetryDelay()) {
         qCInfo(lcDrivers).noquote()
             << u"%1: the pooler at %2 would refuse clients for 15 s after a database crash -> SET "
                u"server_login_retry = 0.1"_s.arg(config().name, poolerHostAndPort(address));
-        console.psql->start(adminConsoleCommand(address, u"SET server_login_retry = '0.1'"_s),
+        console.psql->start(adminConsoleCommand(pgbouncerSettings(), address,
+                                {u"SET server_login_retry = '0.1'"_s}),
             u"psql"_s, kSettingsPollInterval, [](const auto &) {});
     }
+    updateAlarms();
+}
+
+void PgbouncerDriver::updateAlarms()
+{
     QList<control::AlarmMessage> texts;
-    for (const auto &[otherAddress, otherConsole] : m_adminConsoles) {
-        if (const auto advice = otherConsole.config.recommendedChanges(); !advice.isEmpty())
+    for (const auto &[address, console] : m_adminConsoles) {
+        QList<control::AlarmMessage> advice;
+        if (m_isStarted && isLocalToThisMachine(address))
+            advice += control::AlarmMessage{
+                u"is a different process under each master, so clustd does not pause its clients"_s,
+                u"list each PgBouncer in poolers by the fixed address of its machine"_s};
+        if (!console.loginFault.isEmpty())
+            advice += console.loginFault;
+        else if (m_isStarted)
+            advice += console.config.recommendedChanges();
+        if (!advice.isEmpty())
             texts += control::AlarmMessage::join(advice, u"; it ")
-                         .prefixed(u"the pooler at %1 "_s.arg(poolerHostAndPort(otherAddress)));
+                         .prefixed(u"the pooler at %1 "_s.arg(poolerHostAndPort(address)));
     }
-    setMisconfigurationAlarm(control::AlarmMessage::join(texts));
-}
-
-void PgbouncerDriver::setMisconfigurationAlarm(const control::AlarmMessage &what)
-{
-    if (std::exchange(m_settingsAlarmText, what) != what)
-        Q_EMIT alarmed(u"pooler-settings"_s, what);
-}
-
-void PgbouncerDriver::stopPollingSettings()
-{
-    m_settingsPollTimer.stop();
-    m_adminConsoles.clear();
-    setMisconfigurationAlarm({});
+    const control::AlarmMessage text = control::AlarmMessage::join(texts);
+    const control::AlarmMessage ofMaster = m_isStarted ? text : control::AlarmMessage();
+    const control::AlarmMessage ofFollower = m_isStarted ? control::AlarmMessage() : text;
+    if (std::exchange(m_settingsAlarmText, ofMaster) != ofMaster)
+        Q_EMIT alarmed(u"pooler-settings"_s, ofMaster);
+    if (std::exchange(m_cannotServeText, ofFollower) != ofFollower)
+        Q_EMIT alarmed(kCannotServeAlarm, ofFollower);
 }
 
 void PgbouncerDriver::sendCommand(PauseCommandConnection &pooler, const QString &command)
 {
-    const ChildSpec spec = adminConsoleCommand(pooler.connectionString,
-        pooler.database.isEmpty() ? command : u"%1 \"%2\""_s.arg(command, pooler.database));
+    const ChildSpec spec = adminConsoleCommand(
+        pgbouncerSettings(), pooler.connectionString, {command + pooler.argument});
     // Assume that the database is paused until PgBouncer has confirmed a RESUME.
     pooler.isPossiblyPaused = true;
     // Replacing the ToolRun ends the previous psql process, if it is still running.
@@ -123,12 +146,9 @@ void PgbouncerDriver::sendCommand(PauseCommandConnection &pooler, const QString 
     const bool isResume = command == u"RESUME"_s;
     pooler.psql->start(spec, u"psql"_s, kPoolerCommandTimeout,
         [this, &pooler, isResume](const Result<QStringList> &answer) {
-            // These errors mean that the database is already in the requested state:
-            // - An error that contains "paused", such as "is not paused" after RESUME.
-            // - "no such database" after RESUME. PgBouncer creates a database from its '*' entry
-            //   only when the first client uses it.
-            const bool isReached = answer || answer.error().text().contains(u"paused"_s)
-                || (isResume && answer.error().text().contains(u"no such database"_s));
+            const bool isReached = answer
+                || (isResume ? meansNotPaused(answer.error().text())
+                             : answer.error().text().contains(u"paused"_s));
             pooler.isPossiblyPaused = !isResume || !isReached;
             pooler.lastCommandError = isReached ? QString() : answer.error().text();
             if (!isReached)
@@ -174,8 +194,8 @@ void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
     m_mustResumeAtNextCheck = true;
     for (const auto &pooler : m_pauseCommandConnections)
         sendCommand(*pooler, u"RESUME"_s);
-    m_settingsPollTimer.start(kSettingsPollInterval);
-    pollPoolerSettings();
+    m_settingsPollTimer.stop(); // The new master polls at once.
+    updatePolling();
     m_pendingAction.begin(std::move(done));
     m_pendingAction.answerLater(Outcome::ok());
 }
@@ -185,7 +205,7 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
     m_pendingAction.begin(std::move(done));
     m_isLatestActionHealthCheck = false;
     if (!std::exchange(m_isStarted, false) || !activation.isRoleEnding) {
-        stopPollingSettings();
+        updatePolling();
         m_pendingAction.answerLater(Outcome::ok());
         return;
     }
@@ -193,12 +213,13 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
         config().timeouts.stop / 10 * 9, // Finish before the stop timeout expires.
         [this] { onPauseTimeout(); });
     for (const auto &pooler : m_pauseCommandConnections) {
-        // Skip PAUSE if several PgBouncer processes share the port. The later RESUME might reach a
-        // different process, and the first would stay paused.
-        if (!m_adminConsoles[pooler->connectionString].config.sharesPortWithOtherProcesses())
+        // Skip PAUSE if the next master's RESUME might reach a different process, because the
+        // first would stay paused.
+        if (!isLocalToThisMachine(pooler->connectionString)
+            && !m_adminConsoles[pooler->connectionString].config.mayShareItsPort())
             sendCommand(*pooler, u"PAUSE"_s);
     }
-    stopPollingSettings();
+    updatePolling();
     finishActionIfAllReplied();
 }
 
@@ -208,7 +229,7 @@ void PgbouncerDriver::fence(
     const Activation & /*activation*/, Duration /*within*/, Duration /*killWithin*/, Done done)
 {
     m_isStarted = false;
-    stopPollingSettings();
+    updatePolling();
     m_pendingAction.begin(std::move(done));
     m_pendingAction.answerLater(Outcome::ok());
 }
@@ -238,15 +259,6 @@ void PgbouncerDriver::cutShort()
     for (const auto &pooler : m_pauseCommandConnections)
         pooler->psql.reset();
     m_pendingAction.answerLater(Outcome::failed(u"was interrupted"_s));
-}
-
-QString poolerHostAndPort(const QString &connection)
-{
-    QStringList words = connection.split(u' ', Qt::SkipEmptyParts);
-    words.removeIf([](const QString &word) {
-        return !word.startsWith("host"_L1) && !word.startsWith("port"_L1);
-    });
-    return words.join(u' ');
 }
 
 } // namespace clustd::drivers

@@ -2,8 +2,8 @@
 
 #include "control/alarm_message.h"
 #include "drivers/contract/pending_action.h"
+#include "drivers/pgbouncer/admin_console.h"
 #include "drivers/pgbouncer/pooler_config.h"
-#include "drivers/processes/account.h"
 #include "drivers/processes/tool_run.h"
 
 #include <QTimer>
@@ -14,18 +14,6 @@
 
 namespace clustd::drivers {
 
-/// The configuration of a driver with `type: pgbouncer`.
-struct PgbouncerSettings
-{
-    /// One libpq connection string per PgBouncer instance, without a database name.
-    QStringList connectionStrings;
-    QStringList databasesToPause; ///< The databases to pause; empty means all.
-    QString psqlPath;
-    std::optional<Account> psqlAccount;
-
-    friend bool operator==(const PgbouncerSettings &, const PgbouncerSettings &) = default;
-};
-
 /// Pauses the clients of a database in PgBouncer during a switchover. The driver sends PAUSE before
 /// the old master's other drivers stop, and RESUME after the new master's other drivers have
 /// started. It must be the last driver in the configuration, because the last driver stops first
@@ -33,7 +21,8 @@ struct PgbouncerSettings
 ///
 /// Open transactions have until timeouts.stop to finish; then the switchover proceeds. A failed
 /// RESUME is repeated at each health check. The master also polls PgBouncer's settings, and raises
-/// an alarm if a setting would prolong a failover.
+/// an alarm if a setting would prolong a failover. A follower polls them to test its login, because
+/// it could not send RESUME without one (doubt, rule R13).
 class PgbouncerDriver final : public Driver
 {
     Q_OBJECT
@@ -41,6 +30,7 @@ public:
     /// Creates the driver. The member `config.own` must hold a PgbouncerSettings value.
     PgbouncerDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
+    void setDuty(const Duty &duty) override;
     void start(const Activation &activation, Done done) override;
     void stop(const Activation &activation, Done done) override;
     void fence(
@@ -57,14 +47,15 @@ private:
         std::unique_ptr<ToolRun> psql = std::make_unique<ToolRun>();
         /// The PgBouncer settings that the last poll read.
         PoolerConfig config;
+        /// Why the last poll could not log in. It is empty if PgBouncer was merely down.
+        control::AlarmMessage loginFault;
     };
     /// The connection that pauses and resumes one database in one PgBouncer. Each database needs
     /// its own connection, because PAUSE blocks until that database's transactions have ended.
     struct PauseCommandConnection
     {
         QString connectionString;
-        /// The name of the database to pause. An empty name means all databases.
-        QString database;
+        QString argument; ///< See pauseArguments().
         std::unique_ptr<ToolRun> psql;
         /// True if the database may be paused, because PgBouncer has not confirmed a RESUME yet.
         bool isPossiblyPaused = false;
@@ -74,23 +65,23 @@ private:
     {
         return config().own.as<PgbouncerSettings>();
     }
-    [[nodiscard]] ChildSpec adminConsoleCommand(
-        const QString &address, const QString &command) const;
+    [[nodiscard]] bool isLocalToThisMachine(const QString &address) const;
+    void updatePolling();
     void pollPoolerSettings();
-    void onPoolerSettingsRead(const QString &address, const QStringList &lines);
-    void setMisconfigurationAlarm(const control::AlarmMessage &what);
-    void stopPollingSettings();
+    void onPoolerSettingsRead(const QString &address, const Result<QStringList> &lines);
+    void updateAlarms();
     void sendCommand(PauseCommandConnection &pooler, const QString &command);
     void resumePausedDatabases();
     void finishActionIfAllReplied();
     void onPauseTimeout();
 
     std::vector<std::unique_ptr<PauseCommandConnection>> m_pauseCommandConnections;
-    /// The connections to PgBouncer's admin console, by address. They exist while this machine is
-    /// master.
+    /// The connections to PgBouncer's admin console, by address. They exist while the driver polls.
     std::map<QString, AdminConsole> m_adminConsoles;
     QTimer m_settingsPollTimer;
     control::AlarmMessage m_settingsAlarmText;
+    control::AlarmMessage m_cannotServeText;
+    bool m_isFollower = false;
     /// True if the driver was started. Only then does a stop send PAUSE.
     bool m_isStarted = false;
     PendingAction m_pendingAction; ///< The driver action that has not completed yet.
@@ -99,8 +90,5 @@ private:
     /// because the old master's PAUSE may reach a slow PgBouncer after the first RESUME.
     bool m_mustResumeAtNextCheck = false;
 };
-
-/// Returns only the host and port of a connection string. The rest may contain a password.
-[[nodiscard]] QString poolerHostAndPort(const QString &connection);
 
 } // namespace clustd::drivers

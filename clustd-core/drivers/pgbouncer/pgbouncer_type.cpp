@@ -1,10 +1,14 @@
 #include "drivers/contract/builtin_types.h"
+#include "drivers/contract/virtual_ip_user.h"
 #include "drivers/network/helper_program.h"
 #include "drivers/pgbouncer/pgbouncer_driver.h"
+#include "drivers/pgbouncer/pgbouncer_provisioning.h"
 
 #include <QDir>
 #include <QFileInfo>
 #include <QRegularExpression>
+
+#include <utility>
 
 #include <unistd.h>
 
@@ -17,7 +21,7 @@ using namespace std::chrono_literals;
 /// How long open transactions may continue after PAUSE, by default.
 constexpr Duration kDefaultPauseTimeout = 1s;
 
-class PgbouncerType final : public DriverType
+class PgbouncerType final : public DriverType, public UsesVirtualIps
 {
 public:
     [[nodiscard]] QString name() const override { return u"pgbouncer"_s; }
@@ -75,6 +79,17 @@ public:
         return Settings(settings);
     }
 
+    [[nodiscard]] Settings withVirtualIps(
+        const Settings &own, const QStringList &virtualIps) const override
+    {
+        PgbouncerSettings settings = own.as<PgbouncerSettings>();
+        for (const QString &connection : std::as_const(settings.connectionStrings)) {
+            if (isMachineLocal(connection, virtualIps))
+                settings.machineLocalPoolers += connection;
+        }
+        return Settings(settings);
+    }
+
     /// Returns the defaults for this driver type. Failures are ignored by default, because a
     /// PgBouncer that is down must not cause a failover of the database.
     [[nodiscard]] Advice advice(const Settings & /*own*/) const override
@@ -101,6 +116,11 @@ public:
             return {};
         return {{u"driver"_s, Health::Fault, driver.name + u": psql is missing"_s,
             u"run 'apt-get install postgresql-client'"_s}};
+    }
+
+    [[nodiscard]] const TypeProvisioning &provisioning() const override
+    {
+        return pgbouncerProvisioning();
     }
 
     [[nodiscard]] std::unique_ptr<Driver> make(

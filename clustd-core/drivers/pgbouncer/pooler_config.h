@@ -13,13 +13,13 @@ class PoolerConfig
 public:
     PoolerConfig() = default;
     /// Parses the settings of one PgBouncer.
-    /// @param lines the output of SHOW CONFIG, as "name|value|..."
-    /// @param connection the libpq connection string that was used to run SHOW CONFIG
-    PoolerConfig(const QStringList &lines, const QString &connection);
+    /// @param lines the output of SHOW CONFIG and SHOW DATABASES, with "|" between the columns
+    /// @param databases the databases that the driver pauses; empty means all
+    PoolerConfig(const QStringList &lines, const QStringList &databases);
 
-    /// Returns true if several PgBouncer processes listen on the same port. An admin command then
-    /// reaches only one of them.
-    [[nodiscard]] bool sharesPortWithOtherProcesses() const;
+    /// Returns true if several PgBouncer processes may listen on the same port. An admin command
+    /// then reaches only one of them. The console does not reveal how many there are.
+    [[nodiscard]] bool mayShareItsPort() const;
     /// Returns true if server_login_retry has its default value. With the default, clients get
     /// errors for 15 s after the database has refused one connection.
     [[nodiscard]] bool hasDefaultLoginRetryDelay() const;
@@ -28,7 +28,7 @@ public:
 
 private:
     QMap<QString, double> m_numericSettings;
-    bool m_usesUnixSocket = false;
+    bool m_usesSessionMode = false;
 };
 
 } // namespace clustd::drivers

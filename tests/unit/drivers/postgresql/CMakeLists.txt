@@ -22,7 +22,7 @@ clustd_test(NAME tst_untrusted_files LABEL unit SOURCES tst_untrusted_files.cpp 
 clustd_test(NAME tst_psql_session LABEL unit SOURCES tst_psql_session.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_queries LABEL unit SOURCES tst_queries.cpp LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_server_upkeep LABEL unit SOURCES tst_server_upkeep.cpp LIBS clustd_config clustd_driver_postgresql)
-clustd_test(NAME tst_pgbouncer_driver LABEL unit SOURCES tst_pgbouncer_driver.cpp LIBS clustd_driver_pgbouncer)
+clustd_test(NAME tst_pgbouncer_driver LABEL unit SOURCES tst_pgbouncer_driver.cpp LIBS clustd_config clustd_driver_pgbouncer)
 clustd_test(NAME tst_wal_attribution SLOW LABEL unit SOURCES tst_wal_attribution.cpp database_machine.h LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_postgresql_sequencing SHARDS 3 LABEL unit SOURCES tst_postgresql_sequencing.cpp fake_postgresql.h LIBS clustd_driver_postgresql)
 clustd_test(NAME tst_server_layouts LABEL unit SOURCES tst_server_layouts.cpp LIBS clustd_driver_postgresql)

@@ -118,15 +118,42 @@ private Q_SLOTS:
         QVERIFY(walArchiveDirectories(u"true"_s, user, m_root.path()).isEmpty());
     }
 
-    void onlyAUnixSocketReachesOneOfSeveralPoolers()
+    void unsuitablePoolerSettingsAreNamed_data()
     {
-        const QStringList lines{u"so_reuseport|1|0|no"_s, u"server_login_retry|0.1|15|yes"_s,
-            u"tcp_keepidle|1|0|yes"_s, u"tcp_user_timeout|1000|0|yes"_s};
-        const PoolerConfig shared(lines, u"port=6432 host=10.0.0.5"_s);
-        QVERIFY(shared.sharesPortWithOtherProcesses() && !shared.hasDefaultLoginRetryDelay());
-        QCOMPARE(shared.recommendedChanges().size(), 1);
-        const PoolerConfig own(lines, u"host=/run/pgbouncer/2 port=6432"_s);
-        QVERIFY(!own.sharesPortWithOtherProcesses() && own.recommendedChanges().isEmpty());
+        QTest::addColumn<QStringList>("lines");
+        QTest::addColumn<QStringList>("databases");
+        QTest::addColumn<QString>("remedy");
+        const auto database = [](const char *name, const char *mode) {
+            return u"%1|10.0.0.1|5432|%1||20|0|0|%2|0|0|0|0"_s.arg(
+                QLatin1StringView(name), QLatin1StringView(mode));
+        };
+        const QString session = u"pool_mode|session|session|yes"_s;
+        const QString transaction = u"pool_mode|transaction|session|yes"_s;
+        const QString console = database("pgbouncer", "statement");
+        const QStringList all;
+        QTest::newRow("shared port")
+            << QStringList{u"so_reuseport|1|0|no"_s} << all << u"so_reuseport = 0"_s;
+        QTest::newRow("keepalives off")
+            << QStringList{u"tcp_keepalive|0|1|yes"_s, u"tcp_keepidle|1|0|yes"_s} << all
+            << u"tcp_keepalive = 1"_s;
+        QTest::newRow("session mode") << QStringList{session, console} << all << u"pool_mode"_s;
+        QTest::newRow("overridden by the database")
+            << QStringList{session, console, database("shop", "transaction")} << all << QString();
+        QTest::newRow("a database named session")
+            << QStringList{transaction, database("session", "")} << all << QString();
+        const QStringList mixed{transaction, database("shop", ""), database("jobs", "session")};
+        QTest::newRow("one database in session mode") << mixed << all << u"pool_mode"_s;
+        QTest::newRow("which is not paused") << mixed << QStringList{u"shop"_s} << QString();
+    }
+
+    void unsuitablePoolerSettingsAreNamed()
+    {
+        QFETCH(QStringList, lines);
+        QFETCH(QStringList, databases);
+        QFETCH(QString, remedy);
+        const auto changes = PoolerConfig(lines, databases).recommendedChanges();
+        QCOMPARE(changes.size(), remedy.isEmpty() ? 0 : 1);
+        QVERIFY(changes.isEmpty() || changes.first().remedy.contains(remedy));
     }
 
     void aLongNameIsCutAsTheServerCutsIt()
