@@ -64,11 +64,11 @@ bool isLoginRejected(const QString &error)
     return error.contains(rejection);
 }
 
-QString loginRemedy(const PgbouncerSettings &settings)
+QString loginRemedy(const PgbouncerSettings &settings, const QString &machine)
 {
-    return u"put the password of PgBouncer's admin user into ~%1/.pgpass on this machine, with "
+    return u"put the password of PgBouncer's admin user into ~%1/.pgpass on %2, with "
            u"mode 600, and check admin_users and auth_file in pgbouncer.ini"_s.arg(
-               settings.psqlAccount ? settings.psqlAccount->user : QString());
+               settings.psqlAccount ? settings.psqlAccount->user : QString(), machine);
 }
 
 bool isMachineLocal(const QString &connection, const QStringList &virtualIps)

@@ -37,8 +37,8 @@ struct PgbouncerSettings
 /// Returns true if psql's @p error shows that PgBouncer runs, but does not admit this machine.
 [[nodiscard]] bool isLoginRejected(const QString &error);
 
-/// Returns the remedy for a rejected login.
-[[nodiscard]] QString loginRemedy(const PgbouncerSettings &settings);
+/// Returns the remedy for a rejected login of @p machine. Other machines print it too.
+[[nodiscard]] QString loginRemedy(const PgbouncerSettings &settings, const QString &machine);
 
 /// Returns true if @p connection names a Unix socket, a loopback address or one of @p virtualIps.
 [[nodiscard]] bool isMachineLocal(const QString &connection, const QStringList &virtualIps);

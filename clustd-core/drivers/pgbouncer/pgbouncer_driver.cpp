@@ -96,8 +96,8 @@ void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const Result<
         console.loginFault
             = {u"cannot be reached without psql"_s, u"run 'apt-get install postgresql-client'"_s};
     else if (isLoginRejected(lines.error().text()))
-        console.loginFault = {u"rejects the login of this machine (%1)"_s.arg(lines.error().text()),
-            loginRemedy(pgbouncerSettings())};
+        console.loginFault = {u"rejects the login (%1)"_s.arg(lines.error().text()),
+            loginRemedy(pgbouncerSettings(), scope().node)};
     if (lines && m_isStarted && console.config.hasDefaultLoginRetryDelay()) {
         qCInfo(lcDrivers).noquote()
             << u"%1: the pooler at %2 would refuse clients for 15 s after a database crash -> SET "

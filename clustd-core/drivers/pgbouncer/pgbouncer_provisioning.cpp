@@ -45,7 +45,7 @@ public:
 
     /// A pooler that is down does not make this fail, because a restart ends its pause.
     [[nodiscard]] Result<QString> handServiceBackToOs(
-        const DriverConfig &driver, const HandBackContext & /*context*/) const override
+        const DriverConfig &driver, const HandBackContext &context) const override
     {
         const auto &settings = driver.own.as<PgbouncerSettings>();
         QStringList problems;
@@ -59,7 +59,8 @@ public:
                 poolerHostAndPort(connection), error);
         }
         if (isRejected)
-            return fail(ErrorCode::System, {}, problems.join(u"; "_s), loginRemedy(settings));
+            return fail(ErrorCode::System, {}, problems.join(u"; "_s),
+                loginRemedy(settings, context.processScope.node));
         if (problems.isEmpty())
             return u"is resumed, and keeps running"_s;
         return u"needs attention: %1. If it is running, send RESUME to its admin console"_s.arg(

@@ -127,7 +127,7 @@ private Q_SLOTS:
             failWith("psql: error: fe_sendauth: no password supplied"), twoPoolers()));
         driver->setDuty({Duty::Role::Follower});
         QTRY_VERIFY(m_alarms.value(kCannotServeAlarm).text().contains(u"host=two"_s));
-        QVERIFY(m_alarms.value(kCannotServeAlarm).text().contains(u".pgpass"_s));
+        QVERIFY(m_alarms.value(kCannotServeAlarm).text().contains(u".pgpass on cm-1"_s));
         QVERIFY(sent(u"RESUME"_s).isEmpty());
 
         driver->setDuty({Duty::Role::Master});
