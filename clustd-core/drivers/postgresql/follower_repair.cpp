@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 /// @param repair starts the repair once the server is down; onRepairFinished() is called at its end
 void Follower::stopAndRepair(const QString &what, const Continuation &repair)
 {
-    m_repair.setCopyCommand(m_server.settings().customCloneCommand);
+    m_repair.updateSettings(m_server.settings());
     const auto stop = [this, what, repair, term = m_masterWriteHistory.lastEntryTerm()] {
         qCWarning(lcDrivers).noquote()
             << u"%1: %2 -> repair the replica"_s.arg(m_server.driverName(), what);

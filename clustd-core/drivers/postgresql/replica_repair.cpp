@@ -329,9 +329,7 @@ void ReplicaRepair::checkWalAvailableAfterRewind()
 
 bool ReplicaRepair::hasRestoreCommand() const
 {
-    return !ServerConfig(m_settings.postgresqlConfPath(), m_settings.ownerAccount)
-                .value(u"restore_command"_s)
-                .isEmpty();
+    return !readConfigWithParameters(m_settings).value(u"restore_command"_s).isEmpty();
 }
 
 void ReplicaRepair::takeBaseBackupIfMasterLacksWal(

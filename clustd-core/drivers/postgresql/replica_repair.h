@@ -43,7 +43,12 @@ public:
     /// Moves the server's log and the user's files back into usable data. Call it before each
     /// launch, because a repair may have been interrupted.
     void restoreFilesSetAside() const;
-    void setCopyCommand(const Command &command) { m_baseBackup.setCopyCommand(command); }
+    /// Applies the keys that a reload can change: `copy` and `parameters`.
+    void updateSettings(const PostgresqlSettings &settings)
+    {
+        m_settings.serverParameters = settings.serverParameters;
+        m_baseBackup.setCopyCommand(settings.customCloneCommand);
+    }
     void recordReplicaStreaming() { m_baseBackup.recordReplicaStreaming(); }
     void startOldDataCleanup() { m_baseBackup.startOldDataCleanup(); }
     void cancelOldDataCleanup() { m_baseBackup.cancelOldDataCleanup(); }
@@ -73,7 +78,7 @@ private:
     void retryAfter(std::chrono::milliseconds after, const std::function<void()> &what);
     void finish(bool isRepaired);
 
-    const PostgresqlSettings m_settings;
+    PostgresqlSettings m_settings;
     const DataDirectory &m_dataDirectory;
     PersistentReplicationState &m_persistentState;
     SqlSession &m_sessionToMaster;

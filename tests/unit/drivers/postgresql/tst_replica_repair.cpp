@@ -27,6 +27,7 @@ while read -r line; do
     *pg_tablespace*) printf 'PG_15_1\n%s|\n' $(cat "$0.bytes") ;;
     *RECURSIVE*) cat "$0.error" >&2 2>/dev/null; echo 100000000 ;;
     *pg_is_in_recovery*) echo t ;;
+    *pg_ls_dir*) echo f ;;
     esac
 done
 )";
@@ -359,6 +360,32 @@ private Q_SLOTS:
         QTRY_COMPARE_WITH_TIMEOUT(m_ended->size(), 1, 20000);
         QCOMPARE(runsOf(u"copy"_s), 1);
         QCOMPARE(runsOf(u"pg_basebackup"_s), baseBackups);
+    }
+
+    void aRewindReliesOnTheArchive_data()
+    {
+        QTest::addColumn<QString>("place");
+        for (const char *place : {"postgresql.conf", "postgresql.auto.conf", "parameters", "none"})
+            QTest::newRow(place) << QString::fromLatin1(place);
+    }
+
+    void aRewindReliesOnTheArchive()
+    {
+        QFETCH(QString, place);
+        QVERIFY(QDir().mkdir(at(u"data/pg_wal"_s)));
+        write(u"data/pg_wal/000000010000000000000001"_s, QByteArray(1024, 0));
+        write(u"data/PG_VERSION"_s, "15");
+        write(u"pg_rewind.go"_s, {});
+        write(u"pg_basebackup.go"_s, {});
+        PostgresqlSettings settings;
+        if (place == u"parameters")
+            settings.serverParameters = {{u"restore_command"_s, u"false"_s}};
+        else if (place != u"none")
+            write(u"data/"_s + place, "restore_command = 'false'\n");
+        m_repair->updateSettings(settings);
+        m_repair->startRewind(source(u"cm-2"_s), 100);
+        QTRY_COMPARE_WITH_TIMEOUT(m_ended->size(), 1, 20000);
+        QCOMPARE(runsOf(u"pg_basebackup"_s), place == u"none" ? 1 : 0);
     }
 
     void aDamagedMasterDoesNotReplaceDataThatWereRewindable()
