@@ -52,7 +52,11 @@ void DatabaseState::recordInspection(const queries::DatabaseInspection &found)
 
 void DatabaseState::recordLaunch(ServerStartMode as)
 {
-    m_pinnedTimeline = as == ServerStartMode::Replica ? chooseTimelineToPin() : std::nullopt;
+    m_pinnedTimeline.reset();
+    if (as == ServerStartMode::Replica) {
+        const std::optional<quint32> own = chooseTimelineToPin();
+        m_pinnedTimeline = own ? own : findSupersededMasterTimeline();
+    }
     m_replayPoint = {};
     m_wasServerLaunched = true;
     m_hasLastLaunchSucceeded = false;
@@ -80,6 +84,30 @@ std::optional<quint32> DatabaseState::chooseTimelineToPin() const
         || m_server.loadConfig().value(u"restore_command"_s).isEmpty())
         return {};
     return findOwnTimeline(m_server.directory(), *m_controlData);
+}
+
+std::optional<quint32> DatabaseState::findSupersededMasterTimeline() const
+{
+    const quint32 followed = recordedHistory().lastEntry().timeline;
+    const std::vector<WalPoint> starts = readTimelineStarts(m_server.directory());
+    if (starts.empty() || starts.back().timeline <= followed
+        || m_server.loadConfig().value(u"restore_command"_s).isEmpty())
+        return {};
+    // The recorded history can be older than the data.
+    const quint32 own = std::max({m_controlData->timeline, m_controlData->minRecoveryTimeline,
+        findOwnTimeline(m_server.directory(), *m_controlData).value_or(0)});
+    return own <= followed ? std::optional(followed) : std::nullopt;
+}
+
+void DatabaseState::removeUnusedTimelineHistories() const
+{
+    // A pinned server ignores the files, and findSupersededMasterTimeline() needs them.
+    if (m_pinnedTimeline)
+        return;
+    // The archive may have an abandoned timeline, but not yet the master's later one.
+    const bool hasArchive = !m_server.loadConfig().value(u"restore_command"_s).isEmpty();
+    m_server.directory().removeUnusedTimelineHistories(
+        std::max(m_controlData->timeline, hasArchive ? recordedHistory().lastEntry().timeline : 0));
 }
 
 /// Whether the database must be inspected in single-user mode before it starts. That is the case if

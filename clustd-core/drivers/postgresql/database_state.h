@@ -41,7 +41,13 @@ public:
     void recordLaunch(ServerStartMode as);
     void recordSuccessfulLaunch();
     [[nodiscard]] election::VoteBound &voteBound() { return m_voteBound; }
-    /// The recovery_target_timeline that keeps the launched replica on the timeline of its own WAL.
+    /// Returns the timeline of the master that was followed last, if the archive may have a newer
+    /// one. A primary that was shut down cleanly resumes its timeline, even if a short-lived
+    /// successor has created another. A replica must then not choose the latest timeline.
+    [[nodiscard]] std::optional<quint32> findSupersededMasterTimeline() const;
+    /// Removes the history files that could mislead the replica. Call it after recordLaunch().
+    void removeUnusedTimelineHistories() const;
+    /// The recovery_target_timeline of the launched replica, unless that is `latest`.
     /// Such a replica must restart to follow a master. Empty if it follows the newest timeline.
     [[nodiscard]] std::optional<quint32> pinnedTimeline() const { return m_pinnedTimeline; }
     void recordPositionAtShutdown();

@@ -74,6 +74,7 @@ void Follower::onMasterChanged()
         && m_topology.master != m_server.machine())
         m_blockingQueryTerminator.startPolling(m_topology.host);
     m_wasRewindAttempted = false;
+    m_replicaLagMonitor.setNotStreamingReason({});
     if (m_repair.isRunning() && m_topology.master != m_server.machine())
         m_repair.setMasterEndpoint(masterEndpoint());
     scheduleMasterPoll(0ms);

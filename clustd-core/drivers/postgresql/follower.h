@@ -85,6 +85,8 @@ private:
     void prepareReplicationSlots();
     void configureReplication(const QString &extraSql);
     void diagnoseStalledStream();
+    [[nodiscard]] bool needsRestartForTimeline(const LocalDataPosition &local) const;
+    void leaveAbandonedTimeline();
     void checkMasterHasWal(quint64 position);
     void reconfigureStalledReplica();
     void retryBecause(const QString &reason);
@@ -132,6 +134,7 @@ private:
     /// follow.
     Term m_followedMasterTerm;
     Term m_comparedTerm; ///< The term of the master whose history was compared last.
+    Term m_termOfTimelineRestart; ///< The last term in which an abandoned timeline was left.
     /// After a change of the secret, replication keeps this password until the master accepts the
     /// new one.
     QByteArray m_replicationPassword;

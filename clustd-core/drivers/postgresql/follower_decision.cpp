@@ -275,7 +275,8 @@ void Follower::startFollowingMaster(const WriteHistory &master)
             PersistentReplicationState::Role::Replica, m_database.systemId(), master)))
         return;
     m_database.forgetInspection();
-    if (m_database.pinnedTimeline())
+    if (const std::optional<quint32> pinned = m_database.pinnedTimeline();
+        pinned && pinned != m_database.findSupersededMasterTimeline())
         return m_control.restartServer(
             u"the data agree with the master's, so the server may leave its own timeline"_s);
     m_commitProtection.trackAsReplica(

@@ -4,6 +4,7 @@
 #include "drivers/postgresql/follower.h"
 #include "drivers/postgresql/monitoring_queries.h"
 #include "drivers/postgresql/shared_sql.h"
+#include "drivers/postgresql/wal_end.h"
 #include "util/log_categories.h"
 
 #include <QRegularExpression>
@@ -115,8 +116,38 @@ void Follower::diagnoseStalledStream()
                 m_actions.bindToStep([this](const std::optional<LocalDataPosition> &local) {
                     if (!local)
                         return scheduleMasterPoll(kMasterPollRetryDelay);
-                    checkMasterHasWal(local->walEndLsn);
+                    if (needsRestartForTimeline(*local))
+                        leaveAbandonedTimeline();
+                    else
+                        checkMasterHasWal(local->walEndLsn);
                 }));
+        }));
+}
+
+/// The history files remain after the restart, and the stream can stall for other reasons. The
+/// server therefore restarts at most once per term. A restart would also end a pause of the replay.
+bool Follower::needsRestartForTimeline(const LocalDataPosition &local) const
+{
+    return followedTerm() == m_topology.fencingToken
+        && m_termOfTimelineRestart != m_topology.fencingToken && !m_database.pinnedTimeline()
+        && !local.isReplayPaused
+        && mayAwaitAbandonedTimeline(
+            m_masterWriteHistory, local.walEndLsn, readTimelineStarts(m_server.directory()));
+}
+
+void Follower::leaveAbandonedTimeline()
+{
+    const QString why = u"the replica waits for a timeline that the master has abandoned"_s;
+    if (m_driver.isPaused())
+        return retryBecause(why + u"; clustd restarts it when the pause ends"_s);
+    m_server.settingsMonitor().checkBeforeRestart(
+        m_actions.bindToStep([this, why, term = m_topology.fencingToken](bool wouldStart) {
+            if (term != m_topology.fencingToken)
+                return;
+            if (!wouldStart)
+                return retryBecause(why + u", and its server would not start again"_s);
+            m_termOfTimelineRestart = term;
+            m_control.restartServer(why);
         }));
 }
 
@@ -141,6 +172,7 @@ void Follower::checkMasterHasWal(quint64 position)
 
 void Follower::reconfigureStalledReplica()
 {
+    m_replicaLagMonitor.setNotStreamingReason({}); // The master has accepted a connection.
     // A slot may have to be created again, because the master drops the slot of a replica that
     // stays disconnected for a long time.
     if (usesSlot())

@@ -231,7 +231,7 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
     m_server.directory().removeLegacyPasswordFile();
     m_server.locateHbaFile();
     if (done && isReplica)
-        m_server.directory().removeUnusedTimelineHistories(m_database.controlData()->timeline);
+        m_database.removeUnusedTimelineHistories();
     const Result<bool> admitted = done ? m_server.ensureRequiredHbaRules() : Result<bool>(false);
     const QString startFile
         = QFileInfo(settings().configFileOutsideDataDirectory).path() + u"/start.conf"_s;

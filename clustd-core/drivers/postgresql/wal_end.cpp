@@ -129,16 +129,24 @@ std::optional<quint64> WalFile::parseWaldumpRecordEndLsn(const QString &line, qu
     return roundUpToRecordAlignment(at);
 }
 
-quint64 readNewestTimelineStartLsn(const DataDirectory &data)
+std::vector<WalPoint> readTimelineStarts(const DataDirectory &data)
 {
     const ScopedFileSystemUser fsUser(data.owner());
     const QString walDirectory = data.path() + u"/pg_wal"_s;
     const QStringList names
         = QDir(walDirectory).entryList({u"????????.history"_s}, QDir::Files, QDir::Name);
-    if (names.isEmpty())
-        return 0;
-    const QMap<quint32, quint64> ends = readTimelineEnds(data, names.last());
-    return ends.isEmpty() ? 0 : ends.last();
+    std::vector<WalPoint> starts;
+    for (const QString &name : names) {
+        if (const QMap<quint32, quint64> ends = readTimelineEnds(data, name); !ends.isEmpty())
+            starts.push_back({name.left(8).toUInt(nullptr, 16), ends.last() + 1});
+    }
+    return starts;
+}
+
+quint64 readNewestTimelineStartLsn(const DataDirectory &data)
+{
+    const std::vector<WalPoint> starts = readTimelineStarts(data);
+    return starts.empty() ? 0 : starts.back().lsn - 1;
 }
 
 WalPoint readBackupStart(const DataDirectory &data)

@@ -7,6 +7,7 @@
 #include <QString>
 
 #include <optional>
+#include <vector>
 
 namespace clustd::drivers {
 
@@ -33,6 +34,9 @@ struct WalFile
     [[nodiscard]] std::optional<quint64> parseWaldumpRecordEndLsn(
         const QString &line, quint64 page = 0) const;
 };
+
+/// Returns the first byte of each timeline that has a history file in pg_wal, in ascending order.
+[[nodiscard]] std::vector<WalPoint> readTimelineStarts(const DataDirectory &data);
 
 /// Returns the WAL position at which the newest timeline began; 0 if there are no timeline history
 /// files.

@@ -2,6 +2,8 @@
 
 #include "drivers/postgresql/write_history.h"
 
+#include <algorithm>
+
 // Decides whether a replica's WAL belongs to a master's history (rule D14 of docs/RULES.md). A
 // comparison of positions cannot show that, because more WAL arrives afterwards. A former master,
 // the archive or a backup can each supply WAL that the master has abandoned.
@@ -39,6 +41,22 @@ enum class WalOrigin {
         = replayed.extendsOrEquals(reached) || evidence.replayed.lsn > reached.lastEntryStartLsn();
     return isProven || reached.lastEntry().timeline == 0 ? WalOrigin::Master
                                                          : WalOrigin::Unverified;
+}
+
+/// Whether a replica that receives nothing may be waiting for a timeline that the master has
+/// abandoned. PostgreSQL chooses a timeline by its history file, and only a restart undoes that
+/// choice. The result is false until the replica knows a timeline as new as the master's, because
+/// an earlier restart would repeat the choice.
+/// @param timelineStarts the result of readTimelineStarts()
+[[nodiscard]] inline bool mayAwaitAbandonedTimeline(
+    const WriteHistory &master, quint64 walEndLsn, const std::vector<WalPoint> &timelineStarts)
+{
+    const quint32 reached = master.truncatedAt(walEndLsn).lastEntry().timeline;
+    const auto isAbandoned = [&](const WalPoint &start) {
+        return start.timeline > reached && !master.contains(start);
+    };
+    return std::ranges::any_of(timelineStarts, isAbandoned)
+        && timelineStarts.back().timeline >= master.lastEntry().timeline;
 }
 
 } // namespace clustd::drivers

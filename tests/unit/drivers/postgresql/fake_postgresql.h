@@ -44,6 +44,12 @@ public:
         return m_sessions.emplace_back(new Session(*this, parent));
     }
     [[nodiscard]] QStringList operations() const { return readLines(u"log"_s); }
+    /// The command line of the server that was launched last.
+    [[nodiscard]] QString serverArguments() const
+    {
+        const QStringList launches = readLines(u"arguments"_s);
+        return launches.value(launches.size() - 1);
+    }
     void clearOperations() const { QFile::remove(path(u"log"_s)); }
     void hold(const QString &operation) const { write(u"hold "_s + operation); }
     /// Lets @p operation finish. A held query is answered before this function returns.
@@ -102,6 +108,7 @@ case "${0##*/} $*" in
 postgres*)
     trap 'begin shutdown; exit' INT
     trap '' HUP
+    echo "$*" >>arguments
     begin launch
     [ ! -e broken ] || exit 1
     printf '%s\n' $$ - - 5432 "$PWD" - - ready >data/postmaster.pid

@@ -1,5 +1,6 @@
 // Does a replica claim only WAL that a master has really written (D14)? Masters change, WAL arrives
-// from every source, and replies are delivered in a seeded order.
+// from every source, and replies are delivered in a seeded order. Does the replica also catch up if
+// it has chosen the timeline of a master that has died?
 
 #include "unit/drivers/postgresql/database_machine.h"
 
@@ -36,6 +37,29 @@ public:
             changeSomething();
             deliverReply();
         }
+        return catchUp();
+    }
+
+    /// A master dies after the replica has read its history file, but before any of its WAL has
+    /// arrived. The next master has never seen that timeline.
+    [[nodiscard]] QString runWithDeadTimeline()
+    {
+        if (QString violation = catchUp(); !violation.isEmpty())
+            return violation;
+        electMaster(m_wal);
+        chooseMastersTimeline();
+        electMaster(m_wal);
+        return catchUp();
+    }
+
+    [[nodiscard]] qsizetype launchCount() const
+    {
+        return m_machine.operations().count(u"launch"_s);
+    }
+
+private:
+    [[nodiscard]] QString catchUp()
+    {
         const bool hasEnded = DatabaseMachine::eventually([this] {
             m_source = m_machine.followedHost;
             stream();
@@ -49,7 +73,6 @@ public:
         return hasEnded ? m_violation : u"the replica has not caught up"_s;
     }
 
-private:
     /// The term of each record, which is also its timeline. The second record of a term is the
     /// master's entry in the write history.
     using Wal = QList<int>;
@@ -81,9 +104,13 @@ private:
     /// The new master has about as much as the replica, and abandons the rest.
     void electMaster()
     {
-        Wal wal = m_masters.constLast();
+        electMaster(m_masters.constLast().mid(
+            0, std::max(kFirstRecords, m_wal.size() + m_random.bounded(-1, 6))));
+    }
+
+    void electMaster(Wal wal)
+    {
         const int term = int(m_masters.size()) + 1;
-        wal = wal.mid(0, std::max(kFirstRecords, m_wal.size() + m_random.bounded(-1, 6)));
         if (wal.count(wal.constLast()) == 1)
             wal += int(wal.constLast());
         m_masters += wal + Wal(20, term);
@@ -92,9 +119,38 @@ private:
         m_machine.masterWalEnd = quint64(m_masters.constLast().size() * kRecordBytes);
     }
 
+    void fetchHistoryFile(const Wal &source)
+    {
+        const int timeline = source.constLast();
+        const qsizetype start = source.indexOf(timeline);
+        const QString name = u"data/pg_wal/%1.history"_s.arg(
+            QString::number(timeline, 16).toUpper().rightJustified(8, u'0'));
+        if (start > 0 && !QFile::exists(m_machine.path(name)))
+            m_machine.write(name,
+                u"%1\t0/%2\tno recovery target specified\n"_s.arg(source.at(start - 1))
+                    .arg(QString::number(start * kRecordBytes, 16).toUpper())
+                    .toLatin1());
+    }
+
+    /// Until its next start, the server accepts only WAL that leads through the chosen timeline.
+    [[nodiscard]] bool isOnChosenTimeline(const Wal &source) const
+    {
+        return source.contains(m_chosenTimeline) || launchCount() != m_launchCountAtChoice;
+    }
+
+    void chooseMastersTimeline()
+    {
+        const Wal &master = m_masters.constLast();
+        fetchHistoryFile(master);
+        if (isPrefix(m_wal, master) && isOnChosenTimeline(master)) {
+            m_chosenTimeline = master.constLast();
+            m_launchCountAtChoice = launchCount();
+        }
+    }
+
     [[nodiscard]] bool receiveFrom(const Wal &source)
     {
-        if (!isPrefix(m_wal, source))
+        if (!isPrefix(m_wal, source) || !isOnChosenTimeline(source))
             return false;
         m_wal = source.mid(0, m_wal.size() + m_random.bounded(1, 3));
         return true;
@@ -102,7 +158,11 @@ private:
 
     void stream()
     {
-        if (!m_source.isEmpty() && receiveFrom(m_masters.at(m_source.mid(1).toInt() - 1)))
+        if (m_source.isEmpty())
+            return;
+        const Wal &source = m_masters.at(m_source.mid(1).toInt() - 1);
+        fetchHistoryFile(source);
+        if (receiveFrom(source))
             m_streamed = m_wal.size();
     }
 
@@ -113,6 +173,8 @@ private:
             electMaster();
         } else if (choice < 4 && m_hasArchive) {
             m_machine.driver->take(RebuildCopy{});
+        } else if (choice < 6 && m_hasArchive && m_withheld == WithheldFact::None) {
+            chooseMastersTimeline();
         } else if (choice < 12) { // The WAL receiver follows its setting with a delay.
             m_source = m_machine.followedHost;
         } else if (choice < 40) {
@@ -190,6 +252,8 @@ private:
     Wal m_claimed; ///< The WAL with which the replica was last ready to campaign.
     qsizetype m_replayed = kFirstRecords;
     qsizetype m_streamed = kFirstRecords;
+    int m_chosenTimeline = 1;
+    qsizetype m_launchCountAtChoice = 0;
     QString m_source; ///< The host to which the WAL receiver is connected.
     QString m_violation;
     DatabaseMachine m_machine;
@@ -228,6 +292,64 @@ private Q_SLOTS:
     void modelFindsLateWalOfAFormerMaster()
     {
         QVERIFY(findViolation(WithheldFact::WalReceiver, 100).contains(u"is claimed"));
+    }
+
+    void replicaLeavesADeadTimelineWithOneRestart()
+    {
+        WalModel model(2, WithheldFact::None);
+        QCOMPARE(model.runWithDeadTimeline(), QString());
+        QCOMPARE(model.launchCount(), 2);
+    }
+
+    void onlyAnAbandonedTimelineAheadOfTheReplicaNeedsARestart()
+    {
+        const auto promoted = WriteHistory::fromText(u"1@100,timeline-1,4@500,timeline-3"_s);
+        QVERIFY(mayAwaitAbandonedTimeline(promoted, 400, {{2, 401}, {3, 501}}));
+        QVERIFY(mayAwaitAbandonedTimeline(promoted, 500, {{2, 501}, {3, 501}}));
+        QVERIFY(mayAwaitAbandonedTimeline(promoted, 400, {{3, 401}})); // The number was reused.
+        QVERIFY(mayAwaitAbandonedTimeline(promoted, 600, {{3, 501}, {4, 601}}));
+        QVERIFY(!mayAwaitAbandonedTimeline(promoted, 400, {}));
+        QVERIFY(!mayAwaitAbandonedTimeline(promoted, 400, {{3, 501}}));
+        QVERIFY(!mayAwaitAbandonedTimeline(promoted, 400, {{2, 401}})); // It would choose 2 again.
+        QVERIFY(!mayAwaitAbandonedTimeline(promoted, 600, {{2, 401}, {3, 501}}));
+        const auto earlierRelease = WriteHistory::fromText(u"1@100,4@500"_s);
+        QVERIFY(!mayAwaitAbandonedTimeline(earlierRelease, 400, {{2, 401}, {3, 501}}));
+    }
+
+    /// A primary that was shut down cleanly resumes its timeline, so the dead one is the newest.
+    void replicaStaysOnTheMastersTimelineWhileADeadOneIsNewer()
+    {
+        DatabaseMachine machine;
+        machine.write(u"data/postgresql.conf"_s, "restore_command = 'false'\n");
+        const auto elect = [&machine](const QString &master, int timeline) {
+            machine.elect(master, 500);
+            machine.masterHistory += u",timeline-%1"_s.arg(timeline);
+        };
+        const auto target = [&machine] {
+            return machine.serverArguments()
+                .section(u"recovery_target_timeline="_s, -1)
+                .section(u' ', 0, 0);
+        };
+        elect(u"n2"_s, 1);
+        machine.startAsReplica();
+        QVERIFY(machine.follows(u"n2"_s));
+        QCOMPARE(target(), u"latest"_s);
+
+        machine.write(u"data/pg_wal/00000002.history"_s, "1\t0/1F4\t\n");
+        QVERIFY(DatabaseMachine::eventually([&] { return target() == u"current"; }));
+        QVERIFY(machine.follows(u"n2"_s));
+        machine.stop();
+        QCOMPARE(machine.outcome(), u"ok"_s);
+        machine.startAsReplica();
+        QVERIFY(machine.follows(u"n2"_s));
+        QCOMPARE(target(), u"current"_s);
+
+        // The archive may still lack the next master's history file, so the restart keeps it.
+        machine.write(u"data/pg_wal/00000003.history"_s, "1\t0/1F4\t\n");
+        elect(u"n3"_s, 3);
+        QVERIFY(machine.follows(u"n3"_s));
+        QCOMPARE(target(), u"latest"_s);
+        QVERIFY(QFile::exists(machine.path(u"data/pg_wal/00000003.history"_s)));
     }
 
     void restoredFileMustBeOnTheMastersTimeline()
