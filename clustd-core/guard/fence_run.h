@@ -46,6 +46,8 @@ public:
     /// G16: each attempt deletes the file @p path before it kills anything.
     /// @param path outlives this object; empty if there is no start gate
     void setStartPermit(const char *path) { m_startPermit = path; }
+    /// G18: limits how long one command delays the next.
+    void setTurnMax(Duration turnMax) { m_commands.setTurnMax(turnMax); }
 
     /// @param plan outlives the run
     /// @param deadline of the lease: commands share what is left of it; once passed only their own

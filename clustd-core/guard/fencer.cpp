@@ -212,6 +212,7 @@ private:
     {
         const OrdinaryScheduling ordinary;
         m_run.setStartPermit(m_plans.startPermit());
+        m_run.setTurnMax(turnMaxFor(m_page.fence()));
         m_run.begin(plan, orphans, deadline, clusterNow(), attempt);
         // The fencer begins so late that a working attempt may outlast the lease. Before a reset,
         // the attempt gets as much time as the guard's would have had.

@@ -123,6 +123,7 @@ void GuardLoop::beginFence(Instant now)
     // After the fencer, or a runner that has finished late, only what fell to this process is left.
     const bool isToDo = m_rules.isActive() && !m_page->isFenced(*m_rules.token())
         && !(m_rules.isLastResortTaken() && m_page->isStopped(*m_rules.token()));
+    m_fence.setTurnMax(turnMaxFor(m_page->fence()));
     m_fence.begin(isToDo ? m_plan : m_emptyPlan, orphans,
         m_rules.isActive() ? m_rules.deadline() : kNever, now,
         m_attempts == 1 ? FenceRun::Attempt::First : FenceRun::Attempt::Retry);

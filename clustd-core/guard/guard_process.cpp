@@ -74,6 +74,9 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
     // The lease was last renewed before this process began.
     const std::optional<Duration> lease = plans.leaseDuration();
     Instant lateAt = lease ? clusterNow() + *lease : kNever;
+    // G18: D is not recorded, but a fifth of L is nearly D/2.
+    if (lease)
+        run.setTurnMax(*lease / 5);
     long failures = 0;
     std::string_view culprit;
     for (Instant now = clusterNow(); now < end; now = clusterNow()) {

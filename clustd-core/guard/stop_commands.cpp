@@ -184,7 +184,7 @@ bool StopCommands::advance(Instant now)
             killCommand(entry.pid);
             recordFailure(entry, "timed out and was killed");
         }
-        if (entry.state == State::Due && !isTurnTaken)
+        if (entry.state == State::Due && !isTurnTaken && !isDemoting(entry.driver))
             start(entry, now);
         if (entry.state == State::Running && !entry.isRetry) {
             isTurnTaken = isTurnTaken || now < entry.turnEndsAt;
@@ -208,6 +208,14 @@ bool StopCommands::advance(Instant now)
     return runningDriver() != nullptr;
 }
 
+bool StopCommands::isDemoting(const char *driver)
+{
+    return std::ranges::any_of(entries(), [driver](const Entry &entry) {
+        return entry.state == State::Running && !entry.step->isRequired
+            && std::strcmp(entry.driver, driver) == 0;
+    });
+}
+
 void StopCommands::start(Entry &entry, Instant now)
 {
     const auto own = Duration(static_cast<Duration::rep>(entry.step->number));
@@ -220,7 +228,7 @@ void StopCommands::start(Entry &entry, Instant now)
         timeout = std::min(timeout, left / 2);
     entry.startedAt = now;
     entry.killAt = now + timeout;
-    entry.turnEndsAt = entry.step->isRequired ? endOfTurn(m_deadline, now) : kNever;
+    entry.turnEndsAt = endOfTurn(m_deadline, now, m_turnMax);
     m_hasStartedAny = true;
     entry.pid = fork();
     if (entry.pid == 0)

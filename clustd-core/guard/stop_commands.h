@@ -3,6 +3,7 @@
 #include "guard/fence_plan.h"
 #include "util/instant.h"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <span>
@@ -11,13 +12,22 @@
 
 namespace clustd::guard {
 
+/// G18: the longest time that one stop command delays the next. With the default timing, this is
+/// the eighth of `failover_within` that the manual grants to all commands together.
+/// @param fence D
+[[nodiscard]] constexpr Duration turnMaxFor(Duration fence)
+{
+    return fence / 2;
+}
+
 /// G18: the time from which the next stop command no longer waits for one that starts at @p now.
 /// The rest of the time is reserved for the later commands, in case this one hangs.
-[[nodiscard]] constexpr Instant endOfTurn(Instant deadline, Instant now)
+[[nodiscard]] constexpr Instant endOfTurn(Instant deadline, Instant now, Duration turnMax)
 {
     if (deadline == kNever)
         return kNever;
-    return now < deadline ? deadline - (deadline - now) / 5 : now + std::chrono::seconds(1);
+    const Duration share = now < deadline ? (deadline - now) / 5 * 4 : std::chrono::seconds(1);
+    return now + std::min(share, turnMax);
 }
 
 /// Whether the step is a driver's own stop command, rather than a call to a service manager.
@@ -39,6 +49,8 @@ public:
         const char *how = "";
     };
 
+    /// See turnMaxFor(). Without this call, only the deadline limits a turn.
+    void setTurnMax(Duration turnMax) { m_turnMax = turnMax; }
     /// Forgets which commands have succeeded. @p plan outlives the fence.
     void reset(const FencePlan &plan);
     /// Makes every command due that has not succeeded.
@@ -75,6 +87,7 @@ private:
     };
 
     [[nodiscard]] std::span<Entry> entries() { return std::span(m_entries).first(m_count); }
+    [[nodiscard]] bool isDemoting(const char *driver);
     void start(Entry &entry, Instant now);
     void recordSuccess(Entry &entry);
     static void recordFailure(Entry &entry, const char *how);
@@ -83,6 +96,7 @@ private:
     std::array<Entry, FencePlan::kMaxSteps> m_entries{};
     std::size_t m_count = 0;
     Instant m_deadline = kNever;
+    Duration m_turnMax = Duration::max();
     Instant m_nextStep = kNever;
     bool m_hasSurvivors = false;
     bool m_hasStartedAny = false;

@@ -139,7 +139,12 @@ void DriverChain::beginStopCommand(ManagedDriver &driver)
 {
     const Instant now = m_clock.now();
     const Instant deadline = m_descent->forcedAt + m_descent->within;
-    m_descent->turnEnds[&driver] = guard::endOfTurn(deadline, now);
+    const Instant turnEnd = guard::endOfTurn(deadline, now, guard::turnMaxFor(m_descent->within));
+    m_descent->turnEnds[&driver] = turnEnd;
+    QTimer::singleShot(timerSpan(turnEnd - now) + 1ms, Qt::PreciseTimer, this, [this] {
+        if (m_descent)
+            advance();
+    });
     const ManagedDriver::FenceLimits limits{
         now < deadline ? deadline - now : driver.config().timeouts.stop, m_descent->within / 4};
     driver.carryOut(Action::Fence, orders(), limits, [this, &driver](const Outcome &outcome) {

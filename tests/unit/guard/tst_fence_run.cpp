@@ -211,6 +211,22 @@ private Q_SLOTS:
         QCOMPARE(lines, (QStringList{u"fails"_s, u"hangs"_s, u"works"_s}));
     }
 
+    /// The hung commands end only after the last one has run, and the deadline is an hour away.
+    void aTurnEndsLongBeforeTheDeadline()
+    {
+        const QByteArray log = path(u"turns"_s).toLocal8Bit();
+        const QByteArray hang = "until grep -qs unmount " + log + "; do sleep 0.02; done; ";
+        addShell("route", hang, 1h);
+        addShell("database", hang + "echo demote >>" + log, 1h, false);
+        addShell("database", "echo stop >>" + log, 1h);
+        addShell("disk", "echo unmount >>" + log, 1h);
+        m_run.setTurnMax(20ms);
+        const FenceRun::State state = carryOut(1h);
+        m_run.setTurnMax(Duration::max());
+        QCOMPARE(state, FenceRun::State::Stopped);
+        QCOMPARE(read(u"turns"_s), "unmount\ndemote\nstop\n");
+    }
+
     void aRetryRepeatsOnlyFailuresAndCallsToServiceManagers()
     {
         const QByteArray log = path(u"retried"_s).toLocal8Bit();
