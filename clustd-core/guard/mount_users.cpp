@@ -15,6 +15,7 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 namespace clustd::guard {
@@ -24,6 +25,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration kUserExitPollInterval = 2ms;
 constexpr Duration kNewUserPollInterval = 100ms;
+constexpr const char *kEssentialMarker = "clustd-essential";
 
 std::string procFile(pid_t pid, std::string_view name)
 {
@@ -70,13 +72,56 @@ std::string decimalDevice(const std::string &device)
     return decimal(0) + ':' + decimal(device.find(':') + 1);
 }
 
-bool isNeverKilled(pid_t pid, std::string_view name)
+using LinkVisitor = std::function<void(const std::string &link, const std::string &target)>;
+
+/// Visits the links in /proc/PID to the directories, the program and the open files of a process.
+void forEachLink(pid_t pid, const LinkVisitor &visit)
 {
-    return pid == 1 || pid == getpid() || name == "clustd" || name.starts_with("clustd-")
-        || name == "umount";
+    const std::string directory = procFile(pid, "fd");
+    std::optional<ScopedProcessOwner> owner;
+    if (faccessat(AT_FDCWD, directory.c_str(), R_OK, AT_EACCESS) != 0)
+        owner.emplace(pid);
+    const auto inspect
+        = [&](const std::string &link) { visit(link, linkTarget(procFile(pid, link))); };
+    for (const char *link : {"cwd", "root", "exe"})
+        inspect(link);
+    const Descriptor files(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    forEachEntry(files.get(), [&inspect](const char *name, int type) {
+        if (type == DT_LNK)
+            inspect(std::string("fd/") + name);
+    });
+}
+
+bool isMarkedEssential(pid_t pid)
+{
+    const std::string marker = std::string("/memfd:") + kEssentialMarker + " (deleted)";
+    bool isMarked = false;
+    forEachLink(pid, [&](const std::string &, const std::string &target) {
+        isMarked = isMarked || target == marker;
+    });
+    return isMarked;
+}
+
+/// umount may open the mount point. The cgroup of a mount unit can also hold a FUSE client.
+bool isUnmountOfSystemd(pid_t pid)
+{
+    const std::string cgroups = readToEnd(Descriptor(openOfProcess(pid, "cgroup", O_RDONLY)));
+    return cgroups.find(".mount\n") != std::string::npos
+        && linkTarget(procFile(pid, "exe")).ends_with("/umount");
+}
+
+bool isNeverKilled(pid_t pid)
+{
+    return pid == 1 || pid == getpid() || isMarkedEssential(pid) || isUnmountOfSystemd(pid);
 }
 
 } // namespace
+
+void markProcessEssential()
+{
+    // The descriptor stays open for the life of the process.
+    [[maybe_unused]] static const int marker = memfd_create(kEssentialMarker, MFD_CLOEXEC);
+}
 
 MountUsers::MountUsers(std::string path)
     : m_path(std::move(path))
@@ -159,25 +204,11 @@ bool MountUsers::isOnMount(pid_t pid, const std::string &link) const
 bool MountUsers::hasFileOnMount(pid_t pid)
 {
     std::vector<std::string> links;
-    const auto inspect = [&](std::string link) {
-        const std::string target = linkTarget(procFile(pid, link));
+    forEachLink(pid, [&](const std::string &link, const std::string &target) {
         m_wasDenied = m_wasDenied || (target.empty() && errno == EACCES);
         if (isBelowPath(target))
-            links.push_back(std::move(link));
-    };
-    {
-        const std::string directory = procFile(pid, "fd");
-        std::optional<ScopedProcessOwner> owner;
-        if (faccessat(AT_FDCWD, directory.c_str(), R_OK, AT_EACCESS) != 0)
-            owner.emplace(pid);
-        for (const char *link : {"cwd", "root", "exe"})
-            inspect(link);
-        const Descriptor files(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-        forEachEntry(files.get(), [&inspect](const char *name, int type) {
-            if (type == DT_LNK)
-                inspect(std::string("fd/") + name);
-        });
-    }
+            links.push_back(link);
+    });
     return std::ranges::any_of(
         links, [&](const std::string &link) { return isOnMount(pid, link); });
 }
@@ -214,7 +245,7 @@ void MountUsers::forEachUser(Search search, const std::function<void(const User 
         if (!process || name.empty())
             return;
         name.pop_back();
-        if (!isNeverKilled(pid, name))
+        if (!isNeverKilled(pid))
             visit({*process, name});
     });
 }

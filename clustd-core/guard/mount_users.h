@@ -20,6 +20,10 @@ inline constexpr std::string_view kFenceMountEntry = "CLUSTD_FENCE_MOUNT=";
 /// An unmount waits no longer than this for the end of the mount's users.
 inline constexpr Duration kMountFreeTimeout = std::chrono::milliseconds(200);
 
+/// Keeps the fences of all instances from killing this process and its forks. A program that one of
+/// them executes is not protected.
+void markProcessEssential();
+
 /// The mount at a path, and the mounts below it, as they were when the object was created.
 ///
 /// A process uses them if its working directory, root directory, program, an open file or a mapped
@@ -43,8 +47,9 @@ public:
 
     explicit MountUsers(std::string path);
 
-    /// Returns the users other than PID 1, clustd and umount. Mapped files are searched only if
-    /// nothing else is found, because any process can block that search.
+    /// Returns the users other than PID 1, essential processes and systemd's unmount command.
+    /// Mapped files are searched only if nothing else is found, because any process can block that
+    /// search.
     [[nodiscard]] std::vector<User> find();
     /// Whether a search has met a process that it lacked the privilege to inspect.
     [[nodiscard]] bool wasDenied() const { return m_wasDenied; }

@@ -5,6 +5,7 @@
 #include "control/control_api.h"
 #include "drivers/systemd/gate_drop_in.h"
 #include "guard/guard_process.h"
+#include "guard/mount_users.h"
 #include "output.h"
 #include "plan_directory.h"
 #include "util/clock.h"
@@ -33,6 +34,7 @@ std::optional<QStringList> planDirectories(const Arguments &arguments)
 
 ExitCode executeFence(const Arguments &arguments)
 {
+    guard::markProcessEssential();
     killRestOfEndedUnit(Duration::zero());
     closeGateOfEndedUnit();
     const Result<std::optional<Duration>> within = arguments.duration(u"within"_s);

@@ -7,6 +7,7 @@
 #include "drivers/chain/former_run.h"
 #include "former_state.h"
 #include "guard/guard_process.h"
+#include "guard/mount_users.h"
 #include "logging.h"
 #include "output.h"
 #include "plan_directory.h"
@@ -171,6 +172,7 @@ ExitCode executeRun(const Arguments &arguments)
 {
     // The plain poll loop: a little faster than glib's, and one library less under what decides.
     qputenv("QT_NO_GLIB", "1");
+    guard::markProcessEssential();
     if (std::vector<Descriptor> files = DaemonProcess::inherited(); !files.empty())
         return runDaemon(arguments, std::move(files));
     const Result<QString> file = config::findConfigFile(arguments.config());

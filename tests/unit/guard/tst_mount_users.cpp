@@ -1,14 +1,17 @@
-// Are the users of a mount selected by that mount, and never by its device or its path? (G17)
+// Are the users of a mount selected by that mount, and never by its device, path or name? (G17)
 
 #include "guard/mount_users.h"
 #include "guard_fixtures.h"
 
 #include <QProcess>
+#include <QScopeGuard>
 
+#include <csignal>
 #include <list>
 
 #include <sched.h>
 #include <sys/mount.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 using namespace clustd;
@@ -31,6 +34,20 @@ class TestMountUsers : public QObject
         if (!shell.waitForReadyRead(30'000))
             qFatal("The shell has failed: %s", shell.readAllStandardError().constData());
         return shell.processId();
+    }
+
+    /// Returns a fork of this process that waits in @p directory.
+    static pid_t forkInto(const std::string &directory)
+    {
+        const std::filesystem::path previous = std::filesystem::current_path();
+        std::filesystem::current_path(directory);
+        const pid_t pid = fork();
+        while (pid == 0)
+            pause();
+        if (pid < 0)
+            qFatal("The fork has failed");
+        std::filesystem::current_path(previous);
+        return pid;
     }
 
     static QSet<qint64> usersOf(const std::string &path)
@@ -67,8 +84,17 @@ private Q_SLOTS:
         startShell(u"mount --bind disk 'a b'; mount -t tmpfs none 'a b/below'; cd disk"_s);
         startShell(u"mount --bind disk 'a bc'; cd 'a bc'"_s);
         startShell(u"mount -t tmpfs none 'a b'; cd 'a b'"_s, {u"unshare"_s, u"-m"_s});
-        startShell(u"printf clustd-runner >/proc/$$/comm; cd 'a b'"_s);
-        const QSet<qint64> users{startShell(u"cd 'a b'"_s), startShell(u"cd 'a b/below'"_s),
+        // The shells that follow are children of an essential process.
+        markProcessEssential();
+        const pid_t essential = forkInto(path);
+        const auto endEssential = qScopeGuard([essential] {
+            kill(essential, SIGKILL);
+            waitpid(essential, nullptr, 0);
+        });
+        const auto startNamed = [this](const QString &name) {
+            return startShell(u"printf %1 >/proc/$$/comm; cd 'a b'"_s.arg(name));
+        };
+        const QSet<qint64> users{startNamed(u"clustd"_s), startNamed(u"clustd-runner"_s), startNamed(u"umount"_s), startShell(u"cd 'a b'"_s), startShell(u"cd 'a b/below'"_s),
             startShell(u"exec 3<'a b/file'"_s), startShell(u"cd 'a b'"_s, {u"unshare"_s, u"-m"_s})};
         QCOMPARE(usersOf(path), users);
         QCOMPARE(usersOf(m_scratch.path("link")), users);
