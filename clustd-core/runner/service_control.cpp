@@ -38,6 +38,16 @@ QString secondCopyAlarmsIn(const std::vector<control::DriverRow> &rows)
     return texts;
 }
 
+drivers::StopInitiator initiatorOf(const ServiceCommand &stop)
+{
+    using enum election::HandOverReason;
+    for (const auto reason : {Unhealthy, FailedCheck, Unguarded, Storage, Failback}) {
+        if (stop.reason == election::toText(reason))
+            return drivers::StopInitiator::Cluster;
+    }
+    return drivers::StopInitiator::Operator;
+}
+
 QString doingOf(ServiceCommand::Kind kind)
 {
     switch (kind) {
@@ -297,12 +307,12 @@ void ServiceControl::stop(const ServiceCommand &command)
     QMetaObject::invokeMethod(
         m_chain,
         [this, token = command.token, reason = QString::fromStdString(command.reason),
-            byForce = command.kind == ServiceCommand::Kind::Fence] {
+            initiator = initiatorOf(command), byForce = command.kind == ServiceCommand::Kind::Fence] {
             m_isStopOrdered = true;
             if (byForce)
                 m_chain->fence(token, reason, m_config.timing.fence);
             else
-                m_chain->stop(token, reason);
+                m_chain->stop(token, reason, initiator);
         },
         Qt::QueuedConnection);
 }

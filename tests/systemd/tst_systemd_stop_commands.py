@@ -22,7 +22,8 @@ ADDRESS = f"{hosts.NETWORK}.100"
 STOP = "stop: 'test $CLUSTD_ACTION != fence || { echo NAME >>/exchange/stops; sh /exchange/NAME; }'"
 DRIVERS = ["name: data, type: systemd, unit: srv-data.mount", f"name: address, type: vip, interface: eth0, address: {ADDRESS}/24",
            f"name: last, type: exec, start: 'setsid sleep 7001 </dev/null >/dev/null 2>&1 &', {STOP.replace('NAME', 'last')}",
-           f"name: first, type: exec, start: 'setsid sleep 7002 </dev/null >/dev/null 2>&1 &', {STOP.replace('NAME', 'first')}"]
+           f"name: first, type: exec, start: 'setsid sleep 7002 </dev/null >/dev/null 2>&1 &', {STOP.replace('NAME', 'first')}, "
+           "check: 'test ! -e /exchange/broken && pgrep -f \"^sleep 7002\"', check_interval: 200ms, timeouts: {start: 2s}"]
 MAP_AND_CLOSE = ("import ctypes, os; file = os.open('/srv/data/file', os.O_RDONLY); ctypes.CDLL(None).mmap(None, 1, 1, 1, file, 0); "
                  "os.close(file); open('/exchange/mapped', 'w'); ctypes.CDLL(None).pause()")
 USERS = {
@@ -81,6 +82,14 @@ class Story(tst_systemd_mounts.Story):
         until("the move", lambda: self.await_master() is not master)
         move.wait(60)
 
+    def a_failed_service_does_not_wait_for_the_users_of_the_mount(self):
+        master, _ = self.prepare()
+        expect(master, "touch /exchange/broken")
+        until("the failover", lambda: self.await_master() is not master)
+        expect(master, "rm /exchange/broken; systemctl restart clustd")
+        check("the mount is left", not is_mounted(master))
+        check("the stop has not killed exactly the mount's users", running_units(master) == ["bystander"])
+
     def the_guard_alone_meets_the_rule_of_the_manual(self):
         """CONFIGURATION.md asks for a failover_within of eight times the total duration of the stop commands."""
         total = FAILOVER_WITHIN / 8
@@ -96,6 +105,7 @@ class Story(tst_systemd_mounts.Story):
         master.set_cut_off(True)
         log.expect("data: fence succeeded")
         log.expect("last: fence succeeded")
+        log.expect("first: fence succeeded")
         log.check_fenced_in_time()
         self.check_fenced(master, ["first", "last", "last"])
         master.set_cut_off(False)
@@ -111,8 +121,8 @@ class Story(tst_systemd_mounts.Story):
         until("the alarm", lambda: shows(master, "first had not stopped when the lease"))
         self.check_fenced(master, ["first", "last"])
 
-    STEPS = [set_up, a_planned_move_names_the_users_of_the_mount, the_guard_alone_meets_the_rule_of_the_manual,
-             the_runner_repeats_only_a_failed_command, a_hung_command_keeps_nothing_alive]
+    STEPS = [set_up, a_planned_move_names_the_users_of_the_mount, a_failed_service_does_not_wait_for_the_users_of_the_mount,
+             the_guard_alone_meets_the_rule_of_the_manual, the_runner_repeats_only_a_failed_command, a_hung_command_keeps_nothing_alive]
 
 
 if __name__ == "__main__":

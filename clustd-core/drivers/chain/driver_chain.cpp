@@ -49,6 +49,7 @@ void DriverChain::activate(const Activation &activation)
     if (!m_roleSince && activation.token != Term{})
         m_roleSince = ticksNow();
     m_up = activation;
+    m_mayFreeMounts = false;
     tellAwaited();
     m_isUpTold = false;
     m_isWorkTold = false;

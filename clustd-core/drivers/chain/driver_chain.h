@@ -17,6 +17,9 @@
 
 namespace clustd::drivers {
 
+/// G17: nobody is there to end the users of a mount if clustd itself has decided on a stop.
+enum class StopInitiator { Operator, Cluster };
+
 /// In which order the drivers of one place are started and stopped: up in the order of the file,
 /// down in reverse, one action at a time, every one awaited, the newest intent first. A stop that
 /// arrives during a start kills the running start command and stops in reverse what was started; a
@@ -59,7 +62,7 @@ public:
     /// Stops all that is active: by the ordinary path, then, where that fails, by force. Answer:
     /// stopped(token) or stopFailed(token, ...); at once when nothing is active. After stopFailed
     /// it may be asked again.
-    void stop(Term token, const QString &reason);
+    void stop(Term token, const QString &reason, StopInitiator initiator = StopInitiator::Operator);
     /// Stops all that is active by force (M3), in reverse order. At @p within / 4, every process
     /// but a stop command gets SIGKILL. Stop commands share all of @p within (G18). What has failed
     /// is tried again until then, or until @p within / 2 without commands. Answer as for stop().
@@ -180,6 +183,9 @@ private:
         const QString &reason, const std::function<bool(const ManagedDriver &)> &isMeant);
     void endRestart();
     void interrupt();
+    [[nodiscard]] bool hasFailedDriver() const;
+    void watchUnmount(ManagedDriver &driver, const QString &mount);
+    [[nodiscard]] bool mayFreeMountOf(const ManagedDriver &driver) const;
     void onDescended(ManagedDriver &driver, Action action, const Outcome &outcome);
     void settle(ManagedDriver &driver, QString failure, const QString &output = {});
     void finishDescent();
@@ -191,6 +197,7 @@ private:
     // driver_chain_fence.cpp
     void advanceFence();
     [[nodiscard]] ManagedDriver *nextToFence() const;
+    void freeMount(const ManagedDriver &driver);
     [[nodiscard]] bool isMountReadyToStop(const ManagedDriver &driver);
     void beginStopCommand(ManagedDriver &driver);
     void reportStopUnderWay();
@@ -213,6 +220,7 @@ private:
     bool m_isHalted = false; ///< A start failed; restart() goes on with it
     bool m_isChangeHeld = false;
     bool m_isHeldByMount = false;
+    bool m_mayFreeMounts = false; ///< G17: the graceful stop and its retries may kill mount users.
     bool m_isTaking = false; ///< Posted
     bool m_isStuck = false; ///< The last stop failed: what the file changes waits for the next one
     bool m_isShuttingDown = false;

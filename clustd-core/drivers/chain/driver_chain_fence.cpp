@@ -52,6 +52,7 @@ void DriverChain::fence(Term token, const QString &reason, Duration within)
     m_descent->forcedAt = m_clock.now();
     m_descent->within = within;
     m_descent->failures.clear();
+    m_descent->freeings.clear();
     for (ManagedDriver *driver : drivers()) {
         if (driver->part != Part::StopFinished || driver->isActive())
             driver->part = Part::ToStop;
@@ -118,20 +119,25 @@ ManagedDriver *DriverChain::nextToFence() const
     return untried != pending.end() ? *untried : pending.front();
 }
 
-/// G17: begins to kill the users of the driver's mount, and returns false while the stop should
-/// wait for their end.
+/// G17: begins to kill the users of the driver's mount, unless that is already under way.
+void DriverChain::freeMount(const ManagedDriver &driver)
+{
+    std::unique_ptr<MountFreeing> &freeing = m_descent->freeings[&driver];
+    if (freeing)
+        return;
+    freeing = std::make_unique<MountFreeing>(driver.name(), providedMount(driver.config()));
+    m_descent->unmountAt = m_clock.now()
+        + (m_descent->isForced ? std::min(m_descent->within / 8, guard::kMountFreeTimeout)
+                               : guard::kMountFreeTimeout);
+}
+
+/// Frees the driver's mount, and returns false while the stop should wait for the end of its users.
 bool DriverChain::isMountReadyToStop(const ManagedDriver &driver)
 {
-    const QString path = providedMount(driver.config());
-    if (path.isEmpty() || driver.config().runOn != RunOn::Master)
+    if (providedMount(driver.config()).isEmpty() || driver.config().runOn != RunOn::Master)
         return true;
-    std::unique_ptr<MountFreeing> &freeing = m_descent->freeings[&driver];
-    if (!freeing) {
-        freeing = std::make_unique<MountFreeing>(driver.name(), path);
-        m_descent->unmountAt
-            = m_clock.now() + std::min(m_descent->within / 8, guard::kMountFreeTimeout);
-    }
-    return freeing->isFree() || m_clock.now() >= m_descent->unmountAt;
+    freeMount(driver);
+    return m_descent->freeings[&driver]->isFree() || m_clock.now() >= m_descent->unmountAt;
 }
 
 /// The command runs beside the chain's own action, so that it can hold up no other driver for long.

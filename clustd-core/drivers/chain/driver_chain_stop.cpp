@@ -81,6 +81,7 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
     };
     if (first != all.end())
         m_isHalted = false;
+    m_mayFreeMounts = m_mayFreeMounts || hasFailedDriver();
     beginRestart(reason, needsRestart);
 }
 
@@ -112,8 +113,16 @@ void DriverChain::forgetFailures()
         driver->clearStartFailure();
 }
 
-void DriverChain::stop(Term token, const QString &reason)
+bool DriverChain::hasFailedDriver() const
 {
+    return std::ranges::any_of(drivers(),
+        [](const ManagedDriver *driver) { return driver->isVital() && driver->isFailureTold(); });
+}
+
+void DriverChain::stop(Term token, const QString &reason, StopInitiator initiator)
+{
+    if (m_up && m_up->token <= token)
+        m_mayFreeMounts = initiator == StopInitiator::Cluster || hasFailedDriver();
     if (!isToStopFor(token))
         return;
     if (m_descent) {
@@ -249,10 +258,36 @@ void DriverChain::advanceDown()
         prepareMoveOfAddress(*driver, drivers());
     if (!driver->isActive() && !driver->isServiceStateUnknown())
         return begin(*driver, driver->hasHealthCheck() ? Action::Check : Action::KillLeftovers);
+    if (mayFreeMountOf(*driver) && !driver->errorDuringCurrentStop().isEmpty()) {
+        if (isMountReadyToStop(*driver))
+            return begin(*driver, Action::Fence);
+        return m_retryTimer.start(kStopRetryDelayMin);
+    }
     begin(*driver, Action::Stop);
     if (const QString mount = providedMount(driver->config()); !mount.isEmpty())
-        m_pending.limit(kSlowUnmount,
-            [driver, mount] { driver->reportStopObstacle(describeMountUsers(mount)); });
+        watchUnmount(*driver, mount);
+}
+
+/// G17: names the users of a mount that is slow to stop. If they may be killed, they get half of
+/// the timeout, because systemd may be stopping them gracefully.
+void DriverChain::watchUnmount(ManagedDriver &driver, const QString &mount)
+{
+    const Duration patience = driver.config().timeouts.stop / 2;
+    const Duration slow = std::min(kSlowUnmount, patience);
+    m_pending.limit(slow, [this, &driver, mount, rest = patience - slow] {
+        driver.reportStopObstacle(describeMountUsers(mount));
+        m_pending.limit(rest, [this, &driver] {
+            if (mayFreeMountOf(driver))
+                freeMount(driver);
+        });
+    });
+}
+
+bool DriverChain::mayFreeMountOf(const ManagedDriver &driver) const
+{
+    return m_mayFreeMounts && m_descent && !m_descent->isForced
+        && m_descent->kind != DescentKind::CleanUp && driver.config().runOn == RunOn::Master
+        && !providedMount(driver.config()).isEmpty();
 }
 
 QList<FoundProcess> DriverChain::straysOfRole() const
@@ -327,7 +362,9 @@ void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcom
         if (!outcome.isOk) {
             qCWarning(lcDrivers).noquote()
                 << u"%1: %2 -> stop by force"_s.arg(driver.name(), outcome.why);
-            begin(driver, Action::Fence);
+            // Otherwise advanceDown() frees the mount first.
+            if (!mayFreeMountOf(driver))
+                begin(driver, Action::Fence);
         } else if (toleratesStopFailure) {
             begin(driver, Action::KillLeftovers);
         } else {
@@ -367,6 +404,8 @@ void DriverChain::settle(ManagedDriver &driver, QString failure, const QString &
         if (const QString users = describeMountUsers(mount); !users.isEmpty())
             failure += u"; "_s + users;
     }
+    if (!m_descent->isForced)
+        m_descent->freeings.erase(&driver);
     driver.part = Part::StopFinished;
     m_descent->unreported.erase(&driver);
     if (failure.isEmpty()) {
@@ -389,6 +428,7 @@ void DriverChain::finishDescent()
     const Descent ended = *std::exchange(m_descent, std::nullopt);
     const bool isDown = ended.failures.isEmpty();
     m_isStuck = !isDown;
+    m_mayFreeMounts = m_mayFreeMounts && !isDown && !m_up;
     if (isDown && !m_up)
         m_roleSince.reset();
     std::vector<ManagedDriver *> stuck;

@@ -353,10 +353,10 @@ void MachineDrivers::giveUpRole(Term token)
     clearTheWay();
 }
 
-void MachineDrivers::stop(Term token, const QString &reason)
+void MachineDrivers::stop(Term token, const QString &reason, StopInitiator initiator)
 {
     giveUpRole(token);
-    chain(RunOn::Master).stop(token, reason);
+    chain(RunOn::Master).stop(token, reason, initiator);
 }
 
 void MachineDrivers::fence(Term token, const QString &reason, Duration within)
