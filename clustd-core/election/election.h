@@ -46,6 +46,9 @@ struct Successor
     bool isDoubted = false; ///< See ServiceRecord.
     /// Its data have reached this master's tenure. This is known while the service fails (R14).
     bool isReplicating = false;
+    /// R14: the voters that could not vote for it, because they are unreachable or have just
+    /// started (V3). Only a master knows them.
+    std::vector<NodeId> missingVoters = {};
 
     /// Whether the service can be expected to work with that machine as master.
     [[nodiscard]] bool isSuitable() const { return lastRun == LastRun::Good && !isUnlisted; }

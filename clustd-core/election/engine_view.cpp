@@ -137,10 +137,19 @@ std::vector<Successor> ElectionEngine::succession(Instant now) const
             standing.record.wasUnhealthyLately, m_local.isUnlisted(standing.id),
             standing.record.isDoubted};
     };
+    std::vector<NodeId> missingVoters;
+    if (m_mandate && m_cluster.set()) {
+        for (const Member &member : m_cluster.set()->members()) {
+            const Peer *peer = m_cluster.findPeer(member.id);
+            if (!m_cluster.hears(member.id) || (peer && peer->membership.isInQuietStart))
+                missingVoters.push_back(member.id);
+        }
+    }
     std::vector<Successor> result;
     for (const Peer *peer : m_cluster.peers().eligible(2 * m_timing.heartbeat, now)) {
         result.push_back(successor({peer->id, peer->priority, peer->service}));
         result.back().isReplicating = m_mandate && peer->hasReached({m_mandate->token, 0});
+        result.back().missingVoters = missingVoters;
     }
     if (standingRefusal().empty()) {
         const auto rank = m_cluster.peers().rankOf(m_local.standing(), 2 * m_timing.heartbeat, now);

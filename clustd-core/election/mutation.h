@@ -136,6 +136,7 @@ enum class Mutation {
     RepairNotHeeded, ///< R4
     HandOversNeverBackOff, ///< R14
     RepairedReplicaWaits, ///< R14
+    ReturnedVoterIgnored, ///< R14
     PausesForWhatWorked, ///< R4
     AnyStartIsProof, ///< R5
     IgnoredMovesRole, ///< on_failure: ignore

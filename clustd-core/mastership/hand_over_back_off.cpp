@@ -23,6 +23,26 @@ void HandOverBackOff::update(
         [&situation](const auto &entry) { return entry.first.first == situation.master; });
 }
 
+void HandOverBackOff::updateVoters(const std::vector<Successor> &successors, Instant now)
+{
+    if (mutated(Mutation::ReturnedVoterIgnored))
+        return;
+    for (const Successor &successor : successors) {
+        const auto entry = m_delays.find(keyOf(successor));
+        if (entry == m_delays.end())
+            continue;
+        Delay &delay = entry->second;
+        for (const NodeId &voter : delay.missingVoters) {
+            if (std::ranges::count(successor.missingVoters, voter) > 0)
+                continue;
+            delay.endsAt = std::min(delay.endsAt, now);
+            // A flapping voter would otherwise use up the database's history (D11).
+            if (delay.returnedVoters.insert(voter).second)
+                delay.length = {};
+        }
+    }
+}
+
 void HandOverBackOff::recordHandOver(const std::vector<Successor> &successors, Instant now)
 {
     if (mutated(Mutation::HandOversNeverBackOff))
@@ -31,6 +51,7 @@ void HandOverBackOff::recordHandOver(const std::vector<Successor> &successors, I
         Delay &delay = m_delays[keyOf(successor)];
         delay.length = std::max<Duration>(2 * delay.length, kDelayMin);
         delay.endsAt = now + delay.length;
+        delay.missingVoters = successor.missingVoters;
     }
 }
 

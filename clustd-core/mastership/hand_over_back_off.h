@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,9 @@ public:
 
     /// Call this at every step of the policy.
     void update(const election::Situation &situation, bool isServiceFailing, Instant now);
+    /// Ends each delay for which a voter is back that was missing at the last hand-over. Call this
+    /// at every step in which this machine is master.
+    void updateVoters(const std::vector<election::Successor> &successors, Instant now);
     /// Begins the next delay for those of @p successors that are due.
     void recordHandOver(const std::vector<election::Successor> &successors, Instant now);
 
@@ -40,6 +44,8 @@ private:
     {
         Duration length{};
         Instant endsAt{};
+        std::vector<NodeId> missingVoters; ///< At the last hand-over.
+        std::set<NodeId> returnedVoters;
     };
     std::map<Key, Delay> m_delays;
     Instant m_workingSince = kNever;

@@ -166,6 +166,8 @@ void MastershipPolicy::considerService()
         }
     }
     m_handOverBackOff.update(m_outlook->situation, m_service.isFailing(), m_now);
+    if (isLeading())
+        m_handOverBackOff.updateVoters(m_outlook->successors, m_now);
     if (mayRestart())
         restartOrMove();
     tellServiceAlarms();

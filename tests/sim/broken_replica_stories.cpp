@@ -1,5 +1,5 @@
 // Does a replica that cannot start (D15) help to elect a current machine, and never a stale one?
-// Does a failing master wait for a replica that cannot replicate (R14)?
+// Does a failing master wait for a replica that cannot replicate, or for a voter (R14)?
 
 #include "sim/families.h"
 #include "sim/grown_cluster.h"
@@ -77,8 +77,9 @@ void healthyReplicaTakesOver(SimCluster &cluster)
     grown.expect([&] { return cluster.master() == 2U; }, "a failover beside a broken replica");
 }
 
-/// The service starts on no machine that has the newest data. Later, @p replica is repaired.
-void failUntilRepair(GrownCluster &grown, std::size_t replica)
+/// The service starts on no machine that has the newest data. Returns near the beginning of a long
+/// delay.
+void failUntilLongDelay(GrownCluster &grown)
 {
     constexpr int kTenuresMax = 24;
     constexpr Duration kSettledAfter = std::chrono::seconds(100);
@@ -96,11 +97,29 @@ void failUntilRepair(GrownCluster &grown, std::size_t replica)
         if (tenures == kTenuresMax)
             return cluster.judge().report(5, cluster.now(), "the elections do not end");
     }
-    // The repair comes near the beginning of a long delay.
     if (!awaitNextTenure(kSettledAfter * 3))
         cluster.judge().report(3, cluster.now(), "the master has stopped trying to hand over");
-    cluster.data()->setBlocked(replica, false);
-    grown.expect([&] { return cluster.master() == replica; }, "a failover after the repair");
+}
+
+void failUntilRepair(GrownCluster &grown, std::size_t replica)
+{
+    failUntilLongDelay(grown);
+    grown.cluster.data()->setBlocked(replica, false);
+    grown.expect([&] { return grown.cluster.master() == replica; }, "a failover after the repair");
+}
+
+/// The replica lacks writes, so it can win only with the vote of the witness.
+void failingMasterWaitsForTheWitness(SimCluster &cluster)
+{
+    GrownCluster grown(cluster, 2, kAsynchronousWithAnyLag);
+    grown.administrator.join(2, election::MachineRole::Witness);
+    grown.settle("the join of the witness");
+    grown.wait(2);
+    cluster.data()->setBlocked(1, true);
+    grown.powerOff({2});
+    failUntilLongDelay(grown);
+    grown.powerOn({2});
+    grown.expect([&] { return cluster.master() == 1U; }, "a failover after the witness's return");
 }
 
 void failingMasterWaitsForAReplica(SimCluster &cluster)
@@ -122,7 +141,7 @@ void twoFailingMastersWaitForAReplica(SimCluster &cluster)
 
 constexpr std::array kBrokenReplicaStories{damagedReplicaHasNoBound, replicaBreaksTwice,
     operatorChoosesOnlyARunningReplica, healthyReplicaTakesOver, failingMasterWaitsForAReplica,
-    twoFailingMastersWaitForAReplica};
+    twoFailingMastersWaitForAReplica, failingMasterWaitsForTheWitness};
 
 } // namespace
 

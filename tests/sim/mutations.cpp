@@ -286,6 +286,8 @@ constexpr std::array kMutations = {
         "a re-elected master hands over again at once (R14)", 5, Family::Membership, 131},
     MutationCase{Mutation::RepairedReplicaWaits, "repaired-replica-waits",
         "a repaired replica waits for the whole back-off (R14)", 3, Family::Membership, 131},
+    MutationCase{Mutation::ReturnedVoterIgnored, "returned-voter-ignored",
+        "the back-off outlasts the return of a missing voter (R14)", 3, Family::Membership, 131},
     MutationCase{Mutation::TurnsInOrder, "turns-in-order",
         "the first in order has each turn, not the one that tried longest ago (R4)", 5,
         Family::Failing, 2},

@@ -72,6 +72,27 @@ private Q_SLOTS:
         QCOMPARE(handOverInVain(replica("b")), 0);
     }
 
+    void aReturningVoterEndsTheDelayButResetsItOnlyOnce()
+    {
+        const Successor withWitness = replica("b");
+        Successor withoutWitness = withWitness;
+        withoutWitness.missingVoters = {NodeId{"witness"}};
+        const auto handOverAfterUpdate = [this](const Successor &successor) {
+            m_backOff.updateVoters({successor}, m_now);
+            return handOverInVain(successor);
+        };
+        // The witness was present at the last hand-over, so its absence explains nothing.
+        m_backOff.updateVoters({withoutWitness}, m_now);
+        m_backOff.updateVoters({withWitness}, m_now);
+        QCOMPARE(handOverAfterUpdate(withoutWitness), 1024);
+        QCOMPARE(handOverAfterUpdate(withoutWitness), 2048);
+        for (const int seconds : {0, 1, 2})
+            QCOMPARE(handOverAfterUpdate(withWitness), seconds);
+        QCOMPARE(handOverAfterUpdate(withoutWitness), 4);
+        for (const int seconds : {0, 16})
+            QCOMPARE(handOverAfterUpdate(withWitness), seconds);
+    }
+
     void onlyALastingRecoveryEndsTheBackOff()
     {
         for (const Duration shortfall : {1s, 0s}) {
