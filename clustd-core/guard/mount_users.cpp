@@ -112,7 +112,10 @@ bool isUnmountOfSystemd(pid_t pid)
 
 bool isNeverKilled(pid_t pid)
 {
-    return pid == 1 || pid == getpid() || isMarkedEssential(pid) || isUnmountOfSystemd(pid);
+    // The runner and the guard are ancestors of the search, so they do not depend on the marker.
+    const std::optional<ProcessStat> self = readProcessStat(getpid());
+    return pid == 1 || pid == getpid() || (self && isDescendant(*self, pid))
+        || isMarkedEssential(pid) || isUnmountOfSystemd(pid);
 }
 
 } // namespace

@@ -307,7 +307,8 @@ void ServiceControl::stop(const ServiceCommand &command)
     QMetaObject::invokeMethod(
         m_chain,
         [this, token = command.token, reason = QString::fromStdString(command.reason),
-            initiator = initiatorOf(command), byForce = command.kind == ServiceCommand::Kind::Fence] {
+            initiator = initiatorOf(command),
+            byForce = command.kind == ServiceCommand::Kind::Fence] {
             m_isStopOrdered = true;
             if (byForce)
                 m_chain->fence(token, reason, m_config.timing.fence);

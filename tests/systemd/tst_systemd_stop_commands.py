@@ -82,14 +82,6 @@ class Story(tst_systemd_mounts.Story):
         until("the move", lambda: self.await_master() is not master)
         move.wait(60)
 
-    def a_failed_service_does_not_wait_for_the_users_of_the_mount(self):
-        master, _ = self.prepare()
-        expect(master, "touch /exchange/broken")
-        until("the failover", lambda: self.await_master() is not master)
-        expect(master, "rm /exchange/broken; systemctl restart clustd")
-        check("the mount is left", not is_mounted(master))
-        check("the stop has not killed exactly the mount's users", running_units(master) == ["bystander"])
-
     def the_guard_alone_meets_the_rule_of_the_manual(self):
         """CONFIGURATION.md asks for a failover_within of eight times the total duration of the stop commands."""
         total = FAILOVER_WITHIN / 8
@@ -121,8 +113,15 @@ class Story(tst_systemd_mounts.Story):
         until("the alarm", lambda: shows(master, "first had not stopped when the lease"))
         self.check_fenced(master, ["first", "last"])
 
-    STEPS = [set_up, a_planned_move_names_the_users_of_the_mount, a_failed_service_does_not_wait_for_the_users_of_the_mount,
-             the_guard_alone_meets_the_rule_of_the_manual, the_runner_repeats_only_a_failed_command, a_hung_command_keeps_nothing_alive]
+    def a_failed_service_does_not_wait_for_the_users_of_the_mount(self):
+        master, _ = self.prepare()
+        expect(master, f"sed -i 's/unit: srv-data.mount/&, timeouts: {{stop: 2s}}/' {hosts.CONFIG}; clustd reload; touch /exchange/broken")
+        until("the failover", lambda: self.await_master() is not master)
+        check("the mount is left", not is_mounted(master))
+        check("the stop has not killed exactly the mount's users", running_units(master) == ["bystander"])
+
+    STEPS = [set_up, a_planned_move_names_the_users_of_the_mount, the_guard_alone_meets_the_rule_of_the_manual,
+             the_runner_repeats_only_a_failed_command, a_hung_command_keeps_nothing_alive, a_failed_service_does_not_wait_for_the_users_of_the_mount]
 
 
 if __name__ == "__main__":

@@ -286,7 +286,8 @@ void DriverChain::watchUnmount(ManagedDriver &driver, const QString &mount)
 bool DriverChain::mayFreeMountOf(const ManagedDriver &driver) const
 {
     return m_mayFreeMounts && m_descent && !m_descent->isForced
-        && m_descent->kind != DescentKind::CleanUp && driver.config().runOn == RunOn::Master
+        && m_descent->kind != DescentKind::CleanUp && !driver.driver().isPaused()
+        && driver.isActive() && driver.config().runOn == RunOn::Master
         && !providedMount(driver.config()).isEmpty();
 }
 

@@ -49,7 +49,8 @@ public Q_SLOTS:
     // What the role asks for: see DriverChain.
     void activate(const clustd::drivers::Activation &activation);
     void restart(const QStringList &drivers, const QString &reason);
-    void stop(clustd::Term token, const QString &reason, clustd::drivers::StopInitiator initiator = StopInitiator::Operator);
+    void stop(clustd::Term token, const QString &reason,
+        clustd::drivers::StopInitiator initiator = StopInitiator::Operator);
     void fence(clustd::Term token, const QString &reason, clustd::Duration within);
     void cleanUp();
     void shutdown();

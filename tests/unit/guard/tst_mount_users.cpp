@@ -42,8 +42,10 @@ class TestMountUsers : public QObject
         const std::filesystem::path previous = std::filesystem::current_path();
         std::filesystem::current_path(directory);
         const pid_t pid = fork();
-        while (pid == 0)
-            pause();
+        if (pid == 0) {
+            for (;;)
+                pause();
+        }
         if (pid < 0)
             qFatal("The fork has failed");
         std::filesystem::current_path(previous);
@@ -94,7 +96,8 @@ private Q_SLOTS:
         const auto startNamed = [this](const QString &name) {
             return startShell(u"printf %1 >/proc/$$/comm; cd 'a b'"_s.arg(name));
         };
-        const QSet<qint64> users{startNamed(u"clustd"_s), startNamed(u"clustd-runner"_s), startNamed(u"umount"_s), startShell(u"cd 'a b'"_s), startShell(u"cd 'a b/below'"_s),
+        const QSet<qint64> users{startNamed(u"clustd"_s), startNamed(u"clustd-runner"_s),
+            startNamed(u"umount"_s), startShell(u"cd 'a b'"_s), startShell(u"cd 'a b/below'"_s),
             startShell(u"exec 3<'a b/file'"_s), startShell(u"cd 'a b'"_s, {u"unshare"_s, u"-m"_s})};
         QCOMPARE(usersOf(path), users);
         QCOMPARE(usersOf(m_scratch.path("link")), users);
