@@ -112,10 +112,13 @@ bool isUnmountOfSystemd(pid_t pid)
 
 bool isNeverKilled(pid_t pid)
 {
-    // The runner and the guard are ancestors of the search, so they do not depend on the marker.
+    // The runner and the guard are ancestors of the search, so they do not depend on the marker. An
+    // administrator's shell may be an ancestor too, but runs another program.
     const std::optional<ProcessStat> self = readProcessStat(getpid());
-    return pid == 1 || pid == getpid() || (self && isDescendant(*self, pid))
-        || isMarkedEssential(pid) || isUnmountOfSystemd(pid);
+    const bool isOwnAncestor = self && isDescendant(*self, pid)
+        && linkTarget(procFile(pid, "exe")) == linkTarget(procFile(getpid(), "exe"));
+    return pid == 1 || pid == getpid() || isOwnAncestor || isMarkedEssential(pid)
+        || isUnmountOfSystemd(pid);
 }
 
 } // namespace

@@ -47,9 +47,9 @@ public:
 
     explicit MountUsers(std::string path);
 
-    /// Returns the users other than PID 1, this process and its ancestors, essential processes and
-    /// systemd's unmount command. Mapped files are searched only if nothing else is found, because
-    /// any process can block that search.
+    /// Returns the users other than PID 1, this process and its parents in clustd, essential
+    /// processes and systemd's unmount command. Mapped files are searched only if nothing else is
+    /// found, because any process can block that search.
     [[nodiscard]] std::vector<User> find();
     /// Whether a search has met a process that it lacked the privilege to inspect.
     [[nodiscard]] bool wasDenied() const { return m_wasDenied; }
