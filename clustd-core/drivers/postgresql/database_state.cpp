@@ -105,9 +105,14 @@ void DatabaseState::removeUnusedTimelineHistories() const
     if (m_pinnedTimeline)
         return;
     // The archive may have an abandoned timeline, but not yet the master's later one.
-    const bool hasArchive = !m_server.loadConfig().value(u"restore_command"_s).isEmpty();
-    m_server.directory().removeUnusedTimelineHistories(
-        std::max(m_controlData->timeline, hasArchive ? recordedHistory().lastEntry().timeline : 0));
+    const auto isOfAnotherMaster = [this](const WalPoint &start) {
+        return start.timeline > m_controlData->timeline
+            && recordedHistory().hasRivalTimeline(start);
+    };
+    const bool keepsMastersFiles = !m_server.loadConfig().value(u"restore_command"_s).isEmpty()
+        && std::ranges::none_of(readTimelineStarts(m_server.directory()), isOfAnotherMaster);
+    m_server.directory().removeUnusedTimelineHistories(std::max(
+        m_controlData->timeline, keepsMastersFiles ? recordedHistory().lastEntry().timeline : 0));
 }
 
 /// Whether the database must be inspected in single-user mode before it starts. That is the case if

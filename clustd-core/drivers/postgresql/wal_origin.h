@@ -53,7 +53,8 @@ enum class WalOrigin {
 {
     const quint32 reached = master.truncatedAt(walEndLsn).lastEntry().timeline;
     const auto isAbandoned = [&](const WalPoint &start) {
-        return start.timeline > reached && !master.contains(start);
+        return start.timeline > reached
+            && (!master.contains(start) || master.hasRivalTimeline(start));
     };
     return std::ranges::any_of(timelineStarts, isAbandoned)
         && timelineStarts.back().timeline >= master.lastEntry().timeline;

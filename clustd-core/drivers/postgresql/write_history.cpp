@@ -116,6 +116,14 @@ bool WriteHistory::containsFile(const WalPoint &end) const
     });
 }
 
+bool WriteHistory::hasRivalTimeline(const WalPoint &start) const
+{
+    const auto first = std::ranges::find(m_entries, start.timeline, &Entry::timeline);
+    // Without a known predecessor, the timeline may have begun in an earlier tenure.
+    return first != m_entries.end() && first != m_entries.begin() && std::prev(first)->timeline != 0
+        && first->startLsn + 1 != start.lsn;
+}
+
 quint64 WriteHistory::findDivergenceLsn(const WriteHistory &master, quint64 end) const
 {
     // Find the first common entry, because either history may have dropped its oldest entries.

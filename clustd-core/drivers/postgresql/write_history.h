@@ -90,6 +90,10 @@ public:
     /// Like contains(), for the end of a segment file and the timeline in its name. The first file
     /// of a timeline begins with a copy of earlier WAL, so later tenures match too.
     [[nodiscard]] bool containsFile(const WalPoint &end) const;
+    /// Whether this history has the timeline of @p start, but began it at another position. Two
+    /// masters have then chosen the same number.
+    /// @param start the first byte of a timeline
+    [[nodiscard]] bool hasRivalTimeline(const WalPoint &start) const;
 
     /// Returns the WAL position at which the local data diverge from the master's data, or 0 if the
     /// two histories have no entry in common.

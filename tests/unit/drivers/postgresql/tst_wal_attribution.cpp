@@ -307,6 +307,7 @@ private Q_SLOTS:
         QVERIFY(mayAwaitAbandonedTimeline(promoted, 400, {{2, 401}, {3, 501}}));
         QVERIFY(mayAwaitAbandonedTimeline(promoted, 500, {{2, 501}, {3, 501}}));
         QVERIFY(mayAwaitAbandonedTimeline(promoted, 400, {{3, 401}})); // The number was reused.
+        QVERIFY(mayAwaitAbandonedTimeline(promoted, 500, {{3, 601}})); // Also from a later point.
         QVERIFY(mayAwaitAbandonedTimeline(promoted, 600, {{3, 501}, {4, 601}}));
         QVERIFY(!mayAwaitAbandonedTimeline(promoted, 400, {}));
         QVERIFY(!mayAwaitAbandonedTimeline(promoted, 400, {{3, 501}}));
@@ -314,6 +315,35 @@ private Q_SLOTS:
         QVERIFY(!mayAwaitAbandonedTimeline(promoted, 600, {{2, 401}, {3, 501}}));
         const auto earlierRelease = WriteHistory::fromText(u"1@100,4@500"_s);
         QVERIFY(!mayAwaitAbandonedTimeline(earlierRelease, 400, {{2, 401}, {3, 501}}));
+    }
+
+    void aStartKeepsOnlyTheMastersOwnHistoryFile_data()
+    {
+        QTest::addColumn<QByteArray>("divergencePoint");
+        QTest::addColumn<bool>("isKept");
+        QTest::newRow("the master's file") << QByteArray("0/258") << true;
+        QTest::newRow("a dead master's file with the same number") << QByteArray("0/2BC") << false;
+    }
+
+    void aStartKeepsOnlyTheMastersOwnHistoryFile()
+    {
+        QFETCH(const QByteArray, divergencePoint);
+        QFETCH(const bool, isKept);
+        DatabaseMachine machine;
+        machine.write(u"data/postgresql.conf"_s, "restore_command = 'false'\n");
+        machine.elect(u"n2"_s, 500);
+        machine.masterHistory += u",timeline-1"_s;
+        machine.elect(u"n3"_s, 600);
+        machine.masterHistory += u",timeline-2"_s;
+        machine.startAsReplica();
+        QVERIFY(machine.follows(u"n3"_s));
+        const QString file = u"data/pg_wal/00000002.history"_s;
+        machine.write(file, "1\t" + divergencePoint + "\t\n");
+        machine.stop();
+        QCOMPARE(machine.outcome(), u"ok"_s);
+        machine.startAsReplica();
+        QCOMPARE(machine.outcome(), u"ok"_s);
+        QCOMPARE(QFile::exists(machine.path(file)), isKept);
     }
 
     /// A primary that was shut down cleanly resumes its timeline, so the dead one is the newest.
