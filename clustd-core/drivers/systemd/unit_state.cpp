@@ -241,7 +241,11 @@ std::optional<UnitFault> unitFault(
     // What matters then is whether the wrapper is enabled.
     const QStringList wrappers = wrappersOf(unit);
     const QString fileState = unit.text(u"UnitFileState"_s);
-    if (fileState == u"enabled" || (fileState == u"enabled-runtime" && wrappers.isEmpty())) {
+    // The unit of an init script is always "generated". Its runlevel links make a target want it.
+    const bool isEnabledScript = unit.text(u"SourcePath"_s).contains(u"/init.d/")
+        && unit.list(u"WantedBy"_s).contains(u"multi-user.target");
+    if (fileState == u"enabled" || isEnabledScript
+        || (fileState == u"enabled-runtime" && wrappers.isEmpty())) {
         // Alias= of its file is undone too.
         const bool isAlias = use.unit != name
             && unit.properties().value(u"Names"_s).toStringList().contains(use.unit);

@@ -52,6 +52,21 @@ private Q_SLOTS:
         QCOMPARE(shared.enabledUnit, QString());
         QVERIFY(shared.remedy.contains(u"systemctl disable mail.service"));
     }
+
+    void disablesAnInitScriptButNoOtherGeneratedUnit()
+    {
+        const QString name = u"exim4.service"_s;
+        const auto unitToDisable = [&](const QString &source, const QStringList &wantedBy) {
+            const UnitState unit(name,
+                {{u"LoadState"_s, u"loaded"_s}, {u"UnitFileState"_s, u"generated"_s},
+                    {u"SourcePath"_s, source}, {u"WantedBy"_s, wantedBy}});
+            return unitFault(unit, {}, {name}).value_or(UnitFault()).enabledUnit;
+        };
+        const QStringList targets{u"graphical.target"_s, u"multi-user.target"_s};
+        QCOMPARE(unitToDisable(u"/etc/init.d/exim4"_s, targets), name);
+        QCOMPARE(unitToDisable(u"/etc/init.d/exim4"_s, {}), QString());
+        QCOMPARE(unitToDisable(u"/etc/containers/systemd/exim4.container"_s, targets), QString());
+    }
 };
 
 QTEST_GUILESS_MAIN(TestWrapperUnit)
