@@ -3,6 +3,7 @@
 #include "drivers/processes/control_group.h"
 #include "util/descriptor.h"
 #include "util/run_to_end.h"
+#include "util/socket_table.h"
 
 #include <QDeadlineTimer>
 #include <QEventLoop>
@@ -107,6 +108,11 @@ void addReachable(std::span<const ResolvedEndpoint> targets, std::set<PortObserv
 std::vector<drivers::ListeningSocket> PortObserver::sockets(bool isUdp)
 {
     return drivers::readListeningSockets(isUdp);
+}
+
+int PortObserver::ephemeralPortMin()
+{
+    return readEphemeralPortMin();
 }
 
 QStringList PortObserver::cgroupPath(quint64 id)

@@ -21,6 +21,7 @@ public:
     virtual ~PortObserver() = default;
 
     [[nodiscard]] virtual std::vector<drivers::ListeningSocket> sockets(bool isUdp);
+    [[nodiscard]] virtual int ephemeralPortMin();
     /// Returns the components of a cgroup's path, such as "system.slice" and "nginx.service".
     [[nodiscard]] virtual QStringList cgroupPath(quint64 id);
     /// Returns the units that systemd stops when it starts @p unit.

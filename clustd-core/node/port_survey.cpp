@@ -22,8 +22,7 @@ using drivers::RunOn;
 using ResourceKind = drivers::ExclusiveResource::Kind;
 
 constexpr std::size_t kSurveyedPortsMax = 16;
-/// Ports from here upwards may be random, and then differ between the machines.
-constexpr int kRandomTcpPortMin = 32768;
+/// UDP ports from here upwards may be random, and then differ between the machines.
 constexpr int kRandomUdpPortMin = 600;
 /// These ports begin with TLS by convention. Another service might take a handshake for data.
 constexpr std::array kTlsPorts{443, 465, 636, 853, 993, 995, 5671, 6443, 8443, 8883, 9443};
@@ -89,9 +88,9 @@ void addListenedPorts(
 {
     std::set<quint16> configured = portsOfVirtualIps(plan, isUdp);
     std::vector<ListeningSocket> sockets = observer.sockets(isUdp);
+    const int randomPortMin = isUdp ? kRandomUdpPortMin : observer.ephemeralPortMin();
     std::erase_if(sockets, [&](const ListeningSocket &socket) {
-        return socket.port >= (isUdp ? kRandomUdpPortMin : kRandomTcpPortMin)
-            && !configured.contains(socket.port);
+        return socket.port >= randomPortMin && !configured.contains(socket.port);
     });
     for (const ListeningSocket &socket : sockets) {
         const DriverConfig *driver = driverOfCgroup(observer.cgroupPath(socket.cgroupId), plan);

@@ -45,4 +45,12 @@ std::vector<SocketEntry> readSocketTable(const QString &protocol)
     return parseSocketTable(readFileOrEmpty(path) + readFileOrEmpty(path + u'6'));
 }
 
+int readEphemeralPortMin()
+{
+    constexpr int kKernelDefault = 32768;
+    const int port
+        = readFileOrEmpty(u"/proc/sys/net/ipv4/ip_local_port_range"_s).split('\t').value(0).toInt();
+    return port > 0 ? port : kKernelDefault;
+}
+
 } // namespace clustd

@@ -22,5 +22,7 @@ struct SocketEntry
 [[nodiscard]] std::vector<SocketEntry> parseSocketTable(const QByteArray &text);
 /// Returns the IPv4 and IPv6 sockets of this network namespace. @p protocol is "tcp" or "udp".
 [[nodiscard]] std::vector<SocketEntry> readSocketTable(const QString &protocol);
+/// Returns the lowest port that the kernel assigns at random, for IPv4 and IPv6 alike.
+[[nodiscard]] int readEphemeralPortMin();
 
 } // namespace clustd

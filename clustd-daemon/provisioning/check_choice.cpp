@@ -1,6 +1,8 @@
 #include "provisioning/check_choice.h"
 
 #include "drivers/checks/address_check.h"
+#include "provisioning/service_ports.h"
+#include "util/socket_table.h"
 
 #include <QEventLoop>
 #include <QNetworkProxy>
@@ -27,7 +29,8 @@ bool tcpCheckHasSideEffects(const ListeningSocket &listener)
     // Galera and VNC.
     static const QList<int> ports{21, 22, 23, 25, 110, 143, 465, 587, 993, 995, 179, 515, 9100,
         1433, 1521, 3260, 3306, 3307, 3389, 4444, 4567, 4568, 5900, 5901};
-    static const QStringList programs{u"mysqld"_s, u"mariadbd"_s, u"sshd"_s};
+    static const QStringList programs{
+        u"mysqld"_s, u"mariadbd"_s, u"sshd"_s, u"squid"_s, u"stunnel"_s, u"stunnel4"_s};
     return ports.contains(listener.port) || programs.contains(listener.processName);
 }
 
@@ -87,7 +90,7 @@ QString whyPortIsUnsuitable(const ListeningSocket &listener)
 {
     if (!isWildcardAddress(listener.address) && !listener.address.isLoopback())
         return u"is bound to %1 only"_s.arg(listener.address.toString());
-    if (listener.port >= kEphemeralPortMin)
+    if (listener.isTemporary)
         return u"may have been assigned at random"_s;
     if (tcpCheckHasSideEffects(listener))
         return u"may log or block clients that only connect"_s;
@@ -191,8 +194,10 @@ QStringList addHealthChecks(NewCluster &cluster)
     for (const QString &unit : std::as_const(cluster.services)) {
         if (!isServiceUnit(unit))
             continue;
-        const HealthCheckChoice choice = chooseHealthCheck(listeningSocketsOfUnit(unit),
-            startsAfterItsDependencies(unit, cluster), PortProbes::createRealProbes());
+        QList<ListeningSocket> sockets = listeningSocketsOfUnit(unit);
+        markTemporarySockets(sockets, readEphemeralPortMin());
+        const HealthCheckChoice choice = chooseHealthCheck(
+            sockets, startsAfterItsDependencies(unit, cluster), PortProbes::createRealProbes());
         if (!choice.url.isEmpty())
             cluster.checks.insert(unit, choice.url);
         notes += u"%1: %2"_s.arg(unit, choice.explanation);

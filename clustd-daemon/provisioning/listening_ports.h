@@ -8,10 +8,6 @@
 /// that this user may inspect, and only this network namespace. Thread: main; blocks.
 namespace clustd::provisioning {
 
-/// The start of Linux's ephemeral port range. A service that listens on such a port probably gets a
-/// different one after a restart.
-inline constexpr quint16 kEphemeralPortMin = 32768;
-
 struct ListeningSocket
 {
     QHostAddress address;

@@ -1,6 +1,6 @@
 #include "provisioning/service_ports.h"
 
-#include "util/read_file.h"
+#include "util/socket_table.h"
 
 #include <algorithm>
 #include <chrono>
@@ -157,19 +157,16 @@ void markTemporarySockets(Sockets &sockets, int ephemeralPortMin)
         const bool mayBeClient
             = socket.isUdp && socket.port >= kRandomReservedPortMin && !hasTcpToo(socket);
         socket.isTemporary = !socket.isOfSocketUnit
-            && (socket.port >= kEphemeralPortMin
-                || (mayBeClient && (mayBeResolver || socket.port >= ephemeralPortMin)));
+            && (socket.port >= ephemeralPortMin || (mayBeClient && mayBeResolver));
     }
 }
 
 ServiceSockets readServiceSockets(const QStringList &units)
 {
-    const int rangeStart
-        = readFileOrEmpty(u"/proc/sys/net/ipv4/ip_local_port_range"_s).split('\t').value(0).toInt();
     ServiceSockets all;
     for (const QString &unit : units) {
         Sockets sockets = listeningSocketsOfUnit(unit) + activatingSocketsOfUnit(unit);
-        markTemporarySockets(sockets, rangeStart > 0 ? rangeStart : kEphemeralPortMin);
+        markTemporarySockets(sockets, readEphemeralPortMin());
         const auto isDoubtful = [](const ListeningSocket &one) {
             return one.isUdp && !one.isOfSocketUnit && one.port >= kRandomReservedPortMin;
         };

@@ -28,6 +28,7 @@ class TestPortSurvey : public QObject
         {
             return isUdp ? decltype(listening)() : listening;
         }
+        int ephemeralPortMin() override { return 10000; }
         QStringList cgroupPath(quint64 id) override
         {
             return {u"system.slice"_s, units.at(qsizetype(id))};
@@ -109,7 +110,7 @@ private Q_SLOTS:
 
     void aClosedPortCountsOnlyIfTheMastersIsOpen()
     {
-        for (const int port : {443, 3306, 40000})
+        for (const int port : {443, 3306, 10000, 40000})
             m_master.listen(u"shop.service"_s, u"::"_s, quint16(port));
         QVERIFY(survey("run_on: all").faults.isEmpty());
         QCOMPARE(m_master.probeCount + m_follower.probeCount, 1);

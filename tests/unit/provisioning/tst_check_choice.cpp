@@ -37,7 +37,9 @@ private Q_SLOTS:
         row("MySQL behind a proxy", "0.0.0.0,3306,haproxy", "", "");
         row("greeting", "0.0.0.0,2222", "", "c2222");
         row("own address", "10.0.0.1,80", "", "");
-        row("random port", "0.0.0.0,41234", "", "");
+        row("random port", "0.0.0.0,1045,java,random", "", "");
+        row("Squid", "::,3128,squid", "", "");
+        row("stunnel", "0.0.0.0,6380,stunnel4", "", "");
         row("no port", "", "", "");
     }
 
@@ -53,6 +55,7 @@ private Q_SLOTS:
             listeners
                 += ListeningSocket{QHostAddress(parts[0]), parts[1].toUShort(), parts.value(2)};
             listeners.last().isIpv6Only = parts.contains(u"v6only");
+            listeners.last().isTemporary = parts.contains(u"random");
         }
         QStringList seen;
         const auto connect = [&seen](const QUrl &address) {

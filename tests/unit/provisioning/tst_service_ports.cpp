@@ -38,6 +38,7 @@ private Q_SLOTS:
         row("resolver", "0.0.0.0,5335 0.0.0.0,5335,udp,pktinfo 0.0.0.0,7311,udp",
             "5335/tcp 5335/udp", "", "");
         row("syslog client", "0.0.0.0,80 0.0.0.0,21000,udp", "80/tcp", "", "");
+        row("random port in a lowered range", "0.0.0.0,80 0.0.0.0,21000", "80/tcp", "", "");
         row("socket unit", "::,50051,unit", "50051/tcp", "", "");
         row("worker", "", "", "", "");
     }
