@@ -8,6 +8,7 @@
 #include "drivers/processes/start_needs.h"
 #include "drivers/systemd/docker_unit.h"
 #include "drivers/systemd/systemd_settings.h"
+#include "drivers/systemd/unit_names.h"
 #include "files/file_digests.h"
 #include "provisioning/programs.h"
 #include "util/mount_table.h"
@@ -29,8 +30,6 @@ QStringList packagedConfiguration(const QString &unit)
         {u"dnsmasq.service"_s, {u"/etc/dnsmasq.conf"_s, u"/etc/dnsmasq.d"_s}},
         {u"unbound.service"_s,
             {u"/etc/unbound"_s, u"!unbound_control.*"_s, u"!unbound_server.*"_s}},
-        {u"postfix@-.service"_s, {u"/etc/postfix"_s, u"!main.cf"_s}},
-        {u"postfix.service"_s, {u"/etc/postfix"_s, u"!main.cf"_s}},
         {u"mosquitto.service"_s, {u"/etc/mosquitto"_s}}};
     return known.value(unit);
 }
@@ -45,22 +44,6 @@ QStringList findPackageQuery()
     return {};
 }
 
-bool isInstalledByHand(const QString &path)
-{
-    if (!path.startsWith(u'/') || crossesRemoteMount(QFile::encodeName(path), readMountTable()))
-        return false;
-    const QString real = QFileInfo(path).canonicalFilePath();
-    if (real.isEmpty())
-        return false;
-    static const QStringList query = findPackageQuery();
-    const bool isInUsr = real.startsWith(u"/usr/") && !real.startsWith(u"/usr/local/");
-    if (query.isEmpty())
-        return !isInUsr;
-    // dpkg may know a file of /usr/bin by its former place in /bin.
-    return !runProgram(query + QStringList{real})
-        && !(isInUsr && runProgram(query + QStringList{real.mid(4)}));
-}
-
 QStringList ownProgramsOf(const QStringList &command, const QString &directory)
 {
     const QString script = drivers::scriptArgument(command);
@@ -70,9 +53,16 @@ QStringList ownProgramsOf(const QStringList &command, const QString &directory)
     return paths;
 }
 
-QStringList filesOfUnit(const QString &name)
+struct ServiceFiles
+{
+    QStringList settings; ///< These are safe to copy alone.
+    QStringList programs = {}; ///< Each may need the other files of its release.
+};
+
+ServiceFiles filesOfUnit(const QString &name)
 {
     QStringList paths;
+    QStringList programs;
     for (const drivers::UnitCommands &commands : drivers::UnitCommands::query(name)) {
         const QString shown
             = systemctl({u"show"_s, u"--property=FragmentPath,EnvironmentFiles,WorkingDirectory"_s,
@@ -93,10 +83,10 @@ QStringList filesOfUnit(const QString &name)
         paths += u"/etc/systemd/system/%1.d"_s.arg(commands.unit); // Drop-ins may come later.
         paths += valuesOf(u"EnvironmentFiles"_s);
         for (const QString &line : commands.lines)
-            paths += ownProgramsOf(
+            programs += ownProgramsOf(
                 line.split(u' '), valuesOf(u"WorkingDirectory"_s).value(0, u"/"_s));
     }
-    return paths;
+    return {paths, programs};
 }
 
 QStringList filesOfComposeProject(const QString &directory)
@@ -110,13 +100,14 @@ QStringList filesOfComposeProject(const QString &directory)
     return paths;
 }
 
-QStringList filesOfDriver(const drivers::DriverConfig &driver, const QString &directory)
+ServiceFiles filesOfDriver(const drivers::DriverConfig &driver, const QString &directory)
 {
     const QString type = driver.type->name();
     if (type == u"systemd" && !driver.own.as<drivers::SystemdSettings>().isOfUser)
         return filesOfUnit(driver.own.as<drivers::SystemdSettings>().unit);
     if (type == u"container")
-        return filesOfComposeProject(driver.own.as<drivers::ContainerSettings>().projectDirectory);
+        return {
+            filesOfComposeProject(driver.own.as<drivers::ContainerSettings>().projectDirectory)};
     QStringList paths;
     if (type == u"exec") {
         const auto &own = driver.own.as<drivers::ExecSettings>();
@@ -124,7 +115,7 @@ QStringList filesOfDriver(const drivers::DriverConfig &driver, const QString &di
             drivers::simpleCommands(own.run.isEmpty() ? own.start : own.run))
             paths += ownProgramsOf(command, directory);
     }
-    return paths;
+    return {{}, paths};
 }
 
 /// Drops the paths that the key would refuse, or that the machines share anyway.
@@ -145,11 +136,27 @@ QStringList usablePaths(QStringList paths, const config::Config &config)
 
 } // namespace
 
+bool isInstalledByHand(const QString &path)
+{
+    if (!path.startsWith(u'/') || crossesRemoteMount(QFile::encodeName(path), readMountTable()))
+        return false;
+    const QString real = QFileInfo(path).canonicalFilePath();
+    if (real.isEmpty())
+        return false;
+    static const QStringList query = findPackageQuery();
+    const bool isInUsr = real.startsWith(u"/usr/") && !real.startsWith(u"/usr/local/");
+    if (query.isEmpty())
+        return !isInUsr;
+    // dpkg may know a file of /usr/bin by its former place in /bin.
+    return !runProgram(query + QStringList{real})
+        && !(isInUsr && runProgram(query + QStringList{real.mid(4)}));
+}
+
 QStringList addListedFiles(
     NewCluster &cluster, const QStringList &requested, const config::Config &config)
 {
     for (const QString &unit : std::as_const(cluster.services))
-        cluster.files[unit] = usablePaths(filesOfUnit(unit), config);
+        cluster.files[unit] = usablePaths(filesOfUnit(unit).settings, config);
     cluster.files[u"--compose"_s]
         = usablePaths(filesOfComposeProject(cluster.optionValues.value(u"compose"_s)), config);
     if (!requested.isEmpty()) {
@@ -176,6 +183,16 @@ QStringList addListedFiles(
             notes += u"the machines compare these files, and 'clustd sync' copies them: "_s
                 + paths.join(u", "_s);
     }
+    QStringList unknown = cluster.services;
+    unknown.removeIf([](const QString &unit) {
+        return !isServiceUnit(unit)
+            || !packagedConfiguration(drivers::fullUnitName(unit)).isEmpty();
+    });
+    if (!cluster.services.isEmpty() || cluster.optionValues.contains(u"compose"_s))
+        notes += u"init does not look for programs, content or certificates%1. To compare them, "
+                 u"add --files DIRECTORY, or extend 'files' later"_s.arg(unknown.isEmpty()
+                         ? QString()
+                         : u", nor for the configuration of "_s + unknown.join(u", "_s));
     return notes;
 }
 
@@ -183,12 +200,25 @@ QList<drivers::Finding> suggestListedFiles(const config::Config &config)
 {
     QList<drivers::Finding> findings;
     for (const drivers::DriverConfig &driver : config.drivers) {
-        if (driver.written.contains(u"files"_s)
-            || config.cluster.role == election::MachineRole::Witness)
+        if (config.cluster.role == election::MachineRole::Witness)
             continue;
-        const QStringList paths
-            = usablePaths(filesOfDriver(driver, QFileInfo(config.file).absolutePath()), config);
-        if (!paths.isEmpty())
+        const ServiceFiles found = filesOfDriver(driver, QFileInfo(config.file).absolutePath());
+        for (const QString &program : usablePaths(found.programs, config)) {
+            if (driver.files.contains(program))
+                findings += drivers::Finding{u"files"_s, drivers::Health::Warning,
+                    u"%1: 'clustd sync' would copy the program %2 without the rest of its release"_s
+                        .arg(driver.name, program),
+                    u"unless it needs no other file, remove it from 'files', or list the directory "
+                    u"that contains all of its files instead"_s};
+        }
+        if (driver.files.contains(u"/etc/postfix") && !driver.files.contains(u"!*.db"))
+            findings += drivers::Finding{u"files"_s, drivers::Health::Warning,
+                u"%1: the tables that postmap generates in /etc/postfix differ on every machine"_s
+                    .arg(driver.name),
+                u"remove the directory from 'files', or add '!*.db' and '!*.lmdb', and run postmap "
+                u"on every machine after a copy"_s};
+        const QStringList paths = usablePaths(found.settings, config);
+        if (!paths.isEmpty() && !driver.written.contains(u"files"_s))
             findings += drivers::Finding{u"files"_s, drivers::Health::Warning,
                 u"%1: its files are not compared between the machines"_s.arg(driver.name),
                 u"once all machines are fully upgraded, give the driver 'files: none' or this line: "_s
