@@ -14,6 +14,7 @@
 #include "process_context.h"
 #include "provisioning/daemon_access.h"
 #include "provisioning/file_choice.h"
+#include "provisioning/preflight_choice.h"
 #include "provisioning/service_review.h"
 #include "runner/instance_conflicts.h"
 #include "selected_instance.h"
@@ -166,6 +167,7 @@ ExitCode executeDoctor(const Arguments &arguments)
             + provisioning::examineHeartbeatInterface(*loaded.config)
             + provisioning::examineDatabaseExposure(
                 *loaded.config, isUp ? provisioning::dataPeersOf(*loaded.config) : QStringList())
+            + provisioning::examinePreflightCommands(*loaded.config)
             + provisioning::suggestListedFiles(*loaded.config)
             + provisioning::examineListedFiles(*loaded.config, isUp ? &daemon : nullptr)
             + examineNotify(*loaded.config) + examineTiming(*loaded.config)

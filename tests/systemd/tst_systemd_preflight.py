@@ -64,6 +64,17 @@ def set_up(lab):
     until("the assignment", lambda: Provider.holder == 1)
 
 
+def a_customized_unit_gets_no_test(lab):
+    master = lab.hosts[0]
+    drop_in = "/etc/systemd/system/nginx.service.d/own.conf"
+    check("doctor warns of a packaged unit", "may harm" not in run(master, "clustd doctor").stdout)
+    master.write(drop_in, "[Service]\nEnvironment=SITE=shop\n")
+    expect(master, "systemctl daemon-reload; clustd doctor | grep '^warning *preflight'", text=drop_in)
+    proposal = expect(master, "clustd init --service nginx --everywhere 2>&1", 1, "no 'preflight' is written")
+    check(proposal, "unit: nginx" in proposal.replace("'", "") and "preflight:" not in proposal)
+    expect(master, f"rm {drop_in}; systemctl daemon-reload")
+
+
 def a_drill_fails_if_the_clients_do_not_move(lab):
     master = lab.hosts[0]
     Provider.is_read_only = True
@@ -95,7 +106,7 @@ def stranded_clients_are_an_outage(lab):
     check("the verdict is no outage", run(second, "clustd status").returncode == 6)
 
 
-STORY = [set_up, a_drill_fails_if_the_clients_do_not_move, unready_followers_are_named, stranded_clients_are_an_outage]
+STORY = [set_up, a_customized_unit_gets_no_test, a_drill_fails_if_the_clients_do_not_move, unready_followers_are_named, stranded_clients_are_an_outage]
 
 if __name__ == "__main__":
     parser = steps.parser(__doc__, STORY)
