@@ -27,6 +27,16 @@ MISSING = {
     SLEEP + "[Unit]\nRequires=var-old.mount": "var-old.mount, which is not installed",
     SLEEP + "[Unit]\nRequires=masked.service": "masked.service, which is masked",
     "ExecStart=/var/app/server\n[Unit]\nRequires=var-data.mount": "the program /var/app/server",
+    "ExecStart=/etc/passwd": "/etc/passwd is not executable",
+    "ExecStart=/var/gunicorn": "needs the interpreter /var/venv/python",
+    "ExecStart=+/var/app/server\nUser=app": "the program /var/app/server, the user app",
+    "ExecStartPre=/bin/true\nExecStart=/usr/sbin/app-server\n[Unit]\nWants=deploy.service": "the program /usr/sbin/app-server",
+    "ExecStart=/var/app/server\n[Unit]\nWants=nss-lookup.target": "the program /var/app/server",
+    SLEEP + "ExecStartPre=-/bin/true\nEnvironmentFile=/etc/app.env": "the environment file /etc/app.env",
+    SLEEP + "DynamicUser=yes\nSupplementaryGroups=keys": "the group keys",
+    SLEEP + "ReadWritePaths=/var/app\nLoadCredential=key:/etc/key\n[Unit]\nConditionPathExists=/etc/app": (
+        "the ConditionPathExists path /etc/app, the writable path /var/app, the credential /etc/key"
+    ),
 }
 NOT_MISSING = [
     SLEEP + "EnvironmentFile=-/etc/app.env\nEnvironmentFile=/etc/passw*\nWorkingDirectory=-/var/app",
@@ -39,6 +49,11 @@ NOT_MISSING = [
     "ExecStart=/var/app/true\nBindReadOnlyPaths=/bin:/var/app",
     "ExecStart=/var/app/server\n[Unit]\nWants=deploy.service",
     "ExecStart=/var/link/server\n[Unit]\nRequires=var-data.mount",
+    "ExecStartPre=/bin/cp /bin/true /usr/bin/app-server\nExecStart=/usr/bin/app-server",
+    "ExecStart=/usr/bin/app-server\nRootDirectory=/var",
+    SLEEP + "ExecStartPre=+/bin/mkdir /var/app\nReadWritePaths=/var/app",
+    SLEEP + "ReadWritePaths=-/var/app\nLoadCredential=key:/etc/key\nSetCredential=key:none\n[Unit]\nConditionPathExists=!/etc/app",
+    SLEEP + "DynamicUser=yes\nStateDirectory=app:link\nWorkingDirectory=/var/lib/private/app\nReadWritePaths=/var/lib/link",
 ]
 
 
@@ -64,6 +79,8 @@ def only_certain_needs_are_reported(lab):
     follower.write(f"{UNITS}/deploy.service", HEAD + SLEEP)
     follower.write(f"{UNITS}/var-data.mount", "[Mount]\nWhat=tmpfs\nWhere=/var/data\nType=tmpfs\n")
     expect(follower, f"ln -s data/current /var/link && ln -s /dev/null {UNITS}/masked.service")
+    follower.write("/var/gunicorn", "#!/var/venv/python\n")
+    expect(follower, "chmod +x /var/gunicorn")
     for settings in [*MISSING, *NOT_MISSING]:
         install_unit(follower, settings)
         output = run(follower, "clustd check").stdout
@@ -84,12 +101,13 @@ def a_later_mount_may_provide_a_job(lab):
 
 def an_unready_follower_is_still_elected(lab):
     master, follower, _ = lab.hosts
-    install_unit(follower, SLEEP + "EnvironmentFile=/etc/app.env")
-    until("the problem", lambda: any("/etc/app.env" in one["cause"] and "cm-2" in one["machines"] for one in status(master)["problems"]))
+    expect(follower, "install -d -o nobody -m 700 /var/private")  # The daemon itself may not look into it.
+    install_unit(follower, "User=nobody\nExecStart=/var/private/sleep infinity")
+    until("the problem", lambda: any("/var/private/sleep" in one["cause"] and "cm-2" in one["machines"] for one in status(master)["problems"]))
     until("no failover is promised", lambda: status(master)["can_lose"] == 0)
     master.power_off()
     until("the follower is master", lambda: status(follower).get("master") == "cm-2")
-    expect(follower, "touch /etc/app.env")
+    expect(follower, "ln -s /bin/sleep /var/private/sleep")
     until("the service runs", lambda: run(follower, "systemctl is-active app").returncode == 0)
 
 

@@ -164,6 +164,8 @@ QList<Finding> examineExec(const QString &name, const ExecSettings &own, const P
 QList<Finding> examineScript(const ExecSettings &own, const ProcessScope &scope, StartNeeds needs)
 {
     const Command &command = own.run.isEmpty() ? own.start : own.run;
+    if (own.account)
+        needs.lookAlsoAs(own.account->user);
     if (const auto commands = simpleCommands(command); !commands.empty() && isOneCommand(command))
         needs.needScript(commands.back(), scope.folder);
     return needs.findings();

@@ -12,9 +12,11 @@
 #include <QStandardPaths>
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <elf.h>
 
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 
 namespace clustd::drivers {
@@ -48,17 +50,20 @@ template <typename Header, typename Segment> QString elfDynamicLoaderPath(const 
     return {};
 }
 
-QString whyNotExecutable(const QString &path, int depth)
+QString whyNotExecutable(
+    const QString &path, int depth, const std::function<bool(const QString &)> &isUnknown)
 {
-    const QFileInfo info(path);
-    if (!info.isFile())
+    struct stat status = {};
+    const auto errorOf = [&](const QString &file) {
+        if (isUnknown && isUnknown(file))
+            return EACCES;
+        return ::stat(QFile::encodeName(file).constData(), &status) == 0 ? 0 : errno;
+    };
+    if (errorOf(path) != 0 || !S_ISREG(status.st_mode))
         return {};
-    // Accept an execute permission for any user. isExecutable() tests only the user of this
-    // process, but the program may run as a different user.
-    if (!info.isExecutable())
-        return (info.permissions() & (QFile::ExeOwner | QFile::ExeGroup | QFile::ExeOther))
-            ? QString()
-            : u"is not executable (chmod +x)"_s;
+    // Accept an execute permission for any user, because the program may run as a different one.
+    if ((status.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) == 0)
+        return u"is not executable (chmod +x)"_s;
     struct statvfs fileSystem = {};
     if (::statvfs(QFile::encodeName(path).constData(), &fileSystem) == 0
         && (fileSystem.f_flag & ST_NOEXEC) != 0)
@@ -70,7 +75,7 @@ QString whyNotExecutable(const QString &path, int depth)
         const QString loader = begin.size() > EI_CLASS && begin[EI_CLASS] == ELFCLASS32
             ? elfDynamicLoaderPath<Elf32_Ehdr, Elf32_Phdr>(begin)
             : elfDynamicLoaderPath<Elf64_Ehdr, Elf64_Phdr>(begin);
-        return loader.isEmpty() || QFileInfo::exists(loader)
+        return loader.isEmpty() || errorOf(loader) != ENOENT
             ? QString()
             : u"was built for another system: its dynamic loader %1 is missing"_s.arg(loader);
     }
@@ -82,19 +87,21 @@ QString whyNotExecutable(const QString &path, int depth)
     if (line.endsWith('\r') && !line.trimmed().contains(' '))
         return u"has Windows line endings, so its interpreter %1 is not found (sed -i 's/\\r$//')"_s
             .arg(interpreter);
-    if (!QFileInfo::exists(interpreter))
+    if (errorOf(interpreter) == ENOENT)
         return u"needs the interpreter %1, which does not exist"_s.arg(visible(interpreter));
-    const QString fault
-        = depth < kInterpreterDepthMax ? whyNotExecutable(interpreter, depth + 1) : QString();
+    const QString fault = depth < kInterpreterDepthMax
+        ? whyNotExecutable(interpreter, depth + 1, isUnknown)
+        : QString();
     return fault.isEmpty() ? fault
                            : u"needs the interpreter %1, which %2"_s.arg(interpreter, fault);
 }
 
 } // namespace
 
-QString programFault(const QString &program, const QString &baseDirectory)
+QString programFault(const QString &program, const QString &baseDirectory,
+    const std::function<bool(const QString &)> &isUnknown)
 {
-    return whyNotExecutable(QDir(baseDirectory).absoluteFilePath(program), 0);
+    return whyNotExecutable(QDir(baseDirectory).absoluteFilePath(program), 0, isUnknown);
 }
 
 QString programFaultIn(const Command &command, const QString &baseDirectory)

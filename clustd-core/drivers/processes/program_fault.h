@@ -6,6 +6,8 @@
 #include <QString>
 #include <QStringList>
 
+#include <functional>
+
 namespace clustd::drivers {
 
 struct Command;
@@ -16,7 +18,9 @@ struct Command;
 ///
 /// Thread: any. Reads the beginning of the file.
 /// @param baseDirectory the base directory for a relative path
-[[nodiscard]] QString programFault(const QString &program, const QString &baseDirectory);
+/// @param isUnknown selects the paths that must not be accessed, and that count as executable
+[[nodiscard]] QString programFault(const QString &program, const QString &baseDirectory,
+    const std::function<bool(const QString &)> &isUnknown = {});
 
 /// Checks each program of a command with programFault(). Returns the name of the first program that
 /// cannot be executed and the reason, or an empty string if there is none.

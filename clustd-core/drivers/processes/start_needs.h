@@ -2,10 +2,12 @@
 
 #include "drivers/contract/driver_config.h"
 #include "drivers/contract/finding.h"
+#include "drivers/processes/account.h"
 
 #include <QList>
 #include <QStringList>
 
+#include <optional>
 #include <span>
 
 namespace clustd::drivers {
@@ -13,6 +15,10 @@ namespace clustd::drivers {
 /// Returns the argument that names the script, or an empty string. Without an extension, a word may
 /// be a subcommand, or the interpreter may complete it.
 [[nodiscard]] QString scriptArgument(const QStringList &command);
+
+/// Returns the program without which an init script starts nothing, or an empty string if unsure.
+/// @param script the text of the script, and of its file in /etc/default
+[[nodiscard]] QString daemonOfInitScript(const QString &script);
 
 /// Collects the files and accounts that a driver's start needs, and that this machine certainly
 /// lacks. In case of doubt, it reports nothing.
@@ -26,8 +32,13 @@ public:
 
     /// Declares that the start creates or mounts @p directory. Call it before the need functions.
     void provideDirectory(const QString &directory);
-    /// Declares that another program runs first, which could create any file or account.
+    /// Declares that another program runs first, which could create any account, and any file
+    /// other than a program in the directories of the package manager.
     void provideAnything() { m_mayAnythingAppear = true; }
+    /// Declares that nothing is known about the files and accounts that the start will find.
+    void provideEverything() { m_isEverythingProvided = m_mayAnythingAppear = true; }
+    /// Also looks with the permissions of @p user, because clustd's unit lacks CAP_DAC_OVERRIDE.
+    void lookAlsoAs(const QString &user);
     /// Returns true if the present absence of @p path would say nothing about the start.
     [[nodiscard]] bool mayAppear(const QString &path) const;
 
@@ -44,10 +55,14 @@ public:
     [[nodiscard]] QList<Finding> findings() const;
 
 private:
-    [[nodiscard]] bool isMissing(const QString &path) const;
+    [[nodiscard]] bool isHidden(const QString &path) const;
+    [[nodiscard]] bool mayProgramChange(const QString &path) const;
+    [[nodiscard]] bool isMissing(const QString &path, bool isProgram = false) const;
 
     QString m_driver;
     bool m_mayAnythingAppear = false;
+    bool m_isEverythingProvided = false;
+    QList<std::optional<Account>> m_viewers{std::nullopt}; ///< The first is this process.
     /// The directories whose present contents say nothing about the time of the start.
     QList<QByteArray> m_unknownDirectories;
     QStringList m_missing;

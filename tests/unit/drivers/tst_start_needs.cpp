@@ -46,6 +46,44 @@ private Q_SLOTS:
             u"the user absent, the group absent, the program absent"_s);
     }
 
+    void anotherProgramProvidesNoPackagedProgram()
+    {
+        StartNeeds needs({}, {});
+        needs.provideAnything();
+        for (const QString &path :
+            {u"/usr/local/bin/absent"_s, u"/absent/a"_s, u"/etc/passwd"_s, u"/usr/sbin/absent"_s})
+            needs.needProgram(path, {});
+        needs.provideEverything();
+        needs.needProgram(u"/usr/bin/absent"_s, {});
+        QCOMPARE(needs.findings().value(0).what.section(u"lacks "_s, 1),
+            u"the program /usr/sbin/absent"_s);
+    }
+
+    void findsTheDaemonOfAnInitScript_data()
+    {
+        QTest::addColumn<QString>("script");
+        QTest::addColumn<QString>("daemon");
+        QTest::newRow("literal") << "test -x /usr/lib/a/a || exit 0"
+                                 << "/usr/lib/a/a";
+        QTest::newRow("variable") << "P=\"/sbin/a\"\n[ -f \"$P\" ] || exit 0"
+                                  << "/sbin/a";
+        QTest::newRow("no test") << "N=a\nDAEMON=/sbin/${N}d\n#DAEMON=/b"
+                                 << "/sbin/ad";
+        QTest::newRow("overridden") << "DAEMON=/sbin/a\nexport DAEMON=/opt/a"
+                                    << "";
+        QTest::newRow("conditional") << "  N=a\nDAEMON=/sbin/d$N"
+                                     << "";
+        QTest::newRow("computed") << "DAEMON=/usr/lib/$(arch)/a"
+                                  << "";
+        QTest::newRow("recursive") << "DAEMON=/sbin/$DAEMON"
+                                   << "";
+    }
+    void findsTheDaemonOfAnInitScript()
+    {
+        QFETCH(QString, script);
+        QTEST(daemonOfInitScript(u"#!/bin/sh\n"_s + script), "daemon");
+    }
+
     void anEarlierDriverMayProvideAScript_data()
     {
         QTest::addColumn<QByteArray>("earlier");
