@@ -43,8 +43,11 @@ QList<AlarmText> serviceAlarms()
             u"[[Copy the master's certificate and key to {machine}, and reload the service.]]"_s},
         {u"files-differ"_s,
             u"A path in a driver's `files` has differed between the master and this machine for "
-            u"five minutes. The alarm is only advice, and does not change the verdict."_s,
-            u"[[Run `clustd sync` on the machine that has the right files.]] It lists the changes before it copies them."_s},
+            u"five minutes, or clustd cannot read it there. The alarm is only advice, and does not "
+            u"change the verdict."_s,
+            u"[[Run `clustd sync --dry-run` on both machines, and copy from the one that has the "
+            u"right files.]] The latest change may be the faulty one. A file that should differ "
+            u"needs an exception in `files`. `clustd doctor` says why a path cannot be read."_s},
         {u"clients-not-covered"_s,
             u"The virtual IPs have more TCP connections than clustd can reset in a move. The "
             u"remaining clients would wait for their own timeout. The alarm is only advice, and "

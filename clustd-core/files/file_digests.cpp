@@ -80,8 +80,8 @@ Error describeDifferences(
         parts += u"%1 (changed last on %2)"_s.arg(difference.path, difference.changedLastOn);
     return {ErrorCode::Refused, {},
         u"%1 differs from %2 in %3"_s.arg(other, one, parts.join(u", "_s)),
-        u"run 'clustd sync' on %1, if that machine has the right files"_s.arg(
-            differences.front().changedLastOn)};
+        u"run 'clustd sync --dry-run' on %1 and on %2, and copy from the one that has the right "
+        u"files; a file that should differ needs an exception in 'files'"_s.arg(one, other)};
 }
 
 } // namespace clustd::files

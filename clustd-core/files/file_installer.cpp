@@ -9,6 +9,7 @@
 #include <QJsonDocument>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -29,6 +30,9 @@ using config::kSyncTemporaryName;
 using FileKind = FileState::Kind;
 
 constexpr const char *kAclAttribute = "system.posix_acl_access";
+constexpr const char *kDefaultAclAttribute = "system.posix_acl_default";
+constexpr std::array kUncopiedAttributes{
+    kAclAttribute, kDefaultAclAttribute, "security.capability"};
 constexpr QLatin1StringView kChangeListSuffix("/changes.json");
 
 tl::unexpected<Error> changedMeanwhile(const QByteArray &path)
@@ -61,6 +65,12 @@ Result<std::pair<uid_t, gid_t>> newOwnerOf(const FileChange &change)
             u"belongs to the %1 %2, which does not exist"_s.arg(
                 hasUser ? u"group"_s : u"user"_s, shownPath(hasUser ? state.group : state.owner)),
             u"create it on that machine"_s);
+    if ((user == nullptr && ::getpwuid(uid) != nullptr)
+        || (ownerGroup == nullptr && ::getgrgid(gid) != nullptr))
+        return fail(ErrorCode::Refused, shownPath(change.path),
+            u"belongs to %1:%2, and such a number is an account only on the receiving machine"_s
+                .arg(shownPath(state.owner), shownPath(state.group)),
+            u"give it a user and a group that have names on all machines"_s);
     return std::pair(uid, gid);
 }
 
@@ -108,6 +118,7 @@ Result<void> createTemporary(int directory, const FileChange &change, const QByt
     if (!entry.isOpen())
         return fileFailure(change.path, "cannot be created");
     ::fremovexattr(entry.get(), kAclAttribute); // An inherited ACL could expose a key.
+    ::fremovexattr(entry.get(), kDefaultAclAttribute);
     return setOwnerAndMode(entry, change);
 }
 
@@ -192,7 +203,7 @@ Result<void> copyOut(
     const Descriptor file = openEntry(location->directory.get(), location->name, O_RDONLY);
     if (!file.isOpen())
         return fileFailure(path, "cannot be read");
-    for (const char *attribute : {kAclAttribute, "security.capability"}) {
+    for (const char *attribute : kUncopiedAttributes) {
         if (::fgetxattr(file.get(), attribute, nullptr, 0) > 0)
             return fail(ErrorCode::Refused, shownPath(path),
                 u"has an ACL or capabilities, which a copy would lose"_s,
@@ -202,6 +213,13 @@ Result<void> copyOut(
         Descriptor(
             ::open(copy.constData(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR)),
         state, path);
+}
+
+bool hasAcl(const QByteArray &path)
+{
+    return std::ranges::any_of(kUncopiedAttributes, [&path](const char *attribute) {
+        return ::lgetxattr(path.constData(), attribute, nullptr, 0) > 0;
+    });
 }
 
 Result<void> checkChange(const FileChange &change)

@@ -10,7 +10,11 @@ namespace clustd::files {
 [[nodiscard]] Result<void> copyOut(
     const QByteArray &root, const QByteArray &path, const FileState &state, const QByteArray &copy);
 
-/// Fails if an account or the parent directory that @p change needs is missing.
+/// Returns true if the entry at @p path has an ACL, a default ACL or capabilities.
+[[nodiscard]] bool hasAcl(const QByteArray &path);
+
+/// Fails if an account or the parent directory that @p change needs is missing, or if the number
+/// of a nameless owner belongs to an account here.
 [[nodiscard]] Result<void> checkChange(const FileChange &change);
 
 /// Applies one change. It deletes no directory that still has entries.

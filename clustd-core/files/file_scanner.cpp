@@ -5,8 +5,10 @@
 
 #include <QFile>
 
+#include <algorithm>
 #include <cerrno>
 #include <ctime>
+#include <iterator>
 #include <memory>
 #include <utility>
 
@@ -67,10 +69,15 @@ std::vector<ScannedTree> FileScanner::scan(const config::Config &config)
     auto hashes = std::move(m_hashes);
     *this = {};
     m_previousHashes = std::move(hashes);
-    m_barredMounts = barredMounts(config);
+    m_mounts = readMountTable();
+    m_barredMounts = barredMounts(config, m_mounts);
     std::vector<ScannedTree> trees;
-    for (const config::ListedPath &listed : config::listedPaths(config))
+    for (const config::ListedPath &listed : config::listedPaths(config)) {
+        const std::pair counts(m_entryCount, m_byteCount);
         trees.push_back({listed, scanTree(listed, config)});
+        if (!trees.back().entries) // It must not use up the limits of the other paths.
+            std::tie(m_entryCount, m_byteCount) = counts;
+    }
     m_previousHashes.clear();
     return trees;
 }
@@ -99,6 +106,11 @@ Result<Manifest> FileScanner::scanTree(
         = addEntry(location->directory.get(), listed.path, listed, manifest);
         !added)
         return fail(added.error());
+    for (const MountEntry &mount : m_mounts) {
+        const auto found = manifest.find(listed.path + mount.mountPoint.mid(resolved.size()));
+        if (found != manifest.end() && config::isAtOrBelow(mount.mountPoint, resolved))
+            found->second.isMountPoint = true;
+    }
     return manifest;
 }
 
@@ -192,6 +204,17 @@ QByteArray FileScanner::hashOf(int directory, const QByteArray &name, const stru
     if (isSettled && !hash.isEmpty())
         m_hashes[version] = hash;
     return hash;
+}
+
+std::vector<ScannedTree> readableTrees(const std::vector<ScannedTree> &trees)
+{
+    std::vector<ScannedTree> readable;
+    std::ranges::copy_if(trees, std::back_inserter(readable), [&trees](const ScannedTree &tree) {
+        return std::ranges::all_of(trees, [&tree](const ScannedTree &inner) {
+            return inner.entries || !config::isAtOrBelow(inner.listed.path, tree.listed.path);
+        });
+    });
+    return readable;
 }
 
 Result<Manifest> mergeTrees(const std::vector<ScannedTree> &trees)

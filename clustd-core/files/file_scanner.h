@@ -54,6 +54,7 @@ private:
     std::map<InodeVersion, QByteArray> m_previousHashes;
     std::map<uid_t, QByteArray> m_userNames;
     std::map<gid_t, QByteArray> m_groupNames;
+    std::vector<MountEntry> m_mounts;
     QByteArrayList m_barredMounts;
     int m_entryCount = 0;
     qint64 m_byteCount = 0;
@@ -64,6 +65,10 @@ private:
 /// unit.
 [[nodiscard]] QByteArrayList barredMounts(
     const config::Config &config, const std::vector<MountEntry> &table = readMountTable());
+
+/// Returns the @p trees that can be copied. A tree is left out if it or a listed path below it is
+/// unreadable, because the files there would count as deleted.
+[[nodiscard]] std::vector<ScannedTree> readableTrees(const std::vector<ScannedTree> &trees);
 
 /// Returns the entries of all @p trees, or the first error.
 [[nodiscard]] Result<Manifest> mergeTrees(const std::vector<ScannedTree> &trees);

@@ -16,7 +16,7 @@ QByteArray FileState::identity() const
 QJsonArray FileState::toJson() const
 {
     return {bytesToJson(QByteArray(1, char(kind))), QString::number(mode, 8), bytesToJson(owner),
-        bytesToJson(group), bytesToJson(content), size};
+        bytesToJson(group), bytesToJson(content), size, hasAcl};
 }
 
 FileState FileState::fromJson(const QJsonValue &json)
@@ -25,8 +25,8 @@ FileState FileState::fromJson(const QJsonValue &json)
     if (kind.size() != 1 || !u"fdl"_s.contains(kind))
         return {};
     return {Kind(kind.front().toLatin1()), json[1].toString().toUInt(nullptr, 8),
-        bytesFromJson(json[2]), bytesFromJson(json[3]), bytesFromJson(json[4]),
-        json[5].toInteger()};
+        bytesFromJson(json[2]), bytesFromJson(json[3]), bytesFromJson(json[4]), json[5].toInteger(),
+        0, false, false, json[6].toBool()};
 }
 
 FileState stateIn(const Manifest &manifest, const QByteArray &path)

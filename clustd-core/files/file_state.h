@@ -21,6 +21,8 @@ struct FileState
     qint64 size = 0;
     qint64 modifiedAt = 0; ///< Seconds since 1970.
     bool holdsExceptions = false; ///< The directory has entries, at any depth, that are not listed.
+    bool isMountPoint = false;
+    bool hasAcl = false; ///< Also true for capabilities. Only `clustd sync` sets it.
 
     /// Returns all that is compared, in one text. Stored versions depend on its form.
     [[nodiscard]] QByteArray identity() const;

@@ -13,6 +13,8 @@ namespace {
 constexpr qsizetype kVersionsMax = 64;
 constexpr std::size_t kRememberedPathsMax = std::size_t{2} * FileScanner::kEntriesMax;
 constexpr QLatin1StringView kAbsentVersion("-");
+/// A history marks a mount point with an entry of this suffix, which no listed path covers.
+constexpr const char *kMountPointSuffix = "/.";
 
 QString versionOf(const FileState &state)
 {
@@ -75,8 +77,11 @@ void FileHistory::record(const std::vector<ScannedTree> &trees)
     for (const ScannedTree &tree : trees) {
         if (!tree.entries)
             continue;
-        for (const auto &[path, state] : *tree.entries)
+        for (const auto &[path, state] : *tree.entries) {
             append(path, state);
+            if (state.isMountPoint)
+                append(path + kMountPointSuffix, {FileState::Kind::Directory});
+        }
         for (const auto &[path, versions] : m_versions) {
             if (!tree.entries->contains(path) && tree.listed.covers(path))
                 append(path, {});
@@ -106,6 +111,11 @@ bool FileHistory::isAheadOf(const FileHistory &source, const QByteArray &path) c
     // A deletion is a change, and so is a return from the source's version to an older one.
     const bool mayHaveGoneBack = current == kAbsentVersion || timesHad(own, other.last().first) > 0;
     return timesHad(other, current) < (mayHaveGoneBack ? count : 1);
+}
+
+bool FileHistory::wasMountPoint(const QByteArray &path) const
+{
+    return m_versions.contains(path + kMountPointSuffix);
 }
 
 QJsonObject FileHistory::toJson() const
@@ -167,6 +177,29 @@ std::vector<FileChange> planChanges(
         changes.insert(changes.end(), part.begin(), part.end());
     }
     return changes;
+}
+
+Result<void> checkSideEffects(const FileChange &change, const Manifest &source,
+    const Manifest &target, const std::function<bool(const QByteArray &)> &wasMountPoint)
+{
+    const bool isDeletion = change.after.kind == FileState::Kind::Absent;
+    for (QByteArray path = change.path; path.size() >= change.root.size();
+         path.truncate(path.lastIndexOf('/'))) {
+        const bool isAclSent = stateIn(source, path).hasAcl;
+        const bool isAclPresent = stateIn(target, path).hasAcl;
+        // Without its ACL, a directory gives the rights of the ACL's mask to the owning group.
+        if (path == change.path ? isAclSent || isAclPresent
+                                : !isDeletion && isAclSent != isAclPresent)
+            return fail(ErrorCode::Refused, shownPath(path),
+                u"has an ACL or capabilities on the %1 machine, which clustd does not copy"_s.arg(
+                    isAclSent ? u"sending"_s : u"receiving"_s),
+                u"make it the same on both by hand, or add an exception to 'files'"_s);
+        if (isDeletion && wasMountPoint(path) && !hasContent(source, path))
+            return fail(ErrorCode::Refused, shownPath(path),
+                u"is a mount point, and has no files on the sending machine"_s,
+                u"mount its disk there, or delete the files by hand if they are obsolete"_s);
+    }
+    return {};
 }
 
 } // namespace clustd::files

@@ -4,6 +4,8 @@
 
 #include <QStringList>
 
+#include <functional>
+
 /// Decides what `clustd sync` changes on a machine. Thread: any; no I/O.
 namespace clustd::files {
 
@@ -18,6 +20,7 @@ public:
     void adopt(const FileHistory &source, const Manifest &present);
     /// Returns true if this machine's version of @p path is a change that @p source has never had.
     [[nodiscard]] bool isAheadOf(const FileHistory &source, const QByteArray &path) const;
+    [[nodiscard]] bool wasMountPoint(const QByteArray &path) const;
 
     [[nodiscard]] QJsonObject toJson() const;
     [[nodiscard]] static FileHistory fromJson(const QJsonObject &json);
@@ -49,5 +52,11 @@ struct FileChange
 /// listed path that is missing or empty on the source is left alone.
 [[nodiscard]] std::vector<FileChange> planChanges(
     const std::vector<config::ListedPath> &listed, const Manifest &source, const Manifest &target);
+
+/// Fails if @p change would alter who may read a file, or delete the files of an unmounted disk.
+/// Errors: Refused.
+/// @param wasMountPoint tells whether either machine has ever had a mount at a path
+[[nodiscard]] Result<void> checkSideEffects(const FileChange &change, const Manifest &source,
+    const Manifest &target, const std::function<bool(const QByteArray &)> &wasMountPoint);
 
 } // namespace clustd::files

@@ -10,15 +10,16 @@
 
 namespace clustd::node {
 
-/// Finds the listed paths that have differed between this machine and another for a while.
-/// Followers keep the times too, so that a switchover does not restart them.
+/// Finds the listed paths that have differed between this machine and another for a while, or
+/// that a machine cannot read. Followers keep the times too, so that a switchover does not restart
+/// them.
 class FileComparison
 {
 public:
     /// A deployment needs some time to reach all machines.
     static constexpr std::chrono::minutes kTolerated{5};
 
-    /// Returns the text of the alarm `files-differ` for each other machine that needs it.
+    /// Returns the text of the alarm `files-differ` for each machine that needs it.
     /// @param machines this machine, and then the others
     [[nodiscard]] std::map<QString, control::AlarmMessage> update(
         const std::vector<files::MachineDigests> &machines, Instant now);

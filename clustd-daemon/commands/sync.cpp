@@ -3,6 +3,7 @@
 #include "commands/provisioning_support.h"
 #include "commands/questions.h"
 #include "config/config_text.h"
+#include "drivers/contract/system_programs.h"
 #include "output.h"
 #include "provisioning/rollout.h"
 #include "provisioning/sync_receiver.h"
@@ -11,6 +12,8 @@
 #include "selected_instance.h"
 #include "util/and_then.h"
 #include "util/find_by.h"
+
+#include <QDateTime>
 
 #include <algorithm>
 #include <list>
@@ -23,6 +26,8 @@ using namespace provisioning;
 namespace {
 
 using SyncTargets = std::list<SyncTarget>;
+
+constexpr int kSyncEventsMax = 1000;
 
 QStringList driversRunningOn(const QString &id, const control::ClusterStatus &status)
 {
@@ -67,7 +72,8 @@ QByteArrayList pathsToReloadHere(const SyncMachine &source, const SyncTargets &t
     QByteArrayList paths;
     bool isAnyCompared = false;
     for (const SyncTarget &target : targets) {
-        isAnyCompared = isAnyCompared || !target.report().error;
+        isAnyCompared
+            = isAnyCompared || (!target.report().error && target.report().skipped.isEmpty());
         for (const SyncTarget::Change &change : target.report().changes)
             paths += change.path;
     }
@@ -84,53 +90,117 @@ Result<QStringList> activateSourceFiles(
     const SyncMachine &source, const SyncServices &services, const QByteArrayList &changed)
 {
     // A certificate and its key must not come from different renewals.
-    if (files::mergeTrees(files::FileScanner().scan(source.config)).value_or(files::Manifest())
-        != source.manifest)
-        return fail(ErrorCode::Refused, {},
-            u"the files have changed in the meantime, so nothing was copied"_s,
-            u"run the command again"_s);
     return andThen(
-        source.store.saveHistory(source.history),
+        source.checkUnchanged(), [&] { return source.store.saveHistory(source.history); },
         [&] { return source.store.setUnfinishedBackups({}); },
         [&] { return reloadUnitFiles(changed); }, [&] { return services.reload(changed); });
 }
 
+/// Returns when the oldest of the files to send was written, in seconds since 1970, or nothing if
+/// there is no change. A deletion has no time, and counts as older than any failure.
+std::optional<qint64> oldestChangeTime(const SyncMachine &source, const SyncTargets &targets)
+{
+    std::optional<qint64> oldest;
+    for (const SyncTarget &target : targets) {
+        for (const SyncTarget::Change &change : target.report().changes) {
+            const files::FileState state = files::stateIn(source.manifest, change.path);
+            const qint64 time = state.kind == files::FileState::Kind::Directory
+                ? QDateTime::currentSecsSinceEpoch()
+                : state.modifiedAt;
+            oldest = std::min(oldest.value_or(time), time);
+        }
+    }
+    return oldest;
+}
+
+QStringList failedSourceDrivers(
+    const SyncMachine &source, const SyncServices &services, const control::ClusterStatus &status)
+{
+    QStringList senders;
+    for (const files::ScannedTree &tree : source.trees)
+        senders += tree.listed.driver;
+    return services.failedDrivers(status, senders);
+}
+
+/// Fails if a driver that is not in @p failedBefore fails soon. A reload may only send a signal, so
+/// its success does not show that the service accepts the files.
+Result<void> watchReloadedServices(
+    const SyncMachine &source, const SyncServices &services, const QStringList &failedBefore)
+{
+    constexpr std::chrono::milliseconds kWatchMin = std::chrono::seconds(2);
+    constexpr std::chrono::milliseconds kWatchMax = std::chrono::seconds(30);
+    std::chrono::milliseconds checking{};
+    for (const drivers::DriverConfig &driver : source.config.drivers) {
+        if (services.runningDrivers.contains(driver.name))
+            checking = std::max(checking,
+                std::chrono::ceil<std::chrono::milliseconds>(
+                    driver.checkInterval * (driver.retries + 1)));
+    }
+    Result<void> result;
+    const auto hasFailed = [&] {
+        const Result<control::ClusterStatus> status = OwnDaemonAccess(source.config).status();
+        QStringList failed
+            = status ? failedSourceDrivers(source, services, *status) : QStringList();
+        failed.removeIf([&](const QString &name) { return failedBefore.contains(name); });
+        if (!status)
+            result = fail(status.error());
+        else if (!failed.isEmpty())
+            result = fail(ErrorCode::Refused, failed.join(u", "_s),
+                u"failed or stopped here after the reload, so nothing was copied"_s,
+                u"see 'clustd events', and correct the files; to get the previous ones back, begin "
+                u"with 'clustd sync --dry-run' on another machine"_s);
+        return !result;
+    };
+    return drivers::waitUntil(hasFailed, std::min(kWatchMin + checking, kWatchMax))
+        ? result
+        : Result<void>();
+}
+
 QJsonObject syncReportJson(const SyncTarget::Report &result)
 {
+    const QString error = result.error ? result.error->text() : result.skipped.join(u'\n');
     QJsonArray changes;
     for (const SyncTarget::Change &change : result.changes)
         changes += QJsonObject{{u"path"_s, QString::fromUtf8(change.path)},
             {u"action"_s, change.action}, {u"conflict"_s, change.isConflict}};
-    return {{u"id"_s, result.machine}, {u"ok"_s, !result.error}, {u"changes"_s, changes},
+    return {{u"id"_s, result.machine}, {u"ok"_s, error.isEmpty()}, {u"changes"_s, changes},
         {u"reachable"_s, !result.error || result.error->code != ErrorCode::Unreachable},
-        {u"error"_s, result.error ? result.error->text() : QString()}, {u"backup"_s, result.backup},
+        {u"error"_s, error}, {u"backup"_s, result.backup},
         {u"notes"_s, QJsonArray::fromStringList(result.notes)}};
 }
 
 QStringList syncReportLines(const SyncTarget::Report &result)
 {
     if (result.error)
-        return {forSelectedInstance(result.error->text())};
+        return result.skipped + QStringList{forSelectedInstance(result.error->text())};
     if (!result.backup.isEmpty())
-        return QStringList{u"updated; the previous files are in "_s + result.backup} + result.notes;
+        return QStringList{u"updated; the previous files are in "_s + result.backup} + result.notes
+            + result.skipped;
+    if (!result.skipped.isEmpty())
+        return result.notes + result.skipped;
     return QStringList{result.changes.empty() ? u"has the same files"_s
                                               : u"not changed, because this is a dry run"_s}
     + result.notes;
 }
 
-ExitCode reportSync(const QString &self, const QStringList &ownNotes, const SyncTargets &targets,
+ExitCode reportSync(const SyncMachine &source, QStringList ownNotes, const SyncTargets &targets,
     const Arguments &arguments)
 {
-    ExitCode code = ExitCode::Done;
+    const QString self = QString::fromStdString(source.config.cluster.id.value());
+    ExitCode code = source.unreadable.empty() ? ExitCode::Done : ExitCode::Failed;
+    for (const auto &[path, error] : source.unreadable)
+        ownNotes += u"%1 is skipped: %2"_s.arg(files::shownPath(path), error.text());
     QJsonArray machines;
     QString text;
-    for (const QString &note : ownNotes)
+    for (const QString &note : std::as_const(ownNotes))
         text += u"%1: %2\n"_s.arg(self, note);
     for (const SyncTarget &target : targets) {
         const SyncTarget::Report &result = target.report();
         machines += syncReportJson(result);
         for (const QString &line : syncReportLines(result))
             text += u"%1: %2\n"_s.arg(result.machine, line);
+        if (!result.skipped.isEmpty())
+            code = ExitCode::Failed;
         if (result.error && code != ExitCode::Failed)
             code = result.error->code == ErrorCode::Unreachable ? ExitCode::Unreachable
                                                                 : ExitCode::Failed;
@@ -158,16 +228,18 @@ QStringList missingSourceNotes(const SyncTargets &targets)
 
 ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
 {
-    const Result<SyncMachine> source = SyncMachine::open(config);
+    const Result<SyncMachine> source = SyncMachine::open(config, arguments.positional());
     const Result<control::ClusterStatus> status
         = source ? OwnDaemonAccess(config).status() : fail(source.error());
     if (!status)
         return report(status.error(), arguments);
+    if (source->trees.empty())
+        return report(source->unreadable.begin()->second, arguments);
     if (!source->store.unfinishedBackups().isEmpty() && !arguments.isSet(u"force"_s))
         return report(
             {ErrorCode::Refused, {},
                 u"a copy to this machine was interrupted, so its files may be a mixture"_s,
-                u"run 'clustd sync' again on the machine that sent them, or check the files and add --force"_s},
+                u"run 'clustd sync' again on the machine that sent them, or check the files and preview the copy from here with --dry-run --force"_s},
             arguments);
     for (const QString &id : arguments.values(u"without"_s)) {
         if (status->find(id) == nullptr)
@@ -181,8 +253,24 @@ ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
 
     SyncTargets targets = planSync(*source, *status, arguments);
     const QStringList notes = missingSourceNotes(targets);
+    if (const std::optional<qint64> oldest = oldestChangeTime(*source, targets)) {
+        services.crashedDrivers
+            = driversCrashedSince(OwnDaemonAccess(config)
+                                      .request(u"events"_s, {{u"limit"_s, kSyncEventsMax}})
+                                      .value_or(QCborMap()),
+                status->self, *oldest);
+        if (const QStringList failed = failedSourceDrivers(*source, services, *status);
+            !failed.isEmpty() && !arguments.isSet(u"force"_s))
+            return report(
+                {ErrorCode::Refused, failed.join(u", "_s),
+                    u"has failed on this machine, so its files may be faulty and are not copied"_s,
+                    u"to get working files, begin with 'clustd sync --dry-run' on a machine where "
+                    u"it "
+                    u"works; if you know that these are right, preview the copy with --dry-run --force"_s},
+                arguments);
+    }
     if (arguments.isSet(u"dry-run"_s))
-        return reportSync(status->self, notes, targets, arguments);
+        return reportSync(*source, notes, targets, arguments);
     QStringList names;
     for (const SyncTarget &target : targets) {
         if (!target.report().error && !target.report().changes.empty())
@@ -197,9 +285,15 @@ ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
         = activateSourceFiles(*source, services, pathsToReloadHere(*source, targets));
     if (!reloaded)
         return report(reloaded.error(), arguments);
+    if (!names.isEmpty() && reloaded->join(u'\n').contains(u"reloaded ")) {
+        if (const Result<void> stayed = watchReloadedServices(
+                *source, services, failedSourceDrivers(*source, services, *status));
+            !stayed)
+            return report(stayed.error(), arguments);
+    }
     for (SyncTarget &target : targets)
         target.install(driversRunningOn(target.report().machine, *status));
-    return reportSync(status->self, notes + *reloaded, targets, arguments);
+    return reportSync(*source, notes + *reloaded, targets, arguments);
 }
 
 ExitCode executeSync(const Arguments &arguments)
@@ -228,14 +322,19 @@ Command syncCommand()
         .summary = u"Copy the services' files from this machine to the others"_s,
         .details
         = u"The command copies the paths that the drivers list in 'files', with rsync over "
-          u"SSH. It lists the changes first, and keeps what it replaces or deletes. It "
+          u"SSH, or only those that you name. It lists the changes first, and keeps what it "
+          u"replaces or deletes. It "
           u"restores a machine on which a preflight command then fails. It reloads the "
-          u"services, but restarts none. Exit code 1 means that a machine has a conflict "
+          u"services, but restarts none. It copies nothing if a service has failed here. Exit code "
+          u"1 means that a machine has a conflict "
           u"or an error, and 4 that one was unreachable. The other machines are still updated."_s,
+        .argumentsSyntax = u"[PATH...]"_s,
+        .argumentsMax = 64,
         .options = sshOptions()
             + QList<QCommandLineOption>{{u"without"_s, u"Skip this machine. May be repeated."_s,
                                             u"ID"_s},
-                {u"force"_s, u"Also overwrite changes that this machine has never had."_s},
+                {u"force"_s,
+                    u"Also overwrite changes that this machine has never had, and copy although a service has failed here."_s},
                 {u"dry-run"_s, u"List the changes without making them."_s}, Questions::yesOption()},
         .repeatableOptions = {u"without"_s},
         .isLocal = true,

@@ -254,19 +254,13 @@ QList<drivers::Finding> examineListedFiles(
         return findings;
     auto own = control::fromCbor<files::MachineDigests>(machines.first().toMap());
     own.rows = files::digestsOf(trees, *key, own.rows);
-    QString forcedCommand = u"clustd sync --force"_s; // It must overwrite only this machine.
-    for (const QCborValue one : machines) {
-        if (const QString id = one[u"machine"_s].toString(); id != own.machine && id != model)
-            forcedCommand += u" --without "_s + id;
-    }
     for (qsizetype i = 1; i < machines.size(); ++i) {
         const auto other = control::fromCbor<files::MachineDigests>(machines.at(i).toMap());
         if (const auto differences = files::differencesBetween(other, own);
             !differences.empty() && (!model || model == other.machine)) {
             const Error advice
                 = files::describeDifferences(differences, other.machine, own.machine);
-            warn(advice.what,
-                model ? u"run '%1' on %2"_s.arg(forcedCommand, *model) : advice.remedy);
+            warn(advice.what, advice.remedy);
         }
     }
     return findings;

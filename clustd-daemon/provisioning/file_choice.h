@@ -23,7 +23,7 @@ namespace clustd::provisioning {
 
 /// Reads the listed files now, and warns of those that cannot be read or differ on another machine.
 /// @param daemon null if none is running
-/// @param model the machine whose files are known to be the right ones
+/// @param model the only machine to compare with
 [[nodiscard]] QList<drivers::Finding> examineListedFiles(
     const config::Config &config, DaemonAccess *daemon, const std::optional<QString> &model = {});
 

@@ -1,14 +1,18 @@
 #include "provisioning/sync_machine.h"
 
 #include "files/file_installer.h"
+#include "util/find_by.h"
 
+#include <QDir>
 #include <QFile>
+
+#include <algorithm>
 
 namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-Result<SyncMachine> SyncMachine::open(const config::Config &config)
+Result<SyncMachine> SyncMachine::open(const config::Config &config, const QStringList &selection)
 {
     constexpr std::chrono::seconds kLockPatience{10};
     if (config.cluster.role == election::MachineRole::Witness)
@@ -17,6 +21,14 @@ Result<SyncMachine> SyncMachine::open(const config::Config &config)
     if (config::listedPaths(config).empty())
         return fail(ErrorCode::Refused, config.file, u"no driver has the key 'files'"_s,
             u"add the lines that 'clustd doctor' prints, and run 'clustd apply'"_s);
+    const std::vector<config::ListedPath> listed = config::listedPaths(config);
+    QByteArrayList selected;
+    for (const QString &path : selection) {
+        selected += QFile::encodeName(QDir::cleanPath(QDir().absoluteFilePath(path)));
+        if (findBy(listed, &config::ListedPath::path, selected.last()) == nullptr)
+            return fail(ErrorCode::Usage, path, u"is not an entry of 'files'"_s,
+                u"name a path as %1 lists it"_s.arg(config.file));
+    }
     const Result<files::DigestKey> key = files::DigestKey::of(config.cluster);
     Result<files::SyncStore> store
         = key ? files::SyncStore::open(config.stateDir, kLockPatience) : fail(key.error());
@@ -24,21 +36,52 @@ Result<SyncMachine> SyncMachine::open(const config::Config &config)
         return fail(store.error());
     files::removeLeftovers(*store);
     std::vector<files::ScannedTree> trees = files::FileScanner().scan(config);
-    const Result<files::Manifest> manifest = files::mergeTrees(trees);
-    if (!manifest)
-        return fail(manifest.error());
-    files::FileHistory history = store->history();
-    history.record(trees);
-    return SyncMachine{
-        config, *key, std::move(*store), std::move(trees), *manifest, std::move(history)};
+    SyncMachine machine{config, *key, std::move(*store)};
+    machine.history = machine.store.history();
+    machine.history.record(trees);
+    for (const files::DigestRow &row : files::digestsOf(trees, *key))
+        machine.bases += row.basis;
+    std::erase_if(trees, [&selected](const files::ScannedTree &tree) {
+        return !selected.isEmpty() && std::ranges::none_of(selected, [&](const QByteArray &path) {
+            return config::isAtOrBelow(tree.listed.path, path);
+        });
+    });
+    for (const files::ScannedTree &tree : trees) {
+        if (!tree.entries)
+            machine.unreadable.emplace(tree.listed.path, tree.entries.error());
+    }
+    machine.trees = files::readableTrees(trees);
+    machine.manifest = *files::mergeTrees(machine.trees);
+    for (auto &[path, state] : machine.manifest)
+        state.hasAcl = files::hasAcl(path);
+    return machine;
+}
+
+Result<void> SyncMachine::checkUnchanged() const
+{
+    for (const files::ScannedTree &now : files::FileScanner().scan(config)) {
+        for (const files::ScannedTree &then : trees) {
+            if (then.listed.path != now.listed.path || then.listed.driver != now.listed.driver)
+                continue;
+            if (!now.entries)
+                return fail(now.entries.error());
+            files::Manifest both = *now.entries;
+            both.insert(then.entries->begin(), then.entries->end());
+            for (const auto &entry : both) {
+                const QByteArray &path = entry.first;
+                if (files::stateIn(*now.entries, path) != files::stateIn(*then.entries, path))
+                    return fail(ErrorCode::Refused, files::shownPath(path),
+                        u"has changed in the meantime, so nothing was copied"_s,
+                        u"run the command again; if it keeps changing, add an exception to 'files'"_s);
+            }
+        }
+    }
+    return {};
 }
 
 QString SyncMachine::proofFor(const QString &nonce, const QString &id) const
 {
-    QStringList parts;
-    for (const files::DigestRow &row : files::digestsOf(trees, key))
-        parts += row.basis;
-    return key.sign("receiver", (QStringList{id, parts.join(u' '), nonce}).join(u'\n').toUtf8());
+    return key.sign("receiver", (QStringList{id, bases.join(u' '), nonce}).join(u'\n').toUtf8());
 }
 
 QByteArray SyncMachine::transferFile(qsizetype position) const

@@ -13,8 +13,13 @@ struct SyncMachine
     /// link.
     static constexpr QLatin1StringView kTransferDirectory{"transfer"};
 
-    /// Errors: Refused, System.
-    [[nodiscard]] static Result<SyncMachine> open(const config::Config &config);
+    /// Errors: Usage, Refused, System.
+    /// @param selection the listed paths to work on; all if it is empty
+    [[nodiscard]] static Result<SyncMachine> open(
+        const config::Config &config, const QStringList &selection = {});
+
+    /// Fails if one of `trees` has changed since open(). Errors: Refused.
+    [[nodiscard]] Result<void> checkUnchanged() const;
 
     /// Returns what only machine @p id of this cluster can answer, and only with the same `files`.
     [[nodiscard]] QString proofFor(const QString &nonce, const QString &id) const;
@@ -23,9 +28,11 @@ struct SyncMachine
     config::Config config;
     files::DigestKey key;
     files::SyncStore store;
-    std::vector<files::ScannedTree> trees;
-    files::Manifest manifest;
-    files::FileHistory history; ///< It includes the present versions, which may not be stored yet.
+    files::FileHistory history = {}; ///< It includes the present versions, even if not stored yet.
+    QStringList bases = {}; ///< See files::DigestRow::basis; for all listed paths.
+    std::vector<files::ScannedTree> trees = {}; ///< The selected paths that are readable.
+    files::Manifest manifest = {}; ///< The entries of `trees`.
+    std::map<QByteArray, Error> unreadable = {}; ///< The selected paths that are not.
 };
 
 } // namespace clustd::provisioning

@@ -5,6 +5,8 @@
 #include "provisioning/sync_services.h"
 #include "util/and_then.h"
 
+#include <algorithm>
+
 namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
@@ -51,20 +53,64 @@ Result<QJsonObject> SyncReceiver::plan(const QJsonObject &request)
 {
     m_sourceHistory = files::FileHistory::fromJson(request[u"history"].toObject());
     const files::Manifest source = files::manifestFromJson(request[u"manifest"].toObject());
-    m_changes = files::planChanges(config::listedPaths(m_config), source, m_machine->manifest);
+    // Version 0.10.0 sends no paths, and would not report the skipped ones.
+    const bool canSkip = request.contains(u"paths"_s);
+    const QJsonArray paths = request[u"paths"].toArray();
+    std::vector<config::ListedPath> listed;
     QJsonArray kept;
-    for (const auto &[listed, entries] : m_machine->trees) {
-        if (files::hasContent(*entries, listed.path) && !files::hasContent(source, listed.path))
-            kept += files::shownPath(listed.path);
+    for (const auto &[one, entries] : m_machine->trees) {
+        if (canSkip && !paths.contains(files::bytesToJson(one.path)))
+            continue;
+        listed.push_back(one);
+        if (files::hasContent(*entries, one.path) && !files::hasContent(source, one.path))
+            kept += files::shownPath(one.path);
+    }
+    m_changes = files::planChanges(listed, source, m_machine->manifest);
+    const std::map<QByteArray, Error> obstacles = findObstacles(source);
+    QJsonArray skipped;
+    for (const auto &obstacle : obstacles) {
+        if (!canSkip)
+            return fail(obstacle.second);
+        skipped
+            += u"%1 is skipped: %2"_s.arg(files::shownPath(obstacle.first), obstacle.second.text());
+        std::erase_if(listed, [&](const auto &one) { return one.path == obstacle.first; });
+        std::erase_if(m_changes, [&](const auto &one) { return one.root == obstacle.first; });
+    }
+    // The installation reloads the files of an interrupted copy, so it must complete all of them.
+    const std::vector<config::ListedPath> all = config::listedPaths(m_config);
+    for (const QByteArray &path : files::unfinishedPaths(m_machine->store)) {
+        const auto covers = [&path](const config::ListedPath &one) { return one.covers(path); };
+        if (std::ranges::any_of(all, covers) && std::ranges::none_of(listed, covers))
+            return fail(ErrorCode::Refused, files::shownPath(path),
+                u"belongs to an interrupted copy, which this one would not complete"_s,
+                skipped.isEmpty() ? u"repeat that copy first"_s : skipped.first().toString());
     }
     QJsonArray changes;
-    for (const files::FileChange &change : m_changes) {
-        if (const Result<void> possible = files::checkChange(change); !possible)
-            return fail(possible.error());
+    for (const files::FileChange &change : m_changes)
         changes.append(QJsonArray{files::bytesToJson(change.path), change.action(),
             m_machine->history.isAheadOf(m_sourceHistory, change.path)});
+    return QJsonObject{
+        {u"ok"_s, true}, {u"changes"_s, changes}, {u"kept"_s, kept}, {u"skipped"_s, skipped}};
+}
+
+std::map<QByteArray, Error> SyncReceiver::findObstacles(const files::Manifest &source) const
+{
+    std::map<QByteArray, Error> obstacles = m_machine->unreadable;
+    std::erase_if(obstacles, [&source](const auto &one) {
+        return std::ranges::none_of(source,
+            [&one](const auto &entry) { return config::isAtOrBelow(one.first, entry.first); });
+    });
+    const auto wasMountPoint = [this](const QByteArray &path) {
+        return m_sourceHistory.wasMountPoint(path) || m_machine->history.wasMountPoint(path);
+    };
+    for (const files::FileChange &change : m_changes) {
+        const Result<void> possible = andThen(files::checkChange(change), [&] {
+            return files::checkSideEffects(change, source, m_machine->manifest, wasMountPoint);
+        });
+        if (!possible)
+            obstacles.emplace(change.root, possible.error());
     }
-    return QJsonObject{{u"ok"_s, true}, {u"changes"_s, changes}, {u"kept"_s, kept}};
+    return obstacles;
 }
 
 Result<QJsonObject> SyncReceiver::prepare() const

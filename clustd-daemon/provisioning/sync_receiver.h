@@ -19,6 +19,8 @@ public:
 private:
     [[nodiscard]] Result<QJsonObject> greet(const QJsonObject &request);
     [[nodiscard]] Result<QJsonObject> plan(const QJsonObject &request);
+    /// Returns why listed paths cannot be copied from @p source, by path.
+    [[nodiscard]] std::map<QByteArray, Error> findObstacles(const files::Manifest &source) const;
     [[nodiscard]] Result<QJsonObject> prepare() const;
     [[nodiscard]] Result<QJsonObject> install(const QJsonObject &request);
     [[nodiscard]] Result<void> applyChanges() const;

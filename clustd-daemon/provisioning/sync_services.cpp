@@ -8,7 +8,10 @@
 #include "drivers/processes/command_run.h"
 #include "drivers/systemd/systemd_settings.h"
 #include "provisioning/programs.h"
+#include "util/find_by.h"
 
+#include <QCborArray>
+#include <QDateTime>
 #include <QEventLoop>
 #include <QFile>
 
@@ -122,6 +125,43 @@ Result<QStringList> SyncServices::reload(const QByteArrayList &changed) const
                 += u"%1 needs a restart, unless it has had one since the change"_s.arg(driver.name);
     }
     return notes;
+}
+
+QStringList SyncServices::failedDrivers(
+    const control::ClusterStatus &status, const QStringList &senders) const
+{
+    QStringList names;
+    const control::NodeRow *node = status.find(status.self);
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        const auto *row
+            = node ? findBy(node->drivers, &control::DriverRow::name, driver.name) : nullptr;
+        if (!row
+            || (driver.onFailure == drivers::OnFailure::Ignore && !senders.contains(driver.name)))
+            continue;
+        if (row->isUp() ? !row->healthy
+                        : row->state == u"failed" || runningDrivers.contains(driver.name)
+                    || crashedDrivers.contains(driver.name)
+                    || (node->failedStarts + node->ignoredFailedStarts).contains(driver.name))
+            names += driver.name;
+    }
+    return names;
+}
+
+QStringList driversCrashedSince(const QCborMap &events, const QString &machine, qint64 since)
+{
+    QStringList names;
+    for (const QCborValue value : events.value(u"entries"_s).toArray()) {
+        const Result<control::EventEntry> entry = control::eventFromCbor(value.toMap());
+        if (!entry || entry->node != machine)
+            continue;
+        const QString name = entry->detail.value(u"driver"_s).toString();
+        if (entry->event == u"driver-started")
+            names.removeAll(name);
+        else if (entry->event == u"driver-failed"
+            && QDateTime::fromString(entry->time, Qt::ISODateWithMs).toSecsSinceEpoch() >= since)
+            names += name;
+    }
+    return names;
 }
 
 Result<void> reloadUnitFiles(const QByteArrayList &changed)

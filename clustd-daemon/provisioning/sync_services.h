@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/config.h"
+#include "control/control_api.h"
 #include "util/result.h"
 
 #include <QByteArrayList>
@@ -13,6 +14,7 @@ struct SyncServices
     const config::Config &config;
     QStringList runningDrivers;
     bool reportsRestarts = true; ///< False if it is not known whether anything has changed.
+    QStringList crashedDrivers = {}; ///< See driversCrashedSince().
 
     /// Runs the `preflight` commands, except those that need a mount of the master. Errors:
     /// Refused.
@@ -20,7 +22,18 @@ struct SyncServices
     /// Reloads the running services that list one of the @p changed paths. Returns what it has
     /// done, and where a restart is due. Errors: System.
     [[nodiscard]] Result<QStringList> reload(const QByteArrayList &changed) const;
+    /// Returns the drivers that have failed on this machine, or that no longer run. A driver with
+    /// `on_failure: ignore` counts only if it is one of @p senders.
+    [[nodiscard]] QStringList failedDrivers(
+        const control::ClusterStatus &status, const QStringList &senders) const;
 };
+
+/// Returns the drivers whose last run on @p machine has ended in a failure at or after @p since.
+/// The status does not show these if they had run for a while before.
+/// @param events the reply to an `events` request
+/// @param since seconds since 1970
+[[nodiscard]] QStringList driversCrashedSince(
+    const QCborMap &events, const QString &machine, qint64 since);
 
 /// Reloads systemd if one of the @p changed paths is a unit or a drop-in. Errors: System.
 [[nodiscard]] Result<void> reloadUnitFiles(const QByteArrayList &changed);

@@ -30,7 +30,8 @@ Result<QJsonObject> SyncTarget::request(const QJsonObject &step)
         return reply;
     Error error = reply.error();
     error.where.clear(); // The report names the machine.
-    if (error.code == ErrorCode::System && step[u"step"] == u"hello"_s)
+    if (error.code == ErrorCode::System && step[u"step"] == u"hello"_s
+        && !isHostUp(m_uri.host(), m_uri.port()))
         error.code = ErrorCode::Unreachable;
     else if (error.code == ErrorCode::System && step[u"step"] == u"install"_s)
         error.remedy = u"run the command again, because only some files may have been replaced"_s;
@@ -58,15 +59,19 @@ Result<void> SyncTarget::connectAndVerify(bool isKnownToBeUp)
 void SyncTarget::plan(bool isKnownToBeUp, bool overridesConflicts)
 {
     const Result<QJsonObject> reply = andThen(connectAndVerify(isKnownToBeUp), [this] {
-        return request(
-            {{u"step"_s, u"plan"_s}, {u"manifest"_s, files::manifestToJson(m_source.manifest)},
-                {u"history"_s, m_source.history.toJson()}});
+        QJsonArray paths;
+        for (const files::ScannedTree &tree : m_source.trees)
+            paths += files::bytesToJson(tree.listed.path);
+        return request({{u"step"_s, u"plan"_s}, {u"paths"_s, paths},
+            {u"manifest"_s, files::manifestToJson(m_source.manifest)},
+            {u"history"_s, m_source.history.toJson()}});
     });
     if (!reply) {
         m_report.error = reply.error();
         return;
     }
     m_report.keptPaths = (*reply)[u"kept"].toVariant().toStringList();
+    m_report.skipped = (*reply)[u"skipped"].toVariant().toStringList();
     const QJsonArray changes = (*reply)[u"changes"].toArray();
     for (const QJsonValue change : changes)
         m_report.changes.push_back(
@@ -74,7 +79,8 @@ void SyncTarget::plan(bool isKnownToBeUp, bool overridesConflicts)
     if (!overridesConflicts && std::ranges::any_of(m_report.changes, &Change::isConflict))
         m_report.error = Error{ErrorCode::Refused, {},
             u"has changes that this machine has never had, and is left as it is"_s,
-            u"run 'clustd sync' there, or merge the changes here and add --force"_s};
+            u"decide which machine has the right files: to keep those changes, preview the copy "
+            u"from there with --dry-run; to discard them, preview it here with --dry-run --force"_s};
 }
 
 Result<void> SyncTarget::stageContents() const

@@ -23,6 +23,7 @@ public:
         QString machine;
         std::vector<Change> changes = {};
         QStringList keptPaths = {}; ///< The listed paths that only this machine has.
+        QStringList skipped = {}; ///< One message for each listed path that cannot be copied.
         std::optional<Error> error = {};
         QString backup = {};
         QStringList notes = {};

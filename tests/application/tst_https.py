@@ -116,7 +116,11 @@ def the_master_renews(site):
     """As after an upgrade, certbot also changes its renewal settings. The hook must copy their final version."""
     settings = f"/etc/letsencrypt/renewal/{NAME}.conf"
     expect(site.first, f"sed -i 's/^version = .*/version = 2.0.0/' {settings}")
+    draft = "/etc/nginx/draft"
+    site.first.write(draft, "")
     site.renew()
+    check("the hook has copied an unrelated file", site.machines[1].read(draft) is None)
+    expect(site.first, f"rm {draft}")
     check("certbot has not rewritten its settings", "version = 2.0.0" not in site.first.read(settings))
     site.await_newest(site.machines)
 
@@ -167,7 +171,8 @@ def force_resolves_two_separate_renewals(site):
     site.renew()
     site.await_newest([outdated])
     expect(outdated, "clustd sync", CONFLICT, "(conflict)")
-    expect(outdated, "clustd sync --force")
+    expect(outdated, "clustd sync --dry-run --force /etc/letsencrypt", text="(conflict)")
+    expect(outdated, "clustd sync --force /etc/letsencrypt")
     site.await_newest(site.machines)
 
 
@@ -177,6 +182,7 @@ def sync_works_through_sudo(site):
     site.renew()
     master = site.master()
     site.await_newest([master])  # The hook could log in nowhere, but must have reloaded nginx here.
+    expect(master, "clustd sync", 1, "works as root")  # A refused login is not an outage.
     expect(master, "clustd sync --ssh 'ssh -l admin' --sudo", text="cm-1: updated")
     site.await_newest(site.machines)
 

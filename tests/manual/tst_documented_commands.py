@@ -38,6 +38,8 @@ ELSEWHERE = {
     "./dev application patroni": "tst_patroni",
     "clustd sync": "tst_https",
     "clustd sync --dry-run": "tst_https",
+    "cp /var/lib/clustd/sync/backup-TIME/etc/app/conf /etc/app/conf": "tst_systemd_sync",
+    "clustd sync --dry-run --force /etc/letsencrypt": "tst_https",
     "clustd -i db init --prefer cm-1 --postgresql 15/main": "tst_systemd_instances",
     "clustd -i web init --prefer cm-2 --service nginx --vip 10.0.0.100/24": "tst_systemd_instances",
     "clustd -i db init": "tst_systemd_instances",

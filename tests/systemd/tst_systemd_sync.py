@@ -24,8 +24,9 @@ DefaultDependencies=no
 [Service]
 EnvironmentFile=/etc/app.env
 ExecStart=/bin/sh /var/app.sh
-ExecReload=/bin/cp /etc/app/conf /var/loaded
 """
+# After a reload, the command watches the service for some seconds. Only the steps that need a reload have one.
+RELOAD = "ExecReload=/bin/cp /etc/app/conf /var/loaded\n"
 INSTALL = f"""mkdir {APP}; echo packaged >{APP}/conf; echo A=1 >/etc/app.env; echo exec sleep infinity >/var/app.sh
 systemctl daemon-reload"""
 PREFLIGHT = f"""    preflight: sh -c 'test ! -e {APP}/breaks-$(hostname)'\n"""
@@ -66,6 +67,13 @@ def sync(host, options="", code=0):
     return {machine["id"]: machine for machine in report["machines"]}
 
 
+def set_reload(lab, line):
+    for host in lab.hosts[:3]:
+        if host.is_on:
+            host.write(UNIT_FILE, UNIT + line)
+            expect(host, "systemctl daemon-reload")
+
+
 def init_finds_the_files_and_join_warns(lab):
     first, second, third, witness = (lab.add_host() for _ in range(4))
     for host in lab.hosts:
@@ -80,7 +88,7 @@ def init_finds_the_files_and_join_warns(lab):
     check("a script is listed without its release", "app.sh" not in listed)
     first.write(hosts.CONFIG, config.replace(listed, PREFLIGHT + listed.replace("[", "[/var/app.sh, ")))
     expect(first, "clustd reload && clustd doctor | grep ^warning", text="/var/app.sh without the rest of its release")
-    expect(second, f"echo own >{APP}/conf; {invite(first)}", text="run 'clustd sync --force' on cm-1")
+    expect(second, f"echo own >{APP}/conf; {invite(first)}", text="run 'clustd sync --dry-run' on cm-1 and on cm-2")
     expect(third, invite(first))
     expect(witness, f"{invite(first)} --witness")
     expect(first, "clustd status --wait 100s && clustd switchover --if-needed --to cm-1")
@@ -98,9 +106,48 @@ def a_new_machine_needs_force(lab):
     check(f"only root reads the backup: {modes}", modes == ["root:700", "root:700", "root:600"])
 
 
+def a_backup_is_restored_as_documented(lab):
+    first, second, *_ = lab.hosts
+    expect(first, f"install -m 640 -g nogroup /etc/app.env {APP}/key; {SYNC}")
+    before = files_of(second)
+    expect(first, f"rm {APP}/key; echo mistake >{APP}/conf")
+    backup = sync(first)["cm-2"]["backup"]
+    expect(second, f"cp {backup}{APP}/conf {APP}/conf; install -m 640 -o root -g nogroup {backup}{APP}/key {APP}/key; {SYNC}")
+    check_files(before, first, second)
+
+
+def only_the_named_paths_are_copied(lab):
+    first, second, *_ = lab.hosts
+    expect(first, f"{SYNC} {APP}/conf", 2, "is not an entry of 'files'")
+    expect(first, f"echo named >{APP}/conf; echo A=3 >/etc/app.env; {SYNC} {APP}/")
+    check("only one path is copied", (second.read(f"{APP}/conf"), second.read("/etc/app.env")) == ("named\n", "A=1\n"))
+    sync(first)
+
+
+def a_path_in_trouble_stops_no_other(lab):
+    first, second, *_ = lab.hosts
+    before = files_of(second)
+    for host in first, second:
+        expect(host, f"truncate -s 2G {APP}/large")
+        expect(first, f"echo A={host.name} >/etc/app.env; {SYNC}", 1, f"{host.name}: {APP} is skipped")
+        expect(host, f"rm {APP}/large")
+        check("the other path is copied", second.read("/etc/app.env") == f"A={host.name}\n")
+        check_files(before, second)
+
+
+def an_unmounted_disk_deletes_nothing(lab):
+    first, second, *_ = lab.hosts
+    expect(first, f"mkdir {APP}/volume; mount -t tmpfs -o mode=755 volume {APP}/volume; touch {APP}/volume/file; {SYNC}")
+    expect(first, f"umount {APP}/volume; {SYNC} --force", 1, f"{APP}/volume: is a mount point")
+    expect(second, f"test -e {APP}/volume/file")
+    for host in lab.hosts[:3]:
+        expect(host, f"rm -r {APP}/volume")
+
+
 def a_dry_run_changes_nothing(lab):
     first, second, third, _ = lab.hosts
     before = files_of(second)
+    set_reload(lab, RELOAD)
     expect(first, f"rm -f /var/loaded; echo planned >{APP}/conf")
     machines = sync(first, "--dry-run")
     entry = {"ok": True, "reachable": True, "error": "", "backup": "", "notes": [],
@@ -108,6 +155,7 @@ def a_dry_run_changes_nothing(lab):
     check(f"{machines}", machines == {name: {"id": name, **entry} for name in ("cm-2", "cm-3")})
     check_files(before, second, third)
     check("nothing is reloaded", first.read("/var/loaded") is None)
+    set_reload(lab, "")
 
 
 def names_links_modes_and_owners_are_copied(lab):
@@ -127,7 +175,7 @@ def names_links_modes_and_owners_are_copied(lab):
 def a_dry_run_finds_a_missing_owner(lab):
     first = lab.hosts[0]
     expect(first, f"echo shop:x:4321:4321::/:/bin/false >>/etc/passwd; install -o shop /dev/null {APP}/owned")
-    expect(first, f"{SYNC} --dry-run", 1, f"cm-2: {APP}/owned: belongs to the user shop")
+    expect(first, f"{SYNC} --dry-run", 1, f"cm-2: {APP} is skipped: {APP}/owned: belongs to the user shop")
     expect(first, f"rm {APP}/owned")
 
 
@@ -162,6 +210,7 @@ def a_failed_preflight_restores_the_machine(lab):
 
 def services_are_reloaded_but_not_restarted(lab):
     master, second, third, _ = lab.hosts
+    set_reload(lab, RELOAD)
     process = expect(master, "systemctl show -P MainPID app")
     expect(master, f"echo local >{APP}/conf; {SYNC}; grep local /var/loaded", text="cm-1: reloaded app")
     second.write(f"{APP}/conf", "remote")
@@ -176,6 +225,7 @@ def services_are_reloaded_but_not_restarted(lab):
 
 def a_failed_reload_restores_the_machine(lab):
     master, second, *_ = lab.hosts
+    set_reload(lab, RELOAD)
     before = files_of(master)
     expect(second, f"rm {APP}/conf; touch {APP}/other; {SYNC_PAIR}", 1, "the previous files were restored")
     check_files(before, master)
@@ -199,6 +249,7 @@ def interrupt_sync(source, target, wrapper, version):
 
 def a_killed_sender_loses_nothing(lab):
     first, second, *_ = lab.hosts
+    set_reload(lab, "")
     for step in "plan", "prepare", "install":
         result = interrupt_sync(first, second, KILL_SENDER.format(step=step), step)
         check(f"{step}: {result}", result == (137, 3 if step == "install" else 0))
@@ -208,11 +259,13 @@ def a_killed_sender_loses_nothing(lab):
 
 def a_killed_receiver_loses_nothing(lab):
     master, second, *_ = lab.hosts
+    set_reload(lab, RELOAD)
     for path, call, count, arrived in (f"{STORE}/transfer/0", "read", 1, 0), (APP, "/^rename", 2, 1), (APP, "fsync", 3, 3):
         expect(master, "rm -f /var/loaded")
         result = interrupt_sync(second, master, KILL_RECEIVER.format(path=path, call=call, count=count), call)
         check(f"{call}: {result}", result == (1, arrived) and "killed by SIGKILL" in master.read("/var/trace"))
         expect(master, SYNC, 1, "was interrupted")
+        expect(second, f"{SYNC_PAIR} /etc/app.env", 1, "belongs to an interrupted copy")
         expect(second, SYNC_PAIR)
         check_files(files_of(second), master)
         check(f"{call}: the second run reloads the service", master.read("/var/loaded"))
@@ -220,6 +273,7 @@ def a_killed_receiver_loses_nothing(lab):
 
 def a_killed_change_of_type_leaves_nothing_behind(lab):
     first, second, *_ = lab.hosts
+    set_reload(lab, "")
     expect(first, f"touch {APP}/site; {SYNC}; rm {APP}/site; mkdir {APP}/site")
     first.write("/var/wrapper", KILL_RECEIVER.format(path=APP, call="fsync", count=1))
     expect(first, f"{SYNC_PAIR} --ssh 'sh /var/wrapper'", 1, "only some files may have been replaced")
@@ -258,6 +312,10 @@ def two_senders_do_not_mix_their_files(lab):
     check_files(own[first], second, third)
 
 
+def a_refused_login_is_no_outage(lab):
+    check("the machine counts as reachable", sync(lab.hosts[0], "--ssh false", 1)["cm-2"]["reachable"])
+
+
 def an_unreachable_machine_stops_no_other(lab):
     first, second, third, _ = lab.hosts
     second.power_off()
@@ -269,8 +327,20 @@ def an_unreachable_machine_stops_no_other(lab):
 
 def an_outage_of_all_others_asks_for_no_restart(lab):
     lab.hosts[1].power_off()
+    set_reload(lab, RELOAD)
     output = expect(lab.hosts[0], SYNC_PAIR, 4, "cm-1: reloaded app")
     check(output, "restart" not in output)
+
+
+def a_service_that_dies_of_its_reload_is_not_copied(lab):
+    first, _, third, _ = lab.hosts
+    working = third.read("/var/app.sh")
+    set_reload(lab, "ExecReload=/bin/sh -c '(sleep 0.5; kill $MAINPID) & exit 0'\n")
+    expect(first, f"echo exit 1 >/var/app.sh; {SYNC}", 1, "after the reload, so nothing was copied")
+    until("the service fails over", lambda: run(third, "systemctl is-active app").returncode == 0)
+    expect(first, SYNC, 1, "has failed on this machine")
+    check("the follower has the working version", third.read("/var/app.sh") == working)
+    expect(first, f"{SYNC} --dry-run --force", 4, "cm-3: replace /var/app.sh")
 
 
 def the_witness_has_got_nothing(lab):
@@ -279,12 +349,13 @@ def the_witness_has_got_nothing(lab):
     expect(witness, f"for path in {APP} {UNIT_FILE} {STORE}; do test ! -e $path; done")
 
 
-STORY = [init_finds_the_files_and_join_warns, a_new_machine_needs_force, a_dry_run_changes_nothing, names_links_modes_and_owners_are_copied,
+STORY = [init_finds_the_files_and_join_warns, a_new_machine_needs_force, a_backup_is_restored_as_documented, only_the_named_paths_are_copied,
+         a_path_in_trouble_stops_no_other, an_unmounted_disk_deletes_nothing, a_dry_run_changes_nothing, names_links_modes_and_owners_are_copied,
          a_dry_run_finds_a_missing_owner, exceptions_and_a_missing_source_delete_nothing, a_stale_source_is_refused,
          a_failed_preflight_restores_the_machine, services_are_reloaded_but_not_restarted, a_failed_reload_restores_the_machine,
          a_killed_sender_loses_nothing, a_killed_receiver_loses_nothing, a_killed_change_of_type_leaves_nothing_behind, a_full_disk_changes_nothing,
-         two_senders_do_not_mix_their_files, an_unreachable_machine_stops_no_other, an_outage_of_all_others_asks_for_no_restart,
-         the_witness_has_got_nothing]
+         two_senders_do_not_mix_their_files, a_refused_login_is_no_outage, an_unreachable_machine_stops_no_other, an_outage_of_all_others_asks_for_no_restart,
+         a_service_that_dies_of_its_reload_is_not_copied, the_witness_has_got_nothing]
 
 if __name__ == "__main__":
     parser = steps.parser(__doc__, STORY)

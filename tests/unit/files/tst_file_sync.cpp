@@ -174,6 +174,71 @@ private Q_SLOTS:
             QSKIP("the temporary directory supports no ACLs");
         const Result<void> copied = copyOut(m_site.c_str(), path, scan().at(path), path + ".copy");
         QVERIFY(!copied && copied.error().what.contains(u"ACL"));
+        QVERIFY(hasAcl(path) && !hasAcl(m_site.c_str()));
+    }
+
+    void aDirectoryWithAnAclIsNeitherChangedNorFilled()
+    {
+        const Manifest plain = scan();
+        Manifest restricted = plain;
+        restricted.at(m_site.c_str()).hasAcl = true;
+        restricted = manifestFromJson(manifestToJson(restricted));
+        const auto isAllowed = [this](const fs::path &path, const Manifest &source,
+                                   const Manifest &target) {
+            const FileChange change{m_site.c_str(), path.c_str(), {}, source.at(path.c_str())};
+            return checkSideEffects(change, source, target, [](const QByteArray &) {
+                return false;
+            }).has_value();
+        };
+        QVERIFY(isAllowed(m_site, plain, {}) && !isAllowed(m_site, restricted, {}));
+        QVERIFY(!isAllowed(m_site, plain, restricted));
+        QVERIFY(!isAllowed(m_site / "index", restricted, plain));
+        QVERIFY(!isAllowed(m_site / "index", plain, restricted));
+        QVERIFY(isAllowed(m_site / "index", restricted, restricted));
+    }
+
+    void aNamelessOwnerMustBeNamelessHereToo()
+    {
+        const auto isAllowed = [](const QByteArray &owner, const QByteArray &group) {
+            return checkChange({"/a", "/a/b", {}, {FileState::Kind::File, 0600, owner, group}})
+                .has_value();
+        };
+        QVERIFY(isAllowed("root", "root") && isAllowed("987654", "987654"));
+        QVERIFY(!isAllowed("0", "root") && !isAllowed("root", "0"));
+    }
+
+    void anUnmountedDiskIsNoDeletion()
+    {
+        const QByteArray disk((m_site / "disk").c_str());
+        fs::create_directory(disk.constData());
+        const Manifest source = scan();
+        write(m_site / "disk/file");
+        const FileChange deletion = planTowards(source).front();
+        FileHistory history;
+        const auto wasMountPoint
+            = [&history](const QByteArray &path) { return history.wasMountPoint(path); };
+        QVERIFY(checkSideEffects(deletion, source, scan(), wasMountPoint));
+        std::vector<ScannedTree> mounted = trees();
+        mounted.front().entries->at(disk).isMountPoint = true;
+        history.record(mounted);
+        history.record(trees());
+        history = FileHistory::fromJson(history.toJson());
+        QVERIFY(!checkSideEffects(deletion, source, scan(), wasMountPoint));
+    }
+
+    void aPathOverTheLimitStopsOnlyThoseThatContainIt()
+    {
+        const QByteArray top = QFile::encodeName(m_folder->path());
+        const fs::path large = m_site.parent_path() / "large";
+        fs::create_directory(large);
+        for (int i = 0; i < FileScanner::kEntriesMax; ++i)
+            fs::create_symlink("target", large / std::to_string(i));
+        m_config = load("['" + top + "/app/large', '" + m_site.c_str() + "']").config.value();
+        std::vector<ScannedTree> all = trees();
+        all.push_back({{u"other"_s, top + "/app"}, Manifest()});
+        const std::vector<ScannedTree> readable = readableTrees(all);
+        QCOMPARE(readable.size(), 1U);
+        QCOMPARE(readable.front().listed.path, m_site.c_str());
     }
 
     void anEditAfterThePlanIsKept()
@@ -271,6 +336,18 @@ private Q_SLOTS:
         const auto alarms = comparison.update(machines, Instant(1h + 300s));
         QCOMPARE(alarms.size(), 1U);
         QVERIFY(alarms.at(u"b"_s).fact.startsWith(u"b differs from a in /f (changed last on b)"));
+        QVERIFY(alarms.at(u"b"_s).remedy.contains(u"'clustd sync --dry-run' on a and on b"));
+    }
+
+    void anUnreadablePathIsReportedAfterFiveMinutes()
+    {
+        const std::vector<MachineDigests> machines{{u"a"_s, {{u"/f"_s, u"key"_s, {}}}},
+            {u"b"_s, {{u"/f"_s, u"key"_s, u"new"_s}, {u"/home/app"_s, u"hidden"_s, {}}}}};
+        node::FileComparison comparison;
+        QVERIFY(comparison.update(machines, Instant(1h)).empty());
+        const auto alarms = comparison.update(machines, Instant(1h + 300s));
+        QCOMPARE(alarms.size(), 1U);
+        QCOMPARE(alarms.at(u"a"_s).fact, u"/f cannot be compared on a");
     }
 };
 
