@@ -36,6 +36,7 @@ ELSEWHERE = {
     "./dev bench": "bench_link",
     "./dev application wordpress --program $clustd --step master_loses_power --repeat 5": "tst_wordpress",
     "./dev application patroni": "tst_patroni",
+    "systemctl add-wants UNIT PART": "tst_systemd_gate",
     "clustd sync": "tst_https",
     "clustd sync --dry-run": "tst_https",
     "cp /var/lib/clustd/sync/backup-TIME/etc/app/conf /etc/app/conf": "tst_systemd_sync",
@@ -425,6 +426,7 @@ def units(first):
         last = command.split()[-1]
         does(first, command, given=[] if last == unit else [("…", unit)] if last == "…" else [(command, f"{command} {unit}")])
     does(first, "systemctl show -p TimeoutStartUSec nginx", says="^TimeoutStartUSec=")
+    does(first, "systemctl is-active", given=[("is-active", "is-active clustd")], says="^active")
 
 
 def without_systemd(first):
