@@ -7,7 +7,7 @@
       vars:
         clustd_seen: "{{ clustd_ready.stdout | default('{}', true) | from_json }}"
         clustd_harmless: [restart-required, timing-mismatch, single-voter, near-miss, job-skipped,
-          files-differ, clients-not-covered, certificate-outdated, link-slow]
+                          files-differ, clients-not-covered, certificate-outdated, link-slow]
       ansible.builtin.command: clustd status --json --config {{ clustd_file }}
       register: clustd_ready
       changed_when: false
