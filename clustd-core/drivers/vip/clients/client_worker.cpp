@@ -8,8 +8,8 @@ namespace clustd::drivers {
 
 namespace {
 
-/// This leaves half a second to list a connection and to send it, before it is two seconds old.
-constexpr std::chrono::milliseconds kConnectionScanInterval{1500};
+/// This leaves a second to list a connection and to send it, before it is two seconds old.
+constexpr std::chrono::milliseconds kConnectionScanInterval{1000};
 /// The alarm ends well below the limit, so that a load near the limit raises it only once.
 constexpr std::size_t kConnectionsEndingAlarm = kConnectionsMax * 8 / 10;
 /// A successor usually has the address by then. The full refusal would delay every restart.
@@ -34,6 +34,7 @@ void destroySockets(const std::vector<TcpSocket> &sockets, const HeldAddresses &
 ClientWorker::ClientWorker()
     : m_scanTimer(this)
 {
+    m_scanTimer.setTimerType(Qt::PreciseTimer);
     m_scanTimer.setInterval(kConnectionScanInterval);
     connect(&m_scanTimer, &QTimer::timeout, this, &ClientWorker::scan);
 }
