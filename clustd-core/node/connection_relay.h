@@ -45,7 +45,7 @@ private:
     /// The drivers have replaced the table since this machine last became master or followed one.
     bool m_isTableOwn = false;
     std::map<NodeId, Table::Backlog> m_receivers;
-    Term m_token; ///< Of the last tenure that this daemon has begun.
+    Term m_token; ///< The fencing token of the last tenure that this daemon has begun.
     /// The previous master's table, while it is handed to the drivers.
     Table m_inherited;
     Table::Backlog m_inheritedBacklog;

@@ -91,9 +91,9 @@ private:
     VipInterface m_interface;
     Announcer m_announcer;
     ClientTracker m_clients;
-    std::set<std::uint16_t> m_databasePorts; ///< For the next stop.
-    Term m_token; ///< Of the last start.
-    bool m_isMoveAnnounced = false; ///< For that tenure.
+    std::set<std::uint16_t> m_databasePorts; ///< The next stop refuses these ports.
+    Term m_token; ///< The fencing token of the last start.
+    bool m_isMoveAnnounced = false; ///< Whether AnnounceMove has arrived for that token.
     PortWatch m_ports;
     StrayAddresses m_strays; ///< While it is down
     std::unique_ptr<RouteSocket> m_news; ///< While it is up
