@@ -293,6 +293,9 @@ struct DeadlineMoved
     Instant deadline;
 };
 
+/// R13: how the successor's preflight checks stand in the way of a handover.
+enum class PreflightObstacle { None, Pending, Failed };
+
 /// What was decided about a HandOverAsked: accepted (it is under way), or refused with the reason.
 struct Answer
 {
@@ -300,6 +303,7 @@ struct Answer
     bool accepted = false;
     std::string why; ///< The reason for no, for people
     std::optional<NodeId> successor = {}; ///< Who would take over at this moment
+    PreflightObstacle preflight = PreflightObstacle::None; ///< Set if `why` describes one.
 };
 
 /// J4: the master's answer to ApprovalAsked.

@@ -23,7 +23,8 @@ bool ElectionEngine::answerMove(const PendingMove &move)
         return false;
     }
     const bool isAccepted = verdict.obstacle.empty();
-    m_outbox.answerMove({move.request.request, isAccepted, verdict.obstacle, verdict.successor});
+    m_outbox.answerMove(
+        {move.request.request, isAccepted, verdict.obstacle, verdict.successor, verdict.preflight});
     m_outbox.trace([&] {
         return std::string("handover (") + toText(move.request.reason)
             + "): " + (isAccepted ? "possible -> start" : verdict.obstacle + " -> refuse");

@@ -23,41 +23,47 @@ std::string mandateRefusal(
     return {};
 }
 
-bool isBarredByPreflight(const HandOverAsked &requested, const ServiceRecord &successor)
+MoveVerdict judgePreflight(
+    const HandOverAsked &requested, const NodeId &successor, const ServiceRecord &record)
 {
     if (requested.ignoresPreflight)
-        return false;
-    if (successor.lastRun == LastRun::CannotStart)
-        return needsAbleSuccessor(requested.reason);
-    // A master that is itself in trouble has nothing to lose by a doubted successor.
+        return {};
+    // A master that is itself in trouble has nothing to lose by a doubted or unchecked successor.
     const bool isVoluntary
         = isPlanned(requested.reason) && requested.reason != HandOverReason::FailedCheck;
-    return successor.isDoubted
-        && (isVoluntary ? !mutated(Mutation::MoveDespiteDoubt)
-                        : mutated(Mutation::DoubtBlocksFailover));
+    // An earlier failure may have been repaired, so the pending result comes first.
+    if (record.isUnchecked && isVoluntary && !mutated(Mutation::MoveBeforePreflight))
+        return {successor.value() + " has not finished its preflight checks", true, std::nullopt,
+            PreflightObstacle::Pending};
+    const bool heedsDoubt = isVoluntary ? !mutated(Mutation::MoveDespiteDoubt)
+                                        : mutated(Mutation::DoubtBlocksFailover);
+    if (record.lastRun == LastRun::CannotStart ? needsAbleSuccessor(requested.reason)
+                                               : record.isDoubted && heedsDoubt)
+        return {successor.value() + " cannot run the service", false, std::nullopt,
+            PreflightObstacle::Failed};
+    return {};
 }
 
-std::string successorRefusal(
+MoveVerdict successorRefusal(
     const HandOverAsked &requested, const PeerTable &peers, Duration reach, Instant now)
 {
     if (requested.to) {
         const Peer *peer = peers.find(*requested.to);
         if (!peer)
-            return requested.to->value() + " is unknown";
+            return {requested.to->value() + " is unknown"};
         if (!peer->isHeardWithin(reach, now))
-            return requested.to->value() + " is not reachable";
+            return {requested.to->value() + " is not reachable"};
         if (!peer->isEligible)
-            return requested.to->value() + " is not eligible";
-        if (isBarredByPreflight(requested, peer->service))
-            return requested.to->value() + " cannot run the service";
-        return {};
+            return {requested.to->value() + " is not eligible"};
+        return judgePreflight(requested, peer->id, peer->service);
     }
     const Peer *first = peers.firstEligible(reach, now);
-    if (needsSuccessor(requested.reason) && !first)
-        return "no other eligible machine is reachable";
-    if (first && isBarredByPreflight(requested, first->service))
-        return "no other reachable machine can run the service";
-    return {};
+    if (!first)
+        return {needsSuccessor(requested.reason) ? "no other eligible machine is reachable" : ""};
+    MoveVerdict verdict = judgePreflight(requested, first->id, first->service);
+    if (verdict.preflight == PreflightObstacle::Failed)
+        verdict.obstacle = "no other reachable machine can run the service";
+    return verdict;
 }
 
 std::optional<NodeId> successorAmong(

@@ -2,6 +2,7 @@
 
 #include "election/election.h"
 #include "election/peer_table.h"
+#include "election/planned_move.h"
 
 #include <optional>
 #include <string>
@@ -23,14 +24,15 @@ namespace clustd::election {
     return !isPaused || reason != HandOverReason::Shutdown;
 }
 
-/// Returns true if the preflight results in @p successor rule out the handover (R3, R13).
-[[nodiscard]] bool isBarredByPreflight(
-    const HandOverAsked &requested, const ServiceRecord &successor);
+/// Checks whether the preflight results in @p record allow the handover to the machine @p successor
+/// (R3, R13). The obstacle is temporary while those results are pending.
+[[nodiscard]] MoveVerdict judgePreflight(
+    const HandOverAsked &requested, const NodeId &successor, const ServiceRecord &record);
 
-/// Checks that the requested handover has a suitable successor, if it needs one. Returns the reason
-/// for refusing the handover, or an empty string if it may proceed.
+/// Checks that the requested handover has a suitable successor, if it needs one. The verdict has an
+/// obstacle if the handover must be refused, and never names the successor.
 /// @param reach how long after its last message a machine counts as reachable
-[[nodiscard]] std::string successorRefusal(
+[[nodiscard]] MoveVerdict successorRefusal(
     const HandOverAsked &requested, const PeerTable &peers, Duration reach, Instant now);
 
 /// Chooses the next master in a handover. The requested machine (@p to) is chosen if it is still

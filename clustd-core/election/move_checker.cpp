@@ -55,17 +55,18 @@ MoveChecker::MoveChecker(StepClock &clock, const ClusterMembers &cluster, const 
 MoveVerdict MoveChecker::judge(Mandate &mandate, const PendingMove &move) const
 {
     const HandOverAsked &request = move.request;
-    std::string refusal = successorRefusal(
+    MoveVerdict refusal = successorRefusal(
         request, m_cluster.peers(), 2 * m_clock.timing().heartbeat, m_clock.now());
     if (!isPlanned(request.reason))
-        return {refusal, false, refusal.empty() ? successor(mandate, request.to) : std::nullopt};
+        return refusal.obstacle.empty() ? MoveVerdict{{}, false, successor(mandate, request.to)}
+                                        : refusal;
     if (!request.byPerson && m_clock.now() < m_automaticMovesFrom)
         return {"a switchover was cancelled less than a minute ago"};
     if (comparesPositions(request))
         mandate.barriers.keepPollingPrimaryUntil(m_clock.now() + m_clock.timing().failoverWithin);
     if (request.to) {
         const Peer *peer = m_cluster.findPeer(*request.to);
-        return peer ? judgeSuccessor(mandate, *peer, move) : MoveVerdict{std::move(refusal)};
+        return peer ? judgeSuccessor(mandate, *peer, move) : refusal;
     }
     // Ineligible machines come last. They may be worth waiting for, and they supply the reason.
     std::vector<const Peer *> candidates
@@ -76,7 +77,9 @@ MoveVerdict MoveChecker::judge(Mandate &mandate, const PendingMove &move) const
     }
     const bool waitsForPreferred = m_clock.now()
         < std::min(request.waitUntil, move.requestedAt + kPreferredSuccessorTimeout);
-    MoveVerdict best{refusal.empty() ? "no other eligible machine is reachable" : refusal};
+    MoveVerdict best = refusal.obstacle.empty() || refusal.isTemporary
+        ? MoveVerdict{"no other eligible machine is reachable"}
+        : refusal;
     for (const Peer *peer : candidates) {
         MoveVerdict verdict = judgeSuccessor(mandate, *peer, move);
         if (verdict.successor || (verdict.isTemporary && waitsForPreferred))
@@ -189,8 +192,9 @@ MoveVerdict MoveChecker::judgeSuccessor(
     if (m_local.isUnlisted(peer.id))
         return {name + " is missing from cluster.machines on " + m_cluster.self().value()
             + ", which would not replicate from it; add it there, and run 'clustd apply'"};
-    if (isBarredByPreflight(move.request, peer.service))
-        return {name + " cannot run the service"};
+    MoveVerdict preflight = judgePreflight(move.request, peer.id, peer.service);
+    if (preflight.preflight == PreflightObstacle::Failed)
+        return preflight;
     if (peer.membership.isInQuietStart && !mutated(Mutation::MoveDuringQuietStart))
         return {name + " has just started, and cannot be elected yet", true};
     // While the master may commit alone, the voters refuse every other machine (D4).
@@ -202,6 +206,8 @@ MoveVerdict MoveChecker::judgeSuccessor(
     const bool isNamed = move.request.to && move.request.byPerson;
     if (!peer.isEligible && !peer.membership.lacksOnlyWrites)
         return {name + " is not eligible", m_local.dataRules() || isNamed};
+    if (preflight.preflight == PreflightObstacle::Pending)
+        return preflight;
     // A server that restarts during the stop misses the last writes, which cancels the move (M8).
     // This is no reason to refuse, because a failed restart elsewhere withholds the turn forever.
     if (comparesPositions(move.request) && peer.membership.restart != PlannedRestart::None

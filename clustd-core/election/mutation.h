@@ -129,6 +129,7 @@ enum class Mutation {
     DoubtNotRanked, ///< R13: a doubted machine keeps its rank.
     MoveDespiteDoubt, ///< R13: a switchover goes to a doubted machine.
     DoubtBlocksFailover, ///< R13: a failing master does not hand over to a doubted machine.
+    MoveBeforePreflight, ///< R13: a switchover goes to an unchecked machine.
     OldFailuresCount, ///< R3: also those from before it worked elsewhere
     NeverSettles, ///< R4
     NoTurnOfOthers, ///< R4

@@ -213,9 +213,11 @@ void NaiveElection::on(const FenceNow &event)
 
 void NaiveElection::on(const HandOverAsked &event)
 {
-    const std::string why = handOverRefusal(event);
+    const MoveVerdict verdict = handOverRefusal(event);
+    const std::string &why = verdict.obstacle;
     m_effects.answers.push_back({event.request, why.empty(), why,
-        why.empty() && canOtherStand() ? std::optional(m_other->node.machine) : std::nullopt});
+        why.empty() && canOtherStand() ? std::optional(m_other->node.machine) : std::nullopt,
+        verdict.preflight});
     if (!why.empty() || event.isTrial)
         return;
     m_handOverReason = event.reason;

@@ -3,6 +3,7 @@
 #include "election/alarm_board.h"
 #include "election/durable_gate.h"
 #include "election/election.h"
+#include "election/planned_move.h"
 #include "election/transition.h"
 
 #include <optional>
@@ -126,7 +127,7 @@ private:
     void considerReassert();
     /// Tells who is master as seen from here.
     void followMaster();
-    [[nodiscard]] std::string handOverRefusal(const HandOverAsked &asked) const;
+    [[nodiscard]] MoveVerdict handOverRefusal(const HandOverAsked &asked) const;
     void stepDown(Phase phase, const std::string &why);
     /// Everything has stopped: Released goes out, and only then may the other one start (M5).
     void finish();

@@ -171,18 +171,16 @@ void NaiveElection::followMaster()
             m_master->machine.value() + " is active -> follow " + m_master->machine.value());
 }
 
-std::string NaiveElection::handOverRefusal(const HandOverAsked &asked) const
+MoveVerdict NaiveElection::handOverRefusal(const HandOverAsked &asked) const
 {
     if (std::string why = mandateRefusal(asked, situation(), m_self.machine, m_isPaused);
         !why.empty())
-        return why;
+        return {why};
     if (asked.to && !isTheOther(*asked.to))
-        return asked.to->value() + " is unknown";
+        return {asked.to->value() + " is unknown"};
     if (asked.reason != HandOverReason::Shutdown && !canOtherStand())
-        return "no other eligible machine is reachable";
-    if (m_other && isBarredByPreflight(asked, m_other->service))
-        return "the other machine cannot run the service";
-    return {};
+        return {"no other eligible machine is reachable"};
+    return m_other ? judgePreflight(asked, m_other->node.machine, m_other->service) : MoveVerdict();
 }
 
 void NaiveElection::stepDown(Phase phase, const std::string &why)

@@ -10,6 +10,8 @@ namespace clustd::election {
 /// How long the master waits for a successor to become ready (M7), unless the caller has more time.
 /// Every client waits longer than this for an answer.
 inline constexpr Duration kSuccessorTimeout = std::chrono::seconds(3);
+/// How long an operator's command waits for the successor's preflight checks (R13).
+inline constexpr Duration kPreflightResultTimeout = std::chrono::seconds(10);
 
 /// A request to hand over that the master has not answered yet (M7).
 struct PendingMove
@@ -24,6 +26,7 @@ struct MoveVerdict
     std::string obstacle; ///< Why the service must not stop now; empty if it may.
     bool isTemporary = false; ///< The obstacle may disappear without an operator's help.
     std::optional<NodeId> successor = {}; ///< Set only if there is no obstacle.
+    PreflightObstacle preflight = PreflightObstacle::None; ///< Set if `obstacle` describes one.
 };
 
 /// The comparison of positions between the stop of the service and the release of the term (M8).

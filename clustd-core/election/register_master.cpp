@@ -165,14 +165,22 @@ void RegisterElection::endMandate()
 
 void RegisterElection::on(const HandOverAsked &event)
 {
-    std::string why = mandateRefusal(event, situation(), m_self.machine, m_isPaused);
-    if (why.empty())
-        why = successorRefusal(event, m_peers, kUntilExpired, m_now);
-    m_effects.answers.push_back(
-        {event.request, why.empty(), why, why.empty() ? successor(event.to) : std::nullopt});
-    if (!why.empty() || event.isTrial)
+    MoveVerdict verdict{mandateRefusal(event, situation(), m_self.machine, m_isPaused)};
+    // The machine that was checked must also be the one that is named after the stop (R13).
+    HandOverAsked request = event;
+    for (const Peer *peer : m_peers.eligible(kUntilExpired, m_now)) {
+        if (!request.to && isPlanned(request.reason)
+            && judgePreflight(request, peer->id, peer->service).obstacle.empty())
+            request.to = peer->id;
+    }
+    if (verdict.obstacle.empty())
+        verdict = successorRefusal(request, m_peers, kUntilExpired, m_now);
+    const bool isAccepted = verdict.obstacle.empty();
+    m_effects.answers.push_back({event.request, isAccepted, verdict.obstacle,
+        isAccepted ? successor(request.to) : std::nullopt, verdict.preflight});
+    if (!isAccepted || event.isTrial)
         return;
-    m_mandate->handOver = HandOver{event.reason, event.to};
+    m_mandate->handOver = HandOver{event.reason, request.to};
     m_mandate->phase = Phase::Stopping;
     notice(EventKind::Demoting, m_self.machine, m_mandate->token,
         std::string("handover (") + toText(event.reason) + ")"

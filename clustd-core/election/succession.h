@@ -41,6 +41,8 @@ struct ServiceRecord
     std::uint64_t origin = 0;
     /// R13: the service may start there, but a preflight test suggests that it would fail clients.
     bool isDoubted = false;
+    /// R13: its preflight checks have had no result since its start, or since its maintenance.
+    bool isUnchecked = false;
 
     friend bool operator==(const ServiceRecord &, const ServiceRecord &) = default;
 };

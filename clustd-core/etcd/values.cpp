@@ -103,6 +103,8 @@ QByteArray encode(const Presence &presence)
         record[u"cannot_start"_s] = number(service.failedIn.value());
     if (service.isDoubted)
         record[u"doubted"_s] = true;
+    if (service.isUnchecked)
+        record[u"unchecked"_s] = true;
     QJsonObject object{{u"incarnation"_s, textOf(presence.node.incarnation)},
         {u"term"_s, number(status.term.value())}, {u"state"_s, text(status.state)},
         {u"eligible"_s, status.eligible}, {u"priority"_s, qint64(status.priority)},
@@ -135,6 +137,7 @@ std::optional<Presence> decodePresence(const NodeId &machine, const QByteArray &
     status.service.workedIn = Term{positiveOf(service[u"worked_in"])};
     status.service.wasUnhealthyLately = service[u"unhealthy_lately"].toBool();
     status.service.isDoubted = service[u"doubted"].toBool();
+    status.service.isUnchecked = service[u"unchecked"].toBool();
     presence.detail = object[u"detail"].toObject();
     return presence;
 }

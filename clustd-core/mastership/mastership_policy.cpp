@@ -82,6 +82,7 @@ election::SelfChanged MastershipPolicy::self() const
     self.service = m_service.record();
     self.service.wasUnhealthyLately = m_settings.wasUnhealthyLately;
     self.service.isDoubted = !m_settings.doubt.empty();
+    self.service.isUnchecked = m_settings.isUnchecked;
     if (!m_lacks.empty() || m_settings.isMountPending
         || (!m_checks.arePassing && !mutated(election::Mutation::FailedCheckOverlooked)))
         self.service.lastRun = election::LastRun::CannotStart;
@@ -128,6 +129,7 @@ void MastershipPolicy::on(const RoleSettings &event)
         m_service.forgive();
     if (m_settings.isPaused && !event.isPaused)
         m_restartFrom = m_now + kRestartAfterPause;
+    m_areFindingsStale = (m_settings.maintenance || m_areFindingsStale) && event.isUnchecked;
     m_settings = event;
 }
 
@@ -221,8 +223,9 @@ void MastershipPolicy::tellServiceAlarms()
     const std::string &obstacle = m_lacks.empty() ? m_settings.doubt : m_lacks;
     // Whoever works on a machine may take things away from it.
     setAlarm(PolicyAlarm::CannotServe,
-        obstacle.empty() || m_settings.maintenance ? std::string()
-                                                   : "cannot run the service: " + obstacle,
+        obstacle.empty() || m_settings.maintenance || m_areFindingsStale
+            ? std::string()
+            : "cannot run the service: " + obstacle,
         m_lacks.empty() ? m_settings.doubtRemedy : m_lacksRemedy);
     const char *const readLog = "check the driver's output in the log";
     const bool isHeld = m_settings.isPaused;

@@ -106,6 +106,7 @@ private:
     GrowingPause m_stopPause;
     Instant m_restartFrom = Instant::min(); ///< After the end of a pause
     std::string m_lacks; ///< As MachineExamined has it
+    bool m_areFindingsStale = false; ///< The preflight results date from a maintenance (R13).
     std::string m_lacksRemedy;
     std::string m_refuted; ///< The same, where the service has worked here all the same
     bool m_isClean = false; ///< Before that, this machine may not be master

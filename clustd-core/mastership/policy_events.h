@@ -84,6 +84,7 @@ struct RoleSettings
     bool isMountPending = false; ///< R11: the service would have to wait for a mount here.
     std::string doubt = {}; ///< R13: the failed preflight tests.
     std::string doubtRemedy = {};
+    bool isUnchecked = false; ///< See election::ServiceRecord.
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };

@@ -14,6 +14,7 @@ namespace {
 
 /// Commands wait for an answer for 5 s at least.
 constexpr std::chrono::seconds kReadyWithin{4};
+constexpr std::chrono::milliseconds kPreflightPollInterval{100};
 
 } // namespace
 
@@ -94,15 +95,22 @@ void PolicyLoop::onStepped()
 
 void PolicyLoop::carryOut(const Actions &actions)
 {
+    const auto emitAlarms = [&](bool isRaised) {
+        for (const AlarmChange &change : actions.alarms) {
+            if (change.isRaised == isRaised)
+                Q_EMIT alarmChanged(codeOf(change.alarm), isRaised,
+                    control::AlarmMessage::fromStd(change.text, change.remedy));
+        }
+    };
+    // In this order, no status message shows the machine as ready between two faults.
+    emitAlarms(true);
     if (actions.self) {
         Q_EMIT selfChanged();
         m_election.feed(*actions.self);
     }
     if (actions.fence)
         m_election.feed(*actions.fence);
-    for (const AlarmChange &change : actions.alarms)
-        Q_EMIT alarmChanged(codeOf(change.alarm), change.isRaised,
-            control::AlarmMessage::fromStd(change.text, change.remedy));
+    emitAlarms(false);
     if (actions.isUnhealthy)
         Q_EMIT unhealthy();
     if (actions.takesData)
@@ -160,6 +168,21 @@ void PolicyLoop::askHandOver(
         order(asked, timeout, then);
     else
         prepareAndOrder(asked, timeout, then);
+}
+
+void PolicyLoop::askHandOverOnceChecked(const election::HandOverAsked &asked,
+    const HandOvers::Then &then, Duration timeout, Duration patience)
+{
+    const Instant until = m_clock.now() + patience;
+    const auto askAgainIfPending = [this, asked, then, until](const election::Answer &answer) {
+        const Duration left = until - m_clock.now() - kPreflightPollInterval;
+        if (answer.preflight != election::PreflightObstacle::Pending || left <= Duration::zero())
+            return then(answer);
+        QTimer::singleShot(kPreflightPollInterval, this, [this, asked, then, left] {
+            askHandOverOnceChecked(asked, then, election::kSuccessorTimeout, left);
+        });
+    };
+    askHandOver(asked, askAgainIfPending, timeout);
 }
 
 /// Lets the drivers prepare their stop, but only if the election would accept the handover.

@@ -37,6 +37,10 @@ public:
     /// @param timeout how long the election may wait for a successor to become ready (M7)
     void askHandOver(election::HandOverAsked asked, const HandOvers::Then &then,
         Duration timeout = election::kSuccessorTimeout);
+    /// Like askHandOver(), but first waits up to @p patience while the successor's preflight checks
+    /// are pending (R13). Only the built-in election can wait, so this function asks repeatedly.
+    void askHandOverOnceChecked(const election::HandOverAsked &asked, const HandOvers::Then &then,
+        Duration timeout, Duration patience);
     /// A failback begins only if @p isMet returns true for its target. Otherwise the policy asks
     /// again later.
     void setFailbackCondition(const std::function<bool(const NodeId &)> &isMet)

@@ -64,6 +64,7 @@ election::ServiceRecord serviceRecord(FieldReader &f)
         record.workedIn = Term{f.u("worked_in")};
     record.wasUnhealthyLately = f.has("unhealthy_lately") && f.b("unhealthy_lately");
     record.isDoubted = f.flag("doubted");
+    record.isUnchecked = f.flag("unchecked");
     record.data = f.data();
     if (f.has("origin"))
         record.origin = std::uint64_t(f.i("origin"));

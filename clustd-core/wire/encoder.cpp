@@ -232,6 +232,8 @@ CborBytes toMap(const NodeStatusMessage &message)
         entries.emplace_back("unhealthy_lately", true);
     if (service.isDoubted)
         entries.emplace_back("doubted", true);
+    if (service.isUnchecked)
+        entries.emplace_back("unchecked", true);
     add(entries, service.data);
     add(entries, m.nomination);
     if (service.origin != 0) // May use all 64 bits

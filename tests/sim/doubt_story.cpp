@@ -1,4 +1,5 @@
-// Does a failed preflight test keep planned moves away from a machine, but never a failover (R13)?
+// Does a failed or pending preflight test keep planned moves away from a machine, but never a
+// failover (R13)?
 
 #include "sim/families.h"
 
@@ -10,11 +11,13 @@ using namespace std::chrono_literals;
 
 void runDoubtStory(SimCluster &cluster, std::size_t master)
 {
+    const bool isPending = cluster.random().chance(1, 3);
+    const auto setObstacle = isPending ? &Machine::setUnchecked : &Machine::setDoubted;
     std::vector<std::size_t> followers;
     for (std::size_t machine = 0; machine < cluster.size(); ++machine) {
         if (machine != master && mayServe(cluster, machine)) {
             followers.push_back(machine);
-            cluster.machine(machine).setDoubted(true);
+            (cluster.machine(machine).*setObstacle)(true);
         }
     }
     if (followers.empty())
@@ -35,8 +38,9 @@ void runDoubtStory(SimCluster &cluster, std::size_t master)
     const auto ending = Ending(cluster.random().below(4));
     std::size_t expected = preferred;
     if (ending == Ending::PowerCutAfterRepair) {
-        expected = followers.back();
-        cluster.machine(expected).setDoubted(false);
+        (cluster.machine(followers.back()).*setObstacle)(false);
+        if (!isPending) // A pending result does not change the ranking.
+            expected = followers.back();
         cluster.runFor(1s);
     }
     if (ending == Ending::Override)
@@ -49,7 +53,7 @@ void runDoubtStory(SimCluster &cluster, std::size_t master)
     if (!cluster.runUntil(hasTakenOver, longestTry(cluster) + cluster.plan().timing.failoverWithin))
         cluster.judge().report(5, cluster.now(),
             "n" + std::to_string(expected + 1)
-                + " does not take over after failed preflight tests");
+                + " does not take over after failed or pending preflight tests");
 }
 
 } // namespace clustd::sim

@@ -298,6 +298,13 @@ void Machine::setDoubted(bool isDoubted)
         callDaemon(0ns, [this] { tellPolicy(m_settings); });
 }
 
+void Machine::setUnchecked(bool isUnchecked)
+{
+    m_settings.isUnchecked = isUnchecked;
+    if (m_daemon)
+        callDaemon(0ns, [this] { tellPolicy(m_settings); });
+}
+
 void Machine::switchOverIgnoringPreflight(const NodeId &to)
 {
     callDaemon(0ns, [this, to] {

@@ -59,6 +59,7 @@ private Q_SLOTS:
         QVERIFY(read->status.service == presence.status.service);
         presence.status.service.lastRun = LastRun::CannotStart;
         presence.status.service.isDoubted = true;
+        presence.status.service.isUnchecked = true;
         QVERIFY(decodePresence(presence.node.machine, encode(presence))->status.service
             == presence.status.service);
     }

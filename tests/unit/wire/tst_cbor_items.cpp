@@ -116,6 +116,7 @@ private Q_SLOTS:
         NodeStatusMessage message;
         message.status.service = {election::LastRun::CannotStart, Term{4}, Term{3}, false};
         message.status.service.isDoubted = true;
+        message.status.service.isUnchecked = true;
         const QByteArray bytes = encode(message);
         const auto read = decode(bytes, crypto::PeerRole::Node, false);
         QVERIFY(read);
