@@ -113,6 +113,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
     connect(&m_examination, &drivers::MachineExamination::examined, this,
         [this](const control::AlarmMessage &lacks) {
             say(MachineExamined{lacks.fact.toStdString(), lacks.remedy.toStdString()});
+            reportFinishedPreflight();
         });
     connect(&m_examination, &drivers::MachineExamination::freshExamined, this,
         [this](const QString &lacks) { Q_EMIT said(drivers::FreshExamined{lacks}); });
@@ -163,6 +164,10 @@ void ServiceControl::onNews(const drivers::News &news)
 {
     if (const auto *ended = drivers::newsOf<ServiceEnded>(news))
         return onStopped(ended->token);
+    if (const auto *finished = drivers::newsOf<drivers::PreflightFinished>(news)) {
+        m_finishedPreflight = *finished;
+        return reportFinishedPreflight();
+    }
     if (const auto *known = drivers::newsOf<drivers::Rows>(news)) {
         // The unit may have gained a part that has no gate yet.
         if (const QString alarms = secondCopyAlarmsIn(known->rows);
@@ -183,6 +188,12 @@ void ServiceControl::onNews(const drivers::News &news)
     if (const auto *failure = drivers::newsOf<DriverFailed>(news); failure && !failure->hadStarted)
         m_gate.updateDropIns();
     Q_EMIT said(news);
+}
+
+void ServiceControl::reportFinishedPreflight()
+{
+    if (m_finishedPreflight && m_examination.hasResult())
+        Q_EMIT said(*std::exchange(m_finishedPreflight, std::nullopt));
 }
 
 Instant ServiceControl::servingUntil() const
@@ -430,6 +441,12 @@ void ServiceControl::tell(const drivers::DriverOrder &order)
 {
     if (const auto *pause = std::get_if<drivers::Pause>(&order); pause && !pause->isOn)
         m_gate.step(GateEvent::TakeBack);
+    if (const auto *request = std::get_if<drivers::AwaitPreflight>(&order)) {
+        if (request->isRepeat)
+            m_examination.repeat();
+        if (m_advise) // The drivers get no duty, so they test nothing.
+            return onNews(drivers::PreflightFinished{request->askedAt});
+    }
     // In the chain's thread: a secret that a person chose is stretched first, which takes 0.1 s.
     QMetaObject::invokeMethod(
         m_chain,

@@ -85,6 +85,7 @@ private:
     void thawIfGuarded();
     void endSuspension(drivers::Suspension::End how);
     void onNews(const drivers::News &news);
+    void reportFinishedPreflight();
     void onStopped(Term token);
     void say(const mastership::ServiceReport &report) { Q_EMIT said(report); }
     [[nodiscard]] drivers::Activation activation(
@@ -102,6 +103,8 @@ private:
     QByteArrayList m_secrets; ///< The current secret, and then the previous ones.
     ReplicationPassword m_password{m_config.cluster.name}; ///< Only the chain's thread uses it.
     drivers::MachineExamination m_examination;
+    /// The chain's report, while it waits for the result of m_examination.
+    std::optional<drivers::PreflightFinished> m_finishedPreflight;
     drivers::CheckThread m_checks;
     StartGate m_gate;
     std::optional<drivers::Activation> m_start; ///< As soon as the guard holds its plan

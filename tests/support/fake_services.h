@@ -47,6 +47,8 @@ public:
             deadline = read->askedAt;
         else if (std::holds_alternative<drivers::PrepareStop>(order))
             Q_EMIT said(drivers::ReadyToStop{});
+        else if (const auto *request = std::get_if<drivers::AwaitPreflight>(&order))
+            preflightRequests.push_back(*request);
         else
             asked += QStringLiteral("rebuild");
     }
@@ -58,6 +60,7 @@ public:
     [[nodiscard]] bool isActive() const override { return false; }
 
     QStringList asked;
+    std::vector<drivers::AwaitPreflight> preflightRequests;
     Instant deadline{};
     drivers::CommitRule commitRule;
     std::vector<control::DriverRow> rows;

@@ -45,6 +45,17 @@ void updateStartObservers(const DriverList &list)
     }
 }
 
+/// A `preflight` command may need what an earlier driver is about to provide, such as a mount.
+void holdPreflightCommands(const DriverList &list)
+{
+    bool isEarlierStarting = false;
+    for (const auto &driver : list.all()) {
+        driver->preflightCommand().setHeld(isEarlierStarting);
+        isEarlierStarting
+            = isEarlierStarting || (driver->isVital() && driver->phase() == Phase::Starting);
+    }
+}
+
 /// R11: a running service would keep its mount busy, or write into the bare directory.
 void restartUsersOfReplacedMounts(DriverChain &chain, const DriverList &list)
 {
@@ -93,6 +104,7 @@ MachineDrivers::MachineDrivers(
         assignDuties(); // A reload may have added a driver.
         updateServiceObservers(m_list);
         Q_EMIT said(Rows{rows()});
+        reportFinishedPreflight();
         reportSuspendable();
     });
     for (const RunOn place : kPlaces) {
@@ -129,7 +141,10 @@ void MachineDrivers::connectDriver(ManagedDriver &driver)
         [this](const QString &name) { say(DriverRecovered{name.toStdString()}); });
     connect(&driver, &ManagedDriver::said, this, &MachineDrivers::said);
     connect(&driver, &ManagedDriver::passed, this, [this] { updateServiceObservers(m_list); });
-    connect(&driver, &ManagedDriver::changed, this, [this] { updateStartObservers(m_list); });
+    connect(&driver, &ManagedDriver::changed, this, [this] {
+        updateStartObservers(m_list);
+        holdPreflightCommands(m_list);
+    });
     connect(&driver, &ManagedDriver::output, this, &MachineDrivers::output);
     connect(&driver, &ManagedDriver::changed, this, [this] { m_rowsTimer.start(0); });
     connect(&driver.driver(), &Driver::runningChanged, this, [this, &driver] {
@@ -460,6 +475,27 @@ void MachineDrivers::handle(const AwaitElection &election)
 {
     m_election = election;
     startOutsideRole(RunOn::Others);
+}
+
+void MachineDrivers::handle(const AwaitPreflight &request)
+{
+    m_preflightAskedAt = request.askedAt;
+    for (const std::unique_ptr<ManagedDriver> &managed : m_list.all()) {
+        if (request.isRepeat) {
+            managed->preflightCommand().repeat();
+            managed->driver().repeatPreflight();
+        }
+    }
+    m_rowsTimer.start(0);
+}
+
+void MachineDrivers::reportFinishedPreflight()
+{
+    const auto isPending = [](const std::unique_ptr<ManagedDriver> &managed) {
+        return managed->preflightCommand().isPending() || managed->driver().isPreflightPending();
+    };
+    if (m_preflightAskedAt && std::ranges::none_of(m_list.all(), isPending))
+        Q_EMIT said(PreflightFinished{*std::exchange(m_preflightAskedAt, std::nullopt)});
 }
 
 void MachineDrivers::handle(const Pause &pause)

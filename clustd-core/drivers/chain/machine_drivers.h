@@ -101,6 +101,8 @@ private:
     void reportSuspendable();
     // Commands for the chain, which never reach Driver::take().
     void handle(const AwaitElection &election);
+    void handle(const AwaitPreflight &request);
+    void reportFinishedPreflight();
     void handle(const Pause &pause);
     void handle(const LetGo &);
     void handle(const ReadData &read);
@@ -147,6 +149,7 @@ private:
     QString m_loggedObstacle;
     Pause m_pause;
     AwaitElection m_election;
+    std::optional<Instant> m_preflightAskedAt; ///< Of the AwaitPreflight that is not answered yet.
     Topology m_topology;
     CommitRule m_commitRule;
     quint64 m_planCount = 0;

@@ -82,6 +82,12 @@ MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, Proces
 void MachineExamination::setDrivers(const std::vector<DriverConfig> &drivers)
 {
     m_drivers = drivers;
+    repeat();
+}
+
+void MachineExamination::repeat()
+{
+    m_pendingCheck.forget();
     m_lastReportedFault.reset();
     if (!m_isServiceRunning)
         m_nextCheckTimer.start(0);

@@ -57,6 +57,10 @@ public:
     /// Replaces the list of drivers to check. Starts a preflight check at once, unless the service
     /// is running on this machine.
     void setDrivers(const std::vector<DriverConfig> &drivers);
+    /// Discards the last result, and starts a preflight check as setDrivers() does.
+    void repeat();
+    /// Returns false until examined() has been emitted for the latest drivers and repeat().
+    [[nodiscard]] bool hasResult() const { return m_lastReportedFault.has_value(); }
     /// Records whether the service is running on this machine. Preflight checks are skipped while
     /// it runs, and resume shortly after it stops.
     void setServing(bool isServing);

@@ -74,6 +74,7 @@ public:
     /// start.
     [[nodiscard]] bool isWorking() const;
     void setDuty(const Duty &duty);
+    [[nodiscard]] PreflightCommand &preflightCommand() { return m_preflight; }
     /// True if the driver is started and healthy, and its mounts are connected.
     [[nodiscard]] bool isMountUsable() const
     {

@@ -21,6 +21,8 @@ constexpr int kCommandFailuresMin = 2;
 /// The interval is divided by these for a run that is due soon, and while the command fails.
 constexpr int kPromptRunDivisor = 9;
 constexpr int kFailingRunDivisor = 3;
+/// The interval is divided by this while a run waits for the end of a start or stop.
+constexpr int kPostponedRunDivisor = 180;
 
 const PreflightLauncher *launcherOf(const Driver &driver)
 {
@@ -35,6 +37,7 @@ PreflightCommand::PreflightCommand(
     , m_driver(driver)
     , m_phase(std::move(phase))
     , m_interval(interval)
+    , m_runsUntilResult(kCommandFailuresMin)
     , m_timer(this)
 {
     m_timer.setSingleShot(true);
@@ -48,16 +51,42 @@ void PreflightCommand::update(const Duty &duty)
         return;
     // A follower may have failed only because it lacked what a master has, such as the virtual IP.
     if (command != m_command || duty.role != Duty::Role::Follower || !duty.absentMounts.isEmpty())
-        setFailureCount(0);
+        m_failureCount = 0;
     m_duty = duty;
     m_command = command;
+    if (duty.role == Duty::Role::Master) // The running service is the better evidence.
+        m_runsUntilResult = 0;
+    restart();
+}
+
+void PreflightCommand::repeat()
+{
+    m_failureCount = 0;
+    m_runsUntilResult = kCommandFailuresMin;
+    // A killed run could leave its transient unit behind, and that would fail the next run.
+    m_isRunOutdated = m_probe != nullptr;
+    if (!m_isRunOutdated)
+        restart();
+}
+
+void PreflightCommand::restart()
+{
+    m_isRunOutdated = false;
     if (m_probe != nullptr)
         std::exchange(m_probe, nullptr)->cutShort();
     m_timer.stop();
-    if (command.isEmpty() || duty.role == Duty::Role::None || !duty.absentMounts.isEmpty())
+    if (m_driver.config().preflight.isEmpty())
         return;
-    m_timer.start(timerSpan(m_interval / kPromptRunDivisor));
+    if (m_duty.role != Duty::Role::None && m_duty.absentMounts.isEmpty())
+        m_timer.start(timerSpan(isPending() ? Duration::zero() : m_interval / kPromptRunDivisor));
     Q_EMIT changed();
+}
+
+bool PreflightCommand::isPending() const
+{
+    const DriverConfig &config = m_driver.config();
+    return m_runsUntilResult > 0 && !config.preflight.isEmpty() && config.runOn != RunOn::Others
+        && m_duty.absentMounts.isEmpty();
 }
 
 void PreflightCommand::describe(control::DriverRow &row) const
@@ -65,7 +94,11 @@ void PreflightCommand::describe(control::DriverRow &row) const
     if (m_failureCount < kCommandFailuresMin)
         return;
     // Neither the command nor its output is shown, because both may contain a password.
-    const QString fix = u"run that command here to see why, and correct the cause"_s;
+    const PreflightLauncher *launcher = launcherOf(m_driver);
+    const QString fix
+        = u"on %1, correct what the command in the key `preflight` of driver %2 reports; its "
+          u"output is in %3"_s.arg(m_driver.scope().node, m_driver.config().name,
+              launcher != nullptr ? launcher->preflightLog(m_driver) : kDaemonLog);
     if (m_duty.role == Duty::Role::Follower && m_driver.config().runOn != RunOn::Others)
         row.alarms[kCannotServeAlarm] = {u"its preflight command fails"_s, fix};
     else
@@ -77,6 +110,8 @@ void PreflightCommand::describe(control::DriverRow &row) const
 bool PreflightCommand::isMeaningful() const
 {
     const Phase phase = m_phase();
+    if (m_isHeld)
+        return false;
     return m_duty.role == Duty::Role::Master ? phase == Phase::Started
                                              : phase != Phase::Starting && phase != Phase::Stopping;
 }
@@ -84,7 +119,8 @@ bool PreflightCommand::isMeaningful() const
 void PreflightCommand::run()
 {
     if (!isMeaningful())
-        return m_timer.start(timerSpan(m_interval / kPromptRunDivisor));
+        return m_timer.start(
+            timerSpan(m_interval / (isPending() ? kPostponedRunDivisor : kPromptRunDivisor)));
     const DriverConfig &config = m_driver.config();
     const PreflightLauncher *launcher = launcherOf(m_driver);
     ChildSpec spec = launcher ? launcher->preflightSpec(m_driver)
@@ -107,6 +143,8 @@ void PreflightCommand::run()
 void PreflightCommand::handleOutcome(const Outcome &outcome)
 {
     m_probe = nullptr;
+    if (m_isRunOutdated)
+        return restart();
     if (!outcome.isOk && m_failureCount < kCommandFailuresMin)
         qCWarning(lcOutput).noquote()
             << u"%1: preflight %2"_s.arg(m_driver.config().name, outcome.why)
@@ -114,15 +152,19 @@ void PreflightCommand::handleOutcome(const Outcome &outcome)
     const PreflightLauncher *launcher = launcherOf(m_driver);
     const bool hasFailed
         = !outcome.isOk && (launcher == nullptr || !launcher->isLaunchFailure(outcome));
-    setFailureCount(hasFailed ? std::min(m_failureCount + 1, kCommandFailuresMin) : 0);
-    const int divisor
-        = m_failureCount < kCommandFailuresMin ? kPromptRunDivisor : kFailingRunDivisor;
-    m_timer.start(timerSpan(m_failureCount == 0 ? m_interval : m_interval / divisor));
-}
-
-void PreflightCommand::setFailureCount(int count)
-{
-    if (std::exchange(m_failureCount, count) != count)
+    const std::pair before(m_failureCount, m_runsUntilResult);
+    m_failureCount = hasFailed ? std::min(m_failureCount + 1, kCommandFailuresMin) : 0;
+    // A command that cannot be launched is no evidence, and must not block every planned move.
+    m_runsUntilResult = outcome.isOk ? 0 : std::max(m_runsUntilResult - 1, 0);
+    if (m_failureCount == 1 && before.second > 0) // A single failure is no result.
+        m_runsUntilResult = 1;
+    if (m_failureCount == kCommandFailuresMin)
+        m_timer.start(timerSpan(m_interval / kFailingRunDivisor));
+    else if (m_failureCount > 0 || isPending())
+        m_timer.start(timerSpan(m_interval / kPromptRunDivisor));
+    else
+        m_timer.start(timerSpan(m_interval));
+    if (before != std::pair(m_failureCount, m_runsUntilResult))
         Q_EMIT changed();
 }
 

@@ -27,6 +27,13 @@ public:
 
     /// Follows a change of the duty or of the driver's configuration. Other calls have no effect.
     void update(const Duty &duty);
+    /// Runs the command again at once. It is pending until then.
+    void repeat();
+    /// Postpones the runs while @p isHeld is true.
+    void setHeld(bool isHeld) { m_isHeld = isHeld; }
+    /// Returns true until the command passes or fails twice, if its failure could count against
+    /// this machine. changed() announces the result.
+    [[nodiscard]] bool isPending() const;
     /// Adds the alarm about a failing command to @p row.
     void describe(control::DriverRow &row) const;
 
@@ -35,9 +42,9 @@ Q_SIGNALS:
 
 private:
     [[nodiscard]] bool isMeaningful() const;
+    void restart();
     void run();
     void handleOutcome(const Outcome &outcome);
-    void setFailureCount(int count);
 
     const Driver &m_driver;
     const std::function<Phase()> m_phase;
@@ -45,6 +52,9 @@ private:
     Duty m_duty;
     QStringList m_command;
     int m_failureCount = 0; ///< Consecutive failures.
+    int m_runsUntilResult; ///< A pass sets it to 0.
+    bool m_isHeld = false;
+    bool m_isRunOutdated = false; ///< The run in progress began before repeat().
     ServiceProbe *m_probe = nullptr; ///< Exists while the command runs.
     QTimer m_timer;
 };

@@ -77,6 +77,10 @@ public:
 
     /// Called whenever the duty changes.
     virtual void setDuty(const Duty & /*duty*/) { }
+    /// R13: a test that may raise kCannotServeAlarm has no result yet. rowChanged() announces it.
+    [[nodiscard]] virtual bool isPreflightPending() const { return false; }
+    /// Runs that test again at once. It is pending until the new run has a result.
+    virtual void repeatPreflight() { }
 
     /// Starts it, within timeouts.start.
     virtual void start(const Activation &activation, Done done) = 0;

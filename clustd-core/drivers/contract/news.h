@@ -78,8 +78,15 @@ struct ConnectionsChanged
     [[nodiscard]] auto fields() { return std::tie(piece); }
 };
 
+/// The reply to AwaitPreflight. It follows the reports that contain the results.
+struct PreflightFinished
+{
+    Instant askedAt;
+    [[nodiscard]] auto fields() { return std::tie(askedAt); }
+};
+
 using News = std::variant<ServiceReport, DriverEvent, Rows, ReadyToStop, FreshExamined,
-    AlarmChanged, CheckRan, ConnectionsChanged>;
+    AlarmChanged, CheckRan, ConnectionsChanged, PreflightFinished>;
 
 namespace detail {
 template <typename T, typename Variant> inline constexpr bool kIsVariantAlternative = false;

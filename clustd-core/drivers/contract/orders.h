@@ -11,9 +11,9 @@
 
 /// The commands that the daemon sends to the drivers, except for start and stop.
 ///
-/// MachineDrivers itself executes Pause, ReadData, PrepareStop, AwaitElection, LetGo and
-/// TolerateRejection. It forwards the other commands to every driver's take() function. A driver
-/// ignores the commands that do not apply to it.
+/// MachineDrivers itself executes Pause, ReadData, PrepareStop, AwaitElection, LetGo,
+/// AwaitPreflight and TolerateRejection. It forwards the other commands to every driver's take()
+/// function. A driver ignores the commands that do not apply to it.
 namespace clustd::drivers {
 
 /// Tells the drivers whether an operator has paused the cluster (rule C4). While it is paused,
@@ -93,7 +93,16 @@ struct AnnounceMove
     [[nodiscard]] auto fields() { return std::tie(token); }
 };
 
-using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
-    LetGo, CommitRule, TolerateRejection, ReadConnections, WakeClients, AnnounceMove>;
+/// Asks for one PreflightFinished, as soon as all preflight checks have a result (rule R13).
+struct AwaitPreflight
+{
+    Instant askedAt;
+    bool isRepeat = false; ///< Earlier results do not count, and all checks run again at once.
+    [[nodiscard]] auto fields() { return std::tie(askedAt, isRepeat); }
+};
+
+using DriverOrder
+    = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection, LetGo,
+        CommitRule, TolerateRejection, ReadConnections, WakeClients, AnnounceMove, AwaitPreflight>;
 
 } // namespace clustd::drivers

@@ -35,6 +35,7 @@ void AccessSchedule::record(
         m_dueAt = now + interval / kUnavailableRetryDivisor;
         return;
     }
+    m_hasResult = true;
     m_fault = {result.why, result.remedy};
     m_dueAt = now + interval;
     if (result.kind == Kind::Refused) {

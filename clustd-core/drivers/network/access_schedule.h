@@ -37,6 +37,8 @@ public:
     [[nodiscard]] bool isDue(const QByteArray &secretVersion, Instant now) const;
     void record(const AccessResult &result, const QByteArray &secretVersion, Duration interval,
         Instant now);
+    /// Returns false until access was granted or refused, or the provider counts as down.
+    [[nodiscard]] bool hasResult() const { return m_hasResult; }
     /// Returns why this machine could not move the clients, or an empty message.
     [[nodiscard]] const control::AlarmMessage &fault() const { return m_fault; }
 
@@ -45,6 +47,7 @@ private:
     QByteArray m_secretVersion;
     Duration m_refusalBackOff{};
     int m_unavailableCount = 0;
+    bool m_hasResult = false;
     control::AlarmMessage m_fault;
 };
 

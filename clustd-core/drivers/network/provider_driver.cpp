@@ -63,24 +63,44 @@ void ProviderDriver::setDuty(const Duty &duty)
     if (duty.role == Duty::Role::Follower)
         m_accessTimer.start(
             timerSpan(std::min<Duration>(kSecretPollInterval, providerSettings().lookEvery)));
+    m_isResultAwaited = m_isResultAwaited && duty.role != Duty::Role::Master;
+    if (m_isResultAwaited && duty.role == Duty::Role::Follower)
+        QTimer::singleShot(0, this, &ProviderDriver::verifyIfDue);
     m_isInTenure = m_isInTenure && duty.role == Duty::Role::Master;
     updateStranding();
+}
+
+bool ProviderDriver::isPreflightPending() const
+{
+    return m_isResultAwaited && !isSecretAbsent();
+}
+
+void ProviderDriver::repeatPreflight()
+{
+    m_isResultAwaited = true;
+    setDuty(m_duty);
+}
+
+/// Returns true if the secret is on a mount that only the master has.
+bool ProviderDriver::isSecretAbsent() const
+{
+    const QString path = SecretFile(providerSettings().secretFile).path();
+    return std::ranges::any_of(m_duty.absentMounts,
+        [&path](const QString &mount) { return path.startsWith(mount + u'/'); });
 }
 
 void ProviderDriver::verifyIfDue()
 {
     const ProviderSettings settings = providerSettings();
     const QString path = SecretFile(settings.secretFile).path();
-    const auto holdsSecret
-        = [&path](const QString &mount) { return path.startsWith(mount + u'/'); };
-    if (m_verification || isToWait() || std::ranges::any_of(m_duty.absentMounts, holdsSecret))
+    if (m_duty.role != Duty::Role::Follower || m_verification || isToWait() || isSecretAbsent())
         return;
     const QByteArray version = versionOfSecret(path);
     if (!m_schedule.isDue(version, clusterNow()))
         return;
     if (const control::AlarmMessage fault = localProviderFault(*this); !fault.isEmpty()) {
         m_schedule = {};
-        return setAccessFault(fault);
+        return recordAccess(fault);
     }
     // The task fails without a result if it is interrupted, or cannot send its request.
     const auto result = std::make_shared<std::optional<AccessResult>>();
@@ -99,13 +119,21 @@ void ProviderDriver::verifyIfDue()
             m_schedule.record(access, version,
                 AccessSchedule::intervalFor(settings.lookEvery, settings.machineCount),
                 clusterNow());
-            setAccessFault(m_schedule.fault());
+            if (m_schedule.hasResult())
+                recordAccess(m_schedule.fault());
         });
     m_verification = task;
     verifyAccess(*task, [task, result](const AccessResult &access) {
         *result = access;
         task->finish(Outcome::ok());
     });
+}
+
+void ProviderDriver::recordAccess(const control::AlarmMessage &fault)
+{
+    setAccessFault(fault);
+    if (std::exchange(m_isResultAwaited, false))
+        Q_EMIT rowChanged();
 }
 
 void ProviderDriver::setAccessFault(const control::AlarmMessage &fault)

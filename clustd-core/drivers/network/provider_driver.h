@@ -18,6 +18,8 @@ class ProviderDriver : public NetworkDriver
     Q_OBJECT
 public:
     void setDuty(const Duty &duty) override;
+    [[nodiscard]] bool isPreflightPending() const override;
+    void repeatPreflight() override;
 
 protected:
     struct ProviderSettings
@@ -42,7 +44,9 @@ protected:
     void recordPointing(Pointing pointing);
 
 private:
+    [[nodiscard]] bool isSecretAbsent() const;
     void verifyIfDue();
+    void recordAccess(const control::AlarmMessage &fault);
     void setAccessFault(const control::AlarmMessage &fault);
     void updateStranding();
 
@@ -54,6 +58,7 @@ private:
     std::optional<Pointing> m_pointing; ///< Empty if the provider has never answered.
     /// Since when the master has been waiting for its clients; kNever if it is not waiting.
     Instant m_strandedSince = kNever;
+    bool m_isResultAwaited = true; ///< See isPreflightPending().
     bool m_isInTenure = false;
     bool m_isStranded = false;
     QTimer m_strandingTimer;

@@ -58,6 +58,22 @@ void PgbouncerDriver::setDuty(const Duty &duty)
     updatePolling();
 }
 
+bool PgbouncerDriver::isPreflightPending() const
+{
+    return std::ranges::any_of(
+        pgbouncerSettings().connectionStrings, [this](const QString &address) {
+            const auto console = m_adminConsoles.find(address);
+            return console == m_adminConsoles.end() || !console->second.wasPolled;
+        });
+}
+
+void PgbouncerDriver::repeatPreflight()
+{
+    m_settingsPollTimer.stop();
+    m_adminConsoles.clear();
+    updatePolling();
+}
+
 void PgbouncerDriver::updatePolling()
 {
     if (!m_isStarted && !m_isFollower) {
@@ -107,6 +123,8 @@ void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const Result<
             u"psql"_s, kSettingsPollInterval, [](const auto &) {});
     }
     updateAlarms();
+    if (!std::exchange(console.wasPolled, true))
+        Q_EMIT rowChanged();
 }
 
 void PgbouncerDriver::updateAlarms()

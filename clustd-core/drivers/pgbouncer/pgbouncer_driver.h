@@ -31,6 +31,8 @@ public:
     PgbouncerDriver(DriverConfig config, ProcessScope scope, QObject *parent = nullptr);
 
     void setDuty(const Duty &duty) override;
+    [[nodiscard]] bool isPreflightPending() const override;
+    void repeatPreflight() override;
     void start(const Activation &activation, Done done) override;
     void stop(const Activation &activation, Done done) override;
     void fence(
@@ -49,6 +51,7 @@ private:
         PoolerConfig config;
         /// Why the last poll could not log in. It is empty if PgBouncer was merely down.
         control::AlarmMessage loginFault;
+        bool wasPolled = false;
     };
     /// The connection that pauses and resumes one database in one PgBouncer. Each database needs
     /// its own connection, because PAUSE blocks until that database's transactions have ended.

@@ -14,6 +14,11 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
+QString preflightUnitOf(const Driver &driver)
+{
+    return u"preflight-%1-%2"_s.arg(driver.scope().cluster, driver.config().name);
+}
+
 class SystemdType final : public DriverType,
                           public UsesEarlierDrivers,
                           public MountProvider,
@@ -136,7 +141,7 @@ public:
         spec.argv = {u"systemd-run"_s,
             config.own.as<SystemdSettings>().isOfUser ? u"--user"_s : u"--system"_s, u"--quiet"_s,
             u"--collect"_s, u"--no-ask-password"_s, u"--service-type=oneshot"_s, u"--same-dir"_s,
-            u"--unit=preflight-%1-%2.service"_s.arg(driver.scope().cluster, config.name),
+            u"--unit=%1.service"_s.arg(preflightUnitOf(driver)),
             u"--description=Preflight test for clustd"_s,
             u"--property=TimeoutStartSec=%1ms"_s.arg(timerSpan(config.timeouts.start).count()),
             u"--property=DefaultDependencies=no"_s, u"--property=KillSignal=SIGKILL"_s,
@@ -146,6 +151,13 @@ public:
         for (QString word : config.preflight)
             spec.argv += word.replace(u'$', u"$$"_s); // systemd would expand variables.
         return spec;
+    }
+
+    [[nodiscard]] QString preflightLog(const Driver &driver) const override
+    {
+        const bool isOfUser = driver.config().own.as<SystemdSettings>().isOfUser;
+        return u"'journalctl %1-u %2' there"_s.arg(
+            isOfUser ? u"--user "_s : QString(), preflightUnitOf(driver));
     }
 
     [[nodiscard]] bool isLaunchFailure(const Outcome &failure) const override

@@ -5,6 +5,7 @@
 #include "unit/drivers/driver_by_hand.h"
 
 #include <QDir>
+#include <QSignalSpy>
 #include <QTest>
 
 using namespace Qt::Literals::StringLiterals;
@@ -51,6 +52,32 @@ private Q_SLOTS:
         QTRY_COMPARE(alarmOf(command), QString());
     }
 
+    void aCommandIsPendingUntilItPassesOrFailsTwice()
+    {
+        DriverByHand hand;
+        const QString broken = hand.folder.filePath(u"broken"_s);
+        QCOMPARE(hand.make(
+                     "{name: web, type: exec, run: x, preflight: 'test ! -d \"$BAD\"', env: {BAD: '"
+                     + broken.toUtf8() + "'}}"),
+            QString());
+        // With this interval, only a run that begins at once can end within the test.
+        PreflightCommand command(
+            *hand.driver, [] { return Phase::Stopped; }, nullptr, 24h);
+        QVERIFY(command.isPending());
+        command.update({Duty::Role::Follower});
+        QTRY_VERIFY(!command.isPending());
+
+        QVERIFY(QDir().mkdir(broken));
+        command.repeat();
+        QSignalSpy firstFailure(&command, &PreflightCommand::changed);
+        QVERIFY(firstFailure.wait());
+        QVERIFY(command.isPending());
+        QCOMPARE(alarmOf(command), QString());
+
+        command.update({Duty::Role::Follower, {u"/srv"_s}});
+        QVERIFY(!command.isPending());
+    }
+
     void aCommandThatHangsFails()
     {
         DriverByHand hand;
@@ -85,6 +112,7 @@ private Q_SLOTS:
         for (int failures = 1; failures <= 3; ++failures) {
             schedule.record({AccessResult::Kind::Unavailable, u"503"_s}, {}, 30s, {});
             QCOMPARE(schedule.fault().isEmpty(), failures < 3);
+            QCOMPARE(schedule.hasResult(), failures == 3);
         }
     }
 
