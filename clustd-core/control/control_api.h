@@ -250,6 +250,7 @@ struct NodeRow
     QStringList failedStarts = {}; ///< The drivers whose last start on this machine failed.
     QStringList ignoredFailedStarts = {}; ///< The same for drivers with `on_failure: ignore`.
     bool isUpgradePending = false; ///< A live upgrade has not replaced the runner and guard yet.
+    bool isUnchecked = false; ///< R13: the preflight checks of this follower have no result yet.
 
     [[nodiscard]] const QString &name() const { return id.isEmpty() ? uri : id; }
     [[nodiscard]] bool isReachable() const
@@ -279,7 +280,8 @@ struct NodeRow
             Field("failed_starts", &NodeRow::failedStarts, Shown::IfSet),
             Field("ignored_failed_starts", &NodeRow::ignoredFailedStarts, Shown::IfSet),
             Field("waits_for", &NodeRow::waitsFor, Shown::IfSet),
-            Field("upgrade_pending", &NodeRow::isUpgradePending, Shown::IfSet));
+            Field("upgrade_pending", &NodeRow::isUpgradePending, Shown::IfSet),
+            Field("preflight_pending", &NodeRow::isUnchecked, Shown::IfSet));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };

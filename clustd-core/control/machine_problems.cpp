@@ -185,6 +185,9 @@ void ProblemFinder::addLostRedundancy()
             (starting.size() == 1 ? tr("%1 has just started") : tr("%1 have just started"))
                 .arg(starting.join(u", "_s)),
             tr("wait a moment"));
+    } else if (const NodeRow *unchecked = findBy(m_status.nodes, &NodeRow::isUnchecked, true)) {
+        add(Level::Warning, u"machine-starting"_s, {unchecked->id},
+            tr("%1 has not finished its preflight checks").arg(unchecked->id), tr("wait a moment"));
     } else if (!stopped.isEmpty() && hasOtherReplica) {
         add(Level::Warning, u"failover-blocked"_s, stopped,
             tr("the replica on %1 has stopped, and may withhold the vote that a failover needs")

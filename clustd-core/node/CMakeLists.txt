@@ -7,6 +7,7 @@ add_library(clustd_node STATIC
     alarms.cpp
     port_observer.cpp
     port_preflight.cpp
+    preflight_round.cpp
     port_probe.cpp
     port_survey.cpp
     probe_schedule.cpp

@@ -274,6 +274,7 @@ control::NodeRow ClusterView::localNodeRow(const election::View &view) const
     row.uptimeS = detail.uptimeSeconds;
     row.drivers = detail.drivers;
     row.failedStarts = detail.failedStarts;
+    row.isUnchecked = view.phase == Phase::None && m_sources.suitability.isUnchecked();
     row.isUpgradePending = detail.isUpgradePending;
     row.ignoredFailedStarts = detail.ignoredFailedStarts;
     row.delays = detail.heartbeatDelayStatistics;
@@ -345,6 +346,8 @@ control::NodeRow ClusterView::peerNodeRow(
     if (isLinked)
         markSilence(row, peer.id, peerState, view);
     row.lagging = row.isReachable() && peerState.detail.isLagging;
+    row.isUnchecked = peerState.status.service.isUnchecked
+        && (row.state == u"starting" || row.state == u"follower");
     if (row.isReachable())
         row.waitsFor = peerState.detail.waitsFor;
     if (!row.isReachable())

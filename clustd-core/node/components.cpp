@@ -75,7 +75,8 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , persistentSettings(*store, alarms, self.clock, self.id())
     , mesh(meshConfig(self), clock)
     , services(std::move(setup.services))
-    , suitability(self, persistentSettings, *services)
+    , preflightRound(persistentSettings, *services, self.clock)
+    , suitability(self, persistentSettings, *services, preflightRound)
     , identity(stored)
     , election(createElection(*this, setup, std::move(stored)), clock,
           self.config.timing.uncappedHeartbeat)

@@ -41,6 +41,7 @@ struct Components
     link::RefusalReports refusals{
         {std::chrono::minutes(1), std::chrono::minutes(10), std::chrono::hours(1)}};
     std::unique_ptr<mastership::Services> services;
+    PreflightRound preflightRound;
     MasterSuitability suitability;
     ClusterIdentity identity;
     mastership::ElectionLoop election;

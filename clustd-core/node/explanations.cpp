@@ -160,13 +160,17 @@ QString Explanations::causeOfChange(const QString &master) const
     return m_cause.text;
 }
 
-QString Explanations::noHandOver(const std::string &why, const std::optional<NodeId> &to) const
+QString Explanations::noHandOver(
+    const election::Answer &answer, const std::optional<NodeId> &to) const
 {
+    const std::string &why = answer.why;
     const QString overruling = control::forInstance(
         u". To move the service anyway, run 'clustd switchover%1 --ignore-preflight'"_s.arg(
             to ? u" --to "_s + text(*to) : QString()),
         m_facts.alarms.instance());
-    const bool isOfPreflight = why.ends_with("run the service");
+    if (answer.preflight == election::PreflightObstacle::Pending)
+        return text(why) + u"; try again later"_s + overruling;
+    const bool isOfPreflight = answer.preflight == election::PreflightObstacle::Failed;
     QStringList known;
     if (to) {
         const HeardPeer *peer = m_facts.peers.find(*to);

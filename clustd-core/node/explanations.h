@@ -35,7 +35,7 @@ public:
     /// @param why the reason for the refusal
     /// @param to the target machine, if the request named one
     [[nodiscard]] QString noHandOver(
-        const std::string &why, const std::optional<NodeId> &to = {}) const;
+        const election::Answer &answer, const std::optional<NodeId> &to = {}) const;
 
 private:
     /// Predicts the election after the loss of the master. `master` is absent if nobody would win.

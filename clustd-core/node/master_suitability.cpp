@@ -23,6 +23,7 @@ mastership::RoleSettings MasterSuitability::now() const
     const control::AlarmMessage failedTest = doubt();
     result.doubt = failedTest.fact.toStdString();
     result.doubtRemedy = failedTest.remedy.toStdString();
+    result.isUnchecked = isUnchecked();
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isDatabaseRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter

@@ -5,6 +5,7 @@
 #include "mastership/services.h"
 #include "node/own_machine.h"
 #include "node/persistent_settings.h"
+#include "node/preflight_round.h"
 
 namespace clustd::node {
 
@@ -16,10 +17,11 @@ class MasterSuitability
 public:
     /// All references must outlive this object.
     MasterSuitability(const OwnMachine &self, const PersistentSettings &settings,
-        const mastership::Services &services)
+        const mastership::Services &services, const PreflightRound &preflightRound)
         : m_self(self)
         , m_settings(settings)
         , m_services(services)
+        , m_preflightRound(preflightRound)
     {
     }
 
@@ -28,6 +30,10 @@ public:
     /// master. Pass it a new snapshot whenever a setting may have changed.
     [[nodiscard]] mastership::RoleSettings now() const;
     [[nodiscard]] std::int64_t priority() const;
+    [[nodiscard]] bool isUnchecked() const
+    {
+        return !m_self.isWitness() && m_preflightRound.isPending();
+    }
     /// Sets whether this machine is the last choice for master, which gives it the lowest priority.
     /// `cluster.avoid` lists other clustd instances. Pass true while this machine is master of one
     /// of them.
@@ -53,6 +59,7 @@ private:
     const OwnMachine &m_self;
     const PersistentSettings &m_settings;
     const mastership::Services &m_services;
+    const PreflightRound &m_preflightRound;
     bool m_hasLowestPriority = false;
     bool m_isElectionDueForNewDatabase = false;
     bool m_isDatabaseRestartPending = false;

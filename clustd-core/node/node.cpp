@@ -88,6 +88,13 @@ Result<void> Node::start()
     p.services->tell(drivers::Pause{p.pause.isOn()});
     if (m_setup.resumed)
         p.services->tell(drivers::ReadConnections{true});
+    if (!m_setup.resumed)
+        p.portPreflight.expedite();
+    updatePreflight();
+    p.preflightRound.awaitFirstResults();
+    if (m_setup.resumed && m_setup.resumed->master)
+        p.preflightRound.cancel();
+    p.policy.tell(p.suitability.now());
     m_awaitsElection = !m_setup.resumed;
     p.services->tell(drivers::AwaitElection{m_awaitsElection});
     p.checks.update();
@@ -109,16 +116,26 @@ Result<void> Node::start()
     return {};
 }
 
+/// The caller passes the result to the policy.
+void Node::updatePreflight()
+{
+    Components &p = *m_parts;
+    if (p.preflightRound.repeatAfterMaintenance())
+        p.portPreflight.expedite();
+    if (p.portPreflight.update(
+            p.fleet ? p.fleet->advertisedAddress() : p.self.config.server.remoteAddress))
+        p.reporter.noteFact();
+    p.suitability.setPortFault(p.portPreflight.fault());
+    p.preflightRound.setPortsPending(p.portPreflight.isPending());
+}
+
 void Node::tick()
 {
     Components &p = *m_parts;
     p.role.look();
     p.pause.look();
     rollOut(p.rollout.look());
-    if (p.portPreflight.update(
-            p.fleet ? p.fleet->advertisedAddress() : p.self.config.server.remoteAddress))
-        p.reporter.noteFact();
-    p.suitability.setPortFault(p.portPreflight.fault());
+    updatePreflight();
     if (p.fleet)
         p.suitability.setEtcdFault(p.fleet->doubt());
     const control::AlarmMessage outdated = p.portPreflight.warning();

@@ -86,6 +86,7 @@ private:
     [[nodiscard]] Result<void> takeDrivers(const std::vector<drivers::DriverConfig> &fresh);
     /// Drivers that have waited come into force.
     void rollOut(const std::optional<std::vector<drivers::DriverConfig>> &due);
+    void updatePreflight();
     void tick();
     void updateMissedDeadlineAlarm();
     void updateFileAlarms();

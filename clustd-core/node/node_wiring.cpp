@@ -214,8 +214,10 @@ void Node::order(const election::ServiceCommand &command)
         && !(m_isLeaving && (p.pause.isOn() || p.election.succession().empty())))
         p.services->tell(drivers::AnnounceMove{command.token});
     p.services->carryOut(command, {p.self.id(), m_previousMaster});
-    if (command.kind == election::ServiceCommand::Kind::Start)
+    if (command.kind == election::ServiceCommand::Kind::Start) {
         p.connections.beginTenure(command.token);
+        p.preflightRound.cancel();
+    }
 }
 
 void Node::onNotice(const election::Notice &notice)
@@ -303,6 +305,8 @@ void Node::connectServices()
             p.alarms.set(isRaised, code, p.self.id(), what);
         });
     connect(&p.policy, &PolicyLoop::selfChanged, &p.reporter, &Reporter::noteFact);
+    connect(&p.persistentSettings, &PersistentSettings::changed, this, &Node::updatePreflight,
+        Qt::QueuedConnection);
     connect(&p.checks, &ClusterChecks::changed, &p.reporter, &Reporter::noteFact);
     // Queued, so that the election does not step before it has the report that caused the change.
     connect(&p.failedStarts, &FailedStarts::changed, &p.reporter, &Reporter::noteFact,
@@ -337,6 +341,9 @@ void Node::onNews(const drivers::News &news)
         p.alarms.set(!alarm->what.isEmpty(), alarm->code, p.self.id(), alarm->what);
     } else if (const auto *result = drivers::newsOf<drivers::CheckRan>(news)) {
         p.checks.recordResult(*result);
+    } else if (const auto *finished = drivers::newsOf<drivers::PreflightFinished>(news)) {
+        p.preflightRound.handleReport(*finished);
+        p.policy.tell(p.suitability.now());
     } else if (const auto *known = drivers::newsOf<drivers::Rows>(news)) {
         p.alarms.setOfDrivers(known->rows, p.self.id());
         p.policy.tell(crashRecoveryIn(known->rows, p.self.dataDriver()));

@@ -75,11 +75,29 @@ bool PortPreflight::update(const QUrl &address)
         if (m_result)
             record(*m_result);
     }
+    // A master that is still starting has no ports, and an operator may need to move it.
+    const bool isMasterStarting = situation.phase != election::Phase::None
+        || (master != nullptr && master->status.state == "promoting");
+    m_isPending = m_isPending && !isMasterStarting && hasPortsToSurvey(address);
     const Instant now = m_self.clock.now();
     const bool hasNews = master != nullptr && master->detail.ports != m_heardPorts;
     if (isServed && !m_worker && now >= m_notBefore && (now >= m_dueAt || hasNews))
         startSurvey(address, master);
     return m_ownPorts != before;
+}
+
+void PortPreflight::expedite()
+{
+    m_isPending = true;
+    m_result.reset();
+    m_dueAt = m_notBefore = {};
+}
+
+bool PortPreflight::hasPortsToSurvey(const QUrl &address) const
+{
+    // Machines on one host's loopback interface share their ports.
+    return !m_self.isWitness() && !m_self.advise && !config::isOnLoopback(address)
+        && std::ranges::any_of(m_self.config.drivers, isPortSurveyed);
 }
 
 void PortPreflight::beginTerm(Term term, bool isMaster)
@@ -90,18 +108,16 @@ void PortPreflight::beginTerm(Term term, bool isMaster)
     m_closedPorts = {};
     if (isMaster)
         m_faults = m_warnings = {};
+    const Duration followerDelay = m_isPending ? Duration::zero() : kFollowerSurveyDelay;
     m_dueAt = m_notBefore
-        = m_self.clock.now() + (isMaster ? kPortSurveyRepeatDelay : kFollowerSurveyDelay);
+        = m_self.clock.now() + (isMaster ? kPortSurveyRepeatDelay : followerDelay);
 }
 
 void PortPreflight::startSurvey(const QUrl &address, const HeardPeer *master)
 {
     const config::Config &config = m_self.config;
     m_heardPorts = master != nullptr ? master->detail.ports : std::vector<PortRow>();
-    // Machines on one host's loopback interface share their ports.
-    if (m_self.isWitness() || m_self.advise || config::isOnLoopback(address)
-        || std::ranges::none_of(config.drivers, isPortSurveyed)
-        || (master != nullptr && m_heardPorts.empty()))
+    if (!hasPortsToSurvey(address) || (master != nullptr && m_heardPorts.empty()))
         return record({});
     PortSurveyPlan plan{config.cluster.name, config.drivers, {m_self.id(), address.host()}};
     plan.masterPorts = m_heardPorts;
@@ -133,6 +149,7 @@ void PortPreflight::record(PortSurvey survey)
     m_ownPorts = std::move(survey.ports);
     m_faults.record(survey.faults);
     m_warnings.record(survey.warnings);
+    m_isPending = m_isPending && !m_faults.isSettled();
 
     const Instant now = m_self.clock.now();
     m_warnedSince = m_warnings.confirmed().isEmpty() ? kNever : std::min(m_warnedSince, now);

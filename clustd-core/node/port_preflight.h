@@ -29,6 +29,11 @@ public:
     /// @param address where the other machines reach this one
     [[nodiscard]] bool update(const QUrl &address);
 
+    /// Surveys the ports at the next update(), or as soon as there is a master.
+    void expedite();
+    /// Returns true from expedite() until the surveys agree, if this machine has ports to compare.
+    [[nodiscard]] bool isPending() const { return m_isPending; }
+
     /// Returns what this machine tells its followers; empty unless it is master.
     [[nodiscard]] const std::vector<PortRow> &masterPorts() const { return m_ownPorts; }
     /// Returns why this follower would fail clients, or an empty message.
@@ -37,6 +42,7 @@ public:
     [[nodiscard]] control::AlarmMessage warning() const;
 
 private:
+    [[nodiscard]] bool hasPortsToSurvey(const QUrl &address) const;
     void beginTerm(Term term, bool isMaster);
     /// @param master null if this machine is master
     void startSurvey(const QUrl &address, const HeardPeer *master);
@@ -46,6 +52,7 @@ private:
     const Peers &m_peers;
     const mastership::ElectionLoop &m_election;
     Term m_term; ///< The term of the active master, or 0 if there is none.
+    bool m_isPending = false;
     Instant m_notBefore{};
     Instant m_dueAt{};
     std::vector<PortRow> m_ownPorts;

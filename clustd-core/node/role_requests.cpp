@@ -25,6 +25,13 @@ std::optional<NodeId> requestedSuccessor(const serving::SwitchoverRequest &reque
     return request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
 }
 
+/// Half of the client's time is left for the switchover itself.
+Duration preflightPatience(const serving::SwitchoverRequest &request)
+{
+    return std::min<Duration>(std::chrono::milliseconds(request.dryRun ? 0 : request.waitMs) / 2,
+        election::kPreflightResultTimeout);
+}
+
 /// Adds the longest TTL of the DNS names that follow the master to a successful reply.
 serving::Reply withDnsTtl(serving::Reply reply, const config::Config &config)
 {
@@ -89,10 +96,11 @@ FailoverSlotWait::Sources RoleRequests::slotWaitSources() const
         trial.ignoresPreflight = request.ignoresPreflight;
         const auto explain = [this, to = trial.to, then](election::Answer answer) {
             if (!answer.accepted)
-                answer.why = m_collaborators.explanations.noHandOver(answer.why, to).toStdString();
+                answer.why = m_collaborators.explanations.noHandOver(answer, to).toStdString();
             then(answer);
         };
-        m_collaborators.policy.askHandOver(trial, explain, successorTimeout(request));
+        m_collaborators.policy.askHandOverOnceChecked(
+            trial, explain, successorTimeout(request), preflightPatience(request));
     };
     return {slotsOf, candidates, askElection};
 }
@@ -161,8 +169,8 @@ void RoleRequests::startSwitchoverAsMaster(
                     reply(QCborMap{{u"from"_s, self}, {u"to"_s, text(*answer.successor)},
                         {u"dry_run"_s, true}});
                 else
-                    refuse(reply, u"refused"_s,
-                        m_collaborators.explanations.noHandOver(answer.why, to));
+                    refuse(
+                        reply, u"refused"_s, m_collaborators.explanations.noHandOver(answer, to));
             });
         return;
     }
@@ -173,12 +181,12 @@ void RoleRequests::startSwitchoverAsMaster(
         : Instant::max();
     m_pendingSwitchover.begin({std::move(reply), self, request.to, giveUpAt, token,
         m_collaborators.events.journal().lastSeq()});
-    m_collaborators.policy.askHandOver(
+    m_collaborators.policy.askHandOverOnceChecked(
         handOver,
         [this, to, request](const election::Answer &answer) {
             if (!answer.accepted)
                 return m_pendingSwitchover.fail(
-                    u"refused"_s, m_collaborators.explanations.noHandOver(answer.why, to));
+                    u"refused"_s, m_collaborators.explanations.noHandOver(answer, to));
             // Record the switchover request only once it has been accepted, but before the events
             // that the switchover causes.
             m_collaborators.masterChangeTracker.noteOrder(request.asker, request.reason);
@@ -186,7 +194,7 @@ void RoleRequests::startSwitchoverAsMaster(
             if (request.waitMs <= 0)
                 m_pendingSwitchover.finishUnseen();
         },
-        successorTimeout(request));
+        successorTimeout(request), preflightPatience(request));
 }
 
 void RoleRequests::recordSwitchoverRequest(const serving::SwitchoverRequest &request)
@@ -312,14 +320,15 @@ void RoleRequests::handleMaintenance(
     if (refuseIfNoSuccessorReachable(std::nullopt, reply))
         return;
     // Hand over first, so that the status never shows a master that is in maintenance.
-    m_collaborators.policy.askHandOver({0, HandOverReason::Maintenance, {}},
+    m_collaborators.policy.askHandOverOnceChecked(
+        {0, HandOverReason::Maintenance, {}},
         [this, request, reply](const election::Answer &answer) {
             if (!answer.accepted)
-                return refuse(
-                    reply, u"refused"_s, m_collaborators.explanations.noHandOver(answer.why));
+                return refuse(reply, u"refused"_s, m_collaborators.explanations.noHandOver(answer));
             m_collaborators.masterChangeTracker.noteOrder(request.asker, request.reason);
             setMaintenance(request, reply);
-        });
+        },
+        election::kSuccessorTimeout, election::kPreflightResultTimeout);
 }
 
 void RoleRequests::setMaintenance(

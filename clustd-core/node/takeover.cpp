@@ -70,6 +70,8 @@ QString obstacleToServing(const election::Successor &successor, const control::N
 {
     if (!node.failedStarts.isEmpty())
         return u"the last start of %1 failed on %2"_s.arg(node.failedStarts.join(u", "_s), node.id);
+    if (node.isUnchecked)
+        return u"%1 has not finished its preflight checks"_s.arg(node.id);
     if (successor.isUnlisted)
         return u"%1 is missing from the configuration of %2"_s.arg(node.id, status.self);
     if (!successor.isSuitable())

@@ -14,6 +14,8 @@ namespace {
 
 /// A role that goes round and round is told as one that moved.
 constexpr qsizetype kPassedMax = 8;
+/// A follower whose preflight checks are slow gets this long before protection counts as lost.
+constexpr std::chrono::minutes kPreflightGrace{2};
 
 bool hasMaster(const control::ClusterStatus &status)
 {
@@ -142,6 +144,7 @@ void NotificationPolicy::lookAtProtection(const control::ClusterStatus &status, 
         m_isProtected = isProtected;
         m_protectionSince = now;
     }
+    m_isAwaitingPreflight = std::ranges::any_of(status.nodes, &control::NodeRow::isUnchecked);
     // Whoever has seen a cluster protected counts on that.
     const bool isSettled = now - m_protectionSince >= m_patience.protectionLost;
     if (!m_toldProtected && (isSettled || m_isProtected.value_or(false)))
@@ -211,8 +214,9 @@ std::optional<News> NotificationPolicy::ofProtection(Instant now) const
         if (!*m_isProtected && alarm.seen == m_lookedAt && alarm.row.code == u"redundancy-lost")
             news.alarms.push_back(alarm.row);
     }
-    const Duration patience
-        = *m_isProtected ? m_patience.protectionRegained : m_patience.protectionLost;
+    const Duration patience = *m_isProtected ? m_patience.protectionRegained
+        : m_isAwaitingPreflight              ? m_patience.protectionLost + kPreflightGrace
+                                             : m_patience.protectionLost;
     return news.standing < patience ? std::nullopt : std::optional(news);
 }
 

@@ -90,6 +90,7 @@ private:
     std::optional<Instant> m_noMasterSince;
     std::optional<bool> m_isProtected; ///< Nothing: no master serves
     Instant m_protectionSince{};
+    bool m_isAwaitingPreflight = false; ///< A follower is unchecked (R13).
     std::map<std::pair<QString, QString>, Alarm> m_alarms; ///< By code and machine
     Instant m_lookedAt{};
 };

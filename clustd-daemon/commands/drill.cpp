@@ -10,6 +10,8 @@
 #include "control/request_limits.h"
 #include "control/verdict.h"
 #include "output.h"
+#include "provisioning/programs.h"
+#include "util/find_by.h"
 
 #include <QDeadlineTimer>
 #include <QJsonArray>
@@ -23,8 +25,22 @@ using control::ClusterStatus;
 using wire::ResponseError;
 
 constexpr auto kLookEvery = 200ms;
+constexpr auto kPreflightResultsTimeout = 10s;
 constexpr auto kAddressProbeTimeout = 15s; ///< The alarm `address-unreachable` takes about 5 s.
 constexpr auto kPortAlarmTimeout = 15s; ///< The alarm `port-not-listening` takes about 10 s.
+
+/// Returns the status once no follower is unchecked, or the last one that it has seen.
+ControlSession::Answer awaitPreflightResults(ControlSession &session)
+{
+    ControlSession::Answer answer;
+    const auto isChecked = [&] {
+        answer = session.request(u"get_cluster"_s);
+        const Result<ClusterStatus> status = control::statusFromCbor(answer.value_or(QCborMap()));
+        return !status || !findBy(status->nodes, &control::NodeRow::isUnchecked, true);
+    };
+    static_cast<void>(provisioning::waitUntil(isChecked, kPreflightResultsTimeout));
+    return answer;
+}
 
 /// Why this is no time to rehearse, or nothing.
 std::optional<ResponseError> objection(const ClusterStatus &status, bool ignoresRedundancy)
@@ -235,7 +251,7 @@ ExitCode executeDrill(const Arguments &arguments)
     if (!session)
         return session.error();
     const QString where = (*session)->where();
-    const ControlSession::Answer answer = (*session)->request(u"get_cluster"_s);
+    const ControlSession::Answer answer = awaitPreflightResults(**session);
     if (!answer)
         return reportRefusal(arguments, answer.error(), where);
     const Result<ClusterStatus> status = control::statusFromCbor(*answer);

@@ -8,6 +8,7 @@
 #include "control/printable.h"
 #include "output.h"
 #include "provisioning/departure.h"
+#include "util/find_by.h"
 
 #include <QJsonArray>
 
@@ -151,6 +152,14 @@ ExitCode waitAndShow(const StatusWait &wait, const Arguments &arguments)
         return ExitCode::Done;
     if (code == ExitCode::Forbidden)
         return code;
+    const auto status = control::statusFromCbor(last->answer.value_or(QCborMap()));
+    const auto *unchecked
+        = status ? findBy(status->nodes, &control::NodeRow::isUnchecked, true) : nullptr;
+    if (unchecked != nullptr && wait.goal == StatusWait::Goal::Ok)
+        return report({ErrorCode::Timeout, u"--wait"_s,
+            u"%1 has not finished its preflight checks after %2"_s.arg(
+                unchecked->id, arguments.value(u"wait"_s)),
+            {}});
     return report({ErrorCode::Timeout, u"--wait"_s,
         u"the %1 after %2"_s.arg(wait.goal == StatusWait::Goal::Ok ? u"status is not OK"_s
                                                                    : u"service is not available"_s,

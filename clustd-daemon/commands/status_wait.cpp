@@ -2,6 +2,7 @@
 
 #include "commands/status_board.h"
 #include "provisioning/programs.h"
+#include "util/find_by.h"
 #include "util/words.h"
 
 #include <QDeadlineTimer>
@@ -19,6 +20,7 @@ bool statusMeetsWaitGoal(const QCborMap &reply, StatusWait::Goal goal)
         return false;
     return goal == StatusWait::Goal::Ok
         ? exactExitCodeFor(*status) == ExitCode::Done
+            && !findBy(status->nodes, &control::NodeRow::isUnchecked, true)
         : status->master && status->active && exitCodeFor(*status) == ExitCode::Done;
 }
 

@@ -179,7 +179,7 @@ Command switchoverCommand()
             {u"accept-slot-loss"_s,
                 u"Do not wait until the new master has PostgreSQL's failover slots. Slots that it lacks are lost."_s},
             {u"ignore-preflight"_s,
-                u"Switch over even though the new master has failed a preflight check."_s},
+                u"Switch over even though the new master has failed or not finished its preflight checks."_s},
             {u"dry-run"_s, u"Show what would happen without switching over."_s}, ifNeededOption()},
         .run = executeSwitchover};
 }

@@ -336,7 +336,8 @@ QString DaemonCluster::startOnFirst(QList<int> machines)
     const auto seesAllFollow = [&](int i) {
         const QJsonArray nodes = status(i)[u"nodes"_s].toArray();
         return std::count_if(nodes.begin(), nodes.end(), [](const QJsonValue &node) {
-            return node[u"state"_s].toString() == u"follower";
+            return node[u"state"_s].toString() == u"follower"
+                && !node[u"preflight_pending"_s].toBool();
         }) == others.size();
     };
     if (!isSeen([&] { return std::all_of(machines.cbegin(), machines.cend(), seesAllFollow); }))

@@ -50,6 +50,7 @@ clustd_test(NAME tst_daemon_orders LABEL integration TIMEOUT 900 SOURCES tst_dae
 clustd_test(NAME tst_daemon_preferred LABEL integration TIMEOUT 900 SOURCES tst_daemon_preferred.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_process LABEL integration TIMEOUT 900 SOURCES tst_daemon_process.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_ready LABEL integration TIMEOUT 900 SOURCES tst_daemon_ready.cpp LIBS clustd_daemon_cluster)
+clustd_test(NAME tst_daemon_unchecked LABEL integration TIMEOUT 900 SOURCES tst_daemon_unchecked.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_sets LABEL integration TIMEOUT 900 SOURCES tst_daemon_sets.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_slow_reload LABEL integration TIMEOUT 900 SOURCES tst_daemon_slow_reload.cpp LIBS clustd_daemon_cluster DEPENDS hung_reads)
 clustd_test(NAME tst_daemon_missed_apply LABEL integration TIMEOUT 900 SOURCES tst_daemon_missed_apply.cpp LIBS clustd_daemon_cluster)

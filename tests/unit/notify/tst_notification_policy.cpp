@@ -268,6 +268,18 @@ private Q_SLOTS:
         QCOMPARE(cluster.told.mid(1), QStringList{u"cm-1: protection-regained"_s});
     }
 
+    void slowPreflightChecksAreNoLossOfProtection()
+    {
+        Cluster cluster;
+        cluster.pass(20s);
+        cluster.status.canLose = 0;
+        cluster.status.nodes.back().isUnchecked = true;
+        cluster.pass(100s);
+        QCOMPARE(cluster.told, QStringList());
+        cluster.pass(100s);
+        QCOMPARE(cluster.told, QStringList{u"cm-1: protection-lost"_s});
+    }
+
     void clocksThatDifferRepeatNothing()
     {
         Cluster cluster;
