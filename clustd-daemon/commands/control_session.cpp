@@ -51,24 +51,31 @@ Result<std::vector<Credentials>> credentialsOf(const config::Cluster &cluster)
 
 } // namespace
 
+std::optional<Error> whyUserMayNotReadConfig(const Arguments &arguments)
+{
+    // Whoever may not enter its folder does not even find the usual file.
+    const QString file
+        = config::findConfigFile(arguments.config()).value_or(u"/etc/clustd/config.yml"_s);
+    if (::access(QFile::encodeName(file).constData(), R_OK) == 0 || errno != EACCES)
+        return std::nullopt;
+    return Error{
+        ErrorCode::Forbidden, file, u"this user cannot read the file"_s, u"run this as root"_s};
+}
+
 std::optional<Error> whyUserMayNotAsk(const Arguments &arguments)
 {
     if (::geteuid() == 0)
         return std::nullopt;
     const Result<QString> found = config::findConfigFile(arguments.config());
-    // Whoever may not enter its folder does not even find the usual file.
-    const QString file = found.value_or(u"/etc/clustd/config.yml"_s);
-    const bool isDenied
-        = ::access(QFile::encodeName(file).constData(), R_OK) != 0 && errno == EACCES;
-    const config::Loaded loaded = found ? config::loadConfig(file) : config::Loaded();
+    const std::optional<Error> denial = whyUserMayNotReadConfig(arguments);
+    const config::Loaded loaded = found ? config::loadConfig(*found) : config::Loaded();
     const bool lacksSecret
         = std::any_of(loaded.findings.faults.begin(), loaded.findings.faults.end(),
             [](const yaml::Finding &fault) { return fault.key == u"cluster.secret_file"; });
-    if ((!isDenied && !lacksSecret) || ControlSocket::find(loaded.asFarAsRead))
+    if ((!denial && !lacksSecret) || ControlSocket::find(loaded.asFarAsRead))
         return std::nullopt;
-    return Error{ErrorCode::Forbidden, file,
-        isDenied ? u"this user cannot read the file"_s
-                 : u"this user cannot read the file in cluster.secret_file"_s,
+    return Error{ErrorCode::Forbidden, denial ? denial->where : *found,
+        denial ? denial->what : u"this user cannot read the file in cluster.secret_file"_s,
         u"run this as root or as a member of the group clustd (whose members can control the "
         u"cluster), or give --connect and --token-file"_s};
 }

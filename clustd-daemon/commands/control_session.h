@@ -85,6 +85,9 @@ private:
 /// Where this user can use neither the daemon's socket nor the secret: says who may ask.
 [[nodiscard]] std::optional<Error> whyUserMayNotAsk(const Arguments &arguments);
 
+/// Returns the error Forbidden if this user lacks the permission to read the configuration file.
+[[nodiscard]] std::optional<Error> whyUserMayNotReadConfig(const Arguments &arguments);
+
 /// What the daemon of @p server listens on, seen from its own machine.
 [[nodiscard]] QUrl ownUri(const config::Server &server);
 

@@ -138,6 +138,8 @@ ExitCode executeDoctor(const Arguments &arguments)
 {
     if (arguments.isSet(u"all"_s))
         return runForAll(arguments, Extent::Everything);
+    if (const std::optional<Error> refusal = whyUserMayNotReadConfig(arguments))
+        return report(*refusal, arguments);
     const Result<QString> file = config::findConfigFile(arguments.config());
     if (!file)
         return report(file.error(), arguments);

@@ -190,6 +190,10 @@ private Q_SLOTS:
         QCOMPARE(isMaster.err, status.err);
         QCOMPARE(status.code, 5);
         QCOMPARE(isMaster.code, 5);
+        const CommandResult doctor = cluster.command(0, {u"doctor"_s});
+        QVERIFY2(doctor.err.contains("cannot read the file; run this as root"), doctor.err);
+        QCOMPARE(doctor.out, QByteArray());
+        QCOMPARE(doctor.code, 5);
     }
 };
 
