@@ -46,6 +46,15 @@ Error lostError(
         error.code = ErrorCode::Forbidden;
         error.remedy
             = u"check that the secret or token belongs to this cluster and has not been revoked"_s;
+        if (ending.byPeer)
+            error.what = *ending.reason == CloseReason::Revoked
+                ? u"this secret or token has been revoked"_s
+                : u"that machine does not accept this secret or token"_s;
+        if (ending.byPeer && ownRole == crypto::PeerRole::Joiner) {
+            error.what = u"that machine does not accept this join token"_s;
+            error.remedy
+                = u"copy the whole join command, or run 'clustd invite' on that machine for a new one"_s;
+        }
         break;
     case CloseReason::Expired:
         error.code = ErrorCode::Forbidden;

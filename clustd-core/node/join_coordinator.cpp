@@ -22,7 +22,8 @@ constexpr qsizetype kConfigBytesMax = 256 * 1024;
 constexpr qsizetype kAdmissionLengthMax = 512;
 constexpr qsizetype kForwardedAdmissionsMax = 1024;
 constexpr std::chrono::milliseconds kPortProbeTimeout{1500};
-const QString kTokenUsedMessage = u"this join token was already used or has expired"_s;
+const QString kTokenUsedMessage
+    = u"this join token was already used or has expired; run 'clustd invite' on a machine of the cluster for a new one"_s;
 
 /// Returns an error message if a machine named @p id is already running. Otherwise returns an empty
 /// string. Duplicate names occur when a host has been cloned.

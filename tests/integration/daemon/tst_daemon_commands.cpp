@@ -208,6 +208,7 @@ private Q_SLOTS:
         const CommandResult refused = ask({u"--token-file"_s, token.fileName()});
         QCOMPARE(refused.code, 5);
         QCOMPARE(refused.json()[u"code"_s].toString(), u"forbidden"_s);
+        QVERIFY2(refused.out.contains("does not accept this secret or token"), refused.out);
     }
 
     void aDryRunOfReloadOnlyLooks()

@@ -49,6 +49,21 @@ private Q_SLOTS:
         QCOMPARE(events.count("\"joined\""), 2);
     }
 
+    void aJoinTokenOfAnotherClusterIsRefusedInPlainWords()
+    {
+        EmptyHosts hosts(3);
+        EmptyHosts others(3);
+        for (EmptyHosts *cluster : {&hosts, &others}) {
+            QCOMPARE(cluster->clustd(0, initWords(*cluster)).code, 0);
+            cluster->start(0);
+        }
+        QStringList line = hosts.invite().at(0);
+        line.last() = others.invite().at(0).last();
+        const CommandResult refused = hosts.clustd(1, line);
+        QCOMPARE(refused.code, 5);
+        QVERIFY2(refused.err.contains("does not accept this join token; copy"), refused.err);
+    }
+
     void anInvitationIsGoodOnce()
     {
         EmptyHosts hosts(3);
@@ -66,6 +81,7 @@ private Q_SLOTS:
         const CommandResult again = hosts.clustd(2, lines[0]);
         QCOMPARE(again.code, 5);
         QVERIFY2(again.err.contains("already used"), again.err.constData());
+        QVERIFY2(again.err.contains("clustd invite"), again.err.constData());
         QVERIFY(hosts.contents(2).isEmpty());
 
         // It lets nobody do anything else.
