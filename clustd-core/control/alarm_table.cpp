@@ -459,7 +459,7 @@ QList<AlarmText> configurationAlarms()
             u"them."_s},
         {u"leave-unfinished"_s, u"`clustd leave` was started on a machine and did not finish."_s,
             u"To finish it, run `clustd leave` on {machine} again. To keep the machine in the "
-            u"cluster, run `clustd maintenance off {id}`."_s},
+            u"cluster, see [SETUP.md](SETUP.md#interrupted-commands)."_s},
         {u"synchronous-differs"_s,
             u"The value of `synchronous` in a machine's configuration differs from the value "
             u"that the cluster uses. The cluster keeps its value until all reachable machines "

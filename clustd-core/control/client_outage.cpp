@@ -1,6 +1,7 @@
 #include "control/client_outage.h"
 
 #include "control/problem_finder.h"
+#include "control/successors.h"
 
 namespace clustd::control {
 
@@ -14,7 +15,9 @@ void ProblemFinder::addClientOutage(const OutageRow &outage)
             tr("check that the replicas are running, and that they can reach the database's port "
                "on %1")
                 .arg(master));
-    } else if (!outage.driver.isEmpty()) {
+        return;
+    }
+    if (!outage.driver.isEmpty()) {
         add(Problem::Level::Critical, outage.code, {master},
             tr("the driver %1 has not pointed clients to %2").arg(outage.driver, master),
             tr("restore the access of %1 to the provider, or move the service with 'clustd "
@@ -31,6 +34,11 @@ void ProblemFinder::addClientOutage(const OutageRow &outage)
                          "'ports' in the vip driver"))
                 .arg(master));
     }
+    const NodeRow *successor = findSuccessorInMaintenance(m_status);
+    if (successor != nullptr && !hasUntriedSuccessor(m_status))
+        prependCure(tr("run 'clustd maintenance off %1' and 'clustd switchover --to %1' if that "
+                       "machine is ready for use")
+                        .arg(successor->id));
 }
 
 } // namespace clustd::control

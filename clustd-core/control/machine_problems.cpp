@@ -4,6 +4,7 @@
 #include "control/problem_finder.h"
 #include "control/remedy.h"
 #include "control/stopped_replica.h"
+#include "control/successors.h"
 #include "util/find_by.h"
 
 #include <QUrl>
@@ -194,13 +195,22 @@ void ProblemFinder::addLostRedundancy()
                 .arg(stopped.first()),
             tr("repair the replica as its alarm says"));
     } else if (blocking != nullptr && hasOtherReplica) {
-        add(Level::Warning, u"failover-blocked"_s, {blocking->id},
-            tr("%1 is in maintenance, and blocks a failover if it has the newest data")
-                .arg(blocking->id),
-            tr("run 'clustd maintenance off %1'").arg(blocking->id));
+        addBlockingMaintenance(*blocking);
     } else if (!hasOtherReplica || !findBy(m_status.alarms, &AlarmRow::code, u"link-slow")) {
         addMissingSuccessor();
     }
+}
+
+void ProblemFinder::addBlockingMaintenance(const NodeRow &node)
+{
+    const QString remedy = mayAdviseMaintenanceOff(node, m_status)
+        ? tr("run 'clustd maintenance off %1'")
+        : isReportingReplica(node, m_status)
+        ? tr("give %1 the role standby, so that it does not vote")
+        : tr("wait until %1 has left the cluster");
+    add(Level::Warning, u"failover-blocked"_s, {node.id},
+        tr("%1 is in maintenance, and blocks a failover if it has the newest data").arg(node.id),
+        remedy.arg(node.id));
 }
 
 void ProblemFinder::addMissingSuccessor()
@@ -218,11 +228,17 @@ void ProblemFinder::addMissingSuccessor()
     for (const NodeRow &node : m_status.nodes) {
         if (node.id == m_status.master)
             continue;
-        const QString obstacle = obstacleOf(node);
-        obstacles << (obstacle.isEmpty() ? tr("%1 cannot run the service").arg(node.id) : obstacle);
+        if (const QString obstacle = obstacleOf(node); !obstacle.isEmpty())
+            obstacles << obstacle;
+        else if (reportsServiceFault(node, m_status))
+            obstacles << tr("%1 cannot run the service").arg(node.id);
+        else // For example, the machine has only just reconnected.
+            obstacles << tr("%1 is not ready yet").arg(node.id);
         if (node.role == u"witness")
             continue;
         machines << node.name();
+        if (node.maintenance && !mayAdviseMaintenanceOff(node, m_status))
+            continue;
         if (!node.isReachable())
             remedies << tr("start or reconnect %1").arg(node.name());
         else if (node.maintenance) // This is the quickest remedy.
@@ -234,7 +250,7 @@ void ProblemFinder::addMissingSuccessor()
                  isBeingRepaired(node, m_status) || (alarm && alarm->code.startsWith(u"replica-")))
             remedies << tr("wait for the replica to catch up, or repair it as its alarm says");
         else
-            remedies << tr("run 'clustd explain' on %1").arg(node.id);
+            remedies << tr("if this lasts, run 'clustd explain' on %1").arg(node.id);
     }
     const QString cause = tr("no other machine can take over");
     add(Level::Warning, u"no-successor"_s, machines,

@@ -3,7 +3,9 @@
 #include "control/alarm_problem.h"
 #include "control/election_text.h"
 #include "control/problem_finder.h"
+#include "control/remedy.h"
 #include "control/stopped_replica.h"
+#include "control/successors.h"
 #include "util/find_by.h"
 #include "util/manual_path.h"
 
@@ -180,7 +182,7 @@ void ProblemFinder::addWaitAfterShutdown(const NodeRow &waiting)
         const NodeRow *node = m_status.find(id);
         if (node == nullptr || !node->isReachable())
             missing << id;
-        else if (node->maintenance)
+        else if (mayAdviseMaintenanceOff(*node, m_status))
             action = tr("run 'clustd maintenance off %1'").arg(id);
     }
     if (!missing.isEmpty())
@@ -195,6 +197,8 @@ void ProblemFinder::addWaitAfterShutdown(const NodeRow &waiting)
 
 QString ProblemFinder::electionRemedy() const
 {
+    if (const NodeRow *successor = findSuccessorInMaintenance(m_status))
+        return tr("run 'clustd maintenance off %1'").arg(successor->id);
     QStringList missing;
     QStringList unhealthy;
     QStringList commands;
@@ -206,11 +210,12 @@ QString ProblemFinder::electionRemedy() const
         const bool isServerStarting = std::ranges::any_of(node.drivers, [](const DriverRow &row) {
             return row.type == u"postgresql" && row.state == u"starting";
         });
-        if (node.isReachable() && !hasStoppedReplica(node) && !isServerStarting)
+        if (node.isReachable() && !node.maintenance && !hasStoppedReplica(node)
+            && !isServerStarting)
             commands << u"'clustd switchover --to %1 --accept-loss'"_s.arg(node.id);
         if (!node.isReachable())
             missing << node.name();
-        else if (node.maintenance && !node.lagging)
+        else if (mayAdviseMaintenanceOff(node, m_status) && !node.lagging) // It may block others.
             return tr("run 'clustd maintenance off %1'").arg(node.id);
         else if (!node.healthy || node.id == failedMachine(m_status))
             unhealthy << node.id;
@@ -260,6 +265,11 @@ void ProblemFinder::addFailedService()
                : tr("repair the service on %1; 'clustd events' shows how it failed").arg(machine));
     if (hasDetail)
         m_problems.back().output = driver->output;
+    const bool hasMovedOn = !isMasterLost(m_status) && !knownMaster(m_status).isEmpty()
+        && knownMaster(m_status) != machine;
+    if (const NodeRow *successor = findSuccessorInMaintenance(m_status); successor && !hasMovedOn)
+        prependCure(tr("run 'clustd maintenance off %1' if that machine is ready for use")
+                        .arg(successor->id));
     for (const AlarmRow &alarm : m_status.alarms) {
         if (alarm.code != u"crash-recovery" || alarm.node != machine || isHeld)
             continue;
@@ -267,6 +277,12 @@ void ProblemFinder::addFailedService()
         m_problems.back().cause = recovery.cause;
         m_problems.back().remedy = recovery.remedy;
     }
+}
+
+void ProblemFinder::prependCure(const QString &cure)
+{
+    QString &remedy = m_problems.back().remedy;
+    remedy = asSentence(cure) + u' ' + asSentence(remedy);
 }
 
 void ProblemFinder::addTransition(Level level)

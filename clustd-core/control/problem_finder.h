@@ -35,6 +35,8 @@ private:
     void addClientOutage(const OutageRow &outage);
     void addTransition(Problem::Level level);
     [[nodiscard]] QString electionRemedy() const;
+    /// Puts @p cure before the remedy of the problem that was added last.
+    void prependCure(const QString &cure);
 
     [[nodiscard]] static AlarmRank rankOf(const AlarmRow &alarm);
     void addAlarms(AlarmRank rank);
@@ -46,6 +48,7 @@ private:
     void addFailedStarts(Problem::Level level);
     void addPendingUpgrade();
     void addLostRedundancy();
+    void addBlockingMaintenance(const NodeRow &node);
     void addMissingSuccessor();
     void addRemainingWeaknesses(bool isServed);
     /// Returns why @p node cannot become master, or an empty string if its row shows no reason.

@@ -45,9 +45,7 @@ Approval Approvals::decideDeparture(
             Verdict::Refused, "some machines run an earlier release; upgrade them first");
     for (const Member &member : m_cluster.set()->members()) {
         if (member.id != machine && m_local.isDeparting(member.id))
-            return obstacle(Verdict::Pending,
-                member.id.value() + " is leaving; let it finish, or cancel that with 'clustd "
-                    + "maintenance off " + member.id.value() + "'");
+            return obstacle(Verdict::Pending, member.id.value() + " is leaving; let it finish");
     }
     std::vector<Member> remaining
         = m_setChanger.withoutPair(mandate, m_setChanger.desiredMembers(&machine));

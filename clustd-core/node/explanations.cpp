@@ -8,6 +8,7 @@
 #include "control/remedy.h"
 #include "control/stopped_replica.h"
 #include "control/story_builder.h"
+#include "control/successors.h"
 #include "control/verdict.h"
 #include "node/node_text.h"
 #include "node/takeover.h"
@@ -351,9 +352,14 @@ QString Explanations::whyNoSuccessor(const QStringList &down, const QStringList 
         if (control::hasStoppedReplica(node))
             return u"%1 takes over only if %2, whose replica has stopped, knows that it has no newer data; repair that replica"_s
                 .arg(successor, node.id);
-        if (node.mayBlockFailover && isAnyEligible)
-            return u"%1 takes over only if %2, which is in maintenance, has no newer data; otherwise run 'clustd maintenance off %2'"_s
-                .arg(successor, node.id);
+        if (!node.mayBlockFailover || !isAnyEligible)
+            continue;
+        const QString fact
+            = u"%1 takes over only if %2, which is in maintenance, has no newer data"_s.arg(
+                successor, node.id);
+        return control::mayAdviseMaintenanceOff(node, status)
+            ? u"%1; otherwise run 'clustd maintenance off %2'"_s.arg(fact, node.id)
+            : fact;
     }
     if (candidate == candidates.end())
         return missing.isEmpty()

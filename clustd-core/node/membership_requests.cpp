@@ -173,7 +173,7 @@ void MembershipRequests::updateAlarms()
     const OwnMachine &self = m_collaborators.viewSources.self;
     m_collaborators.alarms.set(isLeavingCluster(), u"leave-unfinished"_s, self.id(),
         {u"'clustd leave' has begun on %1 and has not finished"_s.arg(self.id()),
-            u"run it again there, or cancel it with 'clustd maintenance off %1'"_s.arg(self.id())});
+            u"run it again there"_s});
 
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
     const election::SharedVoterSet set

@@ -59,8 +59,9 @@ void ServiceFailureTracker::tell(const Peers &peers, const std::optional<NodeId>
 {
     const HeardPeer *known = master ? peers.find(*master) : nullptr;
     const storage::FailureRecord &failures = m_settings.current().failures;
-    const bool isFailbackDelayed = m_self.config.cluster.failback && known != nullptr
-        && known->status.priority < priority && failures.isLate(QDateTime::currentDateTimeUtc());
+    const bool isFailbackDelayed = m_self.config.cluster.failback && !m_settings.isInMaintenance()
+        && known != nullptr && known->status.priority < priority
+        && failures.isLate(QDateTime::currentDateTimeUtc());
     control::AlarmMessage what;
     if (isFailbackDelayed)
         what = {u"the service has failed here %1, so it stays on %2 until %3 at least"_s.arg(

@@ -417,7 +417,7 @@ Result<void> Departure::awaitRemoval(Plan &plan)
         return result;
     return fail(ErrorCode::Timeout, {},
         u"the master has not removed this machine yet (%1)"_s.arg(waitsFor),
-        u"clustd keeps trying, unless you cancel that with 'clustd maintenance off'"_s);
+        u"clustd keeps trying; run this command again to finish"_s);
 }
 
 /// Returns the error to report if the departure that had begun is no longer in effect. An operator

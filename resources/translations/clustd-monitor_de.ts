@@ -354,8 +354,24 @@
         <translation>die Replikate aufholen lassen: weniger schreiben oder ihre Datenträger und ihr Netzwerk prüfen</translation>
     </message>
     <message>
-        <source>run &apos;clustd explain&apos; on %1</source>
-        <translation>&apos;clustd explain&apos; auf %1 ausführen</translation>
+        <source>run &apos;clustd maintenance off %1&apos; if that machine is ready for use</source>
+        <translation>&apos;clustd maintenance off %1&apos; ausführen, falls diese Maschine einsatzbereit ist</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd maintenance off %1&apos; and &apos;clustd switchover --to %1&apos; if that machine is ready for use</source>
+        <translation>&apos;clustd maintenance off %1&apos; und &apos;clustd switchover --to %1&apos; ausführen, falls diese Maschine einsatzbereit ist</translation>
+    </message>
+    <message>
+        <source>give %1 the role standby, so that it does not vote</source>
+        <translation>%1 die Rolle standby geben, damit die Maschine nicht abstimmt</translation>
+    </message>
+    <message>
+        <source>wait until %1 has left the cluster</source>
+        <translation>warten, bis %1 den Cluster verlassen hat</translation>
+    </message>
+    <message>
+        <source>%1 is not ready yet</source>
+        <translation>%1 ist noch nicht bereit</translation>
     </message>
     <message>
         <source>no other machine can take over</source>

@@ -354,8 +354,24 @@
         <translation>让副本追上：减少写入，或检查其磁盘和网络</translation>
     </message>
     <message>
-        <source>run &apos;clustd explain&apos; on %1</source>
-        <translation>在 %1 上运行 &apos;clustd explain&apos;</translation>
+        <source>run &apos;clustd maintenance off %1&apos; if that machine is ready for use</source>
+        <translation>如果该机器已可使用，请运行 &apos;clustd maintenance off %1&apos;</translation>
+    </message>
+    <message>
+        <source>run &apos;clustd maintenance off %1&apos; and &apos;clustd switchover --to %1&apos; if that machine is ready for use</source>
+        <translation>如果该机器已可使用，请运行 &apos;clustd maintenance off %1&apos; 和 &apos;clustd switchover --to %1&apos;</translation>
+    </message>
+    <message>
+        <source>give %1 the role standby, so that it does not vote</source>
+        <translation>将 %1 的角色设为 standby，使其不参与投票</translation>
+    </message>
+    <message>
+        <source>wait until %1 has left the cluster</source>
+        <translation>等待 %1 离开集群</translation>
+    </message>
+    <message>
+        <source>%1 is not ready yet</source>
+        <translation>%1 尚未就绪</translation>
     </message>
     <message>
         <source>no other machine can take over</source>

@@ -31,6 +31,9 @@ private Q_SLOTS:
         QVERIFY(cluster.activeMaster(2) != u"cm-1"_s);
         const QByteArray told = cluster.command(2, {u"status"_s}).out;
         QVERIFY2(told.contains("'clustd maintenance off cm-1' allows the failback"), told);
+        // The alarm's remedy would end a maintenance, which may be permanent.
+        QCOMPARE(cluster.command(0, {u"maintenance"_s, u"on"_s}).code, 0);
+        QTRY_VERIFY_WITH_TIMEOUT(!cluster.alarms(2).contains(u"failback-waits"_s), kWait);
 
         QFile mended(cluster.folder() + u"/mended"_s);
         QVERIFY(mended.open(QIODevice::WriteOnly));

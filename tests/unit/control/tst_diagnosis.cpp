@@ -1,8 +1,10 @@
 // Does the diagnosis rank the problems, and explain every verdict?
 
+#include "control/client_outage.h"
 #include "control/diagnosis.h"
 #include "control/service_facts.h"
 #include "control/status_text.h"
+#include "control/successors.h"
 #include "unit/control/sample_status.h"
 
 #include <QFile>
@@ -62,7 +64,119 @@ class TestDiagnosis : public QObject
         return status;
     }
 
+    /// cm-1 is in maintenance, the service does not start on cm-2, and cm-3 is a witness.
+    static ClusterStatus failedSuccessorStatus()
+    {
+        ClusterStatus status = sampleStatus();
+        status.master = u"cm-2"_s;
+        status.active = false;
+        status.outage = OutageRow{status.since, 1000, u"cm-2"_s, u"web"_s};
+        status.alarms = {{u"service-unhealthy"_s, u"cm-2"_s, u"web: exit 1"_s}};
+        status.nodes[0].state = u"maintenance"_s;
+        status.nodes[0].maintenance = true;
+        status.nodes[1].healthy = false;
+        status.nodes[2].role = u"witness"_s;
+        return status;
+    }
+
+    static QString firstRemedy(const ClusterStatus &status)
+    {
+        return diagnose(status).problems.at(0).remedy;
+    }
+
 private Q_SLOTS:
+    void aFailedServiceIsCuredByAHealthyMachineInMaintenance()
+    {
+        QCOMPARE(firstRemedy(failedSuccessorStatus()),
+            u"Run 'clustd maintenance off cm-1' if that machine is ready for use. Repair the service on cm-2; 'clustd events' shows how it failed."_s);
+        const std::vector<std::function<void(ClusterStatus &)>> obstacles{
+            [](ClusterStatus &status) { status.nodes[0].healthy = false; },
+            [](ClusterStatus &status) { status.nodes[0].lagging = true; },
+            [](ClusterStatus &status) { status.nodes[0].link = u"down"_s; },
+            [](ClusterStatus &status) { status.nodes[0].failedStarts << u"web"_s; },
+            [](ClusterStatus &status) { status.paused = true; },
+            [](ClusterStatus &status) { status.master = u"cm-3"_s; }};
+        for (const auto &apply : obstacles) {
+            ClusterStatus status = failedSuccessorStatus();
+            apply(status);
+            QVERIFY2(
+                !firstRemedy(status).contains(u"maintenance off"), qPrintable(firstRemedy(status)));
+        }
+    }
+
+    void aMissingMasterIsCuredByTheHealthyMachineInMaintenance()
+    {
+        ClusterStatus status = failedSuccessorStatus();
+        status.master.reset();
+        status.nodes[0].healthy = false;
+        status.nodes[1].link = u"down"_s;
+        status.nodes[2].role = u"voter"_s;
+        status.nodes[2].maintenance = true;
+        QCOMPARE(firstRemedy(status), u"Run 'clustd maintenance off cm-3'."_s);
+    }
+
+    void aSilentVirtualIpIsCuredByTheOnlySuccessor()
+    {
+        ClusterStatus status = sampleStatus();
+        status.outage = OutageRow{status.since, 9000, {}, {}, kAddressDownCode, u"10.0.0.100"_s};
+        status.nodes[1].maintenance = true;
+        QVERIFY(firstRemedy(status).startsWith(u"Check the firewall"));
+        status.nodes[2].role = u"witness"_s;
+        QVERIFY(firstRemedy(status).startsWith(
+            u"Run 'clustd maintenance off cm-2' and 'clustd switchover --to cm-2'"));
+    }
+
+    void theServiceIsStrandedOnlyIfNoMachineIsLeftToTry()
+    {
+        ClusterStatus status = failedSuccessorStatus();
+        QVERIFY(isServiceStranded(status));
+        status.nodes[2].role = u"voter"_s;
+        QVERIFY(!isServiceStranded(status));
+        status.nodes[2].failedStarts << u"web"_s;
+        QVERIFY(isServiceStranded(status));
+        status.alarms.clear(); // The master has not decided yet, or hands over.
+        QVERIFY(!isServiceStranded(status));
+    }
+
+    void noRemedyEndsTheMaintenanceOfAReportingReplicaOrADepartingMachine()
+    {
+        QRandomGenerator random(2);
+        int advised = 0;
+        for (int i = 0; i < 3000; ++i) {
+            ClusterStatus ordinary = randomStatus(random);
+            ordinary.keepsData = true;
+            ordinary.nodes[1].maintenance = true;
+            if (random.bounded(9) == 0)
+                ordinary.nodes[2].waitsFor << u"cm-2"_s;
+            const auto isAdvised = [](const ClusterStatus &status) {
+                return std::ranges::any_of(diagnose(status).problems, [](const Problem &problem) {
+                    return problem.remedy.contains(u"maintenance off cm-2")
+                        || problem.remedy.contains(u"--to cm-2");
+                });
+            };
+            advised += int(isAdvised(ordinary));
+            ClusterStatus standby = ordinary;
+            standby.nodes[1].role = u"standby"_s;
+            QVERIFY(!isAdvised(standby));
+            ClusterStatus stillVoting = ordinary;
+            stillVoting.nodes[1].maintenanceOrder = OrderRow{{}, u"reporting"_s, {}};
+            QVERIFY(!isAdvised(stillVoting));
+            ClusterStatus departing = ordinary;
+            departing.alarms.push_back({u"leave-unfinished"_s, u"cm-2"_s, u"it has begun"_s});
+            QVERIFY(!isAdvised(departing));
+        }
+        QVERIFY(advised > 100);
+    }
+
+    void aHealthyFollowerIsNotSaidToBeUnableToRunTheService()
+    {
+        ClusterStatus status = sampleStatus();
+        status.canLose = 0;
+        status.alarms = {{u"cannot-serve"_s, u"cm-3"_s, u"there is no unit"_s}};
+        QCOMPARE(diagnose(status).problems.at(0).cause,
+            u"no other machine can take over (cm-2 is not ready yet, cm-3 cannot run the service)"_s);
+    }
+
     void everyVerdictHasADocumentedProblemInTheFirstLine()
     {
         QFile page(QStringLiteral(CLUSTD_SOURCE_DIR "/docs/STATUS.md"));

@@ -1,0 +1,75 @@
+#include "control/successors.h"
+
+#include "control/stopped_replica.h"
+#include "control/verdict.h"
+
+#include <algorithm>
+
+namespace clustd::control {
+
+namespace {
+
+bool hasAlarmAbout(const QString &id, QStringView code, const ClusterStatus &status)
+{
+    return std::ranges::any_of(status.alarms,
+        [&](const AlarmRow &alarm) { return alarm.code == code && alarm.node == id; });
+}
+
+/// Returns whether @p node could take over if it were not in maintenance.
+bool isFitToTakeOver(const NodeRow &node, const ClusterStatus &status)
+{
+    return node.id != status.master && node.role != u"witness" && node.isReachable()
+        && !node.lagging && !node.learner && !hasStoppedReplica(node)
+        && !reportsServiceFault(node, status);
+}
+
+} // namespace
+
+bool isReportingReplica(const NodeRow &node, const ClusterStatus &status)
+{
+    const OrderRow order = node.maintenanceOrder.value_or(OrderRow());
+    return node.maintenance && status.keepsData && order.until.isEmpty()
+        && (node.role == u"standby" || order.reason == u"reporting");
+}
+
+bool mayAdviseMaintenanceOff(const NodeRow &node, const ClusterStatus &status)
+{
+    return node.maintenance && !isReportingReplica(node, status)
+        && !hasAlarmAbout(node.id, u"leave-unfinished", status);
+}
+
+bool isSuccessorInMaintenance(const NodeRow &node, const ClusterStatus &status)
+{
+    return !status.paused && mayAdviseMaintenanceOff(node, status) && isFitToTakeOver(node, status);
+}
+
+const NodeRow *findSuccessorInMaintenance(const ClusterStatus &status)
+{
+    const auto found = std::ranges::find_if(status.nodes,
+        [&status](const NodeRow &node) { return isSuccessorInMaintenance(node, status); });
+    return found == status.nodes.end() ? nullptr : &*found;
+}
+
+bool hasUntriedSuccessor(const ClusterStatus &status)
+{
+    return !status.paused && std::ranges::any_of(status.nodes, [&status](const NodeRow &node) {
+        return !node.maintenance && isFitToTakeOver(node, status);
+    });
+}
+
+bool isServiceStranded(const ClusterStatus &status)
+{
+    // The master raises the alarm when it has decided to keep the service. It may still change that
+    // decision in favour of an untried machine, for example when a replica has caught up.
+    return status.master && hasAlarmAbout(*status.master, u"service-unhealthy", status)
+        && !isStopping(status) && !hasUntriedSuccessor(status);
+}
+
+bool reportsServiceFault(const NodeRow &node, const ClusterStatus &status)
+{
+    return !node.healthy || !node.failedStarts.isEmpty()
+        || (status.outage && status.outage->failedOn == node.id)
+        || hasAlarmAbout(node.id, u"cannot-serve", status);
+}
+
+} // namespace clustd::control
