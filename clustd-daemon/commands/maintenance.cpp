@@ -2,6 +2,7 @@
 #include "commands/control_session.h"
 #include "commands/ignore_redundancy.h"
 #include "commands/provisioning_support.h"
+#include "control/successors.h"
 #include "output.h"
 #include "provisioning/departure.h"
 #include "selected_instance.h"
@@ -27,6 +28,20 @@ void forgetCancelledDeparture(const QString &file)
         Unfinished(file, Unfinished::Kind::LeaveAll).remove();
 }
 
+/// Explains that the service is stranded on the successor of @p id. The code is that of the
+/// timeout, because the maintenance is in effect and clustd keeps trying.
+Error failedSuccessorError(const control::ClusterStatus &status, const QString &id)
+{
+    const control::NodeRow *previous = status.find(id);
+    return {ErrorCode::Timeout, {},
+        u"%1 is in maintenance, but the service has failed on its successor %2"_s.arg(
+            id, status.master.value_or(QString())),
+        previous != nullptr && control::isSuccessorInMaintenance(*previous, status)
+            ? u"run 'clustd maintenance off %1' to move the service back, then see 'clustd status'"_s
+                  .arg(id)
+            : u"see 'clustd status'"_s};
+}
+
 /// Waits until the master @p id, which has accepted maintenance, has a successor, and returns it.
 /// @param since the number of the last event before the request
 Result<QString> awaitSuccessor(ControlSession &session, const QString &id, qint64 since)
@@ -42,6 +57,10 @@ Result<QString> awaitSuccessor(ControlSession &session, const QString &id, qint6
                 u"%1 is in maintenance, but the result of its switchover is unknown: %2"_s.arg(
                     id, status.error().what),
                 u"see 'clustd status'"_s);
+            return true;
+        }
+        if (status->master != id && control::isServiceStranded(*status)) {
+            successor = fail(failedSuccessorError(*status, id));
             return true;
         }
         if (status->active && status->master && status->master != id) {

@@ -93,6 +93,34 @@ private Q_SLOTS:
         QCOMPARE(cluster.activeMaster(0), cluster.id(next));
     }
 
+    void maintenanceReportsAtOnceThatNoSuccessorWorks_data()
+    {
+        QTest::addColumn<bool>("worksOnThird");
+        QTest::newRow("both successors fail") << false;
+        QTest::newRow("the third machine takes over") << true;
+    }
+
+    void maintenanceReportsAtOnceThatNoSuccessorWorks()
+    {
+        QFETCH(bool, worksOnThird);
+        DaemonCluster::Options options;
+        options.drivers = [worksOnThird](int i) {
+            return u"drivers:\n  - {name: web, type: exec, start: '%1', stop: 'true'}\n"_s.arg(
+                i == 0 || (i == 2 && worksOnThird) ? u"true"_s : u"false"_s);
+        };
+        DaemonCluster cluster(options);
+        QCOMPARE(cluster.startOnFirst(), QString());
+        const auto on = cluster.command(0, {u"maintenance"_s, u"on"_s});
+        QVERIFY2(on.code == (worksOnThird ? 0 : 7), on.err);
+        if (worksOnThird) {
+            QCOMPARE(cluster.activeMaster(0), u"cm-3"_s);
+            return;
+        }
+        QVERIFY2(on.err.contains("run 'clustd maintenance off cm-1'"), on.err);
+        QCOMPARE(cluster.command(1, {u"maintenance"_s, u"off"_s, u"cm-1"_s}).code, 0);
+        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-1"_s, kWait);
+    }
+
     void anOrderThatWasRefusedIsNoCause()
     {
         DaemonCluster cluster({});
