@@ -95,10 +95,15 @@ std::optional<Gap> Downtime::take(const TimelineEvent &event)
         lose(event.node, missedMs);
     } else if (isLoss(event.kind)) {
         lose(event, missedMs);
-    } else if ((event.kind == K::ServiceResumed && event.node == m_serving)
-        || (event.kind == K::MasterElected && m_isLost && m_missedIn == event.term
-            && event.word("node"_L1) == m_serving)) {
-        m_isLost = false; // It has resumed, or only one of the others had not heard it for a while.
+    } else if (event.kind == K::ServiceResumed && event.node == m_serving) {
+        // The others miss the master before it suspends the service, so its own figure is better.
+        const QCborValue said = event.detail ? event.detail().value("ms"_L1) : QCborValue();
+        const std::int64_t seenMs = std::exchange(m_isLost, false) ? event.timeMs - m_lostMs : 0;
+        return Gap{event.timeMs, m_serving, m_serving,
+            std::max<std::int64_t>(0, said.toInteger(seenMs)), true};
+    } else if (event.kind == K::MasterElected && m_isLost && m_missedIn == event.term
+        && event.word("node"_L1) == m_serving) {
+        m_isLost = false; // Only one of the others had not heard it for a while.
     } else if (event.kind == K::LinkDown) {
         if (const QString peer = event.word("peer"_L1); !m_unheard.contains(peer))
             m_unheard.insert(peer, event.timeMs);

@@ -8,14 +8,15 @@
 
 namespace clustd::control {
 
-/// A change of master: how long no machine was active.
+/// A change of master or a suspension: how long no machine was active.
 struct Gap
 {
-    std::int64_t timeMs = 0; ///< When the successor became active
+    std::int64_t timeMs = 0; ///< When the successor became active, or the service resumed
     QString from; ///< May be empty: the first master that is known
     QString to;
     std::int64_t gapMs = 0; ///< From the last sign that the old one served to the new one being
                             ///< active
+    bool isSuspension = false;
 };
 
 /// Who serves, and for how long nobody did. A new master says that itself; of one of an earlier

@@ -75,7 +75,8 @@ public:
     /// Of the present master, when it told; nothing while the past is shown.
     [[nodiscard]] const std::optional<Lease> &lease() const { return m_lease; }
     [[nodiscard]] const std::vector<Gap> &gaps() const { return m_gaps; }
-    /// How long the last change of master took that was known at the moment shown, in milliseconds.
+    /// The downtime of the last change of master or suspension before the moment shown, in
+    /// milliseconds.
     [[nodiscard]] std::optional<qint64> lastGapMs() const;
     /// Why the master that is shown is master: in the person's language where the events tell it,
     /// else in the daemon's words.

@@ -169,6 +169,7 @@ void ChartsView::refresh()
 {
     if (m_areGapsOld) {
         m_gaps = m_cluster ? gapsOf(m_cluster->events()) : std::vector<Gap>();
+        std::erase_if(m_gaps, [](const Gap &gap) { return gap.isSuspension; });
         m_areGapsOld = false;
     }
     if (m_isLive) {
