@@ -6,7 +6,6 @@
 #include "gui/timeline_fixture.h"
 #include "timeline/event_marks.h"
 #include "timeline/lane_segments.h"
-#include "timeline/lanes_order.h"
 
 #include <QApplication>
 #include <QComboBox>
@@ -60,7 +59,6 @@ QStringList idsOf(const control::ClusterStatus &status)
     QStringList ids;
     for (const control::NodeRow &row : status.nodes)
         ids << row.id;
-    std::sort(ids.begin(), ids.end()); // As text: cm-10 before cm-2
     return ids;
 }
 
@@ -357,58 +355,29 @@ private Q_SLOTS:
 
     // ---- Which lane is where
 
-    void masterAndFaultsAreOnTop()
+    void lanesKeepTheirOrderAndTheMasterStaysInView()
     {
-        control::ClusterStatus status = twelve(u"cm-11"_s);
-        const QStringList ids = idsOf(status);
-        LanesOrder order;
-        QVERIFY(order.update(ids, &status, 0));
-        QCOMPARE(
-            order.machines().mid(0, 4), QStringList({u"cm-11"_s, u"cm-1"_s, u"cm-2"_s, u"cm-3"_s}));
-        QCOMPARE(order.machines().back(), u"cm-12"_s);
-
-        // What has news moves up at once ...
-        status.nodes[9].state = u"unreachable"_s;
-        status.nodes[7].healthy = false;
-        status.nodes[4].maintenance = true;
-        QVERIFY(order.update(ids, &status, 1000));
-        const QStringList faulty{u"cm-11"_s, u"cm-5"_s, u"cm-8"_s, u"cm-10"_s, u"cm-1"_s};
-        QCOMPARE(order.machines().mid(0, 5), faulty);
-        // ... and does not jump back and forth when it comes and goes.
-        for (int second = 2; second < 30; ++second) {
-            status.nodes[9].state = second % 2 == 0 ? u"follower"_s : u"unreachable"_s;
-            QVERIFY(!order.update(ids, &status, second * 1000));
+        Cluster live(u"live"_s, nobody());
+        TimelineView view;
+        view.resize(1000, 250);
+        view.setCluster(&live);
+        view.show();
+        const QStringList ids = idsOf(twelve({}));
+        for (const QString &master : {u"cm-12"_s, u"cm-1"_s, u"cm-11"_s}) {
+            control::ClusterStatus status = twelve(master);
+            status.nodes[4].state = u"unreachable"_s;
+            std::ranges::reverse(status.nodes);
+            Q_EMIT live.connection()->statusArrived(status);
+            QCOMPARE(view.lanes()->machines(), ids);
+            QVERIFY(!view.lanes()->laneRect(master).isEmpty());
         }
-        status.nodes = twelve(u"cm-11"_s).nodes;
-        QVERIFY(!order.update(ids, &status, 40'000));
-        QVERIFY(order.update(ids, &status, 62'000));
-        QCOMPARE(order.machines().mid(0, 2), QStringList({u"cm-11"_s, u"cm-1"_s}));
-    }
-
-    void noLaneMovesUnderTheMouse()
-    {
-        control::ClusterStatus status = twelve(u"cm-1"_s);
-        const QStringList ids = idsOf(status);
-        LanesOrder order;
-        order.update(ids, &status, 0);
-        order.hold(5000);
-        status = twelve(u"cm-9"_s);
-        QVERIFY(!order.update(ids, &status, 6000));
-        order.letGo();
-        QVERIFY(order.update(ids, &status, 7000));
-        QCOMPARE(order.machines().front(), u"cm-9"_s);
-        // One that was left there stops nothing for good.
-        order.hold(8000);
-        status = twelve(u"cm-4"_s);
-        QVERIFY(!order.update(ids, &status, 9000));
-        QVERIFY(order.update(ids, &status, 8000 + LanesOrder::kHeld.count()));
-        QCOMPARE(order.machines().front(), u"cm-4"_s);
+        QVERIFY(view.lanes()->laneRect(u"cm-1"_s).isEmpty());
     }
 
     void lanesStayWhileThePastIsShown()
     {
         Fixture f;
-        const QStringList now{b, a, c};
+        const QStringList now{a, b, c};
         QCOMPARE(f.lanes()->machines(), now);
         f.cluster->setCursor(kJournalBegin + 4000); // alpha was master then
         QCOMPARE(f.lanes()->machines(), now);

@@ -373,7 +373,7 @@ private Q_SLOTS:
         f.view.setCluster(&other);
         QCOMPARE(f.lanes()->machines(), QStringList({u"x"_s, u"y"_s}));
         f.view.setCluster(f.cluster.get());
-        QCOMPARE(f.lanes()->machines(), QStringList({b, a, c}));
+        QCOMPARE(f.lanes()->machines(), QStringList({a, b, c}));
         f.cluster->setCursor(kJournalBegin + 4000);
         f.cluster.reset();
         (void)f.view.grab();

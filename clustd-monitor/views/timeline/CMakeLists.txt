@@ -3,7 +3,6 @@ clustd_monitor_library(clustd_monitor_timeline
     event_list.cpp
     event_marks.cpp
     lanes_input.cpp
-    lanes_order.cpp
     lanes_outages.cpp
     lanes_painting.cpp
     lane_segments.cpp

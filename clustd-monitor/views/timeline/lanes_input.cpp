@@ -71,7 +71,6 @@ void LanesWidget::mouseMoveEvent(QMouseEvent *event)
 {
     const QPoint at = event->position().toPoint();
     const QRect plot = plotRect();
-    m_order.hold(nowMs());
     if (m_drag == Drag::Pending
         && std::abs(at.x() - m_pressed.x()) >= QGuiApplication::styleHints()->startDragDistance()) {
         m_drag = Drag::Pan;
@@ -128,8 +127,6 @@ void LanesWidget::leaveEvent(QEvent *event)
 {
     QWidget::leaveEvent(event);
     m_hoverX.reset();
-    m_order.letGo();
-    readMachines();
     update();
 }
 

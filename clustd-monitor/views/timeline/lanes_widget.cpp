@@ -1,6 +1,7 @@
 #include "timeline/lanes_widget.h"
 
 #include "model/short_names.h"
+#include "util/words.h"
 #include "views/common/theme.h"
 
 #include <QGuiApplication>
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <utility>
 
 namespace clustd::monitor {
 
@@ -58,7 +60,7 @@ void LanesWidget::setCluster(Cluster *cluster)
 {
     if (!switchCluster(this, m_cluster, cluster))
         return;
-    m_order.clear();
+    m_master.clear();
     m_marks.clear();
     m_marked.reset();
     m_isFitted = false;
@@ -115,13 +117,13 @@ void LanesWidget::readMachines()
 {
     QStringList present;
     QHash<QString, std::size_t> lanes;
-    const control::ClusterStatus *status = nullptr;
+    QString master;
     if (m_cluster) {
         const QStringList &told = m_cluster->events().nodes();
         for (qsizetype i = 0; i < told.size(); ++i)
             lanes.insert(told[i], static_cast<std::size_t>(i));
         if (m_cluster->status()) {
-            status = isScrubbed() ? nullptr : &*m_cluster->status();
+            master = m_cluster->status()->master.value_or(QString());
             for (const control::NodeRow &node : m_cluster->status()->nodes) {
                 if (!node.id.isEmpty())
                     present.append(node.id);
@@ -132,15 +134,18 @@ void LanesWidget::readMachines()
                 present.append(machine);
         }
     }
-    const bool isOther = m_order.update(present, status, nowMs());
-    if (!isOther && lanes == m_lanes)
-        return;
-    m_lanes = std::move(lanes);
-    m_names = shortNames(present);
-    layOut();
-    updateGeometry();
+    std::ranges::sort(present, [](const QString &a, const QString &b) { return isBefore(a, b); });
+    const bool isOther = std::exchange(m_machines, present) != present;
+    if (isOther || lanes != m_lanes) {
+        m_lanes = std::move(lanes);
+        m_names = shortNames(present);
+        layOut();
+        updateGeometry();
+    }
     if (isOther)
         Q_EMIT lanesChanged();
+    if (!master.isEmpty() && std::exchange(m_master, master) != master)
+        showLane(master);
 }
 
 // ---- Where things are
@@ -317,6 +322,7 @@ void LanesWidget::resizeEvent(QResizeEvent *event)
 {
     QWidget::resizeEvent(event);
     layOut();
+    showLane(m_master);
     schedule();
 }
 

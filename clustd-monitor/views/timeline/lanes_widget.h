@@ -5,7 +5,6 @@
 #include "model/outages.h"
 #include "timeline/event_marks.h"
 #include "timeline/lane_segments.h"
-#include "timeline/lanes_order.h"
 
 #include <QDateTime>
 #include <QHash>
@@ -70,8 +69,8 @@ public:
     /// An event that is to be found on the axis; nothing: none. Moves it into view.
     void setMarked(std::optional<std::size_t> event);
 
-    /// From the top: the master, machines with a fault, the others. Stays while the past is shown.
-    [[nodiscard]] const QStringList &machines() const { return m_order.machines(); }
+    /// From the top, sorted by name.
+    [[nodiscard]] const QStringList &machines() const { return m_machines; }
     [[nodiscard]] double xOf(qint64 timeMs) const;
     [[nodiscard]] qint64 timeAt(double x) const;
     /// Empty: not in view.
@@ -173,7 +172,8 @@ private:
 
     QPointer<Cluster> m_cluster;
     EventMarks m_marks;
-    LanesOrder m_order;
+    QStringList m_machines;
+    QString m_master; ///< The last master whose lane was scrolled into view.
     QHash<QString, QString> m_names; ///< As they are written, which may be shorter
     QHash<QString, std::size_t> m_lanes; ///< Of a machine in Replay
 
