@@ -2,6 +2,7 @@
 
 #include "control/diagnosis.h"
 #include "control/event_text.h"
+#include "control/machine_health.h"
 #include "control/printable.h"
 #include "control/remedy.h"
 #include "control/service_facts.h"
@@ -82,14 +83,18 @@ QStringList problemParts(const ClusterStatus &status, const Diagnosis &diagnosis
     return parts;
 }
 
-/// Lists the problems with their remedies. Alarms have a table of their own.
-QString problemLines(const ClusterStatus &status)
+/// Lists the problems with their remedies. Alarms have a table of their own, but its remedies do
+/// not say on which machine to act, so the alarm that explains the verdict appears here too.
+QString problemLines(const Diagnosis &diagnosis)
 {
     QString text;
-    for (const Problem &problem : diagnose(status).problems) {
+    for (const Problem &problem : diagnosis.problems) {
         if (!problem.isAlarm)
             text += u"problem %1\nremedy  %2\n"_s.arg(
                 printable(withOutput(problem.cause, problem.output)), printable(problem.remedy));
+        else if (&problem == diagnosis.worst())
+            text += u"problem %1\nremedy  %2\n"_s.arg(
+                printable(problem.cause), printable(problem.remedy));
     }
     return text;
 }
@@ -100,13 +105,17 @@ QString joinNotes(QStringList notes)
     return notes.join(u"; "_s);
 }
 
-/// Nothing checks a suspended service, so its health is unknown.
-QString healthText(bool isHealthy, const QString &state)
+QString driverHealthText(const DriverRow &driver, bool isReady)
 {
-    return state == u"suspended" ? u"-"_s : isHealthy ? u"healthy"_s : u"unhealthy"_s;
+    // Nothing checks a suspended or stopped service, so its health is unknown.
+    if (driver.state == u"suspended")
+        return u"-"_s;
+    if (!driver.healthy)
+        return u"unhealthy"_s;
+    return !isReady ? u"not ready"_s : driver.state == u"stopped" ? u"-"_s : u"healthy"_s;
 }
 
-QString machineTable(const ClusterStatus &status)
+QString machineTable(const ClusterStatus &status, const Diagnosis &diagnosis)
 {
     std::vector<QStringList> rows{{u"MACHINE"_s, u"ROLE"_s, u"STATE"_s, u"HEALTH"_s, u"LINK"_s,
         u"RTT"_s, u"TERM"_s, u"PRIORITY"_s, u"UPTIME"_s, u"ADDRESS"_s, {}}};
@@ -114,9 +123,8 @@ QString machineTable(const ClusterStatus &status)
         const bool isKnown = !node.version.isEmpty() && node.state != u"unreachable";
         const QString id = node.id.isEmpty() ? u"(not seen yet)"_s : node.id;
         rows.push_back({node.id == status.self ? id + u" (this)"_s : id,
-            committedRole(node, status), node.state,
-            isKnown ? healthText(node.healthy, node.state) : u"-"_s, node.link, rttText(node.rttUs),
-            isKnown ? QString::number(node.term) : u"-"_s,
+            committedRole(node, status), node.state, toText(healthOf(node, diagnosis)), node.link,
+            rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
             isKnown ? QString::number(node.priority) : u"-"_s,
             isKnown ? spanText(node.uptimeS) : u"-"_s, node.uri,
             joinNotes(
@@ -127,22 +135,22 @@ QString machineTable(const ClusterStatus &status)
 }
 
 /// The drivers of the master, and elsewhere those that are not simply stopped.
-QString driverTable(const ClusterStatus &status)
+QString driverTable(const ClusterStatus &status, const Diagnosis &diagnosis)
 {
     std::vector<QStringList> rows{
         {u"DRIVER"_s, u"MACHINE"_s, u"TYPE"_s, u"STATE"_s, u"HEALTH"_s, {}}};
     for (const NodeRow &node : status.nodes) {
         for (const DriverRow &driver : node.drivers) {
-            const bool isQuiet = driver.state == u"stopped" && driver.healthy;
+            const bool isReady = !isUnready(driver, node, diagnosis);
+            const bool isQuiet = driver.state == u"stopped" && driver.healthy && isReady;
             if (isQuiet && node.id != status.master && driver.detail.isEmpty())
                 continue;
-            const bool isUnknown = driver.healthy && (driver.isPending || isQuiet);
             const bool showsRole = &driver == replicatedDriver(node) && !driver.copy;
-            rows.push_back({driver.name, node.id, driver.type, driver.state,
-                isUnknown ? u"-"_s : healthText(driver.healthy, driver.state),
-                joinNotes({showsRole ? dataRoleText(node) : lagText(driver),
-                    driver.detail.isEmpty() ? QString()
-                                            : withOutput(driver.detail, driver.output)})});
+            rows.push_back(
+                {driver.name, node.id, driver.type, driver.state, driverHealthText(driver, isReady),
+                    joinNotes({showsRole ? dataRoleText(node) : lagText(driver),
+                        driver.detail.isEmpty() ? QString()
+                                                : withOutput(driver.detail, driver.output)})});
         }
     }
     return textTable(rows);
@@ -223,7 +231,8 @@ QString orderText(const OrderRow &order)
 
 QString statusDetails(const ClusterStatus &status)
 {
-    QString text = problemLines(status);
+    const Diagnosis diagnosis = diagnose(status);
+    QString text = problemLines(diagnosis);
     if (const QString service = serviceText(status); !service.isEmpty())
         text += u"service "_s + printable(service) + u'\n';
     if (const QString order = status.pause ? orderText(*status.pause) : QString(); !order.isEmpty())
@@ -247,7 +256,8 @@ QString statusDetails(const ClusterStatus &status)
             status.watchdog.isEmpty() ? u"no watchdog"_s
                                       : u"watchdog %1"_s.arg(printable(status.watchdog)));
     const ClusterStatus current = normalized(status);
-    for (const QString &table : {machineTable(current), driverTable(current)}) {
+    for (const QString &table :
+        {machineTable(current, diagnosis), driverTable(current, diagnosis)}) {
         if (!table.isEmpty())
             text += u'\n' + table;
     }

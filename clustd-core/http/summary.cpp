@@ -2,6 +2,7 @@
 
 #include "control/diagnosis.h"
 #include "control/event_text.h"
+#include "control/machine_health.h"
 #include "control/printable.h"
 #include "control/service_facts.h"
 #include "control/status_text.h"
@@ -54,7 +55,9 @@ std::string summaryText(const control::ClusterStatus &status, const QJsonArray &
     const control::Diagnosis diagnosis = control::diagnose(shown);
     const control::Problem *worst = diagnosis.worst();
     QJsonObject roles;
+    QJsonObject health;
     for (const control::NodeRow &node : shown.nodes) {
+        health.insert(node.id, control::toText(control::healthOf(node, diagnosis)));
         if (const QString role = control::dataRoleText(node); !role.isEmpty())
             roles.insert(node.id, role);
     }
@@ -63,7 +66,7 @@ std::string summaryText(const control::ClusterStatus &status, const QJsonArray &
         {u"tone"_s, statusSeverityName(diagnosis.verdict)},
         {u"remedy"_s, worst ? control::printable(worst->remedy) : QString()},
         {u"service"_s, control::printable(control::serviceText(shown))}, {u"data_roles"_s, roles},
-        {u"stories"_s, incidents}, {u"cluster"_s, control::toJson(shown)}};
+        {u"health"_s, health}, {u"stories"_s, incidents}, {u"cluster"_s, control::toJson(shown)}};
     return QJsonDocument(summary).toJson(QJsonDocument::Compact).toStdString();
 }
 

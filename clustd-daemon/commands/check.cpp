@@ -10,9 +10,12 @@
 #include "config/config_text.h"
 #include "config/rejected_values.h"
 #include "control/control_api.h"
+#include "control/machine_health.h"
+#include "control/printable.h"
 #include "drivers/chain/machine_examination.h"
 #include "drivers/chain/suspension.h"
 #include "output.h"
+#include "runner/control_socket.h"
 #include "runner/instance_conflicts.h"
 #include "util/duration_text.h"
 #include "util/words.h"
@@ -90,7 +93,30 @@ Lacks lacksOf(const config::Config &config)
     return lacks.join(u"; "_s);
 }
 
-QString summary(const config::Config &config, const Lacks &lacks)
+/// Returns the status of the daemon that runs here with @p config's state, if it answers.
+std::optional<control::ClusterStatus> ownDaemonStatus(const config::Config &config)
+{
+    const auto session = ControlSession::toOwn(config);
+    if (!session)
+        return std::nullopt;
+    const auto status = (*session)->status(std::chrono::seconds(2));
+    return status ? std::optional(*status) : std::nullopt;
+}
+
+/// Only the running daemon knows the results of the preflight commands and of earlier starts.
+std::vector<control::Problem> reportedProblems(const config::Config &config)
+{
+    // The file may be meant for another machine, which must not be contacted.
+    if (!ControlSocket::find(config))
+        return {};
+    const std::optional<control::ClusterStatus> status = ownDaemonStatus(config);
+    const control::NodeRow *self = status ? status->find(status->self) : nullptr;
+    return self ? control::problemsOf(*self, control::diagnose(*status))
+                : std::vector<control::Problem>();
+}
+
+QString summary(
+    const config::Config &config, const Lacks &lacks, const std::vector<control::Problem> &problems)
 {
     QString text;
     const auto line = [&text](const QString &label, const QString &value) {
@@ -142,9 +168,16 @@ QString summary(const config::Config &config, const Lacks &lacks)
     for (const drivers::DriverConfig &driver : config.drivers)
         line(u"driver"_s,
             u"%1, %2, %3"_s.arg(driver.name, driver.type->name(), driver.type->describe(driver)));
-    if (lacks)
-        line(u"machine"_s,
-            lacks->isEmpty() ? u"can run the service"_s : u"CANNOT run the service: "_s + *lacks);
+    if (lacks && !lacks->isEmpty())
+        line(u"machine"_s, u"CANNOT run the service: "_s + *lacks);
+    else if (!problems.empty())
+        line(u"machine"_s, u"NEEDS ATTENTION, according to the running daemon"_s);
+    else if (lacks)
+        line(u"machine"_s, u"lacks no prerequisite; this command runs no preflight command"_s);
+    for (const control::Problem &problem : problems) {
+        line(u"problem"_s, control::printable(problem.cause));
+        line(u"remedy"_s, control::printable(problem.remedy));
+    }
     line(u"state"_s, config.stateDir);
     return text;
 }
@@ -190,10 +223,7 @@ void findUnknownPreference(config::Loaded &loaded)
     const QStringList &unseen = loaded.asFarAsRead.cluster.preferredUnseen;
     if (unseen.isEmpty())
         return;
-    const auto session = ControlSession::toOwn(loaded.asFarAsRead);
-    if (!session)
-        return;
-    const auto status = (*session)->status(std::chrono::seconds(2));
+    const auto status = ownDaemonStatus(loaded.asFarAsRead);
     if (!status)
         return;
     QStringList ids;
@@ -262,6 +292,8 @@ ExitCode executeCheck(const Arguments &arguments)
         peers = askPeers(*loaded.config);
     const Lacks lacks
         = loaded.config && !arguments.isSet(u"file-only"_s) ? lacksOf(*loaded.config) : Lacks();
+    const std::vector<control::Problem> problems
+        = lacks ? reportedProblems(*loaded.config) : std::vector<control::Problem>();
     const ExitCode exitCode = loaded.config ? exitCodeForPeers(peers) : ExitCode::Config;
     if (arguments.isJson()) {
         QJsonObject object = loaded.config ? toJson(*loaded.config) : faultsJson(loaded);
@@ -274,13 +306,18 @@ ExitCode executeCheck(const Arguments &arguments)
         object.insert(u"warnings"_s, findingsJson(loaded.findings.warnings));
         if (lacks)
             object.insert(u"lacks"_s, *lacks);
+        QJsonArray reported;
+        for (const control::Problem &problem : problems)
+            reported += control::toCbor(problem).toJsonObject();
+        if (!reported.isEmpty())
+            object.insert(u"problems"_s, reported);
         if (!peers.empty())
             object.insert(u"peers"_s, peersJson(peers));
         if (arguments.isSet(u"against"_s))
             object.insert(u"changes"_s, QJsonArray::fromStringList(changes));
         printJson(object);
     } else if (loaded.config) {
-        printOut(u"%1 is valid\n"_s.arg(loaded.file) + summary(*loaded.config, lacks));
+        printOut(u"%1 is valid\n"_s.arg(loaded.file) + summary(*loaded.config, lacks, problems));
         for (const QString &change : std::as_const(changes))
             printOut(u"change     %1\n"_s.arg(change));
         if (!peers.empty())
@@ -295,11 +332,10 @@ Command checkCommand()
 {
     return {.name = u"check"_s,
         .summary = u"Validate a configuration file"_s,
-        .details
-        = u"The command prints every error and warning, the timeouts derived from "
-          u"failover_within, and the number of machines that may fail. It also reports "
-          u"whether this machine can run the service; that result does not affect the exit "
-          u"code."_s,
+        .details = u"The command prints every error and warning, the timeouts derived from "
+                   u"failover_within, and the number of machines that may fail. It also reports "
+                   u"what this machine lacks to run the service, and the problems that its running "
+                   u"daemon sees here; neither affects the exit code."_s,
         .argumentsSyntax = u"[FILE]"_s,
         .argumentsMax = 1,
         .options
@@ -308,8 +344,8 @@ Command checkCommand()
                u"code is 1 if they differ, and 4 if a machine could not be queried."_s},
             {u"against"_s, u"Also list what changes if the file replaces this one."_s, u"FILE"_s},
             {u"file-only"_s,
-                u"Do not let PostgreSQL validate its parameters, and do not check whether this "
-                u"machine can run the service. That check queries "
+                u"Do not let PostgreSQL validate its parameters, and do not check what this "
+                u"machine lacks to run the service. That check queries "
                 u"systemd or Docker, and creates the missing containers of a Compose project."_s}},
         .isLocal = true,
         .run = executeCheck};

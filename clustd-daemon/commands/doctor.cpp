@@ -9,6 +9,7 @@
 #include "config/config_text.h"
 #include "control/control_client.h"
 #include "control/diagnosis.h"
+#include "control/machine_health.h"
 #include "control/status_text.h"
 #include "output.h"
 #include "process_context.h"
@@ -59,6 +60,29 @@ QList<Finding> diagnosisFindings(const control::ClusterStatus &status)
                 problem.remedy});
         else
             list.push_back({u"problem"_s, Health::Warning, problem.cause, problem.remedy});
+    }
+    return list;
+}
+
+/// Only the running daemon knows the results of the preflight commands and of earlier starts, so
+/// its verdict on a driver replaces the rows that found nothing wrong.
+QList<Finding> driverFindings(
+    const config::Config &config, const std::optional<control::ClusterStatus> &status)
+{
+    QList<Finding> list = examineDrivers(config);
+    const control::NodeRow *self = status ? status->find(status->self) : nullptr;
+    if (self == nullptr)
+        return list;
+    const control::Diagnosis diagnosis = control::diagnose(*status);
+    for (const control::DriverRow &driver : self->drivers) {
+        const control::Problem *obstacle = control::startObstacleOf(driver, *self, diagnosis);
+        if (obstacle == nullptr)
+            continue;
+        list.removeIf([&driver](const Finding &one) {
+            return one.health == Health::Ok && one.what.startsWith(driver.name + u": "_s);
+        });
+        list.push_back({u"driver"_s, Health::Warning,
+            u"%1: not ready (%2)"_s.arg(driver.name, obstacle->code), obstacle->remedy});
     }
     return list;
 }
@@ -163,7 +187,7 @@ ExitCode executeDoctor(const Arguments &arguments)
         OwnDaemonAccess daemon(*loaded.config);
         list += told + examineLastNets(*loaded.config)
             + examineNetwork(*loaded.config, isUp, status) + examineCertificates(*loaded.config)
-            + examineState(*loaded.config) + examineDrivers(*loaded.config)
+            + examineState(*loaded.config) + driverFindings(*loaded.config, status)
             + examineStartGates(*loaded.config) + examineMounts(*loaded.config)
             + provisioning::reviewServices(*loaded.config).localData
             + provisioning::examineHeartbeatInterface(*loaded.config)

@@ -1,5 +1,6 @@
 #include "commands/short_status_table.h"
 
+#include "control/machine_health.h"
 #include "control/service_facts.h"
 #include "control/status_text.h"
 #include "control/text_table.h"
@@ -14,8 +15,8 @@ namespace clustd::daemon {
 using namespace Qt::Literals::StringLiterals;
 using control::ClusterStatus;
 using control::DriverRow;
+using control::MachineHealth;
 using control::NodeRow;
-using control::Problem;
 
 namespace {
 
@@ -54,21 +55,16 @@ Line machineStateCell(const NodeRow &node, const control::Diagnosis &diagnosis)
         return Line(node.state, Ink::Bad);
     if (node.state != u"active" && node.state != u"follower")
         return Line(node.state, Ink::Warn);
-    if (!node.healthy)
-        return Line(u"unhealthy"_s, Ink::Bad);
-    if (node.state == u"active" && diagnosis.verdict == control::Verdict::NotServed)
-        return Line(u"not serving"_s, Ink::Bad);
-    if (node.learner || node.lagging)
-        return Line(node.learner ? u"joining"_s : u"lagging"_s, Ink::Warn);
-    const bool hasProblem = std::ranges::any_of(diagnosis.problems, [&](const Problem &problem) {
-        return problem.level != Problem::Level::Advice && problem.machines.contains(node.id);
-    });
-    return hasProblem || !node.failedStarts.isEmpty() ? Line(u"warning"_s, Ink::Warn)
-                                                      : Line(u"healthy"_s, Ink::Good);
+    const MachineHealth health = control::healthOf(node, diagnosis);
+    return Line(control::toText(health),
+        health == MachineHealth::Healthy          ? Ink::Good
+            : health <= MachineHealth::NotServing ? Ink::Bad
+                                                  : Ink::Warn);
 }
 
 /// Returns what is remarkable about @p driver, or an empty line if it simply runs or is idle.
-Line driverRemark(const DriverRow &driver, const NodeRow &node, const ClusterStatus &status)
+Line driverRemark(const DriverRow &driver, const NodeRow &node, const ClusterStatus &status,
+    const control::Diagnosis &diagnosis)
 {
     if (driver.copy)
         return Line(control::lagText(driver), Ink::Warn);
@@ -79,13 +75,15 @@ Line driverRemark(const DriverRow &driver, const NodeRow &node, const ClusterSta
     if ((node.failedStarts + node.ignoredFailedStarts).contains(driver.name)
         && driver.state == u"stopped")
         return Line(u"last start failed"_s, Ink::Warn);
-    if (driver.isPending)
-        return Line(u"not ready"_s, Ink::Warn);
+    const bool hasData = &driver == control::replicatedDriver(node) && driver.isUp();
+    if (control::isUnready(driver, node, diagnosis))
+        return Line(
+            hasData ? control::dataRoleText(node) + u", not ready"_s : u"not ready"_s, Ink::Warn);
     if (driver.state == u"stopped" && node.state != u"active")
         return {};
     if (!driver.isUp())
         return Line(driver.state, Ink::Warn);
-    if (&driver != control::replicatedDriver(node))
+    if (!hasData)
         return {};
     const bool isDisconnected
         = std::ranges::any_of(status.alarms, [&node](const control::AlarmRow &alarm) {
@@ -96,8 +94,8 @@ Line driverRemark(const DriverRow &driver, const NodeRow &node, const ClusterSta
     return Line(control::dataRoleText(node), node.lagging ? Ink::Warn : Ink::Plain);
 }
 
-Line machineDriversCell(
-    const NodeRow &node, const ClusterStatus &status, const QDateTime &now, bool namesAll)
+Line machineDriversCell(const NodeRow &node, const ClusterStatus &status,
+    const control::Diagnosis &diagnosis, const QDateTime &now, bool namesAll)
 {
     if (const QString age = ageText(node.downSince, now); !node.isReachable() && !age.isEmpty())
         return Line(u"(last seen %1 ago)"_s.arg(age), Ink::Dim);
@@ -106,7 +104,7 @@ Line machineDriversCell(
         = [&cell](const Line &item) { cell.add(cell.width() > 0 ? u", "_s : QString()).add(item); };
     QStringList running;
     for (const DriverRow &driver : node.drivers) {
-        if (const Line remark = driverRemark(driver, node, status); remark.width() > 0)
+        if (const Line remark = driverRemark(driver, node, status, diagnosis); remark.width() > 0)
             add(Line(driver.name + u" ("_s).add(remark).add(u")"_s));
         else if (driver.isUp())
             running << driver.name;
@@ -151,7 +149,7 @@ MachineTable layOutMachines(const ClusterStatus &status, const control::Diagnosi
     addColumn(u"ROLE"_s, [&](const NodeRow &node) { return machineRoleCell(node, status); });
     addColumn(u"STATE"_s, [&](const NodeRow &node) { return machineStateCell(node, diagnosis); });
     addColumn(u"DRIVERS"_s, [&](const NodeRow &node) {
-        return machineDriversCell(node, status, now, layout.namesAllDrivers);
+        return machineDriversCell(node, status, diagnosis, now, layout.namesAllDrivers);
     });
     return table;
 }

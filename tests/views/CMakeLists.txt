@@ -13,5 +13,5 @@ if(CLUSTD_MONITOR)
     set_target_properties(show_views PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/tests)
     clustd_views_test(tst_views_recorded tst_views.py --views $<TARGET_FILE:show_views>)
     clustd_views_test(tst_views_live tst_views.py --views $<TARGET_FILE:show_views> --program ${system_test_program}
-        failed-over check-fails-everywhere maintenance-master-lost)
+        failed-over unready-follower check-fails-everywhere maintenance-master-lost)
 endif()

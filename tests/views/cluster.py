@@ -34,7 +34,8 @@ class Cluster(contextlib.ExitStack):
 
         web = f"  - {{name: web, type: exec, run: sleep infinity, suspend: true, restarts: 0, timeouts: {{start: 5s}}, check_interval: 1s, check: '{unless('web')}'}}\n"
         probe = f"  - {{name: storage, type: check, check_interval: 1s, check: '{unless('storage')}'"
-        return {"web": web, "check": web + probe + "}\n", "redundancy": web + probe + ", redundancy: true, on_failure: ignore}\n",
+        preflight = f"  - {{name: web, type: exec, run: sleep infinity, preflight: '{unless(f'preflight-{machine.id}')}'}}\n"
+        return {"web": web, "preflight": preflight, "check": web + probe + "}\n", "redundancy": web + probe + ", redundancy: true, on_failure: ignore}\n",
                 "postgresql": f"  - name: db\n    type: postgresql\n    max_lag: 1MB\n{machine.place()}"}[service]
 
     def start(self, service="web", election=lambda machine: "election: quorum"):

@@ -49,6 +49,7 @@ class State:
     remedy: str = ""
     service: str = "web"
     size: int = 3
+    unready: str | None = None  # The machine whose driver "web" is not ready.
     is_steady: bool = True  # Otherwise the master keeps changing.
     is_complete: Callable = lambda status: True  # Whether a status shows the fault on every machine that has it.
 
@@ -68,6 +69,7 @@ STATES = {
                                     is_complete=all_raise("redundancy-lost")),
     "check-fails-everywhere": State([fail("storage")], "NOT SERVED", "service-failed", "storage failed on cm-1", "Repair", "check", is_complete=all_raise("check-failed")),
     "starts-nowhere": State([fail("web")], "NOT SERVED", "service-failed", "web failed on", "Repair", is_steady=False, is_complete=lambda status: not any(node["healthy"] for node in status["nodes"])),
+    "unready-follower": State([fail("preflight-cm-2")], "DEGRADED", "cannot-serve", "preflight", "cm-2", "preflight", unready="cm-2"),
     "one-in-maintenance": State([maintain("cm-3")], "OK"),
     "paused": State([pause], "PAUSED", "paused", "paused", "clustd resume"),
     "paused-master-lost": State([pause, reach("PAUSED"), lose(0)], "NO MASTER", "paused-without-master", "paused", "clustd resume"),

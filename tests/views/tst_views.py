@@ -50,6 +50,8 @@ class Judge:
         self.line("status", text)
         check(f"the remedy or the virtual IP is missing: {text}", self.remedy in text and VIP in text)
         check(f"a dead or frozen thing is healthy: {text}", not re.search(r"(unreachable|suspended) +healthy", text))
+        if name := self.state.unready:
+            check(f"{name} looks ready: {text}", re.search(f"^{name} .* follower +warning ", text, re.M) and re.search(f"^web +{name} .* not ready", text, re.M))
 
     def fields(self, view, status):
         problem = first_problem(status)
@@ -61,6 +63,8 @@ class Judge:
         self.fields("/summary", summary["cluster"])
         check(f"/summary: {text}", summary["tone"] == ("good", "warning", "bad")[self.state.severity] and self.remedy in summary["remedy"] and VIP in summary["service"])
         check(f"/summary reveals a driver's output: {text}", DRIVER_OUTPUT not in text)
+        if name := self.state.unready:
+            check(f"{name} looks ready in /summary: {text}", summary["health"] == {"cm-1": "healthy", "cm-3": "healthy", name: "warning"})
         if self.state.service == "postgresql":
             check(f"/summary lacks the lag: {text}", "asynchronous" in summary["service"] and re.fullmatch(r"replica, [1-9]\d* MB behind", summary["data_roles"]["cm-2"]))
 
@@ -149,6 +153,16 @@ def check_doctor(machine, judge):
     check(f"doctor: {text}", re.search(f"({'|'.join(judge.verdicts)}): .*{re.escape(judge.cause)}", text))
 
 
+def check_own_readiness(machine, judge):
+    """The commands that examine the machine itself include what only its daemon knows."""
+    is_unready = machine.id == judge.state.unready
+    text = machine.command("check").stdout
+    check(f"check: {text}", ("NEEDS ATTENTION" in text and judge.cause in text and judge.remedy in text) if is_unready else "lacks no prerequisite" in text)
+    check("check --json", ("problems" in json.loads(machine.command("check", "--json").stdout)) == is_unready)
+    text = machine.command("doctor").stdout
+    check(f"doctor: {text}", set(re.findall(r"^(\w+) +driver +web: ", text, re.M)) == {"warning" if is_unready else "ok"})
+
+
 def check_silence(cluster, header):
     plugin = subprocess.run([*cluster.desktop, cluster.program, "status", "--nagios", *cluster.access(cluster.machines[0])],
                             capture_output=True, text=True, timeout=PATIENCE, check=False)
@@ -191,6 +205,8 @@ def check_live(name, options):
             judge = Judge(state, status)
             for machine in cluster.connected[:2]:
                 check_machine(cluster, machine, judge)
+                if state.unready:
+                    check_own_readiness(machine, judge)
             check_doctor(cluster.connected[0], judge)
             await_view("the monitor", header, judge.is_header)
             # Prometheus may reach the unplugged machines over another network.

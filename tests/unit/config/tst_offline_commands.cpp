@@ -49,7 +49,7 @@ private Q_SLOTS:
             !folder.clustd({u"check"_s, path, u"--file-only"_s}).out.contains("run the service"));
 
         QVERIFY(QFile::setPermissions(program, QFileDevice::ReadOwner | QFileDevice::ExeOwner));
-        QVERIFY(folder.clustd({u"check"_s, path}).out.contains("can run the service"));
+        QVERIFY(folder.clustd({u"check"_s, path}).out.contains("lacks no prerequisite"));
 
         // Without it the daemon does not start.
         const QString watched = folder.write(u"b.yml"_s,

@@ -3,6 +3,7 @@
 
 #include "../control/sample_status.h"
 #include "commands/short_status.h"
+#include "control/status_text.h"
 
 #include <QTest>
 
@@ -125,6 +126,34 @@ cm-3         10.0.0.3  witness   healthy  -)"_s.split(u'\n'));
         ClusterStatus status = databaseWithWitness();
         status.alarms.push_back({u"replica-not-streaming"_s, u"cm-2"_s, u"no connection"_s});
         QCOMPARE(shortRows(status).filter(u"warning  db (replica, not streaming)"_s).size(), 1);
+    }
+
+    void bothFormatsNameTheUnreadyMachineAndDriver()
+    {
+        ClusterStatus status = databaseWithWitness();
+        const auto wideRows = [&status](const QString &pattern) {
+            return clustd::control::statusText(status, {})
+                .split(u'\n')
+                .filter(QRegularExpression(pattern))
+                .size();
+        };
+        status.alarms = {{u"cannot-serve"_s, u"cm-2"_s, u"cannot run the service: port 80"_s}};
+        QCOMPARE(shortRows(status).filter(u"warning  db (replica, 0 MB behind)"_s).size(), 1);
+        QCOMPARE(wideRows(u"^cm-2 +voter +follower +warning "_s), 1);
+        QCOMPARE(wideRows(u"not ready"_s), 0);
+
+        status.alarms[0].text = u"cannot run the service: db: no disk; address: no interface"_s;
+        QCOMPARE(shortRows(status, {120, 24})
+                     .filter(u"db (replica, 0 MB behind, not ready), address (not ready)"_s)
+                     .size(),
+            1);
+        QCOMPARE(wideRows(u"^(db|address) +cm-2 .* not ready"_s), 2);
+        QCOMPARE(wideRows(u"^cm-[13] .* healthy "_s), 2);
+
+        status.alarms.clear();
+        status.nodes[1].failedStarts = {u"address"_s};
+        QCOMPARE(wideRows(u"^cm-2 +voter +follower +warning "_s), 1);
+        QCOMPARE(wideRows(u"^address +cm-2 .* not ready"_s), 1);
     }
 
     void aCommandIsNeverBroken()
