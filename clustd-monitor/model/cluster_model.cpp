@@ -16,12 +16,14 @@ using control::NodeRow;
 
 bool MachineRow::isKnown() const
 {
-    return node.state != u"unreachable" && node.state != u"suspended" && !node.version.isEmpty();
+    return health != control::MachineHealth::Unknown;
 }
 
 QString MachineRow::trouble() const
 {
     QStringList parts;
+    for (const control::Problem &problem : problems)
+        parts.append(printable(problem.cause));
     if (!node.detail.isEmpty())
         parts.append(printable(node.detail));
     for (const DriverRow &driver : node.drivers) {
@@ -45,7 +47,8 @@ ClusterModel::ClusterModel(QObject *parent)
 {
 }
 
-void ClusterModel::setStatus(const std::optional<ClusterStatus> &status)
+void ClusterModel::setStatus(
+    const std::optional<ClusterStatus> &status, const control::Diagnosis &diagnosis)
 {
     static const std::vector<NodeRow> kNobody;
     const QString self = status ? status->self : QString();
@@ -74,7 +77,12 @@ void ClusterModel::setStatus(const std::optional<ClusterStatus> &status)
     std::vector<MachineRow> fresh;
     for (const NodeRow &node : nodes) {
         MachineRow row{node, !node.id.isEmpty() && status->master == node.id,
-            !node.id.isEmpty() && status->self == node.id, lossOf(node.id)};
+            !node.id.isEmpty() && status->self == node.id, lossOf(node.id),
+            control::healthOf(node, diagnosis), control::problemsOf(node, diagnosis)};
+        for (const DriverRow &driver : node.drivers) {
+            if (control::isUnready(driver, node, diagnosis))
+                row.unreadyDrivers << driver.name;
+        }
         const int at = rowBefore(node);
         if (at < 0) {
             fresh.push_back(std::move(row));
@@ -141,12 +149,11 @@ bool ClusterModel::isOther(const MachineRow &a, const MachineRow &b, int column)
         return a.node.role != b.node.role;
     case State:
         return a.node.state != b.node.state || a.node.healthy != b.node.healthy
-            || a.node.lagging != b.node.lagging || a.node.detail != b.node.detail;
+            || a.health != b.health || a.node.detail != b.node.detail;
     case Priority:
         return a.node.priority != b.node.priority;
     case Health:
-        return a.isKnown() != b.isKnown() || a.node.healthy != b.node.healthy
-            || a.node.lagging != b.node.lagging || a.node.detail != b.node.detail
+        return a.health != b.health || a.node.detail != b.node.detail
             || a.node.drivers != b.node.drivers;
     case Link:
         return a.node.link != b.node.link || a.node.detail != b.node.detail;
@@ -159,10 +166,10 @@ bool ClusterModel::isOther(const MachineRow &a, const MachineRow &b, int column)
     case Version:
         return a.node.version != b.node.version;
     case Uptime:
-        return a.node.uptimeS != b.node.uptimeS;
+        return a.uptimeS() != b.uptimeS();
     case Drivers:
         return a.node.drivers != b.node.drivers || a.node.lagging != b.node.lagging
-            || a.node.downSince != b.node.downSince;
+            || a.node.downSince != b.node.downSince || a.unreadyDrivers != b.unreadyDrivers;
     default:
         return true;
     }
@@ -224,7 +231,7 @@ QVariant ClusterModel::shown(const MachineRow &row, int column)
     case Health:
         if (!row.isKnown())
             return QVariant();
-        return node.healthy ? tr("healthy") : tr("unhealthy");
+        return control::toText(row.health);
     case Link:
         return printable(node.link);
     case Term:
@@ -236,7 +243,7 @@ QVariant ClusterModel::shown(const MachineRow &row, int column)
     case Version:
         return printable(node.version);
     case Uptime:
-        return node.uptimeS > 0 ? QVariant::fromValue<qlonglong>(node.uptimeS) : QVariant();
+        return row.uptimeS() > 0 ? QVariant::fromValue<qlonglong>(row.uptimeS()) : QVariant();
     case Drivers:
         return node.drivers.empty()
             ? QVariant()
@@ -255,7 +262,7 @@ QVariant ClusterModel::sortKey(const MachineRow &row, int column)
     case Priority:
         return QVariant::fromValue<qlonglong>(node.priority);
     case Health:
-        return row.isKnown() ? (node.healthy ? 2 : 1) : 0;
+        return static_cast<int>(row.health);
     case Term:
         return QVariant::fromValue<qulonglong>(node.term);
     case RoundTrip:
@@ -263,7 +270,7 @@ QVariant ClusterModel::sortKey(const MachineRow &row, int column)
     case Loss:
         return QVariant::fromValue<qlonglong>(row.lossPpm.value_or(-1));
     case Uptime:
-        return QVariant::fromValue<qlonglong>(node.uptimeS);
+        return QVariant::fromValue<qlonglong>(row.uptimeS());
     case Drivers:
         return row.startedCount();
     default:

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/control_api.h"
+#include "control/machine_health.h"
 
 #include <QAbstractTableModel>
 #include <QHash>
@@ -18,15 +18,21 @@ struct MachineRow
     bool isSelf = false; ///< The one that answers
     /// Of the pings of the one that answers, in a million; nothing: not told.
     std::optional<std::int64_t> lossPpm;
+    control::MachineHealth health = control::MachineHealth::Unknown;
+    std::vector<control::Problem> problems = {};
+    QStringList unreadyDrivers = {};
 
     /// What a machine is called: its address while it was never met.
     [[nodiscard]] const QString &name() const { return node.id.isEmpty() ? node.uri : node.id; }
     /// Whether it told of its service; nothing was heard of the others.
     [[nodiscard]] bool isKnown() const;
-    /// Unhealthy drivers, or why it is not heard; printable, may be empty.
+    /// Problems, unhealthy drivers, or why it is not heard; printable, may be empty.
     [[nodiscard]] QString trouble() const;
     /// How many drivers were started.
     [[nodiscard]] int startedCount() const;
+
+    /// Returns the uptime, or 0 if the machine is unreachable and may not be running at all.
+    [[nodiscard]] std::int64_t uptimeS() const { return node.isReachable() ? node.uptimeS : 0; }
 
     friend bool operator==(const MachineRow &, const MachineRow &) = default;
 };
@@ -69,7 +75,8 @@ public:
     explicit ClusterModel(QObject *parent = nullptr);
 
     /// @param status nothing: no rows
-    void setStatus(const std::optional<control::ClusterStatus> &status);
+    void setStatus(const std::optional<control::ClusterStatus> &status,
+        const control::Diagnosis &diagnosis = {});
     /// Of these only those from the machine that answers count: its losses.
     void setLinks(const std::vector<control::LinkRow> &links);
 

@@ -386,7 +386,7 @@ void HeaderView::showProblem()
 void HeaderView::showService()
 {
     const bool isCurrent = m_cluster && m_cluster->status() && !isLiveStatusStale(*m_cluster);
-    const QString html = isCurrent ? serviceLine(*m_cluster->status(), palette()) : QString();
+    const QString html = isCurrent ? serviceLine(*m_cluster, palette()) : QString();
     m_service->setVisible(!html.isEmpty());
     setWrappedText(m_service, html, width() - 2 * kHeaderMargin);
 }

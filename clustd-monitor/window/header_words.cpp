@@ -120,18 +120,22 @@ QStringList sublineParts(const Cluster &cluster, const QPalette &colors)
     return parts;
 }
 
-QString serviceLine(const control::ClusterStatus &status, const QPalette &colors)
+QString serviceLine(const Cluster &cluster, const QPalette &colors)
 {
+    const control::ClusterStatus &status = *cluster.status();
     constexpr qsizetype kPartsMax = 9;
     QStringList parts{ServiceWords::addresses(status).toHtmlEscaped(),
         ServiceWords::replication(status).toHtmlEscaped()};
     parts.removeAll(QString());
+    const auto machineTone = [&cluster](const control::NodeRow &node) {
+        return toneOf(node, control::healthOf(node, cluster.diagnosis()));
+    };
     std::vector<control::NodeRow> nodes = status.nodes;
     std::ranges::sort(
         nodes, [](const auto &a, const auto &b) { return isBefore(a.name(), b.name()); });
     // If the line is too long, it omits healthy followers first.
-    std::stable_partition(
-        nodes.begin(), nodes.end(), [](const auto &node) { return toneOf(node) != Tone::Good; });
+    std::stable_partition(nodes.begin(), nodes.end(),
+        [&](const auto &node) { return machineTone(node) != Tone::Good; });
     for (const control::NodeRow &node : nodes) {
         const QString words = ServiceWords::machine(node);
         if (words.isEmpty())
@@ -139,7 +143,7 @@ QString serviceLine(const control::ClusterStatus &status, const QPalette &colors
         // The line may only wrap between two machines.
         const QString html = u"<nobr><b>%1</b> %2</nobr>"_s.arg(
             escapeForRichText(node.name()), words.toHtmlEscaped());
-        parts << (node.lagging || !node.healthy ? inTone(html, toneOf(node), colors) : html);
+        parts << (node.lagging || !node.healthy ? inTone(html, machineTone(node), colors) : html);
     }
     if (parts.size() > kPartsMax) {
         parts.resize(kPartsMax);

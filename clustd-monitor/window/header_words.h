@@ -21,6 +21,6 @@ namespace clustd::monitor {
 
 /// Returns the virtual IP, the replication mode, and the machines that hold data or are
 /// unreachable.
-[[nodiscard]] QString serviceLine(const control::ClusterStatus &status, const QPalette &colors);
+[[nodiscard]] QString serviceLine(const Cluster &cluster, const QPalette &colors);
 
 } // namespace clustd::monitor

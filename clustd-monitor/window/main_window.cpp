@@ -185,7 +185,7 @@ MainWindow::MainWindow(QSettings *settings, QWidget *parent)
     const QSize room = screen()->availableSize();
     const QSize frame(fontMetrics().height(), fontMetrics().height() * 3); // The desktop's, about
     resize(QSize(1360, 900).boundedTo(room - frame));
-    m_down->setSizes({520, 300});
+    m_down->setSizes({450, 370});
     if (m_settings) {
         restoreGeometry(m_settings->value(u"window/geometry"_s).toByteArray());
         m_isLaidOut = m_across->restoreState(m_settings->value(u"window/across"_s).toByteArray());

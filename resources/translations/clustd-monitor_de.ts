@@ -956,14 +956,6 @@
         <translation>(noch nicht gesehen)</translation>
     </message>
     <message>
-        <source>healthy</source>
-        <translation>gesund</translation>
-    </message>
-    <message>
-        <source>unhealthy</source>
-        <translation>gestört</translation>
-    </message>
-    <message>
         <source>%1 of %2 started</source>
         <translation>%1 von %2 gestartet</translation>
     </message>
@@ -1075,6 +1067,10 @@
     <message>
         <source>Driver %1: %2, %3</source>
         <translation>Treiber %1: %2, %3</translation>
+    </message>
+    <message>
+        <source>not ready</source>
+        <translation>nicht bereit</translation>
     </message>
 </context>
 <context>
@@ -1696,10 +1692,6 @@
         <translation>%1, in Wartung</translation>
     </message>
     <message>
-        <source>%1, unhealthy</source>
-        <translation>%1, gestört</translation>
-    </message>
-    <message>
         <source>(not seen yet)</source>
         <translation>(noch nicht gesehen)</translation>
     </message>
@@ -1751,14 +1743,6 @@
         <translation>(noch nicht gesehen)</translation>
     </message>
     <message>
-        <source>healthy</source>
-        <translation>gesund</translation>
-    </message>
-    <message>
-        <source>unhealthy</source>
-        <translation>gestört</translation>
-    </message>
-    <message>
         <source>%1 %</source>
         <translation>%1 %</translation>
     </message>
@@ -1783,8 +1767,8 @@
         <translation>Master</translation>
     </message>
     <message>
-        <source>lagging</source>
-        <translation>im Rückstand</translation>
+        <source>%1: not ready</source>
+        <translation>%1: nicht bereit</translation>
     </message>
 </context>
 <context>
@@ -2425,6 +2409,30 @@ Strg+F: suchen; Esc oder Strg+L: zurück zu jetzt</translation>
     <message>
         <source>unreachable since %1</source>
         <translation>unerreichbar seit %1</translation>
+    </message>
+    <message>
+        <source>unhealthy</source>
+        <translation>gestört</translation>
+    </message>
+    <message>
+        <source>not serving</source>
+        <translation>ohne Dienst</translation>
+    </message>
+    <message>
+        <source>joining</source>
+        <translation>tritt bei</translation>
+    </message>
+    <message>
+        <source>lagging</source>
+        <translation>im Rückstand</translation>
+    </message>
+    <message>
+        <source>warning</source>
+        <translation>Warnung</translation>
+    </message>
+    <message>
+        <source>healthy</source>
+        <translation>gesund</translation>
     </message>
 </context>
 <context>

@@ -954,14 +954,6 @@
         <translation>（尚未见过）</translation>
     </message>
     <message>
-        <source>healthy</source>
-        <translation>健康</translation>
-    </message>
-    <message>
-        <source>unhealthy</source>
-        <translation>异常</translation>
-    </message>
-    <message>
         <source>%1 of %2 started</source>
         <translation>已启动 %1/%2</translation>
     </message>
@@ -1073,6 +1065,10 @@
     <message>
         <source>Driver %1: %2, %3</source>
         <translation>驱动 %1：%2，%3</translation>
+    </message>
+    <message>
+        <source>not ready</source>
+        <translation>未就绪</translation>
     </message>
 </context>
 <context>
@@ -1685,10 +1681,6 @@
         <translation>%1，维护中</translation>
     </message>
     <message>
-        <source>%1, unhealthy</source>
-        <translation>%1，异常</translation>
-    </message>
-    <message>
         <source>(not seen yet)</source>
         <translation>（尚未见过）</translation>
     </message>
@@ -1740,14 +1732,6 @@
         <translation>（尚未见过）</translation>
     </message>
     <message>
-        <source>healthy</source>
-        <translation>健康</translation>
-    </message>
-    <message>
-        <source>unhealthy</source>
-        <translation>异常</translation>
-    </message>
-    <message>
         <source>%1 %</source>
         <translation>%1 %</translation>
     </message>
@@ -1772,8 +1756,8 @@
         <translation>主机</translation>
     </message>
     <message>
-        <source>lagging</source>
-        <translation>滞后</translation>
+        <source>%1: not ready</source>
+        <translation>%1：未就绪</translation>
     </message>
 </context>
 <context>
@@ -2412,6 +2396,30 @@ Ctrl+F：搜索；Esc 或 Ctrl+L：回到现在</translation>
     <message>
         <source>unreachable since %1</source>
         <translation>自 %1 起不可达</translation>
+    </message>
+    <message>
+        <source>unhealthy</source>
+        <translation>异常</translation>
+    </message>
+    <message>
+        <source>not serving</source>
+        <translation>未提供服务</translation>
+    </message>
+    <message>
+        <source>joining</source>
+        <translation>正在加入</translation>
+    </message>
+    <message>
+        <source>lagging</source>
+        <translation>滞后</translation>
+    </message>
+    <message>
+        <source>warning</source>
+        <translation>警告</translation>
+    </message>
+    <message>
+        <source>healthy</source>
+        <translation>健康</translation>
     </message>
 </context>
 <context>

@@ -8,6 +8,7 @@ include(tables.cmake)
 clustd_test(NAME tst_monitor_options LABEL gui SOURCES tst_monitor_options.cpp LIBS clustd_monitor_window)
 clustd_test(NAME tst_monitor_menus LABEL gui SOURCES tst_monitor_menus.cpp LIBS clustd_monitor_window)
 clustd_test(NAME tst_monitor_glance LABEL gui SOURCES tst_monitor_glance.cpp LIBS clustd_monitor_window)
+clustd_test(NAME tst_monitor_machines LABEL gui SOURCES tst_monitor_machines.cpp LIBS clustd_monitor_window)
 clustd_test(NAME tst_monitor_plain_text LABEL gui SOURCES tst_monitor_plain_text.cpp LIBS clustd_monitor_window)
 clustd_test(NAME tst_monitor_overview LABEL gui SOURCES tst_monitor_overview.cpp LIBS clustd_monitor_window)
 clustd_test(NAME tst_monitor_window SLOW LABEL gui TIMEOUT 240 SOURCES tst_monitor_window.cpp

@@ -54,6 +54,27 @@ QString ServiceWords::downSince(const QString &isoTime)
     return tr("unreachable since %1").arg(precise.section(u'.', 0, 0));
 }
 
+QString ServiceWords::health(control::MachineHealth health)
+{
+    switch (health) {
+    case control::MachineHealth::Unknown:
+        break;
+    case control::MachineHealth::Unhealthy:
+        return tr("unhealthy");
+    case control::MachineHealth::NotServing:
+        return tr("not serving");
+    case control::MachineHealth::Joining:
+        return tr("joining");
+    case control::MachineHealth::Lagging:
+        return tr("lagging");
+    case control::MachineHealth::Warning:
+        return tr("warning");
+    case control::MachineHealth::Healthy:
+        return tr("healthy");
+    }
+    return {};
+}
+
 QString ServiceWords::machine(const control::NodeRow &node)
 {
     const control::DriverRow *driver = control::replicatedDriver(node);

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/control_api.h"
+#include "control/machine_health.h"
 
 #include <QCoreApplication>
 
@@ -20,6 +20,8 @@ public:
     [[nodiscard]] static QString dataRole(const QString &role, const control::DriverRow &driver);
     /// "unreachable since 14:27:03"
     [[nodiscard]] static QString downSince(const QString &isoTime);
+    /// Returns an empty string if @p health is unknown.
+    [[nodiscard]] static QString health(control::MachineHealth health);
     /// Returns downSince() or dataRole(), whichever applies to @p node.
     [[nodiscard]] static QString machine(const control::NodeRow &node);
 };

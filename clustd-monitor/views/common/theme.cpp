@@ -134,11 +134,21 @@ Tone toneOf(control::Problem::Level level)
                                     : Tone::Accent;
 }
 
-Tone toneOf(const control::NodeRow &node)
+Tone toneOf(const control::NodeRow &node, control::MachineHealth health)
 {
-    if (!node.healthy && !node.version.isEmpty())
+    if ((!node.healthy && !node.version.isEmpty()) || toneOf(health) == Tone::Bad)
         return Tone::Bad;
-    return node.lagging && node.state == u"follower" ? Tone::Warning : toneOfState(node.state);
+    const bool isSteady = node.state == u"follower" || node.state == u"active";
+    return isSteady && toneOf(health) == Tone::Warning ? Tone::Warning : toneOfState(node.state);
+}
+
+Tone toneOf(control::MachineHealth health)
+{
+    using control::MachineHealth;
+    return health == MachineHealth::Unknown   ? Tone::Muted
+        : health == MachineHealth::Healthy    ? Tone::Good
+        : health <= MachineHealth::NotServing ? Tone::Bad
+                                              : Tone::Warning;
 }
 
 Tone toneOf(EventWeight weight)
@@ -411,9 +421,9 @@ QString iconOfState(const QString &state)
     return u"clock"_s;
 }
 
-QString iconOf(const control::NodeRow &node)
+QString iconOf(const control::NodeRow &node, control::MachineHealth health)
 {
-    return toneOf(node) == toneOfState(node.state) ? iconOfState(node.state) : u"warning"_s;
+    return toneOf(node, health) == toneOfState(node.state) ? iconOfState(node.state) : u"warning"_s;
 }
 
 QString iconOf(EventKind kind)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/diagnosis.h"
+#include "control/machine_health.h"
 #include "model/event_weight.h"
 #include "model/replay.h"
 
@@ -54,8 +54,9 @@ void paintCellHighlight(QPainter *painter, const QStyleOptionViewItem &option);
 [[nodiscard]] Tone toneOf(LaneState state);
 /// `state` of a machine, as in the status.
 [[nodiscard]] Tone toneOfState(const QString &state);
-/// The same, but a follower that is unhealthy or lags is not shown as good.
-[[nodiscard]] Tone toneOf(const control::NodeRow &node);
+/// The same, but a machine that is not healthy is not shown as good.
+[[nodiscard]] Tone toneOf(const control::NodeRow &node, control::MachineHealth health);
+[[nodiscard]] Tone toneOf(control::MachineHealth health);
 /// `state` of a link.
 [[nodiscard]] Tone toneOfLink(const QString &state);
 
@@ -84,7 +85,7 @@ void setTextColor(QWidget *widget, const QColor &color);
 [[nodiscard]] QIcon buttonIcon(const QString &name, const QPalette &palette);
 [[nodiscard]] QString iconOf(control::Verdict verdict);
 [[nodiscard]] QString iconOfState(const QString &state);
-[[nodiscard]] QString iconOf(const control::NodeRow &node);
+[[nodiscard]] QString iconOf(const control::NodeRow &node, control::MachineHealth health);
 [[nodiscard]] QString iconOf(EventKind kind);
 
 /// Other people's words, printable, which may break within a long one.

@@ -46,18 +46,21 @@ void drawLines(
 }
 
 /// Each machine as a sign in a row that ends at @p right. @return where the row begins
-double drawMachines(QPainter &painter, const QPalette &colors, const control::ClusterStatus &status,
+double drawMachines(QPainter &painter, const QPalette &colors, const ClusterCard &card,
     const QPointF &right, int size, bool isOld)
 {
+    const control::ClusterStatus &status = *card.status;
     const int count = std::min(static_cast<int>(status.nodes.size()), kSignsMax);
     const double step = size * 1.25;
     double x = right.x() - count * step;
     const double begin = x;
     for (int i = 0; i < count; ++i, x += step) {
         const control::NodeRow &node = status.nodes[static_cast<std::size_t>(i)];
-        const QString sign
-            = node.role == u"witness" && toneOf(node) == Tone::Good ? u"witness"_s : iconOf(node);
-        const Tone tone = isOld ? Tone::Off : toneOf(node);
+        const control::MachineHealth health = control::healthOf(node, card.diagnosis);
+        const QString sign = node.role == u"witness" && toneOf(node, health) == Tone::Good
+            ? u"witness"_s
+            : iconOf(node, health);
+        const Tone tone = isOld ? Tone::Off : toneOf(node, health);
         painter.drawPixmap(QPointF(x, right.y() - size / 2.0),
             icon(sign, tone, colors, size, painter.device()->devicePixelRatioF()));
     }
@@ -125,7 +128,7 @@ void CardCells::paint(
 
     double right = inner.right();
     if (card.status)
-        right = drawMachines(*painter, colors, *card.status,
+        right = drawMachines(*painter, colors, card,
                     QPointF(inner.right(), inner.top() + line * 0.6), line, words.isOld)
             - line / 2.0;
     QFont bold = option.font;

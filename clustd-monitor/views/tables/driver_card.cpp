@@ -26,7 +26,7 @@ struct DriverLook
     QString sign;
 };
 
-DriverLook lookOf(const DriverRow &row, bool isCalm)
+DriverLook lookOf(const DriverRow &row, bool isCalm, bool isReady)
 {
     if (row.state == u"failed")
         return {Tone::Bad, u"cross"_s};
@@ -34,7 +34,7 @@ DriverLook lookOf(const DriverRow &row, bool isCalm)
         return {Tone::Bad, u"warning"_s};
     if (row.copy)
         return {Tone::Accent, u"clock"_s};
-    if (row.isLate)
+    if (row.isLate || !isReady)
         return {Tone::Warning, u"warning"_s};
     if (row.isUp())
         return {Tone::Good, u"check"_s};
@@ -75,13 +75,14 @@ DriverCard::DriverCard(QWidget *parent)
     m_name->setSizePolicy(QSizePolicy::Ignored, QSizePolicy::Preferred);
 }
 
-void DriverCard::setDriver(int number, const DriverRow &row, bool isCalm)
+void DriverCard::setDriver(int number, const DriverRow &row, bool isCalm, bool isReady)
 {
-    if (number == m_number && row == m_row && isCalm == m_isCalm)
+    if (number == m_number && row == m_row && isCalm == m_isCalm && isReady == m_isReady)
         return;
     m_number = number;
     m_row = row;
     m_isCalm = isCalm;
+    m_isReady = isReady;
     refresh();
 }
 
@@ -89,7 +90,7 @@ void DriverCard::refresh()
 {
     const int em = fontMetrics().height();
     const double ratio = devicePixelRatioF();
-    const DriverLook look = lookOf(m_row, m_isCalm);
+    const DriverLook look = lookOf(m_row, m_isCalm, m_isReady);
     const int size = em * 5 / 4;
     QPixmap badge(QSize(size, size) * ratio);
     badge.setDevicePixelRatio(ratio);
@@ -110,8 +111,10 @@ void DriverCard::refresh()
     m_name->setToolTip(plainTip(u"%1 (%2)"_s.arg(printable(m_row.name), printable(m_row.type))));
     m_sign->setPixmap(icon(look.sign, look.tone, palette(), em * 9 / 10, ratio));
     const QString state = printable(driverWord(m_row.state));
-    m_state->setText(
-        m_row.healthy || m_row.state == u"suspended" ? state : tr("%1, unhealthy").arg(state));
+    if (!m_row.healthy && m_row.state != u"suspended")
+        m_state->setText(tr("%1, unhealthy").arg(state));
+    else
+        m_state->setText(m_isReady ? state : tr("not ready"));
     setTextColor(m_state, toneColor(look.tone, palette()));
     const QString detail = m_row.copy && m_row.healthy ? ServiceWords::dataRole({}, m_row)
         : m_row.detail.isEmpty()                       ? control::lagText(m_row)

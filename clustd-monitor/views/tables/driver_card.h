@@ -19,7 +19,7 @@ public:
 
     /// @param number from 1, in the order in which they start
     /// @param isCalm a driver that is stopped is as it should be: the machine is not the master
-    void setDriver(int number, const control::DriverRow &row, bool isCalm);
+    void setDriver(int number, const control::DriverRow &row, bool isCalm, bool isReady);
 
 protected:
     void changeEvent(QEvent *event) override;
@@ -31,6 +31,7 @@ private:
     int m_number = 0;
     control::DriverRow m_row;
     bool m_isCalm = true;
+    bool m_isReady = true;
     QLabel *m_badge = nullptr;
     QLabel *m_name = nullptr;
     QLabel *m_sign = nullptr;

@@ -40,14 +40,15 @@ CellLook lookOf(const MachineRow &row, int column)
             return {u"standby"_s, Tone::Muted, isAway ? Tone::Muted : Tone::Text, true};
         return {{}, Tone::Text, node.id.isEmpty() ? Tone::Muted : Tone::Text, !node.id.isEmpty()};
     case ClusterModel::State:
-        return {iconOf(node), toneOf(node), toneOf(node), false};
-    case ClusterModel::Health:
+        return {
+            iconOf(node, row.health), toneOf(node, row.health), toneOf(node, row.health), false};
+    case ClusterModel::Health: {
+        const Tone tone = toneOf(row.health);
         if (!row.isKnown())
-            return {{}, Tone::Muted, Tone::Muted, false};
-        if (node.healthy && node.lagging)
-            return {u"warning"_s, Tone::Warning, Tone::Warning, false};
-        return node.healthy ? CellLook{u"check"_s, Tone::Good, Tone::Text, false}
-                            : CellLook{u"warning"_s, Tone::Bad, Tone::Bad, true};
+            return {{}, tone, tone, false};
+        return tone == Tone::Good ? CellLook{u"check"_s, tone, Tone::Text, false}
+                                  : CellLook{u"warning"_s, tone, tone, tone == Tone::Bad};
+    }
     case ClusterModel::Link: {
         const Tone tone = toneOfLink(node.link);
         return {tone == Tone::Good      ? u"check"_s
@@ -63,7 +64,7 @@ CellLook lookOf(const MachineRow &row, int column)
             [](const auto &driver) { return driver.state == u"failed" || !driver.healthy; });
         if (isBroken)
             return {u"warning"_s, Tone::Bad, Tone::Bad, false};
-        if (node.lagging && !isAway)
+        if ((node.lagging && !isAway) || !row.unreadyDrivers.isEmpty())
             return {u"warning"_s, Tone::Warning, Tone::Warning, false};
         if (row.startedCount() > 0)
             return {u"check"_s, Tone::Good, Tone::Text, false};

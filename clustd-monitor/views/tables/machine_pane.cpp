@@ -1,5 +1,6 @@
 #include "tables/machine_pane.h"
 
+#include "common/headline.h"
 #include "common/order_words.h"
 #include "common/service_words.h"
 #include "common/theme.h"
@@ -25,6 +26,7 @@ namespace clustd::monitor {
 using namespace std::chrono_literals;
 using namespace Qt::Literals::StringLiterals;
 using control::ClusterStatus;
+using control::MachineHealth;
 using control::NodeRow;
 
 namespace {
@@ -36,6 +38,7 @@ constexpr std::size_t kEventsShown = 8;
 /// Farther back nobody looks here; the timeline has the rest.
 constexpr std::size_t kEventsSearched = 20'000;
 constexpr qsizetype kEventLettersMax = 200;
+constexpr qsizetype kProblemLettersMax = 800;
 
 QString seconds(qint64 ms)
 {
@@ -125,6 +128,11 @@ void MachinePane::build()
     }
     head->addLayout(names, 1);
     rows->addLayout(head);
+    m_problems = new QLabel;
+    m_problems->setTextFormat(Qt::PlainText);
+    m_problems->setWordWrap(true);
+    m_problems->setTextInteractionFlags(Qt::TextSelectableByMouse);
+    rows->addWidget(m_problems);
     // First, since what a driver printed is the answer to 'what is wrong'.
     m_driversTitle = caption(tr("Drivers"));
     rows->addWidget(m_driversTitle);
@@ -267,6 +275,7 @@ void MachinePane::refresh()
         return;
     refreshFacts(*m_cluster->status(), *node);
     refreshDrivers(*m_cluster->status(), *node);
+    refreshProblems(*node);
     refreshHistory();
     refreshFigures();
 }
@@ -282,21 +291,41 @@ QString MachinePane::stateText(const ClusterStatus &status, const NodeRow &node)
         return text;
     }
     if (const QString since = ServiceWords::downSince(node.downSince); !since.isEmpty())
-        text += u", "_s + since;
-    const bool isKnown
-        = node.state != u"unreachable" && node.state != u"suspended" && !node.version.isEmpty();
+        text = since;
     if (node.maintenance && node.state != u"maintenance")
         text = tr("%1, in maintenance").arg(text);
-    return isKnown && !node.healthy ? tr("%1, unhealthy").arg(text) : text;
+    return text;
+}
+
+void MachinePane::refreshState(const NodeRow &node)
+{
+    const MachineHealth health = control::healthOf(node, m_cluster->diagnosis());
+    QString text = stateText(*m_cluster->status(), node);
+    if (health != MachineHealth::Healthy && health != MachineHealth::Unknown)
+        text += u", "_s + ServiceWords::health(health);
+    setRow(State, text, toneOf(node, health), true);
+}
+
+void MachinePane::refreshProblems(const NodeRow &node)
+{
+    const control::Diagnosis &diagnosis = m_cluster->diagnosis();
+    QStringList paragraphs;
+    for (const control::Problem &problem : control::problemsOf(node, diagnosis))
+        paragraphs << wrappable(shortened(problemWords(problem), kProblemLettersMax));
+    m_problems->setText(paragraphs.join(u"\n\n"_s));
+    m_problems->setHidden(paragraphs.isEmpty());
+    const bool isBad = toneOf(node, control::healthOf(node, diagnosis)) == Tone::Bad;
+    setTextColor(m_problems, toneColor(isBad ? Tone::Bad : Tone::Warning, palette()));
 }
 
 void MachinePane::refreshFacts(const ClusterStatus &status, const NodeRow &node)
 {
     const int em = fontMetrics().height();
     const bool isMaster = isMasterShown();
-    const QString sign = isMaster ? u"crown"_s : iconOf(node);
-    m_sign->setPixmap(icon(sign, isMaster ? Tone::Master : toneOf(node), palette(), em * 13 / 10,
-        devicePixelRatioF()));
+    const MachineHealth health = control::healthOf(node, m_cluster->diagnosis());
+    const QString sign = isMaster ? u"crown"_s : iconOf(node, health);
+    m_sign->setPixmap(icon(sign, isMaster ? Tone::Master : toneOf(node, health), palette(),
+        em * 13 / 10, devicePixelRatioF()));
     m_name->setText(wrappable(withoutScheme(m_machine)));
     const QString address
         = node.id.isEmpty() ? tr("(not seen yet)") : wrappable(withoutScheme(node.uri));
@@ -304,7 +333,7 @@ void MachinePane::refreshFacts(const ClusterStatus &status, const NodeRow &node)
     m_address->setHidden(address.isEmpty());
     setAccessibleDescription(u"%1, %2"_s.arg(m_name->text(), stateWord(node.state)));
 
-    setRow(State, stateText(status, node), toneOf(node), true);
+    refreshState(node);
     const qint64 now = m_cluster->cursor().value_or(QDateTime::currentMSecsSinceEpoch());
     setRow(Maintenance,
         node.maintenance && node.maintenanceOrder
@@ -327,7 +356,7 @@ void MachinePane::refreshFacts(const ClusterStatus &status, const NodeRow &node)
     setRow(Detail, wrappable(node.detail), linkTone == Tone::Good ? Tone::Text : linkTone);
     setRow(Version,
         node.version.isEmpty() ? QString()
-            : node.uptimeS > 0
+            : node.uptimeS > 0 && node.isReachable()
             ? tr("%1, up %2").arg(wrappable(node.version), spanWords(node.uptimeS * 1000))
             : wrappable(node.version));
 }
@@ -345,7 +374,8 @@ void MachinePane::refreshDrivers(const ClusterStatus &status, const NodeRow &nod
             continue;
         control::DriverRow driver = node.drivers[i];
         driver.isLate = node.lagging && &node.drivers[i] == control::replicatedDriver(node);
-        m_cards[i]->setDriver(static_cast<int>(i) + 1, driver, isCalm);
+        m_cards[i]->setDriver(static_cast<int>(i) + 1, driver, isCalm,
+            !control::isUnready(driver, node, m_cluster->diagnosis()));
     }
     m_driversTitle->setHidden(node.drivers.empty());
 }
@@ -387,7 +417,7 @@ void MachinePane::refreshFigures()
     if (!node)
         return;
     m_figures.start();
-    setRow(State, stateText(*m_cluster->status(), *node), toneOf(*node), true);
+    refreshState(*node);
     // What was measured belongs to the present.
     const bool isPresent = !m_cluster->cursor();
     const bool hasPeers = isPresent && !m_peers->isEmpty();

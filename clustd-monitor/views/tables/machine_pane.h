@@ -47,6 +47,8 @@ private:
     void refresh();
     void refreshFacts(const control::ClusterStatus &status, const control::NodeRow &node);
     void refreshDrivers(const control::ClusterStatus &status, const control::NodeRow &node);
+    void refreshProblems(const control::NodeRow &node);
+    void refreshState(const control::NodeRow &node);
     void refreshHistory();
     void refreshFigures();
     void setRow(Row row, const QString &text, Tone tone = Tone::Text, bool isBold = false);
@@ -68,6 +70,7 @@ private:
     QLabel *m_sign = nullptr;
     QLabel *m_name = nullptr;
     QLabel *m_address = nullptr;
+    QLabel *m_problems = nullptr;
     std::array<QLabel *, kRows> m_keys{};
     std::array<QLabel *, RoundTrips> m_values{}; ///< The last row holds a line
     SparklineLabel *m_peers = nullptr;

@@ -75,10 +75,7 @@ QString cellWords(const MachineRow &row, int column)
     case ClusterModel::Priority:
         return QString::number(node.priority);
     case ClusterModel::Health:
-        return !row.isKnown() ? kNothing
-            : !node.healthy   ? Machines::tr("unhealthy")
-            : node.lagging    ? Machines::tr("lagging")
-                              : Machines::tr("healthy");
+        return orNothing(ServiceWords::health(row.health));
     case ClusterModel::Link:
         return orNothing(linkWord(node.link));
     case ClusterModel::Term:
@@ -92,7 +89,7 @@ QString cellWords(const MachineRow &row, int column)
     case ClusterModel::Version:
         return orNothing(node.version);
     case ClusterModel::Uptime:
-        return node.uptimeS > 0 ? spanWords(node.uptimeS * 1000) : kNothing;
+        return row.uptimeS() > 0 ? spanWords(row.uptimeS() * 1000) : kNothing;
     case ClusterModel::Drivers: {
         const auto started = static_cast<std::size_t>(row.startedCount());
         QString service = ServiceWords::machine(node);
@@ -102,6 +99,8 @@ QString cellWords(const MachineRow &row, int column)
             [](const DriverRow &driver) { return driver.state == u"failed" || !driver.healthy; });
         if (failed != node.drivers.end())
             return u"%1: %2"_s.arg(printable(failed->name), driverWord(failed->state));
+        if (!row.unreadyDrivers.isEmpty())
+            return Machines::tr("%1: not ready").arg(printable(row.unreadyDrivers.join(u", "_s)));
         if (!service.isEmpty())
             return service;
         if (started == 0)

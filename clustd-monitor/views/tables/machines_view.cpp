@@ -141,7 +141,8 @@ void MachinesView::refresh()
 {
     // A row that goes takes its selection along; nobody unselected it.
     m_isShowing = true;
-    m_model.setStatus(m_cluster ? m_cluster->status() : std::nullopt);
+    m_model.setStatus(m_cluster ? m_cluster->status() : std::nullopt,
+        m_cluster ? m_cluster->diagnosis() : control::Diagnosis());
     m_model.setLinks(m_cluster ? m_cluster->links() : std::vector<control::LinkRow>());
     m_isShowing = false;
     refreshCount();
@@ -240,12 +241,14 @@ void MachinesView::resetColumns()
         double width; ///< In heights of a line
         bool isShown = true;
     };
-    // What matters most comes first; whoever asks how links fare has a view for it.
-    const std::array<Usual, ClusterModel::kColumns> usual{{{ClusterModel::Machine, 8},
-        {ClusterModel::State, 8}, {ClusterModel::Health, 6}, {ClusterModel::Drivers, 12},
-        {ClusterModel::RoundTrip, 9}, {ClusterModel::Role, 5.5}, {ClusterModel::Address, 9},
-        {ClusterModel::Uptime, 6}, {ClusterModel::Version, 4.5}, {ClusterModel::Priority, 4.5},
-        {ClusterModel::Term, 4}, {ClusterModel::Link, 6, false}, {ClusterModel::Loss, 5, false}}};
+    // The visible columns fit on a laptop, and the last one takes the remaining width. The
+    // machine's pane has the other facts.
+    const std::array<Usual, ClusterModel::kColumns> usual{{{ClusterModel::Machine, 13.5},
+        {ClusterModel::State, 9.5}, {ClusterModel::Health, 8}, {ClusterModel::Role, 5.5},
+        {ClusterModel::Address, 9, false}, {ClusterModel::RoundTrip, 8}, {ClusterModel::Uptime, 6},
+        {ClusterModel::Version, 4.5, false}, {ClusterModel::Priority, 4.5, false},
+        {ClusterModel::Term, 4, false}, {ClusterModel::Link, 6, false},
+        {ClusterModel::Loss, 5, false}, {ClusterModel::Drivers, 8}}};
     int visual = 0;
     for (const Usual &each : usual) {
         header->moveSection(header->visualIndex(each.column), visual++);

@@ -36,10 +36,13 @@ QString wordsOf(const QModelIndex &index)
 {
     const QString text = index.data(Qt::DisplayRole).toString();
     const auto *model = qobject_cast<const EventModel *>(index.model());
-    const bool hasNames
-        = index.column() == EventModel::Machine || index.column() == EventModel::What;
-    return hasNames && model && model->store() ? withShortNames(text, model->store()->nodes())
-                                               : text;
+    if (model == nullptr || model->store() == nullptr)
+        return text;
+    const QStringList &machines = model->store()->nodes();
+    // This column is narrow, so it uses the names of the lanes above it.
+    if (index.column() == EventModel::Machine)
+        return shortNames(machines).value(text, text);
+    return index.column() == EventModel::What ? withShortNames(text, machines) : text;
 }
 
 bool isStory(const QModelIndex &index)

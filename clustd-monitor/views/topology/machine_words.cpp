@@ -94,7 +94,10 @@ std::optional<MachineLine> MachineWords::state(const MachinePicture &machine)
 
 QString MachineWords::spoken(const MachinePicture &machine)
 {
-    QStringList parts{machine.id, roleWord(machine.role), stateWord(machine.state)};
+    QStringList parts{machine.id, roleWord(machine.role)};
+    // The notes say since when a machine is unreachable.
+    if (machine.downSince.isEmpty())
+        parts << stateWord(machine.state);
     if (machine.isMaster)
         parts << (machine.isActive ? tr("master") : tr("master, not active yet"));
     for (const MachineLine &line : notes(machine)) {
