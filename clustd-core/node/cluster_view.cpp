@@ -332,9 +332,6 @@ control::NodeRow ClusterView::peerNodeRow(
     row.version = peerState.detail.version;
     row.commit = peerState.detail.commit;
     row.supportsChecks = peerState.detail.supportsChecks;
-    if (peerState.detailReceivedAt)
-        row.uptimeS = peerState.detail.uptimeSeconds
-            + (m_sources.self.clock.now() - *peerState.detailReceivedAt) / std::chrono::seconds(1);
     row.drivers = peerState.detail.drivers;
     row.failedStarts = peerState.detail.failedStarts;
     row.isUpgradePending = peerState.detail.isUpgradePending;
@@ -345,6 +342,12 @@ control::NodeRow ClusterView::peerNodeRow(
         row.role = peerState.detail.role;
     if (isLinked)
         markSilence(row, peer.id, peerState, view);
+    // The uptime of an unreachable machine stands still.
+    const Instant aliveAt
+        = row.isReachable() ? m_sources.self.clock.now() : peerState.statusReceivedAt;
+    if (peerState.detailReceivedAt)
+        row.uptimeS = peerState.detail.uptimeSeconds
+            + (aliveAt - *peerState.detailReceivedAt) / std::chrono::seconds(1);
     row.lagging = row.isReachable() && peerState.detail.isLagging;
     row.isUnchecked = peerState.status.service.isUnchecked
         && (row.state == u"starting" || row.state == u"follower");
