@@ -1,7 +1,7 @@
 #include "config/listed_files.h"
 
 #include "drivers/contract/driver_type.h"
-#include "drivers/postgresql/postgresql_settings.h"
+#include "drivers/postgresql/config/postgresql_settings.h"
 #include "util/words.h"
 
 #include <QDir>

@@ -1,6 +1,6 @@
 #include "node/components.h"
 
-#include "node/cluster_plan.h"
+#include "node/state/cluster_plan.h"
 #include "storage/state_file.h"
 #include "util/log_categories.h"
 

@@ -2,11 +2,11 @@
 
 #include "config/config_keys.h"
 #include "config/instance.h"
-#include "node/check_tolerance.h"
-#include "node/cluster_plan.h"
 #include "node/components.h"
-#include "node/image_mismatch.h"
+#include "node/health/check_tolerance.h"
+#include "node/health/image_mismatch.h"
 #include "node/node_text.h"
+#include "node/state/cluster_plan.h"
 #include "util/log_categories.h"
 
 #include <QCoreApplication>

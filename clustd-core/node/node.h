@@ -2,7 +2,7 @@
 
 #include "election/election.h"
 #include "mastership/policy_events.h"
-#include "node/setup.h"
+#include "node/state/setup.h"
 #include "wire/messages.h"
 
 #include <QMap>
@@ -45,7 +45,7 @@ public:
     /// Other clustd of this machine.
     /// @param comesLast for it is master of one that `cluster.avoid` names
     void setInstances(const QMap<QString, QString> &addresses, bool comesLast);
-    /// The last change of this machine's configuration; see node/missed_apply.h.
+    /// The last change of this machine's configuration; see node/state/missed_apply.h.
     void setRevision(const QString &fingerprint, Instant changedAt, bool isApplied);
     /// Who has joined or left, for the other machines: see runner/admissions.h.
     void setAdmissions(const QStringList &lines, bool hasKey);

@@ -3,10 +3,10 @@
 #include "control/row_codec.h"
 #include "drivers/contract/crash_recovery_alarm.h"
 #include "drivers/contract/driver.h"
-#include "node/cluster_plan.h"
 #include "node/components.h"
 #include "node/node.h"
 #include "node/node_text.h"
+#include "node/state/cluster_plan.h"
 #include "util/log_categories.h"
 
 #include <algorithm>

@@ -5,7 +5,7 @@
 
 /// Records when this machine's configuration last changed, and whether `clustd apply` changed it.
 /// The machines compare these records to detect a machine that has missed a `clustd apply`
-/// (node/missed_apply.h).
+/// (node/state/missed_apply.h).
 ///
 /// Thread: any; the functions block.
 /// Errors: write errors are not returned. At worst, a missed `clustd apply` then raises no alarm.

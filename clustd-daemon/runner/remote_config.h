@@ -1,6 +1,6 @@
 #pragma once
 
-#include "node/setup.h"
+#include "node/state/setup.h"
 #include "runner/remote/remote_services.h"
 #include "runner/worker.h"
 

@@ -4,7 +4,7 @@
 // Input: one byte (bits 0-1: role of the sender, bit 2: frame 0), then the plaintext.
 
 #include "fuzz/fuzz.h"
-#include "node/peer_detail.h"
+#include "node/state/peer_detail.h"
 #include "support/cbor_values.h"
 #include "wire/codec.h"
 

@@ -3,14 +3,14 @@
 #include "control/alarm_message.h"
 #include "drivers/contract/database_server.h"
 #include "drivers/exec/exec_driver.h"
-#include "drivers/postgresql/connection_probe.h"
-#include "drivers/postgresql/crash_recovery_monitor.h"
-#include "drivers/postgresql/database_role_maintainer.h"
-#include "drivers/postgresql/failover_slot_monitor.h"
-#include "drivers/postgresql/follower.h"
-#include "drivers/postgresql/server_health_monitor.h"
-#include "drivers/postgresql/shutdown_stall_monitor.h"
-#include "drivers/postgresql/standby_slots_updater.h"
+#include "drivers/postgresql/monitors/crash_recovery_monitor.h"
+#include "drivers/postgresql/monitors/failover_slot_monitor.h"
+#include "drivers/postgresql/monitors/server_health_monitor.h"
+#include "drivers/postgresql/monitors/shutdown_stall_monitor.h"
+#include "drivers/postgresql/primary/database_role_maintainer.h"
+#include "drivers/postgresql/primary/standby_slots_updater.h"
+#include "drivers/postgresql/replica/follower.h"
+#include "drivers/postgresql/server/connection_probe.h"
 
 #include <QFileSystemWatcher>
 

@@ -1,7 +1,7 @@
 // Promotes a replica, or resumes a primary after a restart.
 
 #include "drivers/postgresql/postgresql_driver.h"
-#include "drivers/postgresql/shared_sql.h"
+#include "drivers/postgresql/sql/shared_sql.h"
 #include "util/log_categories.h"
 
 #include <QRandomGenerator>

@@ -1,8 +1,8 @@
 // Inspects the data directory and starts the server in the right role.
 
 #include "drivers/postgresql/postgresql_driver.h"
-#include "drivers/postgresql/server_parameters.h"
-#include "drivers/postgresql/socket_directories.h"
+#include "drivers/postgresql/server/server_parameters.h"
+#include "drivers/postgresql/server/socket_directories.h"
 #include "drivers/processes/command_environment.h"
 #include "util/log_categories.h"
 

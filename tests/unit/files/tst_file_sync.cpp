@@ -3,7 +3,7 @@
 #include "config/config_loader.h"
 #include "files/file_digests.h"
 #include "files/file_installer.h"
-#include "node/file_comparison.h"
+#include "node/health/file_comparison.h"
 #include "unit/config/sample_config.h"
 #include "util/read_file.h"
 

@@ -1,4 +1,4 @@
-#include "node/alarms.h"
+#include "node/state/alarms.h"
 
 #include <QSignalSpy>
 #include <QTest>

@@ -2,9 +2,9 @@
 
 #include "control/client_outage.h"
 #include "control/diagnosis.h"
-#include "drivers/postgresql/commit_progress.h"
-#include "node/address_health.h"
-#include "node/verdict_recorder.h"
+#include "drivers/postgresql/primary/commit_progress.h"
+#include "node/state/address_health.h"
+#include "node/status/verdict_recorder.h"
 #include "unit/control/sample_status.h"
 
 #include <QTest>

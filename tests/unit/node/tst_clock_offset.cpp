@@ -1,6 +1,6 @@
 // Is a peer's wrong wall clock told apart from a late message?
 
-#include "node/clock_offset.h"
+#include "node/state/clock_offset.h"
 
 #include <QTest>
 

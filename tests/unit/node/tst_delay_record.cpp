@@ -1,6 +1,6 @@
 // Is the worst delay of the last days known, and nothing taken for one that was none?
 
-#include "node/heartbeat_delay_statistics.h"
+#include "node/health/heartbeat_delay_statistics.h"
 
 #include <QTest>
 

@@ -1,4 +1,4 @@
-#include "node/disk_health.h"
+#include "node/health/disk_health.h"
 #include "support/hand_clock.h"
 #include "support/silent_store.h"
 

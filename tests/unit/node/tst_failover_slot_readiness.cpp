@@ -1,7 +1,7 @@
 // Does the status say OK only if every possible successor has the failover slots?
 
 #include "control/diagnosis.h"
-#include "node/failover_slot_readiness.h"
+#include "node/health/failover_slot_readiness.h"
 #include "unit/control/sample_status.h"
 
 #include <QTest>

@@ -1,6 +1,6 @@
 // Does a switchover wait for the failover slots, and only where it would otherwise lose one?
 
-#include "node/failover_slot_wait.h"
+#include "node/changes/failover_slot_wait.h"
 #include "support/hand_clock.h"
 
 #include <QTest>

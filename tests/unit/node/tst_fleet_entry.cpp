@@ -1,6 +1,6 @@
 // Does a follower write to etcd only what the other machines need to hear?
 
-#include "node/fleet_entry.h"
+#include "node/state/fleet_entry.h"
 
 #include <QCborArray>
 #include <QTest>

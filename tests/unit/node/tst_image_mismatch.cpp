@@ -1,6 +1,6 @@
 // Which differences from the master's images raise an alarm?
 
-#include "node/image_mismatch.h"
+#include "node/health/image_mismatch.h"
 
 #include <QTest>
 

@@ -1,6 +1,6 @@
 // Does a new master know why the role came, and for how long nobody served?
 
-#include "node/master_change_tracker.h"
+#include "node/status/master_change_tracker.h"
 #include "support/hand_clock.h"
 
 #include <QTest>

@@ -1,6 +1,6 @@
 // When does a late renewal of the lease raise the alarm `near-miss`, and what does it advise?
 
-#include "node/near_miss_detector.h"
+#include "node/health/near_miss_detector.h"
 
 #include <QTest>
 

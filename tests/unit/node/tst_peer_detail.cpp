@@ -1,6 +1,6 @@
 // Does a machine read all that another one tells it?
 
-#include "node/peer_detail.h"
+#include "node/state/peer_detail.h"
 #include "support/every_field.h"
 
 #include <QCborArray>

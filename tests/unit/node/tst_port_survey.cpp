@@ -1,8 +1,8 @@
 // Which differences between the master's ports and a follower's count against the follower (R13)?
 
 #include "config/config_loader.h"
-#include "node/lasting_findings.h"
-#include "node/port_survey.h"
+#include "node/health/lasting_findings.h"
+#include "node/health/port_survey.h"
 #include "unit/config/sample_config.h"
 
 #include <QTcpServer>

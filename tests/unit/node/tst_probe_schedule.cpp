@@ -1,6 +1,6 @@
 // When is a virtual IP probed, when does it count as silent, and what downtime is measured?
 
-#include "node/probe_schedule.h"
+#include "node/health/probe_schedule.h"
 
 #include <QTest>
 

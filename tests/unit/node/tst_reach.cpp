@@ -1,6 +1,6 @@
 // How many machines may fail where not all of them hear each other?
 
-#include "node/reach.h"
+#include "node/health/reach.h"
 
 #include <QRandomGenerator>
 #include <QTest>

@@ -1,6 +1,6 @@
 // Are changes published at a bounded rate, and is none of them left waiting?
 
-#include "node/report_schedule.h"
+#include "node/status/report_schedule.h"
 
 #include <QTest>
 

@@ -3,7 +3,7 @@
 #include "control/slow_link.h"
 #include "control/timing_advice.h"
 #include "link/round_trip_window.h"
-#include "node/slow_links.h"
+#include "node/health/slow_links.h"
 
 #include <QTest>
 

@@ -1,7 +1,7 @@
 // Does exactly one machine record each change of the verdict?
 
 #include "control/diagnosis.h"
-#include "node/verdict_recorder.h"
+#include "node/status/verdict_recorder.h"
 #include "unit/control/sample_status.h"
 
 #include <QTest>

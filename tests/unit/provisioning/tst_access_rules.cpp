@@ -1,7 +1,7 @@
 // Does a machine that joins get the rules of pg_hba.conf that it lacks, in an order that keeps
 // their meaning?
 
-#include "drivers/postgresql/access_rules.h"
+#include "drivers/postgresql/files/access_rules.h"
 #include "provisioning/join_notes.h"
 #include "runner/admissions.h"
 

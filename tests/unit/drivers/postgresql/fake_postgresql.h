@@ -1,8 +1,8 @@
 #pragma once
 
-#include "drivers/postgresql/master_probe.h"
-#include "drivers/postgresql/replication_queries.h"
-#include "drivers/postgresql/sql_session.h"
+#include "drivers/postgresql/replica/master_probe.h"
+#include "drivers/postgresql/sql/replication_queries.h"
+#include "drivers/postgresql/sql/sql_session.h"
 #include "drivers/processes/process_table.h"
 
 #include <QDir>

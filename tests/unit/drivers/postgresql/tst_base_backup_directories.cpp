@@ -1,5 +1,5 @@
-#include "drivers/postgresql/base_backup_directories.h"
-#include "drivers/postgresql/database_entries.h"
+#include "drivers/postgresql/files/base_backup_directories.h"
+#include "drivers/postgresql/files/database_entries.h"
 
 #include <QDir>
 #include <QFile>

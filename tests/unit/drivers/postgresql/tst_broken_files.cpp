@@ -1,8 +1,8 @@
 // Is a broken configuration file of PostgreSQL recognized, and described without its content?
 
-#include "drivers/postgresql/data_location.h"
-#include "drivers/postgresql/server_config.h"
-#include "drivers/postgresql/settings_trial.h"
+#include "drivers/postgresql/config/server_config.h"
+#include "drivers/postgresql/files/data_location.h"
+#include "drivers/postgresql/server/settings_trial.h"
 #include "util/replace_file.h"
 
 #include <QTest>

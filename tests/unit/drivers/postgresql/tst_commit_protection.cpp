@@ -1,7 +1,7 @@
 // Are acknowledged commits kept until an operator consents, while all other data are repaired?
 
-#include "drivers/postgresql/commit_protection.h"
-#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/primary/commit_protection.h"
+#include "drivers/postgresql/sql/psql_session.h"
 
 #include <QDir>
 #include <QTemporaryDir>

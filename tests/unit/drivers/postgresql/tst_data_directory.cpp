@@ -1,6 +1,6 @@
 // The files of a server that clustd reads and writes beside people and other programs.
 
-#include "drivers/postgresql/data_directory.h"
+#include "drivers/postgresql/files/data_directory.h"
 
 #include <QDir>
 #include <QFile>

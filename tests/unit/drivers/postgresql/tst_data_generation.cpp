@@ -1,7 +1,7 @@
 // Does the generation rise exactly when somebody other than clustd has replaced the database?
 
-#include "drivers/postgresql/commit_mark.h"
-#include "drivers/postgresql/persistent_replication_state.h"
+#include "drivers/postgresql/files/commit_mark.h"
+#include "drivers/postgresql/files/persistent_replication_state.h"
 
 #include <QDir>
 #include <QProcess>

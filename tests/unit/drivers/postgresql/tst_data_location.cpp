@@ -1,8 +1,8 @@
 // Is the stale one of two data directories refused, while a complete move is accepted?
 
-#include "drivers/postgresql/data_location.h"
-#include "drivers/postgresql/data_stamp.h"
-#include "drivers/postgresql/data_volumes.h"
+#include "drivers/postgresql/files/data_location.h"
+#include "drivers/postgresql/files/data_stamp.h"
+#include "drivers/postgresql/files/data_volumes.h"
 #include "util/replace_file.h"
 
 #include <QDir>

@@ -1,6 +1,6 @@
 // Does a server report only the failover slots that would survive its promotion?
 
-#include "drivers/postgresql/failover_slot_monitor.h"
+#include "drivers/postgresql/monitors/failover_slot_monitor.h"
 
 #include <QProcess>
 #include <QScopeGuard>

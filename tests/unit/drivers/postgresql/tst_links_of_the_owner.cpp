@@ -1,10 +1,10 @@
 // Root works in folders that belong to the database's user. Whatever links he lays there: does what
 // they lead to stay as it was?
 
-#include "drivers/postgresql/base_backup_directories.h"
-#include "drivers/postgresql/data_directory.h"
-#include "drivers/postgresql/server_config.h"
-#include "drivers/postgresql/wal_end.h"
+#include "drivers/postgresql/config/server_config.h"
+#include "drivers/postgresql/files/base_backup_directories.h"
+#include "drivers/postgresql/files/data_directory.h"
+#include "drivers/postgresql/files/wal_end.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,6 +1,6 @@
 // Does the probe tell a lost primary from one that only refuses its query?
 
-#include "drivers/postgresql/master_probe.h"
+#include "drivers/postgresql/replica/master_probe.h"
 
 #include <QSignalSpy>
 #include <QTest>

@@ -1,12 +1,12 @@
 // What does clustd make of what a primary, a backup program and a pooler have set and say?
 
 #include "drivers/pgbouncer/pooler_config.h"
-#include "drivers/postgresql/primary_settings_sync.h"
-#include "drivers/postgresql/repair_problem.h"
-#include "drivers/postgresql/replica_lag_monitor.h"
-#include "drivers/postgresql/server_parameters.h"
-#include "drivers/postgresql/synchronous_standbys.h"
-#include "drivers/postgresql/wal_archive_directories.h"
+#include "drivers/postgresql/config/wal_archive_directories.h"
+#include "drivers/postgresql/files/repair_problem.h"
+#include "drivers/postgresql/monitors/replica_lag_monitor.h"
+#include "drivers/postgresql/primary/primary_settings_sync.h"
+#include "drivers/postgresql/primary/synchronous_standbys.h"
+#include "drivers/postgresql/server/server_parameters.h"
 
 #include <QDir>
 #include <QFile>

@@ -1,8 +1,8 @@
 // Does clustd warn exactly when it widens the access to a database, and does it close its own rule?
 
-#include "drivers/postgresql/access_rules.h"
-#include "drivers/postgresql/data_directory.h"
-#include "drivers/postgresql/network_exposure.h"
+#include "drivers/postgresql/files/access_rules.h"
+#include "drivers/postgresql/files/data_directory.h"
+#include "drivers/postgresql/setup/network_exposure.h"
 #include "util/read_file.h"
 #include "util/replace_file.h"
 

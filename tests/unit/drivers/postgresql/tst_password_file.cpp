@@ -1,6 +1,6 @@
 // Does the replica's password file stay private and current, and does it go with the driver?
 
-#include "drivers/postgresql/password_file.h"
+#include "drivers/postgresql/config/password_file.h"
 #include "util/read_file.h"
 
 #include <QDir>

@@ -1,6 +1,6 @@
 // Does a machine know after a restart what its copy had confirmed?
 
-#include "drivers/postgresql/persistent_replication_state.h"
+#include "drivers/postgresql/files/persistent_replication_state.h"
 
 #include <QDir>
 #include <QTemporaryDir>

@@ -1,6 +1,6 @@
 // Do rows, warnings and errors of psql each reach the right statement?
 
-#include "drivers/postgresql/psql_session.h"
+#include "drivers/postgresql/sql/psql_session.h"
 
 #include <QFile>
 #include <QList>

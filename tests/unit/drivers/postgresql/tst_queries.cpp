@@ -1,7 +1,7 @@
 // Does each query read its columns into the right fields, and refuse a result of another form?
 
-#include "drivers/postgresql/monitoring_queries.h"
-#include "drivers/postgresql/replication_queries.h"
+#include "drivers/postgresql/sql/monitoring_queries.h"
+#include "drivers/postgresql/sql/replication_queries.h"
 
 #include <QTest>
 #include <QVariant>

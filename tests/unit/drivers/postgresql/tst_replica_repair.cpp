@@ -1,8 +1,8 @@
 // What becomes of a copy that is being mended when another machine becomes master?
 
-#include "drivers/postgresql/persistent_replication_state.h"
-#include "drivers/postgresql/psql_session.h"
-#include "drivers/postgresql/replica_repair.h"
+#include "drivers/postgresql/files/persistent_replication_state.h"
+#include "drivers/postgresql/replica/replica_repair.h"
+#include "drivers/postgresql/sql/psql_session.h"
 
 #include <QDir>
 #include <QElapsedTimer>

@@ -1,9 +1,9 @@
 // Are the decisions right on which commits depend: whether a replica follows or is repaired, which
 // position it votes with, and when a primary commits alone?
 
-#include "drivers/postgresql/commit_wait.h"
-#include "drivers/postgresql/follow_step.h"
-#include "drivers/postgresql/voting_position.h"
+#include "drivers/postgresql/primary/commit_wait.h"
+#include "drivers/postgresql/replica/follow_step.h"
+#include "drivers/postgresql/server/voting_position.h"
 
 #include <QTest>
 

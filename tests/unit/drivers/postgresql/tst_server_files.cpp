@@ -1,11 +1,11 @@
 // What a PostgreSQL server has on disk tells what it is: settings, control data, WAL.
 
-#include "drivers/postgresql/control_data.h"
-#include "drivers/postgresql/installation_locator.h"
-#include "drivers/postgresql/server_config.h"
-#include "drivers/postgresql/server_options.h"
-#include "drivers/postgresql/server_parameters.h"
-#include "drivers/postgresql/wal_end.h"
+#include "drivers/postgresql/config/installation_locator.h"
+#include "drivers/postgresql/config/server_config.h"
+#include "drivers/postgresql/files/control_data.h"
+#include "drivers/postgresql/files/wal_end.h"
+#include "drivers/postgresql/server/server_options.h"
+#include "drivers/postgresql/server/server_parameters.h"
 
 #include <QDir>
 #include <QFile>

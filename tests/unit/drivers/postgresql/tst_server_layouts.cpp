@@ -1,7 +1,7 @@
 // Does clustd recognize a server's unit, and provide its socket directories, in any layout?
 
-#include "drivers/postgresql/socket_directories.h"
-#include "drivers/postgresql/unit_definition.h"
+#include "drivers/postgresql/server/socket_directories.h"
+#include "drivers/postgresql/server/unit_definition.h"
 
 #include <QTemporaryDir>
 #include <QTest>

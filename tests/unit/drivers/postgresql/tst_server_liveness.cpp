@@ -1,7 +1,7 @@
 // Is a slow crash recovery told from a stalled one, and an idle postmaster from a hung one?
 
-#include "drivers/postgresql/postmaster_watch.h"
-#include "drivers/postgresql/recovery_progress.h"
+#include "drivers/postgresql/server/postmaster_watch.h"
+#include "drivers/postgresql/server/recovery_progress.h"
 
 #include <QLocalServer>
 #include <QProcess>

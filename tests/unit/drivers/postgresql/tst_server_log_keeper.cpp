@@ -1,7 +1,7 @@
 // Does a machine have its own server log, and no other, after a repair that may be interrupted?
 
-#include "drivers/postgresql/persistent_replication_state.h"
-#include "drivers/postgresql/server_log_keeper.h"
+#include "drivers/postgresql/files/persistent_replication_state.h"
+#include "drivers/postgresql/server/server_log_keeper.h"
 #include "util/run_to_end.h"
 
 #include <QTemporaryDir>

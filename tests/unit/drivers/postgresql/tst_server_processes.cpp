@@ -1,6 +1,6 @@
 // Are the server's processes told apart by their titles, whatever users and databases are called?
 
-#include "drivers/postgresql/server_processes.h"
+#include "drivers/postgresql/server/server_processes.h"
 
 #include <QTest>
 

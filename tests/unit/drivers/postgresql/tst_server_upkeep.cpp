@@ -1,9 +1,9 @@
 // Does clustd notice a full disk and a lost slot, and keep autovacuum working on old versions?
 
 #include "config/config_loader.h"
-#include "drivers/postgresql/psql_session.h"
-#include "drivers/postgresql/server_health_monitor.h"
-#include "drivers/postgresql/third_party_slot_monitor.h"
+#include "drivers/postgresql/monitors/server_health_monitor.h"
+#include "drivers/postgresql/monitors/third_party_slot_monitor.h"
+#include "drivers/postgresql/sql/psql_session.h"
 #include "unit/config/sample_config.h"
 
 #include <QTemporaryDir>

@@ -1,7 +1,7 @@
 // Does the primary reload its files only after it could write postgresql.auto.conf?
 
-#include "drivers/postgresql/sql_session.h"
-#include "drivers/postgresql/standby_slots_updater.h"
+#include "drivers/postgresql/primary/standby_slots_updater.h"
+#include "drivers/postgresql/sql/sql_session.h"
 
 #include <QTest>
 

@@ -1,6 +1,6 @@
 // What is a database started as, in every state that its copy and its machine can be in?
 
-#include "drivers/postgresql/start_step.h"
+#include "drivers/postgresql/server/start_step.h"
 
 #include <QTest>
 

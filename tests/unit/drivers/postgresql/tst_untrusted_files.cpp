@@ -1,9 +1,9 @@
 // Can the database's user make root hang on a file, or choose another user or directory?
 
-#include "drivers/postgresql/data_directory.h"
-#include "drivers/postgresql/postgresql_settings.h"
-#include "drivers/postgresql/server_config.h"
-#include "drivers/postgresql/untrusted_files.h"
+#include "drivers/postgresql/config/postgresql_settings.h"
+#include "drivers/postgresql/config/server_config.h"
+#include "drivers/postgresql/config/untrusted_files.h"
+#include "drivers/postgresql/files/data_directory.h"
 
 #include <QDir>
 #include <QTemporaryDir>

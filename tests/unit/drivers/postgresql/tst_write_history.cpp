@@ -1,6 +1,6 @@
 // Whose data a copy continues, by what was written under which mastership.
 
-#include "drivers/postgresql/write_history.h"
+#include "drivers/postgresql/files/write_history.h"
 
 #include <QTest>
 

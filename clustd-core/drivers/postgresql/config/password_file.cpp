@@ -1,0 +1,48 @@
+#include "drivers/postgresql/config/password_file.h"
+
+#include "drivers/postgresql/config/untrusted_files.h"
+#include "drivers/processes/scoped_file_system_user.h"
+#include "util/replace_file.h"
+
+#include <QFile>
+#include <QUuid>
+
+namespace clustd::drivers {
+
+using namespace Qt::Literals::StringLiterals;
+
+Result<void> PasswordFile::write(const QByteArray &password)
+{
+    if (password.isEmpty())
+        return {};
+    const QByteArray text = "*:*:*:clustd:" + password + '\n';
+    if (const ScopedFileSystemUser fsUser(m_owner); !m_path.isEmpty()
+        && (readUntrustedFile(m_path, m_owner) == text || replaceFile(m_path, text)))
+        return {};
+    remove();
+    const ScopedFileSystemUser fsUser(m_owner);
+    Result<void> written;
+    // Only the unit's drop-in provides the first directory. The last one keeps replication working
+    // while /tmp is full.
+    for (const QString &directory : {u"/run/clustd-private"_s, u"/tmp"_s, u"/dev/shm"_s}) {
+        const QString path
+            = u"%1/clustd-%2.passfile"_s.arg(directory, QUuid::createUuid().toString(QUuid::Id128));
+        written = replaceFile(path, text);
+        if (written) {
+            m_path = path;
+            return {};
+        }
+    }
+    return fail(ErrorCode::System, {},
+        u"the replication password cannot be stored in /tmp or /dev/shm: "_s + written.error().what,
+        u"free space in /tmp, and let the database's user write to it"_s);
+}
+
+void PasswordFile::remove()
+{
+    const ScopedFileSystemUser fsUser(m_owner);
+    if (!m_path.isEmpty())
+        QFile::remove(std::exchange(m_path, {}));
+}
+
+} // namespace clustd::drivers

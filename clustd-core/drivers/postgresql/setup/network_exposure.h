@@ -1,0 +1,31 @@
+#pragma once
+
+#include "drivers/contract/finding.h"
+#include "drivers/postgresql/config/postgresql_settings.h"
+#include "drivers/postgresql/config/server_config.h"
+
+#include <QList>
+#include <QMap>
+
+/// Describes how running under clustd exposes a PostgreSQL server to the network.
+/// Thread: the main thread of a command.
+namespace clustd::drivers {
+
+/// Returns the value of listen_addresses with which clustd runs the server.
+[[nodiscard]] QString listenAddressesUnderClustd(const PostgresqlSettings &settings);
+
+/// Returns a warning if clustd overrides a listen_addresses that the administrator has set.
+/// @param lastOptions the content of postmaster.opts, which is the server's last command line
+[[nodiscard]] QList<Finding> examineListenAddresses(
+    const PostgresqlSettings &settings, const ServerConfig &files, const QString &lastOptions);
+
+/// Asks the servers on @p hosts whether they offer TLS, without logging in. The result omits those
+/// that do not answer. Blocks for a few seconds per host at most.
+[[nodiscard]] QMap<QString, bool> probeTlsSupport(const QStringList &hosts, quint16 port);
+
+/// Returns a warning if replication from this machine or from one of its peers is unencrypted.
+/// @param hasTlsByPeer the result of probeTlsSupport()
+[[nodiscard]] QList<Finding> examineReplicationEncryption(const PostgresqlSettings &settings,
+    ServerConfig files, const QMap<QString, bool> &hasTlsByPeer);
+
+} // namespace clustd::drivers

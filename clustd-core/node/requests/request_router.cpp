@@ -1,0 +1,130 @@
+#include "node/requests/request_router.h"
+
+#include "control/row_codec.h"
+#include "drivers/contract/driver_type.h"
+#include "node/node_text.h"
+#include "util/log_categories.h"
+
+#include <QCborArray>
+#include <QHash>
+
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+
+namespace {
+
+using Collaborators = RequestRouter::Collaborators;
+
+constexpr QLatin1StringView kProbePortsRequest("probe_ports");
+
+void handleRebuildRequest(const Collaborators &parts, const std::optional<QString> &master,
+    const serving::Asker &asker, const serving::Reply &reply)
+{
+    const OwnMachine &self = parts.viewSources.self;
+    const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
+    if (driver == nullptr || !driver->type->data(driver->own)->canRebuildReplica)
+        return refuse(
+            reply, u"refused"_s, u"%1 has no replica that clustd could rebuild"_s.arg(self.id()));
+    if (master == self.id())
+        return refuse(reply, u"refused"_s,
+            u"%1 is master, and the others copy its data; run 'clustd switchover' first"_s.arg(
+                self.id()));
+    if (!master)
+        return refuse(reply, u"refused"_s, u"there is no master to copy the data from"_s);
+    parts.services.tell(drivers::RebuildCopy{});
+    reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
+}
+
+void handleKeepServicesOnExitRequest(const Collaborators &parts,
+    const std::optional<QString> & /*master*/, const serving::Asker &asker,
+    const serving::Reply &reply)
+{
+    parts.membershipRequests.handleKeepServicesOnExitRequest(asker, reply);
+}
+
+void handleResetFailedRequest(const Collaborators &parts, const std::optional<QString> & /*master*/,
+    const serving::Asker &asker, const serving::Reply &reply)
+{
+    const QStringList names = parts.failedStarts.reset();
+    if (!names.isEmpty())
+        qCInfo(lcCluster).noquote()
+            << u"%1 has cleared the failed start of %2"_s.arg(asker, names.join(u", "_s));
+    reply(QCborMap{
+        {u"id"_s, parts.viewSources.self.id()}, {u"drivers"_s, QCborArray::fromStringList(names)}});
+}
+
+void handleFileDigestsRequest(const Collaborators &parts, const std::optional<QString> & /*master*/,
+    const serving::Asker & /*asker*/, const serving::Reply &reply)
+{
+    QCborArray machines;
+    for (const files::MachineDigests &digests : parts.viewSources.peers.fileDigests())
+        machines += control::cborOf(digests);
+    reply(QCborMap{{u"machines"_s, machines}});
+}
+
+/// Returns the handlers of the requests that a machine carries out locally, by request name
+/// (docs/PROTOCOL.md).
+const QHash<QString, decltype(&handleRebuildRequest)> &localRequestHandlers()
+{
+    static const QHash<QString, decltype(&handleRebuildRequest)> handlers{
+        {u"rebuild"_s, &handleRebuildRequest}, {u"let_go"_s, &handleKeepServicesOnExitRequest},
+        {u"reset_failed"_s, &handleResetFailedRequest},
+        {u"file_digests"_s, &handleFileDigestsRequest}};
+    return handlers;
+}
+
+} // namespace
+
+bool RequestRouter::takesOrder(const QString &name) const
+{
+    return name == kProbePortsRequest || localRequestHandlers().contains(name);
+}
+
+void RequestRouter::order(
+    const QString &name, const serving::Asker &asker, const serving::Reply &reply)
+{
+    if (name == kProbePortsRequest)
+        return m_portProbe.handleRequest(m_collaborators.viewSources.self.config.drivers, reply);
+    localRequestHandlers().value(name)(m_collaborators, status().master, asker, reply);
+}
+
+void RequestRouter::reload(bool dryRun, const serving::Asker &asker, serving::Reply reply)
+{
+    m_collaborators.configReloader.reload(
+        dryRun, [this, dryRun, asker, reply = std::move(reply)](const Result<QStringList> &lines) {
+            if (!lines)
+                return refuse(reply, u"refused"_s, lines.error().text());
+            reply(QCborMap{{u"changes"_s, QCborArray::fromStringList(*lines)},
+                {u"keys"_s,
+                    QCborArray::fromStringList(m_collaborators.configReloader.changedKeys())},
+                {u"dry_run"_s, dryRun}, {u"by"_s, asker}});
+        });
+}
+
+void RequestRouter::testNotify(serving::Reply reply)
+{
+    const auto answer = [reply](const QList<notify::Delivery> &deliveries) {
+        QCborArray ways;
+        for (const notify::Delivery &delivery : deliveries) {
+            QCborMap entry{{u"way"_s, delivery.way}, {u"ok"_s, delivery.why.isEmpty()},
+                {u"why"_s, delivery.why}};
+            control::addOutput(entry, delivery.output);
+            ways.append(entry);
+        }
+        reply(QCborMap{{u"ways"_s, ways}});
+    };
+    if (m_collaborators.notifications.test(status(), answer))
+        return;
+    const QString self = m_collaborators.viewSources.self.id();
+    if (m_collaborators.notifications.readiness() == notify::Readiness::None)
+        refuse(reply, u"refused"_s,
+            u"the configuration of %1 has no 'notify'; add it and run 'clustd reload'"_s.arg(self));
+    else
+        refuse(reply, u"busy"_s,
+            u"%1 is sending a notification; try again in half a minute"_s.arg(self));
+}
+
+} // namespace clustd::node

@@ -1,0 +1,72 @@
+#pragma once
+
+#include "mastership/switchover_order.h"
+#include "node/changes/failover_slot_wait.h"
+#include "node/health/service_failure_tracker.h"
+#include "node/state/event_log.h"
+#include "node/status/explanations.h"
+#include "node/status/master_change_tracker.h"
+
+namespace clustd::node {
+
+/// Carries out the operator requests that affect which machine is master: `switchover`,
+/// `maintenance` and `adopt`. It tracks each request until it is complete. Thread: the cluster
+/// thread.
+class RoleRequests : public QObject
+{
+    Q_OBJECT
+public:
+    struct Collaborators
+    {
+        const OwnMachine &self;
+        const Peers &peers;
+        const Explanations &explanations;
+        PersistentSettings &settings;
+        ServiceFailureTracker &failureTracker;
+        MasterChangeTracker &masterChangeTracker;
+        EventLog &events;
+        mastership::ElectionLoop &election;
+        mastership::PolicyLoop &policy;
+        const mastership::Services &services;
+    };
+    /// All references must outlive this object.
+    explicit RoleRequests(const Collaborators &parts);
+
+    void handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply);
+    void handleMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    void handleDeclareMachinesLost(
+        const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
+
+    /// Checks whether this machine has just become the active master, which decides the result of
+    /// any switchover that is pending here. Call it after each step of the election.
+    void note(const election::Situation &situation);
+    /// Handles the expiry of maintenance and the timeout of a switchover. Call it about once a
+    /// second.
+    void look();
+
+private:
+    [[nodiscard]] FailoverSlotWait::Sources slotWaitSources() const;
+    [[nodiscard]] Duration successorTimeout(const serving::SwitchoverRequest &request) const;
+    [[nodiscard]] bool refuseIfSwitchoverImpossible(
+        const serving::SwitchoverRequest &request, const serving::Reply &reply) const;
+    void startSwitchoverAsMaster(
+        const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
+    [[nodiscard]] bool refuseIfNoSuccessorReachable(
+        const std::optional<NodeId> &to, const serving::Reply &reply) const;
+    void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
+    void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    void recordSwitchoverRequest(const serving::SwitchoverRequest &request);
+    void handleCancelledMove(const QString &why);
+    void recordAnySuccessorFailure();
+
+    Collaborators m_collaborators;
+    mastership::SwitchoverOrder m_pendingSwitchover;
+    FailoverSlotWait m_failoverSlotWait;
+    /// Whether this machine was in maintenance at the last check. It is used to detect changes.
+    bool m_wasInMaintenance;
+    /// This machine's phase as master (such as starting or active) after the last step of the
+    /// election.
+    election::Phase m_lastPhase = election::Phase::None;
+};
+
+} // namespace clustd::node

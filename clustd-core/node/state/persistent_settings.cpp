@@ -1,0 +1,61 @@
+#include "node/state/persistent_settings.h"
+
+#include <utility>
+
+namespace clustd::node {
+
+using namespace Qt::Literals::StringLiterals;
+
+PersistentSettings::PersistentSettings(
+    storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine)
+    : m_store(store)
+    , m_clock(clock)
+    , m_wallMinusMonotonicMs(wallMinusMonotonicMs())
+{
+    const QString code = u"settings-lost"_s;
+    const QLatin1StringView file(storage::kSettingsName);
+    if (auto settings = storage::Settings::fromJson(store.loadFile(file)))
+        m_settings = std::move(*settings);
+    else
+        alarms.set(true, code, machine, settings.error().text());
+    connect(&store, &storage::StateStore::fileFailed, this,
+        [this, &alarms, code, machine](const QString &name, const QString &why) {
+            m_hasLastSaveFailed = true;
+            alarms.set(true, code, machine, name + u": "_s + why);
+        });
+    connect(&store, &storage::StateStore::fileWritten, this, [this, &alarms, code, machine] {
+        m_hasLastSaveFailed = false;
+        alarms.set(false, code, machine, {});
+    });
+    connect(&store, &storage::StateStore::probed, this, [this](const QString &why) {
+        if (why.isEmpty() && m_hasLastSaveFailed)
+            save();
+    });
+}
+
+qint64 PersistentSettings::wallMinusMonotonicMs() const
+{
+    return QDateTime::currentMSecsSinceEpoch()
+        - m_clock.now().time_since_epoch() / std::chrono::milliseconds(1);
+}
+
+/// Shifts the expiry times of the pause and of maintenance if the wall clock has jumped. Both are
+/// meant to last for a fixed duration. Their expiry is stored as a wall-clock time only so that it
+/// survives a reboot.
+void PersistentSettings::shiftExpiriesAfterClockStep() const
+{
+    constexpr qint64 kStepMinMs = 2000;
+    const qint64 step = wallMinusMonotonicMs() - m_wallMinusMonotonicMs;
+    if (qAbs(step) < kStepMinMs)
+        return;
+    m_wallMinusMonotonicMs += step;
+    if (m_settings.shiftExpiryTimes(step))
+        save();
+}
+
+void PersistentSettings::save() const
+{
+    m_store.writeFile(QLatin1StringView(storage::kSettingsName), m_settings.toJson());
+}
+
+} // namespace clustd::node

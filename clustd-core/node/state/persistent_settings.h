@@ -1,0 +1,64 @@
+#pragma once
+
+#include "node/state/alarms.h"
+#include "storage/settings.h"
+#include "storage/state_store.h"
+#include "util/clock.h"
+
+namespace clustd::node {
+
+/// The run-time settings that survive restarts: maintenance, the cluster's pause, and the record of
+/// this machine's failures. Thread: the cluster thread.
+class PersistentSettings : public QObject
+{
+    Q_OBJECT
+public:
+    /// Loads the stored settings. If they are unreadable, the constructor raises an alarm and uses
+    /// the defaults. The store, the alarms and the clock must outlive this object.
+    PersistentSettings(
+        storage::StateStore &store, Alarms &alarms, const Clock &clock, const QString &machine);
+
+    /// Returns the current settings. If the wall clock has jumped, the function first shifts the
+    /// expiry times in the settings by the same amount.
+    [[nodiscard]] const storage::Settings &current() const
+    {
+        shiftExpiriesAfterClockStep();
+        return m_settings;
+    }
+    [[nodiscard]] bool isInMaintenance() const
+    {
+        return current().maintenance.holds(QDateTime::currentDateTimeUtc());
+    }
+    [[nodiscard]] bool isPaused() const
+    {
+        return current().pause.holds(QDateTime::currentDateTimeUtc());
+    }
+
+    /// Calls @p change to modify the settings, then stores them and emits changed().
+    template <typename Change> void modifyAndSave(Change change)
+    {
+        shiftExpiriesAfterClockStep();
+        change(m_settings);
+        save();
+        Q_EMIT changed();
+    }
+
+Q_SIGNALS:
+    void changed();
+
+private:
+    void save() const;
+    void shiftExpiriesAfterClockStep() const;
+    [[nodiscard]] qint64 wallMinusMonotonicMs() const;
+
+    storage::StateStore &m_store;
+    const Clock &m_clock;
+    mutable storage::Settings m_settings;
+    /// The wall clock minus the monotonic clock, as measured at the last check for a jump of the
+    /// wall clock.
+    mutable qint64 m_wallMinusMonotonicMs;
+    /// True if the last attempt to write the settings to disk failed.
+    bool m_hasLastSaveFailed = false;
+};
+
+} // namespace clustd::node
