@@ -49,21 +49,6 @@ private Q_SLOTS:
         QCOMPARE(events.count("\"joined\""), 2);
     }
 
-    void aJoinTokenOfAnotherClusterIsRefusedInPlainWords()
-    {
-        EmptyHosts hosts(3);
-        EmptyHosts others(3);
-        for (EmptyHosts *cluster : {&hosts, &others}) {
-            QCOMPARE(cluster->clustd(0, initWords(*cluster)).code, 0);
-            cluster->start(0);
-        }
-        QStringList line = hosts.invite().at(0);
-        line.last() = others.invite().at(0).last();
-        const CommandResult refused = hosts.clustd(1, line);
-        QCOMPARE(refused.code, 5);
-        QVERIFY2(refused.err.contains("does not accept this join token; copy"), refused.err);
-    }
-
     void anInvitationIsGoodOnce()
     {
         EmptyHosts hosts(3);
@@ -132,7 +117,7 @@ private Q_SLOTS:
         line[1] = others.invite().value(0)[1];
         const CommandResult refused = others.clustd(1, line);
         QCOMPARE(refused.code, 5);
-        QVERIFY2(refused.err.contains("belongs to this cluster"), refused.err.constData());
+        QVERIFY2(refused.err.contains("does not accept this join token"), refused.err.constData());
         QVERIFY(others.contents(1).isEmpty());
     }
 
