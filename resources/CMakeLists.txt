@@ -24,6 +24,7 @@ install(DIRECTORY systemd/postgresql.service.d DESTINATION ${units})
 install(FILES systemd/clustd.sysusers DESTINATION lib/sysusers.d RENAME clustd.conf)
 install(PROGRAMS systemd/upgrade-units DESTINATION ${CMAKE_INSTALL_LIBEXECDIR}/clustd)
 install(FILES firewalld/clustd.xml DESTINATION lib/firewalld/services)
+install(PROGRAMS scripts/rolling-update DESTINATION ${CMAKE_INSTALL_DATADIR}/clustd)
 install(DIRECTORY ansible DESTINATION ${CMAKE_INSTALL_DATADIR}/clustd PATTERN __pycache__ EXCLUDE)
 install(CODE "clustd_install_etc([[${CMAKE_CURRENT_SOURCE_DIR}/needrestart]])")
 

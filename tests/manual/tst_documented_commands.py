@@ -95,6 +95,7 @@ ELSEWHERE = {
     "systemctl reload": "tst_systemd_suspension",
 } | dict.fromkeys(tutorial.commands() & PAGES.keys(), "tst_tutorials, tst_https or tst_wordpress")
 ELSEWHERE |= {command: "tst_engines" for command, where in PAGES.items() if where.startswith(("docs/MARIADB.md", "docs/UPLOADS.md")) and not command.startswith("clustd")}
+ELSEWHERE |= {command: "tst_update_hosts" for command in PAGES if command.startswith("/usr/share/clustd/rolling-update ")}
 ELSEWHERE |= {command: "tst_postgresql_recipes" for command, where in PAGES.items() if where.startswith("docs/POSTGRESQL-REPLICAS.md")}
 # Run by hand, and why.
 BY_HAND = {
@@ -277,6 +278,7 @@ def what_to_do_when(first):
     does(hosts[1], "clustd maintenance on", says="cm-2")
     until("cm-2 hands over", lambda: status(first).get("master") in ("cm-1", "cm-3"))
     does(first, "clustd maintenance on ID", says="cm-2", given=[("ID", "cm-2")])
+    does(hosts[1], "clustd status --wait 2m --for served")
     does(hosts[1], "clustd maintenance off", says="cm-2")
     does(first, "clustd maintenance off ID", says="cm-2", given=[("ID", "cm-2")])
     settles()

@@ -1,0 +1,257 @@
+#!/usr/bin/env python3
+"""Does the packaged script rolling-update keep nginx and PostgreSQL available on hosts with systemd and sshd? As root:
+
+    tst_update_hosts.py --packages build/package [--only web|witness|database]
+
+Exit codes: 0 passed, 1 failed, 77 not possible here."""
+
+import functools
+import glob
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import uuid
+
+from cluster import all_at_once, package_parser
+from machines import needs_of
+from rig import checks, debian, hosts, steps
+from rig.checks import check
+from rig.debian_host import DebianHost
+from rig.shell import await_master, expect, invite, run, status, until
+from update_clients import DatabaseClient, StreamClient, WebClient, connected
+
+SCRIPT = "/usr/share/clustd/rolling-update"
+PACKAGES = ["curl", "nginx", "openssh-server", "postgresql", "procps", "python3-minimal", "sudo", "systemd-sysv"]
+VIP = f"{hosts.NETWORK}.100"
+PREPARE = """
+useradd --create-home --password '*' admin
+echo 'admin ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/admin
+ssh-keygen -q -t ed25519 -N '' -f /etc/ssh/test-key
+install -D -m 644 /etc/ssh/test-key.pub /home/admin/.ssh/authorized_keys
+echo "* $(cat /etc/ssh/ssh_host_ed25519_key.pub)" >/etc/ssh/ssh_known_hosts
+printf 'User admin\\nIdentityFile /etc/ssh/test-key\\n' >/etc/ssh/ssh_config.d/test.conf
+echo 'server { listen 80 default_server; root /var/www/html; location /stream { limit_rate 1k; sendfile off; } }' >/etc/nginx/sites-available/default
+echo site >/var/www/html/index.html
+truncate -s 10M /var/www/html/stream
+systemctl disable nginx e2scrub_reap
+"""
+LATE_START = "[Service]\nExecStartPre=/bin/sleep 8\n"  # SSH is up long before clustd.
+LOGGING_SSH = '#!/bin/bash\nscript=$(cat)\necho "${script##*run_step }" >>/exchange/steps\nexec ssh "$@" <<<"$script"\n'
+BREAK_NGINX = "echo 'removed_directive on;' >/etc/nginx/conf.d/old.conf"
+REPAIR_NGINX = "rm -f /etc/nginx/conf.d/old.conf"
+PSQL = "runuser -u postgres -- psql -XAtqc"
+web_clients = functools.partial(connected, [WebClient, StreamClient], VIP)
+
+
+class RebootingHost(DebianHost):
+    """Boots again, with a new boot id, after its systemd has shut down."""
+
+    returns = True
+
+    def boot(self):
+        pathlib.Path(self.box.path("programs/ssh")).unlink(missing_ok=True)
+        self.box.booted_states.append("starting")
+        super().boot()
+        network = os.open(f"/proc/{self.box.init}/ns/net", os.O_RDONLY)  # This keeps the port until it is deleted.
+        threading.Thread(target=self._await_shutdown, args=[network], daemon=True).start()
+
+    def _connect(self):
+        self.box.write("exchange/boot_id", f"{uuid.uuid4()}\n")
+        check("no boot id", self.box.enter("mount", "--bind", "/exchange/boot_id", "/proc/sys/kernel/random/boot_id").returncode == 0)
+        super()._connect()
+
+    def _await_shutdown(self, network):
+        self.box.process.wait()
+        if self.is_on:
+            self.is_on, self.box.init = False, 0
+            self.box.power_off()
+            checks.run("ip", "link", "delete", self.port)
+            if self.returns:
+                self.boot()
+        os.close(network)
+
+
+class Site:
+    def __init__(self, lab):
+        checks.run("ip", "address", "add", f"{hosts.NETWORK}.250/24", "dev", "side0")
+        self.machines = [lab.add_host() for _ in range(3)]
+        self.workstation = lab.add_host("workstation")
+        self.workstation.box.write("programs/logging-ssh", LOGGING_SSH, 0o755)
+        all_at_once(lab.hosts, RebootingHost.boot)
+
+    def form(self, options, has_witness):
+        first, second, third = self.machines
+        expect(first, f"clustd init --yes --vip {VIP}/24 {options}")
+        expect(first, f"sed -i '/^cluster:/a\\  failover_within: 6s' {hosts.CONFIG}; systemctl restart clustd; clustd status --wait 1m --for served")
+        expect(second, f"{invite(first)} --yes")
+        expect(third, f"{invite(first)} --yes {'--witness' * has_witness}")
+        expect(first, "clustd status --wait 100s")
+
+    def roles(self):
+        master = await_master(self.machines)
+        return [master, *(host for host in self.machines if host is not master)]
+
+    def start(self, command, machines, options=""):
+        self.workstation.box.write("exchange/steps", "")
+        self.workstation.box.write("exchange/command", command)
+        line = f'{SCRIPT} --ssh logging-ssh {options} "$(cat /exchange/command)" {" ".join(host.address for host in machines)}'
+        return self.workstation.start(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    def finish(self, script, code=0, text=""):
+        output = script.communicate(timeout=900)[0]
+        if OPTIONS.verbose:
+            print(output, flush=True)
+        check(f"the script has exited with {script.returncode}:\n{output}", script.returncode == code and text in output)
+
+    def update(self, command, machines, options="", code=0, text=""):
+        self.finish(self.start(command, machines, options), code, text)
+
+    def update_all(self):
+        """Checks that each machine is updated and rebooted once, and that the service moves once."""
+        boots, term = [host.boots + 1 for host in self.machines], status(self.roles()[0])["term"]
+        self.update("id -u >/etc/updated", self.machines)
+        for host in self.machines:
+            expect(host, "grep -x 0 /etc/updated; rm /etc/updated; clustd status --exit-code")
+        check("a host was not rebooted once", [host.boots for host in self.machines] == boots)
+        check("the service did not move once", status(self.roles()[0])["term"] == term + 1)
+        self.expect_maintenance([])
+
+    def expect_maintenance(self, machines):
+        nodes = status(self.roles()[0])["nodes"]
+        check(f"the maintenance differs: {nodes}", [node["id"] for node in nodes if node["maintenance"]] == [host.name for host in machines])
+
+
+def three_hosts_run_nginx(site):
+    expect(site.machines[0], "systemctl start nginx")
+    site.form("--service nginx", has_witness=False)
+
+
+def they_are_updated(site):
+    late, drop_in = site.machines[1], "/etc/systemd/system/clustd.service.d/late.conf"
+    expect(late, f"mkdir -p $(dirname {drop_in}); printf '{LATE_START}' >{drop_in}")
+    with web_clients(10):
+        site.update_all()
+    expect(late, f"rm {drop_in}; systemctl daemon-reload")
+
+
+def a_broken_configuration_stops_the_script(site):
+    master, follower, _ = site.roles()
+    with web_clients(3):
+        for options in ("", "--no-reboot"):
+            site.update(BREAK_NGINX, site.machines, f"--timeout 40 {options}", 1, f"stopped at {follower.address}")
+            site.expect_maintenance([follower])
+            site.update(REPAIR_NGINX, [follower], "--no-reboot")
+    check("the service has moved", site.roles()[0] is master)
+
+
+def a_host_does_not_return(site):
+    master, follower, other = site.roles()
+    follower.returns, boots = False, (master.boots, other.boots)
+    with web_clients(3):
+        site.update("true", site.machines, "--timeout 30", 1, f"stopped at {follower.address}")
+        follower.returns = True
+        follower.boot()
+        site.update("true", [follower], "--no-reboot")
+    check("another host was rebooted", (master.boots, other.boots) == boots)
+    site.expect_maintenance([])
+
+
+def a_hung_connection_stops_the_script(site):
+    follower = site.roles()[1]
+    script = site.start("touch /exchange/begun; until [ -e /exchange/end ]; do echo working; sleep 1; done; touch /exchange/ended", [follower])
+    until("the command runs", lambda: os.path.exists(follower.box.path("exchange/begun")))
+    follower.set_cut_off(True)
+    site.finish(script, 1, "in the step 'update'")
+    follower.set_cut_off(False)
+    script = site.start("test -e /exchange/ended", [follower], "--no-reboot")
+    until("the second run has to wait", lambda: site.workstation.box.read("exchange/steps").count("rank") > 1)
+    follower.box.write("exchange/end", "")
+    site.finish(script)
+
+
+def a_second_run_completes_a_killed_one(site):
+    def is_in_maintenance(host):
+        return any(node["maintenance"] for node in status(host).get("nodes", []))
+
+    moments = [("claim", lambda _: True), ("claim", is_in_maintenance), ("update", lambda host: run(host, "pgrep -x sleep").returncode == 0),
+               ("reboot", lambda host: not host.is_on), ("release", lambda _: True), ("release", lambda host: not is_in_maintenance(host))]
+    with web_clients(10):
+        for step, is_due in moments:
+            master = site.roles()[0]
+            script = site.start("sleep 2", [master])
+            until(f"the step {step} runs", lambda: step in site.workstation.box.read("exchange/steps") and is_due(master))
+            os.killpg(script.pid, signal.SIGKILL)
+            script.communicate()
+            boots = master.boots
+            site.update("touch /etc/updated", [master])
+            expect(master, "rm /etc/updated; clustd status --exit-code")
+            check("the host was not rebooted", master.boots > boots)
+            site.expect_maintenance([])
+
+
+def two_hosts_and_a_witness_run_nginx(site):
+    expect(site.machines[0], "systemctl start nginx")
+    site.form("--service nginx", has_witness=True)
+
+
+def without_a_preflight_the_service_returns(site):
+    master = site.roles()[0]
+    expect(master, f"sed -i /preflight:/d {hosts.CONFIG}; clustd apply; clustd status --wait 1m")
+    with web_clients(30):
+        site.update(BREAK_NGINX, site.machines, "--no-reboot", 1, f"stopped at {master.address}")
+    check("the service has not returned", site.roles()[0] is master)
+    site.expect_maintenance([])
+
+
+def two_hosts_and_a_witness_run_postgresql(site):
+    first = site.machines[0]
+    for host in site.machines[:2]:
+        version = expect(host, "systemctl is-system-running --wait >/dev/null || true; ls /etc/postgresql")
+        expect(host, f"systemctl start postgresql@{version}-main")
+    expect(first, f"echo 'host all app {hosts.NETWORK}.0/24 trust' >>/etc/postgresql/{version}/main/pg_hba.conf")
+    expect(first, f"{PSQL} 'CREATE USER app; CREATE TABLE rows (number int); GRANT ALL ON rows TO app'")
+    site.form(f"--postgresql {version}/main", has_witness=True)
+    expect(first, f"sed -i '/type: postgresql/a\\    synchronous: true' {hosts.CONFIG}; clustd apply")
+    until("replication is synchronous", lambda: status(first).get("synchronous"))
+
+
+def no_commit_is_lost(site):
+    with connected([DatabaseClient], VIP, 20):
+        site.update_all()
+    committed = set(DatabaseClient.committed)
+    lost = committed - set(map(int, expect(site.roles()[0], f"{PSQL} 'TABLE rows'").split()))
+    print(f"  {len(lost)} of {len(committed)} commits were lost")
+    check(f"these commits were lost: {lost}", not lost)
+
+
+STORIES = {
+    "web": [three_hosts_run_nginx, they_are_updated, a_host_does_not_return, a_hung_connection_stops_the_script, a_second_run_completes_a_killed_one],
+    "witness": [two_hosts_and_a_witness_run_nginx, a_broken_configuration_stops_the_script, without_a_preflight_the_service_returns],
+    "database": [two_hosts_and_a_witness_run_postgresql, no_commit_is_lost],
+}
+
+
+def play(story):
+    steps.skip_unless(os.geteuid() == 0 and shutil.which("mmdebstrap"), "root and mmdebstrap")
+    package, = glob.glob(f"{OPTIONS.packages}/clustd_*.deb")
+    OPTIONS.program = "/bin/false"  # The lab must not provide clustd.
+    with tempfile.TemporaryDirectory(prefix="clustd-update-") as name:
+        base = pathlib.Path(name, "base")
+        debian.unpack_base(OPTIONS.release, [*PACKAGES, *needs_of(package)], base)
+        shutil.copy(package, base / "clustd.deb")
+        checks.run("chroot", base, "sh", "-ec", f"dpkg --install /clustd.deb{PREPARE}")
+        return hosts.play(story, OPTIONS, Site, host_type=functools.partial(RebootingHost, base))
+
+
+if __name__ == "__main__":
+    parser = package_parser(__doc__, sum(STORIES.values(), []))
+    parser.add_argument("--only", choices=STORIES, help="run only this story")
+    parser.add_argument("--verbose", action="store_true", help="print the output of the script")
+    OPTIONS = parser.parse_args()
+    # A lab takes over the namespaces of its process.
+    sys.exit(play(STORIES[OPTIONS.only]) if OPTIONS.only else max(subprocess.call([*sys.argv, "--only", name]) for name in STORIES))
