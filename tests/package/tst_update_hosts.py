@@ -39,6 +39,7 @@ echo 'server { listen 80 default_server; root /var/www/html; location /stream { 
 echo site >/var/www/html/index.html
 truncate -s 10M /var/www/html/stream
 systemctl disable nginx e2scrub_reap
+rm -r /etc/postgresql/* /var/lib/postgresql/* # A host could not rename a directory of the shared layer.
 """
 LATE_START = "[Service]\nExecStartPre=/bin/sleep 8\n"  # SSH is up long before clustd.
 LOGGING_SSH = '#!/bin/bash\nscript=$(cat)\necho "${script##*run_step }" >>/exchange/steps\nexec ssh "$@" <<<"$script"\n'
@@ -132,6 +133,7 @@ def three_hosts_run_nginx(site):
 
 
 def they_are_updated(site):
+    """With open streams, nginx takes 5 s to stop."""
     late, drop_in = site.machines[1], "/etc/systemd/system/clustd.service.d/late.conf"
     expect(late, f"mkdir -p $(dirname {drop_in}); printf '{LATE_START}' >{drop_in}")
     with web_clients(10):
@@ -200,23 +202,25 @@ def two_hosts_and_a_witness_run_nginx(site):
 
 
 def without_a_preflight_the_service_returns(site):
-    master = site.roles()[0]
-    expect(master, f"sed -i /preflight:/d {hosts.CONFIG}; clustd apply; clustd status --wait 1m")
-    with web_clients(30):
+    master, follower, _ = site.roles()
+    expect(master, f"sed -i /preflight:/d {hosts.CONFIG}; clustd apply --sudo; clustd status --wait 1m")
+    with connected([WebClient], VIP, 10):
         site.update(BREAK_NGINX, site.machines, "--no-reboot", 1, f"stopped at {master.address}")
     check("the service has not returned", site.roles()[0] is master)
     site.expect_maintenance([])
+    expect(follower, f"{REPAIR_NGINX}; clustd reset-failed")
+    site.update(REPAIR_NGINX, [master, follower], "--no-reboot")
 
 
 def two_hosts_and_a_witness_run_postgresql(site):
     first = site.machines[0]
+    version = expect(first, "ls /usr/lib/postgresql")
     for host in site.machines[:2]:
-        version = expect(host, "systemctl is-system-running --wait >/dev/null || true; ls /etc/postgresql")
-        expect(host, f"systemctl start postgresql@{version}-main")
+        expect(host, f"pg_createcluster --start {version} main")
     expect(first, f"echo 'host all app {hosts.NETWORK}.0/24 trust' >>/etc/postgresql/{version}/main/pg_hba.conf")
     expect(first, f"{PSQL} 'CREATE USER app; CREATE TABLE rows (number int); GRANT ALL ON rows TO app'")
     site.form(f"--postgresql {version}/main", has_witness=True)
-    expect(first, f"sed -i '/type: postgresql/a\\    synchronous: true' {hosts.CONFIG}; clustd apply")
+    expect(first, f"sed -i '/type: postgresql/a\\    synchronous: true' {hosts.CONFIG}; clustd apply --sudo")
     until("replication is synchronous", lambda: status(first).get("synchronous"))
 
 

@@ -23,11 +23,12 @@ from rig.processes import send_signal
 from rig.worker_cluster import open_workers
 
 SCRIPT = ROOT / "resources/scripts/rolling-update"
-HOSTS = ["alpha", "beta", "gamma"]  # These differ from the machines' ids.
+HOSTS = ["alpha", "beta", "gamma", "delta"]  # These differ from the machines' ids.
+*VOTERS, REPORTING = HOSTS
 COMMAND = 'echo "$HOST update" >>"$LAB/done"; point command; echo finished'
 STAND_INS = {
     "point": 'if [ "$1" = "$HOLD" ] && mv "$LAB/armed" "$LAB/held" 2>/dev/null; then while [ -e "$LAB/held" ]; do /bin/sleep 0.05; done; fi',
-    "sleep": 'point "sleep-$1"; exec /bin/sleep $(($1 / 10)).$(($1 % 10))',
+    "sleep": 'point "sleep-$1"; exec /bin/sleep 0.1',
     "systemctl": '[ "$*" = reboot ] && echo "$HOST reboot" >>"$LAB/done" && touch "$LAB/$HOST/rebooting"',
     # As with sshd, the remote command outlives its client, and loses only its output.
     "ssh": """set -o pipefail
@@ -66,7 +67,7 @@ class Site:
     def roles(self):
         """Returns the master, and then the followers."""
         master = HOSTS[self.cluster.serving().machine]
-        return [master, *(host for host in HOSTS if host != master)]
+        return [master, *(host for host in VOTERS if host != master)]
 
     def maintenance(self):
         """Returns the reasons of the running hosts that are in maintenance."""
@@ -122,7 +123,7 @@ class Site:
 
     def expect(self, actions, maintenance=None):
         check(f"the actions were {(found := self.take_actions())}", found == actions)
-        check(f"the maintenance is {(found := self.maintenance())}", found == (maintenance or {}))
+        check(f"the maintenance is {(found := self.maintenance())}", found == {REPORTING: "reporting"} | (maintenance or {}))
 
     def close(self):
         self.proceed()
@@ -135,12 +136,16 @@ def both_actions(*hosts):
     return [f"{host} {action}" for host in hosts for action in ("update", "reboot")]
 
 
-def the_master_is_last_and_moves_once(site):
+def three_voters_have_a_reporting_replica(site):
     site.cluster.wait_until_redundant()
+    site.clustd(REPORTING, "maintenance", "on", "--reason", "reporting")
+
+
+def the_master_is_last_and_moves_once(site):
     master, *followers = site.roles()
     before = len(site.cluster.runs())
-    site.update(COMMAND, master, *followers)
-    site.expect(both_actions(*followers, master))
+    site.update(COMMAND, master, *followers, REPORTING)
+    site.expect(both_actions(*followers, REPORTING, master))
     check(f"the service ran as {site.cluster.runs()}", len(site.cluster.runs()) == before + 1)
 
 
@@ -155,16 +160,17 @@ def a_new_master_is_postponed(site):
 
 def a_second_run_completes_a_killed_one(site):
     for point in ("sleep-2", "sleep-1", "before-update", "command", "before-reboot", "off", "before-release", "sleep-10"):
-        master = site.roles()[0]
+        master, follower, _ = site.roles()
+        host = master if point in ("sleep-1", "off") else follower
         site.hosts_return = point != "off"
-        run = site.start(COMMAND, master, hold=point)
+        run = site.start(COMMAND, host, hold=point)
         os.killpg(run.pid, signal.SIGKILL)
         site.take_actions()
-        second = site.start(COMMAND, master)
+        second = site.start(COMMAND, host)
         site.proceed()
         site.hosts_return = True
         site.finish(second)
-        site.expect(both_actions(master))
+        site.expect(both_actions(host))
 
 
 def two_runs_take_one_machine_down(site):
@@ -175,6 +181,17 @@ def two_runs_take_one_machine_down(site):
     site.proceed()
     site.finish(earlier, 1, "another run or an administrator")
     site.expect([f"{first} update"])
+
+
+def simultaneous_claims_are_withdrawn(site):
+    _, first, second = site.roles()
+    run = site.start(COMMAND, first, hold="sleep-2")
+    site.clustd(second, "maintenance", "on", "--reason", "rolling-update (other)")
+    until("the claim is seen", lambda: "(other)" in str(site.cluster.status(HOSTS.index(first))))
+    site.proceed()
+    site.finish(run, 1, "another machine is in the maintenance of a rolling update")
+    site.expect([], {second: "rolling-update"})
+    site.clustd(second, "maintenance", "off")
 
 
 def a_failed_command_is_repeated_first(site):
@@ -237,9 +254,9 @@ def a_failed_successor_ends_the_maintenance(site):
     check("the service has not returned", site.roles()[0] == master)
 
 
-STORY = [the_master_is_last_and_moves_once, a_new_master_is_postponed, a_second_run_completes_a_killed_one, two_runs_take_one_machine_down,
-         a_failed_command_is_repeated_first, a_host_does_not_return, no_reboot_after_the_loss_of_another_machine,
-         other_maintenance_and_a_pause_are_respected, a_failed_successor_ends_the_maintenance]
+STORY = [three_voters_have_a_reporting_replica, the_master_is_last_and_moves_once, a_new_master_is_postponed, a_second_run_completes_a_killed_one,
+         two_runs_take_one_machine_down, simultaneous_claims_are_withdrawn, a_failed_command_is_repeated_first, a_host_does_not_return,
+         no_reboot_after_the_loss_of_another_machine, other_maintenance_and_a_pause_are_respected, a_failed_successor_ends_the_maintenance]
 
 
 def main():
@@ -249,7 +266,8 @@ def main():
         service = pathlib.Path(name, "service")
         service.write_text(f'#!/bin/sh\n[ ! -e "$1.broken" ] && exec {OPTIONS.service} "$1"\n')
         service.chmod(0o755)
-        with open_workers(network, OPTIONS.program, str(service)) as cluster, contextlib.closing(Site(cluster, pathlib.Path(name))) as site:
+        with open_workers(network, OPTIONS.program, str(service), voters=len(VOTERS)) as cluster, \
+                contextlib.closing(Site(cluster, pathlib.Path(name))) as site:
             if code := steps.run(STORY, OPTIONS, site, cluster.runs):
                 cluster.print_logs()
             return code
