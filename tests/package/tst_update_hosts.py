@@ -142,8 +142,9 @@ def they_are_updated(site):
 
 
 def a_broken_configuration_stops_the_script(site):
+    """A stream may pause for 2 s without any fault, because nginx limits its rate."""
     master, follower, _ = site.roles()
-    with web_clients(3):
+    with web_clients(4):
         for options in ("", "--no-reboot"):
             site.update(BREAK_NGINX, site.machines, f"--timeout 40 {options}", 1, f"stopped at {follower.address}")
             site.expect_maintenance([follower])
@@ -154,7 +155,7 @@ def a_broken_configuration_stops_the_script(site):
 def a_host_does_not_return(site):
     master, follower, other = site.roles()
     follower.returns, boots = False, (master.boots, other.boots)
-    with web_clients(3):
+    with web_clients(4):
         site.update("true", site.machines, "--timeout 30", 1, f"stopped at {follower.address}")
         follower.returns = True
         follower.boot()
