@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Does the release checklist repeat exactly the steps that it must, and publish only when all of them have passed?"""
 
+import json
 import pathlib
 import re
 import shutil
@@ -10,6 +11,7 @@ import unittest
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
 COMMIT = "git add .; git -c user.name=test -c user.email=test@example.org -c commit.gpgsign=false commit -qm change"
+IDENTITY = "git config user.name test; git config user.email test@example.org"
 STEPS = """
 step code code 'echo code >>build/ran; grep good code; true'
 step candidate . 'echo candidate >>build/ran; mkdir -p build/candidate/files; cd build/candidate/files; echo 1 >package; sha256sum package >SHA256SUMS' \\
@@ -26,7 +28,7 @@ class TestReleaseCheck(unittest.TestCase):
         for name in (".dev/at-idle-priority", ".dev/commit", ".dev/release-check", ".dev/release-scheduler"):
             shutil.copy(TOP / name, self.top / name)
         (self.top / ".dev/release-steps").write_text(STEPS)
-        self.shell(f"git init -q; mkdir build; echo build >.gitignore; echo good >code; {COMMIT}")
+        self.shell(f"git init -q; {IDENTITY}; mkdir build; echo build >.gitignore; echo good >code; {COMMIT}")
 
     def shell(self, line, code=0):
         done = subprocess.run(["sh", "-ec", line], cwd=self.top, capture_output=True, text=True)
@@ -59,15 +61,25 @@ class TestReleaseCheck(unittest.TestCase):
         self.assertEqual(self.steps_run(), ["candidate"])
 
     def save_and_lose_the_build_directory(self):
-        self.shell(f".dev/release-check --save; {COMMIT}; rm -r build; mkdir build")
+        self.shell(".dev/release-check --save; rm -r build; mkdir build")
 
     def test_another_checkout_repeats_only_the_steps_whose_artifact_it_lacks(self):
         self.steps_run()
-        self.shell(f".dev/release-check --save; {COMMIT}")
+        self.shell(".dev/release-check --save")
         self.assertEqual(self.steps_run(), [])
         self.shell("rm -r build; mkdir build")
         self.assertEqual(self.steps_run(), ["candidate"])
         self.assertTrue(self.published.exists())
+
+    def test_results_travel_between_clones_without_touching_the_sources(self):
+        self.use_steps("step a code 'echo a >>build/ran'", "step b code 'echo b >>build/ran'")
+        head = self.shell("git rev-parse HEAD")
+        self.steps_run("a")
+        self.shell(".dev/release-check --save; git clone -q . build/other")
+        self.shell(f"cd build/other; {IDENTITY}; .dev/release-check a b; .dev/release-check --save; git push -q origin release-results")
+        self.assertEqual((self.top / "build/other/build/ran").read_text(), "b\n")
+        self.assertEqual(self.steps_run("a b"), [])
+        self.assertEqual(self.shell("git rev-parse HEAD; git status --porcelain"), head)
 
     def test_saving_keeps_the_results_of_other_checkouts(self):
         self.steps_run()
@@ -193,6 +205,54 @@ class TestReleaseCheck(unittest.TestCase):
 
 @unittest.skipUnless((TOP / ".git").exists(), "needs a git checkout")
 class TestReleaseSteps(unittest.TestCase):
+    def inputs(self):
+        """Returns the tracked files that each step depends on."""
+        script = """set -f; step() { echo "$1" $(git ls-files -- $2); }; for word in waiting heavy idle full; do eval "$word"'() { "$@"; }'; done; . .dev/release-steps"""
+        lines = subprocess.check_output(["bash", "-ec", script], cwd=TOP, text=True).splitlines()
+        return {name: set(files) for name, *files in map(str.split, lines)}
+
+    def sources_of(self, program):
+        """Returns the files that CMake compiles for a program and its libraries, their CMakeLists.txt, and all that they include."""
+        build = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        api = build / ".cmake/api/v1"
+        (api / "query").mkdir(parents=True)
+        (api / "query/codemodel-v2").touch()
+        subprocess.run(["cmake", "--preset", "release", "-B", build, "-DCLUSTD_MONITOR=OFF"], cwd=TOP, check=True, stdout=subprocess.DEVNULL)
+        targets = {target["id"]: target for target in (json.loads(file.read_text()) for file in api.glob("reply/target-*.json"))}
+        needed = [target for target in targets.values() if target["name"] == program]
+        files = []
+        for target in needed:
+            needed += [targets[other["id"]] for other in target.get("dependencies", []) if targets[other["id"]] not in needed]
+            files += [TOP / target["paths"]["source"] / "CMakeLists.txt", *(TOP / source["path"] for source in target.get("sources", []))]
+        found = set()
+        while files:
+            file = files.pop().resolve()
+            if file not in found and file.is_file():
+                found.add(file)
+                for name in re.findall(r'^\s*#\s*include\s*["<](.*?)[">]', file.read_text(), re.M):
+                    files += [directory / name for directory in (file.parent, TOP / "clustd-core", TOP / "tests")]
+        return {str(file.relative_to(TOP)) for file in found if file.is_relative_to(TOP) and not file.is_relative_to(build)}
+
+    def test_the_simulator_steps_depend_on_all_that_it_is_built_from(self):
+        sources = self.sources_of("clustd-sim")
+        self.assertLessEqual({"clustd-core/election/lease.cpp", "clustd-core/storage/failure_span.h"}, sources)
+        steps = {name: files for name, files in self.inputs().items() if name.startswith("simulator")}
+        self.assertTrue(steps)
+        for name, files in steps.items():
+            self.assertEqual(sources - files, set(), name)
+
+    def test_a_change_expires_the_steps_that_use_it_and_no_others(self):
+        inputs = self.inputs()
+        for file, expired, kept in (
+                ("clustd-monitor/CMakeLists.txt", "views monitor asan", "simulator chaos services machine fuzz upgrade-from-ddedc171"),
+                ("resources/icons/icons.qrc", "views monitor asan", "simulator chaos services"),
+                ("docs/SERVICES.md", "services candidate", "simulator chaos asan views changelog"),
+                ("docs/drivers/app.md", "asan", "simulator chaos services"),
+                ("tests/sim/README.md", "candidate", "simulator asan"),
+                ("clustd-core/node/CMakeLists.txt", "chaos asan", "simulator model")):
+            for name in f"{expired} {kept}".split():
+                self.assertEqual(file in inputs[name], name in expired.split(), f"{file}, {name}")
+
     def test_each_step_waits_for_the_builds_that_it_uses(self):
         script = """step() { echo "$1|$3|" ${4:-}; }; for word in waiting heavy idle full; do eval "$word"'() { "$@"; }'; done; . .dev/release-steps"""
         builds = {"candidate/bookworm": "packages-bookworm", "candidate/trixie": "packages-trixie", "candidate/arm64": "packages-arm64",
