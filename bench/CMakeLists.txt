@@ -1,5 +1,6 @@
 # What things cost. `./dev bench` runs the programs and cluster_bench.py, which measures real daemons, with the release
 # preset. Of the tests only one run of each program is part, which looks at no figure.
+set_property(DIRECTORY PROPERTY LABELS bench/)
 foreach(name bench_sealing bench_link)
     add_executable(${name} ${name}.cpp)
     clustd_qt_target(${name} WITHOUT_MOC)

@@ -20,8 +20,14 @@ foreach(area unit/util unit/election unit/etcd unit/guard unit/crypto unit/confi
         if(area IN_LIST system_areas)
             set_property(DIRECTORY ${area} PROPERTY LABELS system)
         endif()
+        clustd_test_directory(${area})
     endif()
 endforeach()
+# `./dev quick` also selects all of unit/, and ../bench, which has no everyday tests.
+add_custom_target(everyday_bench)
+add_custom_target(everyday_unit)
+list(TRANSFORM joined REPLACE "unit/" everyday_unit_ OUTPUT_VARIABLE unit_targets)
+add_dependencies(everyday_unit ${unit_targets})
 
 # What breaks the daily build, which compiles several files as one, without that build.
 add_test(NAME unity_names COMMAND ${CMAKE_SOURCE_DIR}/.dev/unity-names)
