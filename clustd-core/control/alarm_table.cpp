@@ -1,9 +1,12 @@
 #include "control/alarm_table.h"
 
+#include "util/find_by.h"
+
 namespace clustd::control {
 namespace {
 
 using namespace Qt::Literals::StringLiterals;
+using namespace std::chrono_literals;
 
 QList<AlarmText> serviceAlarms()
 {
@@ -47,13 +50,15 @@ QList<AlarmText> serviceAlarms()
             u"change the verdict."_s,
             u"[[Run `clustd sync --dry-run` on both machines, and copy from the one that has the "
             u"right files.]] The latest change may be the faulty one. A file that should differ "
-            u"needs an exception in `files`. `clustd doctor` says why a path cannot be read."_s},
+            u"needs an exception in `files`. `clustd doctor` says why a path cannot be read."_s,
+            {.rank = AlarmRank::Advice}},
         {u"clients-not-covered"_s,
             u"The virtual IPs have more TCP connections than clustd can reset in a move. The "
             u"remaining clients would wait for their own timeout. The alarm is only advice, and "
             u"does not change the verdict."_s,
             u"Give the clients a timeout or TCP keepalives. The alarm ends below 40,000 "
-            u"connections."_s},
+            u"connections."_s,
+            {.rank = AlarmRank::Advice}},
         {u"image-outdated"_s,
             u"The machine's containers are older than its images or Compose files. A follower "
             u"can take over, but then runs the old version."_s,
@@ -69,7 +74,8 @@ QList<AlarmText> serviceAlarms()
             u"stop it again within a minute."_s,
             u"**Stop the service by hand, or reset {machine}.** If the stop command is "
             u"faulty, correct the program that it calls. A change to the configuration takes "
-            u"effect only after you restart clustd."_s},
+            u"effect only after you restart clustd."_s,
+            {.rank = AlarmRank::Critical}},
         {u"stop-broken"_s,
             u"A driver's `stop` command fails even though the service is not running. If the "
             u"machine became master, it could not hand the service over. After a crash of "
@@ -91,7 +97,8 @@ QList<AlarmText> serviceAlarms()
             u"skipped or interrupted."_s,
             u"[[Read the job's log on the previous master. If the run did not complete, start "
             u"the job's unit on the current master.]] The alarm clears with the next run, or "
-            u"after 5 minutes."_s},
+            u"after 5 minutes."_s,
+            {.rank = AlarmRank::Advice}},
         {u"check-rejected"_s,
             u"A driver's check gets the same HTTP 4xx status on every machine that could run the "
             u"service. clustd assumes that the check is wrong, and keeps the service running."_s,
@@ -121,7 +128,8 @@ QList<AlarmText> serviceAlarms()
             u"update, clustd waits before it restarts the project or fails over."_s,
             u"Let the update finish, or find the cause on {machine} with `docker ps -a` and the "
             u"container's log. To "
-            u"gain time for a repair, run `clustd pause`."_s},
+            u"gain time for a repair, run `clustd pause`."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"unit-not-fenced"_s,
             u"A systemd unit starts Docker containers. They survive a kill of the unit, so a "
             u"network partition can cause split brain."_s,
@@ -131,7 +139,8 @@ QList<AlarmText> serviceAlarms()
             u"A service that must run only on the master, or a part of it, is running on a "
             u"machine that is not master. clustd did not start it. If the master runs it too, "
             u"this is split brain."_s,
-            u"[[Stop it on {machine}, and find out what started it.]]"_s},
+            u"[[Stop it on {machine}, and find out what started it.]]"_s,
+            {.rank = AlarmRank::Urgent}},
         {u"agent-confined"_s,
             u"A resource agent runs in the sandbox of clustd's unit. Other units do not see its "
             u"mounts, and may write to the wrong disk. Clients may not learn that its virtual IP "
@@ -157,7 +166,8 @@ QList<AlarmText> virtualIpAlarms()
             u"remove the address from it."_s,
             u"Remove the address from the host that the alarm's message names, and stop "
             u"whatever adds it, such as keepalived. Alternatively, choose a different virtual "
-            u"IP. The alarm clears a few seconds later."_s},
+            u"IP. The alarm clears a few seconds later."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"address-unreachable"_s,
             u"The master has the virtual IP, but another machine gets no answer from that "
             u"address. Clients probably cannot reach the service either."_s,
@@ -166,14 +176,16 @@ QList<AlarmText> virtualIpAlarms()
             u"If the network filters ARP, as most hosting providers do, move the address with "
             u"the provider's API: see [PROVIDERS.md](PROVIDERS.md). If only clustd's port is "
             u"blocked at the virtual IP, open the port or set `probe: false`. A virtual IP "
-            u"cannot move within a tunnel without ARP, such as WireGuard.]]"_s},
+            u"cannot move within a tunnel without ARP, such as WireGuard.]]"_s,
+            {.rank = AlarmRank::Urgent}},
         {u"port-not-listening"_s,
             u"The service has started, but the master neither listens on nor forwards one of the "
             u"[`ports`](drivers/vip.md#watching-the-services-ports) at the virtual IP. clustd "
             u"does not restart or move the service."_s,
             u"Make the service listen on the virtual IP or on all addresses. If it binds to each "
             u"address when it starts, put the `vip` driver before it. If the port is no longer "
-            u"used, remove it from `ports`."_s},
+            u"used, remove it from `ports`."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"assignment-unconfirmed"_s,
             u"The provider does not confirm that the address or DNS name points to the master, "
             u"so clients may not reach the service. clustd keeps trying and does not fail "
@@ -205,7 +217,8 @@ QList<AlarmText> databaseAlarms()
             u"Save both databases, then choose one. **The commits that only the other one has "
             u"are lost.** To keep the database of {machine}, run `clustd switchover --to {id} "
             u"--accept-loss`. To keep the primary's, run `clustd rebuild {id}`. The "
-            u"troubleshooting guide has the steps, under 'The primary lacks commits'."_s},
+            u"troubleshooting guide has the steps, under 'The primary lacks commits'."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"commit-mark-unsaved"_s,
             u"The machine cannot record in `state_dir` which commits were acknowledged. The "
             u"database keeps working. After a restart of clustd, the machine would not notice if "
@@ -270,7 +283,10 @@ QList<AlarmText> databaseAlarms()
             u"completes the copy only while a client reads the slot, so start that client, or "
             u"drop an unneeded slot on the primary with `pg_drop_replication_slot()`.]] If the "
             u"alarm stays, see "
-            u"[POSTGRESQL.md](POSTGRESQL.md#failover-slots)."_s},
+            u"[POSTGRESQL.md](POSTGRESQL.md#failover-slots)."_s,
+            // A copy needs several confirmations from the slot's client, and some clients confirm
+            // only once a minute.
+            {.notificationDelay = 5min}},
         {u"slot-unused"_s,
             u"No program reads a replication slot, but PostgreSQL keeps WAL for it, which "
             u"takes up disk space."_s,
@@ -287,7 +303,8 @@ QList<AlarmText> databaseAlarms()
             u"is accepting writes, and **clustd will discard those writes** when the pause "
             u"ends."_s,
             u"Stop the clients that write to {machine}, and export any data that you must "
-            u"keep. Then run `clustd resume`, which turns the server into a replica again."_s},
+            u"keep. Then run `clustd resume`, which turns the server into a replica again."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"replicas-refused"_s,
             u"`pg_hba.conf` lacks the rules that let replicas connect, and clustd cannot write "
             u"to the file."_s,
@@ -304,7 +321,8 @@ QList<AlarmText> databaseAlarms()
             u"block."_s,
             u"Bring a replica back: start it, or restore its connection to PostgreSQL's port "
             u"on {machine}. If you must repair something with SQL first, begin the session "
-            u"with `SET synchronous_commit = local`."_s},
+            u"with `SET synchronous_commit = local`."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"archive-fails"_s,
             u"WAL archiving has failed for ten minutes. PostgreSQL keeps all WAL that is not "
             u"archived, and stops when the disk is full."_s,
@@ -329,20 +347,23 @@ QList<AlarmText> databaseAlarms()
             u"in time, or has only reserved connection slots left. Open sessions may still work. "
             u"clustd restarts the server only if it starts no backend for 30 s."_s,
             u"Read PostgreSQL's log on {machine}, and fix the cause. If all connection slots are "
-            u"taken, end idle sessions or raise `max_connections`."_s},
+            u"taken, end idle sessions or raise `max_connections`."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"disk-hangs"_s,
             u"A disk of the database has not completed a write within `timeouts.check`, so the "
             u"machine cannot be the primary. If it is the primary, clustd fails over after "
             u"twice that time."_s,
             u"Check the storage and the kernel log on {machine}. Also check whether a backup "
-            u"or snapshot has frozen the file system."_s},
+            u"or snapshot has frozen the file system."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"data-damaged"_s,
             u"A data page on the primary has failed its checksum. PostgreSQL's log names the "
             u"page."_s,
             u"Switch over to a replica that was cloned before the damage occurred. A rebuild "
             u"discards a machine's own copy of the data, so check the new primary first. Then run "
             u"`clustd rebuild` on each of the other machines. To clear the alarm, run `SELECT "
-            u"pg_stat_reset()` in the affected database."_s},
+            u"pg_stat_reset()` in the affected database."_s,
+            {.rank = AlarmRank::Urgent}},
         {u"pending-restart"_s,
             u"The primary must be restarted, because a setting has changed or because "
             u"PostgreSQL or its libraries were upgraded. clustd restarts replicas "
@@ -388,14 +409,16 @@ QList<AlarmText> machineAlarms()
         {u"link-slow"_s,
             u"The round trip between two machines is too long to elect and keep a master. "
             u"`can_lose` does not count on this link."_s,
-            u"[[Set `failover_within` to the value that the alarm's message suggests.]]"_s},
+            u"[[Set `failover_within` to the value that the alarm's message suggests.]]"_s,
+            {.rank = AlarmRank::Network}},
         {u"near-miss"_s,
             u"Within the last hour, the master or the network stalled for more than half of "
             u"the time that clustd tolerates. No failover occurred, and the status remains OK, "
             u"but a longer stall would interrupt the service."_s,
             u"Remove the cause of the stall, such as CPU overload, swapping or packet loss. "
             u"Alternatively, increase `failover_within`; the alarm's message suggests a "
-            u"value. A higher value also makes failovers slower."_s},
+            u"value. A higher value also makes failovers slower."_s,
+            {.rank = AlarmRank::Advice}},
         {u"http-failed"_s,
             u"clustd cannot listen on the address in `http.bind` or `http.agent`. Load "
             u"balancers that check this address consider the machine down."_s,
@@ -446,11 +469,13 @@ QList<AlarmText> configurationAlarms()
             u"The configuration file has errors, or a renewed certificate, password or token "
             u"cannot be used. clustd keeps using the last valid version."_s,
             u"Run `clustd check` on {machine}, correct the errors that it lists, and run "
-            u"`clustd reload`."_s},
+            u"`clustd reload`."_s,
+            {.isMismatch = true}},
         {u"restart-required"_s,
             u"The configuration has changes that take effect only when clustd restarts."_s,
             u"Restart clustd on {machine}. If several machines have the alarm, restart them "
-            u"one at a time, and the master last."_s},
+            u"one at a time, and the master last."_s,
+            {.isMismatch = true}},
         {u"single-voter"_s,
             u"The cluster has only one voter, so there is no automatic failover. A second "
             u"machine gets its vote only when a third one joins."_s,
@@ -478,7 +503,8 @@ QList<AlarmText> configurationAlarms()
             u"restarted server is replicating again."_s,
             u"Copy the configuration file to the other machines and run `clustd reload` on "
             u"each. If the cluster is paused, run `clustd resume`. If a restart is waiting, "
-            u"repair the replica that is not replicating."_s},
+            u"repair the replica that is not replicating."_s,
+            {.isMismatch = true}},
         {u"missed-apply"_s,
             u"The machine runs an older configuration than another machine, because `clustd "
             u"apply` was interrupted or skipped it."_s,
@@ -488,19 +514,22 @@ QList<AlarmText> configurationAlarms()
         {u"drivers-mismatch"_s,
             u"A driver's `run_on` differs between the machines' configuration files, so the "
             u"driver may run on more machines than you intend."_s,
-            u"Copy the correct file to all machines, and run `clustd reload` on each."_s},
+            u"Copy the correct file to all machines, and run `clustd reload` on each."_s,
+            {.isMismatch = true}},
         {u"unknown-preference"_s, u"`cluster.prefer` names a machine that is not in the cluster."_s,
             u"Correct or remove the name in the configuration file, and run `clustd apply`."_s},
         {u"voter-set-mismatch"_s,
             u"The machines' configuration files list different voters. The cluster keeps its "
             u"current voters until the files agree."_s,
             u"Make the entries of `cluster.machines`, including each `role`, identical in all "
-            u"files. Then run `clustd reload` on each machine."_s},
+            u"files. Then run `clustd reload` on each machine."_s,
+            {.isMismatch = true}},
         {u"timing-mismatch"_s,
             u"`failover_within` or `timing` on the machine differs from the master's. The "
             u"master's values apply to the whole cluster."_s,
             u"Set the same values on all machines. Then restart clustd on each machine whose "
-            u"values you changed, the master last."_s},
+            u"values you changed, the master last."_s,
+            {.isMismatch = true}},
         {u"unlisted-master"_s,
             u"The master is not listed in `cluster.machines` on the machine, so the machine's "
             u"replica does not replicate from it."_s,
@@ -509,24 +538,28 @@ QList<AlarmText> configurationAlarms()
             u"`access.revoked` differs between the machines, so a revoked token still works on "
             u"some of them."_s,
             u"Make the list identical in all configuration files, and run `clustd reload` on "
-            u"each machine."_s},
+            u"each machine."_s,
+            {.isMismatch = true}},
         {u"id-mismatch"_s,
             u"The machine that answers at an address in `cluster.machines` has a different id "
             u"than that entry specifies."_s,
-            u"Correct the `id` or the `uri` of the entry, and run `clustd reload`."_s},
+            u"Correct the `id` or the `uri` of the entry, and run `clustd reload`."_s,
+            {.isMismatch = true}},
         {u"role-mismatch"_s,
             u"Two configuration files disagree about a machine's `role`, for example whether "
             u"it is a voter or a witness."_s,
             u"Give the machine the same `role` in all files, and run `clustd reload` on each "
-            u"machine."_s},
+            u"machine."_s,
+            {.isMismatch = true}},
         {u"duplicate-entry"_s,
             u"Two entries in `cluster.machines` are addresses of the same machine."_s,
-            u"Remove one of the entries, and run `clustd reload`."_s},
+            u"Remove one of the entries, and run `clustd reload`."_s, {.isMismatch = true}},
         {u"own-id"_s,
             u"An entry in `cluster.machines` that should be another machine leads to this "
             u"machine, or to a machine with the same id."_s,
             u"Correct the address of the entry. If two machines have the same id, give each "
-            u"its own `id`."_s},
+            u"its own `id`."_s,
+            {.isMismatch = true}},
     };
 }
 
@@ -536,7 +569,8 @@ QList<AlarmText> connectionAlarms()
         {u"duplicate-id"_s,
             u"Two running machines have the same id. One of them may be a clone of the other."_s,
             u"Stop clustd on one of the two machines, and give it a different `id` or host "
-            u"name. Never run a copy of a cluster member: that can cause split brain."_s},
+            u"name. Never run a copy of a cluster member: that can cause split brain."_s,
+            {.isMismatch = true}},
         {u"cloned-machine"_s,
             u"The same clustd process answers from two IP addresses at once. Either that "
             u"machine has two addresses, or a running virtual machine was cloned."_s,
@@ -564,7 +598,8 @@ QList<AlarmText> connectionAlarms()
             u"Another machine uses a different cluster secret, so the two machines cannot "
             u"connect."_s,
             u"Set the same `cluster.secret` on both machines, and run `clustd reload` on the "
-            u"one that you changed."_s},
+            u"one that you changed."_s,
+            {.isMismatch = true}},
         {u"not-authentic"_s,
             u"A peer failed to authenticate. Either its secret is wrong, or this is an "
             u"intrusion attempt."_s,
@@ -574,7 +609,8 @@ QList<AlarmText> connectionAlarms()
             u"Another machine has a different `cluster.name`, so the two machines do not "
             u"connect."_s,
             u"If that machine belongs to this cluster, correct its `cluster.name`. Otherwise, "
-            u"correct the address in `cluster.machines`."_s},
+            u"correct the address in `cluster.machines`."_s,
+            {.isMismatch = true}},
         {u"revoked"_s,
             u"Another machine no longer accepts connections from this one. Its "
             u"`access.revoked` lists this machine, or a reload has removed the secret that "
@@ -586,13 +622,15 @@ QList<AlarmText> connectionAlarms()
             u"Another machine uses an incompatible version of clustd's network protocol, so "
             u"the two machines cannot connect."_s,
             u"Upgrade clustd on the machine with the older version: see "
-            u"[UPGRADE.md](UPGRADE.md)."_s},
+            u"[UPGRADE.md](UPGRADE.md)."_s,
+            {.isMismatch = true}},
         {u"old-secret"_s,
             u"A connection or an access token still uses a previous cluster secret. The alarm "
             u"is also raised if a peer runs an older version of clustd, which does not protect "
             u"a weak secret against guessing."_s,
             u"For a machine, give it the current secret and run `clustd reload` there, or "
-            u"upgrade clustd on it. For a token, create a new one: see `clustd token --help`."_s},
+            u"upgrade clustd on it. For a token, create a new one: see `clustd token --help`."_s,
+            {.isMismatch = true}},
     };
 }
 
@@ -605,13 +643,16 @@ QList<AlarmText> electionAlarms()
             u"command did not behave as [ELECTION.md](ELECTION.md#assumptions) requires."_s,
             u"Run `clustd events --event two-masters` to see when it happened, and check the "
             u"service's data for that period. Look for a state file that was restored from a "
-            u"snapshot or backup, or for a virtual machine that was suspended."_s},
+            u"snapshot or backup, or for a virtual machine that was suspended."_s,
+            {.rank = AlarmRank::Critical}},
         {u"fence-late"_s,
             u"The machine had not stopped everything when its lease ended, so **a split brain may "
             u"have occurred**. The alarm names what was late. It is raised once that has stopped, "
             u"and clears after an hour, or when you restart clustd on the machine."_s,
             u"Check the service's data. `journalctl -u clustd` on {machine} shows how late "
-            u"the stop was. Make the stop faster, or raise `failover_within`."_s},
+            u"the stop was. Make the stop faster, or raise `failover_within`."_s,
+            // The late fence has already happened, so waiting cannot make it harmless.
+            {.rank = AlarmRank::Urgent, .notificationDelay = 0s}},
         {u"invalid-term"_s,
             u"A machine sent an election number (term) that is impossibly high, so its state "
             u"file or its memory is corrupt. clustd drops these messages."_s,
@@ -658,7 +699,8 @@ QList<AlarmText> electionAlarms()
             u"A split brain has occurred under `election: naive`: both machines ran the "
             u"service while they had no contact. clustd has fenced the lower-ranked machine."_s,
             u"Compare the data that the two machines wrote during that time, and reconcile it "
-            u"by hand. To prevent a repeat, add a witness and use `election: quorum`."_s},
+            u"by hand. To prevent a repeat, add a witness and use `election: quorum`."_s,
+            {.rank = AlarmRank::Urgent}},
     };
 }
 
@@ -681,6 +723,12 @@ const QList<AlarmText> &alarmTable()
         + assignAlarmGroup(u"Connections to other machines"_s, connectionAlarms())
         + assignAlarmGroup(u"The election"_s, electionAlarms());
     return alarms;
+}
+
+AlarmTraits alarmTraitsOf(const QString &code)
+{
+    const AlarmText *known = findBy(alarmTable(), &AlarmText::code, code);
+    return known ? known->traits : AlarmTraits();
 }
 
 } // namespace clustd::control

@@ -33,27 +33,12 @@ bool isBeingRepaired(const NodeRow &node, const ClusterStatus &status)
 
 } // namespace
 
-ProblemFinder::AlarmRank ProblemFinder::rankOf(const AlarmRow &alarm)
-{
-    // With these alarms, clients are probably not served or data are at risk.
-    static const QStringList urgent{u"address-conflict"_s, u"address-unreachable"_s,
-        u"both-active"_s, u"commits-missing"_s, u"connections-failing"_s, u"container-down"_s,
-        u"data-damaged"_s, u"disk-hangs"_s, u"fence-late"_s, u"no-synchronous-standby"_s,
-        u"port-not-listening"_s, u"second-copy"_s, u"second-primary"_s};
-    if (alarm.code == u"stop-failed" || alarm.code == u"two-masters")
-        return AlarmRank::Critical;
-    if (urgent.contains(alarm.code))
-        return AlarmRank::Urgent;
-    if (alarm.code == u"link-slow")
-        return AlarmRank::Network;
-    return isAdvisory(alarm) ? AlarmRank::Advice : AlarmRank::Ordinary;
-}
-
 void ProblemFinder::addAlarms(AlarmRank rank)
 {
     // Each machine lists its own alarms first. Sorting gives all machines the same ranking.
     std::vector<AlarmRow> alarms = m_status.alarms;
-    std::erase_if(alarms, [rank](const AlarmRow &alarm) { return rankOf(alarm) != rank; });
+    std::erase_if(
+        alarms, [rank](const AlarmRow &alarm) { return alarmTraitsOf(alarm.code).rank != rank; });
     std::ranges::sort(
         alarms, {}, [](const AlarmRow &alarm) { return std::tie(alarm.code, alarm.node); });
     const Level level = rank == AlarmRank::Critical ? Level::Critical

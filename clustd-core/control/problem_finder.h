@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/alarm_table.h"
 #include "control/diagnosis.h"
 
 #include <QCoreApplication>
@@ -18,8 +19,6 @@ public:
         const ClusterStatus &status, Verdict availability);
 
 private:
-    enum class AlarmRank { Critical, Urgent, Network, Ordinary, Advice };
-
     explicit ProblemFinder(const ClusterStatus &status)
         : m_status(status)
     {
@@ -38,7 +37,6 @@ private:
     /// Puts @p cure before the remedy of the problem that was added last.
     void prependCure(const QString &cure);
 
-    [[nodiscard]] static AlarmRank rankOf(const AlarmRow &alarm);
     void addAlarms(AlarmRank rank);
     void addUnreachableMachines();
     void addBrokenLinks();

@@ -1,5 +1,7 @@
 #include "control/verdict.h"
 
+#include "control/alarm_table.h"
+
 #include <algorithm>
 
 namespace clustd::control {
@@ -61,8 +63,7 @@ QString redundancyRefusal(const ClusterStatus &status)
 
 bool isAdvisory(const AlarmRow &alarm)
 {
-    return alarm.code == u"near-miss" || alarm.code == u"job-skipped"
-        || alarm.code == u"files-differ" || alarm.code == u"clients-not-covered";
+    return alarmTraitsOf(alarm.code).rank == AlarmRank::Advice;
 }
 
 bool isMasterLost(const ClusterStatus &status)

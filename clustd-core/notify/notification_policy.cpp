@@ -1,5 +1,6 @@
 #include "notify/notification_policy.h"
 
+#include "control/alarm_table.h"
 #include "control/client_outage.h"
 #include "control/diagnosis.h"
 #include "control/event_names.h"
@@ -226,13 +227,10 @@ std::optional<News> NotificationPolicy::ofAlarms(Instant now) const
     news.occasion = Occasion::Alarm;
     for (const auto &[key, alarm] : m_alarms) {
         const Duration standing = now - alarm.since;
-        const Duration delay = alarm.row.code == control::kSlotNotReadyCode
-            ? Duration(control::kSlotNotReadyNotificationDelay)
-            : m_patience.alarm;
-        // A late fence has already happened, so waiting cannot make it harmless. A client
-        // outage has had its delay.
-        const bool isDue = standing >= delay || alarm.row.code == u"fence-late"
-            || control::isClientOutageCode(alarm.row.code);
+        const auto ownDelay = control::alarmTraitsOf(alarm.row.code).notificationDelay;
+        const Duration delay = ownDelay ? Duration(*ownDelay) : m_patience.alarm;
+        // A client outage has had its delay.
+        const bool isDue = standing >= delay || control::isClientOutageCode(alarm.row.code);
         if (alarm.isTold || alarm.seen != m_lookedAt || !isDue)
             continue;
         news.alarms.push_back(alarm.row);

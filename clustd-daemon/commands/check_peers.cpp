@@ -3,6 +3,7 @@
 #include "commands/control_session.h"
 #include "commands/text_table.h"
 #include "config/config_text.h"
+#include "control/alarm_table.h"
 #include "control/control_client.h"
 #include "drivers/contract/driver_type.h"
 #include "util/duration_text.h"
@@ -24,12 +25,6 @@ using election::MachineRole;
 namespace {
 
 constexpr auto kAnswerWithin = 5s;
-
-/// Alarms that say that files, secrets or releases do not fit together.
-const QStringList kAlarms{u"voter-set-mismatch"_s, u"timing-mismatch"_s, u"id-mismatch"_s,
-    u"duplicate-entry"_s, u"role-mismatch"_s, u"own-id"_s, u"duplicate-id"_s, u"wrong-cluster"_s,
-    u"unknown-key"_s, u"version"_s, u"old-secret"_s, u"access-mismatch"_s, u"restart-required"_s,
-    u"config-invalid"_s, u"reload-waits"_s, u"drivers-mismatch"_s};
 
 /// Keys of drivers in which people name something of one machine.
 const QStringList kKeysOfMachine{
@@ -99,7 +94,7 @@ public:
             compareMachines();
         compareVoters();
         for (const control::AlarmRow &alarm : m_status.alarms) {
-            if (kAlarms.contains(alarm.code))
+            if (control::alarmTraitsOf(alarm.code).isMismatch)
                 m_found.push_back(
                     {u"alarm"_s, u"%1 (%2): %3"_s.arg(alarm.code, alarm.node, alarm.text), {}});
         }

@@ -6,3 +6,4 @@ clustd_test(NAME tst_event_filter LABEL unit SOURCES tst_event_filter.cpp LIBS c
 clustd_test(NAME tst_link_pages LABEL unit SOURCES tst_link_pages.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_stories LABEL unit SOURCES tst_stories.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_diagnosis LABEL unit SOURCES tst_diagnosis.cpp LIBS clustd_control_api)
+clustd_test(NAME tst_alarm_table LABEL unit SOURCES tst_alarm_table.cpp LIBS clustd_control_api)

@@ -6,8 +6,9 @@
     - name: Wait until the cluster can do without {{ clustd_turn }}
       vars:
         clustd_seen: "{{ clustd_ready.stdout | default('{}', true) | from_json }}"
-        clustd_harmless: [restart-required, timing-mismatch, single-voter, near-miss, job-skipped,
-                          files-differ, clients-not-covered, certificate-outdated, link-slow]
+        # The alarms that do not change the verdict, and those that need not delay a restart.
+        clustd_advisory: [clients-not-covered, files-differ, job-skipped, near-miss]
+        clustd_harmless: [certificate-outdated, link-slow, restart-required, single-voter, timing-mismatch]
       ansible.builtin.command: clustd status --json --config {{ clustd_file }}
       register: clustd_ready
       changed_when: false
@@ -17,7 +18,7 @@
         and clustd_seen.redundancy_gap is not defined
         and clustd_seen.nodes | rejectattr('link', 'in', ['self', 'up']) | list | length == 0
         and clustd_seen.nodes | rejectattr('healthy') | list | length == 0
-        and clustd_seen.alarms | rejectattr('code', 'in', clustd_harmless) | list | length == 0
+        and clustd_seen.alarms | rejectattr('code', 'in', clustd_advisory + clustd_harmless) | list | length == 0
       retries: "{{ clustd_wait }}"
       delay: 1
 
