@@ -31,9 +31,22 @@ AlarmMessage AlarmMessage::guessFromText(const QString &text)
     return fromText(text, parts.size() == 2 ? parts.last() : QString());
 }
 
-AlarmMessage AlarmMessage::fromStd(const std::string &fact, const std::string &remedy)
+AlarmMessage AlarmMessage::fromStd(
+    const std::string &fact, const std::string &remedy, const std::vector<std::string> &drivers)
 {
-    return {QString::fromStdString(fact), QString::fromStdString(remedy)};
+    AlarmMessage message{QString::fromStdString(fact), QString::fromStdString(remedy)};
+    for (const std::string &driver : drivers)
+        message.drivers += QString::fromStdString(driver);
+    return message;
+}
+
+std::vector<std::string> AlarmMessage::driversAsStd() const
+{
+    std::vector<std::string> names;
+    names.reserve(std::size_t(drivers.size()));
+    for (const QString &driver : drivers)
+        names.push_back(driver.toStdString());
+    return names;
 }
 
 AlarmMessage AlarmMessage::join(const QList<AlarmMessage> &messages, QStringView separator)
@@ -43,9 +56,13 @@ AlarmMessage AlarmMessage::join(const QList<AlarmMessage> &messages, QStringView
     const bool hasEarlierRemedy = std::any_of(messages.begin(), messages.end() - 1,
         [](const AlarmMessage &one) { return !one.remedy.isEmpty(); });
     QStringList facts;
-    for (const AlarmMessage &one : messages)
+    QStringList drivers;
+    for (const AlarmMessage &one : messages) {
         facts += hasEarlierRemedy ? one.text() : one.fact;
-    return {facts.join(separator), hasEarlierRemedy ? QString() : messages.last().remedy};
+        drivers += one.drivers;
+    }
+    drivers.removeDuplicates();
+    return {facts.join(separator), hasEarlierRemedy ? QString() : messages.last().remedy, drivers};
 }
 
 } // namespace clustd::control

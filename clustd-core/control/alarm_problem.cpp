@@ -56,15 +56,15 @@ QString locateFix(QString fix, const QString &machine)
     return asSentence(saysWhere ? fix : u"on %1, %2"_s.arg(machine, fix));
 }
 
-RemedyNames remedyNamesOf(const AlarmRow &alarm)
+RemedyNames remedyNamesOf(const AlarmRow &alarm, const QStringList &drivers)
 {
     RemedyNames names;
     if (!alarm.node.isEmpty()) {
         names.machine = alarm.node;
         names.id = shellQuoted(alarm.node);
     }
-    // The message of a driver's alarm begins with "NAME: ".
-    names.driver = shellQuoted(alarm.text.section(u':', 0, 0));
+    if (!drivers.isEmpty())
+        names.driver = shellQuoted(drivers.first());
     return names;
 }
 
@@ -86,7 +86,8 @@ Problem describeAlarm(const AlarmRow &alarm)
     const QString fix = hasFix ? locateFix(message.remedy, alarm.node) : QString();
     return {alarm.code, Problem::Level::Warning,
         alarm.node.isEmpty() ? QStringList() : QStringList{alarm.node}, cause,
-        fillRemedy(pattern, remedyNamesOf(alarm), fix), alarm.output, true};
+        fillRemedy(pattern, remedyNamesOf(alarm, message.drivers), fix), alarm.output, true,
+        message.drivers};
 }
 
 QString documentedRemedy(const AlarmText &alarm)

@@ -133,6 +133,7 @@ struct AlarmRow
     /// The remedy with which `text` ends; empty if there is none. It is absent in the rows of
     /// earlier releases, and in those that come from an event or from a notice of the election.
     std::optional<QString> remedy = {};
+    std::optional<QStringList> drivers = {}; ///< See AlarmMessage; absent where `remedy` is.
 
     [[nodiscard]] static AlarmRow of(const QString &code, const QString &node,
         const AlarmMessage &message, const Output &output = QString());
@@ -142,7 +143,8 @@ struct AlarmRow
     {
         return fieldList(Field("code", &AlarmRow::code), Field("node", &AlarmRow::node),
             Field("text", &AlarmRow::text), Field("output", &AlarmRow::output, Shown::IfSet),
-            Field("remedy", &AlarmRow::remedy, Shown::ToMachines));
+            Field("remedy", &AlarmRow::remedy, Shown::ToMachines),
+            Field("drivers", &AlarmRow::drivers, Shown::ToMachines));
     }
     void usePresentNames(); ///< Of a row that was read
     friend bool operator==(const AlarmRow &, const AlarmRow &) = default;
@@ -404,6 +406,9 @@ struct ClusterStatus
     /// What `canLose` would be without NodeRow::failedStarts; absent if they make no difference.
     /// Commands that require redundancy use it, because only a new start can prove a repair.
     std::optional<qint64> canLoseIfRepaired = {};
+    /// The machine that `redundancyGap` names; empty if an earlier release has reported the gap.
+    QString redundancyGapMachine = {};
+    QString masterChangeCause = {}; ///< Why the active master was elected; empty if unknown.
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -440,7 +445,10 @@ struct ClusterStatus
             Field("virtual_ips", &ClusterStatus::virtualIps, Shown::IfSet),
             Field("instance", &ClusterStatus::instance, Shown::IfSet),
             Field("replication", &ClusterStatus::replication, Shown::IfSet),
-            Field("can_lose_if_repaired", &ClusterStatus::canLoseIfRepaired, Shown::IfSet));
+            Field("can_lose_if_repaired", &ClusterStatus::canLoseIfRepaired, Shown::IfSet),
+            Field(
+                "redundancy_gap_machine", &ClusterStatus::redundancyGapMachine, Shown::ToMachines),
+            Field("master_change_cause", &ClusterStatus::masterChangeCause, Shown::Here));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };

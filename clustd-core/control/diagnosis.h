@@ -25,6 +25,7 @@ struct Problem
     QString remedy; ///< Whole sentences, whose commands work as printed.
     Output output = QString(); ///< What the failing driver printed.
     bool isAlarm = false; ///< ClusterStatus::alarms lists the problem too.
+    QStringList drivers = {}; ///< The drivers that an alarm is about.
 
     friend bool operator==(const Problem &, const Problem &) = default;
 };

@@ -64,10 +64,7 @@ const Problem *startObstacleOf(
             return false;
         if (problem.code == u"start-failed")
             return (node.failedStarts + node.ignoredFailedStarts).contains(driver.name);
-        // The alarm reads "cannot run the service: NAME: ...; NAME: ...".
-        return problem.code == u"cannot-serve"
-            && (problem.cause.contains(u"service: %1: "_s.arg(driver.name))
-                || problem.cause.contains(u"; %1: "_s.arg(driver.name)));
+        return problem.code == u"cannot-serve" && problem.drivers.contains(driver.name);
     });
     return found == diagnosis.problems.end() ? nullptr : &*found;
 }

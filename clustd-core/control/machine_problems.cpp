@@ -140,9 +140,11 @@ QString ProblemFinder::obstacleOf(const NodeRow &node)
 void ProblemFinder::addLostRedundancy()
 {
     if (!m_status.redundancyGap.isEmpty()) {
-        // The text ends with the name of the machine.
-        add(Level::Warning, u"redundancy-unconfirmed"_s, {m_status.redundancyGap.section(u' ', -1)},
-            m_status.redundancyGap,
+        // An earlier release sends only the text, which ends with the name of the machine.
+        const QString machine = m_status.redundancyGapMachine.isEmpty()
+            ? m_status.redundancyGap.section(u' ', -1)
+            : m_status.redundancyGapMachine;
+        add(Level::Warning, u"redundancy-unconfirmed"_s, {machine}, m_status.redundancyGap,
             tr("keep all machines running until the check passes; if it keeps failing, repair "
                "what it tests"));
         return;

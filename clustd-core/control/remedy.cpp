@@ -22,7 +22,8 @@ QString forInstance(QString text, const QString &instance)
 
 AlarmMessage forInstance(const AlarmMessage &message, const QString &instance)
 {
-    return {forInstance(message.fact, instance), forInstance(message.remedy, instance)};
+    return {forInstance(message.fact, instance), forInstance(message.remedy, instance),
+        message.drivers};
 }
 
 QString asSentence(QString clause)

@@ -4,6 +4,8 @@
 #include "control/row_codec.h"
 #include "control/service_facts.h"
 
+#include <QRegularExpression>
+
 namespace clustd::control {
 
 using namespace Qt::Literals::StringLiterals;
@@ -24,17 +26,32 @@ template <typename Row> Result<Row> parseRowStrictly(const QCborMap &map)
     return row;
 }
 
+/// Finds the drivers in the text of a row that lacks the field, because it comes from an earlier
+/// release or from a stored event. Such a text reads "NAME: ..." or, after failed preflight checks,
+/// "cannot run the service: NAME: ...; NAME: ...".
+QStringList guessAlarmDrivers(const AlarmRow &alarm)
+{
+    static const QRegularExpression name(QStringLiteral("(?<=^|service: |; )[^\\s:;]+(?=: )"));
+    QStringList names;
+    for (const QRegularExpressionMatch &match : name.globalMatch(alarm.text))
+        names += match.captured();
+    return names;
+}
+
 } // namespace
 
 AlarmRow AlarmRow::of(
     const QString &code, const QString &node, const AlarmMessage &message, const Output &output)
 {
-    return {code, node, message.text(), output, message.remedy};
+    return {code, node, message.text(), output, message.remedy, message.drivers};
 }
 
 AlarmMessage AlarmRow::message() const
 {
-    return remedy ? AlarmMessage::fromText(text, *remedy) : AlarmMessage::guessFromText(text);
+    AlarmMessage message
+        = remedy ? AlarmMessage::fromText(text, *remedy) : AlarmMessage::guessFromText(text);
+    message.drivers = drivers ? *drivers : guessAlarmDrivers(*this);
+    return message;
 }
 
 void AlarmRow::usePresentNames()

@@ -174,6 +174,14 @@ enum class HandOverReason {
         || reason == HandOverReason::FailedCheck;
 }
 
+/// Whether clustd has decided on the move by itself, because of a fault or for a failback.
+[[nodiscard]] constexpr bool isAutomatic(HandOverReason reason)
+{
+    return reason == HandOverReason::Unhealthy || reason == HandOverReason::FailedCheck
+        || reason == HandOverReason::Unguarded || reason == HandOverReason::Storage
+        || reason == HandOverReason::Failback;
+}
+
 /// M5: the role is to move. Answered in Effects::answers under the same number. The answer to a
 /// planned move may come in a later step (M7).
 struct HandOverAsked
@@ -284,6 +292,7 @@ struct ServiceCommand
     /// For Stop: this machine may be master again at once, because the move can still be cancelled
     /// (M8), or because the election only compares new data (D9). It decides nothing here.
     bool mayStayHere = false;
+    bool isAutomatic = false; ///< For Stop: see election::isAutomatic().
 };
 
 /// G2: the lease of `token` now ends at `deadline` (q + L). Never falls for one token.

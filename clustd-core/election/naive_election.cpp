@@ -322,6 +322,8 @@ Term NaiveElection::durableTerm() const
 void NaiveElection::command(ServiceCommand::Kind kind, const std::string &reason)
 {
     m_effects.service.push_back({kind, m_token, m_now + kNoDeadline, reason});
+    m_effects.service.back().isAutomatic
+        = kind == ServiceCommand::Kind::Stop && isAutomatic(m_handOverReason);
 }
 
 NodeStatus NaiveElection::ownStatus() const

@@ -100,6 +100,8 @@ void RegisterElection::startFencing(const std::string &why)
 void RegisterElection::command(ServiceCommand::Kind kind, const std::string &reason)
 {
     m_effects.service.push_back({kind, m_mandate->token, leaseUntil(), reason});
+    m_effects.service.back().isAutomatic
+        = m_mandate->handOver && isAutomatic(m_mandate->handOver->reason);
 }
 
 // ---- events

@@ -142,6 +142,7 @@ void MastershipPolicy::on(const MachineExamined &event)
         m_service.forgive();
     m_lacks = event.lacks == m_refuted ? std::string() : event.lacks;
     m_lacksRemedy = event.remedy;
+    m_lackingDrivers = event.drivers;
     m_service.noteExamined(!m_lacks.empty());
 }
 
@@ -226,7 +227,8 @@ void MastershipPolicy::tellServiceAlarms()
         obstacle.empty() || m_settings.maintenance || m_areFindingsStale
             ? std::string()
             : "cannot run the service: " + obstacle,
-        m_lacks.empty() ? m_settings.doubtRemedy : m_lacksRemedy);
+        m_lacks.empty() ? m_settings.doubtRemedy : m_lacksRemedy,
+        m_lacks.empty() ? m_settings.doubtedDrivers : m_lackingDrivers);
     const char *const readLog = "check the driver's output in the log";
     const bool isHeld = m_settings.isPaused;
     const bool isStaying = m_service.isStranded() && isLeading() && m_actions.handOvers.empty();
@@ -445,14 +447,15 @@ void MastershipPolicy::considerFailback()
 
 // ---- out
 
-void MastershipPolicy::setAlarm(PolicyAlarm alarm, std::string text, std::string remedy)
+void MastershipPolicy::setAlarm(
+    PolicyAlarm alarm, std::string text, std::string remedy, std::vector<std::string> drivers)
 {
     if (text.empty()) {
         if (m_raised.erase(alarm) > 0)
             m_actions.alarms.push_back({alarm, false, {}});
         return;
     }
-    const AlarmChange change{alarm, true, std::move(text), std::move(remedy)};
+    const AlarmChange change{alarm, true, std::move(text), std::move(remedy), std::move(drivers)};
     if (std::exchange(m_raised[alarm], change) != change)
         m_actions.alarms.push_back(change);
 }

@@ -82,7 +82,8 @@ private:
     [[nodiscard]] std::string whyServiceStays() const;
     void tellServiceAlarms();
     /// Empty: it is over.
-    void setAlarm(PolicyAlarm alarm, std::string text, std::string remedy = {});
+    void setAlarm(PolicyAlarm alarm, std::string text, std::string remedy = {},
+        std::vector<std::string> drivers = {});
     void order(ServiceOrder::Kind kind, std::vector<std::string> drivers = {});
     void handOver(election::HandOverReason reason, std::optional<NodeId> to = {});
     [[nodiscard]] bool isLeading() const;
@@ -108,6 +109,7 @@ private:
     std::string m_lacks; ///< As MachineExamined has it
     bool m_areFindingsStale = false; ///< The preflight results date from a maintenance (R13).
     std::string m_lacksRemedy;
+    std::vector<std::string> m_lackingDrivers;
     std::string m_refuted; ///< The same, where the service has worked here all the same
     bool m_isClean = false; ///< Before that, this machine may not be master
     bool m_wasCleanedUp = false; ///< Tried at least once

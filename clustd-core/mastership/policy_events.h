@@ -85,6 +85,7 @@ struct RoleSettings
     std::string doubt = {}; ///< R13: the failed preflight tests.
     std::string doubtRemedy = {};
     bool isUnchecked = false; ///< See election::ServiceRecord.
+    std::vector<std::string> doubtedDrivers = {}; ///< The drivers that `doubt` names.
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };
@@ -165,6 +166,7 @@ struct AlarmChange
     bool isRaised = false;
     std::string text; ///< The fact
     std::string remedy = {};
+    std::vector<std::string> drivers = {}; ///< See control::AlarmMessage.
 
     friend bool operator==(const AlarmChange &, const AlarmChange &) = default;
 };

@@ -99,7 +99,7 @@ void PolicyLoop::carryOut(const Actions &actions)
         for (const AlarmChange &change : actions.alarms) {
             if (change.isRaised == isRaised)
                 Q_EMIT alarmChanged(codeOf(change.alarm), isRaised,
-                    control::AlarmMessage::fromStd(change.text, change.remedy));
+                    control::AlarmMessage::fromStd(change.text, change.remedy, change.drivers));
         }
     };
     // In this order, no status message shows the machine as ready between two faults.

@@ -47,8 +47,7 @@ QString remedy(const ClusterStatus &status)
 QString newMasterText(const News &news, const ClusterStatus &status)
 {
     const QString moment = control::momentText(status.since); // Empty: it is not known yet
-    // "cm-2 was elected: the daemon of cm-1 had died"
-    const QString cause = status.why.section(u": "_s, 1);
+    const QString &cause = status.masterChangeCause;
     const QString why = cause.isEmpty() ? QString() : u": "_s + cause;
     if (news.former.isEmpty())
         return u"%1 is master%2, after a period with no master%3; %4"_s.arg(

@@ -37,7 +37,7 @@ struct Order
     [[nodiscard]] auto fields()
     {
         return std::tie(command.kind, command.token, command.deadline, command.reason, master,
-            previousMaster, command.isLossAccepted);
+            previousMaster, command.isLossAccepted, command.isAutomatic);
     }
 };
 struct MoveDeadline

@@ -38,16 +38,6 @@ QString secondCopyAlarmsIn(const std::vector<control::DriverRow> &rows)
     return texts;
 }
 
-drivers::StopInitiator initiatorOf(const ServiceCommand &stop)
-{
-    using enum election::HandOverReason;
-    for (const auto reason : {Unhealthy, FailedCheck, Unguarded, Storage, Failback}) {
-        if (stop.reason == election::toText(reason))
-            return drivers::StopInitiator::Cluster;
-    }
-    return drivers::StopInitiator::Operator;
-}
-
 QString doingOf(ServiceCommand::Kind kind)
 {
     switch (kind) {
@@ -112,7 +102,8 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
         Qt::DirectConnection);
     connect(&m_examination, &drivers::MachineExamination::examined, this,
         [this](const control::AlarmMessage &lacks) {
-            say(MachineExamined{lacks.fact.toStdString(), lacks.remedy.toStdString()});
+            say(MachineExamined{
+                lacks.fact.toStdString(), lacks.remedy.toStdString(), lacks.driversAsStd()});
             reportFinishedPreflight();
         });
     connect(&m_examination, &drivers::MachineExamination::freshExamined, this,
@@ -318,7 +309,8 @@ void ServiceControl::stop(const ServiceCommand &command)
     QMetaObject::invokeMethod(
         m_chain,
         [this, token = command.token, reason = QString::fromStdString(command.reason),
-            initiator = initiatorOf(command),
+            initiator = command.isAutomatic ? drivers::StopInitiator::Cluster
+                                            : drivers::StopInitiator::Operator,
             byForce = command.kind == ServiceCommand::Kind::Fence] {
             m_isStopOrdered = true;
             if (byForce)

@@ -79,7 +79,7 @@ QList<Finding> driverFindings(
         if (obstacle == nullptr)
             continue;
         list.removeIf([&driver](const Finding &one) {
-            return one.health == Health::Ok && one.what.startsWith(driver.name + u": "_s);
+            return one.health == Health::Ok && one.driver == driver.name;
         });
         list.push_back({u"driver"_s, Health::Warning,
             u"%1: not ready (%2)"_s.arg(driver.name, obstacle->code), obstacle->remedy});

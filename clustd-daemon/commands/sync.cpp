@@ -86,7 +86,7 @@ QByteArrayList pathsToReloadHere(const SyncMachine &source, const SyncTargets &t
 }
 
 /// Stores the history and reloads the services here, before any other machine gets the files.
-Result<QStringList> activateSourceFiles(
+Result<SyncServices::ReloadResult> activateSourceFiles(
     const SyncMachine &source, const SyncServices &services, const QByteArrayList &changed)
 {
     // A certificate and its key must not come from different renewals.
@@ -281,11 +281,11 @@ ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
             u"Change these files on %1?"_s.arg(names.join(u", "_s)), true))
         return ExitCode::Failed;
     services.reportsRestarts = !names.isEmpty();
-    const Result<QStringList> reloaded
+    const Result<SyncServices::ReloadResult> reloaded
         = activateSourceFiles(*source, services, pathsToReloadHere(*source, targets));
     if (!reloaded)
         return report(reloaded.error(), arguments);
-    if (!names.isEmpty() && reloaded->join(u'\n').contains(u"reloaded ")) {
+    if (!names.isEmpty() && reloaded->hasReloaded) {
         if (const Result<void> stayed = watchReloadedServices(
                 *source, services, failedSourceDrivers(*source, services, *status));
             !stayed)
@@ -293,7 +293,7 @@ ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
     }
     for (SyncTarget &target : targets)
         target.install(driversRunningOn(target.report().machine, *status));
-    return reportSync(*source, notes + *reloaded, targets, arguments);
+    return reportSync(*source, notes + reloaded->notes, targets, arguments);
 }
 
 ExitCode executeSync(const Arguments &arguments)

@@ -143,9 +143,9 @@ Result<QJsonObject> SyncReceiver::install(const QJsonObject &request)
     if (!installed)
         return fail(restore(installed.error()));
     // For a service without `preflight`, the reload is the only test.
-    const Result<QStringList> notes = services.reload(changed);
-    if (!notes) {
-        const Error restored = restore(notes.error());
+    const Result<SyncServices::ReloadResult> reloaded = services.reload(changed);
+    if (!reloaded) {
+        const Error restored = restore(reloaded.error());
         static_cast<void>(
             services.reload(changed)); // Another service may have taken the new files.
         return fail(restored);
@@ -159,8 +159,8 @@ Result<QJsonObject> SyncReceiver::install(const QJsonObject &request)
     if (!ended)
         return fail(ErrorCode::System, {}, u"the files are in place, but "_s + ended.error().text(),
             u"correct this, and run the command again"_s);
-    return QJsonObject{
-        {u"ok"_s, true}, {u"backup"_s, *backup}, {u"notes"_s, QJsonArray::fromStringList(*notes)}};
+    return QJsonObject{{u"ok"_s, true}, {u"backup"_s, *backup},
+        {u"notes"_s, QJsonArray::fromStringList(reloaded->notes)}};
 }
 
 Result<void> SyncReceiver::applyChanges() const

@@ -81,10 +81,10 @@ Result<void> SyncServices::runPreflight() const
     return {};
 }
 
-Result<QStringList> SyncServices::reload(const QByteArrayList &changed) const
+Result<SyncServices::ReloadResult> SyncServices::reload(const QByteArrayList &changed) const
 {
     const std::vector<config::ListedPath> listed = config::listedPaths(config);
-    QStringList notes;
+    ReloadResult result;
     for (const drivers::DriverConfig &driver : config.drivers) {
         QByteArrayList paths = changed;
         paths.removeIf([&](const QByteArray &path) {
@@ -111,8 +111,10 @@ Result<QStringList> SyncServices::reload(const QByteArrayList &changed) const
                 = canReload ? systemctl({u"reload"_s, u"--"_s, own->unit}) : QString();
                 !done)
                 return fail(done.error());
-            if (canReload)
-                notes += u"reloaded "_s + driver.name;
+            if (canReload) {
+                result.notes += u"reloaded "_s + driver.name;
+                result.hasReloaded = true;
+            }
             // A reload affects neither the unit's settings, nor its environment, nor its program.
             isRestartDue
                 = !canReload || std::ranges::any_of(paths, [&shown](const QByteArray &path) {
@@ -121,10 +123,10 @@ Result<QStringList> SyncServices::reload(const QByteArrayList &changed) const
                   });
         }
         if (isRestartDue && reportsRestarts)
-            notes
+            result.notes
                 += u"%1 needs a restart, unless it has had one since the change"_s.arg(driver.name);
     }
-    return notes;
+    return result;
 }
 
 QStringList SyncServices::failedDrivers(

@@ -19,9 +19,13 @@ struct SyncServices
     /// Runs the `preflight` commands, except those that need a mount of the master. Errors:
     /// Refused.
     [[nodiscard]] Result<void> runPreflight() const;
-    /// Reloads the running services that list one of the @p changed paths. Returns what it has
-    /// done, and where a restart is due. Errors: System.
-    [[nodiscard]] Result<QStringList> reload(const QByteArrayList &changed) const;
+    struct ReloadResult
+    {
+        QStringList notes; ///< What was done, and where a restart is due.
+        bool hasReloaded = false;
+    };
+    /// Reloads the running services that list one of the @p changed paths. Errors: System.
+    [[nodiscard]] Result<ReloadResult> reload(const QByteArrayList &changed) const;
     /// Returns the drivers that have failed on this machine, or that no longer run. A driver with
     /// `on_failure: ignore` counts only if it is one of @p senders.
     [[nodiscard]] QStringList failedDrivers(

@@ -125,6 +125,7 @@ ClusterStatus ClusterFold::status(const EventStore &store) const
     for (const AlarmRow &alarm : status.alarms) {
         if (alarm.code == u"redundancy-lost") {
             status.redundancyGap = u"a redundancy check fails on "_s + alarm.node;
+            status.redundancyGapMachine = alarm.node;
             status.canLose = 0;
         }
     }

@@ -45,10 +45,11 @@ MissingPrerequisites lackingFor(const std::vector<DriverConfig> &drivers, const 
                 || (one.isRequiredResourceBusy && mayOthersStop);
             if (one.health != Health::Fault || one.isFaultUncertain || mayResolveAtStart)
                 continue;
+            const control::AlarmMessage fault{one.what, one.remedy, {driver.name}};
             if (one.remedy.isEmpty()) // After a fix, it would read as a part of that fix.
-                faults.prepend(one.what);
+                faults.prepend(fault);
             else
-                faults += control::AlarmMessage{one.what, one.remedy};
+                faults += fault;
             isSilence = isSilence && one.isSilence;
         }
         mayFilesAppear = mayFilesAppear || driver.type->mayBringFiles(driver.own);

@@ -35,6 +35,19 @@ struct Finding
     bool isRequiredResourceBusy = false;
     /// A program's output. It may contain a password, so only `clustd doctor` shows it.
     QString programOutput = {};
+    QString driver = {}; ///< The driver that was checked. examineInList() sets it.
+    /// `what` without the driver's name. A fault needs it if ProviderDriver raises it as an alarm.
+    QString fact = {};
+
+    /// Returns a fault of @p driver, with `what` and `fact` set.
+    [[nodiscard]] static Finding faultOf(
+        const QString &driver, const QString &fact, const QString &remedy)
+    {
+        Finding fault{
+            QStringLiteral("driver"), Health::Fault, driver + QStringLiteral(": ") + fact, remedy};
+        fault.fact = fact;
+        return fault;
+    }
 };
 
 } // namespace clustd::drivers

@@ -105,10 +105,12 @@ QString SecretFile::hide(QString text) const
 Finding SecretFile::examine(const QString &subject) const
 {
     const Result<QByteArray> bytes = contents();
-    if (!bytes)
-        return {u"driver"_s, Health::Fault,
-            u"%1: %2: %3"_s.arg(subject, bytes.error().where, bytes.error().what),
-            bytes.error().remedy, false, true};
+    if (!bytes) {
+        Finding fault = Finding::faultOf(
+            subject, bytes.error().where + u": "_s + bytes.error().what, bytes.error().remedy);
+        fault.isMissingFile = true;
+        return fault;
+    }
     struct stat file
     {
     };

@@ -117,7 +117,8 @@ struct MachineExamined
 {
     std::string lacks; ///< What is missing; empty if the check passed.
     std::string remedy = {}; ///< How to provide it; may be empty.
-    [[nodiscard]] auto fields() { return std::tie(lacks, remedy); }
+    std::vector<std::string> drivers = {}; ///< The drivers that `lacks` names.
+    [[nodiscard]] auto fields() { return std::tie(lacks, remedy, drivers); }
 };
 
 /// Reports the replication position of the data on this machine. The election needs the position

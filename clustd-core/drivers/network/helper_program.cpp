@@ -59,8 +59,8 @@ Finding examineHelper(const QString &driver, const QString &program, const QStri
 {
     if (!QStandardPaths::findExecutable(program).isEmpty())
         return {u"driver"_s, Health::Ok, u"%1: %2 is installed"_s.arg(driver, program), {}};
-    return {u"driver"_s, Health::Fault, u"%1: the program %2 is missing"_s.arg(driver, program),
-        u"run 'apt-get install %1'"_s.arg(package)};
+    return Finding::faultOf(driver, u"the program %1 is missing"_s.arg(program),
+        u"run 'apt-get install %1'"_s.arg(package));
 }
 
 } // namespace clustd::drivers

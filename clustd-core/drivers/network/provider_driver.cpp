@@ -33,7 +33,7 @@ control::AlarmMessage localProviderFault(const Driver &driver)
     const DriverConfig &config = driver.config();
     for (const Finding &finding : config.type->examine(config, driver.scope())) {
         if (finding.health == Health::Fault)
-            return {finding.what.section(u": "_s, 1),
+            return {finding.fact,
                 finding.remedy.isEmpty() ? u"copy the master's file here"_s : finding.remedy};
     }
     return {};

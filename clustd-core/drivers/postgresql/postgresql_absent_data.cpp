@@ -32,9 +32,9 @@ void PostgresqlDriver::pollAbsentData(const QString &reported)
         ? absence->problem
         : RepairProblem{u"a database has appeared in "_s + m_server.directory().path(),
             u"restart clustd here once that directory is complete"_s};
-    if (const QString invalid = settings().pathValidationError();
+    if (const PathError invalid = settings().pathValidationError();
         absence && !absence->isVolumeMissing && !invalid.isEmpty())
-        problem.remedy = u"mount their volume. They cannot be rebuilt, because "_s + invalid;
+        problem.remedy = u"mount their volume. They cannot be rebuilt, because "_s + invalid.text();
     const QString text = problem.alarm().text();
     if (text != reported) {
         m_follower.reportRepairProblem(problem);

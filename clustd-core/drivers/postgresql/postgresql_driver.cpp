@@ -323,11 +323,11 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
                    && settings().missingConfigFileError().isEmpty()
                    && m_server.location().checkNotStale()) {
             awaitAbsentData(*absence);
-        } else if (const QString missing = settings().pathValidationError(); !missing.isEmpty()) {
+        } else if (const PathError missing = settings().pathValidationError(); !missing.isEmpty()) {
             // Fail now, before a base backup fills the data directory. To create a missing
             // postgresql.conf, the operator must run pg_createcluster while that directory is
             // empty.
-            m_actions.fail(missing);
+            m_actions.fail(missing.text());
         } else if (const Result<void> checked
                    = m_actions.isServerUp() ? Result<void>() : m_server.location().checkNotStale();
                    !checked) {

@@ -238,9 +238,8 @@ public:
                 return {finding(
                     Health::Fault, path + u" is missing"_s, installationRemedy(pgSettings))};
         }
-        if (const QString missing = pgSettings.pathValidationError(); !missing.isEmpty())
-            return {finding(
-                Health::Fault, missing.section(u"; "_s, 0, 0), missing.section(u"; "_s, 1))};
+        if (const PathError missing = pgSettings.pathValidationError(); !missing.isEmpty())
+            return {finding(Health::Fault, missing.what, missing.remedy)};
         if (const QString why = readServerConfig(pgSettings).readError(); !why.isEmpty())
             return {finding(Health::Fault, why,
                 u"correct the includes of "_s + pgSettings.postgresqlConfPath())};

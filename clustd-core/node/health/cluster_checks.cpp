@@ -75,7 +75,8 @@ void ClusterChecks::recordResult(const drivers::CheckRan &result)
 
 void ClusterChecks::recordAnnounced(const PeerDetail &detail)
 {
-    if (std::exchange(m_announcedGap, detail.redundancyGap) != detail.redundancyGap)
+    const DescribedGap gap{detail.redundancyGap, detail.redundancyGapMachine};
+    if (std::exchange(m_announcedGap, gap) != gap)
         QMetaObject::invokeMethod(this, &ClusterChecks::update, Qt::QueuedConnection);
 }
 
@@ -89,10 +90,10 @@ void ClusterChecks::update()
     std::vector<CheckReport> expected;
     for (const drivers::DriverConfig &driver : drivers::checksAmong(m_self.config.drivers, false))
         expected.push_back(reportOfCheck(driver, {}));
-    QString announcedGap;
+    DescribedGap announcedGap;
     m_isAnyPeerWaiting = false;
     // Listing hundreds of machines every second is expensive, and pointless without any check.
-    const bool hasChecks = !expected.empty() || !m_announcedGap.isEmpty()
+    const bool hasChecks = !expected.empty() || !m_announcedGap.text.isEmpty()
         || std::ranges::any_of(m_peers.all(), [](const auto &peer) {
                const PeerDetail &detail = peer.second.detail;
                return !detail.checks.empty() || !detail.redundancyGap.isEmpty();
@@ -105,14 +106,15 @@ void ClusterChecks::update()
                 expected.push_back(check);
         }
         if (const HeardPeer *heard = currentStatusOf(peer)) {
-            announcedGap = std::max({announcedGap, m_announcedGap, heard->detail.redundancyGap});
+            announcedGap = std::max({announcedGap, m_announcedGap,
+                DescribedGap{heard->detail.redundancyGap, heard->detail.redundancyGapMachine}});
             m_isAnyPeerWaiting = m_isAnyPeerWaiting || heard->detail.awaitsCheckResults;
         }
     }
     // If a check fails on several machines, every machine must name the same one.
     std::ranges::sort(machines, {}, [](const MachineChecks &one) { return one.id.value(); });
     const std::optional<RedundancyGap> gap = m_redundancy.update(expected, machines, now);
-    m_ownGap = gap ? redundancyGapText(*gap) : QString();
+    m_ownGap = gap ? DescribedGap{redundancyGapText(*gap), text(gap->machine)} : DescribedGap();
     m_clusterGap = gap ? m_ownGap : announcedGap;
     const bool mayHandOver = m_election.situation().role == election::Role::Master
         && std::ranges::any_of(m_own.checks, [](const CheckReport &check) {
@@ -157,18 +159,21 @@ void ClusterChecks::updateAlarm(
     const QString &code, bool isRedundancy, const control::AlarmMessage &advice)
 {
     QStringList reasons;
+    QStringList failed;
     QStringList outputs;
     for (const CheckReport &check : m_own.checks) {
         if (!check.state.hasFailed() || check.isRedundancy != isRedundancy)
             continue;
         const drivers::CheckRan &result = m_results.at(text(check.name));
         reasons += result.driver + u": "_s + result.why;
+        failed += result.driver;
         outputs += result.output;
     }
     outputs.removeAll(QString());
     outputs.removeDuplicates();
     m_alarms.set(!reasons.isEmpty(), code, m_self.id(),
-        advice.prefixed(reasons.join(u"; "_s) + u" -> "_s), outputs.join(u"; "_s));
+        {reasons.join(u"; "_s) + u" -> "_s + advice.fact, advice.remedy, failed},
+        outputs.join(u"; "_s));
 }
 
 /// Returns null if the peer's last status no longer says anything about its checks.
@@ -206,7 +211,8 @@ void ClusterChecks::fillDetail(PeerDetail &detail) const
     detail.supportsChecks = true;
     detail.isHealthy = detail.isHealthy && !m_judged.hasFailed;
     detail.awaitsCheckResults = m_awaitsResults;
-    detail.redundancyGap = m_ownGap;
+    detail.redundancyGap = m_ownGap.text;
+    detail.redundancyGapMachine = m_ownGap.machine;
     const std::vector<drivers::DriverConfig> &configured = m_self.config.drivers;
     for (const CheckReport &check : m_own.checks) {
         const CheckState &state = check.state;

@@ -31,13 +31,26 @@ public:
     void recordAnnounced(const PeerDetail &detail);
     [[nodiscard]] bool arePassing() const { return m_judged.arePassing; }
     /// See control::ClusterStatus::redundancyGap.
-    [[nodiscard]] const QString &redundancyGap() const { return m_clusterGap; }
+    [[nodiscard]] const QString &redundancyGap() const { return m_clusterGap.text; }
+    [[nodiscard]] const QString &redundancyGapMachine() const { return m_clusterGap.machine; }
 
 Q_SIGNALS:
     /// Emitted when the peers and clients need a new status.
     void changed();
 
 private:
+    struct DescribedGap
+    {
+        QString text; ///< Empty if there is no gap.
+        QString machine;
+
+        friend bool operator==(const DescribedGap &, const DescribedGap &) = default;
+        friend bool operator<(const DescribedGap &left, const DescribedGap &right)
+        {
+            return left.text != right.text ? left.text < right.text : left.machine < right.machine;
+        }
+    };
+
     [[nodiscard]] mastership::MachineChecks updateOwnChecks();
     void updateAlarm(const QString &code, bool isRedundancy, const control::AlarmMessage &advice);
     [[nodiscard]] const HeardPeer *currentStatusOf(const mesh::PeerView &peer) const;
@@ -53,11 +66,11 @@ private:
     mastership::MachineChecks m_own;
     mastership::ChecksJudged m_judged;
     mastership::RedundancyWatch m_redundancy;
-    QString m_ownGap;
-    QString m_announcedGap;
+    DescribedGap m_ownGap;
+    DescribedGap m_announcedGap;
     /// Ends when all machines have announced that they see no gap, so that they give the same
     /// answer.
-    QString m_clusterGap;
+    DescribedGap m_clusterGap;
     bool m_awaitsResults = false;
     bool m_isAnyPeerWaiting = false;
 };

@@ -174,7 +174,7 @@ void compareCertificate(
         u"%1: the certificate for %2 on port %3 %4 on %5, and the master has a newer "
         u"one"_s.arg(row.driver, *name, QString::number(row.port),
             hasExpired ? u"expired"_s : u"expires"_s, end.date().toString(Qt::ISODate)),
-        u"install the master's certificate and key here, and reload the service"_s};
+        u"install the master's certificate and key here, and reload the service"_s, {row.driver}};
     if (!hasExpired && (!survey.nextExpiry.isValid() || end < survey.nextExpiry))
         survey.nextExpiry = end;
 }
@@ -236,7 +236,7 @@ PortSurvey surveyPortsAsFollower(const PortSurveyPlan &plan, PortObserver &obser
             if (const QString holder = findPortHolder(plan, *driver, row, observer);
                 !holder.isEmpty())
                 survey.faults += control::AlarmMessage{u"%1 is in use by %2"_s.arg(port, holder),
-                    u"stop and disable that program here"_s};
+                    u"stop and disable that program here"_s, {row.driver}};
             continue;
         }
         // A firewall may close the port at every machine's own address, and open it only at the
@@ -245,7 +245,7 @@ PortSurvey surveyPortsAsFollower(const PortSurveyPlan &plan, PortObserver &obser
             && !observer.reachable({{plan.others.front().host, quint16(row.port)}}).empty())
             survey.faults += control::AlarmMessage{
                 u"%1 answers on the master, but not at %2"_s.arg(port, plan.self.host),
-                u"check the firewall and the service's configuration here"_s};
+                u"check the firewall and the service's configuration here"_s, {row.driver}};
         compareCertificate(plan, row, observer, survey);
     }
     return survey;

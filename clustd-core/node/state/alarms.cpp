@@ -34,7 +34,7 @@ void Alarms::setOfDrivers(const std::vector<control::DriverRow> &rows, const QSt
     std::map<QString, QList<control::AlarmMessage>> current;
     for (const control::DriverRow &row : rows) {
         for (const auto &[code, what] : row.alarms)
-            current[code] += what.prefixed(row.name + u": "_s);
+            current[code] += what.ofDriver(row.name);
     }
     current.erase(drivers::kCannotServeAlarm); // The mastership policy raises it (rule R13).
     for (const auto &[code, what] : std::exchange(m_driverAlarmTexts, current)) {

@@ -23,6 +23,7 @@ mastership::RoleSettings MasterSuitability::now() const
     const control::AlarmMessage failedTest = doubt();
     result.doubt = failedTest.fact.toStdString();
     result.doubtRemedy = failedTest.remedy.toStdString();
+    result.doubtedDrivers = failedTest.driversAsStd();
     result.isUnchecked = isUnchecked();
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isDatabaseRestartPending;
@@ -59,14 +60,15 @@ control::AlarmMessage MasterSuitability::doubt() const
     for (const control::DriverRow &row : m_services.drivers()) {
         if (const auto alarm = row.alarms.find(drivers::kCannotServeAlarm);
             alarm != row.alarms.end())
-            return alarm->second.prefixed(row.name + u": "_s);
+            return alarm->second.ofDriver(row.name);
         // Most providers reveal only at a start that a token may read but not write.
         const auto *driver = findBy(m_self.config.drivers, &drivers::DriverConfig::name, row.name);
         if (driver != nullptr && driver->type->directsClients(driver->own) && row.healthy
             && row.state == u"stopped" && m_settings.current().failedStarts.contains(row.name))
             return {u"%1: its last start did not move the clients"_s.arg(row.name),
                 u"check the provider and the write access of this machine, and run 'clustd "
-                u"reset-failed %1'"_s.arg(m_self.id())};
+                u"reset-failed %1'"_s.arg(m_self.id()),
+                {row.name}};
     }
     return m_etcdFault.isEmpty() ? m_portFault : m_etcdFault;
 }

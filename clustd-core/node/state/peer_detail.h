@@ -132,6 +132,7 @@ struct PeerDetail
     /// The sender asks for the result of every run of a check, not only for changes.
     bool awaitsCheckResults = false;
     QString redundancyGap; ///< The gap that the sender itself sees (rule R9).
+    QString redundancyGapMachine; ///< See control::ClusterStatus::redundancyGapMachine.
     /// The sender's replica is beyond `max_lag`. Without a master, only the sender may know that.
     bool isLagging = false;
     QStringList waitsFor; ///< See control::NodeRow::waitsFor.
@@ -140,7 +141,7 @@ struct PeerDetail
     /// The sender's election::Timing::roundTripMax(); 0 if it runs an earlier release.
     std::int64_t roundTripMaxUs = 0;
     std::vector<control::LinkRow> slowLinks; ///< See SlowLinks::rows().
-    std::optional<QStringList> failoverSlots; ///< See drivers::takeFailoverSlots().
+    std::optional<QStringList> failoverSlots; ///< See drivers::failoverSlotsOf().
     QStringList images; ///< The sender's container images; see drivers::ServiceImage::toLine().
     bool isUpgradePending = false; ///< See control::NodeRow::isUpgradePending.
     std::vector<PortRow> ports; ///< The service's ports; empty unless the sender is master.
@@ -188,7 +189,8 @@ struct PeerDetail
             Field("failed_starts", &PeerDetail::failedStarts, Shown::IfSet),
             Field("ignored_failed_starts", &PeerDetail::ignoredFailedStarts, Shown::IfSet),
             Field("waits_for", &PeerDetail::waitsFor, Shown::IfSet),
-            Field("redundancy_gap", &PeerDetail::redundancyGap, Shown::IfSet));
+            Field("redundancy_gap", &PeerDetail::redundancyGap, Shown::IfSet),
+            Field("redundancy_gap_machine", &PeerDetail::redundancyGapMachine, Shown::IfSet));
     }
 };
 

@@ -564,8 +564,11 @@ control::ClusterStatus ClusterView::status() const
     addSlotNotReadyAlarms(
         status, [this](const QString &id) { return usableFailoverSlots(m_sources, id); });
     status.redundancyGap = m_sources.checks.redundancyGap();
+    status.redundancyGapMachine = m_sources.checks.redundancyGapMachine();
     if (view.set)
         fillFailureTolerance(status, view);
+    if (status.master && status.active)
+        status.masterChangeCause = m_explanations.causeOfChange(*status.master);
     status.why = m_explanations.why(view, status);
     status.instance = m_sources.alarms.instance();
     selectInstanceInCommands(status);

@@ -100,7 +100,7 @@ QString Explanations::why(const election::View &view, const control::ClusterStat
         return u"no state file yet: waiting for %1"_s.arg(status.waitingFor.join(u", "_s));
     }
     if (status.master && status.active) {
-        const QString cause = causeOfChange(*status.master);
+        const QString &cause = status.masterChangeCause;
         return u"%1 was elected"_s.arg(*status.master)
             + (cause.isEmpty() ? QString() : u": "_s + cause);
     }

@@ -23,6 +23,7 @@ public:
     /// Returns one line that explains why the current master was elected, or why there is none.
     [[nodiscard]] QString why(
         const election::View &view, const control::ClusterStatus &status) const;
+    [[nodiscard]] QString causeOfChange(const QString &master) const;
     /// Explains why the journal event with the given sequence number happened. Without a number,
     /// explains why this machine is or is not master.
     [[nodiscard]] QStringList explain(
@@ -50,7 +51,6 @@ private:
     /// Returns why @p machine cannot be master, such as "cm-2 cannot run the service: there is no
     /// interface eth0 ...".
     [[nodiscard]] QString unable(const NodeId &machine, const HeardPeer &peerState) const;
-    [[nodiscard]] QString causeOfChange(const QString &master) const;
 
     /// The cached result of causeOfChange().
     struct CachedMasterChangeCause

@@ -85,6 +85,30 @@ class TestDiagnosis : public QObject
     }
 
 private Q_SLOTS:
+    void namesComeFromTheTextOnlyIfAnEarlierReleaseSentNoFields()
+    {
+        const auto problemOf = [](const ClusterStatus &status, const QString &code) {
+            const std::vector<Problem> problems
+                = diagnose(*statusFromCbor(toCbor(status))).problems;
+            const auto found = std::ranges::find(problems, code, &Problem::code);
+            return found == problems.end() ? Problem() : *found;
+        };
+        ClusterStatus status = sampleStatus();
+        status.redundancyGap = u"the redundancy check files fails on cm-2"_s;
+        status.alarms = {{u"check-failed"_s, u"cm-2"_s, u"old: exit 1"_s},
+            {u"cannot-serve"_s, u"cm-2"_s, u"cannot run the service: a: no disk; b: no port"_s}};
+        QCOMPARE(problemOf(status, u"redundancy-unconfirmed"_s).machines, QStringList{u"cm-2"_s});
+        QVERIFY(problemOf(status, u"check-failed"_s).remedy.contains(u"test old check"));
+        QCOMPARE(problemOf(status, u"cannot-serve"_s).drivers, (QStringList{u"a"_s, u"b"_s}));
+
+        status.redundancyGapMachine = u"cm-3"_s;
+        status.alarms[0].drivers = QStringList{u"new"_s};
+        status.alarms[1].drivers = QStringList();
+        QCOMPARE(problemOf(status, u"redundancy-unconfirmed"_s).machines, QStringList{u"cm-3"_s});
+        QVERIFY(problemOf(status, u"check-failed"_s).remedy.contains(u"test new check"));
+        QCOMPARE(problemOf(status, u"cannot-serve"_s).drivers, QStringList());
+    }
+
     void aFailedServiceIsCuredByAHealthyMachineInMaintenance()
     {
         QCOMPARE(firstRemedy(failedSuccessorStatus()),

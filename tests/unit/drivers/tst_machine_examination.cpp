@@ -48,6 +48,14 @@ private:
     }
 
 private Q_SLOTS:
+    void theResultNamesTheDriversThatLackSomething()
+    {
+        ExecFixture f;
+        addMissing(f);
+        f.add(u"db"_s, u"true"_s, u"true"_s);
+        QCOMPARE(lackingFor(f.configs(), f.scope()).what.drivers, QStringList{u"web"_s});
+    }
+
     void whatIsThereIsEnough()
     {
         ExecFixture f;

@@ -169,6 +169,20 @@ private Q_SLOTS:
             ScriptedCluster(ScriptedCluster::kAsynchronous), HandOverReason::Switchover));
     }
 
+    void aStopSaysWhetherTheMoveIsAutomatic()
+    {
+        for (const HandOverReason reason :
+            {HandOverReason::Switchover, HandOverReason::Unhealthy}) {
+            ScriptedCluster cluster;
+            cluster.runFor(1s);
+            HandOverAsked request{1, reason, std::nullopt, true};
+            request.waitUntil = cluster.now() + 2s;
+            Effects effects = cluster.hand.step(request);
+            ElectionByHand::add(effects, cluster.runFor(2s));
+            QCOMPARE(effects.service.at(0).isAutomatic, reason == HandOverReason::Unhealthy);
+        }
+    }
+
     void noSuccessorIsNamedIfTheLeaseEndsDuringTheFinalCheck()
     {
         ScriptedCluster cluster(ScriptedCluster::kAsynchronous);

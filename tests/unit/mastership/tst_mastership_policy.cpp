@@ -324,8 +324,9 @@ private Q_SLOTS:
     {
         Machine m;
         m.outlook.situation.phase = Phase::None;
-        m.step(MachineExamined{"web: not found: /no/such"});
+        m.step(MachineExamined{"web: not found: /no/such", {}, {"web"}});
         QVERIFY(m.isRaised(PolicyAlarm::CannotServe));
+        QVERIFY(m.last.alarms.at(0).drivers == std::vector<std::string>{"web"});
         QCOMPARE(m.last.self->service.lastRun, LastRun::CannotStart);
         QVERIFY2(m.policy.self().barred.empty(), "it must try where nobody else can");
         RoleSettings maintained;

@@ -117,6 +117,7 @@ private Q_SLOTS:
         m_master.reachesOther = false;
         QVERIFY(
             survey("run_on: all").faults.value(0).fact.contains(u"443/tcp answers on the master"));
+        QCOMPARE(survey("run_on: all").faults.value(0).drivers.size(), 1);
         QVERIFY(survey("run_on: all, probe: false").faults.isEmpty());
         m_follower.reachesOther = false;
         QVERIFY(survey("run_on: all").faults.isEmpty());

@@ -44,6 +44,7 @@ private Q_SLOTS:
             {.occasion = Occasion::NewMaster, .master = u"cm-1"_s, .former = {u"cm-2"_s}}, copying,
             "web: cm-1 took over from cm-2 at 2026-01-01 12:00:00Z; nothing to do");
         status.why = u"cm-1 was elected: the daemon of cm-3 had died"_s;
+        status.masterChangeCause = u"the daemon of cm-3 had died"_s;
         status.nodes[2].link = u"suspect"_s;
         row("a failover, whose former master is only silent yet",
             {.occasion = Occasion::NewMaster, .master = u"cm-1"_s, .former = {u"cm-3"_s}}, status,

@@ -142,7 +142,19 @@ private Q_SLOTS:
         QCOMPARE(control::jsonOf(row), released.toJsonObject());
         QCOMPARE(control::fromCbor<control::AlarmRow>(released).message(), message);
         released[u"remedy"_s] = message.remedy;
+        released[u"drivers"_s] = QCborArray();
         QCOMPARE(control::cborOf(row), released);
+    }
+
+    void aMergedAlarmNamesEachDriverOnce()
+    {
+        const AlarmMessage fault{u"full"_s};
+        const auto row = control::AlarmRow::of(u"c"_s, u"n"_s,
+            AlarmMessage::join(
+                {fault.ofDriver(u"db"_s), fault.ofDriver(u"web"_s), fault.ofDriver(u"db"_s)}));
+        QCOMPARE(row.text, u"db: full; web: full; db: full"_s);
+        QCOMPARE(control::fromCbor<control::AlarmRow>(control::cborOf(row)).message().drivers,
+            (QStringList{u"db"_s, u"web"_s}));
     }
 
     void mergedRemediesStayWithTheirFacts()

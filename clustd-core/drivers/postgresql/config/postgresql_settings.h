@@ -9,6 +9,16 @@
 
 namespace clustd::drivers {
 
+/// Why a path in the settings cannot be used.
+struct PathError
+{
+    QString what; ///< Empty if there is no error.
+    QString remedy;
+
+    [[nodiscard]] bool isEmpty() const { return what.isEmpty(); }
+    [[nodiscard]] QString text() const { return what + QStringLiteral("; ") + remedy; }
+};
+
 /// The configuration of a driver with `type: postgresql`.
 struct PostgresqlSettings
 {
@@ -40,28 +50,27 @@ struct PostgresqlSettings
             : configFileOutsideDataDirectory;
     }
 
-    /// Returns an error message if the configured postgresql.conf does not exist, which means that
-    /// pg_createcluster has not been run on this machine. Otherwise returns an empty string.
-    [[nodiscard]] QString missingConfigFileError() const
+    /// Returns an error if the configured postgresql.conf does not exist, which means that
+    /// pg_createcluster has not been run on this machine.
+    [[nodiscard]] PathError missingConfigFileError() const
     {
         if (configFileOutsideDataDirectory.isEmpty()
             || QFileInfo::exists(configFileOutsideDataDirectory))
             return {};
         // The path has the form "/etc/postgresql/15/main/postgresql.conf".
-        return QStringLiteral(
-            "%1 is missing; run 'pg_createcluster %2' here, with the --port that it "
-            "has on the other machines, then 'clustd reload'")
-            .arg(configFileOutsideDataDirectory,
-                configFileOutsideDataDirectory.section(u'/', 3, 4).replace(u'/', u' '));
+        return {configFileOutsideDataDirectory + QStringLiteral(" is missing"),
+            QStringLiteral("run 'pg_createcluster %1' here, with the --port that it has on the "
+                           "other machines, then 'clustd reload'")
+                .arg(configFileOutsideDataDirectory.section(u'/', 3, 4).replace(u'/', u' '))};
     }
 
-    /// Returns an error message if postgresql.conf is missing or the data directory is unsafe to
-    /// use. Otherwise returns an empty string.
+    /// Returns an error if postgresql.conf is missing or the data directory is unsafe to
+    /// use.
     ///
     /// The database's user can usually set `data_directory` to any path, if only in an included
     /// file. The data directory must therefore already belong to ownerAccount. If the directory is
     /// missing, its nearest existing parent is checked.
-    [[nodiscard]] QString pathValidationError() const
+    [[nodiscard]] PathError pathValidationError() const
     {
         if (!missingConfigFileError().isEmpty() || configFileOutsideDataDirectory.isEmpty()
             || !ownerAccount)
@@ -71,10 +80,12 @@ struct PostgresqlSettings
             existingPath.setFile(existingPath.absolutePath());
         if (existingPath.ownerId() == ownerAccount->uid)
             return {};
-        return QStringLiteral("%1 names the data directory %2, which does not belong to the "
-                              "database's user; if it is right, run: install -d -m 700 -o %3 %4")
-            .arg(configFileOutsideDataDirectory, dataDirectory, QString::number(ownerAccount->uid),
-                shellQuoted(QFileInfo(dataDirectory).absoluteFilePath()));
+        return {QStringLiteral("%1 names the data directory %2, which does not belong to the "
+                               "database's user")
+                    .arg(configFileOutsideDataDirectory, dataDirectory),
+            QStringLiteral("if it is right, run: install -d -m 700 -o %1 %2")
+                .arg(QString::number(ownerAccount->uid),
+                    shellQuoted(QFileInfo(dataDirectory).absoluteFilePath()))};
     }
 
     friend bool operator==(const PostgresqlSettings &, const PostgresqlSettings &) = default;

@@ -63,13 +63,14 @@ private Q_SLOTS:
         settings.ownerAccount = Account();
         settings.ownerAccount->uid = kDatabase;
         settings.dataDirectory = path(u"own/15/main"_s);
-        QCOMPARE(settings.pathValidationError(), QString());
+        QVERIFY(settings.pathValidationError().isEmpty());
         settings.dataDirectory = path(u"cron.d"_s);
-        QVERIFY(settings.pathValidationError().contains(u"install -d"));
+        QVERIFY(settings.pathValidationError().remedy.contains(u"install -d"));
         // An included file can name the directory even if root owns the main one.
         QVERIFY(give(u"conf"_s, 0));
-        settings.dataDirectory = u"/no such;directory"_s;
-        QVERIFY(settings.pathValidationError().endsWith(u" '/no such;directory'"));
+        settings.dataDirectory = u"/no such; directory"_s;
+        QVERIFY(settings.pathValidationError().remedy.endsWith(u" '/no such; directory'"));
+        QVERIFY(settings.pathValidationError().what.contains(settings.dataDirectory));
     }
 
     void aFileThatOthersCanWriteDoesNotCountAsRoots()
