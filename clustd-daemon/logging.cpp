@@ -1,7 +1,7 @@
 #include "logging.h"
 
-#include "guard/guard_log.h"
 #include "util/escaped_text.h"
+#include "util/journal_stream.h"
 
 #include <QLoggingCategory>
 #include <QTime>
@@ -134,8 +134,8 @@ QString logLine(QtMsgType type, const QString &category, const QString &text, co
 
 void setUpLogging()
 {
-    s_style.hasPriority = isatty(STDERR_FILENO) == 0;
-    s_style.hasTime = !guard::isJournalStream();
+    s_style.hasPriority = isJournalStream();
+    s_style.hasTime = !s_style.hasPriority;
     qInstallMessageHandler(writeLine);
     setLogLevel(config::LogLevel::Info);
 }

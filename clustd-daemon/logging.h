@@ -7,9 +7,9 @@
 
 /// Log lines on standard error, one system call each.
 ///
-/// On a terminal and in a plain file a line starts with the time; journald has a time of its own.
-/// Where standard error is no terminal, it starts with the priority "<N>" (sd-daemon(3)). Then the
-/// category and the text, with control characters made visible: a peer may have chosen the text.
+/// A line starts with the time. Under journald, which has a time of its own, it starts with the
+/// priority "<N>" (sd-daemon(3)) instead. Then the category and the text, with control characters
+/// made visible: a peer may have chosen the text.
 namespace clustd::daemon {
 
 /// Installs the message handler and takes DEBUG ('clustd:*', 'clustd:election,clustd:link', a '-'

@@ -1,33 +1,18 @@
 #include "guard/guard_log.h"
 
 #include "util/control_characters.h"
+#include "util/journal_stream.h"
 
 #include <algorithm>
 #include <array>
 #include <cstdarg>
 #include <cstdio>
-#include <cstdlib>
-#include <string_view>
 
 #include <poll.h>
-#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
 namespace clustd::guard {
-
-/// journald has a time of its own; it names the socket it reads as "device:inode".
-bool isJournalStream()
-{
-    const char *stream = std::getenv("JOURNAL_STREAM");
-    struct stat file = {};
-    if (!stream || fstat(STDERR_FILENO, &file) != 0)
-        return false;
-    std::array<char, 64> own{};
-    std::snprintf(own.data(), own.size(), "%llu:%llu", static_cast<unsigned long long>(file.st_dev),
-        static_cast<unsigned long long>(file.st_ino));
-    return std::string_view(stream) == own.data();
-}
 
 namespace {
 
@@ -51,16 +36,15 @@ void logLine(LogLevel level, const char *format, ...)
     static std::array<char, 1024>
         line; // below PIPE_BUF, so that lines of several processes do not mix
     static unsigned dropped = 0;
-    static const bool isTerminal = isatty(STDERR_FILENO) == 1;
-    static const bool hasTime = !isJournalStream();
+    static const bool isJournal = isJournalStream();
 
     std::size_t size = 0;
     const auto added = [&size](int wanted) {
         size = std::min(size + static_cast<std::size_t>(std::max(wanted, 0)), line.size() - 1);
     };
-    if (!isTerminal)
+    if (isJournal)
         added(std::snprintf(line.data(), line.size(), "<%d>", static_cast<int>(level)));
-    if (hasTime)
+    else
         size += putTime(line.data() + size, line.size() - size);
     added(std::snprintf(line.data() + size, line.size() - size, "clustd.guard: %s",
         level == LogLevel::Critical      ? "critical: "

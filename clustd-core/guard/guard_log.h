@@ -10,14 +10,11 @@ namespace clustd::guard {
 enum class LogLevel { Critical = 3, Warning = 4, Info = 6 };
 
 /// One line "12:34:56.789 clustd.guard: ..." in the form of the runner's own log to standard error,
-/// with journald's level in front where that is no terminal, and without the time under journald.
+/// but with journald's level instead of the time under journald.
 ///
 /// Allocates nothing and never blocks: a line that standard error cannot take at once is dropped
 /// and counted; the next one that it takes says how many. Not for several threads.
 [[gnu::format(printf, 2, 3)]] void logLine(LogLevel level, const char *format, ...);
-
-/// Returns true if standard error is connected to journald.
-[[nodiscard]] bool isJournalStream();
 
 /// What printf takes for %lld and %llu.
 [[nodiscard]] inline long long milliseconds(Duration span)

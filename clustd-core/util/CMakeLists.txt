@@ -1,5 +1,5 @@
 # Std and POSIX only: what the guard and the election may see.
-add_library(clustd_std STATIC capability.cpp clock.cpp assert.cpp event_kind.cpp interfaces.cpp ip_prefix.cpp control_characters.cpp priority.cpp process_start.cpp route_socket.cpp release_startup_memory.cpp trusted_path.cpp)
+add_library(clustd_std STATIC capability.cpp clock.cpp assert.cpp event_kind.cpp interfaces.cpp ip_prefix.cpp journal_stream.cpp control_characters.cpp priority.cpp process_start.cpp route_socket.cpp release_startup_memory.cpp trusted_path.cpp)
 target_include_directories(clustd_std PUBLIC ${CMAKE_SOURCE_DIR}/clustd-core)
 target_link_libraries(clustd_std PUBLIC tl::expected PRIVATE clustd_warnings)
 

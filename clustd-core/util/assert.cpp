@@ -1,5 +1,7 @@
 #include "util/assert.h"
 
+#include "util/journal_stream.h"
+
 #include <cstdio>
 #include <cstdlib>
 
@@ -7,7 +9,8 @@ namespace clustd {
 
 void assertFailed(const char *condition, const char *file, int line) noexcept
 {
-    std::fprintf(stderr, "<2>clustd: broken invariant at %s:%d: %s\n", file, line, condition);
+    std::fprintf(stderr, "%sclustd: broken invariant at %s:%d: %s\n",
+        isJournalStream() ? "<2>" : "", file, line, condition);
     std::abort();
 }
 

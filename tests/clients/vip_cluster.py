@@ -166,7 +166,7 @@ class VipCluster:
     def print_logs(self):
         for machine in SERVERS:
             lines = self.path(machine, "log").read_text().splitlines() if self.path(machine, "log").exists() else []
-            print(f"---- cm-{machine + 1} ----", *[line for line in lines if not line.startswith("<7>")][-30:], sep="\n", flush=True)
+            print(f"---- cm-{machine + 1} ----", *lines[-100:], sep="\n", flush=True)
 
     def close(self):
         for process in self._processes:

@@ -223,7 +223,7 @@ private Q_SLOTS:
         };
         cluster.replaceInConfig(0, u"log: {level: debug}"_s, u"log: {level: info}"_s);
         QCOMPARE(reload(true).code, 0);
-        const auto saysDebug = [&] { return cluster.log(0).count(u"<7>"_s); };
+        const auto saysDebug = [&] { return cluster.log(0).count(u"this machine -> connected"_s); };
         const auto before = saysDebug();
         static_cast<void>(cluster.status(0));
         QTRY_VERIFY_WITH_TIMEOUT(saysDebug() > before, kWait); // Still at the old level
