@@ -346,7 +346,11 @@ QString CommandLine::overview() const
                   u"command accepts --config FILE or --instance NAME, and --json. Commands that "
                   u"can query another machine also accept --connect URI and --token-file FILE. Run "
                   u"'clustd --version' to print the version."_s);
-    return text + u'\n' + options + u"\n\n"_s + exitCodesText();
+    const QString environment
+        = u"Environment:\n"
+          "  CLUSTD_CONFIG  The configuration file, if --config does not name one\n"
+          "  DEBUG          The debug categories to log, such as clustd:* for all\n"_s;
+    return text + u'\n' + options + u"\n\n"_s + environment + u'\n' + exitCodesText();
 }
 
 Answer CommandLine::unknownCommand(const QString &word, const QStringList &otherWords) const
