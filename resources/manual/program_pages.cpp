@@ -85,7 +85,7 @@ Page overviewPage(const Program &clustd)
     page.heading(u"SEE ALSO"_s);
     page.paragraph(reference(u"clustd.yml"_s, 5) + ", " + reference(u"clustd-alarms"_s, 7) + ", "
         + reference(u"clustd-monitor"_s, 1) + ", "
-        + plain(u"/usr/share/doc/clustd/CONCEPTS.md, /usr/share/doc/clustd/OPERATE.md"_s));
+        + plain(u"/usr/share/doc/clustd/INDEX.md, /usr/share/doc/clustd/CONCEPTS.md"_s));
     return page;
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Does the web tutorial's HTTPS work as written, and does the client get the newest certificate after each renewal and change of master?
+"""Does docs/HTTPS.md work as written after the web tutorial, and does the client get the newest certificate after each renewal and change of master?
 
     tst_https.py --program build/dev/bin/clustd [--through STEP] [--update]
 
@@ -107,7 +107,9 @@ def follows_the_tutorial(site):
         os.remove(host.box.path("programs/ssh"))  # The rig's stand-in would hide the real one.
         host.boot()
     pebble.start(site.client, site.machines, NAME, VIP)
-    follow_page(tutorial.PAGES[0], HttpsReader(site.lab, {}, site.is_updating))
+    reader = HttpsReader(site.lab, {}, site.is_updating)
+    for page in (tutorial.PAGES[0], tutorial.HTTPS):
+        follow_page(page, reader)
     site.record_issue(site.first)
     site.await_newest(site.machines)
 

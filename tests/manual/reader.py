@@ -148,8 +148,8 @@ def difference(shown, output):
     return "".join(difflib.unified_diff(shown.splitlines(True), output.splitlines(True), "the page", "the real output"))
 
 
-def follow_page(page, reader, end=None):
-    text, page_steps = tutorial.read(page, end)
+def follow_page(page, reader):
+    text, page_steps = tutorial.read(page)
     outputs = []
     is_outdated = False
     for step in page_steps:

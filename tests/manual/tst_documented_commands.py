@@ -257,7 +257,7 @@ def readme(first):
     """Install, three machines, the service."""
     said = does(first, "clustd init")
     joins(first, said, "clustd join ws://10.0.0.1:3001 clustd2:clustd:joiner:k3f9x2a7:...", "clustd2:clustd:joiner:k3f9x2a7:...")
-    text = run(first, f"cat {FILE}").stdout + example("docs/APPLY.md", "drivers:") + MORE
+    text = run(first, f"cat {FILE}").stdout + example("docs/drivers/exec.md", "drivers:") + MORE
     for box in hosts:
         edits(box, "systemctl edit clustd", "[Service]\nReadWritePaths=/exchange\n")
         does(box, "systemctl restart clustd")

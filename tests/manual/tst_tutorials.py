@@ -6,7 +6,7 @@ on three machines with systemd and a client, all in namespaces of their own (see
 
 With --update, the test writes the real output into each page that is out of date, instead of failing.
 The Compose tutorial is for Debian 13. On Debian 12, run the test with `./dev on trixie run` to include it.
-The web tutorial's HTTPS needs certbot and sshd, and is left to tests/application/tst_https.py.
+The page on HTTPS needs certbot and sshd, and is left to tests/application/tst_https.py.
 
 Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no namespaces, or a missing program).
 """
@@ -35,12 +35,12 @@ INSTALLATIONS = {
 }
 
 
-def follows(page, lab, end=None):
+def follows(page, lab):
     machines = [lab.add_host(name, f"10.0.0.{name[-1]}") for name in tutorial.MACHINES]
     for host in machines:
         host.boot()
         host.install("nginx.service", "/etc/nginx")
-    follow_page(page, Reader(lab, INSTALLATIONS, UPDATE), end)
+    follow_page(page, Reader(lab, INSTALLATIONS, UPDATE))
     for host in machines:
         lab.remove_host(host)
 
@@ -50,7 +50,7 @@ def connects_the_client(lab):
 
 
 def web_tutorial(lab):
-    follows(tutorial.PAGES[0], lab, tutorial.HTTPS_HEADING)
+    follows(tutorial.PAGES[0], lab)
 
 
 def postgresql_tutorial(lab):

@@ -12,7 +12,7 @@ import documented
 
 PAGES = ("docs/TUTORIAL-WEB.md", "docs/TUTORIAL-POSTGRESQL.md", "docs/TUTORIAL-SITES.md", "docs/TUTORIAL-COMPOSE.md")
 WORDPRESS = "docs/TUTORIAL-WORDPRESS.md"  # tests/application follows this page.
-HTTPS_HEADING = "## 7. Add HTTPS that renews itself"  # Only tests/application follows the web tutorial beyond this.
+HTTPS = "docs/HTTPS.md"  # tests/application follows this page after the web tutorial.
 MACHINES = ("cm-1", "cm-2", "cm-3")
 PLACES = {"all three machines": MACHINES, "cm-1 and cm-2": MACHINES[:2], "cm-2 and cm-3": MACHINES[1:], "the client": ("client",), **{name: (name,) for name in MACHINES}}
 POWER_OFF, POWER_ON, INTERRUPT = ACTIONS = ("Cut the power of cm-1", "Switch cm-1 on again", "Press Ctrl+C")
@@ -27,12 +27,12 @@ class Step:
     output: slice = None  # The position of the output in the page's text, if the page shows it
 
 
-def read(page, end=None):
-    """Returns the text of the page and its steps, up to the heading `end` if one is given."""
+def read(page):
+    """Returns the text of the page and its steps."""
     text = documented.text_of(os.path.join(documented.TOP, page))
     steps = []
     machines = None
-    for part in PART.finditer(text[:text.index(end)] if end else text):
+    for part in PART.finditer(text):
         language, block, bold = part.groups()
         line = text.count("\n", 0, part.start()) + 1
         where = f"{page}:{line}"
@@ -52,4 +52,4 @@ def read(page, end=None):
 
 def commands():
     """Returns the commands of all tutorials."""
-    return {line.strip() for page in (*PAGES, WORDPRESS) for step in read(page)[1] if step.machines for line in step.command.splitlines()}
+    return {line.strip() for page in (*PAGES, HTTPS, WORDPRESS) for step in read(page)[1] if step.machines for line in step.command.splitlines()}
