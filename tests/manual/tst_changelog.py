@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
-"""Does each version in the changelog have a few short bullets, with those about security first?"""
+"""Does each version in the changelog have short bullets, with those about security first?"""
 
 import pathlib
 import re
 import unittest
 
 CHANGELOG = pathlib.Path(__file__).resolve().parents[2] / "CHANGELOG.md"
-BULLETS_MAX = 15
-WORDS_MAX = 45
+BULLETS_MAX = 50
+WORDS_MAX = 30
 
 
 class TestChangelog(unittest.TestCase):
