@@ -12,6 +12,8 @@ if(Python3_FOUND)
     set_tests_properties(doc_tables doc_links tst_changelog tst_layers PROPERTIES LABELS unit TIMEOUT 60)
     clustd_everyday(TESTS doc_tables doc_links tst_changelog tst_layers TARGETS manual)
     if(NOT CLUSTD_SANITIZER)
+        add_test(NAME tst_one_host COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_one_host.py ${system_test_program})
+        set_tests_properties(tst_one_host PROPERTIES LABELS integration TIMEOUT 360 SKIP_RETURN_CODE 77)
         add_test(NAME tst_documented_commands COMMAND Python3::Interpreter ${CMAKE_CURRENT_SOURCE_DIR}/tst_documented_commands.py
             --program ${system_test_program} --service $<TARGET_FILE:stamp_service>)
         set_tests_properties(tst_documented_commands PROPERTIES LABELS integration TIMEOUT 600 SKIP_RETURN_CODE 77 PROCESSORS 2 COST 500
