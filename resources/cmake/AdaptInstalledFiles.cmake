@@ -79,6 +79,8 @@ function(clustd_adapt_installed_files)
         cmake_path(IS_PREFIX clustd_docdir "${path}" NORMALIZE is_in_manual)
         if(is_in_manual AND name MATCHES "\\.md$")
             clustd_adapt_links()
+        elseif(name STREQUAL "MONITOR.md") # The monitor's package has only this page.
+            string(REGEX REPLACE "\\[([^]\n]*)\\]\\([^)\n]*\\.md[^)\n]*\\)" "\\1" text "${text}")
         endif()
         clustd_add_addresses("${name}")
         if(NOT text STREQUAL original)

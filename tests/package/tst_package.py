@@ -22,8 +22,9 @@ from rig.checks import check
 def pages_lead_somewhere(cluster):
     """The manual is read on the server, where the sources are not."""
     with tempfile.TemporaryDirectory() as folder:
-        subprocess.run(["dpkg-deb", "-x", cluster.package, folder], check=True)
-        pages = list(pathlib.Path(folder, "usr/share/doc/clustd").rglob("*.md"))
+        for package in (cluster.package, *pathlib.Path(cluster.package).parent.glob("clustd-monitor_*.deb")):
+            subprocess.run(["dpkg-deb", "-x", package, folder], check=True)
+        pages = list(pathlib.Path(folder, "usr/share/doc").rglob("*.md"))
         broken = [f"{page.name}: {link}" for page in pages for link in re.findall(r"\]\((?!https?:)([^)#]+)", page.read_text(encoding="utf-8"))
                   if not (page.parent / link).exists()]
         check(f"links that lead nowhere: {broken}", pages and not broken)
