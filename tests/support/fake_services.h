@@ -47,8 +47,6 @@ public:
             deadline = read->askedAt;
         else if (std::holds_alternative<drivers::PrepareStop>(order))
             Q_EMIT said(drivers::ReadyToStop{});
-        else if (const auto *request = std::get_if<drivers::AwaitPreflight>(&order))
-            preflightRequests.push_back(*request);
         else
             asked += QStringLiteral("rebuild");
     }
@@ -60,7 +58,6 @@ public:
     [[nodiscard]] bool isActive() const override { return false; }
 
     QStringList asked;
-    std::vector<drivers::AwaitPreflight> preflightRequests;
     Instant deadline{};
     drivers::CommitRule commitRule;
     std::vector<control::DriverRow> rows;
@@ -81,10 +78,17 @@ public:
         else if (command.kind != Kind::Reassert)
             report(mastership::ServiceEnded{command.token});
     }
+    void tell(const drivers::DriverOrder &order) override
+    {
+        if (const auto *request = std::get_if<drivers::AwaitPreflight>(&order))
+            report(drivers::PreflightFinished{request->askedAt});
+        else
+            FakeServices::tell(order);
+    }
     [[nodiscard]] bool isActive() const override { return m_isActive; }
 
 private:
-    void report(const mastership::ServiceReport &what)
+    void report(const drivers::News &what)
     {
         QMetaObject::invokeMethod(
             this, [this, what] { Q_EMIT said(what); }, Qt::QueuedConnection);
