@@ -310,6 +310,10 @@
         <translation>warten, bis das Replikat aufgeholt hat, oder es gemäß seinem Alarm reparieren</translation>
     </message>
     <message>
+        <source>%1 has not finished its preflight checks</source>
+        <translation>%1 hat seine Vorabprüfungen noch nicht abgeschlossen</translation>
+    </message>
+    <message>
         <source>%1 has just started</source>
         <translation>%1 wurde gerade gestartet</translation>
     </message>

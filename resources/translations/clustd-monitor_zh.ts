@@ -310,6 +310,10 @@
         <translation>等待副本追上，或按其告警提示修复</translation>
     </message>
     <message>
+        <source>%1 has not finished its preflight checks</source>
+        <translation>%1 尚未完成预检</translation>
+    </message>
+    <message>
         <source>%1 has just started</source>
         <translation>%1 刚刚启动</translation>
     </message>
