@@ -47,7 +47,9 @@ std::optional<OwnDaemon> findOwnDaemon(const Arguments &arguments, Uses uses)
 {
     const Result<QString> file = config::findConfigFile(arguments.config());
     if (!file) {
-        if (const std::optional<ControlSocket::Running> running = ControlSocket::find({}))
+        config::Config wanted; // A mistyped instance must not reach the default one.
+        wanted.file = config::namedConfigFile(arguments.config());
+        if (const std::optional<ControlSocket::Running> running = ControlSocket::find(wanted))
             return OwnDaemon{{}, OwnGuard::of(running->guard), running->uri};
         static_cast<void>(report(file.error(), arguments));
         return std::nullopt;

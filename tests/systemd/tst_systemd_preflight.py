@@ -8,6 +8,7 @@ Exit codes: 0 passed, 1 failed, 77 not possible here (not root, no systemd, no n
 
 import http.server
 import json
+import re
 import shutil
 import sys
 import threading
@@ -75,6 +76,10 @@ def a_customized_unit_gets_no_test(lab):
     expect(master, f"rm {drop_in}; systemctl daemon-reload")
 
 
+def a_mistyped_instance_is_not_the_default_one(lab):
+    expect(lab.hosts[1], "! clustd -i nope maintenance on 2>&1", text="nope.yml: does not exist")
+
+
 def a_drill_fails_if_the_clients_do_not_move(lab):
     master = lab.hosts[0]
     Provider.is_read_only = True
@@ -92,6 +97,8 @@ def unready_followers_are_named(lab):
     await_problem(master, "cannot-serve", "cm-2", "port 80/tcp answers on the master")
     await_problem(master, "cannot-serve", "cm-3", "preflight")
     await_problem(master, "preflight-failed", "cm-1")
+    remedy = next(one["remedy"] for one in status(master)["problems"] if one["code"] == "cannot-serve" and "cm-3" in one["machines"])
+    expect(third, re.search("'(journalctl .*?)'", remedy)[1], text='invalid value "of"')
     check("a failover is promised", status(master)["can_lose"] == 0)
     for command in "switchover", "switchover --to cm-2", "maintenance on":
         expect(master, f"clustd {command}", 1, "--ignore-preflight")
@@ -106,7 +113,8 @@ def stranded_clients_are_an_outage(lab):
     check("the verdict is no outage", run(second, "clustd status").returncode == 6)
 
 
-STORY = [set_up, a_customized_unit_gets_no_test, a_drill_fails_if_the_clients_do_not_move, unready_followers_are_named, stranded_clients_are_an_outage]
+STORY = [set_up, a_customized_unit_gets_no_test, a_mistyped_instance_is_not_the_default_one, a_drill_fails_if_the_clients_do_not_move,
+         unready_followers_are_named, stranded_clients_are_an_outage]
 
 if __name__ == "__main__":
     parser = steps.parser(__doc__, STORY)
