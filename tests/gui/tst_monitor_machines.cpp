@@ -67,7 +67,8 @@ class TestMonitorMachines : public QObject
         control::ClusterStatus status = control::sampleStatus();
         status.instances.clear();
         status.alarms = {control::AlarmRow::of(u"cannot-serve"_s, u"cm-2"_s,
-            {u"cannot run the service: web: its preflight command fails"_s, u"read its log"_s})};
+            {u"cannot run the service: web: its preflight command fails"_s, u"read its log"_s,
+                {u"web"_s}})};
         status.nodes[2].state = u"unreachable"_s;
         status.nodes[2].link = u"down"_s;
         status.nodes[2].downSince = u"2026-01-01T12:10:00.000Z"_s;
