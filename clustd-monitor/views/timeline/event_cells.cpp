@@ -34,7 +34,7 @@ EventModel::Place placeOf(const QModelIndex &index)
 
 QString wordsOf(const QModelIndex &index)
 {
-    const QString text = index.data(Qt::DisplayRole).toString();
+    QString text = index.data(Qt::DisplayRole).toString();
     const auto *model = qobject_cast<const EventModel *>(index.model());
     if (model == nullptr || model->store() == nullptr)
         return text;
