@@ -97,7 +97,7 @@ def unready_followers_are_named(lab):
     await_problem(master, "cannot-serve", "cm-3", "preflight")
     await_problem(master, "preflight-failed", "cm-1")
     remedy = next(one["remedy"] for one in status(master)["problems"] if one["code"] == "cannot-serve" and "cm-3" in one["machines"])
-    check(remedy, "`preflight`" in remedy and "'journalctl -u preflight-clustd-nginx'" in remedy)
+    check(remedy, "key 'preflight'" in remedy and "'journalctl -u preflight-clustd-nginx' on cm-3," in remedy and remedy.count("cm-3") == 1)
     check("a failover is promised", status(master)["can_lose"] == 0)
     for command in "switchover", "switchover --to cm-2", "maintenance on":
         expect(master, f"clustd {command}", 1, "--ignore-preflight")

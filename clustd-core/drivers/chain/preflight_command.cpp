@@ -96,8 +96,8 @@ void PreflightCommand::describe(control::DriverRow &row) const
     // Neither the command nor its output is shown, because both may contain a password.
     const PreflightLauncher *launcher = launcherOf(m_driver);
     const QString fix
-        = u"on %1, correct what the command in the key `preflight` of driver %2 reports; its "
-          u"output is in %3"_s.arg(m_driver.scope().node, m_driver.config().name,
+        = u"the key 'preflight' of driver %1 has the command; read its output in %2 here, and "
+          u"correct the cause"_s.arg(m_driver.config().name,
               launcher != nullptr ? launcher->preflightLog(m_driver) : kDaemonLog);
     if (m_duty.role == Duty::Role::Follower && m_driver.config().runOn != RunOn::Others)
         row.alarms[kCannotServeAlarm] = {u"its preflight command fails"_s, fix};

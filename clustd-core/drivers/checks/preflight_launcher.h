@@ -5,7 +5,7 @@
 
 namespace clustd::drivers {
 
-inline constexpr QLatin1StringView kDaemonLog("the log of clustd there");
+inline constexpr QLatin1StringView kDaemonLog("the log of clustd");
 
 /// An optional second base class of a DriverType whose service has another user or environment than
 /// clustd. The `preflight` command must see what the service would see. Thread: any.

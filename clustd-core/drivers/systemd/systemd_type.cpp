@@ -156,7 +156,7 @@ public:
     [[nodiscard]] QString preflightLog(const Driver &driver) const override
     {
         const bool isOfUser = driver.config().own.as<SystemdSettings>().isOfUser;
-        return u"'journalctl %1-u %2' there"_s.arg(
+        return u"'journalctl %1-u %2'"_s.arg(
             isOfUser ? u"--user "_s : QString(), preflightUnitOf(driver));
     }
 
