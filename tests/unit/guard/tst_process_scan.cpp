@@ -253,7 +253,7 @@ private Q_SLOTS:
         if (parent == 0) {
             dup2(pipe[1], STDOUT_FILENO);
             const std::array<const char *, 4> argv{
-                "sh", "-c", "env -i /bin/sleep 300 & echo $!; exec /bin/sleep 300", nullptr};
+                "sh", "-c", "env -i /bin/sleep 300 & echo $!; wait", nullptr};
             const std::array<const char *, 3> env{
                 "CLUSTD_GUARD=beef", "PATH=/usr/bin:/bin", nullptr};
             execve("/bin/sh", const_cast<char *const *>(argv.data()),
