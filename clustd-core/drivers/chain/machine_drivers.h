@@ -149,7 +149,7 @@ private:
     QString m_loggedObstacle;
     Pause m_pause;
     AwaitElection m_election;
-    std::optional<Instant> m_preflightAskedAt; ///< Of the AwaitPreflight that is not answered yet.
+    std::optional<Instant> m_preflightAskedAt; ///< Identifies the unanswered AwaitPreflight.
     Topology m_topology;
     CommitRule m_commitRule;
     quint64 m_planCount = 0;
