@@ -23,6 +23,7 @@ class DatabaseCluster:
     """clustd manages the database."""
 
     loop_wait = 0  # Seconds between two checks, for a manager that polls the database.
+    replica_count = 2
 
     def __init__(self, program: pathlib.Path, folder: pathlib.Path, network: Network) -> None:
         self.folder, self.network = folder, network
@@ -41,8 +42,8 @@ class DatabaseCluster:
         machine.start()
 
     def primary(self) -> Machine:
-        """Waits until both replicas stream."""
-        return until("a primary and two replicas", lambda: next((one for one in self.machines if one.follower_count() == 2), None), PATIENCE)
+        """Waits until all replicas stream."""
+        return until("a primary and its replicas", lambda: next((one for one in self.machines if one.follower_count() == self.replica_count), None), PATIENCE)
 
     def switch_over(self) -> None:
         done = self.primary().command("switchover", "--wait", "30s")
