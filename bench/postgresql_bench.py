@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """How long do the clients of a database wait when its primary is lost?
 
-Usage: postgresql_bench.py BUILD_DIR [--rounds 5] [--synchronous] [--pooler | --patroni default|fastest]
+Usage: postgresql_bench.py BUILD_DIR [--rounds 5] [--asynchronous] [--pooler | --patroni default|fastest]
 Three machines, each in a network namespace, and a client in a fourth: it writes a row every 10 ms over a floating address, with the
 connection string of docs/drivers/postgresql.md. Prints for each way to lose the primary the longest time between two
 confirmed writes, in seconds: median, and all. --pooler: through PgBouncer, on the client's machine.
@@ -117,12 +117,12 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("build", type=pathlib.Path)
     parser.add_argument("--rounds", type=int, default=5)
-    parser.add_argument("--synchronous", action="store_true")
+    parser.add_argument("--asynchronous", action="store_true")
     group = parser.add_mutually_exclusive_group()
     group.add_argument("--pooler", action="store_true")
     group.add_argument("--patroni", choices=PATRONI, help="measure Patroni with these settings instead of clustd")
     options = parser.parse_args()
-    with open_cluster(options.build / "bin/clustd", options.synchronous, options.pooler, PATRONI.get(options.patroni, DatabaseCluster)) as cluster:
+    with open_cluster(options.build / "bin/clustd", not options.asynchronous, options.pooler, PATRONI.get(options.patroni, DatabaseCluster)) as cluster:
         client = Client(cluster.network, f"{POOLER} dbname=postgres" if options.pooler else CONNECTION)
         client.start()
         try:

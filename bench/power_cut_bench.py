@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Does an asynchronous PostgreSQL cluster with the default settings survive repeated power cuts under pgbench without an operator?
+"""Does an asynchronous PostgreSQL cluster survive repeated power cuts under pgbench without an operator?
 
 In each round, pgbench runs at a fixed rate until the primary loses power. Another machine must take over, the previous primary must
 replicate again, and no machine may raise `commits-missing`. The downtime is the longest time between two commits of a second client,

@@ -105,30 +105,15 @@ private:
     /// D1 to D3 of docs/RULES.md: the machines' votes see to it that the newest data win.
     void data()
     {
-        const std::vector<MachineRole> roles = rolesOf(m_config.cluster);
-        const auto copies = std::ranges::count(roles, MachineRole::Voter);
-        const auto witnesses = std::ranges::count(roles, MachineRole::Witness);
         QString first;
         for (std::size_t i = 0; i < m_config.drivers.size(); ++i) {
             const drivers::DriverConfig &driver = m_config.drivers[i];
-            const std::optional<drivers::DataKept> kept = driver.type->data(driver.own);
-            if (!kept)
+            if (!driver.type->data(driver.own))
                 continue;
             const QString path = u"drivers[%1]"_s.arg(i);
             if (m_config.cluster.election != ElectionMode::Quorum)
                 fault(path + u".type"_s, u"needs cluster.election: quorum"_s,
                     u"use election: quorum; with two machines, add a witness"_s);
-            if (copies + witnesses < 3 && m_lines.contains(path + u".synchronous"_s))
-                warn(path + u".synchronous"_s,
-                    u"has no effect until the cluster has three voting members; until then "
-                    u"commits wait for no replica"_s,
-                    u"add machines; the third may be a witness"_s);
-            if (kept->isSynchronous && !allowsSynchronous(roles))
-                fault(path + u".synchronous"_s,
-                    u"needs 3 or more voters and no witness, or 2 voters and 1 witness "
-                    u"(voters: %1, witnesses: %2)"_s.arg(copies)
-                        .arg(witnesses),
-                    u"change the roles in cluster.machines, or remove this key"_s);
             if (!first.isEmpty())
                 fault(path + u".type"_s,
                     u"only one replicated driver is allowed per cluster, and %1 is already "
@@ -425,23 +410,6 @@ Tolerance toleranceOf(const Cluster &cluster)
     tolerance.needed = tolerance.voters / 2 + 1;
     tolerance.mayFail = tolerance.voters == 0 ? 0 : tolerance.voters - tolerance.needed;
     return tolerance;
-}
-
-bool allowsSynchronous(const std::vector<MachineRole> &roles)
-{
-    const auto voters = std::ranges::count(roles, MachineRole::Voter);
-    const auto witnesses = std::ranges::count(roles, MachineRole::Witness);
-    if (voters + witnesses < 3)
-        return true;
-    return voters == 2 ? witnesses == 1 && roles.size() == 3 : voters > 2 && witnesses == 0;
-}
-
-std::vector<MachineRole> rolesOf(const Cluster &cluster)
-{
-    std::vector<MachineRole> roles{cluster.role};
-    for (const Machine &machine : cluster.machines)
-        roles.push_back(machine.role);
-    return roles;
 }
 
 void checkConfig(const Config &config, const yaml::LineMap &lines, yaml::Findings &findings)

@@ -26,12 +26,6 @@ struct Tolerance
 
 [[nodiscard]] Tolerance toleranceOf(const Cluster &cluster);
 
-/// D3, D4: whether machines with these roles may have `synchronous: true`. It takes effect from
-/// the third vote on, and then needs three or more voters, or two voters and one witness.
-[[nodiscard]] bool allowsSynchronous(const std::vector<election::MachineRole> &roles);
-/// The roles of all machines of @p cluster, this one included.
-[[nodiscard]] std::vector<election::MachineRole> rolesOf(const Cluster &cluster);
-
 /// What several keys say together: machines, the voter set, the timing, and what this build lacks.
 /// @param lines key path -> line of every key in the file; a machine with an empty URI was already
 ///              found faulty and is left out.

@@ -311,11 +311,18 @@ QList<AlarmText> databaseAlarms()
             u"[[Add the rules from the alarm's message at the top of `pg_hba.conf`.]] If "
             u"configuration management writes the file, add the rules to its template."_s},
         {u"unsafe-commits"_s,
-            u"The driver has `synchronous: true`, but a PostgreSQL setting was changed so that "
+            u"Replication is synchronous, but a PostgreSQL setting was changed so that "
             u"commits do not wait for a replica. A failover can lose such transactions even "
             u"though they were acknowledged."_s,
             u"[[Reset `synchronous_commit` for the role, database or file that overrides "
             u"it.]] Do not set `synchronous_standby_names`, because clustd manages it."_s},
+        {u"replay-delay-overridden"_s,
+            u"A server has `recovery_min_apply_delay`, but clustd overrides it, because a delay "
+            u"would block synchronous commits after a failover. The replica therefore keeps no "
+            u"earlier state of the data."_s,
+            u"Remove the setting on {machine}, and delay an [unmanaged "
+            u"standby](POSTGRESQL-REPLICAS.md#keep-an-unmanaged-standby-at-another-site) instead. "
+            u"With `synchronous: false`, the delay applies, but a failover can lose commits."_s},
         {u"no-synchronous-standby"_s,
             u"Too few replicas confirm transactions, so commits on the primary "
             u"block."_s,

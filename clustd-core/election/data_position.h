@@ -30,8 +30,8 @@ inline constexpr std::uint64_t kUnlimitedLag = std::numeric_limits<std::uint64_t
 struct DataRules
 {
     /// True if the configuration asks for synchronous replication, in which a write commits only
-    /// once a majority has it (D3). A change of this setting takes effect only after the master has
-    /// committed it together with the voter set (J1).
+    /// once enough replicas have it (D3). A change of this setting takes effect only after the
+    /// master has committed it together with the voter set (J1).
     bool isSynchronous = false;
     /// With asynchronous replication, the maximum replication lag at which a candidate can still be
     /// elected (D6). The unit is that of DataPosition::offset.
@@ -39,6 +39,9 @@ struct DataRules
     /// Identifies which data the service uses, as a hash of the driver type and the data directory.
     /// If a reload changes the hash, a new election is required (D9).
     std::uint64_t dataDirectoryHash = 0;
+    /// True if the configuration does not name the mode. An earlier release reads the same file as
+    /// asynchronous, so the machine must not rely on the mode before the set records it (J1).
+    bool isModeImplied = false;
 
     friend bool operator==(const DataRules &, const DataRules &) = default;
 };

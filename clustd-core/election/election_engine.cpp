@@ -138,7 +138,7 @@ ElectionEngine::ElectionEngine(Options options, Instant start)
         goOn(*options.resumed);
     considerTransition();
     m_cluster.updateMembers(m_recovery);
-    m_replicas.updateCommitRule();
+    m_replicas.updateCommitRule(m_mandate ? &*m_mandate : nullptr);
 }
 
 Effects ElectionEngine::step(const Event &event, Instant now)
@@ -149,7 +149,7 @@ Effects ElectionEngine::step(const Event &event, Instant now)
         actOnDeadlines();
     std::visit([this](const auto &what) { on(what); }, event);
     actOnDeadlines();
-    m_replicas.updateCommitRule();
+    m_replicas.updateCommitRule(m_mandate ? &*m_mandate : nullptr);
     Effects effects = m_outbox.takeEffects();
     if (!m_foreignState.empty() && !m_mandate)
         effects.foreignState = m_foreignState;

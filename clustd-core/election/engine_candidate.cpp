@@ -35,6 +35,8 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
         && m_cluster.configured().role == MachineRole::Voter;
     if (!member && m_cluster.configured().role != MachineRole::Standby && !isSecond)
         return "not in the voter set";
+    if (!member && m_cluster.set()->barsStandbys() && !isLossAccepted)
+        return "it is a standby, and its synchronous commits would wait for every voter";
     if (m_local.state().maintenance)
         return "maintenance";
     if (m_local.state().unhealthy)

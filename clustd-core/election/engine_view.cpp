@@ -39,7 +39,8 @@ NodeStatus ElectionEngine::ownStatus() const
         m_local.dataRules() ? std::optional(m_local.dataRules()->isSynchronous) : std::nullopt,
         m_restarts.plannedRestart(), m_local.dataGeneration(),
         m_votes.promise().isStartingUp(m_clock.now()),
-        !status.eligible && m_knownMaster.current() && standingRefusal(true).empty()};
+        !status.eligible && m_knownMaster.current() && standingRefusal(true).empty(),
+        m_replicas.isDefaultPending()};
     status.set = m_cluster.set();
     // Who is master speaks with each heartbeat all the same.
     status.pace = Pace{m_timing.heartbeat, m_timing.promise};

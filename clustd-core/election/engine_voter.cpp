@@ -29,10 +29,8 @@ std::optional<Refusal> ElectionEngine::voteRefusal(const NodeIncarnation &asker,
     const Member *member = m_cluster.set()->find(asker.machine);
     if (member && member->isWitness && askerData != kLossAccepted)
         return Refusal::NotAVoter;
-    // D4: the only electable member may have committed writes alone.
-    if (!member && m_cluster.set()->isSynchronous()
-        && countElectable(m_cluster.set()->members()) == 1 && askerData != kLossAccepted)
-        return Refusal::NotAVoter;
+    if (!member && m_cluster.set()->barsStandbys() && askerData != kLossAccepted)
+        return Refusal::NotAVoter; // D4
     if (m_released.covers(asker, term.value_or(kForEver)))
         return Refusal::Released; // V6
     if (m_votes.promise().isStartingUp(m_clock.now()) || !m_transition.isOver())

@@ -30,13 +30,6 @@ std::optional<std::string> JoinNameReservations::reserveOrGetHolderAddress(
     return std::nullopt;
 }
 
-void JoinNameReservations::recordRole(const std::string &name, MachineRole role)
-{
-    if (const auto held = m_reservationsByName.find(lowerCaseMachineName(name));
-        held != m_reservationsByName.end())
-        held->second.role = role;
-}
-
 void JoinNameReservations::release(const std::string &name)
 {
     m_reservationsByName.erase(lowerCaseMachineName(name));
@@ -48,17 +41,6 @@ void JoinNameReservations::releaseRemoved(const std::function<bool(const std::st
         [&](const auto &entry) { return entry.second.wasListed && !isListed(entry.first); });
     for (auto &[name, held] : m_reservationsByName)
         held.wasListed = isListed(name);
-}
-
-std::map<std::string, MachineRole> JoinNameReservations::rolesOfOtherJoiningHosts(
-    const std::string &name, Instant now) const
-{
-    std::map<std::string, MachineRole> roles;
-    for (const auto &[key, held] : m_reservationsByName) {
-        if (held.role && now < held.expiresAt && key != lowerCaseMachineName(name))
-            roles[key] = *held.role;
-    }
-    return roles;
 }
 
 } // namespace clustd::election

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "election/voter_set.h"
 #include "util/instant.h"
 
 #include <functional>
@@ -25,26 +24,17 @@ public:
     /// name
     [[nodiscard]] std::optional<std::string> reserveOrGetHolderAddress(
         const std::string &name, const std::string &address, Instant now);
-    /// Records the role of the joining host that reserved @p name. Call this when the host is about
-    /// to write its configuration file.
-    void recordRole(const std::string &name, MachineRole role);
-    /// Frees the name and the reserved role of a machine that leaves the cluster.
+    /// Frees the name of a machine that leaves the cluster.
     void release(const std::string &name);
     /// Frees the reservations of machines that the configuration listed at an earlier call, and no
     /// longer lists.
     void releaseRemoved(const std::function<bool(const std::string &name)> &isListed);
-
-    /// Returns the recorded roles of all joining hosts except the one that reserved @p name. The
-    /// map's keys are machine names in lower case.
-    [[nodiscard]] std::map<std::string, MachineRole> rolesOfOtherJoiningHosts(
-        const std::string &name, Instant now) const;
 
 private:
     struct NameReservation
     {
         std::string hostAddress;
         Instant expiresAt;
-        std::optional<MachineRole> role = {};
         bool wasListed = false;
     };
     std::map<std::string, NameReservation> m_reservationsByName;

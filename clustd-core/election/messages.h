@@ -187,6 +187,8 @@ struct Membership
     bool isInQuietStart = false; ///< V3: the machine can neither vote nor campaign yet.
     /// M7: the machine is ineligible only because it lacks writes, which `--accept-loss` overrides.
     bool lacksOnlyWrites = false;
+    /// J1: `wantsSynchronous` is only the default, and the voter set has not recorded it yet.
+    bool isDefaultPending = false;
 
     friend bool operator==(const Membership &, const Membership &) = default;
 };

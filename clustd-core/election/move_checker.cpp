@@ -199,6 +199,12 @@ MoveVerdict MoveChecker::judgeSuccessor(
         return {name + " has just started, and cannot be elected yet", true};
     // While the master may commit alone, the voters refuse every other machine (D4).
     const bool isBarredByVoters = m_cluster.set()->isSynchronous() && m_replicas.isAlone(mandate);
+    const WantedMembers &wanted = m_cluster.configured().wanted;
+    if (!acceptsLoss && m_cluster.set()->barsStandbys() && !m_cluster.set()->contains(peer.id)
+        && wanted && std::ranges::count(*wanted, peer.id, &Member::id) == 0)
+        return {name
+            + " is a standby, and its synchronous commits would wait for every voter; give it the "
+              "role voter"};
     if (!acceptsLoss && (peer.membership.lacksOnlyWrites || isBarredByVoters))
         return {name + " has not caught up with the master" + acceptLossRemedy(peer.id), true};
     // A replica is ineligible for a moment whenever its server starts. So is any machine that has

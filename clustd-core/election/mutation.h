@@ -53,6 +53,11 @@ enum class Mutation {
     DataIgnored, ///< D1
     OldReadingCounts, ///< D2
     AloneBeforeHeld, ///< D4: the master writes alone before a majority knows
+    TooFewCopies, ///< D3: beside a witness, a commit waits for one machine less
+    FewerCopiesAtOnce, ///< D3: a new master needs fewer copies before its set is stored
+    ResizeWithFewerCopies, ///< D3: the set changes its size under the rule of the smaller quorum
+    StandbyBesideWitness, ///< D4: a standby can be elected in every synchronous set
+    LearnersHoldAllCopies, ///< J3: as many learners as a commit has copies may elect
     TouchedCopyForgets, ///< D5
     ReplayedTokenCounts, ///< D1: the token is that of what was replayed, not of what was received
     DataUnderMandate, ///< D9: a master promotes data that came in after its election
@@ -66,6 +71,7 @@ enum class Mutation {
     WaitEndsAtFirstContact, ///< D13: the wait ends before the other machine's position is known
     // Membership, J1-J6
     SynchronousFromFile, ///< J1: the master's own configuration decides whether commits wait
+    DefaultAppliesAtOnce, ///< J1: a file without the key counts before the set has recorded it
     LastByFile, ///< J1
     NoFloor, ///< J1: writes from the synchronous time may be lost after it
     ChangeWithoutData, ///< J2: the set changes whoever has the data

@@ -27,6 +27,12 @@ ReplicaTracker::ReplicaTracker(const StepClock &clock, Outbox &outbox, ClusterMe
 {
 }
 
+void ReplicaTracker::beginTenure()
+{
+    m_replication = {};
+    m_nextSet.reset();
+}
+
 bool ReplicaTracker::recordReport(const ReplicationSeen &report)
 {
     if (report.number == m_replication.number)
@@ -42,9 +48,16 @@ bool ReplicaTracker::isSynchronous() const
         return false;
     if (m_cluster.set()->policy().replication == Replication::Unspecified
         || mutated(Mutation::SynchronousFromFile))
-        return m_local.dataRules()->isSynchronous && m_cluster.set()->size() >= 3;
+        return m_local.dataRules()->isSynchronous && m_cluster.set()->size() >= 3
+            && (!isDefaultPending() || mutated(Mutation::DefaultAppliesAtOnce));
     return m_cluster.set()->isSynchronous()
         || (m_cluster.oldSet() && m_cluster.oldSet()->isSynchronous());
+}
+
+bool ReplicaTracker::isDefaultPending() const
+{
+    return m_local.dataRules() && m_local.dataRules()->isModeImplied
+        && !(m_cluster.set() && m_cluster.set()->isSynchronous());
 }
 
 std::optional<bool> ReplicaTracker::agreedSynchronous() const
@@ -56,35 +69,103 @@ std::optional<bool> ReplicaTracker::agreedSynchronous() const
         return !m_cluster.hears(peer.id)
             || (!isUnknown && peer.membership.wantsSynchronous != !own);
     });
-    // The master's own configuration is not enough. At least one other voter with data must have
-    // reported the same value.
+    // The master's own file is enough if it already obeys it, or if no other member has data.
+    // Otherwise, at least one other voter with data must have reported the same value.
+    const WantedMembers &wanted = m_cluster.configured().wanted;
+    const bool isOwnFileEnough = (own && isSynchronous())
+        || (wanted && countElectable(*wanted) == 1 && m_cluster.isVoter()
+            && countDataMembers() == 1);
     const bool isConfirmedByPeer
         = std::ranges::any_of(m_cluster.peers().all(), [&](const Peer &peer) {
               return m_cluster.hears(peer.id) && m_cluster.set()->contains(peer.id)
                   && (peer.membership.wantsSynchronous || !m_local.dataRules());
           });
-    return isAgreed && isConfirmedByPeer ? std::optional(own) : std::nullopt;
+    return isAgreed && (isOwnFileEnough || isConfirmedByPeer) ? std::optional(own) : std::nullopt;
 }
 
-void ReplicaTracker::updateCommitRule()
+bool ReplicaTracker::hasData(const Member &member) const
 {
+    const Member *before = m_cluster.oldSet() ? m_cluster.oldSet()->find(member.id) : nullptr;
+    if (!member.isWitness || (before && !before->isWitness) || member.id == m_cluster.self())
+        return true;
+    const Peer *peer = m_cluster.findPeer(member.id);
+    return peer && peer->membership.wantsSynchronous && !m_cluster.isWitnessByFile(member.id);
+}
+
+std::size_t ReplicaTracker::countDataMembers() const
+{
+    return std::size_t(std::ranges::count_if(
+        m_cluster.set()->members(), [this](const Member &member) { return hasData(member); }));
+}
+
+std::size_t ReplicaTracker::requiredCopies(const Mandate *mandate) const
+{
+    const VoterSet &set = *m_cluster.set();
+    const SharedVoterSet &oldSet = m_cluster.oldSet();
+    // Fewer copies than a majority are safe only in this set. Another set can elect a master until
+    // a majority has stored this one, or one with the same members, under the master's term.
+    const bool isOnlySet = mandate && m_cluster.isSetOfOwnTerm(*mandate)
+        && (!oldSet || (oldSet->epoch().term >= mandate->token && oldSet->size() == set.size()));
+    const std::size_t dataMembers = countDataMembers();
+    if (!set.isSynchronous() || dataMembers == set.size()
+        || (!isOnlySet && !mutated(Mutation::FewerCopiesAtOnce)))
+        return set.majority();
+    // A commit that every electable member has is safe, however many witnesses there are. A commit
+    // without a replica needs the approval of D4.
+    return std::min(set.copiesNeeded(), std::max<std::size_t>(dataMembers, 2));
+}
+
+bool ReplicaTracker::prepareCommitRule(const Mandate &mandate, const VoterSet &next)
+{
+    if (!isSynchronous() || next.size() == m_cluster.set()->size()
+        || mutated(Mutation::ResizeWithFewerCopies))
+        return true;
+    // A majority overlaps every majority of the next set. If all members with data have each
+    // commit, so have all that the next set can elect, because a newcomer enters as a witness.
+    const Member *own = next.find(m_cluster.self());
+    const bool isSafe = (own && !own->isWitness && countElectable(next.members()) == 1)
+        || requiredCopies(&mandate) >= std::min(m_cluster.set()->majority(), countDataMembers());
+    const SharedCommitRule before = m_commitRule;
+    m_nextSet = isSafe ? std::nullopt : std::optional(NextSet{next, m_cluster.set()->epoch()});
+    updateCommitRule(&mandate);
+    return (isSafe || m_nextSet) && m_commitRule == before;
+}
+
+bool ReplicaTracker::isNextSetDue() const
+{
+    return m_nextSet->replaces == m_cluster.set()->epoch()
+        && isMajority(m_nextSet->set, [this](const NodeId &id) {
+               return m_cluster.hears(id) && hasData(*m_nextSet->set.find(id));
+           });
+}
+
+void ReplicaTracker::updateCommitRule(const Mandate *mandate)
+{
+    // The stricter rule must not block commits for a change that cannot be completed.
+    if (m_nextSet && (!mandate || !isNextSetDue() || m_clock.now() >= m_nextSet->until))
+        m_nextSet.reset();
     if (!isSynchronous()) {
         m_commitRule.reset();
         m_replication.rule = {};
         return;
     }
+    const VoterSet &set = m_nextSet ? m_nextSet->set : *m_cluster.set();
+    const std::size_t copies = m_nextSet ? set.majority() : requiredCopies(mandate);
     CommitRule rule;
-    rule.requiredAckCount
-        = std::uint32_t(m_cluster.set()->majority() - (m_cluster.isVoter() ? 1 : 0));
-    for (const Member &member : m_cluster.set()->members()) {
+    rule.requiredAckCount = std::uint32_t(copies - (set.contains(m_cluster.self()) ? 1 : 0));
+    for (const Member &member : set.members()) {
         // Do not count acknowledgements from machines that the local configuration file lists as
         // witnesses. This is safe even if the file is wrong: the required number stays the same, so
-        // leaving a machine out only makes the rule stricter.
-        if (!m_cluster.isWitnessByFile(member.id))
+        // leaving a machine out only makes the rule stricter. If the rule needs all members with
+        // data, no other machine may take their place.
+        if (!m_cluster.isWitnessByFile(member.id)
+            && (copies >= set.copiesNeeded() || hasData(member)))
             rule.acknowledgingMachines.push_back(member.id);
     }
     if (!m_commitRule || *m_commitRule != rule)
         m_commitRule = std::make_shared<const CommitRule>(std::move(rule));
+    if (m_nextSet && m_nextSet->until == kNever && isCommitRuleConfirmed())
+        m_nextSet->until = m_clock.now() + kBarrierAgeMaxFactor * m_clock.timing().failoverWithin;
 }
 
 bool ReplicaTracker::areCommitsProtected(const Mandate &mandate) const
@@ -110,8 +191,9 @@ std::vector<Member> ReplicaTracker::aimedMembers() const
     const auto replicaCount = std::count_if(
         members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
     // A standby is a machine that does not vote but can be elected. The master must not commit
-    // alone if there is one, because the standby could become master without those commits.
-    const bool hasStandbys = m_cluster.configured().others.size() + 1 > members.size();
+    // alone beside one, unless the voter set is marked as synchronous and therefore bars it.
+    const bool hasStandbys = m_cluster.configured().others.size() + 1 > members.size()
+        && !m_cluster.set()->isSynchronous();
     // Look up this master's own entry, because --accept-loss can elect a machine that the voter set
     // lists as a witness. In that case, making the replica a witness too would leave only
     // witnesses.
@@ -268,9 +350,9 @@ std::string ReplicaTracker::dataRefusalOfSet(Mandate &mandate, const VoterSet &n
     if (std::ranges::equal(m_cluster.set()->members(), next.members(), isNoRisk))
         return {};
     // With synchronous replication, first require that the primary has confirmed the current commit
-    // rule. Each write after that confirmation is on a majority of the current voters, which
-    // overlaps every majority of the next set. Only the earlier writes then need to be checked.
-    updateCommitRule();
+    // rule. Each write after that confirmation is on a member of every majority of the next set
+    // (see prepareCommitRule()). Only the earlier writes then need to be checked.
+    updateCommitRule(&mandate);
     if (isSynchronous() && !isCommitRuleConfirmed())
         return "the primary has not confirmed yet that commits wait for replicas";
     const Instant since = isSynchronous() ? m_replicationAt : Instant::min();

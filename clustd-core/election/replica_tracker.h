@@ -22,7 +22,7 @@ public:
     ReplicaTracker(const StepClock &clock, Outbox &outbox, ClusterMembers &cluster,
         const LocalMachine &local, const KnownMaster &knownMaster);
 
-    void beginTenure() { m_replication = {}; }
+    void beginTenure();
     /// Records the primary's report on its replicas. Returns false for a repeated report.
     [[nodiscard]] bool recordReport(const ReplicationSeen &report);
 
@@ -30,13 +30,20 @@ public:
     /// Whether commits must wait for replicas. During a change to asynchronous replication, the
     /// result stays true until a majority has stored the voter set that records the change.
     [[nodiscard]] bool isSynchronous() const;
+    /// See Membership::isDefaultPending.
+    [[nodiscard]] bool isDefaultPending() const;
     /// Returns the configured value of `synchronous` if all reachable machines with data agree on
-    /// it. Returns nothing if they disagree, or if no other voter has reported its value.
+    /// it. Returns nothing if they disagree, or if a recorded mode would change although no other
+    /// voter has reported its value.
     [[nodiscard]] std::optional<bool> agreedSynchronous() const;
-    /// Computes which replicas must acknowledge a commit, and how many. Together with the master,
-    /// they must form a majority of the voter set (D3). Any majority that elects a later master
-    /// then includes a machine with the commit, even after one voter has been added or removed.
-    void updateCommitRule();
+    /// Computes which replicas must acknowledge a commit, and how many (D3). Any majority that
+    /// elects a later master then includes a machine with the commit.
+    /// @param mandate is null unless this machine is master
+    void updateCommitRule(const Mandate *mandate);
+    /// Chooses a commit rule that is also safe in the voter set @p next (D3). Call it after
+    /// dataRefusalOfSet() has accepted that set. Returns false if the set must not be issued yet.
+    /// If the rule has changed, that check must pass again.
+    [[nodiscard]] bool prepareCommitRule(const Mandate &mandate, const VoterSet &next);
     [[nodiscard]] const SharedCommitRule &commitRule() const { return m_commitRule; }
     [[nodiscard]] bool areCommitsProtected(const Mandate &mandate) const;
     /// Returns the target membership of the voter set, which is normally the configured membership.
@@ -85,7 +92,22 @@ public:
     [[nodiscard]] std::string dataRefusalOfSet(Mandate &mandate, const VoterSet &next);
 
 private:
+    /// A voter set whose commit rule applies before the set is issued.
+    struct NextSet
+    {
+        VoterSet set;
+        Epoch replaces;
+        Instant until = kNever; ///< Set when the primary has confirmed the rule.
+    };
+
+    /// Whether @p member of the voter set can be elected, or has reported that it keeps data.
+    [[nodiscard]] bool hasData(const Member &member) const;
+    [[nodiscard]] std::size_t countDataMembers() const;
+    /// Returns how many members of the voter set must have a commit.
+    [[nodiscard]] std::size_t requiredCopies(const Mandate *mandate) const;
     [[nodiscard]] bool isCommitRuleConfirmed() const;
+    /// Whether commits could complete under the rule of the next set, and that set is still due.
+    [[nodiscard]] bool isNextSetDue() const;
 
     const StepClock &m_clock;
     Outbox &m_outbox;
@@ -94,6 +116,7 @@ private:
     const KnownMaster &m_knownMaster;
 
     SharedCommitRule m_commitRule;
+    std::optional<NextSet> m_nextSet;
     ReplicationSeen m_replication; ///< The last report of this tenure.
     Instant m_replicationAt; ///< When that report arrived.
 };

@@ -1,5 +1,8 @@
 #include "election/voter_set.h"
 
+#include "election/mutation.h"
+#include "election/set_change.h"
+
 #include <algorithm>
 
 namespace clustd::election {
@@ -23,6 +26,25 @@ const Member *VoterSet::find(const NodeId &id) const
     const auto it = std::find_if(m_members.begin(), m_members.end(),
         [&id](const Member &member) { return member.id == id; });
     return it == m_members.end() ? nullptr : &*it;
+}
+
+std::size_t VoterSet::copiesNeeded() const
+{
+    if (countElectable(m_members) == size())
+        return majority();
+    return size() - majority() + (mutated(Mutation::TooFewCopies) ? 0 : 1);
+}
+
+bool VoterSet::barsStandbys() const
+{
+    return isSynchronous() && countElectable(m_members) <= copiesNeeded()
+        && !mutated(Mutation::StandbyBesideWitness);
+}
+
+bool VoterSet::toleratesLearners(std::size_t learners) const
+{
+    return !isSynchronous()
+        || learners < (mutated(Mutation::LearnersHoldAllCopies) ? majority() : copiesNeeded());
 }
 
 DurableState firstState(const NodeId &machine)

@@ -126,12 +126,15 @@ public:
     {
         return m_policy.replication == Replication::Synchronous;
     }
+    /// D3: the fewest members that must have a synchronous commit. Every majority includes one of
+    /// them. A witness holds no copy, so a set with a witness needs no more than that takes.
+    [[nodiscard]] std::size_t copiesNeeded() const;
+    /// D4: whether no standby may be elected. Its commits would wait for every electable member,
+    /// and those may have committed without a majority.
+    [[nodiscard]] bool barsStandbys() const;
     /// J3: whether the grants of all members elect although @p learners of them have no data. A
-    /// synchronous commit may have reached no other machine if they are a majority.
-    [[nodiscard]] bool toleratesLearners(std::size_t learners) const
-    {
-        return !isSynchronous() || learners < majority();
-    }
+    /// synchronous commit may have reached no other machine if they are too many.
+    [[nodiscard]] bool toleratesLearners(std::size_t learners) const;
     [[nodiscard]] const std::vector<Member> &members() const { return m_members; }
     [[nodiscard]] std::size_t size() const { return m_members.size(); }
     /// Smallest number of members that is more than half of them.

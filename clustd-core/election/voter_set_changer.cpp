@@ -98,6 +98,8 @@ bool VoterSetChanger::stepTowards(Mandate &mandate, const std::vector<Member> &a
         if (!areReady || !hasLeaseIn(mandate, next)
             || !m_replicas.dataRefusalOfSet(mandate, next).empty())
             continue;
+        if (!m_replicas.prepareCommitRule(mandate, next))
+            return true;
         // J5: a set of two stops with either member, so it is issued right after the partner's
         // acknowledgement.
         m_awaitsPartner = next.size() == 2 && m_cluster.set()->size() != 2

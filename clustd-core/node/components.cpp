@@ -117,7 +117,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
           [this] { return clusterView.status(); })
     , role({self, peers, explanations, persistentSettings, failures, change, events, election,
           policy, *services})
-    , membershipChangeApprovals(self, rollout, election, control)
+    , membershipChangeApprovals(self, election, control)
     , membership({clusterViewSources, explanations, alarms, membershipChangeApprovals, role})
     , joining(self, mesh, events, membershipChangeApprovals, setup)
     , requests({clusterViewSources, clusterView, explanations, events, role, pause, file, joining,

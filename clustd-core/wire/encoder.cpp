@@ -52,7 +52,9 @@ CborBytes cbor(const election::Membership &membership)
     addFlag(entries, "learner", membership.isLearner);
     addFlag(entries, "leaving", membership.isLeaving);
     if (membership.wantsSynchronous)
-        entries.emplace_back("synchronous", *membership.wantsSynchronous);
+        entries.emplace_back(
+            "synchronous", *membership.wantsSynchronous && !membership.isDefaultPending);
+    addFlag(entries, "default_pending", membership.isDefaultPending);
     addFlag(entries, "restart_waits", membership.restart == election::PlannedRestart::Waiting);
     addFlag(entries, "restarting", membership.restart == election::PlannedRestart::UnderWay);
     if (membership.dataGeneration != 0)

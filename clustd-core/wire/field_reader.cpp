@@ -179,8 +179,9 @@ std::optional<election::Membership> FieldReader::membership()
         return std::nullopt;
     FieldReader fields(item);
     election::Membership membership{fields.flag("learner"), fields.flag("leaving")};
+    membership.isDefaultPending = fields.flag("default_pending");
     if (fields.has("synchronous"))
-        membership.wantsSynchronous = fields.b("synchronous");
+        membership.wantsSynchronous = fields.b("synchronous") || membership.isDefaultPending;
     if (fields.flag("restarting"))
         membership.restart = election::PlannedRestart::UnderWay;
     else if (fields.flag("restart_waits"))

@@ -67,9 +67,9 @@ public:
     /// machine, which may then repeat the request. Errors: see docs/PROTOCOL.md, "Joining".
     /// @param name The id for this machine, if the configuration does not list it yet.
     /// @param ports The ports of this machine that the inviting machine should try to reach.
-    /// @param isWitness Whether this machine joins as a witness. If a value is given, the master
-    /// remembers it, to check that the machines joining at the same time still allow synchronous
-    /// replication (rule J3). Give a value only in the last call before writing the configuration.
+    /// @param isWitness Whether this machine joins as a witness. A master of an earlier release
+    /// then checks that it supports synchronous replication with that layout. Give a value only in
+    /// the last call before writing the configuration.
     [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 

@@ -3,7 +3,7 @@
 import re
 
 ENTRY = re.compile(r"^ +- .*ws://([\d.]+):.*\n", re.MULTILINE)
-SYNCHRONOUS = "    synchronous: true\n"
+MODE = re.compile(r"^    synchronous: .*\n", re.MULTILINE)
 DRIVER = "    type: postgresql\n"
 ROLE = re.compile(r", role: '?(\w+)'?")
 STORE_DRIVER = """drivers:
@@ -50,11 +50,6 @@ def with_role(text, address, role):
     return with_entries(text, [ROLE.sub("", line).replace("}", end) if other == address else line for other, line in entries(text).items()])
 
 
-def allows_synchronous(text):
-    layout = sorted(roles(text).values())
-    return "witness" not in layout or len(layout) - layout.count("standby") < 3 or layout == ["voter", "voter", "witness"]
-
-
 def is_rotated(text):
     return "\n  previous_secrets:" in text
 
@@ -69,11 +64,11 @@ def secret(text):
 
 
 def is_synchronous(text):
-    return SYNCHRONOUS in (text or "")
+    return DRIVER in (text or "") and "    synchronous: false\n" not in text
 
 
 def with_synchronous(text, is_on):
-    return text.replace(SYNCHRONOUS, "").replace(DRIVER, DRIVER + SYNCHRONOUS * is_on)
+    return MODE.sub("", text).replace(DRIVER, f"{DRIVER}    synchronous: {str(is_on).lower()}\n")
 
 
 def with_parameter(text, megabytes):

@@ -161,7 +161,7 @@ class Faults:
             return
         host = rng.choice([host for host in cluster.members() if not cluster.is_witness(host)])
         cluster.faults["odd_file"] += 1
-        cluster.change_by_hand(host, "`synchronous` is deleted from this file only",
+        cluster.change_by_hand(host, "only this file gets `synchronous: false`",
                                lambda: host.write(CONFIG, config_text.with_synchronous(host.read(CONFIG), False)))
         this_round.has_changes = False
         this_round.has_old_file = this_round.has_edits = True

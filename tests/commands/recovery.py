@@ -186,12 +186,12 @@ def _repair_files(administrator, attempt):
 
 
 def _with_valid_layout(text):
-    """The machines that are left may lack a voter, or have roles that rule out synchronous replication."""
+    """The machines that are left may lack a voter."""
     roles = config_text.roles(text)
     for address, role in roles.items():
         if role == "standby" and "voter" not in roles.values():
             text = config_text.with_role(text, address, "voter")
-    return text if config_text.allows_synchronous(text) else config_text.with_synchronous(text, False)
+    return text
 
 
 def _file_problem(members):

@@ -336,12 +336,13 @@ def waits_for_the_restart_of_the_primary(cluster):
     site = cluster.site
     version = cluster.machines[0].enter("ls", "/etc/postgresql").stdout.strip()
     site.variables["clustd_drivers"] = [
-        {"name": "db", "type": "postgresql", "cluster": f"{version}/main", "parameters": {"shared_buffers": "64MB"}, "synchronous": True},
+        {"name": "db", "type": "postgresql", "cluster": f"{version}/main", "parameters": {"shared_buffers": "64MB"}},
         {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}]
     check("--check does not name the restart", re.search(r"drivers.db: .*restarted", site.apply("--check", "--check")))
     site.apply("restart of the database", downtime_max=20)
     for name in ("cm-2", "cm-1"):
         check(f"{name} has not restarted yet", sql(site.machines[name], "show shared_buffers").stdout == "64MB\n")
+    until("replication is synchronous without the key", lambda: "ANY 1" in sql(site.machines["cm-1"], "show synchronous_standby_names").stdout)
 
 
 def keeps_manual_settings(cluster):

@@ -221,7 +221,6 @@ def two_hosts_and_a_witness_run_postgresql(site):
     expect(first, f"echo 'host all app {hosts.NETWORK}.0/24 trust' >>/etc/postgresql/{version}/main/pg_hba.conf")
     expect(first, f"{PSQL} 'CREATE USER app; CREATE TABLE rows (number int); GRANT ALL ON rows TO app'")
     site.form(f"--postgresql {version}/main", has_witness=True)
-    expect(first, f"sed -i '/type: postgresql/a\\    synchronous: true' {hosts.CONFIG}; clustd apply --sudo")
     until("replication is synchronous", lambda: status(first).get("synchronous"))
 
 

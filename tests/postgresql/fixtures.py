@@ -24,6 +24,7 @@ def main(*programs):
 class ThreeMachines(unittest.TestCase):
     machine_type = Machine
     machine_count = 3  # A test may add machines beside the three voters.
+    is_asynchronous = True  # Unless a test's keys name the mode. With False, the files lack the key.
 
     def setUp(self):
         self.network = self.enterContext(Network(self.machine_count))
@@ -31,6 +32,7 @@ class ThreeMachines(unittest.TestCase):
         self.folder.chmod(0o755)
         self.machines = [self.machine_type(self.network, i, self.folder, PROGRAM, bin_dir()) for i in range(self.machine_count)]
         for machine in self.machines:
+            machine.is_asynchronous = self.is_asynchronous
             self.addCleanup(machine.end)
         self.addCleanup(self.print_logs_of_failure)
         self.secret = checks.run(PROGRAM, "keygen").split()[-1]

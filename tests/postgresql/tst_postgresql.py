@@ -20,8 +20,7 @@ class TestAsynchronous(TestPostgresql):
     def test_files_that_disagree_raise_an_alarm_although_no_mode_is_stored(self):
         self.writer.end()
         machine = self.machines[1]
-        with open(machine.folder / "config.yml", "a", encoding="utf-8") as file:
-            file.write("    synchronous: true\n")
+        machine.configure(self.machines, self.secret, "    synchronous: true\n")
         self.assertEqual(machine.command("reload").returncode, 0)
         until("the alarm", lambda: "is true on cm-2, but not on" in (machine.folder / "log").read_text(errors="replace"))
         self.assertTrue(machine.alarm("synchronous-differs"))
@@ -240,7 +239,7 @@ class TestWitness(TestPostgresql):
 
 
 class TestSynchronous(TestPostgresql):
-    keys = "    synchronous: true\n"
+    is_asynchronous = False
 
     def test_no_confirmed_write_is_lost_when_primaries_lose_power(self):
         for _ in range(2):
@@ -337,7 +336,7 @@ class TestSynchronous(TestPostgresql):
 
 
 class TestSynchronousWithWitness(TestPostgresql):
-    keys = "    synchronous: true\n"
+    is_asynchronous = False
     has_witness = True
 
     @staticmethod

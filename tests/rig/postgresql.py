@@ -78,6 +78,7 @@ class Machine:
         self.data = self.own / "data"
         self.daemon: subprocess.Popen[bytes] | None = None
         self.role = "voter"
+        self.is_asynchronous = False  # Whether configure() turns synchronous replication off, unless its keys name the mode.
         self.environment = {}
         (self.folder / "state").mkdir(parents=True)
         self.own.mkdir()
@@ -103,10 +104,11 @@ class Machine:
                 f"    parameters: {{unix_socket_directories: '{self.own}', fsync: 'off'}}\n")
 
     def configure(self, machines: "list[Machine]", secret: str, extra: str = "") -> None:
+        mode = "    synchronous: false\n" if self.is_asynchronous and "synchronous:" not in extra else ""
         others = "".join(f"    - {{uri: 'ws://{one.host}:3001', id: {one.id}, role: {one.role}}}\n" for one in machines)
         (self.folder / "config.yml").write_text(
             f"cluster:\n  name: pg-{os.getpid()}\n  id: {self.id}\n  secret: '{secret}'\n  machines:\n{others}state_dir: {self.folder}/state\n"
-            f"drivers:\n  - name: db\n    type: postgresql\n{self.place()}{extra}", encoding="utf-8")
+            f"drivers:\n  - name: db\n    type: postgresql\n{self.place()}{mode}{extra}", encoding="utf-8")
         (self.folder / "config.yml").chmod(0o600)
 
     def start(self) -> None:

@@ -65,6 +65,8 @@ void runLagStory(SimCluster &cluster, std::uint64_t number);
 void runCrashStory(SimCluster &cluster, std::uint64_t number);
 /// Runs one of the stories about clean shutdowns (D13); any number will do.
 void runShutdownStory(SimCluster &cluster, std::uint64_t number);
+/// Synchronous replication beside witnesses and standbys (D3, D4).
+void runLayoutStory(SimCluster &cluster, std::uint64_t number);
 
 /// G8 at its worst moments, from a calm beginning under @p master: a part of the single family.
 void runGoingOnStory(SimCluster &cluster, std::size_t master);

@@ -83,16 +83,11 @@ private:
             : std::nullopt;
     }
 
-    /// The configuration allows a witness only beside two machines with data.
     void join(std::size_t host)
     {
-        const MachineFile &file = m_administrator.configuration();
-        const bool hasWitness = std::ranges::any_of(
-            file, [](const auto &entry) { return entry.second == MachineRole::Witness; });
-        const election::SharedVoterSet set = m_administrator.newestSet();
-        if (!m_cluster.master() || (hasWitness && file.size() >= 3) || !set->identity().isSettled)
+        if (!m_cluster.master() || !m_administrator.newestSet()->identity().isSettled)
             return;
-        const bool isWitness = !hasWitness && file.size() < 3 && m_random.chance(1, 4);
+        const bool isWitness = m_random.chance(1, 4);
         m_administrator.join(
             host, isWitness ? MachineRole::Witness : MachineRole::Voter, broughtToken());
     }
@@ -191,6 +186,7 @@ void runMembership(SimCluster &cluster)
     constexpr std::uint64_t kSeedsPerCrashStory = 32;
     constexpr std::uint64_t kSeedsPerNoHeirStory = 256;
     constexpr std::uint64_t kSeedsPerGrowingStory = 64;
+    constexpr std::uint64_t kSeedsPerLayoutStory = 16;
     if (seed % kSeedsPerAbsentDataStory == 15)
         runAbsentDataStory(cluster, seed / kSeedsPerAbsentDataStory);
     else if (seed % kSeedsPerStory == 0)
@@ -209,6 +205,8 @@ void runMembership(SimCluster &cluster)
         runNoHeirStory(cluster);
     else if (seed % kSeedsPerGrowingStory == 49)
         runLeaveWhileGrowingStory(cluster);
+    else if (seed % kSeedsPerLayoutStory == 7)
+        runLayoutStory(cluster, seed / kSeedsPerLayoutStory);
     else
         runRandomCommands(cluster);
 }

@@ -75,6 +75,7 @@ public:
     [[nodiscard]] bool knowsPosition(std::size_t machine) const;
     /// J6: reports promise 5 if another server is down for the same reason.
     void restart(std::size_t machine);
+    [[nodiscard]] std::size_t committedCount() const { return m_confirmed.size(); }
     /// From now on every commit must survive, whatever the master reports.
     void expectProtection() { m_isProtectionExpected = true; }
     /// From now on a failover may lose at most @p lagMax of the writes that are old enough (D12).

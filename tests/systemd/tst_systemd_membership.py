@@ -113,7 +113,6 @@ class Story:
 
     @steps.required
     def a_witness_stays_a_witness_at_another_address(self):
-        expect(self.second, f"sed -i '/type: postgresql/a\\    synchronous: true' {CONFIG}; clustd apply")
         until("replication is synchronous", lambda: status(self.second).get("synchronous"))
         expect(self.third, "systemctl stop clustd")
         self.third.power_off()

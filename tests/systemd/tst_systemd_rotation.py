@@ -55,7 +55,6 @@ class Story:
         expect(self.primary, f"{PSQL} 'CREATE TABLE orders (id int)'; clustd init --postgresql {hosts.CLUSTER}")
         for host in self.replicas:
             expect(host, invite(self.primary))
-        expect(self.primary, f"sed -i '/type: postgresql/a\\    synchronous: true' {CONFIG}; clustd apply")
         until("replication is synchronous", lambda: status(self.primary).get("synchronous") and len(self.senders()) == 2)
 
     def apply_changes_the_password_without_an_interruption(self):

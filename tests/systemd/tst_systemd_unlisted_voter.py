@@ -43,7 +43,6 @@ class Story:
         expect(self.first, f"{PSQL} 'CREATE TABLE orders (id int)'; clustd init --postgresql {hosts.CLUSTER}")
         for host in self.hosts[1:]:
             expect(host, invite(self.first))
-        expect(self.first, f"sed -i '/type: postgresql/a\\    synchronous: true' {CONFIG}; clustd apply")
         self.await_redundancy()
 
     def a_switchover_chooses_the_listed_replica(self):

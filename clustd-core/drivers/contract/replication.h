@@ -113,6 +113,7 @@ struct DataKept
     /// still starting.
     bool saysLag = false;
     bool canRebuildReplica = false; ///< True if the driver supports the command RebuildCopy.
+    bool isModeImplied = false; ///< True if `isSynchronous` is only the default.
 
     friend bool operator==(const DataKept &, const DataKept &) = default;
 };

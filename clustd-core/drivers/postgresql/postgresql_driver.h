@@ -144,6 +144,7 @@ private:
     /// True if the server was started with the command-line options for synchronous replication.
     /// These options override any configured setting that would weaken synchronous replication.
     bool m_hasSyncCommitOverrides = false;
+    bool m_isReplayDelayOverridden = false;
     /// True if the server cannot finish starting without WAL from the master, as after pg_rewind.
     bool m_needsMasterWalToStart = false;
     /// True if clustd raised settings such as max_connections to the primary's values when it

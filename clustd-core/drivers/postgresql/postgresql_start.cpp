@@ -169,6 +169,11 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     m_hasSyncCommitOverrides = effective.isSynchronous;
     m_serverCommandLineOptions
         = serverCommandLineOptions(as, effective, m_server.loadConfig(), *m_database.controlData());
+    // A replica must replay all its WAL before it follows a new master, so a delay would hold up
+    // commits after a failover. Replay cannot be undone, so the delay stays until commits wait.
+    m_isReplayDelayOverridden = m_standbys.rule().isSynchronous();
+    if (m_isReplayDelayOverridden)
+        m_serverCommandLineOptions += {u"-c"_s, u"recovery_min_apply_delay=0"_s};
     if (const std::optional<quint32> timeline = m_database.pinnedTimeline()) {
         // A number needs its history file, which `current` does not.
         const bool isCurrent = *timeline == m_database.controlData()->timeline;
@@ -323,8 +328,9 @@ void PostgresqlDriver::onServerLaunched(ServerStartMode as)
 /// launch. If replication becomes synchronous later, the server must be restarted.
 bool PostgresqlDriver::hasWeakSyncCommitSettings() const
 {
-    return m_standbys.rule().isSynchronous() && !m_hasSyncCommitOverrides
-        && isUnsafeForSynchronousReplication(m_server.loadConfig());
+    return m_standbys.rule().isSynchronous()
+        && ((!m_hasSyncCommitOverrides && hasWeakSynchronousCommit(m_server.loadConfig()))
+            || (!m_isReplayDelayOverridden && hasReplayDelay(m_server.loadConfig())));
 }
 
 /// Restarts the replica if settings such as max_connections are below the primary's. PostgreSQL

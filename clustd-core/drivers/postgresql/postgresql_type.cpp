@@ -130,10 +130,10 @@ public:
                 u"with `data_dir`: the directory that contains the `postgres` program"_s},
             {u"port"_s, u"number"_s, u"as in `postgresql.conf`, or 5432"_s,
                 u"the server's port, which must be the same on all machines"_s},
-            {u"synchronous"_s, u"`true`, `false`"_s, u"false"_s,
-                u"whether a commit waits for a majority of the machines; takes effect once three machines vote"_s},
+            {u"synchronous"_s, u"`true`, `false`"_s, u"true"_s,
+                u"whether a commit waits for replicas, so that a failover loses none; takes effect once three machines vote"_s},
             {u"max_lag"_s, u"size"_s, u"16MB"_s,
-                u"without `synchronous`: the maximum replication lag at which a replica is still promoted automatically"_s},
+                u"with `synchronous: false`: the maximum replication lag at which a replica is still promoted automatically"_s},
             {u"parameters"_s, u"names with values"_s, u"none"_s,
                 u"PostgreSQL settings for all machines; they override `postgresql.conf`"_s},
             {u"connection"_s, u"`name=value ...`"_s, u"none"_s,
@@ -158,9 +158,10 @@ public:
             = directory.absoluteFilePath(hbaFile.isEmpty() ? u"pg_hba.conf"_s : hbaFile);
         pgSettings.port = quint16(section.integer(u"port"_s, 1, 65535)
                                       .value_or(config.intValue(u"port"_s, kDefaultServerPort)));
-        pgSettings.isSynchronous
-            = section.choice<bool>(u"synchronous"_s, {{u"true"_s, true}, {u"false"_s, false}})
-                  .value_or(false);
+        const std::optional<bool> isSynchronous
+            = section.choice<bool>(u"synchronous"_s, {{u"true"_s, true}, {u"false"_s, false}});
+        pgSettings.isSynchronous = isSynchronous.value_or(true);
+        pgSettings.isModeImplied = !isSynchronous;
         pgSettings.maxLagBytes = readByteSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
         const yaml::Section parameters = yaml::Section::ofAnyKeys(
             section.find(u"parameters"_s), section.path(u"parameters"_s), reading);
@@ -206,6 +207,7 @@ public:
     {
         auto old = running.as<PostgresqlSettings>();
         const auto &now = reloaded.as<PostgresqlSettings>();
+        old.isModeImplied = now.isModeImplied;
         old.serverParameters = now.serverParameters;
         old.customCloneCommand = now.customCloneCommand;
         return old == now;
@@ -215,7 +217,8 @@ public:
     [[nodiscard]] std::optional<DataKept> data(const Settings &pgSettings) const override
     {
         const auto &settings = pgSettings.as<PostgresqlSettings>();
-        return DataKept{settings.isSynchronous, settings.maxLagBytes, true, true};
+        return DataKept{
+            settings.isSynchronous, settings.maxLagBytes, true, true, settings.isModeImplied};
     }
 
     [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }

@@ -1,7 +1,5 @@
 #include "node/changes/membership_approvals.h"
 
-#include "config/config_checks.h"
-#include "drivers/contract/driver_type.h"
 #include "election/last_machine.h"
 #include "node/node_text.h"
 
@@ -26,10 +24,9 @@ constexpr std::chrono::milliseconds kApprovalRetryInterval = 50ms;
 
 } // namespace
 
-MembershipApprovals::MembershipApprovals(const OwnMachine &self, const DriverRollout &rollout,
-    mastership::ElectionLoop &election, serving::ControlServer &control)
+MembershipApprovals::MembershipApprovals(
+    const OwnMachine &self, mastership::ElectionLoop &election, serving::ControlServer &control)
     : m_self(self)
-    , m_driverRollout(rollout)
     , m_election(election)
     , m_controlServer(control)
 {
@@ -174,43 +171,7 @@ void MembershipApprovals::decideJoin(const ApprovalRequest &request, const servi
         return refuse(reply, u"refused"_s,
             u"the host at %1 is joining under the name %2. Give this host its own name "
             u"(hostnamectl set-hostname NAME), then join again"_s.arg(text(*holder), request.id));
-    if (request.isWitness) {
-        const auto role
-            = *request.isWitness ? election::MachineRole::Witness : election::MachineRole::Voter;
-        if (const QString why = syncReplicationJoinError(request.id, role); !why.isEmpty())
-            return refuse(reply, u"refused"_s, why);
-        m_joinNameReservations.recordRole(request.id.toStdString(), role);
-    }
     reply(QCborMap());
-}
-
-/// Returns an error message if admitting host @p name with @p role would make synchronous
-/// replication impossible. Otherwise returns an empty string. The joining host cannot check this
-/// itself, because it does not know which other hosts are joining at the same time.
-QString MembershipApprovals::syncReplicationJoinError(
-    const QString &name, election::MachineRole role) const
-{
-    const drivers::DriverConfig *driver
-        = findReplicatedDataDriver(m_driverRollout.acceptedDrivers());
-    if (driver == nullptr || !driver->type->data(driver->own)->isSynchronous
-        || isMachineConfigured(name))
-        return {};
-    std::vector<election::MachineRole> roles = config::rolesOf(m_self.config.cluster);
-    roles.push_back(role);
-    QStringList joining;
-    for (const auto &[other, otherRole] :
-        m_joinNameReservations.rolesOfOtherJoiningHosts(name.toStdString(), m_self.clock.now())) {
-        joining += text(other);
-        if (!isMachineConfigured(text(other)))
-            roles.push_back(otherRole);
-    }
-    if (config::allowsSynchronous(roles))
-        return {};
-    return u"synchronous replication needs three or more voters, or two voters and one witness. "
-           u"With %1 as a %2, the cluster would have neither%3"_s.arg(name,
-               role == election::MachineRole::Witness ? u"witness"_s : u"voter"_s,
-               joining.isEmpty() ? QString()
-                                 : u", because of the recent join of "_s + joining.join(u", "_s));
 }
 
 } // namespace clustd::node

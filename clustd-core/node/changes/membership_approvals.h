@@ -2,7 +2,6 @@
 
 #include "election/join_name_reservations.h"
 #include "mastership/election_loop.h"
-#include "node/changes/driver_rollout.h"
 #include "node/state/own_machine.h"
 #include "serving/control_server.h"
 
@@ -27,8 +26,8 @@ class MembershipApprovals
 public:
     /// All arguments must outlive this object. @p control may be constructed later, because this
     /// constructor only stores the reference.
-    MembershipApprovals(const OwnMachine &self, const DriverRollout &rollout,
-        mastership::ElectionLoop &election, serving::ControlServer &control);
+    MembershipApprovals(const OwnMachine &self, mastership::ElectionLoop &election,
+        serving::ControlServer &control);
 
     /// Asks the master to approve the request. Retries for a few seconds if the master cannot
     /// decide yet, or if an election is probably in progress.
@@ -60,14 +59,11 @@ private:
     void requestUntilDeadline(
         const serving::ApprovalRequest &request, const serving::Reply &reply, Instant deadline);
     [[nodiscard]] bool isMasterExpectedSoon() const;
-    [[nodiscard]] QString syncReplicationJoinError(
-        const QString &name, election::MachineRole role) const;
     void decideJoin(const serving::ApprovalRequest &request, const serving::Reply &reply);
     void replyWithDecision(const election::Approval &approval);
     [[nodiscard]] QString configuredHostAddress(const QString &name) const;
 
     const OwnMachine &m_self;
-    const DriverRollout &m_driverRollout;
     mastership::ElectionLoop &m_election;
     serving::ControlServer &m_controlServer;
     election::JoinNameReservations m_joinNameReservations;

@@ -178,10 +178,9 @@ void MembershipRequests::updateAlarms()
     const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
     const election::SharedVoterSet set
         = driver ? m_collaborators.viewSources.election.view().set : nullptr;
-    const bool isDecided = set && set->size() >= 3
-        && set->policy().replication != election::Replication::Unspecified;
-    const bool wantsSynchronous = set && driver->type->data(driver->own)->isSynchronous;
-    // While the set records no mode, each master follows its own file, so the files are compared.
+    const drivers::DataKept kept = set ? *driver->type->data(driver->own) : drivers::DataKept{};
+    const bool wantsSynchronous = kept.isSynchronous;
+    // The mode changes only if the files agree, so they are compared too.
     const Peers &peers = m_collaborators.viewSources.peers;
     QStringList disagreeing;
     for (const auto &[id, peer] : peers.all()) {
@@ -189,13 +188,19 @@ void MembershipRequests::updateAlarms()
             && peer.status.membership->wantsSynchronous == !wantsSynchronous)
             disagreeing << text(id);
     }
-    const bool differs = isDecided ? set->isSynchronous() != wantsSynchronous
-                                   : set && set->size() >= 3 && !disagreeing.isEmpty();
+    const bool contradictsSet = set && set->size() >= 3
+        && set->policy().replication != election::Replication::Unspecified
+        && set->isSynchronous() != wantsSynchronous;
+    // A default waits for the other machines' upgrade. A machine that says `false` raises the
+    // alarm.
+    const bool differs = set && set->isSynchronous() ? contradictsSet
+                                                     : set && set->size() >= 3
+            && !kept.isModeImplied && (contradictsSet || !disagreeing.isEmpty());
     const Instant now = self.clock.now();
     m_syncSettingMismatchSince = differs ? std::min(m_syncSettingMismatchSince, now) : kNever;
     const bool isRaised = differs && now >= m_syncSettingMismatchSince + kReplicationModeAlarmDelay;
     m_collaborators.alarms.set(isRaised, u"synchronous-differs"_s, self.id(),
-        !isDecided
+        !contradictsSet
             ? control::AlarmMessage{u"'synchronous' is %1 on %2, but not on %3, "
                                     u"so a failover can lose commits"_s.arg(
                                         wantsSynchronous ? u"true"_s : u"false"_s, self.id(),

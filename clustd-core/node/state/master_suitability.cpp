@@ -42,8 +42,8 @@ mastership::RoleSettings MasterSuitability::now() const
     if (driver == nullptr)
         return result;
     const auto data = driver->type->data(driver->own);
-    result.data = election::DataRules{
-        data->isSynchronous, data->candidateLagBytesMax, dataDirectoryHash(*driver)};
+    result.data = election::DataRules{data->isSynchronous, data->candidateLagBytesMax,
+        dataDirectoryHash(*driver), data->isModeImplied};
     const std::vector<control::DriverRow> drivers = m_services.drivers();
     result.isDataLate = !m_isSynchronous
         && std::any_of(drivers.begin(), drivers.end(),

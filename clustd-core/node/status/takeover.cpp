@@ -149,8 +149,8 @@ int Takeover::toleratedFailures() const
     return m_electorate->toleratedFailureCount(masters, limit);
 }
 
-/// A commit normally needs a majority (rule D3). If only two machines store data, the survivor may
-/// commit alone (rule D4).
+/// A commit needs a copy in every majority (rule D3). If only two voters store data, the survivor
+/// may commit alone (rule D4).
 std::optional<int> Takeover::spareReplicas(const QStringList &down) const
 {
     const drivers::DriverConfig *data = m_sources.self.dataDriver();
@@ -176,7 +176,12 @@ std::optional<int> Takeover::spareReplicas(const QStringList &down) const
             && !down.contains(node.id) && !hasAnyAlarm(m_status, node.id, obstacles))
             ++usable;
     }
-    return machines > 2 ? usable - machines / 2 - 1 : machines;
+    const election::VoterSet &set = *m_view.set;
+    const bool isMasterAVoter = set.contains(NodeId{m_status.master->toStdString()});
+    if (machines <= 2 && (isMasterAVoter || down.contains(*m_status.master)))
+        return machines;
+    const bool hasWitness = machines < int(set.size());
+    return usable - std::min(int(hasWitness ? set.copiesNeeded() : set.majority()), machines);
 }
 
 } // namespace clustd::node

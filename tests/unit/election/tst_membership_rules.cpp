@@ -283,29 +283,20 @@ private Q_SLOTS:
     {
         JoinNameReservations claims;
         QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.3", at(0s)));
-        claims.recordRole("cm-3", MachineRole::Witness);
         for (const bool isListed : {false, true}) {
             claims.releaseRemoved([isListed](const std::string &) { return isListed; });
-            QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s)).contains("cm-3"));
+            QVERIFY(claims.reserveOrGetHolderAddress("cm-3", "10.0.0.4", at(1s)));
         }
         claims.releaseRemoved([](const std::string &) { return false; });
-        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s)).empty());
         QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.4", at(1s)));
     }
 
-    void aRoleIsReservedFromTheLastRequestUntilTheMachineLeaves()
+    void aReservationEndsWhenItsMachineLeaves()
     {
         JoinNameReservations claims;
         QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.3", at(0s)));
-        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s)).empty());
-        claims.recordRole("CM-3", MachineRole::Witness);
-        QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.3", at(1s)));
-        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(2s)).at("cm-3") == MachineRole::Witness);
-        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-3", at(2s)).empty());
-        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(1s + JoinNameReservations::kLifetime))
-                    .empty());
-        claims.release("cm-3");
-        QVERIFY(claims.rolesOfOtherJoiningHosts("cm-4", at(2s)).empty());
+        claims.release("CM-3");
+        QVERIFY(!claims.reserveOrGetHolderAddress("cm-3", "10.0.0.4", at(1s)));
     }
 };
 

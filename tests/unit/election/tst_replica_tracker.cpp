@@ -15,7 +15,7 @@ private Q_SLOTS:
     {
         EngineComponents rig(Replication::Synchronous);
         const Mandate mandate = rig.becomeMaster();
-        rig.replicas.updateCommitRule();
+        rig.replicas.updateCommitRule(&mandate);
         QCOMPARE(rig.replicas.commitRule()->requiredAckCount, 1U);
         QVERIFY(!rig.replicas.areCommitsProtected(mandate));
         const ReplicationSeen report{1, {rig.n2}, *rig.replicas.commitRule()};

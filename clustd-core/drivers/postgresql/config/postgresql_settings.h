@@ -30,6 +30,7 @@ struct PostgresqlSettings
     QString hbaFile; ///< The path of pg_hba.conf.
     quint16 port = 5432;
     bool isSynchronous = false;
+    bool isModeImplied = false; ///< The configuration lacks the key `synchronous`.
     /// The maximum amount of WAL that a failover may lose, in bytes.
     quint64 maxLagBytes = 0;
     /// Extra libpq options for connections to other machines, such as "sslmode=verify-full".

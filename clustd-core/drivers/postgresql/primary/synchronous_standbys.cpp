@@ -102,12 +102,16 @@ void SynchronousStandbys::resumeAfterServerRestart()
     }
     m_isPrimary = true;
     m_commitProgress = {};
+    m_stalledReplicas = {};
     if (!m_synchronousCommitRule.isSynchronous())
         return;
     m_commitsLastUnblockedAt = clusterNow();
     m_areStandbyNamesLoaded = m_hasServerLoadedStandbyNames = false;
     m_pollTimer.start(kReplicaPollInterval);
-    awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
+    if (m_appliedStandbyNames == wantedStandbyNames())
+        awaitStandbyNamesLoaded(clusterNow() + kStandbyNamesReloadTimeout);
+    else // The rule has changed during the start or the promotion.
+        setCommitsWaitForReplicas(m_doCommitsWaitForReplicas);
 }
 
 void SynchronousStandbys::stop()
@@ -222,8 +226,12 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
         restoreStandbyNames();
         return;
     }
-    const ReplicaSummary replicas
-        = summarizeReplicas(standbys, m_synchronousCommitRule.members, m_synchronousCommitStartLsn);
+    // Only the primary of a single replica can commit alone, and it should not wait until
+    // PostgreSQL gives up on that replica.
+    const bool hasOneReplica = m_synchronousCommitRule.members.size() <= 2;
+    const ReplicaSummary replicas = summarizeReplicas(
+        hasOneReplica ? m_stalledReplicas.filter(standbys, clusterNow()) : standbys,
+        m_synchronousCommitRule.members, m_synchronousCommitStartLsn);
     updateCommitsBlockedAlarm(
         m_commitProgress.update(standbys, m_synchronousCommitRule, clusterNow()));
     const CommitRule obeyed = m_synchronousCommitStartLsn ? m_synchronousCommitRule : CommitRule();

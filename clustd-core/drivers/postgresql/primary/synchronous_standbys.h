@@ -2,6 +2,7 @@
 
 #include "drivers/contract/replication.h"
 #include "drivers/postgresql/primary/commit_progress.h"
+#include "drivers/postgresql/primary/stalled_replicas.h"
 #include "drivers/postgresql/sql/replication_queries.h"
 #include "drivers/postgresql/sql/sql_session.h"
 #include "util/clock.h"
@@ -119,6 +120,7 @@ private:
     /// alarm about blocked commits is measured from this time.
     Instant m_commitsLastUnblockedAt{};
     CommitProgress m_commitProgress;
+    StalledReplicas m_stalledReplicas;
     bool m_isCommitsBlockedAlarmRaised = false;
     QTimer m_pollTimer;
 };

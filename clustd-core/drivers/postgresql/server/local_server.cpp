@@ -1,6 +1,7 @@
 #include "drivers/postgresql/server/local_server.h"
 
 #include "drivers/postgresql/files/access_rules.h"
+#include "drivers/postgresql/server/server_options.h"
 #include "drivers/postgresql/server/server_parameters.h"
 #include "drivers/postgresql/sql/psql_session.h"
 #include "drivers/processes/command_environment.h"
@@ -121,7 +122,14 @@ void LocalServer::checkConfigFiles(bool isSynchronous)
     m_settingsMonitor.scheduleTrial();
     if (!describeUnreadableConfig(settings()).isEmpty())
         return;
-    (void)loadConfig(); // Updates m_lastReadableConfig.
+    const ServerConfig config = loadConfig(); // This also updates m_lastReadableConfig.
+    reportAlarm(u"replay-delay-overridden"_s,
+        isSynchronous && hasReplayDelay(config)
+            ? control::AlarmMessage{u"recovery_min_apply_delay = %1 has no effect, because "
+                                    u"replication is synchronous"_s.arg(
+                                        config.value(u"recovery_min_apply_delay"_s)),
+                u"remove that setting, or accept the risk of 'synchronous: false'"_s}
+            : QString());
     const QString other = readDifferingDataDirectory(settings());
     reportAlarm(u"data-directory-differs"_s,
         other.isEmpty()

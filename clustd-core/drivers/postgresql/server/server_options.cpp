@@ -54,12 +54,8 @@ QStringList serverCommandLineOptions(ServerStartMode as, const PostgresqlSetting
     if (config.value(u"unix_socket_directories"_s).isEmpty()
         && config.contains(u"unix_socket_directories"_s))
         set(u"unix_socket_directories"_s, settings.dataDirectory);
-    // For synchronous replication, set two options that a reload must not be able to change:
-    // - recovery_min_apply_delay is 0. A replica must replay all its WAL before it follows a new
-    //   master, so a delay would hold up commits after a failover.
-    // - synchronous_commit is at least `on`, so that a commit waits for a replica's flush.
+    // A commit must wait for a replica's flush, and a reload must not be able to change that.
     if (settings.isSynchronous) {
-        set(u"recovery_min_apply_delay"_s, u"0"_s);
         set(u"synchronous_commit"_s,
             config.value(u"synchronous_commit"_s).toLower() == u"remote_apply" ? u"remote_apply"_s
                                                                                : u"on"_s);
@@ -100,13 +96,16 @@ QStringList describeSettingsLowerThanPrimary(const ServerConfig &config, const C
     return names;
 }
 
-bool isUnsafeForSynchronousReplication(const ServerConfig &config)
+bool hasWeakSynchronousCommit(const ServerConfig &config)
 {
     const QString commit = config.value(u"synchronous_commit"_s).toLower();
-    const QString delay = config.value(u"recovery_min_apply_delay"_s);
-    const bool hasDelay
-        = std::ranges::any_of(delay, [](QChar digit) { return digit.digitValue() > 0; });
-    return hasDelay || !(commit.isEmpty() || commit == u"on" || commit == u"remote_apply");
+    return !(commit.isEmpty() || commit == u"on" || commit == u"remote_apply");
+}
+
+bool hasReplayDelay(const ServerConfig &config)
+{
+    return std::ranges::any_of(config.value(u"recovery_min_apply_delay"_s),
+        [](QChar digit) { return digit.digitValue() > 0; });
 }
 
 } // namespace clustd::drivers

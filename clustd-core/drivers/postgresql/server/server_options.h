@@ -29,7 +29,9 @@ enum class ServerStartMode {
 [[nodiscard]] QStringList describeSettingsLowerThanPrimary(
     const ServerConfig &config, const ControlData &control);
 
-/// Whether @p config has a `synchronous_commit` weaker than `on`, or a `recovery_min_apply_delay`.
-[[nodiscard]] bool isUnsafeForSynchronousReplication(const ServerConfig &config);
+/// Whether @p config has a `synchronous_commit` weaker than `on`.
+[[nodiscard]] bool hasWeakSynchronousCommit(const ServerConfig &config);
+/// Whether @p config has a `recovery_min_apply_delay`.
+[[nodiscard]] bool hasReplayDelay(const ServerConfig &config);
 
 } // namespace clustd::drivers

@@ -74,7 +74,10 @@ public:
     [[nodiscard]] QString driverConfigYaml(const QString &value) const override
     {
         return u"    %1: %2\n"_s.arg(
-            value.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s, yamlQuoted(value));
+                   value.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s, yamlQuoted(value))
+            + u"    # Each commit costs a round trip to a replica. With false, a failover can lose "
+              u"commits.\n"
+              u"    synchronous: true\n"_s;
     }
 
     [[nodiscard]] bool runsServiceNamedByInitOption(

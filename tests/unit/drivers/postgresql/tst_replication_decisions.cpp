@@ -2,6 +2,7 @@
 // position it votes with, and when a primary commits alone?
 
 #include "drivers/postgresql/primary/commit_wait.h"
+#include "drivers/postgresql/primary/stalled_replicas.h"
 #include "drivers/postgresql/replica/follow_step.h"
 #include "drivers/postgresql/server/voting_position.h"
 
@@ -237,6 +238,22 @@ private Q_SLOTS:
         QCOMPARE(summarizeReplicas(standbys, members, 400).caughtUpMachines, complete);
         QCOMPARE(
             summarizeReplicas(standbys, members, std::nullopt).caughtUpMachines, QStringList());
+    }
+
+    void aReplicaStallsOnlyWhileItIsBehindAndConfirmsNothing()
+    {
+        StalledReplicas stalled;
+        Instant now{};
+        const auto countsAfterTimeout = [&](quint64 primary, quint64 replica) {
+            now += StalledReplicas::kTimeout;
+            return !stalled.filter({primary, {}, {{replica, u"b"_s}}}, now)
+                        .streamingReplicas.isEmpty();
+        };
+        QVERIFY(countsAfterTimeout(400, 400));
+        QVERIFY(countsAfterTimeout(400, 400));
+        QVERIFY(countsAfterTimeout(500, 400));
+        QVERIFY(!countsAfterTimeout(600, 400));
+        QVERIFY(countsAfterTimeout(700, 401));
     }
 
     void onlyMembersWithLittleLagAreNear()

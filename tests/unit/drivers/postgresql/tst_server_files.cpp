@@ -54,7 +54,8 @@ private Q_SLOTS:
     void aDelayOrAWeakCommitIsUnsafeForSynchronousReplication()
     {
         const auto isUnsafe = [](const QByteArray &line) {
-            return isUnsafeForSynchronousReplication(ServerConfig::fromText(line + '\n'));
+            const ServerConfig config = ServerConfig::fromText(line + '\n');
+            return hasWeakSynchronousCommit(config) || hasReplayDelay(config);
         };
         QVERIFY(!isUnsafe("work_mem = 8MB"));
         QVERIFY(!isUnsafe("recovery_min_apply_delay = '0min'"));
