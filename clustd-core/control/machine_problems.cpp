@@ -3,6 +3,7 @@
 #include "control/alarm_problem.h"
 #include "control/problem_finder.h"
 #include "control/remedy.h"
+#include "control/service_facts.h"
 #include "control/stopped_replica.h"
 #include "control/successors.h"
 #include "util/find_by.h"
@@ -132,6 +133,8 @@ QString ProblemFinder::obstacleOf(const NodeRow &node)
         return tr("%1 is unreachable").arg(node.name());
     if (node.maintenance)
         return tr("%1 is in maintenance").arg(node.id);
+    if (hasMissedTenure(node))
+        return tr("%1 has missed a change of master").arg(node.id);
     if (node.lagging)
         return tr("%1 is further behind than max_lag").arg(node.id);
     return {};
@@ -230,6 +233,8 @@ void ProblemFinder::addMissingSuccessor()
             remedies << tr("start or reconnect %1").arg(node.name());
         else if (node.maintenance) // This is the quickest remedy.
             remedies.prepend(tr("run 'clustd maintenance off %1'").arg(node.id));
+        else if (hasMissedTenure(node))
+            remedies << tr("wait, or read the log of clustd on %1").arg(node.id);
         else if (node.lagging && !isBeingRepaired(node, m_status))
             remedies << tr(
                 "let the replicas catch up: write less, or check their disks and network");
@@ -271,8 +276,12 @@ void ProblemFinder::addRemainingWeaknesses(bool isServed)
         if (node.lagging && node.isReachable() && !isBeingRepaired(node, m_status)
             && m_status.canLose > 0)
             add(Level::Advice, u"replica-lagging"_s, {node.id},
-                tr("%1 is further behind than max_lag").arg(node.id),
-                tr("let the replicas catch up: write less, or check their disks and network"));
+                hasMissedTenure(node) ? tr("%1 has missed a change of master").arg(node.id)
+                                      : tr("%1 is further behind than max_lag").arg(node.id),
+                hasMissedTenure(node)
+                    ? tr("wait, or read the log of clustd on %1").arg(node.id)
+                    : tr(
+                        "let the replicas catch up: write less, or check their disks and network"));
     }
 }
 

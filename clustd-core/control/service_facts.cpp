@@ -64,6 +64,12 @@ const DriverRow *replicatedDriver(const NodeRow &node)
     return found == node.drivers.end() ? nullptr : &*found;
 }
 
+bool hasMissedTenure(const NodeRow &node)
+{
+    const DriverRow *driver = replicatedDriver(node);
+    return node.lagging && driver != nullptr && driver->type == u"exec";
+}
+
 std::optional<int> percentCopied(const CopyRow &copy)
 {
     if (copy.totalBytes <= 0)

@@ -13,6 +13,10 @@ namespace clustd::control {
 /// Returns the driver that makes @p node a primary or a replica, or null.
 [[nodiscard]] const DriverRow *replicatedDriver(const NodeRow &node);
 
+/// Returns true if @p node is lagging although its driver has no `max_lag`. It has then missed a
+/// whole tenure (D12).
+[[nodiscard]] bool hasMissedTenure(const NodeRow &node);
+
 /// Returns the progress of a base backup, or nothing while its size is unknown.
 [[nodiscard]] std::optional<int> percentCopied(const CopyRow &copy);
 

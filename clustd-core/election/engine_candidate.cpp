@@ -50,7 +50,7 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
     if (m_local.isLocalReplicaBelowFloor() && !isLossAccepted)
         return m_local.lastRead()->position.token == m_cluster.set()->policy().floor.token
             ? "its data are further behind than max_lag"
-            : "it has missed a change of master, so its data may be further behind than max_lag";
+            : "it has missed a change of master, so its data may be outdated";
     // J3: without a master, D8 decides whether a learner stands.
     if (m_local.isLearner() && !m_local.service().data && !isLossAccepted)
         return "it is new, and its data have not caught up yet";

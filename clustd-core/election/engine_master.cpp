@@ -56,7 +56,9 @@ void ElectionEngine::sendHeartbeats()
     m_mandate->lease.noteSent(heartbeat.seq, heartbeat.term, m_clock.now());
     if (m_replicas.limitsLag())
         m_mandate->lag.keepSampling(m_clock.now());
-    const bool pollsLag = isLeading() && m_mandate->lag.startPollIfDue(m_clock.now());
+    const bool pollsLag = isLeading()
+        && (m_mandate->lag.startPollIfDue(m_clock.now())
+            || m_setChanger.isTokenFloorDue(*m_mandate));
     if (pollsLag)
         m_outbox.requestDataRead();
     const bool seeksSuccessor = m_local.dataRules() && m_local.state().unhealthy; // R14

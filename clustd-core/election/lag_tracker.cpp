@@ -17,6 +17,7 @@ bool LagTracker::startPollIfDue(Instant now)
 
 void LagTracker::recordPrimary(const DataPosition &position, Instant now)
 {
+    m_promotedAt = m_promotedAt.value_or(now);
     expireSamples(now);
     if (now < m_samplesUntil)
         m_recentSamples.push_back({position, now});
@@ -52,6 +53,16 @@ std::optional<DataPosition> LagTracker::findHigherFloor(const DataPosition &floo
     }
     return isAnyBehind ? std::optional(positionAt(std::midpoint(required.offset, slowest)))
                        : std::nullopt;
+}
+
+bool LagTracker::hasTokenSpread(Term token, const std::vector<NodeId> &replicas, Instant now) const
+{
+    const auto hasToken = [&](const NodeId &id) {
+        const auto reported = m_reported.find(id);
+        return reported != m_reported.end() && reported->second.token == token;
+    };
+    return m_promotedAt
+        && (now >= *m_promotedAt + kGracePeriod || std::ranges::all_of(replicas, hasToken));
 }
 
 void LagTracker::expireSamples(Instant now)

@@ -43,6 +43,11 @@ public:
     [[nodiscard]] std::optional<DataPosition> findHigherFloor(const DataPosition &floor,
         const std::vector<NodeId> &replicas, std::uint64_t lagMax, Instant now);
 
+    /// Returns true once the primary has @p token, and each of @p replicas has reported it too or
+    /// has had the grace period to do so.
+    [[nodiscard]] bool hasTokenSpread(
+        Term token, const std::vector<NodeId> &replicas, Instant now) const;
+
 private:
     struct Sample
     {
@@ -55,6 +60,7 @@ private:
 
     Instant m_samplesUntil = Instant::min();
     Instant m_nextPollAt = Instant::min();
+    std::optional<Instant> m_promotedAt; ///< When the primary first reported the tenure's token.
     std::optional<DataPosition> m_inherited;
     std::deque<Sample> m_recentSamples; ///< The primary's positions within the grace period.
     DataPosition m_expected; ///< The primary's last position before the grace period.

@@ -66,6 +66,8 @@ enum class Mutation {
     SilentReplicaKeepsUp, ///< D12: a replica that has not reported in this tenure is overlooked
     StandbyMayLag, ///< D12: only voters are watched
     FloorBarsItsPrimary, ///< D12: a primary that has lost the end of its log is not electable
+    TenureHasNoFloor, ///< D12: without a limit on the lag, a machine may miss a whole tenure
+    FloorBeforeReplicas, ///< D12: the token becomes the floor before reachable replicas have it
     CleanStopForgotten, ///< D13: a machine campaigns at once after a clean stop
     LaterMasterOverlooked, ///< D13: the recorded master counts as the last one, whatever the terms
     WaitEndsAtFirstContact, ///< D13: the wait ends before the other machine's position is known

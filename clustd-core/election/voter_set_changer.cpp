@@ -168,6 +168,8 @@ void VoterSetChanger::considerFloor(Mandate &mandate)
     if (!m_local.dataRules() || m_cluster.oldSet() || mandate.renewal
         || m_cluster.hearsEarlierRelease() || mutated(Mutation::LagNotCommitted))
         return;
+    if (isTokenFloorDue(mandate))
+        return considerTokenFloor(mandate);
     std::vector<NodeId> replicas;
     for (const Peer &peer : m_cluster.peers().all()) {
         const Member *member = m_cluster.set()->find(peer.id);
@@ -185,6 +187,31 @@ void VoterSetChanger::considerFloor(Mandate &mandate)
     issueSet(mandate, m_cluster.set()->members(), m_cluster.set()->identity(), policy,
         "a replica may exceed max_lag, so the floor rises to " + number(floor->token) + "/"
             + std::to_string(floor->offset));
+}
+
+bool VoterSetChanger::isTokenFloorDue(const Mandate &mandate) const
+{
+    return m_local.dataRules() && m_local.dataRules()->candidateLagMax == kUnlimitedLag
+        && m_cluster.set()->policy().floor.token < mandate.token && !m_cluster.hearsEarlierRelease()
+        && !mutated(Mutation::TenureHasNoFloor);
+}
+
+/// The floor holds no offset, because a service such as Redis counts from 0 again after a restart.
+void VoterSetChanger::considerTokenFloor(const Mandate &mandate)
+{
+    // Reachable replicas get time to follow, so that they can replace a master that fails at once.
+    std::vector<NodeId> replicas;
+    for (const Peer &peer : m_cluster.peers().all()) {
+        const bool keepsData = peer.membership.wantsSynchronous.has_value();
+        if (keepsData && m_cluster.hears(peer.id) && !mutated(Mutation::FloorBeforeReplicas))
+            replicas.push_back(peer.id);
+    }
+    if (!mandate.lag.hasTokenSpread(mandate.token, replicas, m_clock.now()))
+        return;
+    SetPolicy policy = m_cluster.set()->policy();
+    policy.floor = {mandate.token, 0};
+    issueSet(mandate, m_cluster.set()->members(), m_cluster.set()->identity(), policy,
+        "the next master needs data of term " + number(mandate.token));
 }
 
 bool VoterSetChanger::reissueIfDue(const Mandate &mandate)

@@ -48,9 +48,11 @@ public:
     /// failover. The floor is therefore a position read from the primary after that decision. This
     /// function issues no set until that position is available.
     void endSynchronous(Mandate &mandate);
-    /// Issues the same voters with a higher floor if a replica has fallen behind. The primary does
-    /// not wait for that set.
+    /// Issues the same voters with a higher floor if a replica has fallen behind, or if the token
+    /// floor is due. The primary does not wait for that set.
     void considerFloor(Mandate &mandate);
+    /// Returns true if the service tolerates any lag, and the floor lacks this tenure's token.
+    [[nodiscard]] bool isTokenFloorDue(const Mandate &mandate) const;
     /// Records that a peer holds a newer set from a previous master, which must be overridden (S2).
     void requestReissue() { m_isReissueDue = true; }
     /// Returns true if a set was issued.
@@ -63,6 +65,7 @@ public:
     void endTenure();
 
 private:
+    void considerTokenFloor(const Mandate &mandate);
     [[nodiscard]] bool isAnswering(const Mandate &mandate, const NodeId &id) const;
     /// S2, J2: whether @p member may enter the set, or stop being a witness in it.
     [[nodiscard]] bool isReadyToVote(Mandate &mandate, const Member &member);

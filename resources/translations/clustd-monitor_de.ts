@@ -294,6 +294,10 @@
         <translation>%1 ist in Wartung</translation>
     </message>
     <message>
+        <source>%1 has missed a change of master</source>
+        <translation>%1 hat einen Wechsel des Masters verpasst</translation>
+    </message>
+    <message>
         <source>%1 is further behind than max_lag</source>
         <translation>%1 liegt weiter zurück als max_lag</translation>
     </message>

@@ -294,6 +294,10 @@
         <translation>%1 正在维护</translation>
     </message>
     <message>
+        <source>%1 has missed a change of master</source>
+        <translation>%1 错过了一次主机变更</translation>
+    </message>
+    <message>
         <source>%1 is further behind than max_lag</source>
         <translation>%1 的延迟超过 max_lag</translation>
     </message>

@@ -1,5 +1,6 @@
 // Does max_lag bound the loss of asynchronous writes, without blocking a correct failover (D12)?
 
+#include "election/lag_tracker.h"
 #include "sim/families.h"
 #include "sim/grown_cluster.h"
 
@@ -25,7 +26,8 @@ public:
         if (layout == Layout::WitnessAndStandby)
             administrator.join(3, election::MachineRole::Standby);
         settle("the last join");
-        cluster.data()->expectBoundedLoss(lagMax);
+        if (lagMax != election::kUnlimitedLag)
+            cluster.data()->expectBoundedLoss(lagMax);
         ageWrites();
     }
 
@@ -143,10 +145,10 @@ void replicaMissesLittle(SimCluster &cluster)
 }
 
 /// Machines lose power, are partitioned or stall at random. The judge checks each promotion.
-void replicasLagAtRandom(SimCluster &cluster)
+void disturbAtRandom(AsynchronousCluster &grown)
 {
+    SimCluster &cluster = grown.cluster;
     Random &random = cluster.random();
-    AsynchronousCluster grown(cluster, Layout(random.below(4)), random.below(5 * kSmallLag));
     const std::size_t size = grown.administrator.configuration().size();
     for (int step = 0; step < 10 && !cluster.isBroken(); ++step) {
         for (std::size_t host = 0; host < size; ++host)
@@ -171,8 +173,51 @@ void replicasLagAtRandom(SimCluster &cluster)
     expectMaster(cluster, cluster.plan().timing.failoverWithin * 10, "the return of all machines");
 }
 
+void replicasLagAtRandom(SimCluster &cluster)
+{
+    Random &random = cluster.random();
+    AsynchronousCluster grown(cluster, Layout(random.below(4)), random.below(5 * kSmallLag));
+    disturbAtRandom(grown);
+}
+
+/// The service tolerates any lag within a tenure, as a replicated `exec` service does. A machine
+/// that has missed a whole tenure needs consent.
+void machineMissesTenure(SimCluster &cluster)
+{
+    AsynchronousCluster grown(cluster, Layout::Witness, election::kUnlimitedLag);
+    grown.powerOff({1});
+    grown.expectNoNewSet("for a lag within the tenure");
+    grown.powerOff({0});
+    grown.powerOn({1});
+    grown.expectMaster(1, "a failover to a replica that has missed a part of the tenure");
+    grown.wait(2);
+    cluster.data()->expectNoLoss();
+    grown.powerOff({1, 2});
+    grown.powerOn({0, 2});
+    grown.ageWrites();
+    cluster.data()->forgetCommitted();
+    const std::size_t master = cluster.random().below(2);
+    if (master == 0)
+        grown[0].acceptLoss();
+    else
+        grown.powerOn({1});
+    grown.expectMaster(master, "the last primary, or an election with --accept-loss");
+    grown.powerOn({1});
+    grown.ageWrites();
+
+    // The next master fails before its replica has followed.
+    const std::size_t successor = 1 - master;
+    grown[master].handOver(grown[successor].id(), election::HandOverReason::Switchover);
+    cluster.data()->setBlocked(master, true);
+    grown.expectMaster(successor, "a switchover");
+    cluster.runFor(election::LagTracker::kGracePeriod / 2);
+    grown.powerOff({successor});
+    grown.expectMaster(master, "a failover to a replica that had no time to follow");
+    disturbAtRandom(grown);
+}
+
 constexpr std::array kLagStories{replicaIsOff, standbyIsInvolved, allReplicasStall,
-    primaryLosesAnIncompleteRecord, replicaMissesLittle, replicasLagAtRandom, replicasLagAtRandom};
+    primaryLosesAnIncompleteRecord, replicaMissesLittle, replicasLagAtRandom, machineMissesTenure};
 
 } // namespace
 

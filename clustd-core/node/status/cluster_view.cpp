@@ -483,7 +483,9 @@ control::ClusterStatus ClusterView::status() const
             node.detail = u"learner: its vote counts once its data have caught up"_s;
         node.lagging = node.lagging || lagging.contains(node.id);
         if (node.lagging && node.detail.isEmpty())
-            node.detail = u"its replica is too far behind to take over (max_lag)"_s;
+            node.detail = control::hasMissedTenure(node)
+                ? u"its replica has missed a change of master"_s
+                : u"its replica is too far behind to take over (max_lag)"_s;
         node.mayBlockFailover = blockingVoters.contains(node.id);
     }
     status = control::normalized(std::move(status));

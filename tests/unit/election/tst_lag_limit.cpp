@@ -52,15 +52,36 @@ private Q_SLOTS:
         QVERIFY(cluster.hand.view().set->members() == cluster.hand.set->members());
     }
 
-    void otherModesHaveNoFloor()
+    void synchronousReplicationHasNoFloor()
     {
-        for (const DataRules &rules :
-            {ScriptedCluster::kSynchronous, DataRules{false, kUnlimitedLag, 1}}) {
-            ScriptedCluster cluster(rules);
-            cluster.primaryPosition = {kToken, 5000};
-            QVERIFY(!cluster.runFor(10s).isDataWanted);
-            QVERIFY(storedFloor(cluster) == DataPosition{});
-        }
+        ScriptedCluster cluster(ScriptedCluster::kSynchronous);
+        cluster.primaryPosition = {kToken, 5000};
+        QVERIFY(!cluster.runFor(10s).isDataWanted);
+        QVERIFY(storedFloor(cluster) == DataPosition{});
+    }
+
+    void withoutALimitTheFloorHoldsOnlyTheToken()
+    {
+        ScriptedCluster cluster(DataRules{false, kUnlimitedLag, 1});
+        cluster.primaryPosition = {kToken, 5000};
+        cluster.runFor(3s);
+        QVERIFY(storedFloor(cluster) == DataPosition({kToken, 0}));
+        QVERIFY(!cluster.runFor(10s).isDataWanted);
+    }
+
+    void theTokenWaitsForThePromotionAndBrieflyForReplicas()
+    {
+        const std::vector replicas{NodeId{"n2"}};
+        LagTracker tracker;
+        QVERIFY(!tracker.hasTokenSpread(kToken, {}, at(10s)));
+        tracker.recordPrimary({kToken, 7}, at(10s));
+        QVERIFY(tracker.hasTokenSpread(kToken, {}, at(10s)));
+        tracker.recordReplica(replicas[0], {Term{5}, 9});
+        tracker.recordPrimary({kToken, 8}, at(11s));
+        QVERIFY(!tracker.hasTokenSpread(kToken, replicas, at(11s)));
+        QVERIFY(tracker.hasTokenSpread(kToken, replicas, at(12s)));
+        tracker.recordReplica(replicas[0], {kToken, 0});
+        QVERIFY(tracker.hasTokenSpread(kToken, replicas, at(11s)));
     }
 
     void aMachineThatMissedTheTenureStaysElectableWhileLittleIsWritten()
