@@ -317,6 +317,8 @@ QString optionsKey(const Arguments &arguments)
         words += u"everywhere"_s;
     if (arguments.isSet(u"name"_s))
         words += u"name="_s + arguments.value(u"name"_s);
+    if (arguments.isSet(u"last-resort"_s))
+        words += u"last-resort="_s + arguments.value(u"last-resort"_s);
     return (words + arguments.values(u"check"_s) + arguments.values(u"files"_s)).join(u' ');
 }
 
@@ -452,6 +454,8 @@ ExitCode executeInit(const Arguments &arguments)
     if (const Result<void> inspected = inspectServices(*cluster, loaded.asFarAsRead, arguments);
         !inspected)
         return giveUp(report(inspected.error(), arguments));
+    if (const Result<void> checked = checkLocalData(*cluster, *loaded.config, arguments); !checked)
+        return giveUp(report(checked.error(), arguments));
     loaded = config::parseConfig(configTextOf(*cluster), file->path());
     if (!loaded.config) {
         refuse(loaded, arguments);
@@ -514,6 +518,12 @@ Command initCommand()
         {u"everywhere"_s,
             u"Run the units on all machines and move only the virtual IP. This suits a web "
             u"server or proxy."_s},
+        {u"accept-local-data"_s,
+            u"Accept that the data of a unit stay on their machine when the unit moves."_s},
+        {u"last-resort"_s,
+            u"What a master does if it cannot stop a service in time: reset (reboot) or alarm "
+            u"(risk split brain). A unit without processes needs this option."_s,
+            u"ACTION"_s},
         {u"check"_s,
             u"A command or URL that should pass on every machine, e.g. for a database that "
             u"clustd does not manage. A master on which it fails hands over. May be repeated."_s,

@@ -246,6 +246,11 @@ Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
         if (const QString value = arguments.value(option.name); !value.isEmpty())
             cluster.optionValues.insert(option.name, value);
     }
+    cluster.lastResort = arguments.value(u"last-resort"_s);
+    if (arguments.isSet(u"last-resort"_s) && cluster.lastResort != u"reset"
+        && cluster.lastResort != u"alarm")
+        return fail(ErrorCode::Usage, u"--last-resort"_s,
+            quoted(cluster.lastResort) + u" is not a last resort"_s, u"use reset or alarm"_s);
     cluster.preferred = arguments.values(u"prefer"_s);
     cluster.areServicesEverywhere = arguments.isSet(u"everywhere"_s);
     if (cluster.areServicesEverywhere && arguments.isSet(u"once"_s))
@@ -264,6 +269,8 @@ Result<NewCluster> readNewCluster(const Arguments &arguments, Questions &questio
         !read)
         return fail(read.error());
     if (const Result<void> checked = checkUnitsCanBeFenced(cluster); !checked)
+        return fail(checked.error());
+    if (const Result<void> checked = checkLastResort(cluster, arguments); !checked)
         return fail(checked.error());
     const QString given = arguments.value(u"address"_s);
     const Result<QString> address

@@ -5,6 +5,7 @@
 #include "config/instance.h"
 #include "control/control_api.h"
 #include "drivers/systemd/docker_unit.h"
+#include "drivers/systemd/unit_names.h"
 #include "drivers/systemd/wrapper_unit.h"
 #include "output.h"
 #include "provisioning/check_choice.h"
@@ -12,7 +13,11 @@
 #include "provisioning/file_choice.h"
 #include "provisioning/preflight_choice.h"
 #include "provisioning/service_ports.h"
+#include "provisioning/service_review.h"
+#include "provisioning/unit_usage.h"
 #include "util/shell_quoted.h"
+
+#include <QFileInfo>
 
 namespace clustd::daemon {
 
@@ -20,6 +25,54 @@ using namespace Qt::Literals::StringLiterals;
 using namespace provisioning;
 
 namespace {
+
+constexpr qsizetype kListedPathsMax = 4;
+
+QStringList masterOnlyUnits(const NewCluster &cluster)
+{
+    return cluster.areServicesEverywhere ? QStringList() : cluster.services;
+}
+
+/// Returns true if @p unit has no process to kill, and a stop action that may be slow.
+bool endsOnlyByItsStop(const QString &unit)
+{
+    const auto property
+        = [&unit](const QString &name) { return drivers::unitProperty(unit, name); };
+    if (drivers::isMountUnit(unit))
+        return property(u"LoadState"_s) == u"loaded";
+    if (property(u"RemainAfterExit"_s) != u"yes"
+        || property(u"ExecStop,ExecStopPost"_s).trimmed().isEmpty())
+        return false;
+    return property(u"ActiveState"_s) == u"active" ? processesOfUnit(unit).empty()
+                                                   : property(u"Type"_s) == u"oneshot";
+}
+
+/// Returns an empty string if a kill can end all master-only units.
+QString describeUnkillableUnit(const NewCluster &cluster)
+{
+    for (const QString &unit : masterOnlyUnits(cluster)) {
+        if (endsOnlyByItsStop(unit))
+            return u"%1 has no process to kill, so a slow stop can leave it active on two machines "
+                   u"at once"_s.arg(unit);
+    }
+    return {};
+}
+
+/// Returns an empty string if no data of the master-only units would stay behind.
+QString describeLocalData(const NewCluster &cluster, const config::Config &config)
+{
+    QStringList units;
+    for (const QString &unit : masterOnlyUnits(cluster)) {
+        const QStringList paths = selectLocalData(readUnitStorage(unit), config);
+        if (!paths.isEmpty())
+            units += u"%1 writes to %2%3"_s.arg(unit, paths.mid(0, kListedPathsMax).join(u", "_s),
+                paths.size() > kListedPathsMax ? u" and other files"_s : QString());
+    }
+    return units.isEmpty() ? QString()
+                           : units.join(u"; "_s)
+            + u". These data stay on this machine, so after a failover or switchover the service "
+              u"finds old data or none"_s;
+}
 
 /// Returns the entries that the options ask for, for the existing cluster @p config.
 Result<QString> entriesForExistingCluster(const config::Config &config, const Arguments &arguments)
@@ -43,6 +96,11 @@ Result<QString> entriesForExistingCluster(const config::Config &config, const Ar
     // The new service may be a backend, which clients need not reach.
     if (const Result<void> inspected = inspectServices(*cluster, config, arguments); !inspected)
         printNote(u"warning: "_s + inspected.error().text());
+    if (const QString data = describeLocalData(*cluster, config); !data.isEmpty())
+        printNote(u"warning: "_s + data);
+    if (const QString risk = describeUnkillableUnit(*cluster);
+        !risk.isEmpty() && config.lastResort != config::LastResort::Reset)
+        printNote(u"warning: %1; set last_resort: reset"_s.arg(risk));
     if (usesExistingVips) {
         for (const drivers::VirtualIp &vip : std::as_const(cluster->vips)) {
             if (!vip.ports.isEmpty())
@@ -76,14 +134,48 @@ void resolveServiceUnits(NewCluster &cluster)
 
 Result<void> checkUnitsCanBeFenced(const NewCluster &cluster)
 {
-    if (cluster.areServicesEverywhere)
-        return {};
-    for (const QString &unit : cluster.services) {
+    for (const QString &unit : masterOnlyUnits(cluster)) {
         if (const auto found = drivers::findDockerUnit(drivers::UnitCommands::query(unit)))
             return fail(ErrorCode::Refused, u"--service"_s, found->what,
                 u"disable the unit and use --compose DIRECTORY instead. If the containers may run "
                 u"on all machines at once, add --everywhere"_s);
     }
+    return {};
+}
+
+Result<void> checkLastResort(const NewCluster &cluster, const Arguments &arguments)
+{
+    const bool canReset = QFileInfo(u"/proc/sysrq-trigger"_s).isWritable();
+    const QString alarmRemedy
+        = u"this machine cannot reset itself, because /proc/sysrq-trigger is not writable. To "
+          u"accept the risk of split brain, use --last-resort alarm"_s;
+    const bool resets = cluster.lastResort == u"reset";
+    if (resets && !canReset && !arguments.isSet(u"no-start"_s))
+        return fail(ErrorCode::Refused, u"--last-resort"_s, u"clustd would not start with reset"_s,
+            alarmRemedy);
+    const QString risk = describeUnkillableUnit(cluster);
+    if (!risk.isEmpty() && cluster.lastResort.isEmpty())
+        return fail(ErrorCode::Refused, u"--service"_s, risk,
+            canReset ? u"add --last-resort reset, which reboots a master that has lost its lease "
+                       u"and cannot stop the unit in time"_s
+                     : alarmRemedy);
+    if (!risk.isEmpty() && resets)
+        printNote(u"set failover_within to eight times the duration of the units' stops, or a "
+                  u"network outage reboots the master"_s);
+    return {};
+}
+
+Result<void> checkLocalData(
+    const NewCluster &cluster, const config::Config &config, const Arguments &arguments)
+{
+    const QString data = describeLocalData(cluster, config);
+    if (data.isEmpty())
+        return {};
+    if (!arguments.isSet(u"accept-local-data"_s))
+        return fail(ErrorCode::Refused, u"--service"_s, data,
+            u"keep the data on shared storage, or replicate them. If the service can do without "
+            u"them, add --accept-local-data"_s);
+    printNote(data);
     return {};
 }
 

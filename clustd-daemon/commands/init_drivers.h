@@ -25,4 +25,15 @@ void resolveServiceUnits(provisioning::NewCluster &cluster);
 /// Fails if a unit that is to run only on the master starts Docker containers. Errors: Refused.
 [[nodiscard]] Result<void> checkUnitsCanBeFenced(const provisioning::NewCluster &cluster);
 
+/// Fails if only its stop command can end a unit that is to run only on the master, and
+/// --last-resort is not given. It also fails if this machine cannot reset itself as asked. Errors:
+/// Refused.
+[[nodiscard]] Result<void> checkLastResort(
+    const provisioning::NewCluster &cluster, const Arguments &arguments);
+
+/// Fails if data of a unit that is to run only on the master would stay on this machine. With
+/// --accept-local-data, it only names them. Errors: Refused.
+[[nodiscard]] Result<void> checkLocalData(const provisioning::NewCluster &cluster,
+    const config::Config &config, const Arguments &arguments);
+
 } // namespace clustd::daemon

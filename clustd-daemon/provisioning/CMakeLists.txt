@@ -42,6 +42,7 @@ add_library(clustd_provisioning STATIC
     sync_target.cpp
     system_unit.cpp
     unfinished.cpp
+    unit_usage.cpp
     web_page.cpp)
 target_include_directories(clustd_provisioning PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)
 target_link_libraries(clustd_provisioning PUBLIC clustd_config clustd_control clustd_runner Qt6::Network

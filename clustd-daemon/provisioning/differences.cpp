@@ -142,6 +142,9 @@ QStringList differencesFrom(const NewCluster &cluster, const config::Config &con
     }
     if (!matchesPreferredOrder(cluster.preferred, config))
         differences += u"cluster.prefer does not begin with "_s + cluster.preferred.join(u", "_s);
+    const bool resets = config.lastResort == config::LastResort::Reset;
+    if (!cluster.lastResort.isEmpty() && (cluster.lastResort == u"reset") != resets)
+        differences += u"last_resort is not "_s + cluster.lastResort;
     differences.removeAll(QString());
     return differences;
 }

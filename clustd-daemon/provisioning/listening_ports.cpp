@@ -1,8 +1,8 @@
 #include "provisioning/listening_ports.h"
 
 #include "drivers/systemd/wrapper_unit.h"
+#include "provisioning/unit_usage.h"
 #include "util/descriptor.h"
-#include "util/process_stat.h"
 #include "util/read_file.h"
 #include "util/socket_table.h"
 
@@ -87,16 +87,10 @@ QList<ListeningSocket> listeningSocketsOfProcess(qint64 pid)
 
 QList<ListeningSocket> listeningSocketsOfUnit(const QString &unit)
 {
-    const QByteArray group = drivers::unitProperty(unit, u"ControlGroup"_s).toUtf8();
-    if (!group.endsWith(".service"))
-        return {};
     QHash<QByteArray, ListeningSocket> sockets = readListeningSockets();
     QList<ListeningSocket> listeners;
-    for (const pid_t pid : allProcessIds()) {
-        const QByteArray groups = readProcFile(pid, "cgroup");
-        if (groups.contains(':' + group + '\n') || groups.contains(':' + group + '/'))
-            listeners += takeSocketsOfProcess(pid, sockets);
-    }
+    for (const pid_t pid : processesOfUnit(unit))
+        listeners += takeSocketsOfProcess(pid, sockets);
     return listeners;
 }
 

@@ -215,6 +215,8 @@ QByteArray configTextOf(const NewCluster &cluster)
         text += kPreferAndFailbackYaml.arg(cluster.preferred.join(u", "_s));
     if (!cluster.stateDir.isEmpty())
         text += u"state_dir: %1\n"_s.arg(cluster.stateDir);
+    if (!cluster.lastResort.isEmpty())
+        text += u"last_resort: %1\n"_s.arg(cluster.lastResort);
     const QString entries = driverEntriesOf(cluster);
     if (!entries.isEmpty())
         text += u"drivers:\n"_s + entries;

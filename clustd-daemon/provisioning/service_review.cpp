@@ -4,6 +4,7 @@
 #include "config/instance.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/contract/type_provisioning.h"
+#include "util/file_system_types.h"
 #include "util/find_by.h"
 
 #include <QDeadlineTimer>
@@ -34,24 +35,40 @@ bool mayHoldLocalData(const QString &path, const std::vector<MountEntry> &shared
 {
     static const QRegularExpression runtime(
         u"^/(dev|proc|sys|(var/)?run(?!/media/))(/|$)|\\.sock(et)?$"_s);
-    if (path.contains(runtime) || crossesRemoteMount(QFile::encodeName(path), shared))
+    QList<QByteArray> mountPoints;
+    for (const MountEntry &mount : shared)
+        mountPoints += mount.mountPoint;
+    if (path.contains(runtime) || leadsThrough(QFile::encodeName(path), mountPoints))
         return false;
     const QFileInfo file(path);
     return !file.exists() || file.isDir() || file.isFile();
+}
+
+void removeLocalMounts(std::vector<MountEntry> &mounts)
+{
+    // A FUSE file system such as mergerfs is local, unless it is known to use the network.
+    std::erase_if(mounts, [](const MountEntry &mount) {
+        const bool isShared = mount.isNetwork()
+            || (isSharedType(mount.fileSystemType.constData()) && !mount.isFuseStorage());
+        return !isShared && mount.fileSystemType != "autofs";
+    });
+}
+
+/// A file system that a driver mounts, as on DRBD, appears on demand like an automount.
+void addProvidedMount(std::vector<MountEntry> &mounts, const drivers::DriverConfig &driver)
+{
+    if (const QString path = drivers::providedMount(driver); !path.isEmpty())
+        mounts.push_back({"/", QFile::encodeName(path), "autofs"});
 }
 
 } // namespace
 
 ServiceReview reviewServices(const config::Config &config, std::vector<MountEntry> mounts)
 {
-    std::erase_if(mounts, [](const MountEntry &mount) {
-        return !mount.isNetwork() && mount.fileSystemType != "autofs";
-    });
+    removeLocalMounts(mounts);
     ServiceReview review;
     for (const drivers::DriverConfig &driver : config.drivers) {
-        // A file system that a driver mounts, as on DRBD, appears on demand like an automount.
-        if (const QString path = drivers::providedMount(driver); !path.isEmpty())
-            mounts.push_back({"/", QFile::encodeName(path), "autofs"});
+        addProvidedMount(mounts, driver);
         const drivers::ServiceInspector *inspector = inspectorOf(driver);
         if (inspector == nullptr || config.cluster.role == election::MachineRole::Witness)
             continue;
@@ -76,6 +93,34 @@ ServiceReview reviewServices(const config::Config &config, std::vector<MountEntr
                 u"that matter on a file server, on a replicated disk or in clustd's PostgreSQL"_s};
     }
     return review;
+}
+
+QStringList selectLocalData(
+    const UnitStorage &storage, const config::Config &config, std::vector<MountEntry> mounts)
+{
+    static const QRegularExpression dataRoot(u"^/(var/lib|var/spool|srv)(/|$)"_s);
+    static const QRegularExpression logOrCache(uR"([/._-](logs?|caches?)(/|$)|\.log[.-][^/]*$)"_s,
+        QRegularExpression::CaseInsensitiveOption);
+    removeLocalMounts(mounts);
+    for (const drivers::DriverConfig &driver : config.drivers)
+        addProvidedMount(mounts, driver);
+    QStringList local;
+    const auto add = [&](const QString &path, bool mustExist) {
+        const auto covers = [&path](const QString &listed) {
+            return path == listed || path.startsWith(listed + u'/');
+        };
+        if (path.contains(dataRoot) && !path.contains(logOrCache)
+            && std::ranges::none_of(std::as_const(local), covers) && mayHoldLocalData(path, mounts)
+            && (!mustExist || QFileInfo::exists(path)))
+            local += path;
+    };
+    for (const QString &path : storage.stateDirectories)
+        add(path, false);
+    for (const QString &path : storage.writablePaths)
+        add(path, true);
+    for (const QString &path : storage.openFiles)
+        add(path, false);
+    return local;
 }
 
 QList<Finding> awaitServiceHealth(const config::Config &config,

@@ -2,6 +2,7 @@
 
 #include "config/config.h"
 #include "drivers/contract/service_inspector.h"
+#include "provisioning/unit_usage.h"
 #include "util/mount_table.h"
 
 #include <chrono>
@@ -21,6 +22,11 @@ struct ServiceReview
 /// Returns an empty review on a witness.
 [[nodiscard]] ServiceReview reviewServices(
     const config::Config &config, std::vector<MountEntry> mounts = readMountTable());
+
+/// Returns the paths of @p storage that hold data which would not follow the master. Only those in
+/// /var/lib, /var/spool and /srv count, and neither logs, caches nor shared storage.
+[[nodiscard]] QStringList selectLocalData(const UnitStorage &storage, const config::Config &config,
+    std::vector<MountEntry> mounts = readMountTable());
 
 /// Checks the health of the running services before `init` takes them over. While a service is
 /// starting, it calls @p report once and waits for up to @p timeout. The default is the time until

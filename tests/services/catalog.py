@@ -4,6 +4,7 @@ from dataclasses import dataclass
 
 NETWORK = "10.0.0"  # As in the manual, so that its commands run as printed.
 VIP = f"{NETWORK}.100"
+ACCEPT_LOCAL_DATA = " --accept-local-data"
 OTHER_PACKAGES = ["bind9-dnsutils", "curl", "mosquitto-clients", "dns-root-data"]  # The clients, and what Unbound recommends.
 
 
@@ -16,6 +17,7 @@ class Service:
     reply: str  # A part of that command's output.
     configure: str = "true"  # What every variant needs.
     subscribe: str = ""  # A client that stays connected, and prints a line for each request of another client.
+    local_data: str = ""  # The directory that `init` must name, because it stays behind.
 
 
 @dataclass(frozen=True)
@@ -39,7 +41,7 @@ class Variant:
 
     @property
     def init(self):
-        return f"clustd init --vip {VIP}/24 --service {self.service.name}" + " --everywhere" * self.is_everywhere
+        return f"clustd init --vip {VIP}/24 --service {self.service.name}" + " --everywhere" * self.is_everywhere + ACCEPT_LOCAL_DATA * bool(self.service.local_data)
 
 
 def appender(path):
@@ -62,11 +64,11 @@ UNBOUND = Service("unbound", "unbound", "53/tcp, 53/udp", DIG, "192.0.2.7",
                   unbound("server:", f"access-control: {NETWORK}.0/24 allow", 'local-data: "www.example.test A 192.0.2.7"'))
 POSTFIX = Service("postfix", "master", "25/tcp",
                   f"curl -sS -w %{{response_code}} smtp://{VIP} --mail-from client@example.test --mail-rcpt root@localhost --crlf -T /etc/hostname", "250",
-                  f"postconf myhostname=mail.example.test mydestination=localhost mynetworks={NETWORK}.0/24 smtpd_peername_lookup=no")
+                  f"postconf myhostname=mail.example.test mydestination=localhost mynetworks={NETWORK}.0/24 smtpd_peername_lookup=no", local_data="/var/spool/postfix")
 MOSQUITTO = Service("mosquitto", "mosquitto", "1883/tcp", f"mosquitto_pub -d -h {VIP} -q 1 -t news -m hello", "received PUBACK",
                     mosquitto("allow_anonymous true"), subscribe=f"mosquitto_sub -h {VIP} -k 600 -t news")
 REDIS_CLI = f"redis-cli -e --no-auth-warning -a PASSWORD -h {VIP}"
-REDIS = Service("redis-server", "redis-server", "6379/tcp", f"{REDIS_CLI} set greeting hello", "OK", redis("requirepass PASSWORD"))
+REDIS = Service("redis-server", "redis-server", "6379/tcp", f"{REDIS_CLI} set greeting hello", "OK", redis("requirepass PASSWORD"), local_data="/var/lib/redis")
 
 LISTEN_EVERYWHERE = "configure it to listen on all addresses"
 VARIANTS = {

@@ -3,7 +3,7 @@
 import re
 import textwrap
 
-from catalog import NETWORK, REDIS, REDIS_CLI, VIP, Variant
+from catalog import ACCEPT_LOCAL_DATA, NETWORK, REDIS, REDIS_CLI, VIP, Variant
 from client import PATIENCE, Client
 from rig import ROOT
 from rig.checks import check, until
@@ -37,6 +37,8 @@ class Deployment:
             expect(self.master, f"{command} {advice.dropped_option}", 1, advice.text)
             check("a refused init has written the configuration", not self.master.read(CONFIG))
             self._follow(advice)
+        if self.service.local_data:
+            expect(self.master, command.replace(ACCEPT_LOCAL_DATA, " --yes"), 1, self.service.local_data)
         before = self.processes(self.master)[0]
         expect(self.master, command, text=advice.text if advice and advice.is_warning else "")
         check("init has restarted the service", before in self.processes(self.master))

@@ -40,6 +40,27 @@ def set_up(lab):
     expect(lab.hosts[0], f"{PSQL} 'CREATE TABLE orders (id int)'")
 
 
+def a_unit_that_would_break_needs_an_option(lab):
+    host = lab.hosts[0]
+    oneshot = "Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/sleep 0"
+    for name, text in {"declared.service": "[Service]\nStateDirectory=shop\nExecStart=/bin/sleep infinity",
+                       "open.service": "[Service]\nType=forking\nRemainAfterExit=yes\nExecStart=/bin/sh -c 'sleep infinity 3>/var/lib/orders &'\nExecStop=/bin/true",
+                       "share.service": f"[Service]\n{oneshot}", "srv-disk.mount": "[Mount]\nWhat=tmpfs\nWhere=/srv/disk\nType=tmpfs",
+                       "declared.timer": "[Timer]\nOnCalendar=daily"}.items():
+        host.write(f"/etc/systemd/system/{name}", f"{NO_EARLY_UNITS}{text}\n")
+    expect(host, "systemctl daemon-reload; systemctl start open")
+    init = "clustd init --yes --no-check --service"
+    for unit, reason in ("declared", "/var/lib/shop"), ("open", "/var/lib/orders"), ("share", "--last-resort"), ("srv-disk.mount", "--last-resort"):
+        expect(host, f"{init} {unit}", 1, reason)
+    expect(host, f"systemctl start share; {init} share", 1, "--last-resort")
+    expect(host, f"{init} share --last-resort reset", 1, "cannot reset itself")
+    expect(host, IS_UNDONE)
+    trial = "rm -rf /tmp/trial; mkdir /tmp/trial; clustd init --yes --config /tmp/trial/config.yml --no-start --service"
+    for options in "declared --everywhere", "declared.timer", "open --accept-local-data", "share --last-resort alarm", "share --last-resort reset":
+        expect(host, f"{trial} {options}")
+    expect(host, "grep -x 'last_resort: reset' /tmp/trial/config.yml; systemctl stop open share")
+
+
 def units_and_addresses_return_to_their_states(lab):
     host = lab.hosts[0]
     for name, extra in (("web", ""), ("idle", ""), ("broken", "ExecStartPre=/bin/false")):
@@ -140,7 +161,8 @@ def a_unit_of_any_name_is_replaced_and_restored(lab):
     expect(second, f"{is_released}; systemctl is-enabled store", 1, "disabled")
 
 
-STORY = [set_up, units_and_addresses_return_to_their_states, a_killed_init_resumes_and_returns_the_database_to_its_unit,
+STORY = [set_up, a_unit_that_would_break_needs_an_option,
+         units_and_addresses_return_to_their_states, a_killed_init_resumes_and_returns_the_database_to_its_unit,
          a_database_without_a_unit_gets_its_options_back, the_files_may_be_anywhere, an_upgrade_replaces_only_an_unedited_drop_in, leave_announces_the_restart,
          a_unit_of_any_name_is_replaced_and_restored]
 

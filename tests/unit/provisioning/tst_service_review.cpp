@@ -1,5 +1,5 @@
 // Do init, join and doctor learn which data of a Compose project stay behind, which ports it needs,
-// and whether it is healthy? A script stands in for Docker.
+// and whether it is healthy? A script stands in for Docker. Which of a unit's paths count as data?
 
 #include "config/config_loader.h"
 #include "provisioning/service_review.h"
@@ -91,6 +91,35 @@ private Q_SLOTS:
         QVERIFY(reviewServices(m_config).localData.isEmpty());
         write(u"mistake"_s, "invalid");
         QVERIFY(listedIn(reviewServices(m_config)).contains(u"could not list"));
+    }
+
+    void aUnitsLogsCachesAndSharedStorageAreNoLocalData()
+    {
+        const UnitStorage storage{
+            .stateDirectories = {u"/var/lib/shop"_s, u"/var/lib/nas/shop"_s, u"/var/lib/a/cache"_s},
+            .writablePaths = {u"/var/spool"_s, u"/srv/absent directory"_s, u"/etc"_s},
+            .openFiles
+            = {u"/var/lib/shop/orders.db"_s, u"/var/lib/shop2/catalog"_s, u"/srv/blog/posts.db"_s,
+                u"/srv/blog/posts.db"_s, u"/srv/blog/logs/today"_s, u"/srv/blog/error.log.1"_s,
+                u"/srv/blog/access_log"_s, u"/srv/blog/.cache/page"_s, u"/srv/drbd/orders.db"_s,
+                u"/var/library/index"_s, u"/srv/san/orders.db"_s, u"/home/shop/orders.db"_s}};
+        QCOMPARE(
+            selectLocalData(storage, m_config,
+                {{"/", "/var/lib/nas", "nfs4"}, {"/", "/srv", "ext4"}, {"/", "/srv/san", "gfs2"}}),
+            (QStringList{u"/var/lib/shop"_s, u"/var/spool"_s, u"/var/lib/shop2/catalog"_s,
+                u"/srv/blog/posts.db"_s}));
+    }
+
+    void findsOnlyExistingFilesThatAreOpenForWriting()
+    {
+        QFile written(m_directory.filePath(u"written"_s));
+        QFile deleted(m_directory.filePath(u"deleted"_s));
+        QFile read(m_directory.filePath(u"name"_s));
+        QVERIFY(written.open(QIODevice::Append) && deleted.open(QIODevice::ReadWrite)
+            && read.open(QIODevice::ReadOnly) && QFile::remove(deleted.fileName()));
+        QCOMPARE(filesOpenForWriting(pid_t(QCoreApplication::applicationPid()))
+                     .filter(m_directory.path()),
+            QStringList{written.fileName()});
     }
 
     void refusesOnlyAFailedHealthCheck()

@@ -7,6 +7,7 @@
       - clustd_settings is mapping and 'drivers' not in clustd_settings
       - "'machines' not in clustd_settings.cluster | default({})"
       - clustd_init_options is not search('--(machine|prefer|address|force|no-start|config|instance)')
+      - clustd_init_options is not search('--last-resort') or 'last_resort' in clustd_settings
       - groups[clustd_group] | difference(ansible_play_batch) | length == 0
     fail_msg: >-
       The assertion shown here does not hold. The role needs all machines of the group {{ clustd_group }} at once,
