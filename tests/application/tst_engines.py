@@ -44,6 +44,11 @@ class Story:
         with self.engine.writing():
             expect(self.engine.master(), "clustd status --wait 100s")
 
+    def only_the_machines_are_admitted(self):
+        for host in self.engine.machines:
+            expect(host, "systemctl restart nftables; systemctl reload nftables")
+            self.engine.check_firewall(host)
+
     def switchover(self):
         self.survive(lambda: expect(self.engine.master(), "clustd switchover"))
 
@@ -67,6 +72,7 @@ class Story:
             on_each(self.engine.machines, lambda host: host.boot())
 
         self.survive(cut)
+        self.engine.check_firewall(self.engine.machines[0])
 
     def all_shut_down(self):
         def restart():
@@ -162,7 +168,7 @@ class Story:
                 expect(master, "clustd status --exit-code")
             check("a false alarm", expect(master, alarms).count("redundancy-lost") <= before)
 
-    STEPS = [set_up, switchover, partition, network_outages, all_lose_power, all_shut_down, rolling_upgrade, machine_is_replaced, can_lose_one_is_true,
+    STEPS = [set_up, only_the_machines_are_admitted, switchover, partition, network_outages, all_lose_power, all_shut_down, rolling_upgrade, machine_is_replaced, can_lose_one_is_true,
              steady_writing_raises_no_alarm]
     STEPS_OF_ENGINE = {"galera": [abandoned_sessions_end, bootstrap_without_a_dead_server],
                        "glusterfs": [disk_is_replaced, rejoin_waits_for_a_slow_peer, full_brick_is_named]}

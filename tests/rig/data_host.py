@@ -17,7 +17,7 @@ from .hosts import Lab
 from .sandbox import skip_without_sandboxes
 
 PACKAGES = """apache2 ca-certificates certbot curl e2fsprogs galera-arbitrator-4 glusterfs-server keepalived libapache2-mod-php mariadb-backup mariadb-server
-    pebble procps python3 ssl-cert wordpress wordpress-theme-twentytwentythree xfsprogs""".split()
+    nftables pebble procps python3 ssl-cert wordpress wordpress-theme-twentytwentythree xfsprogs""".split()
 FS_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 # systemd does neither of these in a container.
 EARLY_MOUNTS = """[Unit]

@@ -71,6 +71,16 @@ class Engine(abc.ABC):
     def broken_copy(self, host):
         """Returns a context in which the engine is down on this running machine."""
 
+    def check_firewall(self, host):
+        """The engine's ports on this machine must be open to another machine, and closed to the client."""
+        peer = next(other for other in self.machines if other is not host)
+        sockets = expect(host, "ss -Hltnp | grep -E 'gluster|garbd|mariadbd' | grep -v ':3306 ' | awk '{print $4}'").split()
+        check(f"the engine on {host} has no port", sockets)
+        for port in {socket.rpartition(":")[2] for socket in sockets}:
+            connect = f"timeout 2 bash -c ': </dev/tcp/{host.address}/{port}'"
+            expect(peer, connect)
+            expect(self._client, connect, 124)
+
     def start_after_shutdown(self):
         """Does what the manual demands after all machines were shut down."""
 
