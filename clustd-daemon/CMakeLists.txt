@@ -58,6 +58,7 @@ add_library(clustd_daemon STATIC
     terminal.cpp
     commands/check.cpp
     commands/command_table.cpp
+    commands/database_access.cpp
     commands/demo.cpp
     commands/fence.cpp
     commands/fence_unit.cpp

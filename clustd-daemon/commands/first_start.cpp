@@ -1,5 +1,6 @@
 #include "commands/first_start.h"
 
+#include "commands/database_access.h"
 #include "commands/doctor_checks.h"
 #include "commands/if_needed.h"
 #include "commands/load_config.h"
@@ -54,13 +55,15 @@ FirstStart::FirstStart(const Arguments &arguments, const NewConfigFile &file, Un
 
 QList<QCommandLineOption> FirstStart::options()
 {
-    return {{u"replace-keepalived"_s,
+    return databaseAccessOptions()
+        + QList<QCommandLineOption>{
+            {u"replace-keepalived"_s,
                 u"If keepalived manages the same virtual IP on this machine, stop it and keep "
                 u"the virtual IP up."_s},
-        {u"force"_s,
-            u"Replace an existing configuration file. The old file is kept as FILE.old."_s},
-        {u"no-start"_s, u"Write the configuration, but do not start clustd."_s}, ifNeededOption(),
-        Questions::yesOption()};
+            {u"force"_s,
+                u"Replace an existing configuration file. The old file is kept as FILE.old."_s},
+            {u"no-start"_s, u"Write the configuration, but do not start clustd."_s},
+            ifNeededOption(), Questions::yesOption()};
 }
 
 bool FirstStart::accept(config::Loaded &loaded, const Arguments &arguments)

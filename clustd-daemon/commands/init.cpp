@@ -1,4 +1,5 @@
 #include "commands/command_table.h"
+#include "commands/database_access.h"
 #include "commands/first_start.h"
 #include "commands/if_needed.h"
 #include "commands/init_answers.h"
@@ -12,7 +13,6 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/departure.h"
 #include "provisioning/differences.h"
-#include "provisioning/driver_checks.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/founder.h"
 #include "provisioning/give_back.h"
@@ -456,13 +456,17 @@ ExitCode executeInit(const Arguments &arguments)
         return giveUp(report(inspected.error(), arguments));
     if (const Result<void> checked = checkLocalData(*cluster, *loaded.config, arguments); !checked)
         return giveUp(report(checked.error(), arguments));
+    keepDatabaseAddresses(*cluster, *loaded.config, arguments);
     loaded = config::parseConfig(configTextOf(*cluster), file->path());
     if (!loaded.config) {
         refuse(loaded, arguments);
         return giveUp(ExitCode::Config);
     }
-    const QStringList notes = describeDatabaseExposure(*loaded.config, {})
-        + (start.startsClustd() ? QStringList() : start.dataWarnings());
+    if (const Result<void> accepted
+        = reviewDatabaseAccess(*loaded.config, {.isNewCluster = true}, arguments, questions);
+        !accepted)
+        return giveUp(report(accepted.error(), arguments));
+    const QStringList notes = start.startsClustd() ? QStringList() : start.dataWarnings();
     for (const QString &note : notes)
         printNote(note);
     if (start.startsClustd()

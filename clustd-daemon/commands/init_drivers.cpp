@@ -1,5 +1,6 @@
 #include "commands/init_drivers.h"
 
+#include "commands/database_access.h"
 #include "commands/init_answers.h"
 #include "config/config_loader.h"
 #include "config/instance.h"
@@ -93,6 +94,8 @@ Result<QString> entriesForExistingCluster(const config::Config &config, const Ar
         cluster->vips = virtualIpsOf(config);
     if (!done)
         return fail(done.error());
+    keepDatabaseAddresses(
+        *cluster, config::parseConfig(configTextOf(*cluster), config.file).asFarAsRead, arguments);
     // The new service may be a backend, which clients need not reach.
     if (const Result<void> inspected = inspectServices(*cluster, config, arguments); !inspected)
         printNote(u"warning: "_s + inspected.error().text());

@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/database_access.h"
 #include "commands/first_start.h"
 #include "commands/if_needed.h"
 #include "commands/init_answers.h"
@@ -535,9 +536,13 @@ ExitCode executeJoin(const Arguments &arguments)
                 return report(reached.error(), arguments);
         }
         if (look(start, *request, *answer, config, questions, arguments)) {
+            if (const Result<void> accepted = reviewDatabaseAccess(config,
+                    {.peers = databaseHosts(config, request->inviter().host()),
+                        .accessRules = answer->notes.accessRules},
+                    arguments, questions);
+                !accepted)
+                return report(accepted.error(), arguments);
             QStringList notes = start.changes() + changesToDatabase(config, answer->notes);
-            notes += describeDatabaseExposure(
-                config, databaseHosts(config, request->inviter().host()));
             notes += start.startsClustd() ? webPageWarningFor(config) : QString();
             notes += slowLinkWarning(config);
             notes.removeAll(QString());

@@ -91,26 +91,22 @@ QStringList dataPeersOf(const config::Config &config)
     return hosts;
 }
 
-QList<Finding> examineDatabaseExposure(const config::Config &config, const QStringList &peers)
+QList<Finding> examineDatabaseExposure(
+    const config::Config &config, const QStringList &peers, bool isNewCluster)
 {
     const auto database = managedDataOf(config);
     if (!database)
         return {};
-    QList<Finding> findings = database->examineExposure(peers);
+    QStringList vips;
+    for (const drivers::InterfaceAddress &one : floatingAddressesOf(config))
+        vips += one.address.section(u'/', 0, 0);
+    QList<Finding> findings = database->examineExposure({.peers = peers,
+        .ownHost = config.server.remoteAddress.host(),
+        .virtualIps = vips,
+        .isNewCluster = isNewCluster});
     for (Finding &finding : findings)
         finding.what.prepend(database->name() + u": "_s);
     return findings;
-}
-
-QStringList describeDatabaseExposure(const config::Config &config, const QStringList &peers)
-{
-    const QList<Finding> findings = examineDatabaseExposure(config, peers);
-    QStringList lines;
-    lines.reserve(findings.size());
-    for (const Finding &one : findings)
-        lines += (one.health == Health::Ok ? QString() : u"warning: "_s) + one.what
-            + (one.remedy.isEmpty() ? QString() : u"; "_s + one.remedy);
-    return lines;
 }
 
 } // namespace clustd::provisioning

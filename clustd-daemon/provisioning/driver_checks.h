@@ -30,9 +30,6 @@ using drivers::Health;
 [[nodiscard]] QStringList dataPeersOf(const config::Config &config);
 /// Returns LocalData::examineExposure() for this machine's database, if it has one.
 [[nodiscard]] QList<Finding> examineDatabaseExposure(
-    const config::Config &config, const QStringList &peers);
-/// Returns the same findings as sentences, which `init` and `join` print before any change.
-[[nodiscard]] QStringList describeDatabaseExposure(
-    const config::Config &config, const QStringList &peers);
+    const config::Config &config, const QStringList &peers, bool isNewCluster = false);
 
 } // namespace clustd::provisioning

@@ -13,6 +13,7 @@ drivers:
     type: postgresql
     cluster: 15/main                     # as pg_lsclusters shows it
     synchronous: true                    # each commit waits for one replica, so a failover loses no committed transaction
+    connection: sslmode=require channel_binding=require  # encrypts and authenticates replication
   - name: address                        # the virtual IP that clients connect to
     type: vip
     address: 10.0.0.100/24

@@ -16,6 +16,7 @@ drivers:
     type: postgresql                 # This driver has a built-in health check.
     cluster: 15/main                 # The version and name that pg_lsclusters shows.
     synchronous: true                # Each commit waits for one of the two replicas.
+    connection: sslmode=require channel_binding=require  # Encrypts and authenticates replication.
   - name: address
     type: vip                        # Clients connect to this address.
     address: 10.0.0.100/24

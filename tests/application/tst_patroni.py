@@ -133,7 +133,7 @@ def migrates_to_clustd(site):
     joins = re.findall(r"clustd join ws.*", site.type(page[8].pop(0), first))
     site.write(VIP)
     for host, join in zip(replicas, joins, strict=True):
-        expect(host, f"{join} --replace-data")
+        expect(host, f"{join} --replace-data --listen-on-all")
     status = page[11].pop(0)
     until("the status is OK", lambda: run(first, status).stdout.startswith("OK"))
     setting = "synchronous: true" if site.layout == "initdb" else "max_lag: 1MB"

@@ -51,6 +51,7 @@ ELSEWHERE = {
     "clustd switchover --to cm-2 --accept-loss": "tst_postgresql",
     "clustd switchover --to cm-1 --accept-loss": "tst_postgresql_debian",
     "clustd init --vip 10.0.0.100/24 --postgresql 15/main": "tst_systemd_postgresql",
+    "clustd init --vip 10.0.0.100/24 --postgresql 15/main --listen-on-all": "tst_patroni",
     "systemctl reload postgresql": "tst_systemd_postgresql",
     "clustd init --service worker --service backup.timer": "tst_systemd_growing",
     "clustd invite cm-2": "tst_daemon_join",

@@ -343,6 +343,8 @@ def waits_for_the_restart_of_the_primary(cluster):
     for name in ("cm-2", "cm-1"):
         check(f"{name} has not restarted yet", sql(site.machines[name], "show shared_buffers").stdout == "64MB\n")
     until("replication is synchronous without the key", lambda: "ANY 1" in sql(site.machines["cm-1"], "show synchronous_standby_names").stdout)
+    check("the list of drivers has ended the encryption", "channel_binding=require" in sql(site.machines["cm-1"], "show primary_conninfo").stdout
+          + sql(site.machines["cm-2"], "show primary_conninfo").stdout)
 
 
 def keeps_manual_settings(cluster):

@@ -106,9 +106,8 @@ def a_database_without_a_unit_gets_its_options_back(lab):
 @steps.required
 def the_files_may_be_anywhere(lab):
     first, second = lab.hosts
-    expect(first, f"echo listen_addresses=localhost >>{DATA}/postgresql.conf; {INIT} --postgresql {DATA} --yes; {WRITE}", text="overrides listen_addresses")
-    expect(first, "clustd doctor | grep 'replication is unencrypted'")
-    expect(second, invite(first), text=f"ssl is off on {first.address}")
+    expect(first, f"echo listen_addresses=localhost >>{DATA}/postgresql.conf; {INIT} --postgresql {DATA} --listen-on-all; {WRITE}", text="overrides listen_addresses")
+    expect(second, invite(first))
     until("the base backup", lambda: run(second, f"{PSQL} 'TABLE orders'").stdout)
     expect(first, f"{PSQL} \"CREATE TABLESPACE later LOCATION '/opt/later'\"; {PSQL} 'CREATE TABLE more TABLESPACE later AS SELECT 42'")
     until("the replica has the new tablespace", lambda: run(second, f"{PSQL} 'TABLE more'").stdout == "42")

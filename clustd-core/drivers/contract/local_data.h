@@ -7,6 +7,26 @@
 
 namespace clustd::drivers {
 
+/// The options of `init` and `join` that consent to an AccessChange.
+inline constexpr QLatin1StringView kListenOnAllOption("listen-on-all");
+inline constexpr QLatin1StringView kActivateTlsRulesOption("activate-tls-rules");
+
+/// A way in which running under clustd may admit clients that the administrator has kept out.
+struct AccessChange
+{
+    QString consentOption;
+    QString what;
+};
+
+/// The addresses at which the cluster uses its database.
+struct ExposureContext
+{
+    QStringList peers; ///< The other machines with data, whose servers may be contacted.
+    QString ownHost;
+    QStringList virtualIps;
+    bool isNewCluster = false; ///< True during `clustd init`.
+};
+
 /// Gives the commands `init`, `invite`, `join` and `leave` access to the data that a replicated
 /// service, such as PostgreSQL, keeps on this machine. The service may or may not be running.
 ///
@@ -50,10 +70,19 @@ public:
         return {};
     }
 
+    /// Returns lines for a new driver's configuration that keep the addresses to which the
+    /// administrator has restricted the service. They are indented by four spaces.
+    [[nodiscard]] virtual QString configYamlKeepingAddresses() const { return {}; }
+    /// Returns the changes that need the administrator's consent.
+    /// @param clusterRules the client access rules that are already in effect in the cluster
+    [[nodiscard]] virtual QList<AccessChange> findAccessChanges(
+        const QStringList & /*clusterRules*/) const
+    {
+        return {};
+    }
     /// Describes how clustd widens the access to the database, and warns of unencrypted
-    /// replication.
-    /// @param peers the hosts of the other machines with data, whose servers may be contacted
-    [[nodiscard]] virtual QList<Finding> examineExposure(const QStringList & /*peers*/) const
+    /// replication. A fault means that replicas or clients could not connect.
+    [[nodiscard]] virtual QList<Finding> examineExposure(const ExposureContext & /*context*/) const
     {
         return {};
     }

@@ -1,7 +1,9 @@
 add_library(clustd_driver_postgresql STATIC
     config/installation_locator.cpp
-    config/password_file.cpp
+    config/private_file.cpp
+    config/server_certificate.cpp
     config/server_config.cpp
+    config/tls_settings.cpp
     config/untrusted_files.cpp
     config/user_directory.cpp
     config/wal_archive_directories.cpp
@@ -66,6 +68,7 @@ add_library(clustd_driver_postgresql STATIC
     replica/replica_repair.cpp
     replica/rewind_run.cpp
     replica/wal_replay_unblocker.cpp
+    setup/listen_addresses.cpp
     setup/local_database.cpp
     setup/network_exposure.cpp
     setup/postgresql_provisioning.cpp
@@ -75,7 +78,7 @@ add_library(clustd_driver_postgresql STATIC
     postgresql_primary.cpp
     postgresql_start.cpp
     postgresql_type.cpp)
-target_link_libraries(clustd_driver_postgresql PUBLIC clustd_driver_exec PRIVATE Qt6::Network)
+target_link_libraries(clustd_driver_postgresql PUBLIC clustd_driver_exec PRIVATE Qt6::Network OpenSSL::Crypto)
 clustd_qt_target(clustd_driver_postgresql)
 clustd_driver_drop_in(clustd_driver_postgresql resources/systemd/postgresql.conf)
 

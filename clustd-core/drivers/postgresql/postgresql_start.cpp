@@ -181,6 +181,10 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
             u"recovery_target_timeline="_s
                 + (isCurrent ? u"current"_s : QString::number(*timeline))};
     }
+    const Result<QStringList> tlsOptions = m_server.prepareTlsOptions();
+    if (!tlsOptions)
+        return m_actions.fail(tlsOptions.error().text());
+    m_serverCommandLineOptions += *tlsOptions;
     // Allow ALTER SYSTEM, because the driver uses it to configure replication.
     if (m_server.directory().majorVersion() >= kAllowAlterSystemVersionMin)
         m_serverCommandLineOptions += {u"-c"_s, u"allow_alter_system=on"_s};

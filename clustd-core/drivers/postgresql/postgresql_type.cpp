@@ -137,7 +137,7 @@ public:
             {u"parameters"_s, u"names with values"_s, u"none"_s,
                 u"PostgreSQL settings for all machines; they override `postgresql.conf`"_s},
             {u"connection"_s, u"`name=value ...`"_s, u"none"_s,
-                u"additional libpq connection parameters for replication, such as `sslmode`"_s},
+                u"additional libpq connection parameters for replication; `channel_binding` also turns TLS on"_s},
             {u"copy"_s, u"command"_s, u"`pg_basebackup`"_s,
                 u"creates a replica's data in `$CLUSTD_DATA_DIR`, for example from a backup"_s}};
     }

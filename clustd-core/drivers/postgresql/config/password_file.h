@@ -1,10 +1,6 @@
 #pragma once
 
-#include "drivers/processes/account.h"
-#include "util/result.h"
-
-#include <optional>
-#include <utility>
+#include "drivers/postgresql/config/private_file.h"
 
 namespace clustd::drivers {
 
@@ -20,22 +16,22 @@ class PasswordFile
 {
 public:
     explicit PasswordFile(std::optional<Account> owner)
-        : m_owner(std::move(owner))
+        : m_file(std::move(owner), QStringLiteral(".passfile"),
+            QStringLiteral("the replication password"))
     {
     }
-    ~PasswordFile() { remove(); }
-    Q_DISABLE_COPY_MOVE(PasswordFile)
 
     /// Empty until the first write(). It changes only if the file cannot be written again.
-    [[nodiscard]] const QString &path() const { return m_path; }
+    [[nodiscard]] const QString &path() const { return m_file.path(); }
     /// Does nothing if @p password is empty, or if the file already holds it.
-    [[nodiscard]] Result<void> write(const QByteArray &password);
+    [[nodiscard]] Result<void> write(const QByteArray &password)
+    {
+        return password.isEmpty() ? Result<void>()
+                                  : m_file.write("*:*:*:clustd:" + password + '\n');
+    }
 
 private:
-    void remove();
-
-    const std::optional<Account> m_owner;
-    QString m_path;
+    PrivateFile m_file;
 };
 
 } // namespace clustd::drivers

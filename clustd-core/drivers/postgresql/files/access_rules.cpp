@@ -54,6 +54,12 @@ QStringList selfContainedHbaRules(const QString &text)
     return rules;
 }
 
+QStringList tlsDependentHbaRules(const QString &text)
+{
+    static const QRegularExpression type(u"^\"?(hostssl|hostnossl|include)"_s);
+    return listHbaRules(text).filter(type);
+}
+
 MergedHbaRules mergeHbaRules(const QString &text, const QStringList &rules)
 {
     QStringList lines = splitIntoLogicalLines(text);

@@ -18,6 +18,10 @@ namespace clustd::drivers {
 /// if such a file is missing.
 [[nodiscard]] QStringList selfContainedHbaRules(const QString &text);
 
+/// Returns the rules in @p text that start or stop matching when the server turns TLS on, and the
+/// include directives, which may hide such rules.
+[[nodiscard]] QStringList tlsDependentHbaRules(const QString &text);
+
 struct MergedHbaRules
 {
     QString fileContent;

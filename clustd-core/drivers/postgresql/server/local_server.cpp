@@ -1,5 +1,7 @@
 #include "drivers/postgresql/server/local_server.h"
 
+#include "drivers/postgresql/config/server_certificate.h"
+#include "drivers/postgresql/config/tls_settings.h"
 #include "drivers/postgresql/files/access_rules.h"
 #include "drivers/postgresql/server/server_options.h"
 #include "drivers/postgresql/server/server_parameters.h"
@@ -43,6 +45,7 @@ LocalServer::LocalServer(Driver &driver, const Activation &activation, const Top
     , m_dataDirectory(settings().dataDirectory, settings().ownerAccount)
     , m_dataLocation(settings(), driver.scope(), driverName())
     , m_passwordFile(settings().ownerAccount)
+    , m_certificateFile(settings().ownerAccount, u".pem"_s, u"the TLS certificate"_s)
     , m_localSession(*newSession(this))
     , m_longRunningQuerySession(*newSession(this))
     , m_onlineToolRunner(this)
@@ -100,6 +103,22 @@ ServerConfig LocalServer::loadConfig() const
     for (const auto &[name, value] : usable.serverParameters)
         config.set(name, value);
     return config;
+}
+
+Result<QStringList> LocalServer::prepareTlsOptions()
+{
+    if (!usesChannelBinding(settings()))
+        return QStringList();
+    const QStringList options{u"-c"_s, u"ssl=on"_s};
+    if (isSslEnabled(loadConfig()))
+        return options;
+    const Result<QByteArray> pem = createSelfSignedCertificate();
+    if (const Result<void> written = pem ? m_certificateFile.write(*pem) : fail(pem.error());
+        !written)
+        return fail(written.error());
+    return options
+        + QStringList{u"-c"_s, u"ssl_cert_file="_s + m_certificateFile.path(), u"-c"_s,
+            u"ssl_key_file="_s + m_certificateFile.path()};
 }
 
 void LocalServer::applyParameters()

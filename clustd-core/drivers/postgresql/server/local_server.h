@@ -54,6 +54,9 @@ public:
     [[nodiscard]] const DataDirectory &directory() const { return m_dataDirectory; }
     [[nodiscard]] const DataLocation &location() const { return m_dataLocation; }
     [[nodiscard]] PasswordFile &passwordFile() { return m_passwordFile; }
+    /// Returns the server's options that turn TLS on, if the driver's `connection` needs them. They
+    /// go on the command line, because a repair replaces the files with the primary's.
+    [[nodiscard]] Result<QStringList> prepareTlsOptions();
     [[nodiscard]] DiskProbe &disk() { return m_diskProbe; }
     [[nodiscard]] SettingsMonitor &settingsMonitor() { return m_settingsMonitor; }
     /// Returns the settings of the files and of `parameters`. While a file is unreadable, it uses
@@ -86,6 +89,7 @@ private:
     const DataDirectory m_dataDirectory;
     const DataLocation m_dataLocation;
     PasswordFile m_passwordFile;
+    PrivateFile m_certificateFile;
     QString m_hbaFile;
     mutable std::optional<ServerConfig> m_lastReadableConfig;
     bool m_areParametersDeferred = false;

@@ -2,12 +2,16 @@
 
 #include "drivers/contract/system_programs.h"
 #include "drivers/contract/type_provisioning.h"
+#include "drivers/postgresql/config/server_certificate.h"
 #include "drivers/postgresql/config/server_config.h"
+#include "drivers/postgresql/config/tls_settings.h"
 #include "drivers/postgresql/config/untrusted_files.h"
 #include "drivers/postgresql/server/server_units.h"
 #include "drivers/postgresql/server/socket_directories.h"
 #include "drivers/postgresql/sql/psql_session.h"
+#include "drivers/processes/scoped_file_system_user.h"
 #include "util/read_file.h"
+#include "util/replace_file.h"
 
 #include <QFileInfo>
 #include <QRegularExpression>
@@ -112,6 +116,18 @@ Result<void> StandaloneServer::startAsPrimary() const
     for (auto it = effective.cbegin(); it != effective.cend(); ++it) {
         if (files.value(it.key()) != it.value())
             autoConf[it.key()] = it.value();
+    }
+    // Clients may have come to require TLS, so the server gets a lasting certificate.
+    if (needsSelfSignedCertificate(m_settings, files)) {
+        const QString name = u"clustd.pem"_s;
+        const Result<QByteArray> pem = createSelfSignedCertificate();
+        const ScopedFileSystemUser fsUser(m_settings.ownerAccount);
+        if (Result<void> written
+            = pem ? replaceFile(m_directory.path() + u'/' + name, *pem) : fail(pem.error());
+            !written)
+            return written;
+        autoConf.insert(
+            {{u"ssl"_s, u"on"_s}, {u"ssl_cert_file"_s, name}, {u"ssl_key_file"_s, name}});
     }
     Result<void> detached = m_directory.setStandbySignal(false);
     if (detached)
@@ -220,10 +236,17 @@ Result<QString> StandaloneServer::startWithPgCtl(const QJsonObject &state) const
         log = m_directory.path() + u"/postmaster.log"_s;
     // A relative data directory referred to a working directory that is no longer known.
     static const QRegularExpression relativeDirectory(uR"("-D" "[^/"][^"]*")"_s);
+    // A previous clustd has removed the certificate that it passed to the server.
+    static const QRegularExpression temporaryCertificate(
+        uR"re("-c" "ssl=on"( "-c" "ssl_\w+_file=[^"]*/clustd-\w+\.pem"){2})re"_s);
     const Result<QString> started = runAsOwner({m_settings.binDirectory + u"/pg_ctl"_s, u"start"_s,
         u"--silent"_s, u"--timeout=%1"_s.arg(kStandaloneStartTimeout.count()),
         u"--pgdata="_s + QFileInfo(m_settings.postgresqlConfPath()).path(), u"--log="_s + log,
-        u"--options="_s + state[u"options"_s].toString().remove(relativeDirectory)});
+        u"--options="_s
+            + state[u"options"_s]
+                  .toString()
+                  .remove(relativeDirectory)
+                  .remove(temporaryCertificate)});
     return started ? started : fail(ErrorCode::System, {}, started.error().what, u"see "_s + log);
 }
 

@@ -1,8 +1,11 @@
 #include "drivers/postgresql/setup/local_database.h"
 
+#include "drivers/contract/type_provisioning.h"
+#include "drivers/postgresql/config/tls_settings.h"
 #include "drivers/postgresql/files/access_rules.h"
 #include "drivers/postgresql/files/data_directory.h"
 #include "drivers/postgresql/files/persistent_replication_state.h"
+#include "drivers/postgresql/setup/listen_addresses.h"
 #include "drivers/postgresql/setup/network_exposure.h"
 
 #include <QDirIterator>
@@ -97,19 +100,61 @@ Result<void> LocalDatabase::addAccessRules(const QStringList &rules) const
     return replaceHbaFile(m_settings.hbaFile, text, accountForHbaFileAccess());
 }
 
-QList<Finding> LocalDatabase::examineExposure(const QStringList &peers) const
+QString LocalDatabase::readLastServerOptions() const
+{
+    const DataDirectory data(m_settings.dataDirectory, m_settings.ownerAccount);
+    return QString::fromLocal8Bit(data.readFile(u"postmaster.opts"_s));
+}
+
+QString LocalDatabase::configYamlKeepingAddresses() const
+{
+    const std::optional<QString> chosen = findOverriddenListenAddresses(
+        m_settings, readServerConfig(m_settings), readLastServerOptions());
+    if (!chosen)
+        return {};
+    return u"    parameters:\n      listen_addresses: %1  # must cover every machine and the virtual IP\n"_s
+        .arg(yamlQuoted(chosen->simplified()));
+}
+
+QList<AccessChange> LocalDatabase::findAccessChanges(const QStringList &clusterRules) const
+{
+    QList<AccessChange> changes;
+    const QString effective = listenAddressesUnderClustd(m_settings);
+    if (const std::optional<QString> chosen = findOverriddenListenAddresses(
+            m_settings, readServerConfig(m_settings), readLastServerOptions());
+        chosen && addsWildcardAddress(effective, *chosen))
+        changes += AccessChange{kListenOnAllOption,
+            u"the cluster's listen_addresses = '%1' would open the port on interfaces that '%2' "
+            u"excludes here"_s.arg(effective, *chosen)};
+    if (!needsSelfSignedCertificate(m_settings, readConfigWithParameters(m_settings)))
+        return changes;
+    QStringList rules = tlsDependentHbaRules(readHbaFile().value_or(QString()));
+    rules.removeIf([&clusterRules](const QString &rule) { return clusterRules.contains(rule); });
+    // An authentication option, which follows the address and the method, may be a password.
+    for (QString &rule : rules)
+        rule = rule.section(u' ', 0, 4);
+    if (!rules.isEmpty())
+        changes += AccessChange{kActivateTlsRulesOption,
+            u"replication turns TLS on, which changes whom these rules of %1 admit: '%2'"_s.arg(
+                m_settings.hbaFile, rules.join(u"', '"_s))};
+    return changes;
+}
+
+QList<Finding> LocalDatabase::examineExposure(const ExposureContext &context) const
 {
     const ServerConfig files = readServerConfig(m_settings);
-    const DataDirectory data(m_settings.dataDirectory, m_settings.ownerAccount);
-    const QString lastOptions = QString::fromLocal8Bit(data.readFile(u"postmaster.opts"_s));
     const Finding rules{u"access"_s, Health::Ok,
         u"clustd opens port %1 to the network. Its rules precede yours in pg_hba.conf: the role "
         u"clustd may log in from any host with its password, and the user %2 locally without one"_s
             .arg(QString::number(m_settings.port),
                 m_settings.ownerAccount ? m_settings.ownerAccount->user : u"postgres"_s),
         {}};
-    return QList<Finding>{rules} + examineListenAddresses(m_settings, files, lastOptions)
-        + examineReplicationEncryption(m_settings, files, probeTlsSupport(peers, m_settings.port));
+    return QList<Finding>{rules}
+    + examineListenAddresses(m_settings, files, readLastServerOptions())
+        + examineListenCoverage(m_settings, context)
+        + examineServerCertificate(m_settings, readConfigWithParameters(m_settings))
+        + examineReplicationEncryption(
+            m_settings, files, probeTlsSupport(context.peers, m_settings.port));
 }
 
 Result<bool> LocalDatabase::rejectClusterLogin() const

@@ -35,7 +35,10 @@ public:
     [[nodiscard]] QStringList missingAccessRules(const QStringList &rules) const override;
     [[nodiscard]] Result<void> addAccessRules(const QStringList &rules) const override;
 
-    [[nodiscard]] QList<Finding> examineExposure(const QStringList &peers) const override;
+    [[nodiscard]] QString configYamlKeepingAddresses() const override;
+    [[nodiscard]] QList<AccessChange> findAccessChanges(
+        const QStringList &clusterRules) const override;
+    [[nodiscard]] QList<Finding> examineExposure(const ExposureContext &context) const override;
     /// Edits pg_hba.conf, which also works for a stopped server and for a replica.
     [[nodiscard]] Result<bool> rejectClusterLogin() const override;
 
@@ -43,6 +46,7 @@ private:
     /// The account with whose privileges pg_hba.conf is read and written; std::nullopt means root.
     [[nodiscard]] std::optional<Account> accountForHbaFileAccess() const;
     [[nodiscard]] std::optional<QString> readHbaFile() const;
+    [[nodiscard]] QString readLastServerOptions() const;
 
     ProcessScope m_scope;
     QString m_driverName;

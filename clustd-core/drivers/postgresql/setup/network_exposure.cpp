@@ -1,9 +1,12 @@
 #include "drivers/postgresql/setup/network_exposure.h"
 
+#include "drivers/postgresql/config/server_certificate.h"
+#include "drivers/postgresql/config/tls_settings.h"
+#include "drivers/postgresql/setup/listen_addresses.h"
 #include "util/manual_path.h"
 
+#include <QDir>
 #include <QNetworkProxy>
-#include <QRegularExpression>
 #include <QTcpSocket>
 
 namespace clustd::drivers {
@@ -14,39 +17,18 @@ namespace {
 
 constexpr int kTlsProbeTimeoutMs = 1500;
 
-/// Returns the first group of the last match, or @p fallback. In a list of options, the last wins.
-QString lastCaptureOr(const QRegularExpression &form, const QString &text, QString fallback)
-{
-    for (const QRegularExpressionMatch &match : form.globalMatch(text))
-        fallback = match.captured(1);
-    return fallback;
-}
-
 } // namespace
-
-QString listenAddressesUnderClustd(const PostgresqlSettings &settings)
-{
-    for (const auto &[name, value] : settings.serverParameters) {
-        if (name.toLower() == u"listen_addresses")
-            return value;
-    }
-    return u"*"_s;
-}
 
 QList<Finding> examineListenAddresses(
     const PostgresqlSettings &settings, const ServerConfig &files, const QString &lastOptions)
 {
-    static const QRegularExpression option(
-        u"\"(?:(?:-c|--)?listen[_-]addresses=|-h(?:\" \")?)([^\"]*)\""_s);
-    const QString effective = listenAddressesUnderClustd(settings);
-    QString chosen = lastCaptureOr(option, lastOptions, effective);
-    // If the option has clustd's value, clustd itself has probably started the server.
-    if (chosen == effective && files.contains(u"listen_addresses"_s))
-        chosen = files.value(u"listen_addresses"_s);
-    if (chosen == effective || chosen.contains(u'*'))
+    const std::optional<QString> chosen
+        = findOverriddenListenAddresses(settings, files, lastOptions);
+    if (!chosen)
         return {};
+    const QString effective = listenAddressesUnderClustd(settings);
     const QString what
-        = u"clustd overrides listen_addresses = '%1' with '%2'"_s.arg(chosen, effective);
+        = u"clustd overrides listen_addresses = '%1' with '%2'"_s.arg(*chosen, effective);
     if (effective != u"*")
         return {{u"access"_s, Health::Warning, what + u" from the driver's parameters"_s, {}}};
     return {{u"access"_s, Health::Warning, what + u", so the server listens on ALL addresses"_s,
@@ -74,27 +56,70 @@ QMap<QString, bool> probeTlsSupport(const QStringList &hosts, quint16 port)
     return hasTlsByHost;
 }
 
+QList<Finding> examineServerCertificate(
+    const PostgresqlSettings &settings, const ServerConfig &config)
+{
+    if (!usesChannelBinding(settings))
+        return {};
+    QList<Finding> findings;
+    const bool isSelfSigned = !isSslEnabled(config);
+    // If this file exists, libpq treats sslmode=require as verify-ca.
+    const QString authority
+        = (settings.ownerAccount ? QFile::decodeName(settings.ownerAccount->home)
+                                 : QDir::homePath())
+        + u"/.postgresql/root.crt"_s;
+    if (connectionOption(settings, u"sslrootcert"_s).isEmpty() && QFileInfo::exists(authority))
+        findings += Finding{u"access"_s, isSelfSigned ? Health::Fault : Health::Ok,
+            u"this machine replicates only from a server whose certificate matches "_s + authority,
+            isSelfSigned
+                ? u"move that file away, or give every server such a certificate and set ssl = on"_s
+                : QString()};
+    if (isSelfSigned)
+        return findings << Finding{u"access"_s, Health::Ok,
+                   u"ssl is off, so clustd turns it on with a self-signed certificate"_s, {}};
+    const QString path = QDir(settings.dataDirectory)
+                             .absoluteFilePath(config.contains(u"ssl_cert_file"_s)
+                                     ? config.value(u"ssl_cert_file"_s)
+                                     : u"server.crt"_s);
+    const ChannelBindingSupport support
+        = channelBindingSupportOf(readUntrustedFile(path, settings.ownerAccount).value_or(""));
+    if (support == ChannelBindingSupport::Never)
+        findings += Finding{u"access"_s, Health::Fault,
+            u"replicas cannot authenticate this server, because the signature of %1, such as "
+            u"Ed25519, allows no channel binding"_s.arg(path),
+            u"install a certificate that is signed with RSA or ECDSA"_s};
+    else if (support == ChannelBindingSupport::SinceFebruary2023)
+        findings += Finding{u"access"_s, Health::Ok,
+            u"%1 is signed with RSA-PSS, so replication needs PostgreSQL 13.10, 14.7, 15.2 or "
+            u"later "
+            u"for channel binding"_s.arg(path),
+            {}};
+    return findings;
+}
+
 QList<Finding> examineReplicationEncryption(
     const PostgresqlSettings &settings, ServerConfig files, const QMap<QString, bool> &hasTlsByPeer)
 {
-    static const QRegularExpression tlsMode(u"(?:^| )sslmode ?= ?'?([\\w-]+)"_s);
-    static const QRegularExpression gssMode(u"(?:^| )gssencmode ?= ?'?(\\w+)"_s);
-    const QString mode = lastCaptureOr(tlsMode, settings.extraConninfo, u"prefer"_s);
-    if (mode == u"require" || mode.startsWith(u"verify-")
-        || lastCaptureOr(gssMode, settings.extraConninfo, {}) == u"require")
+    if (connectionOption(settings, u"gssencmode"_s) == u"require")
         return {};
-
+    QString mode = connectionOption(settings, u"sslmode"_s);
+    if (mode.isEmpty())
+        mode = u"prefer"_s;
     for (const auto &[name, value] : settings.serverParameters)
         files.set(name, value);
-    static const QRegularExpression enabled(u"(?i)^(on|t|y|1)"_s);
     // A machine without configuration files will receive the primary's with its base backup.
     const bool usesOwnFiles
         = hasTlsByPeer.isEmpty() || QFileInfo::exists(settings.postgresqlConfPath());
     QStringList withoutTls = hasTlsByPeer.keys(false);
-    if (usesOwnFiles && !files.value(u"ssl"_s).contains(enabled))
+    if (usesOwnFiles && !isSslEnabled(files) && !usesChannelBinding(settings))
         withoutTls.prepend(u"this machine"_s);
-    if (mode == u"prefer" && withoutTls.isEmpty())
+    const bool isTlsRequired = mode == u"require" || mode.startsWith(u"verify-");
+    if ((isTlsRequired || mode == u"prefer") && withoutTls.isEmpty())
         return {};
+    if (isTlsRequired)
+        return {{u"access"_s, Health::Warning,
+            u"replication requires TLS, but ssl is off on "_s + withoutTls.join(u", "_s),
+            withManualPath(u"turn it on there (/usr/share/doc/clustd/SECURITY.md)"_s)}};
     const QString reason = mode == u"prefer" ? u"ssl is off on "_s + withoutTls.join(u", "_s)
                                              : u"the driver's connection has sslmode="_s + mode;
     return {{u"access"_s, Health::Warning, u"replication is unencrypted, because "_s + reason,

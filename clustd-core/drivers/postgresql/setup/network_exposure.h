@@ -11,9 +11,6 @@
 /// Thread: the main thread of a command.
 namespace clustd::drivers {
 
-/// Returns the value of listen_addresses with which clustd runs the server.
-[[nodiscard]] QString listenAddressesUnderClustd(const PostgresqlSettings &settings);
-
 /// Returns a warning if clustd overrides a listen_addresses that the administrator has set.
 /// @param lastOptions the content of postmaster.opts, which is the server's last command line
 [[nodiscard]] QList<Finding> examineListenAddresses(
@@ -23,7 +20,14 @@ namespace clustd::drivers {
 /// that do not answer. Blocks for a few seconds per host at most.
 [[nodiscard]] QMap<QString, bool> probeTlsSupport(const QStringList &hosts, quint16 port);
 
-/// Returns a warning if replication from this machine or from one of its peers is unencrypted.
+/// Returns what keeps replicas from authenticating this machine's server, or else a note about the
+/// certificate that it gets. It reads the server's certificate.
+/// @param config the server's files with the driver's `parameters`
+[[nodiscard]] QList<Finding> examineServerCertificate(
+    const PostgresqlSettings &settings, const ServerConfig &config);
+
+/// Returns a warning if replication from this machine or from one of its peers is unencrypted, or
+/// impossible for lack of TLS.
 /// @param hasTlsByPeer the result of probeTlsSupport()
 [[nodiscard]] QList<Finding> examineReplicationEncryption(const PostgresqlSettings &settings,
     ServerConfig files, const QMap<QString, bool> &hasTlsByPeer);

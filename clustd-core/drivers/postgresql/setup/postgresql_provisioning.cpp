@@ -2,11 +2,12 @@
 
 #include "drivers/contract/system_programs.h"
 #include "drivers/contract/unit_replacement.h"
+#include "drivers/postgresql/config/tls_settings.h"
 #include "drivers/postgresql/files/data_location.h"
 #include "drivers/postgresql/server/server_units.h"
 #include "drivers/postgresql/server/standalone_server.h"
+#include "drivers/postgresql/setup/listen_addresses.h"
 #include "drivers/postgresql/setup/local_database.h"
-#include "drivers/postgresql/setup/network_exposure.h"
 #include "drop_in.h"
 #include "reload_drop_in.h"
 #include "util/log_categories.h"
@@ -77,7 +78,9 @@ public:
                    value.startsWith(u'/') ? u"data_dir"_s : u"cluster"_s, yamlQuoted(value))
             + u"    # Each commit costs a round trip to a replica. With false, a failover can lose "
               u"commits.\n"
-              u"    synchronous: true\n"_s;
+              u"    synchronous: true\n"
+              u"    # Replication is encrypted, and authenticated at both ends.\n"
+              u"    connection: sslmode=require channel_binding=require\n"_s;
     }
 
     [[nodiscard]] bool runsServiceNamedByInitOption(
@@ -152,14 +155,19 @@ public:
             driver.own.as<PostgresqlSettings>(), context.processScope, driver.name);
         if (const Result<void> checked = location.checkStartWithoutClustd(); !checked)
             return fail(checked.error());
+        const auto &settings = driver.own.as<PostgresqlSettings>();
+        const bool getsCertificate
+            = needsSelfSignedCertificate(settings, readServerConfig(settings));
         const StandaloneServer server(driver);
         if (const Result<void> done = server.startAsPrimary(); !done)
             return fail(done.error());
         QString text = server.hasSystemdUnit()
             ? u"runs as a primary, started by the system"_s
             : u"runs as a primary until the next boot: give it a systemd unit"_s;
-        if (listenAddressesUnderClustd(driver.own.as<PostgresqlSettings>()) == u"*")
+        if (listenAddressesUnderClustd(settings) == u"*")
             text += u". It still listens on all addresses"_s;
+        if (getsCertificate)
+            text += u". postgresql.auto.conf keeps TLS on, with a self-signed certificate"_s;
         return text + disableRoleAndDescribe(server);
     }
 

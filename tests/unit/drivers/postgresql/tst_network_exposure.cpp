@@ -1,11 +1,14 @@
 // Does clustd warn exactly when it widens the access to a database, and does it close its own rule?
 
+#include "drivers/postgresql/config/server_certificate.h"
 #include "drivers/postgresql/files/access_rules.h"
 #include "drivers/postgresql/files/data_directory.h"
+#include "drivers/postgresql/setup/listen_addresses.h"
 #include "drivers/postgresql/setup/network_exposure.h"
 #include "util/read_file.h"
 #include "util/replace_file.h"
 
+#include <QProcess>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -56,7 +59,82 @@ private Q_SLOTS:
         settings.extraConninfo = u"sslmode=require sslmode='allow'"_s;
         QVERIFY(warning("", {}).endsWith(u"sslmode=allow"));
         settings.extraConninfo = u"sslmode=verify-full"_s;
-        QCOMPARE(warning("", {{u"a"_s, false}}), QString());
+        QCOMPARE(warning("", {{u"a"_s, true}}), QString());
+        QVERIFY(warning("", {{u"a"_s, false}}).endsWith(u"requires TLS, but ssl is off on a"));
+        settings.serverParameters.clear();
+        settings.extraConninfo = u"sslmode=require sslcert='a channel_binding=require'"_s;
+        QVERIFY(warning("", {}).endsWith(u"off on this machine"));
+        settings.extraConninfo = u"sslmode=require channel_binding = 'require'"_s;
+        QCOMPARE(warning("", {}), QString());
+    }
+
+    void onlyAWildcardWidensTheAddresses()
+    {
+        QVERIFY(addsWildcardAddress(u"*"_s, u"localhost, 10.0.0.1"_s));
+        QVERIFY(addsWildcardAddress(u"*"_s, u"0.0.0.0"_s));
+        QVERIFY(addsWildcardAddress(u"0.0.0.0"_s, {}));
+        QVERIFY(!addsWildcardAddress(u"*"_s, u"0.0.0.0, ::"_s));
+        QVERIFY(!addsWildcardAddress(u"0.0.0.0"_s, u"*"_s));
+        QVERIFY(!addsWildcardAddress(u"10.0.0.1,10.0.0.2"_s, u"10.0.0.2"_s));
+    }
+
+    void aListOfAddressesMustCoverTheCluster()
+    {
+        ExposureContext context{{}, u"127.0.0.1"_s, {}, true};
+        const auto fault = [&context](const QString &list) {
+            PostgresqlSettings settings;
+            settings.serverParameters = {{u"listen_addresses"_s, list}};
+            return examineListenCoverage(settings, context).value(0).what;
+        };
+        QCOMPARE(fault(u"127.0.0.1, 203.0.113.2"_s), QString());
+        QVERIFY(fault(u"127.0.0.1"_s).endsWith(u"the machines that will join"));
+        QVERIFY(fault(u"203.0.113.2"_s).endsWith(u"this machine's address 127.0.0.1"));
+        context.virtualIps = QStringList{u"203.0.113.100"_s};
+        QVERIFY(fault(u"127.0.0.1,203.0.113.2"_s).endsWith(u"the virtual IP 203.0.113.100"));
+        QCOMPARE(fault(u"0.0.0.0"_s), QString());
+        QVERIFY(fault(u"::"_s).contains(u"the virtual IP"));
+        context.isNewCluster = false;
+        QCOMPARE(fault(u"127.0.0.1"_s), QString());
+    }
+
+    void findsTheRulesThatDependOnTls()
+    {
+        QCOMPARE(
+            tlsDependentHbaRules(u"#hostssl a a all md5\nhost b b all md5\n hostssl c @f all md5\n"
+                                 u"hostnossl d d all reject # e\ninclude_dir f\n"_s),
+            (QStringList{
+                u"hostssl c @f all md5"_s, u"hostnossl d d all reject"_s, u"include_dir f"_s}));
+    }
+
+    void namesACertificateThatCannotBind()
+    {
+        const QTemporaryDir directory;
+        PostgresqlSettings settings;
+        settings.dataDirectory = directory.path();
+        settings.extraConninfo = u"channel_binding=require sslrootcert=none"_s;
+        const auto examine = [&] {
+            return examineServerCertificate(settings, ServerConfig::fromText("ssl = on"));
+        };
+        const QString path = directory.filePath(u"server.crt"_s);
+        const auto create = [&](const QString &keyType) {
+            return QProcess::execute(u"openssl"_s,
+                       u"req -x509 -nodes -subj /CN=db -config /dev/null -keyout /dev/null -newkey"_s
+                               .split(u' ')
+                           << keyType << u"-out"_s << path)
+                == 0;
+        };
+        const QByteArray own = createSelfSignedCertificate().value_or("");
+        QVERIFY(own.contains("BEGIN CERTIFICATE") && own.contains("BEGIN PRIVATE KEY"));
+        QVERIFY(replaceFile(path, own));
+        QVERIFY(examine().isEmpty());
+        QVERIFY(create(u"rsa-pss"_s));
+        QVERIFY(examine().value(0).what.contains(u"RSA-PSS"));
+        QCOMPARE(examine().value(0).health, Health::Ok);
+        QVERIFY(create(u"ed25519"_s));
+        QVERIFY(examine().value(0).what.contains(path));
+        QCOMPARE(examine().value(0).health, Health::Fault);
+        settings.extraConninfo = u"sslmode=require"_s;
+        QVERIFY(examine().isEmpty());
     }
 
     void theLoginIsRejectedUntilClustdRunsTheServerAgain()

@@ -36,6 +36,22 @@ def machine_entry(stated: dict[str, Any], configs: list[dict[str, Any]]) -> dict
     return {**entry, "role": str(entry["role"]).lower()}
 
 
+def keep_database_access(stated: list[dict[str, Any]], current: list[dict[str, Any]]) -> list[dict[str, Any]]:
+    """Returns the stated drivers. A PostgreSQL driver keeps its current connection and listen_addresses unless it states others."""
+    before = next((driver for driver in current if driver.get("type") == "postgresql"), {})
+
+    def complete(driver: dict[str, Any]) -> dict[str, Any]:
+        kept = dict(driver)
+        if "connection" in before:
+            kept.setdefault("connection", before["connection"])
+        if addresses := (before.get("parameters") or {}).get("listen_addresses"):
+            kept["parameters"] = dict(driver.get("parameters") or {})
+            kept["parameters"].setdefault("listen_addresses", addresses)
+        return kept
+
+    return [complete(driver) if driver.get("type") == "postgresql" else driver for driver in stated]
+
+
 class FilterModule:
     def filters(self) -> dict[str, Callable[..., Any]]:
-        return {"clustd_parse_config": parse_config, "clustd_machine_entry": machine_entry}
+        return {"clustd_parse_config": parse_config, "clustd_machine_entry": machine_entry, "clustd_keep_database_access": keep_database_access}
