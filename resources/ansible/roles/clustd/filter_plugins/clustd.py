@@ -38,7 +38,7 @@ def machine_entry(stated: dict[str, Any], configs: list[dict[str, Any]]) -> dict
 
 def keep_database_access(stated: list[dict[str, Any]], current: list[dict[str, Any]]) -> list[dict[str, Any]]:
     """Returns the stated drivers. A PostgreSQL driver keeps its current connection and listen_addresses unless it states others."""
-    before = next((driver for driver in current if driver.get("type") == "postgresql"), {})
+    before: dict[str, Any] = next((driver for driver in current if driver.get("type") == "postgresql"), {})
 
     def complete(driver: dict[str, Any]) -> dict[str, Any]:
         kept = dict(driver)
