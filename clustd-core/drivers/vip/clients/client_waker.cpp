@@ -2,7 +2,6 @@
 
 #include "drivers/vip/clients/nat_connections.h"
 #include "drivers/vip/clients/tcp_segment.h"
-#include "drivers/vip/clients/tcp_sockets.h"
 #include "util/clock.h"
 
 #include <netinet/in.h>
@@ -20,6 +19,8 @@ constexpr std::chrono::milliseconds kWakeDuration = 10s;
 constexpr std::array<Duration, 3> kTicklePauses{600ms, 2s, 4s};
 constexpr std::chrono::milliseconds kTickleBatchInterval = 10ms;
 constexpr int kTickleBatchMax = 250;
+/// Linux 5 chooses its limit for each second at random, and this is the lowest.
+constexpr int kChallengeAcksMin = 500;
 /// Packets to clients that have gone stay in the buffer until their ARP requests have timed out.
 constexpr int kTickleBufferBytes = 2 * 1024 * 1024;
 
@@ -52,8 +53,10 @@ int interfaceHolding(const AddressesByDriver &held, const IpAddress &address)
 
 } // namespace
 
-ClientWaker::ClientWaker(const AddressesByDriver &held)
+ClientWaker::ClientWaker(const AddressesByDriver &held, bool followsOtherMaster)
     : m_held(held)
+    , m_followsOtherMaster(followsOtherMaster)
+    , m_tenureBeganAt(clusterNow())
     , m_batchTimer(this)
 {
     m_batchTimer.setTimerType(Qt::PreciseTimer);
@@ -67,7 +70,8 @@ void ClientWaker::add(const std::vector<TcpConnection> &connections)
         return;
     for (const TcpConnection &connection : connections) {
         if (m_added.size() < kConnectionsMax && m_added.insert(connection).second)
-            m_rounds.front().push_back({connection});
+            m_rounds.front().push_back({.connection = connection,
+                .isOfBusyHost = ++m_addedByClient[connection.client] > kChallengeAcksMin});
     }
     if (m_endsAt != kNever && !m_batchTimer.isActive())
         m_batchTimer.start();
@@ -85,6 +89,7 @@ void ClientWaker::end()
 {
     m_batchTimer.stop();
     m_added.clear();
+    m_addedByClient.clear();
     m_rounds = {};
     m_sockets.clear();
 }
@@ -114,26 +119,51 @@ void ClientWaker::sendDueTickles()
     int count = 0;
     for (std::size_t round = 0; round < kRoundCount; ++round) {
         for (; isDue(m_rounds[round]) && count < kTickleBatchMax; ++count) {
-            const TcpConnection connection = m_rounds[round].front().connection;
+            Tickle tickle = m_rounds[round].front();
+            const TcpConnection &connection = tickle.connection;
+            const bool isLastRound = round + 1 == kRoundCount;
             m_rounds[round].pop_front();
             if (const int interface = interfaceHolding(m_held, connection.server); interface != 0) {
                 // The client may have reconnected from the same port. A tickle in the middle of
                 // its handshake could mislead a NAT, so the lookup comes at the last moment.
-                // A tracking entry from before this tenure is only disproved by the first tickle.
-                if (sockets.contains(connection, interface)
-                    || (translated && translated->contains(connection, round > 0)))
+                std::optional<TcpSocketState> own = sockets.find(connection, interface);
+                if (own && own->silentFor <= clusterNow() - m_tenureBeganAt)
                     continue;
-                send(connection, interface);
+                if (own && isDead(*own, tickle, isLastRound)) {
+                    sockets.destroy(own->socket);
+                    own.reset();
+                }
+                // A tracking entry from before this tenure is only disproved by the first tickle.
+                if (translated && translated->contains(connection, round > 0))
+                    continue;
+                if (!own || (!own->isOrphan && m_followsOtherMaster))
+                    send(connection, interface, tickle.isOfBusyHost && round % 2 == 1);
             }
-            if (round < kTicklePauses.size())
-                m_rounds[round + 1].push_back({connection, now + kTicklePauses[round]});
+            if (!isLastRound) {
+                tickle.dueAt = now + kTicklePauses[round];
+                m_rounds[round + 1].push_back(tickle);
+            }
         }
     }
 }
 
+/// Judges a socket that has had no valid segment in this tenure. If it is dead, it would keep the
+/// kernel from resetting the client.
+bool ClientWaker::isDead(const TcpSocketState &state, Tickle &tickle, bool isLastRound) const
+{
+    // The kernel may still deliver the end of a reply.
+    if (state.isOrphan)
+        return !state.hasOutput || isLastRound;
+    // If the client has reused its port with another master, its answers do not fit this socket.
+    // One such segment could also be a keepalive.
+    const auto before = std::exchange(tickle.segmentsReceived, state.segmentsReceived);
+    return m_followsOtherMaster && before && *before != state.segmentsReceived
+        && ++tickle.rejectedAnswers >= 2 && (!state.hasInput || isLastRound);
+}
+
 /// The socket is bound to the virtual IP, so that routing rules for that source apply. It lacks
 /// SO_BROADCAST, so the kernel refuses the broadcast address of a subnet.
-void ClientWaker::send(const TcpConnection &connection, int interface)
+void ClientWaker::send(const TcpConnection &connection, int interface, bool isPlainAck)
 {
     Descriptor &socket = m_sockets[connection.server];
     if (!socket.isOpen()) {
@@ -147,7 +177,8 @@ void ClientWaker::send(const TcpConnection &connection, int interface)
         ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDBUFFORCE, &kTickleBufferBytes,
             sizeof kTickleBufferBytes);
     }
-    const std::vector<std::uint8_t> packet = packetToClient({connection, TH_SYN | TH_ACK});
+    const std::vector<std::uint8_t> packet
+        = packetToClient({connection, std::uint8_t(isPlainAck ? TH_ACK : TH_SYN | TH_ACK)});
     withSocketAddress(connection.client, interface, [&](const sockaddr *address, socklen_t size) {
         return ::sendto(socket.get(), packet.data(), packet.size(), 0, address, size);
     });

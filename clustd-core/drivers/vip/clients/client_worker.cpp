@@ -15,25 +15,25 @@ constexpr std::size_t kConnectionsEndingAlarm = kConnectionsMax * 8 / 10;
 /// A successor usually has the address by then. The full refusal would delay every restart.
 constexpr std::chrono::milliseconds kRefusalAtShutdown{500};
 constexpr std::size_t kResetsBetweenReads = 64;
+constexpr std::chrono::milliseconds kScanSharingDuration{100};
 
-/// Destroys those of @p sockets that belong to @p held, as long as that has @p state.
-void destroySockets(const std::vector<TcpSocket> &sockets, const HeldAddresses &held,
-    HeldAddresses::State state, ConnectionRefuser &refuser)
+std::vector<TcpSocket> socketsAt(const HeldAddresses &held, const std::vector<TcpSocket> &sockets)
 {
-    TcpSockets kernel;
-    for (std::size_t i = 0; i < sockets.size() && held.state == state; ++i) {
-        if (held.contains(sockets[i].connection.server) && kernel.destroy(sockets[i]) == EOPNOTSUPP)
-            return;
-        if (i % kResetsBetweenReads == 0)
-            refuser.readPackets();
-    }
+    std::vector<TcpSocket> found;
+    std::ranges::copy_if(sockets, std::back_inserter(found),
+        [&held](const TcpSocket &socket) { return held.contains(socket.connection.server); });
+    return found;
 }
 
 } // namespace
 
 ClientWorker::ClientWorker()
-    : m_scanTimer(this)
+    : m_finishTimer(this)
+    , m_refuser(this)
+    , m_scanTimer(this)
 {
+    m_finishTimer.setSingleShot(true);
+    connect(&m_finishTimer, &QTimer::timeout, this, &ClientWorker::finishMoves);
     m_scanTimer.setTimerType(Qt::PreciseTimer);
     m_scanTimer.setInterval(kConnectionScanInterval);
     connect(&m_scanTimer, &QTimer::timeout, this, &ClientWorker::scan);
@@ -43,13 +43,17 @@ void ClientWorker::enterTenure(Term token)
 {
     if (m_tenure.waker && m_tenure.token == token)
         return;
-    m_tenure = {.token = token, .waker = std::make_unique<ClientWaker>(m_held)};
+    const bool followsOtherMaster = !m_tenure.isOwn || token.value() > m_tenure.token.value() + 1;
+    m_tenure = {.token = token, .waker = std::make_unique<ClientWaker>(m_held, followsOtherMaster)};
     m_backlog = {};
 }
 
 void ClientWorker::hold(const SharedAddresses &held)
 {
+    finishMoves();
+    m_movingSocketsExpiry = {};
     enterTenure(held->token);
+    m_tenure.isOwn = true;
     std::erase_if(m_tenure.released,
         [&held](const TcpConnection &connection) { return held->contains(connection.server); });
     if (held->isTracked)
@@ -62,39 +66,81 @@ void ClientWorker::hold(const SharedAddresses &held)
 
 void ClientWorker::beginMove(const SharedAddresses &held, const PlannedMove &move)
 {
-    // The refuser comes first, so that it sees every connection that the scan misses.
-    auto *refuser = new ConnectionRefuser(held, this);
-    m_moves[held->driver] = {refuser, held->isTracked && move.isCertain};
-    refuser->addPorts(move.databasePorts);
+    m_moves[held->driver] = {held, held->isTracked && move.isCertain};
+    if (held->isTracked && m_movingSocketsExpiry.hasExpired()) {
+        // The refuser comes first, so that it sees every connection that the scan misses.
+        m_refuser.watch(m_held);
+        m_tenure.scanner.distrustPorts();
+        m_movingSockets = scan();
+        m_movingSocketsExpiry.setRemainingTime(kScanSharingDuration);
+    }
+    m_refuser.watch({{held->driver, held}});
+    m_refuser.refuse(*held, move.databasePorts);
     if (!held->isTracked)
         return;
-    m_tenure.scanner.distrustPorts();
-    const std::vector<TcpSocket> sockets = scan();
-    refuser->addPorts(m_tenure.scanner.usedPorts());
     // The successor tickles these clients too, in case a reset is lost.
     retainConnections(*held);
     if (move.isCertain)
-        destroySockets(sockets, *held, HeldAddresses::State::Held, *refuser);
+        resetConnections(socketsAt(*held, m_movingSockets), *held, HeldAddresses::State::Held);
+}
+
+/// Destroys @p sockets as long as @p held has @p state. A service that is told of an error may drop
+/// the data that it has yet to process, so a socket with such data stays. Its client gets a tickle,
+/// whose answer lets the refuser reset the client alone.
+void ClientWorker::resetConnections(
+    const std::vector<TcpSocket> &sockets, const HeldAddresses &held, HeldAddresses::State state)
+{
+    TcpSockets kernel;
+    for (std::size_t i = 0; i < sockets.size() && held.state == state; ++i) {
+        const auto found = kernel.find(sockets[i].connection, int(sockets[i].boundInterface));
+        if (found && found->hasInput) {
+            if (state == HeldAddresses::State::Held)
+                m_tenure.waker->send(sockets[i].connection, held.interface.index);
+        } else if (kernel.destroy(sockets[i]) == EOPNOTSUPP) {
+            return;
+        }
+        if (i % kResetsBetweenReads == 0)
+            m_refuser.readPackets();
+    }
 }
 
 void ClientWorker::release(const SharedAddresses &held)
 {
-    if (const auto move = m_moves.extract(held->driver)) {
-        ConnectionRefuser &refuser = *move.mapped().refuser;
+    if (auto move = m_moves.extract(held->driver)) {
+        m_removed.insert(std::move(move));
         m_quitDeadline.setRemainingTime(kRefusalAtShutdown);
-        std::vector<TcpSocket> sockets = held->isTracked ? scan() : std::vector<TcpSocket>();
-        if (!move.mapped().resetsConnections)
-            sockets.clear();
-        std::set<TcpConnection> latecomers;
-        for (const TcpSocket &socket : sockets)
-            latecomers.insert(socket.connection);
-        refuser.finish(std::move(latecomers));
-        // The service would otherwise keep them open, and wait for them when it stops.
-        destroySockets(sockets, *held, HeldAddresses::State::Removed, refuser);
+        if (!m_finishTimer.isActive())
+            m_finishTimer.start(kScanSharingDuration);
+    } else {
+        forget(*held);
     }
-    retainConnections(*held);
-    m_held.erase(held->driver);
+    if (std::ranges::all_of(
+            m_held, [this](const auto &one) { return m_removed.contains(one.first); }))
+        finishMoves();
+}
+
+void ClientWorker::finishMoves()
+{
+    m_finishTimer.stop();
+    const bool isAnyTracked = std::ranges::any_of(
+        m_removed, [](const auto &one) { return one.second.held->isTracked; });
+    const std::vector<TcpSocket> sockets = isAnyTracked ? scan() : std::vector<TcpSocket>();
+    for (const auto &[driver, move] : std::exchange(m_removed, {})) {
+        const auto remaining
+            = move.resetsConnections ? socketsAt(*move.held, sockets) : std::vector<TcpSocket>();
+        m_refuser.finish(*move.held, remaining);
+        // The service would otherwise keep them open, and wait for them when it stops.
+        resetConnections(remaining, *move.held, HeldAddresses::State::Removed);
+        forget(*move.held);
+    }
+}
+
+void ClientWorker::forget(const HeldAddresses &held)
+{
+    retainConnections(held);
+    m_held.erase(held.driver);
     if (m_held.empty()) {
+        m_movingSockets = std::vector<TcpSocket>();
         m_scanTimer.stop();
         setLimitExceeded(false);
     }

@@ -51,17 +51,22 @@ private:
         std::vector<TcpConnection> listed = {};
         /// The connections to the addresses that have been removed.
         std::vector<TcpConnection> released = {};
+        bool isOwn = false; ///< A driver has added its addresses.
         bool hasPublished = false;
         bool hasServed = false;
     };
 
     struct Move
     {
-        ConnectionRefuser *refuser = nullptr; ///< Our child.
+        SharedAddresses held;
         bool resetsConnections = false;
     };
 
     void enterTenure(Term token);
+    void resetConnections(const std::vector<TcpSocket> &sockets, const HeldAddresses &held,
+        HeldAddresses::State state);
+    void finishMoves();
+    void forget(const HeldAddresses &held);
     std::vector<TcpSocket> scan();
     void retainConnections(const HeldAddresses &held);
     void publish();
@@ -70,6 +75,12 @@ private:
 
     AddressesByDriver m_held; ///< Without the drivers that have `reset_connections: false`.
     std::map<QString, Move> m_moves; ///< By driver, until it has removed its addresses.
+    std::map<QString, Move> m_removed; ///< By driver, from then until finishMoves().
+    /// Drivers that stop in quick succession share one scan before their removals, and one after.
+    std::vector<TcpSocket> m_movingSockets;
+    QDeadlineTimer m_movingSocketsExpiry;
+    QTimer m_finishTimer;
+    ConnectionRefuser m_refuser;
     QDeadlineTimer m_quitDeadline;
     Tenure m_tenure;
     ConnectionTable m_table;

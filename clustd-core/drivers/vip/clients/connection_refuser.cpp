@@ -1,6 +1,5 @@
 #include "drivers/vip/clients/connection_refuser.h"
 
-#include <QTimer>
 #include <QtEndian>
 
 #include <chrono>
@@ -24,25 +23,58 @@ constexpr int kPacketsPerReadMax = 4096;
 
 } // namespace
 
-ConnectionRefuser::ConnectionRefuser(SharedAddresses held, QObject *parent)
+ConnectionRefuser::ConnectionRefuser(QObject *parent)
     : QObject(parent)
-    , m_held(std::move(held))
+    , m_closeTimer(this)
 {
-    for (const bool isV6 : {false, true}) {
-        if (m_held->interface.mac
-            && std::ranges::count(m_held->addresses, isV6, &IpAddress::isV6) > 0)
-            listen(isV6);
+    m_closeTimer.setSingleShot(true);
+    connect(&m_closeTimer, &QTimer::timeout, this, [this] {
+        m_listeners.clear();
+        m_watched.clear();
+        m_recorded.clear();
+        m_remaining.clear();
+    });
+}
+
+void ConnectionRefuser::watch(const AddressesByDriver &drivers)
+{
+    m_closeTimer.start(kRefusalDuration);
+    std::set<bool> changedFamilies;
+    for (const auto &[driver, held] : drivers) {
+        for (const IpAddress &address : held->addresses) {
+            if (!held->interface.mac || m_watched[address].held == held)
+                continue;
+            m_watched[address] = {held};
+            changedFamilies.insert(address.isV6());
+        }
+    }
+    for (const bool isV6 : changedFamilies)
+        listen(isV6);
+}
+
+void ConnectionRefuser::refuse(const HeldAddresses &held, const std::set<std::uint16_t> &ports)
+{
+    for (const IpAddress &address : held.addresses) {
+        if (const auto watched = m_watched.find(address); watched != m_watched.end())
+            watched->second.refusedPorts = ports;
     }
 }
 
 void ConnectionRefuser::listen(bool isV6)
 {
-    std::vector<sock_filter> filter = segmentFilter(m_held->addresses, isV6);
+    std::vector<IpAddress> addresses;
+    for (const auto &[address, watched] : m_watched)
+        addresses.push_back(address);
+    std::vector<sock_filter> filter = segmentFilter(addresses, isV6);
     const sock_fprog program{quint16(filter.size()), filter.data()};
+    if (const auto open = m_listeners.find(isV6); open != m_listeners.end()) {
+        ::setsockopt(
+            open->second.socket.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+        return;
+    }
     sockaddr_ll local{};
     local.sll_family = AF_PACKET;
     local.sll_protocol = qToBigEndian<quint16>(isV6 ? ETH_P_IPV6 : ETH_P_IP);
-    local.sll_ifindex = m_held->interface.index;
     Descriptor socket(::socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     const int number = socket.get();
     if (!socket.isOpen()
@@ -53,13 +85,12 @@ void ConnectionRefuser::listen(bool isV6)
         number, SOL_SOCKET, SO_RCVBUFFORCE, &kCaptureBufferBytes, sizeof kCaptureBufferBytes);
     auto notifier = std::make_unique<QSocketNotifier>(number, QSocketNotifier::Read);
     connect(notifier.get(), &QSocketNotifier::activated, this, &ConnectionRefuser::readPackets);
-    m_listeners.push_back(
-        {std::move(socket), std::move(notifier), isForwarding(m_held->interface, isV6)});
+    m_listeners[isV6] = {std::move(socket), std::move(notifier)};
 }
 
 void ConnectionRefuser::readPackets()
 {
-    for (const Listener &listener : m_listeners) {
+    for (const auto &[isV6, listener] : m_listeners) {
         for (int count = 0; count < kPacketsPerReadMax; ++count) {
             std::array<std::uint8_t, kSegmentHeadersMax> packet{};
             Received received{.socket = listener.socket.get()};
@@ -69,49 +100,55 @@ void ConnectionRefuser::readPackets()
             if (size <= 0)
                 break;
             const auto segment = parseClientSegment({packet.data(), std::size_t(size)});
-            if (!segment || received.sender.sll_pkttype != PACKET_HOST
-                || received.sender.sll_ifindex != m_held->interface.index
-                || !m_held->contains(segment->connection.server))
+            const auto watched
+                = segment ? m_watched.find(segment->connection.server) : m_watched.end();
+            if (watched == m_watched.end() || received.sender.sll_pkttype != PACKET_HOST
+                || received.sender.sll_ifindex != watched->second.held->interface.index)
                 continue;
             received.acknowledgement = segment->acknowledgement;
-            handle(*segment, received, listener.isForwarding);
+            handle(*segment, received, watched->second);
         }
     }
 }
 
 void ConnectionRefuser::handle(
-    const TcpSegment &segment, const Received &received, bool isForwarding)
+    const TcpSegment &segment, const Received &received, const Watched &watched)
 {
     const TcpConnection &connection = segment.connection;
-    const bool isRemoved = m_held->state == HeldAddresses::State::Removed;
+    const bool isRemoved = watched.held->state == HeldAddresses::State::Removed;
     const int kind = segment.flags & (TH_SYN | TH_ACK | TH_RST);
     if (kind == TH_SYN) {
         // The client has reused its port, so its next segments belong to another connection.
         m_recorded.erase(connection);
-        if (m_latecomers)
-            m_latecomers->erase(connection);
-        if (isRemoved && m_ports.contains(connection.serverPort)
-            && !(isForwarding && m_routerDeadline.hasExpired()))
+        m_remaining.erase(connection);
+        if (isRemoved && watched.refusedPorts.contains(connection.serverPort)
+            && !watched.refusalDeadline.hasExpired())
             reply({connection, TH_RST | TH_ACK, 0, segment.sequence + 1}, received);
-    } else if (kind == TH_ACK && m_latecomers) {
-        if (isRemoved && m_latecomers->contains(connection))
-            reply({connection, TH_RST, received.acknowledgement, 0}, received);
+    } else if (kind == TH_ACK && isRemoved && m_remaining.contains(connection)) {
+        reply({connection, TH_RST, received.acknowledgement, 0}, received);
     } else if (kind == TH_ACK
         && (m_recorded.size() < kConnectionsMax || m_recorded.contains(connection))) {
         m_recorded[connection] = received;
     }
 }
 
-void ConnectionRefuser::finish(std::set<TcpConnection> latecomers)
+void ConnectionRefuser::finish(const HeldAddresses &held, const std::vector<TcpSocket> &remaining)
 {
     readPackets();
-    for (const auto &[connection, received] : std::exchange(m_recorded, {})) {
-        if (m_held->state == HeldAddresses::State::Removed && latecomers.contains(connection))
-            reply({connection, TH_RST, received.acknowledgement, 0}, received);
+    for (const TcpSocket &socket : remaining) {
+        m_remaining.insert(socket.connection);
+        const auto last = m_recorded.extract(socket.connection);
+        if (last && held.state == HeldAddresses::State::Removed)
+            reply({socket.connection, TH_RST, last.mapped().acknowledgement, 0}, last.mapped());
     }
-    m_latecomers = std::move(latecomers);
-    m_routerDeadline.setRemainingTime(kRouterRefusalDuration);
-    QTimer::singleShot(kRefusalDuration, this, &QObject::deleteLater);
+    for (const IpAddress &address : held.addresses) {
+        const auto watched = m_watched.find(address);
+        if (watched != m_watched.end() && !watched->second.refusedPorts.empty())
+            watched->second.refusalDeadline.setRemainingTime(
+                isForwarding(held.interface, address.isV6()) ? kRouterRefusalDuration
+                                                             : kRefusalDuration);
+    }
+    m_closeTimer.start(kRefusalDuration);
 }
 
 void ConnectionRefuser::reply(const TcpSegment &segment, const Received &to)

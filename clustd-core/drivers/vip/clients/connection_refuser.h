@@ -2,11 +2,13 @@
 
 #include "drivers/vip/clients/held_addresses.h"
 #include "drivers/vip/clients/tcp_segment.h"
+#include "drivers/vip/clients/tcp_sockets.h"
 #include "util/descriptor.h"
 
 #include <QDeadlineTimer>
 #include <QObject>
 #include <QSocketNotifier>
+#include <QTimer>
 
 #include <set>
 
@@ -15,38 +17,43 @@
 namespace clustd::drivers {
 
 /// Answers clients with resets (RFC 9293, 3.10.7.1) for a few seconds after the removal of a
-/// virtual IP. Until the next master announces the address, clients still send to this machine. The
-/// kernel would drop their SYN, and TCP repeats it only after a second, which is longer than most
-/// switchovers.
+/// virtual IP. Until the next master announces the address, clients still send to this machine.
 ///
-/// It also resets the latecomers, which have connected just before the removal. Their sockets can
-/// no longer send, so the refuser records their sequence numbers from the moment of its creation.
+/// It resets the connections that are left at the removal. Their sockets can no longer send, so the
+/// refuser records their sequence numbers beforehand.
 ///
-/// It never claims the address, and leaves no state in the kernel, so it needs no fencing.
-/// Thread: the ClientWorker's. Owner: QObject parent; it deletes itself when its time is over.
-/// Errors: ignored; clients then wait for that second, or for a tickle.
+/// It refuses new connections only at the ports of a database, which has stopped before. The kernel
+/// drops any other SYN. The client repeats it after a second, and then reaches the next master.
+///
+/// It never claims the address, and leaves no state in the kernel, so it needs no fencing. All
+/// drivers share it, because closing a packet socket blocks for about 10 ms.
+/// Thread: the ClientWorker's. Errors: ignored; clients then wait for that second, or for a tickle.
 class ConnectionRefuser : public QObject
 {
     Q_OBJECT
 public:
-    ConnectionRefuser(SharedAddresses held, QObject *parent);
+    explicit ConnectionRefuser(QObject *parent);
 
-    /// Refuses new connections to @p ports as soon as the addresses are removed.
-    void addPorts(const std::set<std::uint16_t> &ports)
-    {
-        m_ports.insert(ports.begin(), ports.end());
-    }
+    /// Begins to record the segments that are sent to the addresses of @p drivers.
+    void watch(const AddressesByDriver &drivers);
+    /// Refuses new connections to @p ports as soon as the watched addresses @p held are removed.
+    void refuse(const HeldAddresses &held, const std::set<std::uint16_t> &ports);
     /// Handles the packets that are waiting. A long job must call this now and then.
     void readPackets();
-    /// Resets @p latecomers, and begins the last seconds. Call it after the removal.
-    void finish(std::set<TcpConnection> latecomers);
+    /// Resets @p remaining, and begins the last seconds. Call it after the removal of @p held.
+    void finish(const HeldAddresses &held, const std::vector<TcpSocket> &remaining);
 
 private:
     struct Listener
     {
         Descriptor socket;
         std::unique_ptr<QSocketNotifier> notifier;
-        bool isForwarding = false;
+    };
+    struct Watched
+    {
+        SharedAddresses held;
+        std::set<std::uint16_t> refusedPorts = {};
+        QDeadlineTimer refusalDeadline{QDeadlineTimer::Forever};
     };
     /// The last segment of a client, and the way back to it.
     struct Received
@@ -57,15 +64,14 @@ private:
     };
 
     void listen(bool isV6);
-    void handle(const TcpSegment &segment, const Received &received, bool isForwarding);
+    void handle(const TcpSegment &segment, const Received &received, const Watched &watched);
     static void reply(const TcpSegment &segment, const Received &to);
 
-    const SharedAddresses m_held;
-    std::vector<Listener> m_listeners;
-    std::set<std::uint16_t> m_ports;
-    std::map<TcpConnection, Received> m_recorded; ///< Until finish().
-    std::optional<std::set<TcpConnection>> m_latecomers; ///< From finish() on.
-    QDeadlineTimer m_routerDeadline{QDeadlineTimer::Forever};
+    std::map<IpAddress, Watched> m_watched;
+    std::map<bool, Listener> m_listeners; ///< By IpAddress::isV6().
+    std::map<TcpConnection, Received> m_recorded;
+    std::set<TcpConnection> m_remaining;
+    QTimer m_closeTimer;
 };
 
 } // namespace clustd::drivers

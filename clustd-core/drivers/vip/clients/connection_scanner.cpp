@@ -47,8 +47,9 @@ std::set<quint64> sshSocketInodes()
 ConnectionScanner::Scan ConnectionScanner::scan(const AddressesByDriver &held)
 {
     std::map<IpAddress, QHostAddress> addresses;
+    std::uint16_t daemonPort = 0;
     for (const auto &[driver, one] : held) {
-        m_sparedPorts.insert(one->daemonPort);
+        daemonPort = one->daemonPort;
         for (const IpAddress &address : one->addresses)
             addresses.emplace(address, toHostAddress(address));
     }
@@ -57,36 +58,31 @@ ConnectionScanner::Scan ConnectionScanner::scan(const AddressesByDriver &held)
         scan.isComplete = scan.sockets.size() + scan.translated.size() < kConnectionsMax;
         return scan.isComplete;
     };
-    std::vector<ListeningSocket> listeners;
+    TcpSockets kernel;
+    const std::vector<ListeningSocket> listeners = kernel.listeners();
     std::set<Endpoint> accepting;
-    TcpSockets().list(
-        [&](const ListeningSocket &listener) {
-            listeners.push_back(listener);
-            for (const auto &[address, hostAddress] : addresses) {
-                if (listener.receivesAt(hostAddress))
-                    accepting.emplace(address, listener.port);
-            }
-        },
-        [&](const TcpSocket &socket) {
-            const Endpoint local{socket.connection.server, socket.connection.serverPort};
-            if (!addresses.contains(local.first) || m_sparedPorts.contains(local.second)
-                || !(accepting.contains(local) || m_accepting.contains(local)))
-                return;
-            accepting.insert(local);
-            if (hasRoom())
-                scan.sockets.push_back(socket);
-        });
+    for (const ListeningSocket &listener : listeners) {
+        for (const auto &[address, hostAddress] : addresses) {
+            if (listener.port != daemonPort && listener.receivesAt(hostAddress))
+                accepting.emplace(address, listener.port);
+        }
+    }
+    kernel.list(addresses, [&](const TcpSocket &socket) {
+        const Endpoint local{socket.connection.server, socket.connection.serverPort};
+        if (!addresses.contains(local.first) || m_sshPorts.contains(local.second)
+            || !(accepting.contains(local) || m_accepting.contains(local)))
+            return;
+        accepting.insert(local);
+        if (hasRoom())
+            scan.sockets.push_back(socket);
+    });
     m_accepting = std::move(accepting);
     spareSsh(scan, listeners);
-    for (const auto &[address, port] : m_accepting)
-        m_usedPorts.insert(port);
-    for (const std::uint16_t port : m_sparedPorts)
-        m_usedPorts.erase(port);
 
     if (mayHaveNatConnections(held)) {
         NatConnections().list([&](const NatConnections::Entry &entry) {
             if (addresses.contains(entry.connection.server)
-                && !m_sparedPorts.contains(entry.targetPort) && hasRoom())
+                && !m_sshPorts.contains(entry.targetPort) && hasRoom())
                 scan.translated.push_back(entry.connection);
         });
     }
@@ -104,14 +100,14 @@ void ConnectionScanner::spareSsh(Scan &scan, const std::vector<ListeningSocket> 
     const std::set<quint64> inodes = sshSocketInodes();
     for (const ListeningSocket &listener : listeners) {
         if (inodes.contains(listener.inode))
-            m_sparedPorts.insert(listener.port);
+            m_sshPorts.insert(listener.port);
     }
     for (const TcpSocket &socket : scan.sockets) {
         if (inodes.contains(socket.inode))
-            m_sparedPorts.insert(socket.connection.serverPort);
+            m_sshPorts.insert(socket.connection.serverPort);
     }
     std::erase_if(scan.sockets, [this](const TcpSocket &socket) {
-        return m_sparedPorts.contains(socket.connection.serverPort);
+        return m_sshPorts.contains(socket.connection.serverPort);
     });
 }
 

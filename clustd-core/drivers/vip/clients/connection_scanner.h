@@ -11,7 +11,7 @@ namespace clustd::drivers {
 /// Finds the connections that this machine has accepted at its virtual IPs, during one tenure.
 ///
 /// It leaves out SSH, because a reset would send SIGHUP to the command that has caused the move. It
-/// also leaves out clustd's own port, whose refusal the address probe would take for an answer.
+/// also leaves out clustd's own port.
 ///
 /// Thread: the ClientWorker's.
 class ConnectionScanner
@@ -29,8 +29,6 @@ public:
     /// Makes the next scan examine every port for SSH again. A socket-activated server may not have
     /// been running when its port was first examined.
     void distrustPorts() { m_examinedPorts.clear(); }
-    /// The ports on which any scan has found a listener or a connection.
-    [[nodiscard]] const std::set<std::uint16_t> &usedPorts() const { return m_usedPorts; }
 
 private:
     using Endpoint = std::pair<IpAddress, std::uint16_t>;
@@ -40,9 +38,8 @@ private:
     /// Where the last scan has found a listener or an accepted connection. The kernel does not
     /// record which side has opened a connection, and a connection can outlive its listener.
     std::set<Endpoint> m_accepting;
-    std::set<std::uint16_t> m_usedPorts;
     std::set<std::uint16_t> m_examinedPorts;
-    std::set<std::uint16_t> m_sparedPorts{22};
+    std::set<std::uint16_t> m_sshPorts{22};
 };
 
 } // namespace clustd::drivers

@@ -19,14 +19,14 @@ bool isForwarding(const NetworkInterface &interface, bool isV6)
 /// has a firewall is spared.
 bool mayHaveNatConnections(const AddressesByDriver &held)
 {
-    return std::ranges::any_of(held, [](const auto &entry) {
+    return NatConnections::isTracking() && std::ranges::any_of(held, [](const auto &entry) {
         const HeldAddresses &one = *entry.second;
         const auto forwards = [&one](bool isV6) {
             return std::ranges::count(one.addresses, isV6, &IpAddress::isV6) > 0
                 && isForwarding(one.interface, isV6);
         };
         return forwards(false) || forwards(true);
-    }) && NatConnections::isTracking();
+    });
 }
 
 } // namespace clustd::drivers

@@ -46,7 +46,7 @@ struct PlannedMove
 {
     /// False if this machine may remain master. Its connections are then left to a successor.
     bool isCertain = false;
-    /// They are refused after the removal, even with `reset_connections: false`.
+    /// New connections to them are refused after the removal, even with `reset_connections: false`.
     std::set<std::uint16_t> databasePorts;
 };
 

@@ -2,9 +2,11 @@
 
 #include "drivers/vip/clients/tcp_connection.h"
 #include "drivers/vip/listening_sockets.h"
+#include "util/instant.h"
 #include "util/route_socket.h"
 
 #include <functional>
+#include <map>
 
 namespace clustd::drivers {
 
@@ -17,15 +19,29 @@ struct TcpSocket
     std::array<std::uint32_t, 2> cookie{}; ///< Identifies the socket within the kernel.
 };
 
+struct TcpSocketState
+{
+    TcpSocket socket;
+    bool isOrphan = false; ///< Its process has closed it, or has ended.
+    bool hasOutput = false; ///< The client has not acknowledged all data.
+    /// The service may still be reading or passing on data that the kernel has acknowledged.
+    bool hasInput = false;
+    Duration silentFor{}; ///< Since the last valid segment from the client.
+    std::uint32_t segmentsReceived = 0; ///< Valid or not.
+};
+
 /// The TCP sockets of this network namespace (sock_diag(7)). Thread: any that may block.
 class TcpSockets
 {
 public:
-    /// Reports every listener, and after them every connection that its peer may consider open.
-    void list(const std::function<void(const ListeningSocket &)> &onListener,
+    [[nodiscard]] std::vector<ListeningSocket> listeners();
+    /// Reports every connection at @p addresses that its peer may consider open. If there are many
+    /// addresses, it may also report connections at others.
+    void list(const std::map<IpAddress, QHostAddress> &addresses,
         const std::function<void(const TcpSocket &)> &onConnection);
-    /// Whether a socket in any state belongs to @p connection.
-    [[nodiscard]] bool contains(const TcpConnection &connection, int interface);
+    /// Returns the socket of @p connection, in any state.
+    [[nodiscard]] std::optional<TcpSocketState> find(
+        const TcpConnection &connection, int interface);
     /// Closes @p socket with a reset. It does nothing if the socket has gone meanwhile.
     /// @return 0 or an errno; EOPNOTSUPP without CONFIG_INET_DIAG_DESTROY
     int destroy(const TcpSocket &socket);
