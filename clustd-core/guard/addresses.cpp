@@ -72,16 +72,17 @@ int removeAddresses(const char *interface, std::span<const IpPrefix> addresses)
     std::array<AddressEntry, kRemovalsPerPass> found;
     for (int pass = 0; pass < kPassesMax; ++pass) {
         std::size_t count = 0;
-        const int error = eachAddress(routes, [&](const AddressEntry &one) {
+        const auto collect = [&](const AddressEntry &one) {
             const bool isThere
                 = unknown == 0 ? one.interface == on.index : one.interface != kLoopbackIndex;
             if (isThere && count < found.size()
                 && std::any_of(addresses.begin(), addresses.end(),
                     [&one](const IpPrefix &address) { return one.isSameHost(address); }))
                 found[count++] = one;
-        });
+        };
+        const int error = eachAddress(routes, collect, on.index);
         if (count == 0 && error != EINTR)
-            return error;
+            return error == ENODEV ? 0 : error; // The addresses have gone with their interface.
         // Last first: Linux would promote the next address of a subnet each time its first one
         // goes.
         int refused = 0;

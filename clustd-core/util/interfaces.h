@@ -25,6 +25,8 @@ struct NetworkInterface
     std::array<char, 16> name{}; ///< Ends with a NUL
     unsigned flags = 0; ///< IFF_... of netdevice(7)
     std::optional<MacAddress> mac; ///< Nothing where it is no Ethernet, or nobody asks there (ARP)
+
+    friend bool operator==(const NetworkInterface &, const NetworkInterface &) = default;
 };
 
 /// One address as an interface has it.
@@ -63,10 +65,13 @@ template <typename Each> int eachInterface(RouteSocket &routes, const Each &each
     });
 }
 
+/// @param interface unless it is 0, Linux 4.20 and later list only the addresses of this interface
 /// @return as RouteSocket::ask()
-template <typename Each> int eachAddress(RouteSocket &routes, const Each &each)
+template <typename Each> int eachAddress(RouteSocket &routes, const Each &each, int interface = 0)
 {
-    return routes.ask(RouteRequest(RTM_GETADDR, NLM_F_DUMP, ifaddrmsg{}), [&](const auto &reply) {
+    ifaddrmsg wanted{};
+    wanted.ifa_index = static_cast<unsigned>(interface);
+    return routes.ask(RouteRequest(RTM_GETADDR, NLM_F_DUMP, wanted), [&](const auto &reply) {
         if (const std::optional<AddressEntry> one = addressIn(reply))
             each(*one);
     });

@@ -37,7 +37,7 @@ drivers:
   - {{name: service, type: exec, run_on: all, run: {service}}}
   - {{name: worker, type: exec, run: 'echo $$ >{worker}; exec sleep infinity', suspend: true}}
   - {{name: address, type: vip, address: ['{vip4}/24', '{vip6}/64'], interface: eth0{vip_keys}}}
-"""
+{later_drivers}"""
 
 
 class VipCluster:
@@ -58,7 +58,7 @@ class VipCluster:
     def path(self, machine, suffix):
         return self.files / f"cm-{machine + 1}.{suffix}"
 
-    def configure(self, vip_keys="", has_etcd=False):
+    def configure(self, vip_keys="", has_etcd=False, later_drivers=""):
         members = ", ".join(f"{{id: cm-{i + 1}, uri: 'ws://{Network.address(i)}:3001'}}" for i in SERVERS)
         election = f"  election: etcd\n  etcd: {{endpoints: ['{ETCD_URL}']}}" if has_etcd else f"  machines: [{members}]"
         for i in SERVERS:
@@ -66,7 +66,7 @@ class VipCluster:
             self.path(i, "yml").write_text(CONFIG.format(
                 name=self.name, number=i + 1, secret=self._secret, election=election, state=self.path(i, "state"), worker=self.path(i, "worker"),
                 service=[sys.executable, SERVICE, str(i), f"ipv4:{IPV4_PORT}", f"ipv6:{IPV6_PORT}", f"dual:{DUAL_PORT}"],
-                vip4=VIP4, vip6=VIP6, vip_keys=f", {vip_keys}" if vip_keys else ""))
+                vip4=VIP4, vip6=VIP6, vip_keys=f", {vip_keys}" if vip_keys else "", later_drivers=later_drivers))
 
     def spawn(self, machine, *words):
         with open(self.path(machine, "log"), "ab") as log:

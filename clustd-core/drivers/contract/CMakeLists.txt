@@ -1,5 +1,5 @@
 add_library(clustd_driver_contract STATIC driver.cpp driver_state_file.cpp process_scope.cpp interface_address.cpp exclusive_resource.cpp pending_action.cpp secret_file.cpp timer_limits.cpp stray_addresses.cpp
-    connection_table.cpp earlier_drivers.cpp system_programs.cpp type_provisioning.cpp)
+    connection_table.cpp earlier_drivers.cpp network_watch.cpp system_programs.cpp type_provisioning.cpp)
 target_link_libraries(clustd_driver_contract PUBLIC clustd_control_api clustd_guard clustd_yaml clustd_util Qt6::Core PRIVATE Qt6::Network)
 clustd_qt_target(clustd_driver_contract)
 

@@ -40,35 +40,20 @@ void StrayAddresses::begin(
     for (const InterfaceAddress &one : addresses)
         m_watchedPrefixes.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
     m_removeAddresses = remove;
-    if (!m_netlink) {
-        m_netlink = std::make_unique<RouteSocket>(RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR);
-        if (m_netlink->descriptor() >= 0) {
-            m_netlinkNotifier
-                = std::make_unique<QSocketNotifier>(m_netlink->descriptor(), QSocketNotifier::Read);
-            connect(m_netlinkNotifier.get(), &QSocketNotifier::activated, this,
-                &StrayAddresses::handleNetlinkMessages);
-        }
-    }
+    m_networkWatch.emplace(
+        RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
+        [this](const NetworkWatch::Event &event) {
+            return event.address && findWatchedAddress(*event.address) != nullptr;
+        },
+        m_checkTimer);
     m_checkTimer.start(0);
 }
 
 void StrayAddresses::end()
 {
     m_checkTimer.stop();
-    m_netlinkNotifier.reset();
-    m_netlink.reset();
+    m_networkWatch.reset();
     setAlarm({});
-}
-
-void StrayAddresses::handleNetlinkMessages()
-{
-    bool isWatched = false;
-    while (const std::optional<RouteReply> message = m_netlink->next()) {
-        const std::optional<AddressEntry> entry = addressIn(*message);
-        isWatched = isWatched || (entry && findWatchedAddress(*entry) != nullptr);
-    }
-    if (isWatched || m_netlink->error() == ENOBUFS)
-        checkAddresses();
 }
 
 const InterfaceAddress *StrayAddresses::findWatchedAddress(const AddressEntry &entry) const
@@ -85,12 +70,17 @@ StrayAddresses::FoundAddresses StrayAddresses::scanInterfaces() const
     FoundAddresses found;
     RouteSocket routes;
     std::vector<NetworkInterface> interfaces;
-    eachInterface(routes, [&](const NetworkInterface &one) { interfaces.push_back(one); });
     eachAddress(routes, [&](const AddressEntry &entry) {
+        const InterfaceAddress *address = findWatchedAddress(entry);
+        if (address == nullptr)
+            return;
+        if (interfaces.empty()) {
+            RouteSocket links;
+            eachInterface(links, [&](const NetworkInterface &one) { interfaces.push_back(one); });
+        }
         const auto on = std::find_if(interfaces.begin(), interfaces.end(),
             [&entry](const auto &one) { return one.index == entry.interface; });
-        const InterfaceAddress *address = findWatchedAddress(entry);
-        if (on == interfaces.end() || address == nullptr)
+        if (on == interfaces.end())
             return;
         const QString name = QString::fromLocal8Bit(on->name.data());
         const QString text = u"%1/%2 dev %3"_s.arg(address->address.section(u'/', 0, 0))

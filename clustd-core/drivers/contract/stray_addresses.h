@@ -1,16 +1,15 @@
 #pragma once
 
 #include "drivers/contract/interface_address.h"
+#include "drivers/contract/network_watch.h"
 #include "util/instant.h"
 #include "util/interfaces.h"
-#include "util/route_socket.h"
 
 #include <QObject>
-#include <QSocketNotifier>
 #include <QTimer>
 
 #include <functional>
-#include <memory>
+#include <optional>
 #include <vector>
 
 namespace clustd::drivers {
@@ -41,7 +40,7 @@ public:
     void begin(
         const std::vector<InterfaceAddress> &addresses, const RemoveAddressesCallback &remove);
     void end();
-    [[nodiscard]] bool isWatching() const { return m_netlink != nullptr; }
+    [[nodiscard]] bool isWatching() const { return m_networkWatch.has_value(); }
 
 private:
     struct FoundAddresses
@@ -52,7 +51,6 @@ private:
         QStringList ipsOnOtherInterfaces;
     };
 
-    void handleNetlinkMessages();
     void checkAddresses();
     [[nodiscard]] FoundAddresses scanInterfaces() const;
     [[nodiscard]] const InterfaceAddress *findWatchedAddress(const AddressEntry &entry) const;
@@ -62,8 +60,7 @@ private:
     std::vector<InterfaceAddress> m_watchedAddresses;
     std::vector<IpPrefix> m_watchedPrefixes; ///< The parsed form of m_watchedAddresses.
     RemoveAddressesCallback m_removeAddresses;
-    std::unique_ptr<RouteSocket> m_netlink;
-    std::unique_ptr<QSocketNotifier> m_netlinkNotifier;
+    std::optional<NetworkWatch> m_networkWatch;
     Instant m_lastRemovalAt{};
     QString m_alarmText; ///< The text of the raised alarm; empty if there is none.
     QTimer m_checkTimer;

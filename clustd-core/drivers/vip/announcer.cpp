@@ -4,6 +4,7 @@
 
 #include <QFile>
 #include <QStringList>
+#include <QtEndian>
 
 #include <algorithm>
 #include <atomic>
@@ -128,7 +129,8 @@ Announcer::Announcer(QObject *parent)
 
 Announcer::~Announcer()
 {
-    announcedAddressCount -= m_held.size();
+    disconnect();
+    close();
 }
 
 QString Announcer::open(const NetworkInterface &interface, const std::vector<IpPrefix> &addresses)
@@ -152,36 +154,55 @@ QString Announcer::open(const NetworkInterface &interface, const std::vector<IpP
     return u"cannot announce to the neighbours that the address has moved: "_s + why;
 }
 
-/// Hears only packets that claim one of our addresses, however many others are on the link.
 bool Announcer::openArp()
 {
-    std::vector<sock_filter> filter{{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(ether_arp, arp_spa)}};
-    for (const Held &held : m_held) {
-        std::uint32_t address = 0;
-        std::memcpy(&address, held.address.bytes.data(), sizeof address);
-        if (held.address.isV6)
-            continue;
-        // A jump reaches only 255 instructions, so each comparison has its own return.
-        filter.push_back({BPF_JMP | BPF_JEQ | BPF_K, 0, 1, ntohl(address)});
-        filter.push_back({BPF_RET | BPF_K, 0, 0, kPacketMost});
-    }
-    if (filter.size() == 1)
+    if (std::ranges::all_of(m_held, [](const Held &one) { return one.address.isV6; }))
         return true;
-    filter.push_back({BPF_RET | BPF_K, 0, 0, 0});
-    const sock_fprog program{static_cast<unsigned short>(filter.size()), filter.data()};
-
+    static thread_local std::weak_ptr<Ear> shared;
+    if (const std::shared_ptr<Ear> open = shared.lock()) {
+        m_arp = open;
+        m_arp->users.push_back(this);
+        return attachArpFilter();
+    }
     // Nothing comes before it is bound to a protocol, so nothing passes by the filter.
-    m_arp.socket.reset(socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    m_arp->socket.reset(socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    m_arp->users.push_back(this);
     sockaddr_ll here{};
     here.sll_family = AF_PACKET;
     here.sll_protocol = htons(ETH_P_ARP);
-    here.sll_ifindex = m_interface.index;
-    const bool isOpen = m_arp.socket.isOpen()
-        && setOption(m_arp.socket, SOL_SOCKET, SO_ATTACH_FILTER, program)
-        && bind(m_arp.socket.get(), reinterpret_cast<const sockaddr *>(&here), sizeof here) == 0;
-    if (isOpen)
-        listen(m_arp);
-    return isOpen;
+    if (!m_arp->socket.isOpen() || !attachArpFilter()
+        || bind(m_arp->socket.get(), reinterpret_cast<const sockaddr *>(&here), sizeof here) != 0)
+        return false;
+    listen(*m_arp);
+    shared = m_arp;
+    return true;
+}
+
+/// Passes only packets that claim one of our addresses on its interface, however many others are on
+/// the link.
+bool Announcer::attachArpFilter() const
+{
+    std::vector<sock_filter> filter{{BPF_LD | BPF_W | BPF_ABS, 0, 0, offsetof(ether_arp, arp_spa)}};
+    for (const Announcer *user : m_arp->users) {
+        for (const Held &held : user->m_held) {
+            if (held.address.isV6)
+                continue;
+            filter.push_back({BPF_JMP | BPF_JEQ | BPF_K, 0, 2,
+                qFromBigEndian<quint32>(held.address.bytes.data())});
+            filter.push_back({BPF_LDX | BPF_IMM, 0, 0, quint32(user->m_interface.index)});
+            filter.push_back({BPF_JMP | BPF_JA, 0, 0, 0});
+        }
+    }
+    // Each match jumps over the rest, and over the first return. Only BPF_JA reaches that far.
+    for (std::size_t at = 3; at < filter.size(); at += 3)
+        filter[at].k = quint32(filter.size() - at);
+    filter.insert(filter.end(),
+        {{BPF_RET | BPF_K, 0, 0, 0},
+            {BPF_LD | BPF_W | BPF_ABS, 0, 0, quint32(SKF_AD_OFF + SKF_AD_IFINDEX)},
+            {BPF_JMP | BPF_JEQ | BPF_X, 0, 1, 0}, {BPF_RET | BPF_K, 0, 0, kPacketMost},
+            {BPF_RET | BPF_K, 0, 0, 0}});
+    const sock_fprog program{static_cast<unsigned short>(filter.size()), filter.data()};
+    return setOption(m_arp->socket, SOL_SOCKET, SO_ATTACH_FILTER, program);
 }
 
 bool Announcer::openDiscovery()
@@ -202,6 +223,7 @@ bool Announcer::openDiscovery()
         && setOption(it, IPPROTO_IPV6, IPV6_MULTICAST_HOPS, kHopsOnLink)
         && setOption(it, IPPROTO_IPV6, IPV6_MULTICAST_LOOP, 0)
         && setOption(it, IPPROTO_IPV6, IPV6_RECVHOPLIMIT, 1);
+    m_discovery.users = {this};
     if (isOpen)
         listen(m_discovery);
     return isOpen;
@@ -213,7 +235,16 @@ void Announcer::listen(Ear &ear)
     if (!setOption(ear.socket, SOL_SOCKET, SO_SNDBUFFORCE, kSendBufferBytes))
         setOption(ear.socket, SOL_SOCKET, SO_SNDBUF, kSendBufferBytes);
     ear.notifier = std::make_unique<QSocketNotifier>(ear.socket.get(), QSocketNotifier::Read);
-    connect(ear.notifier.get(), &QSocketNotifier::activated, this, &Announcer::readAll);
+    connect(ear.notifier.get(), &QSocketNotifier::activated, ear.notifier.get(),
+        [&ear] { ear.users.front()->readAll(); });
+}
+
+void Announcer::setListening(bool isListening)
+{
+    for (const Ear *ear : {m_arp.get(), &m_discovery}) {
+        if (ear->notifier)
+            ear->notifier->setEnabled(isListening);
+    }
 }
 
 void Announcer::close()
@@ -221,10 +252,11 @@ void Announcer::close()
     m_repeat.stop();
     m_watch.stop();
     m_paceTimer.stop();
-    for (Ear *ear : {&m_arp, &m_discovery}) {
-        ear->notifier.reset();
-        ear->socket.reset();
-    }
+    setListening(true); // The other users of the ARP socket would wait for our timer.
+    std::erase(m_arp->users, this);
+    m_arp = std::make_shared<Ear>();
+    m_discovery.notifier.reset();
+    m_discovery.socket.reset();
     announcedAddressCount -= m_held.size();
     m_held.clear();
     tellConflict();
@@ -322,7 +354,7 @@ void Announcer::sendArp(const Packet &packet) const
     everybody.sll_ifindex = m_interface.index;
     everybody.sll_halen = ETH_ALEN;
     std::fill_n(everybody.sll_addr, ETH_ALEN, std::uint8_t{0xff});
-    ::sendto(m_arp.socket.get(), packet.data(), packet.size(), MSG_NOSIGNAL,
+    ::sendto(m_arp->socket.get(), packet.data(), packet.size(), MSG_NOSIGNAL,
         reinterpret_cast<const sockaddr *>(&everybody), sizeof everybody);
 }
 
@@ -362,17 +394,14 @@ void Announcer::watch()
             held.rival.reset();
     }
     tellConflict();
-    for (const Ear *ear : {&m_arp, &m_discovery}) {
-        if (ear->notifier)
-            ear->notifier->setEnabled(true);
-    }
+    setListening(true);
     ask();
 }
 
 void Announcer::readAll()
 {
     std::array<std::byte, kPacketMost> bytes;
-    for (const Ear *ear : {&m_arp, &m_discovery}) {
+    for (const Ear *ear : {m_arp.get(), &m_discovery}) {
         for (int i = 0; ear->socket.isOpen() && i < kReadAtOnce; ++i) {
             Envelope envelope(bytes);
             const auto size = ::recvmsg(ear->socket.get(), &envelope.message, 0);
@@ -381,12 +410,14 @@ void Announcer::readAll()
             const auto packet
                 = std::span(std::as_const(bytes)).first(static_cast<std::size_t>(size));
             std::optional<Claim> claim;
-            if (ear == &m_arp)
+            if (ear == m_arp.get())
                 claim = claimOfArp(packet);
             else if (isFromLink(envelope.message))
                 claim = claimOfAdvertisement(packet);
-            if (claim)
-                hear(*claim);
+            if (!claim)
+                continue;
+            for (Announcer *user : ear->users)
+                user->hear(*claim);
         }
     }
 }
@@ -400,10 +431,7 @@ void Announcer::hear(const Claim &claim)
         return;
     held->silences = 0;
     // Enough for now: whoever floods the link wakes us no more than once in two seconds.
-    for (const Ear *ear : {&m_arp, &m_discovery}) {
-        if (ear->notifier)
-            ear->notifier->setEnabled(false);
-    }
+    setListening(false);
     m_watch.start(kAskRivalEvery);
     if (held->rival == claim.mac || isOurs(claim.mac))
         return;

@@ -54,11 +54,14 @@ private:
     {
         Descriptor socket;
         std::unique_ptr<QSocketNotifier> notifier;
+        std::vector<Announcer *> users;
     };
 
     [[nodiscard]] bool openArp();
     [[nodiscard]] bool openDiscovery();
+    [[nodiscard]] bool attachArpFilter() const;
     void listen(Ear &ear);
+    void setListening(bool isListening);
     void say();
     void announceAddress(const IpPrefix &address, bool isForwarding) const;
     void announceNextPaced();
@@ -75,7 +78,8 @@ private:
 
     NetworkInterface m_interface;
     std::vector<Held> m_held;
-    Ear m_arp;
+    /// The announcers of a thread share it, because closing a packet socket blocks for about 10 ms.
+    std::shared_ptr<Ear> m_arp = std::make_shared<Ear>();
     Ear m_discovery;
     QString m_conflict; ///< As it was last told
     std::size_t m_repeats = 0; ///< Of the announcement under way

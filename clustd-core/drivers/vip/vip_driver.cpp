@@ -39,7 +39,11 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     , m_later(this)
 {
     m_later.setSingleShot(true);
-    connect(&m_later, &QTimer::timeout, this, &VipDriver::look);
+    connect(&m_later, &QTimer::timeout, this, [this] {
+        look();
+        if (m_isUp)
+            m_announcer.follow(m_interface.found());
+    });
     connect(&m_announcer, &Announcer::conflictChanged, this,
         [this](const QString &what) { Q_EMIT alarmed(u"address-conflict"_s, what); });
     connect(&m_ports, &PortWatch::alarmChanged, this, [this](const control::AlarmMessage &what) {
@@ -73,6 +77,7 @@ void VipDriver::start(const Activation &activation, Done done)
     m_strays.end();
     m_token = activation.token;
     m_isMoveAnnounced = false;
+    m_isServiceRunning = false;
     const QString why = bringUp();
     m_isUp = why.isEmpty();
     if (m_isUp) {
@@ -100,7 +105,7 @@ QString VipDriver::bringUp()
 
     m_putBackAt.clear();
     m_putBackNext = {};
-    m_index = m_interface.found().index;
+    m_link = m_interface.found();
     if (QString deaf = watchNetwork(); !deaf.isEmpty())
         return deaf;
     if (QString mute = openAnnouncer(); !mute.isEmpty())
@@ -127,14 +132,11 @@ void VipDriver::trackClients()
 
 QString VipDriver::watchNetwork()
 {
-    m_newsComes.reset();
     const std::uint32_t ofRoutes = own().routes.empty() ? 0 : RTMGRP_IPV4_ROUTE | RTMGRP_IPV6_ROUTE;
-    m_news = std::make_unique<RouteSocket>(
-        RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | ofRoutes);
-    if (m_news->descriptor() < 0)
-        return u"cannot monitor network changes: "_s + qt_error_string(m_news->error());
-    m_newsComes = std::make_unique<QSocketNotifier>(m_news->descriptor(), QSocketNotifier::Read);
-    connect(m_newsComes.get(), &QSocketNotifier::activated, this, &VipDriver::onNews);
+    m_networkWatch.emplace(RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | ofRoutes,
+        std::bind_front(&VipDriver::isRelevant, this), m_later);
+    if (const int error = m_networkWatch->error(); error != 0)
+        return u"cannot monitor network changes: "_s + qt_error_string(error);
     return {};
 }
 
@@ -187,8 +189,7 @@ QString VipDriver::takeDown()
 {
     m_isUp = false;
     m_reloadFailure.clear();
-    m_newsComes.reset();
-    m_news.reset();
+    m_networkWatch.reset();
     m_ports.stop();
     m_announcer.close();
     if (std::exchange(m_isRefused, false))
@@ -238,10 +239,8 @@ void VipDriver::check(const Activation & /*activation*/, Done done)
 void VipDriver::reassert()
 {
     look(); // Of what was taken away during a pause there is no more news.
-    if (!m_isUp)
-        return;
-    m_announcer.announce();
-    m_clients.wakeClients();
+    if (m_isUp)
+        m_announcer.announce();
 }
 
 Outcome VipDriver::suspend()
@@ -270,7 +269,8 @@ void VipDriver::describe(control::DriverRow &row) const
 
 void VipDriver::setServiceRunning(bool isRunning)
 {
-    // A driver with `on_failure: ignore` may start after the chain has called reassert().
+    // Unlike reassert(), this also waits for the drivers with `on_failure: ignore`. They may move
+    // the address at a provider, or restore the connections that a gateway forwards.
     if (!std::exchange(m_isServiceRunning, isRunning) && isRunning && m_isUp)
         m_clients.wakeClients();
     if (!isRunning)
@@ -381,21 +381,17 @@ QString VipDriver::textOf(const QStringList &missing) const
         : u"%1 does not have %2"_s.arg(own().interface, joinFirstFew(missing, u", "_s));
 }
 
-void VipDriver::onNews()
+/// What the other vip drivers do is not relevant, so that a move's cost stays linear. That includes
+/// the unchanged interface, which the kernel reports when they set `promote_secondaries`.
+bool VipDriver::isRelevant(const NetworkWatch::Event &event)
 {
-    bool isOurs = false;
-    while (const std::optional<RouteReply> news = m_news->next()) {
-        const std::optional<NetworkInterface> interface = interfaceIn(*news);
-        const std::optional<AddressEntry> address = addressIn(*news);
-        isOurs = isOurs
-            || (interface && (interface->index == m_index || !own().trackedInterfaces.isEmpty()))
-            || (address && address->interface == m_index) || m_interface.isOfRoutes(*news);
-    }
-    if (!isOurs && m_news->error() != ENOBUFS)
-        return;
-    look();
-    if (m_isUp)
-        m_announcer.follow(m_interface.found());
+    if (event.address)
+        return event.address->interface == m_link.index && m_interface.isAffectedBy(*event.address);
+    if (!event.interface)
+        return m_interface.isOfRoutes(event.message);
+    if (event.interface->index != m_link.index)
+        return !own().trackedInterfaces.isEmpty();
+    return std::exchange(m_link, *event.interface) != m_link || event.message.type() == RTM_DELLINK;
 }
 
 void VipDriver::look()
@@ -410,7 +406,7 @@ void VipDriver::look()
         why = m_interface.giveWay();
     if (why.isEmpty())
         return;
-    const bool isSameInterface = m_interface.found().index == m_index;
+    const bool isSameInterface = m_interface.found().index == m_link.index;
     if (missing.isEmpty() || !isSameInterface || isPaused() || !putBack(missing, why))
         Q_EMIT inDoubt(why);
 }

@@ -2,6 +2,7 @@
 
 #include "drivers/contract/database_server.h"
 #include "drivers/contract/driver.h"
+#include "drivers/contract/network_watch.h"
 #include "drivers/contract/service_observer.h"
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/vip/announcer.h"
@@ -9,13 +10,11 @@
 #include "drivers/vip/port_watch.h"
 #include "drivers/vip/vip_interface.h"
 #include "drivers/vip/vip_settings.h"
-#include "util/route_socket.h"
 
 #include <QHash>
-#include <QSocketNotifier>
 #include <QTimer>
 
-#include <memory>
+#include <optional>
 
 namespace clustd::drivers {
 
@@ -83,7 +82,7 @@ private:
     [[nodiscard]] QString lastingTrouble();
     [[nodiscard]] QString fault();
     [[nodiscard]] QString textOf(const QStringList &missing) const;
-    void onNews();
+    [[nodiscard]] bool isRelevant(const NetworkWatch::Event &event);
     void look();
     [[nodiscard]] bool putBack(const QStringList &missing, const QString &why);
     void answer(Done done, const QString &why);
@@ -96,9 +95,8 @@ private:
     bool m_isMoveAnnounced = false; ///< Whether AnnounceMove has arrived for that token.
     PortWatch m_ports;
     StrayAddresses m_strays; ///< While it is down
-    std::unique_ptr<RouteSocket> m_news; ///< While it is up
-    std::unique_ptr<QSocketNotifier> m_newsComes;
-    int m_index = 0; ///< Of the interface at the start
+    std::optional<NetworkWatch> m_networkWatch; ///< While it is up
+    NetworkInterface m_link; ///< The interface of the start, as the kernel has last reported it
     QHash<QString, Instant> m_putBackAt; ///< When each thing had last been taken away
     Instant m_putBackNext{}; ///< Not before
     Duration m_carrierTolerance{};

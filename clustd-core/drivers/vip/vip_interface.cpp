@@ -145,11 +145,11 @@ std::vector<AddressEntry> VipInterface::entries()
     std::vector<AddressEntry> result;
     for (int i = 0; i < kListingsMax; ++i) {
         result.clear();
-        const int error = eachAddress(m_routes, [&](const AddressEntry &one) {
+        const auto collect = [&](const AddressEntry &one) {
             if (one.interface == m_found.index)
                 result.push_back(one);
-        });
-        if (error != EINTR)
+        };
+        if (eachAddress(m_routes, collect, m_found.index) != EINTR)
             break;
     }
     return result;
@@ -177,8 +177,10 @@ bool VipInterface::isAsMeant(const AddressEntry &entry, const IpPrefix &address)
 std::vector<InterfaceAddress> VipInterface::missingAddresses()
 {
     std::multimap<Host, AddressEntry> there;
-    for (const AddressEntry &entry : entries())
-        there.emplace(Host{entry.prefix.isV6, entry.prefix.bytes}, entry);
+    for (const AddressEntry &entry : entries()) {
+        if (isMeant(entry))
+            there.emplace(Host{entry.prefix.isV6, entry.prefix.bytes}, entry);
+    }
     std::vector<InterfaceAddress> result;
     std::copy_if(m_own.addresses.begin(), m_own.addresses.end(), std::back_inserter(result),
         [&](const InterfaceAddress &one) {
@@ -237,8 +239,10 @@ std::vector<VipRoute> VipInterface::missingRoutes()
 QStringList VipInterface::missing()
 {
     QStringList result;
-    const std::vector<AddressEntry> there = entries();
-    for (const InterfaceAddress &one : missingAddresses()) {
+    const std::vector<InterfaceAddress> absent = missingAddresses();
+    const std::vector<AddressEntry> there
+        = absent.empty() ? std::vector<AddressEntry>() : entries();
+    for (const InterfaceAddress &one : absent) {
         const IpPrefix address = prefixOf(one.address);
         const bool isChanged = std::any_of(there.begin(), there.end(),
             [&](const AddressEntry &entry) { return entry.isSameHost(address); });
@@ -250,6 +254,11 @@ QStringList VipInterface::missing()
     for (const VipRoute &one : missingRoutes())
         result += u"the route to "_s + one.to;
     return result;
+}
+
+bool VipInterface::isAffectedBy(const AddressEntry &entry) const
+{
+    return (m_isAnyFirst && entry.origin != kOrigin) || isMeant(entry);
 }
 
 bool VipInterface::isOfRoutes(const RouteReply &news) const
@@ -340,11 +349,13 @@ QString VipInterface::addMissing()
 QString VipInterface::giveWay()
 {
     std::vector<InterfaceAddress> early;
+    m_isAnyFirst = false;
     const std::vector<AddressEntry> there = entries(); // In the order that counts
     for (auto ours = there.begin(); ours != there.end(); ++ours) {
         // Without its mark nobody could tell another driver's from the machine's own.
         const bool isFirst = !ours->prefix.isV6 && isMeant(*ours) && ours->origin == kOrigin
             && (ours->flags & IFA_F_SECONDARY) == 0;
+        m_isAnyFirst = m_isAnyFirst || isFirst;
         if (isFirst && std::any_of(ours, there.end(), [&](const AddressEntry &other) {
                 return !other.prefix.isV6 && other.origin != kOrigin && !isMeant(other)
                     && other.scope == ours->scope

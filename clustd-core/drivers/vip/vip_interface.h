@@ -38,6 +38,8 @@ public:
     /// What it does not have as add() has left it, for people: "10.0.0.100/24", or where it has all
     /// addresses "the route to 10.2.0.0/16".
     [[nodiscard]] QStringList missing();
+    /// Whether a change of @p entry can concern missing() or giveWay().
+    [[nodiscard]] bool isAffectedBy(const AddressEntry &entry) const;
     /// Whether @p news is of a network that the driver has a route to.
     [[nodiscard]] bool isOfRoutes(const RouteReply &news) const;
     /// Which of them is the machine's own: nobody put it there for clustd, and it came from a DHCP
@@ -84,6 +86,7 @@ private:
     std::set<Host> m_hosts; ///< Of m_own.addresses
     RouteSocket m_routes;
     NetworkInterface m_found;
+    bool m_isAnyFirst = false; ///< giveWay() has last found an address that leads its subnet.
 };
 
 } // namespace clustd::drivers

@@ -486,6 +486,36 @@ private Q_SLOTS:
         QCOMPARE(successor.alarms.value(u"address-conflict"_s), QString());
     }
 
+    /// Each packet socket would add 10 ms to a fence.
+    void theDriversOfAMachineShareTheirSockets()
+    {
+        const QString code = u"address-conflict"_s;
+        Machine machine(m_network->name(0), settings({kV4 + u"/24"_s}));
+        std::vector<std::unique_ptr<Driver>> others;
+        const auto destroyOthers = qScopeGuard([&] { machine.run([&] { others.clear(); }); });
+        machine.run([&] {
+            for (int i = 0; i < 255; ++i) {
+                DriverConfig config = machine.driver->config();
+                config.name = u"other%1"_s.arg(i);
+                config.own = Settings(settings({u"192.168.7.%1/32"_s.arg(i)}));
+                others.push_back(vipType()->make(config, {}));
+                others.back()->start({}, [](const Outcome &) {});
+            }
+        });
+        QVERIFY(m_network->ip(1, u"addr add %1/24 dev eth0"_s.arg(kV4)));
+        QCOMPARE(machine.start(), QString());
+        QCOMPARE(addresses(0).count("192.168.7."), 255);
+        const auto sockets = outputOf(u"ip netns exec %1 cat /proc/net/packet"_s.arg(m_network->name(0)));
+        QCOMPARE(sockets.value_or(QByteArray()).count('\n'), 2); // With the heading.
+        QTRY_VERIFY_WITH_TIMEOUT(!machine.alarms.value(code).isEmpty(), kWait);
+        QVERIFY(m_network->ip(1, u"addr del %1/24 dev eth0"_s.arg(kV4)));
+
+        // The sockets outlive the driver that has opened them.
+        machine.run([&] { others.clear(); });
+        QVERIFY(m_network->ip(0, u"addr del %1/24 dev eth0"_s.arg(kV4)));
+        QTRY_VERIFY_WITH_TIMEOUT(m_network->hasAddress(0, kV4), kWait);
+    }
+
     /// Two interfaces on one link: Linux answers for each address on both.
     void thisMachineIsNoOther()
     {
