@@ -169,12 +169,12 @@ std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn placement) cons
 
 bool DriverList::isChangeDue(RunOn placement) const
 {
-    const std::vector<ManagedDriver *> current = at(placement);
-    const std::vector<DriverConfig> file = driversConfiguredFor(placement);
-    return !std::equal(current.begin(), current.end(), file.begin(), file.end(),
-        [](const ManagedDriver *driver, const DriverConfig &configured) {
-            return driver->config() == configured;
-        });
+    const auto isUpToDate = [](const auto &driver, const DriverConfig &configured) {
+        return driver->config() == configured;
+    };
+    // Each step of a chain asks, so the usual answer must not need a search for each driver.
+    return !std::ranges::equal(m_drivers, m_configuredDrivers, isUpToDate)
+        && !std::ranges::equal(at(placement), driversConfiguredFor(placement), isUpToDate);
 }
 
 bool DriverList::change(RunOn placement)

@@ -20,6 +20,9 @@ namespace {
 /// It applies only if the daemon does not wait for the recovery (R12).
 constexpr Duration kStartTimeAfterCrash = std::chrono::milliseconds(1250);
 
+constexpr std::chrono::milliseconds kRowsDelayStep{8};
+constexpr std::size_t kDriversPerRowsDelayStep = 16;
+
 constexpr Term kOutside{0}; ///< The token of what runs without a mandate
 
 void updateServiceObservers(const DriverList &list)
@@ -146,7 +149,11 @@ void MachineDrivers::connectDriver(ManagedDriver &driver)
         holdPreflightCommands(m_list);
     });
     connect(&driver, &ManagedDriver::output, this, &MachineDrivers::output);
-    connect(&driver, &ManagedDriver::changed, this, [this] { m_rowsTimer.start(0); });
+    connect(&driver, &ManagedDriver::changed, this, [this] {
+        // Each report has the rows of all drivers, so a long list is reported less often.
+        if (!m_rowsTimer.isActive())
+            m_rowsTimer.start(kRowsDelayStep * int(m_list.all().size() / kDriversPerRowsDelayStep));
+    });
     connect(&driver.driver(), &Driver::runningChanged, this, [this, &driver] {
         if (m_list.placeOf(driver.config()) == RunOn::Master)
             tellPlan();

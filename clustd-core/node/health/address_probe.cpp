@@ -267,10 +267,11 @@ bool AddressProbe::isProviderMovingAddress() const
     const HeardPeer *master = m_peers.find(m_master);
     return master != nullptr
         && std::ranges::any_of(master->detail.drivers, [this](const control::DriverRow &row) {
+               if (row.state != u"starting")
+                   return false;
                const auto *driver
                    = findBy(m_self.config.drivers, &drivers::DriverConfig::name, row.name);
-               return row.state == u"starting" && driver
-                   && driver->type->directsClients(driver->own);
+               return driver && driver->type->directsClients(driver->own);
            });
 }
 

@@ -31,9 +31,11 @@ mastership::RoleSettings MasterSuitability::now() const
         && !std::ranges::all_of(m_self.config.drivers, drivers::isCheckOnly)
         && m_services.drivers().empty();
     for (const control::DriverRow &row : m_services.drivers()) {
+        if (!row.isPending)
+            continue;
         const auto configured
             = std::ranges::find(m_self.config.drivers, row.name, &drivers::DriverConfig::name);
-        if (row.isPending && configured != m_self.config.drivers.end()
+        if (configured != m_self.config.drivers.end()
             && configured->onFailure == drivers::OnFailure::Handover
             && !drivers::providedMount(*configured).isEmpty())
             result.isMountPending = true;
@@ -61,10 +63,12 @@ control::AlarmMessage MasterSuitability::doubt() const
         if (const auto alarm = row.alarms.find(drivers::kCannotServeAlarm);
             alarm != row.alarms.end())
             return alarm->second.ofDriver(row.name);
+        if (!m_settings.current().failedStarts.contains(row.name))
+            continue;
         // Most providers reveal only at a start that a token may read but not write.
         const auto *driver = findBy(m_self.config.drivers, &drivers::DriverConfig::name, row.name);
         if (driver != nullptr && driver->type->directsClients(driver->own) && row.healthy
-            && row.state == u"stopped" && m_settings.current().failedStarts.contains(row.name))
+            && row.state == u"stopped")
             return {u"%1: its last start did not move the clients"_s.arg(row.name),
                 u"check the provider and the write access of this machine, and run 'clustd "
                 u"reset-failed %1'"_s.arg(m_self.id()),
