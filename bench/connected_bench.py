@@ -5,6 +5,8 @@ moves   Three servers in network namespaces run a service everywhere. Idle conne
         power cut. Each trial has a new cluster. It needs nginx and nftables, and keepalived for that contender.
 nginx   The hosts of web_bench.py run Debian's nginx everywhere or on the master only, and clients read streams. It needs systemd.
 cost    The CPU time and the memory of all of the master's clustd processes, with reset_connections on and off.
+sockets The master's CPU time and a switchover, while other programs there have many sockets at the machine's own address.
+drivers A switchover and a fence with many vip drivers. The client uses the last one, which stops first and starts last.
 
 The downtime of new connections is the longest gap between the answers to a client that connects every 10 ms. The connected clients reconnect
 at once, with the kernel's connect timeouts. "connected" is the time from the fault until the new master has served the last of them, and "lag"
@@ -109,11 +111,11 @@ def report(title: str, trials: list[Trial]) -> None:
 class Site:
     """A contender on a Lan, with a service on every server that has room for `capacity` connections."""
 
-    def __init__(self, lan: lans.Lan, program: str, contender: str, capacity: int) -> None:
+    def __init__(self, lan: lans.Lan, program: str, contender: str, capacity: int, earlier_drivers: str = "") -> None:
         self.lan = lan
         vip_keys = ", reset_connections: false" if contender == "off" else ""
         self.contender: lans.Clustd | lans.Keepalived = (lans.Keepalived(lan, NUMBER, is_tuned=False) if contender == "keepalived"
-                                                         else lans.Clustd(lan, program, NUMBER, "2s", vip_keys=vip_keys))
+                                                         else lans.Clustd(lan, program, NUMBER, "2s", vip_keys=vip_keys, earlier_drivers=earlier_drivers))
         for host in lans.SERVERS:
             run(*lan.enter(host), "sysctl", "net.core.somaxconn=65535", "net.ipv4.tcp_max_syn_backlog=65535")
             lan.start(host, "nginx", lan.nginx(host))
@@ -121,7 +123,7 @@ class Site:
                 lan.start(host, f"serve{port}", [*LOAD, "serve", f"cm-{host + 1}", str(port)])
             self.contender.start(host)
         self.master = until("a server has the virtual IP", lambda: lan.holders(NUMBER), 60, 0.1)[0]
-        until("a machine may fail", self._is_redundant, 60, 0.3)
+        until("a machine may fail", self.is_redundant, 60, 0.3)
         self._first_term = self._term(self.master)
 
     @staticmethod
@@ -130,7 +132,7 @@ class Site:
         return {port: min(PORT_CONNECTIONS_MAX, connections - first)
                 for port, first in enumerate(range(0, connections, PORT_CONNECTIONS_MAX), FIRST_PORT)}
 
-    def _is_redundant(self) -> bool:
+    def is_redundant(self) -> bool:
         contender = self.contender
         return isinstance(contender, lans.Keepalived) or all(contender.status(host).get("can_lose") for host in lans.SERVERS)
 
@@ -141,11 +143,12 @@ class Site:
         """Returns how many terms have begun since the start. keepalived has none."""
         return self._term((self.master + 1) % len(lans.SERVERS)) - self._first_term
 
-    def connect(self, connections: int, rate: int = 0) -> Load:
+    def connect(self, connections: int, rate: int = 0, host: int = lans.CLIENT, number: int = NUMBER) -> Load:
+        """Connects from `host` to the address that ends with `number`."""
         shares = self._shares(connections)
         for port, count in shares.items():
-            self.lan.start(lans.CLIENT, f"load{port}", [*LOAD, "connect", f"{lans.PREFIX}{NUMBER}", str(port), str(count), f"--rate={rate // len(shares)}"])
-        return Load({self.lan.folder / f"{lans.CLIENT}-load{port}.log": count for port, count in shares.items()})
+            self.lan.start(host, f"load{port}", [*LOAD, "connect", f"{lans.PREFIX}{number}", str(port), str(count), f"--rate={rate // len(shares)}"])
+        return Load({self.lan.folder / f"{host}-load{port}.log": count for port, count in shares.items()})
 
     def prepare(self, fault: str) -> Callable[[], object]:
         """A power cut only stops the processes, because closing their sockets would take CPU time from the other servers."""
@@ -244,6 +247,56 @@ def measure_cost(options: argparse.Namespace) -> None:
                       f"{anonymous_megabytes(pids):.1f} MB; extra terms {site.count_terms()}; load average {os.getloadavg()[0]:.1f}", flush=True)
 
 
+def measure_switchovers(site: Site, poller: AnswerLog, runs: int) -> str:
+    """Each switchover leaves the site's first master, to which the service then returns."""
+    clustd, pids = site.contender, site.lan.processes(str(NUMBER))
+    assert isinstance(clustd, lans.Clustd)
+
+    def move(source: int, target: int) -> tuple[float, float, float]:
+        until("steady service", lambda: site.is_redundant() and poller.is_steady(2), 120, 0.5)
+        since, before = time.monotonic(), cpu_seconds(pids)
+        clustd.hand_over(source, "--to", f"s{target}")
+        duration = time.monotonic() - since
+        until("the service returns", lambda: poller.is_steady(1), 120, 0.1)
+        return duration, poller.longest_gap(since), cpu_seconds(pids) - before
+
+    other, trials = (site.master + 1) % len(lans.SERVERS), []
+    for _ in range(runs):
+        trials.append(move(site.master, other))
+        move(other, site.master)
+    durations, downtimes, cpu_times = (summarize(list(column)) for column in zip(*trials))
+    return f"switchover command {durations}; downtime {downtimes}; CPU time of all servers until 1 s later {cpu_times}"
+
+
+def measure_sockets(options: argparse.Namespace) -> None:
+    with lans.open_lan() as lan:
+        site = Site(lan, options.program, "on", options.sockets // 2)
+        site.connect(options.sockets // 2, host=site.master, number=site.master + 1).await_service()
+        check("the master has changed needlessly", lan.holders(NUMBER) == [site.master])
+        percent = measure_cpu_percent(lan.processes(str(NUMBER), [site.master]), options.seconds)
+        print(f"{options.sockets} other sockets: {percent:.2f} % of a core; {measure_switchovers(site, PollingClient(lan, NUMBER), options.runs)}; "
+              f"load average {os.getloadavg()[0]:.1f}", flush=True)
+
+
+def measure_drivers(options: argparse.Namespace) -> None:
+    for count in options.interfaces:
+        names = ["eth0", *(f"v{i}" for i in range(1, count))]
+        drivers = "  - {name: service, type: exec, run: [sleep, infinity]}\n"  # It cannot be suspended, so a partition causes a fence.
+        drivers += "".join(f"  - {{name: net{i}, type: vip, address: 10.80.{i}.100/24, interface: {names[i % count]}}}\n" for i in range(options.drivers - 1))
+        with lans.open_lan() as lan:
+            for host in lans.SERVERS:
+                run("ip", "-n", lan.namespace(host), "-batch", "-", text="".join(
+                    f"link add {name} type veth peer name peer{name}\nlink set peer{name} up\nlink set {name} up\n" for name in names[1:]))
+            site, poller = Site(lan, options.program, "on", 0, drivers), PollingClient(lan, NUMBER)
+            switchovers = measure_switchovers(site, poller, options.runs)
+            until("a machine may fail", site.is_redundant, 120, 0.5)
+            lan.cut_off([site.master])
+            until("a successor serves", lambda: set(lan.holders(NUMBER)) - {site.master} and poller.is_steady(3), 120, 0.5)
+            is_late = "not everything has stopped" in (lan.folder / f"{site.master}-{NUMBER}.log").read_text()
+            print(f"{options.drivers} vip drivers on {count} interfaces: {switchovers}; the fence is {'LATE' if is_late else 'in time'}; "
+                  f"load average {os.getloadavg()[0]:.1f}", flush=True)
+
+
 def positive(text: str) -> int:
     if int(text) < 1:
         raise argparse.ArgumentTypeError("must be at least 1")
@@ -254,11 +307,14 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parts = parser.add_subparsers(dest="part", required=True)
     moves, nginx, cost = parts.add_parser("moves"), parts.add_parser("nginx"), parts.add_parser("cost")
-    for part, measure, choices in (moves, measure_moves, CONTENDERS), (nginx, measure_nginx, ("everywhere", "master-only")), (cost, measure_cost, ("on", "off")):
+    sockets, drivers = parts.add_parser("sockets"), parts.add_parser("drivers")
+    for part, measure, choices in ((moves, measure_moves, CONTENDERS), (nginx, measure_nginx, ("everywhere", "master-only")), (cost, measure_cost, ("on", "off")),
+                                   (sockets, measure_sockets, ()), (drivers, measure_drivers, ())):
         part.set_defaults(measure=measure)
         part.add_argument("--program", required=True, type=lambda path: str(pathlib.Path(path).resolve()), help="clustd")
         part.add_argument("--runs", type=positive, default=7)
-        part.add_argument("--only", action="append", choices=choices, help="default: all")
+        if choices:
+            part.add_argument("--only", action="append", choices=choices, help="default: all")
     for part in moves, nginx:
         part.add_argument("--fault", action="append", choices=FAULTS, help="default: both")
         part.add_argument("--age", type=float, default=COVERED_AGE, help="seconds from the last connection to the fault")
@@ -268,7 +324,11 @@ def parse_options() -> argparse.Namespace:
     cost.add_argument("--connections", type=int, nargs="*", default=[0, 10_000, 100_000])
     cost.add_argument("--rate", type=int, default=1000, help="new connections per second in the last case, each open for 5 s; 0 omits it")
     cost.add_argument("--settle", type=float, default=12, help="seconds before the first run")
-    cost.add_argument("--seconds", type=positive, default=10, help="length of a run")
+    for part in cost, sockets:
+        part.add_argument("--seconds", type=positive, default=10, help="length of a measurement of CPU time")
+    sockets.add_argument("--sockets", type=positive, default=100_000)
+    drivers.add_argument("--drivers", type=positive, default=250)
+    drivers.add_argument("--interfaces", type=positive, nargs="+", default=[1, 50])
     return parser.parse_args()
 
 

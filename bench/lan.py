@@ -112,9 +112,12 @@ def open_lan() -> Iterator[Lan]:
 
 
 class Clustd:
-    """A cluster that holds the address PREFIX + `number`. `vip_keys` are more keys of that driver, each after a comma."""
+    """A cluster that holds the address PREFIX + `number`. `vip_keys` are more keys of that driver, each after a comma.
 
-    def __init__(self, lan: Lan, program: str, number: int, failover_within: str, runs_nginx: bool = False, vip_keys: str = "") -> None:
+    `earlier_drivers` are lines of the list `drivers`."""
+
+    def __init__(self, lan: Lan, program: str, number: int, failover_within: str, runs_nginx: bool = False, vip_keys: str = "",
+                 earlier_drivers: str = "") -> None:
         self.name, self.number = f"clustd {failover_within}", number
         self._lan, self._program = lan, program
         secret = run(program, "keygen").split()[-1]
@@ -125,13 +128,13 @@ class Clustd:
             self._config(host).write_text(
                 f"cluster:\n  name: {lan.folder.name.replace('_', '-')}-{number}\n  id: s{host}\n  secret: '{secret}'\n"
                 f"  failover_within: {failover_within}\n  machines:\n{machines}state_dir: {self._config(host).parent}/state\n"
-                f"drivers:\n{web}  - {{name: address, type: vip, address: {PREFIX}{number}/24, interface: eth0{vip_keys}}}\n")
+                f"drivers:\n{web}{earlier_drivers}  - {{name: address, type: vip, address: {PREFIX}{number}/24, interface: eth0{vip_keys}}}\n")
 
     def start(self, host: int) -> None:
         self._lan.start(host, str(self.number), [self._program, "run", "--config", str(self._config(host))])
 
-    def hand_over(self, host: int) -> None:
-        run(*self._lan.enter(host), self._program, "switchover", "--config", str(self._config(host)))
+    def hand_over(self, host: int, *options: str) -> None:
+        run(*self._lan.enter(host), self._program, "switchover", *options, "--config", str(self._config(host)))
 
     def status(self, host: int) -> Any:
         words = [*self._lan.enter(host), self._program, "status", "--json", "--config", str(self._config(host))]
