@@ -249,8 +249,8 @@ def measure_cost(options: argparse.Namespace) -> None:
 
 def measure_switchovers(site: Site, poller: AnswerLog, runs: int) -> str:
     """Each switchover leaves the site's first master, to which the service then returns."""
+    assert isinstance(site.contender, lans.Clustd)
     clustd, pids = site.contender, site.lan.processes(str(NUMBER))
-    assert isinstance(clustd, lans.Clustd)
 
     def move(source: int, target: int) -> tuple[float, float, float]:
         until("steady service", lambda: site.is_redundant() and poller.is_steady(2), 120, 0.5)

@@ -351,13 +351,13 @@ private Q_SLOTS:
 
     void aHostThatLimitsItsChallengeAcksIsWoken()
     {
-        std::vector<std::unique_ptr<QTcpSocket>> clients;
+        std::vector<std::unique_ptr<QTcpSocket>> clients(550);
         m_server->close();
         m_server->setListenBacklogSize(1000);
         QVERIFY(m_server->listen(QHostAddress::Any, kPort));
         m_server->pauseAccepting();
-        for (int i = 0; i < 550; ++i)
-            clients.push_back(connectClient());
+        for (std::unique_ptr<QTcpSocket> &client : clients)
+            client = connectClient();
         const QByteArrayList pieces = loseMaster();
         // No SYN-ACK gets an answer, so the clients beyond the first 500 depend on a plain ACK.
         QVERIFY(runOn(kClient, u"nft add rule inet cut input tcp flags & syn != 0 drop"_s));

@@ -505,7 +505,8 @@ private Q_SLOTS:
         QVERIFY(m_network->ip(1, u"addr add %1/24 dev eth0"_s.arg(kV4)));
         QCOMPARE(machine.start(), QString());
         QCOMPARE(addresses(0).count("192.168.7."), 255);
-        const auto sockets = outputOf(u"ip netns exec %1 cat /proc/net/packet"_s.arg(m_network->name(0)));
+        const auto sockets
+            = outputOf(u"ip netns exec %1 cat /proc/net/packet"_s.arg(m_network->name(0)));
         QCOMPARE(sockets.value_or(QByteArray()).count('\n'), 2); // With the heading.
         QTRY_VERIFY_WITH_TIMEOUT(!machine.alarms.value(code).isEmpty(), kWait);
         QVERIFY(m_network->ip(1, u"addr del %1/24 dev eth0"_s.arg(kV4)));
