@@ -240,6 +240,17 @@ QString DataDirectory::findUnreadableEntry() const
     return {};
 }
 
+Result<void> DataDirectory::writeWalFiles(const QMap<QString, QByteArray> &files) const
+{
+    const ScopedFileSystemUser fsUser(m_ownerAccount);
+    for (auto file = files.begin(); file != files.end(); ++file) {
+        if (Result<void> written = replaceFile(m_path + u"/pg_wal/"_s + file.key(), file.value());
+            !written)
+            return written;
+    }
+    return {};
+}
+
 void DataDirectory::removeUnusedTimelineHistories(quint32 currentTimeline) const
 {
     const ScopedFileSystemUser fsUser(m_ownerAccount);

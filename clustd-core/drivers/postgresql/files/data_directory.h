@@ -112,6 +112,8 @@ public:
     /// this directory fail; empty if there is none. The files of tables are not checked.
     [[nodiscard]] QString findUnreadableEntry() const;
 
+    /// Creates or replaces files in pg_wal. @p files maps their names to their contents.
+    [[nodiscard]] Result<void> writeWalFiles(const QMap<QString, QByteArray> &files) const;
     /// Removes the history file of each timeline after @p currentTimeline that has no WAL in
     /// pg_wal. Such a file can prevent PostgreSQL from starting: the server follows the newest
     /// timeline, and fails if the local data extend past that timeline's branch point.

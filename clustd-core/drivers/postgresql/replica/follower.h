@@ -87,6 +87,7 @@ private:
     void diagnoseStalledStream();
     [[nodiscard]] bool needsRestartForTimeline(const LocalDataPosition &local) const;
     void leaveAbandonedTimeline();
+    void leavePinnedTimeline(quint32 pinned);
     void checkMasterHasWal(quint64 position);
     void reconfigureStalledReplica();
     void retryBecause(const QString &reason);

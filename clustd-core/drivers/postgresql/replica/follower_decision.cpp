@@ -277,8 +277,7 @@ void Follower::startFollowingMaster(const WriteHistory &master)
     m_database.forgetInspection();
     if (const std::optional<quint32> pinned = m_database.pinnedTimeline();
         pinned && pinned != m_database.findSupersededMasterTimeline())
-        return m_control.restartServer(
-            u"the data agree with the master's, so the server may leave its own timeline"_s);
+        return leavePinnedTimeline(*pinned);
     m_commitProtection.trackAsReplica(
         m_database.systemId(), master.lastEntry(), m_server.psqlSpec(masterConninfo()));
     recordMasterPort(m_masterPort);

@@ -151,6 +151,28 @@ void Follower::leaveAbandonedTimeline()
         }));
 }
 
+/// At its start, PostgreSQL chooses the last of the consecutive timelines whose history files it
+/// finds. Without the master's files, that could be an abandoned timeline in the archive (D14). If
+/// they cannot be copied, such a start fails, and the server is pinned for another attempt.
+void Follower::leavePinnedTimeline(quint32 pinned)
+{
+    m_sessionToMaster.runQuery(
+        queries::timelineHistoryFiles(pinned + 1, m_masterWriteHistory.lastEntry().timeline), 5s,
+        m_actions.bindToStep([this, term = m_topology.fencingToken](
+                                 const Result<QMap<QString, QByteArray>> &files) {
+            if (term != m_topology.fencingToken)
+                return scheduleMasterPoll(kMasterPollRetryDelay);
+            const Result<void> copied
+                = files ? m_server.directory().writeWalFiles(*files) : fail(files.error());
+            if (!copied)
+                qCWarning(lcDrivers).noquote()
+                    << u"%1: cannot copy the master's timeline history: %2"_s.arg(
+                           m_server.driverName(), copied.error().text());
+            m_control.restartServer(
+                u"the data agree with the master's, so the server may leave its own timeline"_s);
+        }));
+}
+
 void Follower::checkMasterHasWal(quint64 position)
 {
     const quint64 size = m_database.controlData()->walSegmentSize;

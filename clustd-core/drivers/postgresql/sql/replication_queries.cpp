@@ -262,6 +262,28 @@ Query<bool> hasWalFile(const QString &nameEnd)
         u"'^[0-9A-F]{24}$' AND right(f, length(%1)) = %1);"_s.arg(sqlLiteral(nameEnd)));
 }
 
+Query<QMap<QString, QByteArray>> timelineHistoryFiles(quint32 first, quint32 last)
+{
+    const QString sql
+        = u"SELECT f, encode(b, 'hex') FROM generate_series(%1, %2) n, "
+          u"concat(upper(lpad(to_hex(n), "
+          u"8, '0')), '.history') f, pg_read_binary_file('pg_wal/' || f, 0, 1048576, true) b WHERE "
+          u"b IS NOT NULL;"_s.arg(first)
+              .arg(last);
+    const auto parse = [](const QStringList &rows) -> std::optional<QMap<QString, QByteArray>> {
+        static const QRegularExpression form(uR"(^([0-9A-F]{8}\.history)\|([0-9a-f]*)$)"_s);
+        QMap<QString, QByteArray> files;
+        for (const QString &row : rows) {
+            const QRegularExpressionMatch match = form.match(row);
+            if (!match.hasMatch())
+                return std::nullopt;
+            files[match.captured(1)] = QByteArray::fromHex(match.captured(2).toLatin1());
+        }
+        return files;
+    };
+    return {sql, parse};
+}
+
 Query<bool> doSettingsMatch(const QMap<QString, QString> &values)
 {
     QStringList conditions;

@@ -131,6 +131,8 @@ struct BackupProgress
 /// Whether the server's pg_wal directory contains a given WAL file.
 /// @param nameEnd a whole WAL file name, or its last 16 digits to accept any timeline
 [[nodiscard]] Query<bool> hasWalFile(const QString &nameEnd);
+/// The names and contents of the history files that the server has for these timelines.
+[[nodiscard]] Query<QMap<QString, QByteArray>> timelineHistoryFiles(quint32 first, quint32 last);
 [[nodiscard]] Query<bool> doSettingsMatch(const QMap<QString, QString> &values);
 [[nodiscard]] Query<bool> isAnySettingBelowMinimum(const QMap<QString, int> &minimums);
 /// Whether every replica is streaming from the primary, so that one of them may restart. The query

@@ -374,12 +374,18 @@ private Q_SLOTS:
         QVERIFY(machine.follows(u"n2"_s));
         QCOMPARE(target(), u"current"_s);
 
-        // The archive may still lack the next master's history file, so the restart keeps it.
-        machine.write(u"data/pg_wal/00000003.history"_s, "1\t0/1F4\t\n");
+        // The archive may lack the next master's history file, so the replica needs its own copy.
+        const QByteArray history = "1\t0/1F4\t\n";
+        machine.overrideReply = [&history](const QString &sql) -> std::optional<QString> {
+            if (sql != queries::timelineHistoryFiles(2, 3).sql)
+                return std::nullopt;
+            return u"00000003.history|"_s + QString::fromLatin1(history.toHex());
+        };
         elect(u"n3"_s, 3);
         QVERIFY(machine.follows(u"n3"_s));
         QCOMPARE(target(), u"latest"_s);
-        QVERIFY(QFile::exists(machine.path(u"data/pg_wal/00000003.history"_s)));
+        QCOMPARE(DataDirectory(machine.path(u"data"_s), {}).readFile(u"pg_wal/00000003.history"_s),
+            history);
     }
 
     void restoredFileMustBeOnTheMastersTimeline()
