@@ -148,15 +148,19 @@ void PolicyLoop::ask(const HandOverWanted &wanted)
     const election::HandOverAsked asked{0, wanted.reason, wanted.to};
     if (!isPlanned(wanted.reason))
         return m_election.feed(m_handOvers.ask(asked, then));
-    if (wanted.reason == HandOverReason::Failback && wanted.to && !m_mayFailBackTo(*wanted.to))
-        return;
-    if (std::exchange(m_isAutomaticMovePending, true))
-        return; // The policy asks again.
-    prepareAndOrder(
-        asked, election::kSuccessorTimeout, [this, then](const election::Answer &answer) {
-            m_isAutomaticMovePending = false;
-            then(answer);
-        });
+    const auto proceed = [this, asked, then] {
+        if (std::exchange(m_isAutomaticMovePending, true))
+            return; // The policy asks again.
+        prepareAndOrder(
+            asked, election::kSuccessorTimeout, [this, then](const election::Answer &answer) {
+                m_isAutomaticMovePending = false;
+                then(answer);
+            });
+    };
+    if (wanted.reason == HandOverReason::Failback && wanted.to && m_checkFailback)
+        m_checkFailback(*wanted.to, proceed);
+    else
+        proceed();
 }
 
 void PolicyLoop::askHandOver(

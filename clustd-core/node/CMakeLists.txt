@@ -42,6 +42,7 @@ add_library(clustd_node STATIC
     changes/config_reloader.cpp
     changes/driver_rollout.cpp
     changes/failover_slot_wait.cpp
+    changes/unlogged_table_check.cpp
     changes/join_coordinator.cpp
     changes/membership_approvals.cpp
     changes/pause_orders.cpp

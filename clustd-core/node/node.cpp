@@ -398,6 +398,9 @@ void Node::leave(const QString &why)
     qCInfo(lcCluster).noquote() << why << "-> handing over and leaving";
     if (p.membership.releasesServices())
         p.services->tell(drivers::LetGo{});
+    // A primary that restarted as a replica just before the exit would lose its unlogged tables.
+    m_awaitsElection = false;
+    p.services->tell(drivers::AwaitElection{true});
     p.change.noteOrder({}, why);
     p.policy.tell(mastership::Leaving{});
     p.policy.askHandOver(

@@ -71,6 +71,8 @@ ExitCode reportMove(const tl::expected<Moved, wire::ResponseError> &moved,
 {
     if (!moved)
         return reportRefusal(arguments, moved.error(), session.where());
+    if (const QString why = moved->data.value(u"refused_because"_s).toString(); !why.isEmpty())
+        return reportRefusal(arguments, {u"refused"_s, why, {}}, session.where());
     if (const QString why = moved->data.value(u"waits_because"_s).toString(); !why.isEmpty())
         return reportRefusal(arguments,
             {u"refused"_s, u"a switchover would have to wait, because "_s + why, {}},
@@ -84,6 +86,8 @@ ExitCode reportMove(const tl::expected<Moved, wire::ResponseError> &moved,
         printOut(doneText(moved->from, moved->to, moved->gapMs, arguments.isSet(u"dry-run"_s)));
         if (const QString note = moved->dnsCacheNote(); !note.isEmpty())
             printNote(note);
+        if (moved->data.contains(u"warning"_s))
+            printNote(u"warning: "_s + printable(moved->data.value(u"warning"_s).toString()));
     }
     return ExitCode::Done;
 }

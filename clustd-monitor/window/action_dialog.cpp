@@ -186,7 +186,8 @@ void ActionDialog::askForecast()
                     setForecast(tr("Not possible: %1").arg(answer.error().message), false);
                     return;
                 }
-                if (const QString why = answer->value(u"waits_because"_s).toString();
+                if (const QString why = answer->value(u"refused_because"_s)
+                                            .toString(answer->value(u"waits_because"_s).toString());
                     !why.isEmpty()) {
                     setForecast(tr("Not possible: %1").arg(why), false);
                     return;

@@ -13,6 +13,25 @@ from rig.postgresql import until
 
 
 class TestFirstStart(TestDebian):
+    def assert_unlogged_rows_need_consent(self, primary):
+        """Ends with that consent on all machines."""
+        until("a successor, and only a warning for a rolling update",
+              lambda: "warning: a change of master empties" in primary.command("switchover", "--dry-run", "--reason", "rolling-update").stderr)
+        for words in (["switchover"], ["switchover", "--dry-run"]):
+            refused = primary.command(*words)
+            self.assertNotEqual(refused.returncode, 0)
+            self.assertIn("public.kept in database postgres", refused.stderr)
+        self.assertEqual(primary.ask("DELETE FROM kept"), "DELETE 1")
+        allowed = primary.command("switchover", "--dry-run")
+        self.assertEqual(allowed.returncode, 0, allowed.stderr)
+        primary.ask("INSERT INTO kept VALUES (2)")
+        started = primary.ask("SELECT pg_postmaster_start_time()")
+        for machine in self.machines:
+            file = machine.folder / "config.yml"
+            file.write_text(file.read_text().replace("    synchronous:", "    accept_unlogged_loss: true\n    synchronous:"))
+            self.assertEqual(machine.command("reload").returncode, 0)
+        self.assertEqual(primary.ask("SELECT pg_postmaster_start_time()"), started)
+
     def test_the_used_database_wins_and_goes_where_it_is_sent(self):
         self.machines[2].create()
         self.machines[0].environment = {"LANG": "C.UTF-8", "LANGUAGE": "fr"}
@@ -25,7 +44,7 @@ class TestFirstStart(TestDebian):
         until("/replica is 200 where one can read from it", lambda: [self.replica_code(machine) for machine in self.machines] == ["200", "200", "503"])
         self.assertIs(self.primary(), self.machines[2])
         self.assertNotIn("unsafe-commits", self.machines[0].command("status").stdout)
-        self.assertEqual(self.machines[2].ask("SELECT count(*) FROM kept"), "1")
+        self.assert_unlogged_rows_need_consent(self.machines[2])
         for machine in (self.machines[1], self.machines[2], self.machines[1], self.machines[0]):
             moved = self.primary().command("switchover", "--to", machine.id, "--wait", "30s")
             self.assertEqual(moved.returncode, 0, moved.stderr)

@@ -125,6 +125,7 @@ MachineDrivers::MachineDrivers(
         driver->driver().setPaused(m_pause.isOn);
         driver->driver().take(m_commitRule);
         driver->driver().take(m_topology);
+        driver->driver().take(m_election);
     });
 }
 
@@ -481,12 +482,14 @@ void MachineDrivers::handle(const CommitRule &rule)
 void MachineDrivers::handle(const AwaitElection &election)
 {
     m_election = election;
+    sendToDrivers(election);
     startOutsideRole(RunOn::Others);
 }
 
 void MachineDrivers::handle(const AwaitPreflight &request)
 {
     m_preflightAskedAt = request.askedAt;
+    sendToDrivers(request);
     for (const std::unique_ptr<ManagedDriver> &managed : m_list.all()) {
         if (request.isRepeat) {
             managed->preflightCommand().repeat();

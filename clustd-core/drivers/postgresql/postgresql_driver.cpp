@@ -17,6 +17,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::chrono::milliseconds kServerProcessPollInterval = 10ms;
+constexpr std::chrono::milliseconds kSessionRetryDelay = 1s;
 constexpr Duration kPreStopCheckpointTimeout = 1h;
 /// For this long after a promotion, a planned stop waits for the replicas to connect.
 constexpr Duration kReplicasConnectTimeout = 4s;
@@ -62,6 +63,7 @@ PostgresqlDriver::PostgresqlDriver(
     , m_connectionProbe(this)
     , m_databaseRoleMaintainer(m_server.slowSession(), this->config().name, this)
     , m_standbySlotsUpdater(m_server.session(), this)
+    , m_unloggedTableScan(m_server, this)
     , m_failoverSlotMonitor(m_server.session(), this)
     , m_standbys(m_server.session(), m_server.slowSession(), this->config().name, this)
     , m_commitProtection(m_server.session(), this->scope(), this->config().name, this)
@@ -89,6 +91,11 @@ PostgresqlDriver::PostgresqlDriver(
     });
     connect(&m_shutdownStallMonitor, &ShutdownStallMonitor::crashDetected, this,
         &PostgresqlDriver::killNow);
+    connect(&m_unloggedTableScan, &UnloggedTableScan::reported, this,
+        [this](const UnloggedTablesReport &report) {
+            Q_EMIT said(report.toEvent());
+            Q_EMIT rowChanged();
+        });
     connect(&m_failoverSlotMonitor, &FailoverSlotMonitor::usableSlotsChanged, this,
         &Driver::rowChanged);
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, &m_follower,
@@ -131,6 +138,31 @@ void PostgresqlDriver::take(const DriverOrder &command)
         setCommitRule(*rule);
     else if (std::holds_alternative<RebuildCopy>(command))
         m_follower.requestReplicaRebuild();
+    else if (const auto *election = std::get_if<AwaitElection>(&command))
+        setElectionAwaited(election->isOn);
+    else if (std::holds_alternative<AwaitPreflight>(command))
+        reportUnloggedTables();
+}
+
+/// A machine that shuts down keeps voting with its position at the shutdown, because it cannot wait
+/// for a scan of the WAL. A machine that stays must be able to campaign, which needs that scan.
+void PostgresqlDriver::setElectionAwaited(bool isAwaited)
+{
+    m_isElectionAwaited = isAwaited;
+    if (!isAwaited && m_actions.step() == Step::StoppedUntilMasterKnown)
+        m_database.forgetPositionAtShutdown();
+}
+
+/// Answers the daemon, which asks before a planned move whether that would lose unlogged rows.
+void PostgresqlDriver::reportUnloggedTables()
+{
+    if (m_actions.step() != Step::RunningAsPrimary)
+        return;
+    // A crash has emptied the tables anyway.
+    if (settings().acceptsUnloggedLoss || isRecoveringFromCrash())
+        Q_EMIT said(UnloggedTablesReport{{}, true}.toEvent());
+    else
+        m_unloggedTableScan.start();
 }
 
 void PostgresqlDriver::setTopology(const Topology &topology)
@@ -218,6 +250,11 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
         row.healthy = false;
         row.detail = u"its data have diverged from the primary's"_s;
     }
+    if (!m_sessionRefusal.isEmpty()) {
+        row.state = toText(Phase::Starting);
+        row.healthy = false;
+        row.detail = m_sessionRefusal;
+    }
     if (m_supportsFailoverSlots)
         row.reports.failoverSlots = m_failoverSlotMonitor.usableSlots();
     const QStringList &atRisk = m_follower.thirdPartySlots().slotsAtRisk();
@@ -234,7 +271,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
 
 std::chrono::milliseconds PostgresqlDriver::probeInterval() const
 {
-    return kServerProcessPollInterval;
+    return m_sessionRefusal.isEmpty() ? kServerProcessPollInterval : kSessionRetryDelay;
 }
 
 /// Returns whether the starting server is making progress, judged by its CPU usage. Called when the
@@ -266,8 +303,11 @@ void PostgresqlDriver::onStepChanged(Step previous)
         m_crashRecoveryMonitor.recordPrimaryUp();
     }
     m_follower.onStepChanged();
+    if (!std::exchange(m_sessionRefusal, {}).isEmpty())
+        Q_EMIT rowChanged();
     if (step != Step::StoppedOrFailed && step != Step::InspectingDataDirectory
-        && step != Step::Launching)
+        && step != Step::Launching
+        && !(step == Step::StoppedUntilMasterKnown && m_isElectionAwaited))
         m_database.forgetPositionAtShutdown();
     if ((previous == Step::StoppedUntilMasterKnown) != (step == Step::StoppedUntilMasterKnown))
         Q_EMIT rowChanged();
@@ -411,6 +451,7 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
     m_connectionProbe.stop();
     m_databaseRoleMaintainer.stopMaintainingLoginRole();
     m_standbySlotsUpdater.stopPolling();
+    m_unloggedTableScan.cancel();
     if (m_actions.step() == Step::RunningAsPrimary && !m_server.disk().isDiskHung())
         m_follower.thirdPartySlots().recordLocalPrimarySlots(m_server.directory().slotNames());
     m_server.session().close(u"the server has stopped"_s);

@@ -9,6 +9,7 @@
 #include "drivers/postgresql/monitors/shutdown_stall_monitor.h"
 #include "drivers/postgresql/primary/database_role_maintainer.h"
 #include "drivers/postgresql/primary/standby_slots_updater.h"
+#include "drivers/postgresql/primary/unlogged_table_scan.h"
 #include "drivers/postgresql/replica/follower.h"
 #include "drivers/postgresql/server/connection_probe.h"
 
@@ -50,6 +51,10 @@ public:
     void readData(const DataRead &then) override;
     void describe(control::DriverRow &row) const override;
     void prepareStop(const std::function<void()> &then) override;
+    [[nodiscard]] bool isPreflightPending() const override
+    {
+        return m_unloggedTableScan.isRunning();
+    }
     void resume() override { m_standbys.restartAlarmDelay(); }
     [[nodiscard]] bool isRecoveringFromCrash() const override;
     void detectCrash() override;
@@ -77,6 +82,8 @@ private:
     [[nodiscard]] const PostgresqlSettings &settings() const { return m_server.settings(); }
 
     // Actions: postgresql_driver.cpp
+    void setElectionAwaited(bool isAwaited);
+    void reportUnloggedTables();
     void onStepChanged(Step previous) override;
     [[nodiscard]] bool isRepairRunning() const override { return m_follower.repair().isRunning(); }
     void abortBlockingWork() override;
@@ -94,6 +101,7 @@ private:
     [[nodiscard]] bool isUnmanagedServerRunning() const { return findUnmanagedServer() != 0; }
 
     // Health checks and their helpers: postgresql_health.cpp
+    void pointSessionsAtServer(const DataDirectory::PostmasterInfo &server);
     void failHungServer(const Done &done);
     void onUnexpectedPromotion();
     void onReplicationProgress(const queries::ReplicationProgress &row);
@@ -106,6 +114,7 @@ private:
     void inspectInSingleUserMode(const QString &database);
     void onDatabaseInspected(const QStringList &lines);
     void deferStartUntilMasterKnown();
+    void scheduleStartAsReplica();
     [[nodiscard]] Result<void> writeConfigFilesForLaunch(ServerStartMode as);
     void onServerLaunched(ServerStartMode as);
     [[nodiscard]] bool hasWeakSyncCommitSettings() const;
@@ -133,6 +142,7 @@ private:
     /// The arguments of the last start(), which tell whether this machine is the master.
     Activation m_activation;
     Topology m_topology;
+    bool m_isElectionAwaited = false; ///< See AwaitElection.
     ActionQueue m_actions;
     LocalServer m_server;
     DatabaseState m_database;
@@ -170,10 +180,12 @@ private:
     ShutdownStallMonitor m_shutdownStallMonitor;
     CrashRecoveryMonitor m_crashRecoveryMonitor;
     ConnectionProbe m_connectionProbe;
+    QString m_sessionRefusal; ///< Why the starting replica refused the last session, if it did.
     bool m_isPostmasterHung = false; ///< The server would ignore a request to shut down.
 
     DatabaseRoleMaintainer m_databaseRoleMaintainer;
     StandbySlotsUpdater m_standbySlotsUpdater;
+    UnloggedTableScan m_unloggedTableScan;
     FailoverSlotMonitor m_failoverSlotMonitor;
     bool m_supportsFailoverSlots = false; ///< As of the last launch.
     SynchronousStandbys m_standbys;

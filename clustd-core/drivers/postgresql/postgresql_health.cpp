@@ -4,6 +4,7 @@
 #include "drivers/processes/process_table.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace clustd::drivers {
 
@@ -12,18 +13,46 @@ using namespace Qt::Literals::StringLiterals;
 void PostgresqlDriver::checkStart(const Activation & /*activation*/, Done done)
 {
     // A start may take hours, during which the cluster lacks this replica.
-    m_follower.lag().setNotStreamingReason(u"the server here is still starting; see its log"_s);
+    m_follower.lag().setNotStreamingReason(m_sessionRefusal.isEmpty()
+            ? u"the server here is still starting; see its log"_s
+            : m_sessionRefusal);
     m_follower.lag().updateStreamingAlarm(false);
     const auto server = m_server.directory().readPostmasterInfo();
-    reportLater(done,
-        server && server->isAcceptingConnections && server->pid == servicePid()
-            ? Outcome::ok()
-            : Outcome::failed(u"the server does not accept connections yet"_s));
+    if (!server || !server->isAcceptingConnections || server->pid != servicePid())
+        return reportLater(done, Outcome::failed(u"the server does not accept connections yet"_s));
+    pointSessionsAtServer(*server);
+    if (m_activation.isOfMaster())
+        return reportLater(done, Outcome::ok());
+    // A server on a full disk starts, but refuses every session. It cannot be queried for its
+    // position, and cannot be told to replicate, so it votes as one that has not started (D15).
+    m_server.query(
+        u"SELECT 1;"_s, m_actions.bindToStep([this, done](const Result<QStringList> &rows) {
+            const QString refusal
+                = rows ? QString() : u"the server accepts no session: "_s + rows.error().text();
+            if (std::exchange(m_sessionRefusal, refusal) != refusal)
+                Q_EMIT rowChanged();
+            // The launch continues, but the health check decides from now on when to restart.
+            if (!rows)
+                m_actions.finish(Outcome::ok());
+            done(rows ? Outcome::ok() : Outcome::failed(refusal));
+        }));
+}
+
+void PostgresqlDriver::pointSessionsAtServer(const DataDirectory::PostmasterInfo &server)
+{
+    const ChildSpec spec = m_server.psqlSpec(u"host='%1' port=%2 user='%3'"_s.arg(
+        server.socketDirectory, QString::number(server.port), m_server.userName()));
+    m_server.session().setPsqlCommand(spec);
+    m_server.slowSession().setPsqlCommand(spec);
+    m_unloggedTableScan.setPsqlCommand(spec);
+    m_connectionProbe.setTarget({spec, servicePid(),
+        u"%1/.s.PGSQL.%2"_s.arg(server.socketDirectory, QString::number(server.port))});
 }
 
 /// Checks the health of a running replica or primary by querying it. In every other state the check
 /// passes, even while the driver restarts the server, for example after pg_rewind. A restart that
-/// hangs is detected by `timeouts.start` instead.
+/// hangs is detected by `timeouts.start` instead. Only a starting replica that refuses sessions
+/// fails.
 void PostgresqlDriver::check(const Activation &activation, Done done)
 {
     if (!m_actions.isServerUp()) {
@@ -32,7 +61,8 @@ void PostgresqlDriver::check(const Activation &activation, Done done)
         if (m_actions.step() == Step::StoppedUntilMasterKnown
             || (m_actions.step() == Step::StoppedOrFailed && !m_database.hasUsableData()))
             m_follower.lag().updateStreamingAlarm(false);
-        reportLater(done, Outcome::ok());
+        reportLater(
+            done, m_sessionRefusal.isEmpty() ? Outcome::ok() : Outcome::failed(m_sessionRefusal));
         return;
     }
     if (m_connectionProbe.isPostmasterHung())

@@ -66,7 +66,8 @@ void PostgresqlDriver::onControlDataRead(const ControlData &control)
                 .arg(m_server.directory().path()));
     if (!m_actions.failUnlessStored(m_database.recordControlData(control)))
         return;
-    switch (decideStartStep(m_database.collectStartDecisionInputs(isPaused()))) {
+    switch (
+        decideStartStep(m_database.collectStartDecisionInputs(isPaused() || m_isElectionAwaited))) {
     case StartStep::InspectDatabase:
         return inspectInSingleUserMode(u"postgres"_s);
     case StartStep::StayShutDown:
@@ -135,8 +136,19 @@ void PostgresqlDriver::deferStartUntilMasterKnown()
     const bool wasManagedPrimary
         = m_persistentState.recordedRole() == PersistentReplicationState::Role::Primary;
     if (wasManagedPrimary && !m_server.directory().isPointInTimeRecoveryPending())
-        m_actions.continueAfter(
-            kFormerPrimaryElectionTimeout, [this] { launchServer(ServerStartMode::Replica); });
+        scheduleStartAsReplica();
+}
+
+/// The wait begins again while no election can be expected: during a pause, and shortly after the
+/// start with a long `failover_within`.
+void PostgresqlDriver::scheduleStartAsReplica()
+{
+    m_actions.continueAfter(kFormerPrimaryElectionTimeout, [this, wasPaused = isPaused()] {
+        if (wasPaused || isPaused() || m_isElectionAwaited)
+            scheduleStartAsReplica();
+        else
+            launchServer(ServerStartMode::Replica);
+    });
 }
 
 void PostgresqlDriver::launchServer(ServerStartMode as)
@@ -285,16 +297,9 @@ void PostgresqlDriver::complete(ChildSpec &spec, const char *action, Duration /*
 void PostgresqlDriver::onServerLaunched(ServerStartMode as)
 {
     m_server.clearStartupOutput();
-    const auto server = m_server.directory().readPostmasterInfo();
-    if (!server)
+    if (!m_server.directory().readPostmasterInfo())
         return m_actions.fail(u"the server has exited"_s, m_server.lastFatalLogLine());
     m_database.recordSuccessfulLaunch();
-    const ChildSpec spec = m_server.psqlSpec(u"host='%1' port=%2 user='%3'"_s.arg(
-        server->socketDirectory, QString::number(server->port), m_server.userName()));
-    m_server.session().setPsqlCommand(spec);
-    m_server.slowSession().setPsqlCommand(spec);
-    m_connectionProbe.setTarget({spec, servicePid(),
-        u"%1/.s.PGSQL.%2"_s.arg(server->socketDirectory, QString::number(server->port))});
     m_server.disk().startProbing(config().timeouts.check);
     if (hasWeakSyncCommitSettings()) {
         restartServer(u"replication became synchronous while the server was starting"_s);

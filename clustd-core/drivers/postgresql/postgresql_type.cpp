@@ -134,6 +134,8 @@ public:
                 u"whether a commit waits for replicas, so that a failover loses none; takes effect once three machines vote"_s},
             {u"max_lag"_s, u"size"_s, u"16MB"_s,
                 u"with `synchronous: false`: the maximum replication lag at which a replica is still promoted automatically"_s},
+            {u"accept_unlogged_loss"_s, u"`true`, `false`"_s, u"false"_s,
+                u"whether a switchover, a drill or a failback may empty unlogged tables that have rows"_s},
             {u"parameters"_s, u"names with values"_s, u"none"_s,
                 u"PostgreSQL settings for all machines; they override `postgresql.conf`"_s},
             {u"connection"_s, u"`name=value ...`"_s, u"none"_s,
@@ -163,6 +165,10 @@ public:
         pgSettings.isSynchronous = isSynchronous.value_or(true);
         pgSettings.isModeImplied = !isSynchronous;
         pgSettings.maxLagBytes = readByteSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
+        pgSettings.acceptsUnloggedLoss
+            = section
+                  .choice<bool>(u"accept_unlogged_loss"_s, {{u"true"_s, true}, {u"false"_s, false}})
+                  .value_or(false);
         const yaml::Section parameters = yaml::Section::ofAnyKeys(
             section.find(u"parameters"_s), section.path(u"parameters"_s), reading);
         const QStringList keys = parameters.keys();
@@ -201,7 +207,7 @@ public:
     }
 
     /// Compares two configurations while ignoring `parameters`, which are applied to the running
-    /// server, and `copy`, which is read at the start of each repair.
+    /// server, and `copy` and `accept_unlogged_loss`, which are read when they are needed.
     [[nodiscard]] bool isSameService(
         const Settings &running, const Settings &reloaded) const override
     {
@@ -210,6 +216,7 @@ public:
         old.isModeImplied = now.isModeImplied;
         old.serverParameters = now.serverParameters;
         old.customCloneCommand = now.customCloneCommand;
+        old.acceptsUnloggedLoss = now.acceptsUnloggedLoss;
         return old == now;
     }
 

@@ -20,6 +20,10 @@ using election::Phase;
 
 namespace {
 
+/// The script `rolling-update` gives this reason. Its switchover is the first step of a
+/// maintenance.
+constexpr QStringView kRollingUpdateReason = u"rolling-update";
+
 std::optional<NodeId> requestedSuccessor(const serving::SwitchoverRequest &request)
 {
     return request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
@@ -45,11 +49,22 @@ serving::Reply withDnsTtl(serving::Reply reply, const config::Config &config)
     };
 }
 
+/// Adds @p value to a successful reply, unless it is empty.
+serving::Reply withText(serving::Reply reply, const QString &key, const QString &value)
+{
+    return [reply = std::move(reply), key, value](auto result) {
+        if (result && !value.isEmpty())
+            result->insert(key, value);
+        reply(result);
+    };
+}
+
 } // namespace
 
 RoleRequests::RoleRequests(const Collaborators &parts)
     : m_collaborators(parts)
     , m_failoverSlotWait(parts.self.nodeId(), parts.self.clock, slotWaitSources())
+    , m_unloggedTableCheck(parts.services, parts.self.clock)
     , m_wasInMaintenance(parts.settings.isInMaintenance())
 {
     connect(&parts.peers, &Peers::changed, this, [this](const NodeId &machine) {
@@ -61,13 +76,22 @@ RoleRequests::RoleRequests(const Collaborators &parts)
         &RoleRequests::recordAnySuccessorFailure);
     connect(&parts.election, &mastership::ElectionLoop::moveCancelled, this,
         &RoleRequests::handleCancelledMove);
-    parts.policy.setFailbackCondition([this](const NodeId &to) {
-        const QStringList missing = m_failoverSlotWait.missingOn(to);
-        if (!missing.isEmpty())
-            qCInfo(lcElection).noquote()
-                << u"%1 has no usable copy of the failover slot %2 yet -> postpone the failback"_s
-                       .arg(text(to), missing.join(u", "_s));
-        return missing.isEmpty();
+    parts.policy.setFailbackCheck(std::bind_front(&RoleRequests::checkFailback, this));
+}
+
+void RoleRequests::checkFailback(const NodeId &to, const std::function<void()> &proceed)
+{
+    if (const QStringList missing = m_failoverSlotWait.missingOn(to); !missing.isEmpty()) {
+        qCInfo(lcElection).noquote()
+            << u"%1 has no usable copy of the failover slot %2 yet -> postpone the failback"_s.arg(
+                   text(to), missing.join(u", "_s));
+        return;
+    }
+    m_unloggedTableCheck.run([to, proceed](const QString &loss) {
+        if (loss.isEmpty())
+            return proceed();
+        qCWarning(lcElection).noquote() << u"the failback to %1 is postponed, because %2"_s.arg(
+            text(to), UnloggedTableCheck::describeRefusal(loss));
     });
 }
 
@@ -119,11 +143,7 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
     if (view.role == election::Role::Master) {
         reply = withDnsTtl(std::move(reply), m_collaborators.self.config);
         if (!refuseIfSwitchoverImpossible(request, reply))
-            m_failoverSlotWait.begin(
-                request, reply, [this, reply](const serving::SwitchoverRequest &ready) {
-                    startSwitchoverAsMaster(
-                        ready, reply, m_collaborators.election.situation().token);
-                });
+            checkUnloggedTables(request, reply);
         return;
     }
     const std::optional<NodeId> master = m_collaborators.peers.displayedMaster(view);
@@ -134,6 +154,30 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
     wire::ResponseError error{u"not-master"_s, u"the master is %1"_s.arg(text(*master)), {}};
     error.detail[u"master"_s] = text(*master);
     reply(tl::unexpected(error));
+}
+
+void RoleRequests::checkUnloggedTables(
+    const serving::SwitchoverRequest &request, const serving::Reply &reply)
+{
+    m_unloggedTableCheck.run([this, request, reply](const QString &loss) {
+        const QString refusal = UnloggedTableCheck::describeRefusal(loss);
+        if (loss.isEmpty() || request.acceptsLoss || request.reason == kRollingUpdateReason)
+            awaitFailoverSlots(request, withText(reply, u"warning"_s, loss));
+        else if (request
+                     .dryRun) // Clients also use a dry run to find the successor for maintenance.
+            awaitFailoverSlots(request, withText(reply, u"refused_because"_s, refusal));
+        else
+            refuse(reply, u"refused"_s, refusal);
+    });
+}
+
+void RoleRequests::awaitFailoverSlots(
+    const serving::SwitchoverRequest &request, const serving::Reply &reply)
+{
+    m_failoverSlotWait.begin(
+        request, reply, [this, reply](const serving::SwitchoverRequest &ready) {
+            startSwitchoverAsMaster(ready, reply, m_collaborators.election.situation().token);
+        });
 }
 
 bool RoleRequests::refuseIfSwitchoverImpossible(
@@ -319,7 +363,15 @@ void RoleRequests::handleMaintenance(
         return setMaintenance(request, reply);
     if (refuseIfNoSuccessorReachable(std::nullopt, reply))
         return;
-    // Hand over first, so that the status never shows a master that is in maintenance.
+    m_unloggedTableCheck.run([this, request, reply](const QString &loss) {
+        handOverForMaintenance(request, withText(reply, u"warning"_s, loss));
+    });
+}
+
+/// Hands over first, so that the status never shows a master that is in maintenance.
+void RoleRequests::handOverForMaintenance(
+    const serving::MaintenanceRequest &request, const serving::Reply &reply)
+{
     m_collaborators.policy.askHandOverOnceChecked(
         {0, HandOverReason::Maintenance, {}},
         [this, request, reply](const election::Answer &answer) {

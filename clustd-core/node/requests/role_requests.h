@@ -2,6 +2,7 @@
 
 #include "mastership/switchover_order.h"
 #include "node/changes/failover_slot_wait.h"
+#include "node/changes/unlogged_table_check.h"
 #include "node/health/service_failure_tracker.h"
 #include "node/state/event_log.h"
 #include "node/status/explanations.h"
@@ -27,7 +28,7 @@ public:
         EventLog &events;
         mastership::ElectionLoop &election;
         mastership::PolicyLoop &policy;
-        const mastership::Services &services;
+        mastership::Services &services;
     };
     /// All references must outlive this object.
     explicit RoleRequests(const Collaborators &parts);
@@ -49,11 +50,17 @@ private:
     [[nodiscard]] Duration successorTimeout(const serving::SwitchoverRequest &request) const;
     [[nodiscard]] bool refuseIfSwitchoverImpossible(
         const serving::SwitchoverRequest &request, const serving::Reply &reply) const;
+    void checkFailback(const NodeId &to, const std::function<void()> &proceed);
+    void checkUnloggedTables(
+        const serving::SwitchoverRequest &request, const serving::Reply &reply);
+    void awaitFailoverSlots(const serving::SwitchoverRequest &request, const serving::Reply &reply);
     void startSwitchoverAsMaster(
         const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
     [[nodiscard]] bool refuseIfNoSuccessorReachable(
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
     void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
+    void handOverForMaintenance(
+        const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void recordSwitchoverRequest(const serving::SwitchoverRequest &request);
     void handleCancelledMove(const QString &why);
@@ -62,6 +69,7 @@ private:
     Collaborators m_collaborators;
     mastership::SwitchoverOrder m_pendingSwitchover;
     FailoverSlotWait m_failoverSlotWait;
+    UnloggedTableCheck m_unloggedTableCheck;
     /// Whether this machine was in maintenance at the last check. It is used to detect changes.
     bool m_wasInMaintenance;
     /// This machine's phase as master (such as starting or active) after the last step of the

@@ -33,6 +33,7 @@ struct PostgresqlSettings
     bool isModeImplied = false; ///< The configuration lacks the key `synchronous`.
     /// The maximum amount of WAL that a failover may lose, in bytes.
     quint64 maxLagBytes = 0;
+    bool acceptsUnloggedLoss = false; ///< A planned move may empty unlogged tables.
     /// Extra libpq options for connections to other machines, such as "sslmode=verify-full".
     QString extraConninfo;
     Environment serverParameters; ///< Server settings that override postgresql.conf.

@@ -123,7 +123,7 @@ bool DatabaseState::needsSingleUserInspection() const
         && !m_server.directory().hasStandbySignal();
 }
 
-StartDecisionInputs DatabaseState::collectStartDecisionInputs(bool isPaused) const
+StartDecisionInputs DatabaseState::collectStartDecisionInputs(bool mayLackSuccessor) const
 {
     using DataState = StartDecisionInputs::DataState;
     using MasterLocation = StartDecisionInputs::MasterLocation;
@@ -148,7 +148,8 @@ StartDecisionInputs DatabaseState::collectStartDecisionInputs(bool isPaused) con
     const MasterLocation master = m_activation.isOfMaster() ? MasterLocation::ThisMachine
         : isElsewhere                                       ? MasterLocation::OtherMachine
                                                             : MasterLocation::Unknown;
-    return {dataState, master, m_controlData->isShutDownAsPrimary(), m_wasServerLaunched, isPaused};
+    return {dataState, master, m_controlData->isShutDownAsPrimary(), m_wasServerLaunched,
+        mayLackSuccessor};
 }
 
 /// Detects that someone has promoted this replica without clustd, in which case standby.signal is

@@ -80,7 +80,7 @@ public:
     {
         return m_persistentState.writeHistoryForSystemId(systemId());
     }
-    [[nodiscard]] StartDecisionInputs collectStartDecisionInputs(bool isPaused) const;
+    [[nodiscard]] StartDecisionInputs collectStartDecisionInputs(bool mayLackSuccessor) const;
 
     /// Passes the position for elections to @p then, which is not called if it is unknown.
     void readPosition(bool isSynchronous, const DataRead &then);

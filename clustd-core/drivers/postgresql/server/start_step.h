@@ -27,7 +27,8 @@ struct StartDecisionInputs
     bool wasCleanlyShutDownAsPrimary = false; ///< The server was shut down cleanly as a primary.
     /// The server has been launched since clustd's runner started.
     bool wasServerStartedByThisRunner = false;
-    bool isClusterPaused = false;
+    /// The cluster is paused, or clustd is starting or shutting down.
+    bool mayLackSuccessor = false;
 };
 
 enum class StartStep {
@@ -61,9 +62,9 @@ enum class StartStep {
         = facts.masterLocation == StartDecisionInputs::MasterLocation::Unknown
         || facts.dataState == DataState::NeverManagedWithUserData;
     // If this runner has started the server before, this machine has stepped down as master, so
-    // the server becomes a replica without waiting. It still waits in a paused cluster: there may
-    // be no new master, and tools such as pg_upgrade need a primary's data directory.
-    return mustWaitForMaster && (!facts.wasServerStartedByThisRunner || facts.isClusterPaused)
+    // the server becomes a replica without waiting. It still waits if there may be no new master.
+    // In a paused cluster, tools such as pg_upgrade also need a primary's data directory.
+    return mustWaitForMaster && (!facts.wasServerStartedByThisRunner || facts.mayLackSuccessor)
         ? StartStep::StayShutDown
         : StartStep::StartAsReplica;
 }

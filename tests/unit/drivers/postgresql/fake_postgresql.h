@@ -92,6 +92,7 @@ public:
 
     /// If set, it may replace the rows of any reply.
     std::function<std::optional<QString>(const QString &sql)> overrideReply;
+    QString localSessionError; ///< If set, every query to the local server fails with it.
     quint64 masterWalEnd = 1000;
     QString masterHistory = u"1@100"_s;
     QString followedHost; ///< The host from which the local server streams; empty if none.
@@ -116,7 +117,8 @@ postgres*)
 pg_controldata*)
     # Monitoring also runs this program, at any time after the first launch.
     [ -e data/postmaster.pid ] || begin 'read pg_control'
-    printf '%s\n' 'Database system identifier: 7' 'Database cluster state: in archive recovery' \
+    state=$(cat data/state 2>/dev/null || echo in archive recovery)
+    printf '%s\n' 'Database system identifier: 7' "Database cluster state: $state" \
         "Latest checkpoint's TimeLineID: 1" 'Bytes per WAL segment: 16777216' ;;
 pg_rewind*--dry-run) begin 'dry run'; echo 'servers diverged at WAL location 0/190' ;;
 pg_rewind*) begin rewind; echo 400 >data/end ;;
@@ -183,6 +185,8 @@ esac
             // The real query takes a lock, so it sees what the previous caller has done.
             if (reply.operation == u"ask to restart")
                 reply.rows += m_server.areAllReplicasStreaming() ? u"t"_s : u"f"_s;
+            if (m_conninfo.startsWith(u"host='/") && !m_server.localSessionError.isEmpty())
+                return then(fail(ErrorCode::System, {}, m_server.localSessionError));
             then(reply.rows);
         }
 

@@ -210,6 +210,60 @@ private Q_SLOTS:
         QCOMPARE(machine.storedState().positionBeforeRepair().value_or(DataCopy()).offset, 2000U);
     }
 
+    void replicaThatRefusesSessionsVotesAsOneThatCannotStart()
+    {
+        DatabaseMachine machine;
+        const auto row = [&machine] {
+            control::DriverRow described;
+            machine.driver->describe(described);
+            return described;
+        };
+        machine.driver->take(CommitRule{{u"n2"_s, u"n3"_s}, 1});
+        machine.elect(u"n2"_s, 500);
+        machine.startAsReplica();
+        QVERIFY(machine.follows(u"n2"_s));
+        machine.stop();
+        QCOMPARE(machine.outcome(), u"ok"_s);
+        machine.clearOperations();
+        machine.localSessionError = u"FATAL:  could not write init file"_s;
+        machine.startAsReplica();
+        QVERIFY(DatabaseMachine::eventually(
+            [&] { return !row().healthy && machine.stoppedPosition(); }));
+        QVERIFY(row().detail.endsWith(machine.localSessionError));
+        QCOMPARE(machine.stoppedPosition()->offset, machine.masterWalEnd);
+        QVERIFY(!machine.stoppedPosition()->isWhole);
+        QCOMPARE(row().state, u"starting"_s);
+        QCOMPARE(machine.outcome(), u"ok"_s);
+        std::optional<Outcome> health;
+        machine.driver->check({}, [&health](const Outcome &outcome) { health = outcome; });
+        QTRY_VERIFY(health);
+        QVERIFY(!health->isOk);
+
+        machine.localSessionError.clear();
+        QVERIFY(machine.follows(u"n2"_s));
+        QVERIFY(row().healthy);
+        QCOMPARE(machine.operations().count(u"launch"_s), 1);
+    }
+
+    /// A start as a replica would empty the unlogged tables.
+    void formerPrimaryStaysDownWhileClustdShutsDown()
+    {
+        for (const bool isShuttingDown : {true, false}) {
+            DatabaseMachine machine;
+            QVERIFY(machine.runUntil(u"promotion"_s, u"store history"_s));
+            machine.release(u"store history"_s);
+            QCOMPARE(machine.outcome(), u"ok"_s);
+            machine.driver->take(AwaitElection{isShuttingDown});
+            machine.stop();
+            QCOMPARE(machine.outcome(), u"ok"_s);
+            machine.write(u"data/state"_s, "shut down");
+            machine.clearOperations();
+            machine.startAsReplica();
+            QCOMPARE(machine.outcome(), u"ok"_s);
+            QCOMPARE(machine.operations().contains(u"launch"_s), !isShuttingDown);
+        }
+    }
+
     void onlyARepairThatHasChangedNothingEndsWithItsSource_data()
     {
         QTest::addColumn<QString>("operation");
