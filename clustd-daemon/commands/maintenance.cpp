@@ -2,6 +2,7 @@
 #include "commands/control_session.h"
 #include "commands/ignore_redundancy.h"
 #include "commands/provisioning_support.h"
+#include "control/printable.h"
 #include "control/successors.h"
 #include "output.h"
 #include "provisioning/departure.h"

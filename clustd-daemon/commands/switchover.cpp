@@ -2,6 +2,7 @@
 #include "commands/control_session.h"
 #include "commands/if_needed.h"
 #include "commands/measured_switchover.h"
+#include "control/printable.h"
 #include "control/request_limits.h"
 #include "output.h"
 #include "provisioning/programs.h"

@@ -59,8 +59,11 @@ class TestOrigins(TestPostgresql):
 
         # The replica compares its history and follows, but gets the archive's WAL before any other.
         senders = self.occupy_wal_senders(second)
+        history = second.data / "pg_wal/00000002.history"  # With a copy of it, the replica would skip that WAL.
+        hidden = history.rename(second.own / "history")
         third.data.chmod(0o700)
         until("the comparison", lambda: second.host in (third.ask("SHOW primary_conninfo") or ""))
+        hidden.rename(history)
         (self.archive / "open").touch()
         until("a repair", lambda: "has writes that the master does not have" in (third.folder / "log").read_text())
         for sender in senders:

@@ -13,7 +13,8 @@
 ///
 /// MachineDrivers itself executes Pause, ReadData, PrepareStop, AwaitElection, LetGo,
 /// AwaitPreflight and TolerateRejection. It forwards the other commands to every driver's take()
-/// function. A driver ignores the commands that do not apply to it.
+/// function, and also AwaitElection and AwaitPreflight. A driver ignores the commands that do not
+/// apply to it.
 namespace clustd::drivers {
 
 /// Tells the drivers whether an operator has paused the cluster (rule C4). While it is paused,
@@ -47,7 +48,8 @@ struct RebuildCopy
 };
 /// Delays the start of the drivers that run only on non-masters (`run_on: others`) while `isOn` is
 /// true. The daemon turns this on at startup, because this machine may be about to become master.
-/// The delay ends once there is a master, or after twice `failover_within`.
+/// The delay ends once there is a master, or after twice `failover_within`. The daemon also turns
+/// it on when it shuts down. While it is on, a former primary does not restart as a replica.
 struct AwaitElection
 {
     bool isOn = false;
@@ -94,6 +96,7 @@ struct AnnounceMove
 };
 
 /// Asks for one PreflightFinished, as soon as all preflight checks have a result (rule R13).
+/// A primary also answers with an UnloggedTablesReport.
 struct AwaitPreflight
 {
     Instant askedAt;
