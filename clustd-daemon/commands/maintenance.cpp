@@ -101,7 +101,7 @@ tl::expected<QCborMap, ExitCode> requestMaintenance(
     if (!params.value(u"on"_s).toBool())
         return *reply;
     if (reply->contains(u"warning"_s) && !arguments.isJson())
-        printNote(u"warning: "_s + printable(reply->value(u"warning"_s).toString()));
+        printNote(u"warning: "_s + control::printable(reply->value(u"warning"_s).toString()));
     const QString id = reply->value(u"id"_s).toString();
     const auto namesAsMaster = [&id](const ControlSession::Answer &answer) {
         return answer && answer->value(u"master"_s) == id;

@@ -88,7 +88,8 @@ ExitCode reportMove(const tl::expected<Moved, wire::ResponseError> &moved,
         if (const QString note = moved->dnsCacheNote(); !note.isEmpty())
             printNote(note);
         if (moved->data.contains(u"warning"_s))
-            printNote(u"warning: "_s + printable(moved->data.value(u"warning"_s).toString()));
+            printNote(
+                u"warning: "_s + control::printable(moved->data.value(u"warning"_s).toString()));
     }
     return ExitCode::Done;
 }
