@@ -5,6 +5,7 @@
 #include <QList>
 #include <QtEndian>
 
+#include <algorithm>
 #include <array>
 
 namespace clustd {
@@ -45,12 +46,28 @@ std::vector<SocketEntry> readSocketTable(const QString &protocol)
     return parseSocketTable(readFileOrEmpty(path) + readFileOrEmpty(path + u'6'));
 }
 
-int readEphemeralPortMin()
+EphemeralPorts EphemeralPorts::read()
 {
-    constexpr int kKernelDefault = 32768;
-    const int port
+    const int min
         = readFileOrEmpty(u"/proc/sys/net/ipv4/ip_local_port_range"_s).split('\t').value(0).toInt();
-    return port > 0 ? port : kKernelDefault;
+    return {min > 0 ? min : kDefaultMin,
+        readFileOrEmpty(u"/proc/sys/net/ipv4/ip_local_reserved_ports"_s)};
+}
+
+bool EphemeralPorts::mayInclude(int port, std::set<int> tcpPorts) const
+{
+    const auto isFixed = [this](int one) {
+        return one < min || std::ranges::any_of(reserved.split(','), [one](const QByteArray &text) {
+            const QByteArrayList range = text.split('-');
+            return one >= range.first().toInt() && one <= range.last().toInt();
+        });
+    };
+    // A lowered range covers the usual ports of services, and a service needs one fixed port. Among
+    // several, the parity decides: bind() avoids that of the range's start (since Linux 4.2).
+    tcpPorts.erase(tcpPorts.lower_bound(kDefaultMin), tcpPorts.end());
+    const bool isMainPort = tcpPorts.contains(port) && std::ranges::none_of(tcpPorts, isFixed)
+        && (tcpPorts.size() == 1 || port % 2 == min % 2);
+    return !isFixed(port) && !isMainPort;
 }
 
 } // namespace clustd

@@ -4,6 +4,7 @@
 #include <QHostAddress>
 #include <QString>
 
+#include <set>
 #include <vector>
 
 namespace clustd {
@@ -22,7 +23,18 @@ struct SocketEntry
 [[nodiscard]] std::vector<SocketEntry> parseSocketTable(const QByteArray &text);
 /// Returns the IPv4 and IPv6 sockets of this network namespace. @p protocol is "tcp" or "udp".
 [[nodiscard]] std::vector<SocketEntry> readSocketTable(const QString &protocol);
-/// Returns the lowest port that the kernel assigns at random, for IPv4 and IPv6 alike.
-[[nodiscard]] int readEphemeralPortMin();
+
+/// The ports that the kernel assigns at random, for IPv4 and IPv6 alike.
+struct EphemeralPorts
+{
+    static constexpr int kDefaultMin = 32768;
+
+    int min = kDefaultMin;
+    QByteArray reserved = {}; ///< As in ip_local_reserved_ports: "3001,8000-8080".
+
+    [[nodiscard]] static EphemeralPorts read();
+    /// Whether @p port may be random, in a service that listens on @p tcpPorts.
+    [[nodiscard]] bool mayInclude(int port, std::set<int> tcpPorts) const;
+};
 
 } // namespace clustd

@@ -195,7 +195,7 @@ QStringList addHealthChecks(NewCluster &cluster)
         if (!isServiceUnit(unit))
             continue;
         QList<ListeningSocket> sockets = listeningSocketsOfUnit(unit);
-        markTemporarySockets(sockets, readEphemeralPortMin());
+        markTemporarySockets(sockets, EphemeralPorts::read());
         const HealthCheckChoice choice = chooseHealthCheck(
             sockets, startsAfterItsDependencies(unit, cluster), PortProbes::createRealProbes());
         if (!choice.url.isEmpty())

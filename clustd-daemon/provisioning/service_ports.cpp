@@ -1,7 +1,5 @@
 #include "provisioning/service_ports.h"
 
-#include "util/socket_table.h"
-
 #include <algorithm>
 #include <chrono>
 #include <thread>
@@ -143,12 +141,14 @@ void reviewReachability(
 
 } // namespace
 
-void markTemporarySockets(Sockets &sockets, int ephemeralPortMin)
+void markTemporarySockets(Sockets &sockets, const EphemeralPorts &ephemeral)
 {
-    const auto hasTcpToo = [&sockets](const ListeningSocket &udp) {
-        return std::ranges::any_of(
-            sockets, [&](const auto &one) { return !one.isUdp && one.port == udp.port; });
-    };
+    std::set<int> tcpPorts;
+    for (const ListeningSocket &socket : std::as_const(sockets)) {
+        if (!socket.isUdp)
+            tcpPorts.insert(socket.port);
+    }
+    const auto hasTcpToo = [&](const ListeningSocket &udp) { return tcpPorts.contains(udp.port); };
     // Resolvers send queries from random ports of the whole range (RFC 5452, 9.2). One that does
     // not use the DNS port still serves both protocols on one port.
     const bool mayBeResolver = std::ranges::any_of(sockets,
@@ -157,7 +157,7 @@ void markTemporarySockets(Sockets &sockets, int ephemeralPortMin)
         const bool mayBeClient
             = socket.isUdp && socket.port >= kRandomReservedPortMin && !hasTcpToo(socket);
         socket.isTemporary = !socket.isOfSocketUnit
-            && (socket.port >= ephemeralPortMin || (mayBeClient && mayBeResolver));
+            && (ephemeral.mayInclude(socket.port, tcpPorts) || (mayBeClient && mayBeResolver));
     }
 }
 
@@ -166,7 +166,7 @@ ServiceSockets readServiceSockets(const QStringList &units)
     ServiceSockets all;
     for (const QString &unit : units) {
         Sockets sockets = listeningSocketsOfUnit(unit) + activatingSocketsOfUnit(unit);
-        markTemporarySockets(sockets, readEphemeralPortMin());
+        markTemporarySockets(sockets, EphemeralPorts::read());
         const auto isDoubtful = [](const ListeningSocket &one) {
             return one.isUdp && !one.isOfSocketUnit && one.port >= kRandomReservedPortMin;
         };

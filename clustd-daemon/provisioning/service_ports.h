@@ -2,6 +2,7 @@
 
 #include "provisioning/listening_ports.h"
 #include "provisioning/new_cluster.h"
+#include "util/socket_table.h"
 
 #include <QMap>
 #include <QStringList>
@@ -15,8 +16,7 @@ using ServiceSockets = QMap<QString, QList<ListeningSocket>>;
 
 /// Sets ListeningSocket::isTemporary in the @p sockets of one unit. A doubtful port counts as
 /// temporary, because it would cause a false alarm.
-/// @param ephemeralPortMin the lowest port that the kernel assigns at random
-void markTemporarySockets(QList<ListeningSocket> &sockets, int ephemeralPortMin);
+void markTemporarySockets(QList<ListeningSocket> &sockets, const EphemeralPorts &ephemeral);
 
 /// Reads and marks the sockets of @p units. It may block for a second to see which UDP ports last.
 [[nodiscard]] ServiceSockets readServiceSockets(const QStringList &units);

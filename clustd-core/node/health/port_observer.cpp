@@ -3,7 +3,6 @@
 #include "drivers/processes/control_group.h"
 #include "util/descriptor.h"
 #include "util/run_to_end.h"
-#include "util/socket_table.h"
 
 #include <QDeadlineTimer>
 #include <QEventLoop>
@@ -110,9 +109,9 @@ std::vector<drivers::ListeningSocket> PortObserver::sockets(bool isUdp)
     return drivers::readListeningSockets(isUdp);
 }
 
-int PortObserver::ephemeralPortMin()
+EphemeralPorts PortObserver::ephemeralPorts()
 {
-    return readEphemeralPortMin();
+    return EphemeralPorts::read();
 }
 
 QStringList PortObserver::cgroupPath(quint64 id)

@@ -2,6 +2,7 @@
 
 #include "drivers/vip/listening_sockets.h"
 #include "node/state/port_row.h"
+#include "util/socket_table.h"
 
 #include <map>
 #include <set>
@@ -21,7 +22,7 @@ public:
     virtual ~PortObserver() = default;
 
     [[nodiscard]] virtual std::vector<drivers::ListeningSocket> sockets(bool isUdp);
-    [[nodiscard]] virtual int ephemeralPortMin();
+    [[nodiscard]] virtual EphemeralPorts ephemeralPorts();
     /// Returns the components of a cgroup's path, such as "system.slice" and "nginx.service".
     [[nodiscard]] virtual QStringList cgroupPath(quint64 id);
     /// Returns the units that systemd stops when it starts @p unit.

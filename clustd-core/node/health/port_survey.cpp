@@ -88,9 +88,14 @@ void addListenedPorts(
 {
     std::set<quint16> configured = portsOfVirtualIps(plan, isUdp);
     std::vector<ListeningSocket> sockets = observer.sockets(isUdp);
-    const int randomPortMin = isUdp ? kRandomUdpPortMin : observer.ephemeralPortMin();
+    const EphemeralPorts ephemeral = observer.ephemeralPorts();
+    std::map<quint64, std::set<int>> portsOfCgroups;
+    for (const ListeningSocket &socket : sockets)
+        portsOfCgroups[socket.cgroupId].insert(socket.port);
     std::erase_if(sockets, [&](const ListeningSocket &socket) {
-        return socket.port >= randomPortMin && !configured.contains(socket.port);
+        return !configured.contains(socket.port)
+            && (isUdp ? socket.port >= kRandomUdpPortMin
+                      : ephemeral.mayInclude(socket.port, portsOfCgroups[socket.cgroupId]));
     });
     for (const ListeningSocket &socket : sockets) {
         const DriverConfig *driver = driverOfCgroup(observer.cgroupPath(socket.cgroupId), plan);

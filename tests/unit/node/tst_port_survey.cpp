@@ -28,7 +28,7 @@ class TestPortSurvey : public QObject
         {
             return isUdp ? decltype(listening)() : listening;
         }
-        int ephemeralPortMin() override { return 10000; }
+        EphemeralPorts ephemeralPorts() override { return {10000}; }
         QStringList cgroupPath(quint64 id) override
         {
             return {u"system.slice"_s, units.at(qsizetype(id))};
@@ -121,6 +121,15 @@ private Q_SLOTS:
         QVERIFY(survey("run_on: all, probe: false").faults.isEmpty());
         m_follower.reachesOther = false;
         QVERIFY(survey("run_on: all").faults.isEmpty());
+    }
+
+    void aLoweredRangeKeepsTheOnlyPortOfAService()
+    {
+        m_master.listen(u"sshd.service"_s, u"::"_s, 22);
+        for (const int port : {18081, 40000})
+            m_master.listen(u"shop.service"_s, u"::"_s, quint16(port));
+        m_master.reachesOther = false;
+        QVERIFY(survey("run_on: all").faults.value(0).fact.contains(u"18081/tcp answers"));
     }
 
     void forwardedPortsComeFromTheVirtualIp()

@@ -39,6 +39,12 @@ private Q_SLOTS:
             "5335/tcp 5335/udp", "", "");
         row("syslog client", "0.0.0.0,80 0.0.0.0,21000,udp", "80/tcp", "", "");
         row("random port in a lowered range", "0.0.0.0,80 0.0.0.0,21000", "80/tcp", "", "");
+        row("reserved", "0.0.0.0,80 0.0.0.0,25001 0.0.0.0,45010 0.0.0.0,45011",
+            "80/tcp 25001/tcp 45010/tcp", "", "");
+        row("only port in a lowered range", "0.0.0.0,21001 ::,21001,v6only 0.0.0.0,41000",
+            "21001/tcp", "", "");
+        row("several in a lowered range", "0.0.0.0,21000 0.0.0.0,22000 0.0.0.0,23457",
+            "21000/tcp 22000/tcp", "", "");
         row("socket unit", "::,50051,unit", "50051/tcp", "", "");
         row("worker", "", "", "", "");
     }
@@ -58,7 +64,7 @@ private Q_SLOTS:
                 .isFreelyBound = parts.contains(u"free"),
                 .learnsDestination = parts.contains(u"pktinfo")};
         }
-        markTemporarySockets(listeners, 20000);
+        markTemporarySockets(listeners, {20000, "25001,45000-45010\n"});
         for (const bool isEverywhere : {false, true}) {
             NewCluster cluster;
             cluster.vips = {{u"10.0.0.100/24"_s, u"eth0"_s}};
