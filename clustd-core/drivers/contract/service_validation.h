@@ -17,13 +17,17 @@ class ValidatedByService
 public:
     virtual ~ValidatedByService() = default;
 
-    /// Returns an error for each value with which the service would not start. Error::where is the
+    /// Returns an error for each value with which the service would not start, or would do
+    /// harm. Error::where is the
     /// key's path below the driver. The list is empty if the program is not installed.
     [[nodiscard]] virtual QList<Error> findRejectedValues(const DriverConfig &driver) const = 0;
-    /// Returns why the service of @p running would not start again as @p reloaded. Returns
+    /// Returns why the running service would not start again after the reload. Returns
     /// std::nullopt if it would, or if it is down anyway.
     [[nodiscard]] virtual std::optional<Error> findRestartObstacle(
-        const DriverConfig &running, const DriverConfig &reloaded) const = 0;
+        const DriverConfig & /*running*/, const DriverConfig & /*reloaded*/) const
+    {
+        return std::nullopt;
+    }
 };
 
 } // namespace clustd::drivers

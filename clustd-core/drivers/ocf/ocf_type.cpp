@@ -1,5 +1,6 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/mount_provider.h"
+#include "drivers/contract/service_validation.h"
 #include "drivers/ocf/ocf_driver.h"
 #include "drivers/processes/fence_command.h"
 #include "util/manual_path.h"
@@ -22,30 +23,41 @@ struct AgentWarning
     QString remedy;
 };
 
-AgentWarning warningForUntested(const OcfSettings &own)
+/// Returns how this use of the agent damages the machine, if it does.
+std::optional<AgentWarning> findHarm(const OcfSettings &own)
 {
     const QString agent = own.agent.name();
     const auto has = [&own](const QString &parameter) {
-        return std::ranges::any_of(own.parameters,
-            [&](const auto &entry) { return entry.first == u"OCF_RESKEY_"_s + parameter; });
+        return std::ranges::any_of(own.parameters, [&](const auto &entry) {
+            return entry.first == u"OCF_RESKEY_"_s + parameter && !entry.second.isEmpty();
+        });
     };
     if (agent == u"ocf:heartbeat:IPsrcaddr")
-        return {u"can leave this machine without any route, and reachable only from its console: "
-                u"the kernel deletes the routes if their source address is removed first, as in a "
-                u"fence or a reload"_s,
+        return AgentWarning{
+            u"can leave this machine without any route, and reachable only from its console: "
+            u"the kernel deletes the routes if their source address is removed first, as in a "
+            u"fence or a reload"_s,
             u"do not use this agent; use 'type: vip' with 'routes' instead"_s};
-    if (agent == u"ocf:heartbeat:ethmonitor")
+    if (agent == u"ocf:heartbeat:anything" && has(u"user"_s) && !has(u"pidfile"_s))
+        return AgentWarning{
+            u"makes its user the owner of /run, after which clustd refuses to start"_s,
+            u"set 'pidfile' to a file in a directory of its own, or use 'type: exec'"_s};
+    return std::nullopt;
+}
+
+AgentWarning warningForUntested(const OcfSettings &own)
+{
+    if (const std::optional<AgentWarning> harm = findHarm(own))
+        return *harm;
+    if (own.agent.name() == u"ocf:heartbeat:ethmonitor")
         return {u"cannot start without Pacemaker"_s,
             u"remove it; 'type: vip' watches the link of its interface"_s};
-    if (agent == u"ocf:heartbeat:anything" && has(u"user"_s) && !has(u"pidfile"_s))
-        return {u"makes its user the owner of /run, after which clustd refuses to start"_s,
-            u"set 'pidfile' to a file in a directory of its own, or use 'type: exec'"_s};
     return {u"has not been tested with clustd"_s,
         withManualPath(u"test a switchover and a partition before you rely on it; see 'Tested "
                        u"agents' in /usr/share/doc/clustd/drivers/ocf.md"_s)};
 }
 
-class OcfType final : public DriverType, public MountProvider
+class OcfType final : public DriverType, public MountProvider, public ValidatedByService
 {
 public:
     [[nodiscard]] QString name() const override { return u"ocf"_s; }
@@ -137,6 +149,16 @@ public:
             return;
         const AgentWarning warning = warningForUntested(own);
         report.warn(u"agent"_s, own.agent.name() + u' ' + warning.what, warning.remedy);
+    }
+
+    /// check() only warns of these, so that a cluster that has them keeps running.
+    [[nodiscard]] QList<Error> findRejectedValues(const DriverConfig &driver) const override
+    {
+        const auto &own = driver.own.as<OcfSettings>();
+        if (const std::optional<AgentWarning> harm = findHarm(own))
+            return {{ErrorCode::Config, u"agent"_s, own.agent.name() + u' ' + harm->what,
+                harm->remedy}};
+        return {};
     }
 
     [[nodiscard]] const TypeProvisioning &provisioning() const override

@@ -1,5 +1,6 @@
 // Do agents made for Pacemaker run without it, those of Debian's resource-agents and broken ones?
 
+#include "config/rejected_values.h"
 #include "drivers/driver_types.h"
 #include "drivers/ocf/ocf_agent.h"
 #include "drivers/ocf/ocf_driver.h"
@@ -174,6 +175,9 @@ private Q_SLOTS:
         QTest::newRow("IPsrcaddr") << QByteArray("heartbeat:IPsrcaddr'") << u"without any route"_s;
         QTest::newRow("anything") << QByteArray("heartbeat:anything', parameters: {user: app}")
                                   << u"the owner of /run"_s;
+        QTest::newRow("anything with a pidfile")
+            << QByteArray("heartbeat:anything', parameters: {user: app, pidfile: /run/a/pid}")
+            << u"not been tested"_s;
     }
     void warnsAboutUntestedAgents()
     {
@@ -189,6 +193,13 @@ private Q_SLOTS:
                 text += finding.what;
         }
         QVERIFY2(text.contains(expected) && text.isEmpty() == expected.isEmpty(), qPrintable(text));
+
+        // Only a new or checked configuration is refused for a harmful use.
+        config::Loaded running = loaded;
+        config::refuseRejectedValues(running, loaded.config->drivers);
+        QVERIFY(running.config);
+        config::refuseRejectedValues(running);
+        QCOMPARE(running.config.has_value(), expected.isEmpty() || expected.contains(u"tested"));
     }
 
     void parametersAreChecked_data()
