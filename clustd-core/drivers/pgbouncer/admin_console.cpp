@@ -4,6 +4,7 @@
 
 #include <QHostAddress>
 #include <QRegularExpression>
+#include <QSysInfo>
 
 #include <algorithm>
 
@@ -89,6 +90,23 @@ bool isMachineLocal(const QString &connection, const QStringList &virtualIps)
     return !address.isNull()
         && (address.isLoopback() || address == QHostAddress::AnyIPv4
             || address == QHostAddress::AnyIPv6 || std::ranges::any_of(virtualIps, isSame));
+}
+
+QString reachedConnection(const QStringList &lines)
+{
+    // Since version 18, psql prints a table instead of a sentence.
+    static const QRegularExpression reached(
+        uR"re((?:on host "|via socket in "|^Host\||^Socket Directory\|)([^"\n]+)(?:(?:" \(address "|\nHost Address\|)([^"\n]+))?)re"_s,
+        QRegularExpression::MultilineOption);
+    const QRegularExpressionMatch match = reached.match(lines.join(u'\n'));
+    const QString host = match.captured(1);
+    // /etc/hosts often maps a machine's own name to a loopback address, but only on that machine.
+    const bool isOwnName
+        = host.section(u'.', 0, 0)
+              .compare(QSysInfo::machineHostName().section(u'.', 0, 0), Qt::CaseInsensitive)
+        == 0;
+    return host.isEmpty() || isOwnName ? QString()
+                                       : u"host=%1 hostaddr='%2'"_s.arg(host, match.captured(2));
 }
 
 QString poolerHostAndPort(const QString &connection)

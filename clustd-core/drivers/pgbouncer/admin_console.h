@@ -18,8 +18,7 @@ struct PgbouncerSettings
     QStringList databasesToPause; ///< The databases to pause; empty means all.
     QString psqlPath;
     std::optional<Account> psqlAccount;
-    /// The connection strings that lead to a different PgBouncer under each master.
-    QStringList machineLocalPoolers = {};
+    QStringList virtualIps = {}; ///< Those of all drivers.
 
     friend bool operator==(const PgbouncerSettings &, const PgbouncerSettings &) = default;
 };
@@ -42,6 +41,10 @@ struct PgbouncerSettings
 
 /// Returns true if @p connection names a Unix socket, a loopback address or one of @p virtualIps.
 [[nodiscard]] bool isMachineLocal(const QString &connection, const QStringList &virtualIps);
+
+/// Returns the host and address that psql's `\conninfo` names in @p lines, as a connection string.
+/// The string is empty if it names none, or this machine by its host name.
+[[nodiscard]] QString reachedConnection(const QStringList &lines);
 
 /// Returns only the host and port of a connection string. The rest may contain a password.
 [[nodiscard]] QString poolerHostAndPort(const QString &connection);

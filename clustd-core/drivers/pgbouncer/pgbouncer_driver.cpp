@@ -49,7 +49,11 @@ void PgbouncerDriver::onPauseTimeout()
 /// Returns true if the next master would reach a different PgBouncer at @p address.
 bool PgbouncerDriver::isLocalToThisMachine(const QString &address) const
 {
-    return !scope().sharesNetwork && pgbouncerSettings().machineLocalPoolers.contains(address);
+    const auto reached = m_reachedConnections.find(address);
+    return !scope().sharesNetwork
+        && (isMachineLocal(address, pgbouncerSettings().virtualIps)
+            || (reached != m_reachedConnections.end() && !reached->second.isEmpty()
+                && isMachineLocal(reached->second, pgbouncerSettings().virtualIps)));
 }
 
 void PgbouncerDriver::setDuty(const Duty &duty)
@@ -94,8 +98,8 @@ void PgbouncerDriver::pollPoolerSettings()
         ToolRun &psql = *m_adminConsoles[address].psql;
         if (psql.isRunning())
             continue;
-        psql.start(adminConsoleCommand(
-                       pgbouncerSettings(), address, {u"SHOW CONFIG"_s, u"SHOW DATABASES"_s}),
+        psql.start(adminConsoleCommand(pgbouncerSettings(), address,
+                       {u"\\conninfo"_s, u"SHOW CONFIG"_s, u"SHOW DATABASES"_s}),
             u"psql"_s, kSettingsPollInterval, [this, address](const Result<QStringList> &lines) {
                 onPoolerSettingsRead(address, lines);
             });
@@ -106,6 +110,8 @@ void PgbouncerDriver::onPoolerSettingsRead(const QString &address, const Result<
 {
     AdminConsole &console = m_adminConsoles[address];
     console.loginFault = {};
+    if (lines)
+        m_reachedConnections[address] = reachedConnection(*lines);
     if (lines)
         console.config = PoolerConfig(*lines, pgbouncerSettings().databasesToPause);
     else if (!QFileInfo(pgbouncerSettings().psqlPath).isExecutable())

@@ -81,6 +81,8 @@ private:
     std::vector<std::unique_ptr<PauseCommandConnection>> m_pauseCommandConnections;
     /// The connections to PgBouncer's admin console, by address. They exist while the driver polls.
     std::map<QString, AdminConsole> m_adminConsoles;
+    /// Where each connection string led at its last successful poll; see reachedConnection().
+    std::map<QString, QString> m_reachedConnections;
     QTimer m_settingsPollTimer;
     control::AlarmMessage m_settingsAlarmText;
     control::AlarmMessage m_cannotServeText;

@@ -83,10 +83,7 @@ public:
         const Settings &own, const QStringList &virtualIps) const override
     {
         PgbouncerSettings settings = own.as<PgbouncerSettings>();
-        for (const QString &connection : std::as_const(settings.connectionStrings)) {
-            if (isMachineLocal(connection, virtualIps))
-                settings.machineLocalPoolers += connection;
-        }
+        settings.virtualIps = virtualIps;
         return Settings(settings);
     }
 

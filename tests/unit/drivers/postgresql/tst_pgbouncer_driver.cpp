@@ -76,11 +76,12 @@ private Q_SLOTS:
     {
         QTest::addColumn<QByteArray>("entry");
         QTest::addColumn<bool>("isPaused");
-        for (const char *entry :
-            {"host=/run/postgresql", "host=@pooler", "port=6432", "host = 127.0.1.1", "host=::1",
-                "host=localhost", "host=db hostaddr=127.0.0.1", "host=10.0.0.100"})
+        for (const char *entry : {"host=/run/postgresql", "host=@pooler", "port=6432",
+                 "host = 127.0.1.1", "host=::1", "host=localhost", "host=db hostaddr=127.0.0.1",
+                 "host=10.0.0.100", "host=vip-name", "host=new-psql", "service=local"})
             QTest::newRow(entry) << QByteArray(entry) << false;
-        for (const char *entry : {"host=10.0.0.10", "host=localhost-b", "service=pooler"})
+        for (const char *entry :
+            {"host=10.0.0.10", "host=localhost-b", "service=pooler", "host=own-name"})
             QTest::newRow(entry) << QByteArray(entry) << true;
     }
 
@@ -94,14 +95,27 @@ private Q_SLOTS:
                 + entry + "']}\n",
             u"config.yml"_s);
         QVERIFY2(loaded.config.has_value(), qPrintable(loaded.faultText()));
+        const QByteArray conninfo
+            = "case \"$*\" in *conninfo*) case \"$*\" in\n"
+              "*vip-name*) echo 'You are connected on host \"vip-name\" (address \"10.0.0.100\") "
+              "at port \"1\".';;\n"
+              "*new-psql*) printf 'Database|pgbouncer\\nHost|new-psql\\nHost "
+              "Address|127.0.0.1\\n';;\n"
+              "*service=local*) echo 'You are connected via socket in \"/tmp\" at port \"1\".';;\n"
+              "*own-name*) echo \"on host \\\"$(uname -n)\\\" (address \\\"127.0.1.1\\\") at "
+              "port\";;\n"
+              "*) echo 'You are connected on host \"db\" (address \"10.0.0.10\") at port "
+              "\"1\".';;\n"
+              "esac; esac\n";
         DriverConfig config
-            = configWithPsql({}, loaded.config->drivers.back().own.as<PgbouncerSettings>());
+            = configWithPsql(conninfo, loaded.config->drivers.back().own.as<PgbouncerSettings>());
         config.timeouts.stop = std::chrono::minutes(1);
         const auto driver = makeDriver(config);
         int done = 0;
         driver->start({}, [&done](const Outcome &) { ++done; });
         QTRY_COMPARE(done, 1);
         QTRY_COMPARE(sent(u"RESUME"_s).size(), 1);
+        QTRY_VERIFY(!driver->isPreflightPending());
         QCOMPARE(m_alarms.value(u"pooler-settings"_s).isEmpty(), isPaused);
         Activation ending;
         ending.isRoleEnding = true;
