@@ -42,7 +42,7 @@ QStringList driversRunningOn(const QString &id, const control::ClusterStatus &st
 }
 
 SyncTargets planSync(
-    const SyncMachine &source, const control::ClusterStatus &status, const Arguments &arguments)
+    SyncMachine &source, const control::ClusterStatus &status, const Arguments &arguments)
 {
     SyncTargets targets;
     for (const RolloutTarget &machine :
@@ -89,9 +89,8 @@ QByteArrayList pathsToReloadHere(const SyncMachine &source, const SyncTargets &t
 Result<SyncServices::ReloadResult> activateSourceFiles(
     const SyncMachine &source, const SyncServices &services, const QByteArrayList &changed)
 {
-    // A certificate and its key must not come from different renewals.
     return andThen(
-        source.checkUnchanged(), [&] { return source.store.saveHistory(source.history); },
+        source.store.saveHistory(source.history),
         [&] { return source.store.setUnfinishedBackups({}); },
         [&] { return reloadUnitFiles(changed); }, [&] { return services.reload(changed); });
 }
@@ -228,7 +227,7 @@ QStringList missingSourceNotes(const SyncTargets &targets)
 
 ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
 {
-    const Result<SyncMachine> source = SyncMachine::open(config, arguments.positional());
+    Result<SyncMachine> source = SyncMachine::open(config, arguments.positional());
     const Result<control::ClusterStatus> status
         = source ? OwnDaemonAccess(config).status() : fail(source.error());
     if (!status)
@@ -280,6 +279,11 @@ ExitCode sendFiles(const config::Config &config, const Arguments &arguments)
         && !Questions(arguments).askYesOrNo(
             u"Change these files on %1?"_s.arg(names.join(u", "_s)), true))
         return ExitCode::Failed;
+    source->skipChangedPaths();
+    if (source->trees.empty())
+        return report(source->unreadable.begin()->second, arguments);
+    for (SyncTarget &target : targets)
+        target.updatePlan();
     services.reportsRestarts = !names.isEmpty();
     const Result<SyncServices::ReloadResult> reloaded
         = activateSourceFiles(*source, services, pathsToReloadHere(*source, targets));

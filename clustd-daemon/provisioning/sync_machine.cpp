@@ -12,6 +12,37 @@ namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
+namespace {
+
+void selectReadable(SyncMachine &machine, const std::vector<files::ScannedTree> &trees)
+{
+    for (const files::ScannedTree &tree : trees) {
+        if (!tree.entries)
+            machine.unreadable.emplace(tree.listed.path, tree.entries.error());
+    }
+    machine.trees = files::readableTrees(trees);
+    machine.manifest = *files::mergeTrees(machine.trees);
+    for (auto &[path, state] : machine.manifest)
+        state.hasAcl = files::hasAcl(path);
+}
+
+Result<void> checkUnchanged(const files::Manifest &before, const files::ScannedTree &now)
+{
+    if (!now.entries)
+        return fail(now.entries.error());
+    files::Manifest both = *now.entries;
+    both.insert(before.begin(), before.end());
+    for (const auto &entry : both) {
+        if (files::stateIn(*now.entries, entry.first) != files::stateIn(before, entry.first))
+            return fail(ErrorCode::Refused, files::shownPath(entry.first),
+                u"has changed in the meantime"_s,
+                u"run the command again; if it keeps changing, add an exception to 'files'"_s);
+    }
+    return {};
+}
+
+} // namespace
+
 Result<SyncMachine> SyncMachine::open(const config::Config &config, const QStringList &selection)
 {
     constexpr std::chrono::seconds kLockPatience{10};
@@ -46,37 +77,24 @@ Result<SyncMachine> SyncMachine::open(const config::Config &config, const QStrin
             return config::isAtOrBelow(tree.listed.path, path);
         });
     });
-    for (const files::ScannedTree &tree : trees) {
-        if (!tree.entries)
-            machine.unreadable.emplace(tree.listed.path, tree.entries.error());
-    }
-    machine.trees = files::readableTrees(trees);
-    machine.manifest = *files::mergeTrees(machine.trees);
-    for (auto &[path, state] : machine.manifest)
-        state.hasAcl = files::hasAcl(path);
+    selectReadable(machine, trees);
     return machine;
 }
 
-Result<void> SyncMachine::checkUnchanged() const
+bool SyncMachine::skipChangedPaths()
 {
+    std::vector<files::ScannedTree> checked = trees;
     for (const files::ScannedTree &now : files::FileScanner().scan(config)) {
-        for (const files::ScannedTree &then : trees) {
+        for (files::ScannedTree &then : checked) {
             if (then.listed.path != now.listed.path || then.listed.driver != now.listed.driver)
                 continue;
-            if (!now.entries)
-                return fail(now.entries.error());
-            files::Manifest both = *now.entries;
-            both.insert(then.entries->begin(), then.entries->end());
-            for (const auto &entry : both) {
-                const QByteArray &path = entry.first;
-                if (files::stateIn(*now.entries, path) != files::stateIn(*then.entries, path))
-                    return fail(ErrorCode::Refused, files::shownPath(path),
-                        u"has changed in the meantime, so nothing was copied"_s,
-                        u"run the command again; if it keeps changing, add an exception to 'files'"_s);
-            }
+            if (const Result<void> same = checkUnchanged(*then.entries, now); !same)
+                then.entries = fail(same.error());
         }
     }
-    return {};
+    const std::size_t before = trees.size();
+    selectReadable(*this, checked);
+    return trees.size() < before;
 }
 
 QString SyncMachine::proofFor(const QString &nonce, const QString &id) const

@@ -18,8 +18,9 @@ struct SyncMachine
     [[nodiscard]] static Result<SyncMachine> open(
         const config::Config &config, const QStringList &selection = {});
 
-    /// Fails if one of `trees` has changed since open(). Errors: Refused.
-    [[nodiscard]] Result<void> checkUnchanged() const;
+    /// Moves those of `trees` that have changed since open() to `unreadable`, so that a certificate
+    /// and its key do not come from different renewals. Returns whether there were any.
+    bool skipChangedPaths();
 
     /// Returns what only machine @p id of this cluster can answer, and only with the same `files`.
     [[nodiscard]] QString proofFor(const QString &nonce, const QString &id) const;

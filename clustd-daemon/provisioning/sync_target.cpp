@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <utility>
 
 #include <sys/prctl.h>
 
@@ -15,7 +16,7 @@ namespace clustd::provisioning {
 
 using namespace Qt::Literals::StringLiterals;
 
-SyncTarget::SyncTarget(const SyncMachine &source, SshOptions ssh, const QString &machine, QUrl uri)
+SyncTarget::SyncTarget(SyncMachine &source, SshOptions ssh, const QString &machine, QUrl uri)
     : m_source(source)
     , m_options(std::move(ssh))
     , m_uri(std::move(uri))
@@ -58,14 +59,29 @@ Result<void> SyncTarget::connectAndVerify(bool isKnownToBeUp)
 
 void SyncTarget::plan(bool isKnownToBeUp, bool overridesConflicts)
 {
-    const Result<QJsonObject> reply = andThen(connectAndVerify(isKnownToBeUp), [this] {
-        QJsonArray paths;
-        for (const files::ScannedTree &tree : m_source.trees)
-            paths += files::bytesToJson(tree.listed.path);
-        return request({{u"step"_s, u"plan"_s}, {u"paths"_s, paths},
-            {u"manifest"_s, files::manifestToJson(m_source.manifest)},
-            {u"history"_s, m_source.history.toJson()}});
-    });
+    if (const Result<void> connected = connectAndVerify(isKnownToBeUp); !connected)
+        m_report.error = connected.error();
+    updatePlan();
+    if (!m_report.error && !overridesConflicts
+        && std::ranges::any_of(m_report.changes, &Change::isConflict))
+        m_report.error = Error{ErrorCode::Refused, {},
+            u"has changes that this machine has never had, and is left as it is"_s,
+            u"decide which machine has the right files: to keep those changes, preview the copy "
+            u"from there with --dry-run; to discard them, preview it here with --dry-run --force"_s};
+}
+
+void SyncTarget::updatePlan()
+{
+    const std::size_t count = m_source.trees.size();
+    if (m_report.error || std::exchange(m_plannedPathCount, count) == count)
+        return;
+    QJsonArray paths;
+    for (const files::ScannedTree &tree : m_source.trees)
+        paths += files::bytesToJson(tree.listed.path);
+    const Result<QJsonObject> reply = request({{u"step"_s, u"plan"_s}, {u"paths"_s, paths},
+        {u"manifest"_s, files::manifestToJson(m_source.manifest)},
+        {u"history"_s, m_source.history.toJson()}});
+    m_report.changes.clear();
     if (!reply) {
         m_report.error = reply.error();
         return;
@@ -76,11 +92,6 @@ void SyncTarget::plan(bool isKnownToBeUp, bool overridesConflicts)
     for (const QJsonValue change : changes)
         m_report.changes.push_back(
             {files::bytesFromJson(change[0]), change[1].toString(), change[2].toBool()});
-    if (!overridesConflicts && std::ranges::any_of(m_report.changes, &Change::isConflict))
-        m_report.error = Error{ErrorCode::Refused, {},
-            u"has changes that this machine has never had, and is left as it is"_s,
-            u"decide which machine has the right files: to keep those changes, preview the copy "
-            u"from there with --dry-run; to discard them, preview it here with --dry-run --force"_s};
 }
 
 Result<void> SyncTarget::stageContents() const
@@ -103,9 +114,7 @@ Result<void> SyncTarget::stageContents() const
 
 Result<void> SyncTarget::sendContents()
 {
-    const Result<QJsonObject> prepared = andThen(stageContents(), [this] {
-        return request({{u"step"_s, u"prepare"_s}});
-    });
+    const Result<QJsonObject> prepared = request({{u"step"_s, u"prepare"_s}});
     if (!prepared)
         return fail(prepared.error());
     const QString host = m_uri.host().contains(u':') ? u"[%1]"_s.arg(m_uri.host()) : m_uri.host();
@@ -127,10 +136,16 @@ Result<void> SyncTarget::sendContents()
 
 void SyncTarget::install(const QStringList &runningDrivers)
 {
+    Result<void> sent;
+    do {
+        updatePlan();
+        sent = m_report.error || m_report.changes.empty() ? Result<void>() : stageContents();
+    } while (!sent && m_source.skipChangedPaths());
+    if (sent && !m_report.error && !m_report.changes.empty())
+        sent = sendContents();
+    m_source.store.removeDirectory(SyncMachine::kTransferDirectory);
     if (m_report.error)
         return;
-    const Result<void> sent = m_report.changes.empty() ? Result<void>() : sendContents();
-    m_source.store.removeDirectory(SyncMachine::kTransferDirectory);
     const Result<QJsonObject> reply = andThen(sent, [&] {
         return request({{u"step"_s, u"install"_s},
             {u"running"_s, QJsonArray::fromStringList(runningDrivers)}});

@@ -30,10 +30,12 @@ public:
     };
 
     /// @param source outlives this object
-    SyncTarget(const SyncMachine &source, SshOptions ssh, const QString &machine, QUrl uri);
+    SyncTarget(SyncMachine &source, SshOptions ssh, const QString &machine, QUrl uri);
 
     /// Connects, locks the machine and finds its changes. It alters no listed file.
     void plan(bool isKnownToBeUp, bool overridesConflicts);
+    /// Removes from the plan what the source has skipped since, unless an error has occurred.
+    void updatePlan();
     /// Carries out the plan, unless an error has occurred.
     void install(const QStringList &runningDrivers);
     [[nodiscard]] const Report &report() const { return m_report; }
@@ -44,11 +46,12 @@ private:
     [[nodiscard]] Result<void> stageContents() const;
     [[nodiscard]] Result<void> sendContents();
 
-    const SyncMachine &m_source;
+    SyncMachine &m_source;
     SshOptions m_options;
     QUrl m_uri;
     std::unique_ptr<SshCommand> m_ssh;
     Report m_report;
+    std::optional<std::size_t> m_plannedPathCount;
 };
 
 } // namespace clustd::provisioning

@@ -135,6 +135,22 @@ def a_path_in_trouble_stops_no_other(lab):
         check_files(before, second)
 
 
+def a_changing_file_stops_only_its_path(lab):
+    """The file changes first while the machines are compared, and then during the reload here."""
+    first, second, *_ = lab.hosts
+    before = files_of(second)
+    first.write("/var/changing-ssh", f'date +%N >{APP}/changing; exec ssh "$@"\n')
+    for number, options in enumerate(("--ssh 'sh /var/changing-ssh'", "")):
+        if not options:
+            set_reload(lab, f"ExecReload=/bin/sh -c '! test -e {APP}/changing || echo more >>{APP}/changing'\n")
+        expect(first, f"echo A=c{number} >/etc/app.env; {SYNC_PAIR} {options}", 1, f"cm-1: {APP} is skipped")
+        check("the other path is copied", second.read("/etc/app.env") == f"A=c{number}\n")
+        check_files(before, second)
+    expect(first, f"rm {APP}/changing")
+    set_reload(lab, "")
+    sync(first)
+
+
 def an_unmounted_disk_deletes_nothing(lab):
     first, second, *_ = lab.hosts
     expect(first, f"mkdir {APP}/volume; mount -t tmpfs -o mode=755 volume {APP}/volume; touch {APP}/volume/file; {SYNC}")
@@ -350,7 +366,8 @@ def the_witness_has_got_nothing(lab):
 
 
 STORY = [init_finds_the_files_and_join_warns, a_new_machine_needs_force, a_backup_is_restored_as_documented, only_the_named_paths_are_copied,
-         a_path_in_trouble_stops_no_other, an_unmounted_disk_deletes_nothing, a_dry_run_changes_nothing, names_links_modes_and_owners_are_copied,
+         a_path_in_trouble_stops_no_other, a_changing_file_stops_only_its_path,
+         an_unmounted_disk_deletes_nothing, a_dry_run_changes_nothing, names_links_modes_and_owners_are_copied,
          a_dry_run_finds_a_missing_owner, exceptions_and_a_missing_source_delete_nothing, a_stale_source_is_refused,
          a_failed_preflight_restores_the_machine, services_are_reloaded_but_not_restarted, a_failed_reload_restores_the_machine,
          a_killed_sender_loses_nothing, a_killed_receiver_loses_nothing, a_killed_change_of_type_leaves_nothing_behind, a_full_disk_changes_nothing,
