@@ -41,13 +41,12 @@ struct Pages
     quint64 next = 0;
 };
 
-void noteLoss(const EventChoice &choice)
+/// Whether the daemon no longer holds all events that @p filter may select.
+bool hasOlderEvents(ControlSession &session, const control::EventFilter &filter)
 {
-    printNote(choice.filter.from.isEmpty()
-            ? u"event %1 is not in the event log: the output may be incomplete"_s.arg(
-                choice.after.value_or(0))
-            : u"the event log does not go back to %1: the output may be incomplete"_s.arg(
-                choice.filter.from));
+    QCborMap params{{u"since"_s, 0}, {u"limit"_s, 1}};
+    control::addFilter(params, filter);
+    return session.request(u"events"_s, params).value_or(QCborMap()).value(u"lost"_s).toBool();
 }
 
 /// All events that @p choice means; the newest where it says neither since when nor how many.
@@ -69,8 +68,13 @@ tl::expected<Pages, wire::ResponseError> fetch(ControlSession &session, const Ev
         const ControlSession::Answer answer = session.request(u"events"_s, params);
         if (!answer)
             return tl::unexpected(answer.error());
-        if (since && answer->value(u"lost"_s).toBool())
-            noteLoss(choice);
+        // Without `since`, "lost" only means that the page is full.
+        const bool isLost = answer->value(u"lost"_s).toBool();
+        if (since ? isLost : !isLost && hasOlderEvents(session, choice.filter))
+            printNote(
+                u"the output may be incomplete, because the daemon holds only its newest "
+                u"events. Older ones are in its event log, by default "
+                u"/var/lib/clustd/events.jsonl.1 and events.jsonl, one JSON object per line"_s);
         const QCborArray given = answer->value(u"entries"_s).toArray();
         for (const QCborValue value : given) {
             if (Result<EventEntry> entry = control::eventFromCbor(value.toMap()))

@@ -124,6 +124,27 @@ private Q_SLOTS:
         QVERIFY2(events.contains("maintenance and pause are now off"), events.constData());
     }
 
+    void eventsNamesTheFilesWithOlderEvents()
+    {
+        DaemonCluster cluster({.machines = 1});
+        QFile log(cluster.folder() + u"/state-cm-1/events.jsonl"_s);
+        QVERIFY(log.open(QIODevice::WriteOnly));
+        log.write(R"({"seq":9000,"time":"2026-01-02T00:00:00.000Z","boot_ms":1,"node":"cm-1",)"
+                  R"("term":0,"event":"active","detail":{}})"
+                  "\n");
+        log.close();
+        QCOMPARE(cluster.startOnFirst(), QString());
+        const auto notes = [&cluster](const QString &options) {
+            return cluster.command(0, (u"events "_s + options).split(u' '))
+                .err.count("events.jsonl.1");
+        };
+        QCOMPARE(notes(u"--since 2025-12-01"_s), 1);
+        QCOMPARE(notes(u"--until 2025-12-01"_s), 1);
+        QCOMPARE(notes(u"--event master-lost"_s), 1);
+        QCOMPARE(notes(u"--since 2026-02-01"_s), 0);
+        QCOMPARE(notes(u"--limit 1"_s), 0);
+    }
+
     void aDaemonThatCannotStartSaysSoAndEnds_data()
     {
         QTest::addColumn<QString>("fault");
