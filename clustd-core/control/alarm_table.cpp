@@ -352,7 +352,7 @@ QList<AlarmText> databaseAlarms()
         {u"connections-failing"_s,
             u"The PostgreSQL server on the machine refuses new connections, does not answer them "
             u"in time, or has only reserved connection slots left. Open sessions may still work. "
-            u"clustd restarts the server only if it starts no backend for 30 s."_s,
+            u"clustd restarts the server only if it reacts to no connection for 30 s."_s,
             u"Read PostgreSQL's log on {machine}, and fix the cause. If all connection slots are "
             u"taken, end idle sessions or raise `max_connections`."_s,
             {.rank = AlarmRank::Urgent}},
@@ -394,7 +394,8 @@ QList<AlarmText> machineAlarms()
         {u"state-disk"_s,
             u"`state_dir` or the directory of the fence plan is unusable: it has less than 64 "
             u"KiB free, is read-only, hangs, or was moved or emptied. The machine cannot be "
-            u"master, and hands the service over if it is. If files were deleted or a vote "
+            u"master. A master hands over after 8 s, if the others can elect a successor "
+            u"without it. If files were deleted or a vote "
             u"cannot be stored, clustd restarts on the machine."_s,
             u"Free disk space on {machine}, or repair the file system and its permissions; "
             u"`clustd doctor` shows what is wrong. If you can do without the older events, "

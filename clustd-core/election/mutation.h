@@ -168,6 +168,7 @@ enum class Mutation {
     NewcomerAwaitsNoTerms, ///< E9: a machine without state does not wait for the others' terms
     FailbackAtOnce,
     FailbackToUnhealthy,
+    SharedDiskFaultMovesRole, ///< R15
     SilentGuardKeepsRole ///< G4
 };
 

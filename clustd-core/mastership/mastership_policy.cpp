@@ -374,11 +374,18 @@ void MastershipPolicy::on(const StorageChanged &event)
 /// nobody else could be active meanwhile.
 void MastershipPolicy::considerGuardAndStorage()
 {
+    // R15: a fault that the disks share moves nothing, neither when it begins nor when it ends.
+    const bool isOwnFault
+        = !m_storageTrouble.empty() && m_canOthersElect && !m_outlook->successors.empty();
+    m_storageHandOverAt
+        = isOwnFault ? std::min(m_storageHandOverAt, m_now + kStorageHandOverDelay) : kNever;
     const bool isTrouble = m_isGuardSilent || !m_storageTrouble.empty();
     if (!isTrouble || m_isLeaving || m_settings.isPaused || !isLeading() || m_now < m_askAgainAt)
         return;
     m_askAgainAt = m_now + kAskAgainAfter;
-    if (!mutated(election::Mutation::SilentGuardKeepsRole))
+    const bool isDue = m_isGuardSilent || m_now >= m_storageHandOverAt
+        || mutated(election::Mutation::SharedDiskFaultMovesRole);
+    if (isDue && !mutated(election::Mutation::SilentGuardKeepsRole))
         handOver(m_isGuardSilent ? HandOverReason::Unguarded : HandOverReason::Storage);
 }
 

@@ -57,6 +57,7 @@ private:
     void on(const GuardSilenceChanged &event);
     void on(const GuardLost &event);
     void on(const StorageChanged &event);
+    void on(const OtherVotersJudged &event) { m_canOthersElect = event.canElect; }
     void on(const Stalled &event);
     void on(const LeaseRenewed &event);
     void on(const QuorumRegained &event);
@@ -119,6 +120,8 @@ private:
     Instant m_refusedUntil = kNever; ///< The guard did not take the plan; kNever: it did
     Instant m_refusalShownUntil = kNever; ///< Another machine may be master for months
     std::string m_storageTrouble;
+    bool m_canOthersElect = true;
+    Instant m_storageHandOverAt = kNever; ///< R15
     /// End of the last stall, until a majority has answered what was sent after it.
     Instant m_unconfirmedSince = kNever;
     bool m_isLeaving = false;

@@ -43,6 +43,15 @@ struct StorageChanged
     std::string trouble; ///< Why it does not; empty: it does
 };
 
+/// R15: whether the other voters could elect a master without this machine's vote.
+struct OtherVotersJudged
+{
+    bool canElect = true;
+};
+
+/// R15: within this time, every machine has tested its disk and reported the result.
+inline constexpr Duration kStorageHandOverDelay = std::chrono::seconds(8);
+
 /// This process or this machine stood still for longer than a heartbeat.
 struct Stalled
 {
@@ -120,7 +129,8 @@ struct CrashRecoveryReported
 };
 
 using PolicyEvent = std::variant<TimePassed, ServiceReport, StorageChanged, Stalled, LeaseRenewed,
-    QuorumRegained, Leaving, RoleSettings, HandOverAnswered, ChecksJudged, CrashRecoveryReported>;
+    QuorumRegained, Leaving, RoleSettings, HandOverAnswered, ChecksJudged, CrashRecoveryReported,
+    OtherVotersJudged>;
 
 /// What the election says at the moment of a step.
 struct Outlook

@@ -99,6 +99,8 @@ public:
     void prefer(std::int64_t priority, std::optional<Duration> failback);
     /// The guard does not answer the daemon, though it does its work.
     void setGuardSilent(bool isSilent);
+    /// Reports the result of the next test of the disk, which follows within 6 s.
+    void setDiskFailing(bool isFailing);
     void setPaused(bool isPaused);
     void handOver(
         std::optional<NodeId> to, election::HandOverReason reason, bool acceptsLoss = false);

@@ -342,6 +342,9 @@ constexpr std::array kMutations = {
         "the role goes back before the time of failback is over", 5, Family::Failing, 41},
     MutationCase{Mutation::FailbackToUnhealthy, "failback-to-unhealthy",
         "the role goes back to where the service has just failed", 5, Family::Failing},
+    MutationCase{Mutation::SharedDiskFaultMovesRole, "shared-disk-fault-moves-role",
+        "a master hands over before the others have tested their disks (R15)", 5, Family::Failing,
+        231},
     MutationCase{Mutation::SilentGuardKeepsRole, "silent-guard-keeps-role",
         "a master whose guard does not answer keeps the role (G4)", 5, Family::Failing, 199},
 };

@@ -278,6 +278,25 @@ private:
         m_cluster.judge().expectStable(*m_cluster.master());
         master().setGuardSilent(false);
         m_cluster.runFor(10s);
+        onlyItsOwnDiskCostsTheRole();
+    }
+
+    /// R15: all disks fail and recover together. Then only the master's fails.
+    void onlyItsOwnDiskCostsTheRole()
+    {
+        m_master = m_cluster.master().value_or(m_master);
+        m_cluster.judge().expectStable(m_master, 5);
+        for (const bool isFailing : {true, false}) {
+            for (std::size_t machine = 0; machine < m_cluster.size(); ++machine)
+                m_cluster.machine(machine).setDiskFailing(isFailing);
+            m_cluster.runFor(20s);
+        }
+        m_cluster.judge().expectNothing();
+        master().setDiskFailing(true);
+        m_cluster.runFor(6s + mastership::kStorageHandOverDelay);
+        expectAnother("its disk has failed");
+        master().setDiskFailing(false);
+        m_cluster.runFor(10s);
     }
 
     [[nodiscard]] Machine &master() { return m_cluster.machine(m_master); }

@@ -1,5 +1,7 @@
 #include "node/health/disk_health.h"
 
+#include "mastership/policy_events.h"
+
 #include <algorithm>
 #include <utility>
 
@@ -7,6 +9,8 @@ namespace clustd::node {
 
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
+
+static_assert(mastership::kStorageHandOverDelay > storage::DiskWatch::kInterval + 2s);
 
 DiskHealth::DiskHealth(storage::StateStore &store, Alarms &alarms, const QString &machine,
     const election::Timing &timing, const Clock &clock)

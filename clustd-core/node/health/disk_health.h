@@ -22,6 +22,7 @@ public:
     /// Tests the disk if a test is due, and emits changed() if the disk has failed or recovered.
     /// Call it about once a second.
     void look();
+    [[nodiscard]] bool hasProblem() const { return !m_reportedDiskProblem.isEmpty(); }
 
 Q_SIGNALS:
     /// Emitted when the disk has failed or recovered.

@@ -568,8 +568,10 @@ private Q_SLOTS:
             m.step(GuardSilenceChanged{true});
         else
             m.step(StorageChanged{"full"});
-        QVERIFY(m.isHandedOver(reason));
         QVERIFY(!m.last.self->barred.empty());
+        QCOMPARE(m.isHandedOver(reason), isGuard);
+        m.after(kStorageHandOverDelay);
+        QVERIFY(m.isHandedOver(reason));
         m.step(HandOverAnswered{reason, {}, false, "no other machine"});
         QVERIFY(m.last.handOvers.empty());
         QVERIFY(m.last.wakeAt <= m.now + 1s);
@@ -582,6 +584,23 @@ private Q_SLOTS:
         m.after(10s);
         QVERIFY(m.last.handOvers.empty());
         QVERIFY(m.policy.self().barred.empty());
+    }
+
+    void aDiskFaultThatOthersShareMovesNothing()
+    {
+        Machine m;
+        m.step(StorageChanged{"read-only"});
+        QVERIFY(m.after(6s).handOvers.empty());
+        m.step(OtherVotersJudged{false});
+        QVERIFY(m.after(1min).handOvers.empty());
+        m.step(OtherVotersJudged{true});
+        QVERIFY(m.after(6s).handOvers.empty());
+        const auto successors = std::exchange(m.outlook.successors, {});
+        QVERIFY(m.after(1min).handOvers.empty());
+        m.outlook.successors = successors;
+        QVERIFY(m.after(1s).handOvers.empty());
+        m.after(kStorageHandOverDelay);
+        QVERIFY(m.isHandedOver(HandOverReason::Storage));
     }
 
     /// The next plan may be given months later.
