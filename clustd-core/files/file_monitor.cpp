@@ -3,6 +3,7 @@
 #include "files/file_digests.h"
 #include "files/sync_store.h"
 #include "util/log_categories.h"
+#include "util/threads.h"
 
 #include <QDeadlineTimer>
 #include <QDir>
@@ -178,7 +179,7 @@ void FileMonitor::startScan()
     }
     m_worker.reset(QThread::create([work = m_work] { work->scan(); }));
     QObject::connect(m_worker.get(), &QThread::finished, &m_timer, [this] { finishScan(); });
-    m_worker->start();
+    startThread(*m_worker);
 }
 
 void FileMonitor::finishScan()

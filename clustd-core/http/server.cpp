@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <atomic>
 #include <pthread.h>
+#include <system_error>
 #include <thread>
 
 namespace clustd::http {
@@ -31,15 +32,27 @@ struct Server::Run
                       Qt::QueuedConnection);
               })
         , pages(dispatcher, server.m_backend, *server.m_tally, settings.token)
-        , thread([this] { serve(); })
     {
-        ::pthread_setname_np(thread.native_handle(), "http");
     }
 
     ~Run()
     {
         dispatcher.post([this] { isEnding = true; });
-        thread.join();
+        if (thread.joinable())
+            thread.join();
+    }
+
+    Result<void> startServing()
+    {
+        try {
+            thread = std::thread([this] { serve(); });
+        } catch (const std::system_error &error) {
+            return fail(ErrorCode::System, u"http"_s,
+                errnoText(u"cannot start a thread"_s, error.code().value()),
+                u"raise the limit of tasks, such as TasksMax= of clustd's unit"_s);
+        }
+        ::pthread_setname_np(thread.native_handle(), "http");
+        return {};
     }
 
     Result<void> openWeb(const OpenPorts &ports)
@@ -135,6 +148,10 @@ Result<void> Server::retry()
 {
     if (!m_run)
         return {};
+    if (!m_run->thread.joinable()) {
+        if (Result<void> started = m_run->startServing(); !started)
+            return started;
+    }
     const Settings &wanted = m_run->settings;
     Result<void> web;
     if (wanted.web && m_run->webPort == 0)

@@ -4,8 +4,8 @@
 #include "link/limits.h"
 #include "link/read_grace.h"
 #include "link/tcp_socket.h"
+#include "util/host_lookup.h"
 
-#include <QHostInfo>
 #include <QNetworkProxy>
 #include <QNetworkRequest>
 #include <QTcpSocket>
@@ -60,14 +60,16 @@ void ConnectionRace::start(const std::vector<QHostAddress> &failed)
     if (!literal.isNull())
         return startWith({literal});
     m_timer.start(std::chrono::ceil<std::chrono::milliseconds>(kLookupTime));
-    QHostInfo::lookupHost(m_uri.host(), this, [this, failed](const QHostInfo &host) {
-        if (m_isOver)
-            return;
-        if (host.addresses().isEmpty())
-            return lose({std::nullopt, false, false,
-                u"no address for '%1': %2"_s.arg(m_uri.host(), host.errorString())});
-        startWith(orderToTry(host.addresses(), failed));
-    });
+    // The resolver may be a service of this cluster, which cannot start before the election.
+    lookUpHost(
+        m_uri.host(), LastAddresses::WithoutAnswer, this, [this, failed](const QHostInfo &host) {
+            if (m_isOver)
+                return;
+            if (host.addresses().isEmpty())
+                return lose({std::nullopt, false, false,
+                    u"no address for '%1': %2"_s.arg(m_uri.host(), host.errorString())});
+            startWith(orderToTry(host.addresses(), failed));
+        });
 }
 
 void ConnectionRace::startWith(const std::vector<QHostAddress> &addresses)

@@ -11,7 +11,6 @@ namespace clustd::mesh {
 SecretKeys::SecretKeys(std::string cluster)
     : m_cluster(std::move(cluster))
 {
-    m_pool.setMaxThreadCount(1);
 }
 
 bool SecretKeys::isReadyFor(const std::vector<QByteArray> &secrets) const

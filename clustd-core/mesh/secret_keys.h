@@ -1,9 +1,9 @@
 #pragma once
 
 #include "crypto/key_schedule.h"
+#include "util/threads.h"
 
 #include <QObject>
-#include <QThreadPool>
 
 #include <map>
 #include <string>
@@ -46,7 +46,7 @@ Q_SIGNALS:
 private:
     const std::string m_cluster;
     std::map<QByteArray, QByteArray> m_stretched; ///< By secret
-    QThreadPool m_pool; ///< The pool's end waits for what runs there
+    ThreadPool m_pool; ///< The pool's end waits for what runs there
 };
 
 } // namespace clustd::mesh

@@ -63,5 +63,5 @@ add_library(clustd_node STATIC
     components.cpp
     node.cpp
     node_wiring.cpp)
-target_link_libraries(clustd_node PUBLIC clustd_commit clustd_control clustd_etcd clustd_files clustd_http clustd_mastership clustd_notify clustd_serving clustd_storage clustd_mesh)
+target_link_libraries(clustd_node PUBLIC clustd_commit clustd_control clustd_etcd clustd_files clustd_host_lookup clustd_http clustd_mastership clustd_notify clustd_serving clustd_storage clustd_mesh)
 clustd_qt_target(clustd_node)

@@ -2,6 +2,7 @@
 
 #include "config/config_keys.h"
 #include "config/instance.h"
+#include "election/vote_tally.h"
 #include "node/components.h"
 #include "node/health/check_tolerance.h"
 #include "node/health/image_mismatch.h"
@@ -20,6 +21,28 @@ using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 using election::HandOverReason;
 using election::Phase;
+
+namespace {
+
+/// R15: whether the other voters that are connected and have a working disk are a majority.
+bool canOthersElect(const Components &p)
+{
+    const election::SharedVoterSet set = p.election.view().set;
+    if (!set || p.self.config.cluster.election != config::ElectionMode::Quorum)
+        return true;
+    election::VoteTally tally(set);
+    for (const auto &[id, peer] : p.peers.all()) {
+        const bool hasDiskProblem
+            = std::ranges::any_of(peer.detail.alarms, [&id = id](const control::AlarmRow &alarm) {
+                  return alarm.code == u"state-disk" && alarm.node == text(id);
+              });
+        if (p.peers.isUp(id) && !hasDiskProblem)
+            tally.count(id);
+    }
+    return tally.isWon();
+}
+
+} // namespace
 
 Node::Node(Setup setup, const Clock &clock, QObject *parent)
     : QObject(parent)
@@ -146,6 +169,9 @@ void Node::tick()
     updateCheckTolerance(p.self, p.peers, p.election, *p.services);
     p.checks.update();
     p.disk.look();
+    if (p.disk.hasProblem())
+        p.policy.tell(mastership::OtherVotersJudged{canOthersElect(p)});
+    p.persistentSettings.storeAddressesOf(p.self.config.cluster.machines);
     p.probe.updateTargets();
     if (p.lookout.updateClientOutage(
             p.alarms, p.probe.addressReport().proven, p.services->drivers()))

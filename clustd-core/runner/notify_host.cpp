@@ -1,6 +1,7 @@
 #include "runner/notify_host.h"
 
 #include "util/clock.h"
+#include "util/threads.h"
 
 #include <algorithm>
 #include <chrono>
@@ -73,7 +74,7 @@ void NotifyHost::send(const notify::Notification &notification)
             sender->deleteLater();
             finish(deliveries);
         });
-    m_thread.start();
+    startThread(m_thread);
     QMetaObject::invokeMethod(
         sender, [sender, notification] { sender->send(notification); }, Qt::QueuedConnection);
 }

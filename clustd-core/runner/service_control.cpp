@@ -9,6 +9,7 @@
 #include "guard/watchdog.h"
 #include "util/log_categories.h"
 #include "util/priority.h"
+#include "util/threads.h"
 
 #include <algorithm>
 #include <utility>
@@ -139,7 +140,7 @@ ServiceControl::ServiceControl(const config::Config &config, GuardPort &guard, b
         [this](const drivers::CheckRan &result) { Q_EMIT said(result); });
     m_checks.setChecks(drivers::checksAmong(config.drivers, m_isWitness), m_scope);
     m_rows = m_chain->rows();
-    m_thread.start();
+    startThread(m_thread);
 }
 
 ServiceControl::~ServiceControl()

@@ -104,11 +104,9 @@ void StartGate::begin(const Setup &setup, const Drivers &drivers)
     m_setup = setup;
     m_drivers = drivers;
     m_permit = startPermitOf(setup.instance);
-    m_worker.setMaxThreadCount(1);
-    m_worker.setExpiryTimeout(0);
     step(GateEvent::Refresh);
     updateDropIns();
-    m_worker.waitForDone(kFirstGateUpdateWaitMs);
+    m_worker.waitForDone(QDeadlineTimer(kFirstGateUpdateWaitMs));
 }
 
 void StartGate::step(GateEvent event)

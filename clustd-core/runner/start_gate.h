@@ -3,9 +3,9 @@
 #include "config/instance.h"
 #include "drivers/contract/driver_config.h"
 #include "runner/start_gate_rules.h"
+#include "util/threads.h"
 
 #include <QObject>
-#include <QThreadPool>
 
 #include <functional>
 #include <vector>
@@ -61,7 +61,7 @@ private:
     std::function<void()> m_afterUpdate;
     QStringList m_blockedDrivers; ///< These drivers wait for m_afterUpdate.
     quint64 m_updates = 0;
-    QThreadPool m_worker;
+    ThreadPool m_worker;
 };
 
 } // namespace clustd::runner

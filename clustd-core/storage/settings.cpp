@@ -82,6 +82,11 @@ QByteArray Settings::toJson() const
             = QJsonObject{{u"config"_s, start.configHash}, {u"needs_check"_s, start.needsCheck}};
     if (!starts.isEmpty())
         object[u"failed_starts"_s] = starts;
+    QJsonObject hosts;
+    for (const auto &[name, known] : addresses)
+        hosts[name] = known;
+    if (!hosts.isEmpty())
+        object[u"addresses"_s] = hosts;
     return QJsonDocument(object).toJson();
 }
 
@@ -121,6 +126,9 @@ Result<Settings> Settings::fromJson(const QByteArray &json)
         settings.failedStarts[it.key()]
             = {start[u"config"_s].toString(), start[u"needs_check"_s].toBool()};
     }
+    const QJsonObject hosts = document[u"addresses"_s].toObject();
+    for (auto it = hosts.begin(); it != hosts.end(); ++it)
+        settings.addresses[it.key()] = it.value().toString();
     return settings;
 }
 

@@ -113,6 +113,8 @@ struct Settings
     /// release would drop it from that file.
     std::optional<election::CleanStop> cleanStop = {};
     std::map<QString, FailedStart> failedStarts = {}; ///< By the name of the driver.
+    /// The last addresses of the host names in `machines`; see lastAddressesOf().
+    std::map<QString, QString> addresses = {};
 
     /// Returns false if no setting has an expiry time.
     bool shiftExpiryTimes(qint64 ms);

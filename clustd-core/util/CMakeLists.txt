@@ -5,14 +5,17 @@ target_link_libraries(clustd_std PUBLIC tl::expected PRIVATE clustd_warnings)
 
 # With Qt Core: errors and logging for people.
 add_library(clustd_util STATIC ipv6_brackets.cpp error.cpp expiry.cpp log_categories.cpp secret_form.cpp trusted_file.cpp escaped_text.cpp duration_text.cpp words.cpp
-    mount_table.cpp process_stat.cpp read_file.cpp replace_file.cpp run_to_end.cpp manual_path.cpp)
+    mount_table.cpp process_stat.cpp read_file.cpp replace_file.cpp run_to_end.cpp manual_path.cpp threads.cpp)
 target_link_libraries(clustd_util PUBLIC clustd_std Qt6::Core)
 clustd_qt_target(clustd_util WITHOUT_MOC)
 
-# A separate target, so that clustd_util does not need Qt Network.
+# Separate targets, so that clustd_util does not need Qt Network.
 add_library(clustd_socket_table STATIC socket_table.cpp)
 target_link_libraries(clustd_socket_table PUBLIC clustd_util Qt6::Network)
 clustd_qt_target(clustd_socket_table WITHOUT_MOC)
+add_library(clustd_host_lookup STATIC host_lookup.cpp)
+target_link_libraries(clustd_host_lookup PUBLIC clustd_util Qt6::Network)
+clustd_qt_target(clustd_host_lookup WITHOUT_MOC)
 
 # A separate target, so that a new commit recompiles a single line.
 set(commit_source ${CMAKE_CURRENT_BINARY_DIR}/build_commit.cpp)

@@ -4,9 +4,9 @@
 #include "runner/daemon_line.h"
 #include "runner/kept_config.h"
 #include "runner/services_host.h"
+#include "util/threads.h"
 
 #include <QObject>
-#include <QThreadPool>
 
 namespace clustd::daemon {
 
@@ -78,7 +78,7 @@ private:
     QObject m_workerResultReceiver;
     /// Runs the file operations. It is the last member, so that its destructor waits for a running
     /// job before the other members are destroyed.
-    QThreadPool m_workerPool;
+    ThreadPool m_workerPool;
 };
 
 } // namespace clustd::daemon

@@ -1,7 +1,8 @@
 #pragma once
 
+#include "util/threads.h"
+
 #include <QObject>
-#include <QThreadPool>
 
 #include <memory>
 #include <tuple>
@@ -15,17 +16,13 @@ namespace clustd::daemon {
 class Worker
 {
 public:
-    Worker()
-    {
-        m_poolAndReceiver->pool.setMaxThreadCount(1);
-        m_poolAndReceiver->pool.setExpiryTimeout(kThreadIdleTimeoutMs);
-    }
+    Worker() = default;
     /// Drops the queued jobs and waits briefly for the running one. A job that hangs is abandoned,
     /// so that the process can still stop its services and exit.
     ~Worker()
     {
         m_poolAndReceiver->pool.clear();
-        if (!m_poolAndReceiver->pool.waitForDone(kShutdownTimeoutMs))
+        if (!m_poolAndReceiver->pool.waitForDone(QDeadlineTimer(kShutdownTimeoutMs)))
             std::ignore = m_poolAndReceiver.release();
     }
     Worker(const Worker &) = delete;
@@ -42,13 +39,12 @@ public:
     }
 
 private:
-    static constexpr int kThreadIdleTimeoutMs = 3000;
     static constexpr int kShutdownTimeoutMs = 2000;
 
     struct PoolAndResultReceiver
     {
         QObject resultReceiver;
-        QThreadPool pool;
+        ThreadPool pool;
     };
     std::unique_ptr<PoolAndResultReceiver> m_poolAndReceiver
         = std::make_unique<PoolAndResultReceiver>();

@@ -1,6 +1,7 @@
 #include "drivers/chain/health_check.h"
 
 #include "drivers/contract/timer_limits.h"
+#include "drivers/processes/orphans.h"
 #include "util/clock.h"
 
 #include <algorithm>
@@ -116,6 +117,11 @@ void HealthCheck::onChecked(const Outcome &outcome)
     }
     if (wasFirstLook && !wasDecisive)
         return; // It may still be coming up.
+    if (!wasDecisive && !outcome.httpStatus && wasForkRefusedSince(m_since)) {
+        Q_EMIT faltered(
+            outcome.why + u" (not counted: no process can be started)"_s, outcome.output);
+        return;
+    }
     ++m_failures;
     const int forgiven = wasDecisive ? 0 : m_driver.config().retries;
     if (m_failures <= forgiven) {

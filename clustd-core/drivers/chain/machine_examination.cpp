@@ -73,8 +73,6 @@ MachineExamination::MachineExamination(std::vector<DriverConfig> drivers, Proces
     , m_pendingCheck(this)
     , m_nextCheckTimer(this)
 {
-    m_workerPool.setMaxThreadCount(1);
-    m_workerPool.setExpiryTimeout(0);
     m_nextCheckTimer.setSingleShot(true);
     connect(&m_nextCheckTimer, &QTimer::timeout, this, &MachineExamination::startCheck);
     m_nextCheckTimer.start(0);

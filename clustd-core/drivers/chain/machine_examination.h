@@ -4,9 +4,9 @@
 #include "drivers/contract/driver_config.h"
 #include "drivers/contract/pending_action.h"
 #include "drivers/contract/process_scope.h"
+#include "util/threads.h"
 
 #include <QObject>
-#include <QThreadPool>
 #include <QTimer>
 
 #include <functional>
@@ -96,7 +96,7 @@ private:
     QTimer m_nextCheckTimer;
     /// Runs the checks. It is the last member, so that its destructor waits for a running check
     /// before the other members are destroyed.
-    QThreadPool m_workerPool;
+    ThreadPool m_workerPool;
 };
 
 } // namespace clustd::drivers

@@ -2,8 +2,10 @@
 
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/timer_limits.h"
+#include "drivers/processes/orphans.h"
 #include "util/clock.h"
 #include "util/log_categories.h"
+#include "util/threads.h"
 
 #include <QTimer>
 
@@ -40,7 +42,9 @@ void RepeatedCheck::run(Driver *driver)
             if (!outcome.output.isEmpty())
                 qCInfo(lcOutput).noquote() << config.name + u": "_s + outcome.output;
         }
-        m_state.recordRun(outcome.isOk, config.retries, startedAt, clusterNow());
+        const bool isExcused = !outcome.httpStatus && wasForkRefusedSince(startedAt);
+        m_state.recordRun(outcome.isOk, isExcused ? int(m_state.failures) + 1 : config.retries,
+            startedAt, clusterNow());
         Q_EMIT ran({config.name, m_state, outcome.why, outcome.output});
         const Duration interval = outcome.isOk ? config.checkInterval
                                                : std::min(config.checkInterval, kRecheckInterval);
@@ -77,7 +81,7 @@ void CheckThread::setChecks(const std::vector<DriverConfig> &checks, const Proce
     }
     if (!checks.empty() && !m_thread->isRunning()) {
         m_thread->setObjectName(u"checks"_s);
-        m_thread->start();
+        startThread(*m_thread);
     }
 }
 

@@ -1,3 +1,3 @@
 add_library(clustd_driver_checks STATIC address_check.cpp mount_probe.cpp service_check.cpp service_probe.cpp)
-target_link_libraries(clustd_driver_checks PUBLIC clustd_driver_processes PRIVATE Qt6::Network)
+target_link_libraries(clustd_driver_checks PUBLIC clustd_driver_processes PRIVATE clustd_host_lookup Qt6::Network)
 clustd_qt_target(clustd_driver_checks)

@@ -1,6 +1,7 @@
 #include "drivers/checks/address_check.h"
 
 #include "drivers/contract/timer_limits.h"
+#include "util/host_lookup.h"
 
 #include <QNetworkProxy>
 #include <QTcpSocket>
@@ -64,19 +65,35 @@ void AddressCheck::connectNow()
 {
     m_socket = new QTcpSocket(this);
     m_socket->setProxy(QNetworkProxy::NoProxy);
-    connect(m_socket, &QTcpSocket::connected, this, [this] {
+    const auto untried = std::make_shared<QList<QHostAddress>>();
+    const auto tryNext = [this, untried, socket = m_socket] {
+        if (socket == m_socket)
+            socket->connectToHost(untried->takeFirst(), quint16(m_address.port(kHttpPort)));
+    };
+    connect(m_socket, &QTcpSocket::connected, this, [this, untried] {
+        untried->clear();
         if (m_address.scheme() == u"tcp")
             finish(Outcome::ok());
         else
             m_socket->write(request(m_address));
     });
     connect(m_socket, &QTcpSocket::readyRead, this, &AddressCheck::onAnswer);
-    connect(m_socket, &QTcpSocket::errorOccurred, this, [this](QAbstractSocket::SocketError error) {
-        fail(error == QAbstractSocket::RemoteHostClosedError
-                ? u"closed the connection without an answer"_s
-                : m_socket->errorString());
-    });
-    m_socket->connectToHost(m_address.host(), quint16(m_address.port(kHttpPort)));
+    connect(m_socket, &QTcpSocket::errorOccurred, this,
+        [this, untried, tryNext](QAbstractSocket::SocketError error) {
+            if (!untried->isEmpty())
+                return QTimer::singleShot(0, m_socket, tryNext);
+            fail(error == QAbstractSocket::RemoteHostClosedError
+                    ? u"closed the connection without an answer"_s
+                    : m_socket->errorString());
+        });
+    lookUpHost(m_address.host(), LastAddresses::WithoutThread, m_socket,
+        [this, untried, tryNext, socket = m_socket](const QHostInfo &host) {
+            *untried = host.addresses();
+            if (!untried->isEmpty())
+                tryNext();
+            else if (socket == m_socket)
+                fail(host.errorString());
+        });
 }
 
 void AddressCheck::onAnswer()

@@ -1,7 +1,8 @@
 #include "drivers/container/update_watch.h"
 
+#include "util/threads.h"
+
 #include <QPromise>
-#include <QThreadPool>
 
 namespace clustd::drivers {
 
@@ -56,7 +57,7 @@ void UpdateWatch::compare(const Result<Containers> &found)
     const auto promise = std::make_shared<QPromise<Comparison>>();
     promise->start();
     m_comparison.setFuture(promise->future());
-    QThreadPool::globalInstance()->start([promise, project, files = m_files] {
+    ThreadPool::shared().start([promise, project, files = m_files] {
         const Comparison comparison(project.compareImages(), project.followFiles(files));
         promise->addResult(comparison);
         if (comparison.second.inputs != files.inputs)

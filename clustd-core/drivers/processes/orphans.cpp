@@ -1,6 +1,7 @@
 #include "drivers/processes/orphans.h"
 
 #include "util/assert.h"
+#include "util/clock.h"
 #include "util/process_stat.h"
 
 #include <QSocketNotifier>
@@ -19,6 +20,10 @@
 
 namespace clustd::drivers {
 namespace {
+
+constexpr Duration kForkRefusalGrace = std::chrono::minutes(1);
+thread_local Instant firstForkRefusal = kNever; ///< The first since the last success.
+thread_local Instant lastForkRefusal = Instant::min();
 
 /// Process numbers are of the whole process, so this is too.
 struct Awaited
@@ -88,8 +93,16 @@ pid_t forkAwaited()
         awaited.pids.push_back(pid);
     const int number = errno;
     awaited.mutex.unlock();
+    if (pid < 0)
+        lastForkRefusal = clusterNow();
+    firstForkRefusal = pid < 0 ? std::min(firstForkRefusal, lastForkRefusal) : kNever;
     errno = number;
     return pid;
+}
+
+bool wasForkRefusedSince(Instant begin)
+{
+    return lastForkRefusal >= begin && lastForkRefusal - kForkRefusalGrace < firstForkRefusal;
 }
 
 bool isAwaited(pid_t pid)

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "util/instant.h"
+
 #include <QObject>
 
 #include <sys/types.h>
@@ -23,6 +25,10 @@ void adoptOrphans();
 /// what is async-signal-safe, and execute a program: without what libraries do at a fork it starts
 /// several milliseconds sooner. Thread: any.
 [[nodiscard]] pid_t forkAwaited();
+
+/// Whether a check that this thread began at @p begin may have failed only because the system
+/// refused a process. After a minute of refusals it is false, because the service may be the cause.
+[[nodiscard]] bool wasForkRefusedSince(Instant begin);
 
 /// Whether somebody here waits for it. Thread: any.
 [[nodiscard]] bool isAwaited(pid_t pid);

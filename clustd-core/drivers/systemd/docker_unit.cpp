@@ -5,12 +5,12 @@
 #include "drivers/systemd/unit_state.h"
 #include "drivers/systemd/wrapper_unit.h"
 #include "util/read_file.h"
+#include "util/threads.h"
 
 #include <QFile>
 #include <QFileInfo>
 #include <QPromise>
 #include <QRegularExpression>
-#include <QThreadPool>
 
 #include <algorithm>
 #include <memory>
@@ -133,7 +133,7 @@ void DockerUnitWatch::update(const QList<UnitState> &units)
     const auto promise = std::make_shared<QPromise<control::AlarmMessage>>();
     promise->start();
     m_examination.setFuture(promise->future());
-    QThreadPool::globalInstance()->start([promise, commands] {
+    ThreadPool::shared().start([promise, commands] {
         const std::optional<Finding> found = findDockerUnit(commands);
         promise->addResult(found ? control::AlarmMessage{found->what, found->remedy} : QString());
         promise->finish();

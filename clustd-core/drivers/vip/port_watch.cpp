@@ -2,9 +2,9 @@
 
 #include "drivers/vip/listening_sockets.h"
 #include "util/clock.h"
+#include "util/threads.h"
 
 #include <QPromise>
-#include <QThreadPool>
 
 #include <algorithm>
 #include <map>
@@ -122,11 +122,11 @@ void PortWatch::startScan()
     const bool mayReadRules = isDueAfter(m_grace / 10) || isDueAfter(m_grace)
         || (readAt != Instant{} && now - readAt >= kRulesAgeMax);
 
-    // The promise is shared because QThreadPool needs a function that can be copied.
+    // The promise is shared because ThreadPool needs a function that can be copied.
     const auto promise = std::make_shared<QPromise<Scan>>();
     promise->start();
     m_runningScan.setFuture(promise->future());
-    QThreadPool::globalInstance()->start(
+    ThreadPool::shared().start(
         [promise, settings = m_settings, previous = m_lastScan, mayReadRules] {
             promise->addResult(scanPorts(settings, previous, mayReadRules));
             promise->finish();

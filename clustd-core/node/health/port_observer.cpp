@@ -2,12 +2,12 @@
 
 #include "drivers/processes/control_group.h"
 #include "util/descriptor.h"
+#include "util/host_lookup.h"
 #include "util/run_to_end.h"
 
 #include <QDeadlineTimer>
 #include <QEventLoop>
 #include <QFile>
-#include <QHostInfo>
 #include <QNetworkProxy>
 #include <QSslSocket>
 #include <QThread>
@@ -46,12 +46,11 @@ QList<QHostAddress> resolveInterruptibly(const QString &host)
         return {literal};
     QList<QHostAddress> addresses;
     QEventLoop loop;
-    const int lookup = QHostInfo::lookupHost(host, &loop, [&](const QHostInfo &info) {
+    lookUpHost(host, LastAddresses::WithoutAnswer, &loop, [&](const QHostInfo &info) {
         addresses = info.addresses();
-        loop.exit(1);
+        loop.quit();
     });
-    if (loop.exec() != 1)
-        QHostInfo::abortHostLookup(lookup);
+    loop.exec();
     return addresses;
 }
 

@@ -3,6 +3,7 @@
 #include "config/addresses.h"
 #include "node/health/port_survey.h"
 #include "node/node_text.h"
+#include "util/threads.h"
 
 #include <QThread>
 
@@ -130,7 +131,7 @@ void PortPreflight::startSurvey(const QUrl &address, const HeardPeer *master)
     m_worker.reset(QThread::create([survey, plan, result = m_result, observer = m_observer.get()] {
         *result = survey(plan, *observer);
     }));
-    m_worker->start();
+    startThread(*m_worker);
 }
 
 void PortPreflight::record(PortSurvey survey)

@@ -1,5 +1,7 @@
 #include "node/state/persistent_settings.h"
 
+#include "util/host_lookup.h"
+
 #include <utility>
 
 namespace clustd::node {
@@ -18,6 +20,8 @@ PersistentSettings::PersistentSettings(
         m_settings = std::move(*settings);
     else
         alarms.set(true, code, machine, settings.error().text());
+    for (const auto &[name, addresses] : m_settings.addresses)
+        restoreLastAddresses(name, addresses);
     connect(&store, &storage::StateStore::fileFailed, this,
         [this, &alarms, code, machine](const QString &name, const QString &why) {
             m_hasLastSaveFailed = true;
@@ -31,6 +35,18 @@ PersistentSettings::PersistentSettings(
         if (why.isEmpty() && m_hasLastSaveFailed)
             save();
     });
+}
+
+void PersistentSettings::storeAddressesOf(const std::vector<config::Machine> &machines)
+{
+    std::map<QString, QString> addresses;
+    for (const config::Machine &machine : machines) {
+        const QString host = machine.uri.host();
+        if (const QString known = lastAddressesOf(host); !known.isEmpty() && known != host)
+            addresses[host] = known;
+    }
+    if (std::exchange(m_settings.addresses, addresses) != addresses)
+        save();
 }
 
 qint64 PersistentSettings::wallMinusMonotonicMs() const

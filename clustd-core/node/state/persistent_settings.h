@@ -1,5 +1,6 @@
 #pragma once
 
+#include "config/config.h"
 #include "node/state/alarms.h"
 #include "storage/settings.h"
 #include "storage/state_store.h"
@@ -42,6 +43,10 @@ public:
         save();
         Q_EMIT changed();
     }
+
+    /// Stores the addresses of the host names in @p machines, if they have changed. The next daemon
+    /// then reaches its peers without a resolver.
+    void storeAddressesOf(const std::vector<config::Machine> &machines);
 
 Q_SIGNALS:
     void changed();

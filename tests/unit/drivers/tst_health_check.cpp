@@ -1,11 +1,16 @@
 // When does a failing check make a driver unhealthy, and when is it well again?
 
 #include "drivers/chain/health_check.h"
+#include "drivers/processes/orphans.h"
 #include "recording_driver.h"
 #include "support/due_work.h"
 
 #include <QSignalSpy>
 #include <QTest>
+
+#include <sys/resource.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 namespace clustd::drivers {
 
@@ -54,6 +59,43 @@ private Q_SLOTS:
         QTRY_VERIFY(journal.size() > failures + 2);
         QCOMPARE(unhealthy.size(), isUnhealthy ? 1 : 0);
         QCOMPARE(well.size(), isUnhealthy ? 1 : 0);
+    }
+
+    void aCheckWithoutAProcessDoesNotCount()
+    {
+        struct LimitedDriver : RecordingDriver
+        {
+            using RecordingDriver::RecordingDriver;
+            bool isLimited = true;
+
+            void check(const Activation &activation, Done done) override
+            {
+                if (isLimited) {
+                    // Root is exempt from the limit, so this thread leaves that user for a moment.
+                    const uid_t user = ::getuid();
+                    rlimit before{};
+                    ::getrlimit(RLIMIT_NPROC, &before);
+                    const rlimit none{0, before.rlim_max};
+                    ::syscall(SYS_setresuid, 65534, 65534, user);
+                    ::setrlimit(RLIMIT_NPROC, &none);
+                    if (forkAwaited() == 0)
+                        ::_exit(0);
+                    ::setrlimit(RLIMIT_NPROC, &before);
+                    ::syscall(SYS_setresuid, user, user, user);
+                }
+                RecordingDriver::check(activation, std::move(done));
+            }
+        };
+        QStringList journal;
+        LimitedDriver driver(configOf(0), journal);
+        driver.failures[u"check"_s] = 1'000'000;
+        HealthCheck health(driver);
+        QSignalSpy unhealthy(&health, &HealthCheck::turnedUnhealthy);
+        health.begin({});
+        QTRY_VERIFY(journal.size() > 3);
+        QCOMPARE(unhealthy.size(), 0);
+        driver.isLimited = false;
+        QTRY_COMPARE(unhealthy.size(), 1);
     }
 
     void onlyFailuresInARowCount()

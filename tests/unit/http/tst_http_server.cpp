@@ -5,6 +5,7 @@
 #include "http/metrics.h"
 #include "http/server.h"
 #include "support/patience.h"
+#include "support/refused_threads.h"
 #include "unit/control/sample_status.h"
 
 #include <QElapsedTimer>
@@ -175,6 +176,16 @@ private Q_SLOTS:
     {
         m_server.reset();
         m_machine.reset();
+    }
+
+    void aRefusedThreadIsStartedByARetry()
+    {
+        {
+            const test::RefusedThreads refused;
+            QVERIFY(!m_server->start(settings()));
+        }
+        QVERIFY(m_server->retry());
+        QCOMPARE(ask("/nothing").status, 404);
     }
 
     void eachPathHasItsAnswer_data()

@@ -8,3 +8,4 @@ clustd_test(NAME tst_replace_file LABEL unit SOURCES tst_replace_file.cpp LIBS c
 clustd_test(NAME tst_proc_tables LABEL unit SOURCES tst_proc_tables.cpp LIBS clustd_socket_table)
 clustd_test(NAME tst_run_to_end LABEL unit SOURCES tst_run_to_end.cpp LIBS clustd_util)
 clustd_test(NAME tst_shell_quoted LABEL unit SOURCES tst_shell_quoted.cpp LIBS clustd_util)
+clustd_test(NAME tst_threads LABEL unit SOURCES tst_threads.cpp LIBS clustd_host_lookup)

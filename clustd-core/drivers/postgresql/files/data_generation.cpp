@@ -3,6 +3,7 @@
 #include "util/log_categories.h"
 
 #include <csignal>
+#include <system_error>
 #include <thread>
 #include <utility>
 
@@ -123,7 +124,12 @@ void DataGeneration::advanceStamp(const DataDirectory &data)
             return file.write(stamp->toText());
         });
     m_advanceResult = task.get_future();
-    std::thread(std::move(task)).detach();
+    try {
+        std::thread(std::move(task)).detach();
+    } catch (const std::system_error &) { // The next recordProgress() tries again.
+        m_advanceResult = {};
+        m_stampedWalPosition.reset();
+    }
 }
 
 bool DataGeneration::isAdvancing() const

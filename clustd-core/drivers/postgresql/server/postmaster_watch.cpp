@@ -1,6 +1,5 @@
 #include "drivers/postgresql/server/postmaster_watch.h"
 
-#include "util/descriptor.h"
 #include "util/process_stat.h"
 #include "util/read_file.h"
 
@@ -28,7 +27,7 @@ QByteArray readReapedPageFaults(pid_t pid)
 
 /// Returns true if a connection has entered the socket's queue, or if that queue is full.
 /// PostgreSQL does not log a connection that sends nothing as an error.
-bool queueEmptyConnection(const QString &socketPath)
+bool queueEmptyConnection(Descriptor &client, const QString &socketPath)
 {
     const QByteArray path = QFile::encodeName(socketPath);
     sockaddr_un address{};
@@ -39,9 +38,11 @@ bool queueEmptyConnection(const QString &socketPath)
     if (path.startsWith('@'))
         address.sun_path[0] = '\0';
     const auto size = socklen_t(offsetof(sockaddr_un, sun_path) + std::size_t(path.size()));
-    const Descriptor client(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    return ::connect(client.get(), reinterpret_cast<const sockaddr *>(&address), size) == 0
-        || errno == EAGAIN;
+    client.reset(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (::connect(client.get(), reinterpret_cast<const sockaddr *>(&address), size) != 0)
+        return errno == EAGAIN;
+    ::shutdown(client.get(), SHUT_WR);
+    return true;
 }
 
 } // namespace
@@ -50,7 +51,9 @@ void PostmasterWatch::poll(pid_t server, const QString &socketPath)
 {
     std::vector<pid_t> children = childrenOf(server);
     QByteArray faults = readReapedPageFaults(server);
-    if (faults.isEmpty() || faults != m_reapedPageFaults || children != m_children) {
+    char byte = 0;
+    const bool hasReplied = m_isConnectionWaiting && ::recv(m_client.get(), &byte, 1, 0) > 0;
+    if (hasReplied || faults.isEmpty() || faults != m_reapedPageFaults || children != m_children) {
         m_children = std::move(children);
         m_reapedPageFaults = std::move(faults);
         m_isConnectionWaiting = false;
@@ -59,7 +62,7 @@ void PostmasterWatch::poll(pid_t server, const QString &socketPath)
         m_silentTime += kPollInterval;
     } else {
         // If psql is broken or the socket was deleted, the postmaster has had no reason to act.
-        m_isConnectionWaiting = queueEmptyConnection(socketPath);
+        m_isConnectionWaiting = queueEmptyConnection(m_client, socketPath);
     }
 }
 

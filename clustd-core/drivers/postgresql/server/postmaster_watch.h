@@ -1,5 +1,7 @@
 #pragma once
 
+#include "util/descriptor.h"
+
 #include <QByteArray>
 #include <QString>
 
@@ -11,8 +13,8 @@
 namespace clustd::drivers {
 
 /// Tells a postmaster that hangs from one that refuses clients or is slow. Even for a refusal, a
-/// postmaster starts a backend. The class counts polls instead of time, so that a suspension is no
-/// hang. Thread: any.
+/// postmaster starts a backend, or replies that it cannot fork. The class counts polls instead of
+/// time, so that a suspension is no hang. Thread: any.
 class PostmasterWatch
 {
 public:
@@ -27,6 +29,7 @@ public:
 private:
     std::vector<pid_t> m_children;
     QByteArray m_reapedPageFaults;
+    Descriptor m_client;
     bool m_isConnectionWaiting = false;
     std::chrono::seconds m_silentTime{};
 };

@@ -3,6 +3,7 @@
 #include "drivers/vip/clients/client_worker.h"
 #include "drivers/vip/clients/nat_connections.h"
 #include "util/capability.h"
+#include "util/threads.h"
 
 #include <QAbstractEventDispatcher>
 #include <QThread>
@@ -37,7 +38,7 @@ public:
                 Q_EMIT trackers.constFirst()->limitChanged(isExceeded);
         });
         m_thread.setObjectName(u"clients"_s);
-        m_thread.start();
+        startThread(m_thread);
     }
     ~ClientThread() override
     {

@@ -3,11 +3,11 @@
 #include "drivers/chain/machine_examination.h"
 #include "drivers/processes/process_table.h"
 #include "unit/drivers/driver_by_hand.h"
+#include "util/threads.h"
 
 #include <QDir>
 #include <QFile>
 #include <QProcess>
-#include <QThreadPool>
 
 #include <csignal>
 
@@ -98,7 +98,7 @@ protected:
         m_hand.reset();
         // UpdateWatch's worker must not reach the next test's Docker. Its thread also deletes its
         // last objects only if it ends before the application.
-        QThreadPool::globalInstance()->waitForDone();
+        ThreadPool::shared().waitForDone();
         qputenv("PATH", m_path);
     }
 };

@@ -2,6 +2,7 @@
 
 #include "drivers/postgresql/files/commit_mark.h"
 #include "drivers/postgresql/files/persistent_replication_state.h"
+#include "support/refused_threads.h"
 
 #include <QDir>
 #include <QProcess>
@@ -62,6 +63,18 @@ private Q_SLOTS:
         reachPosition(100);
         shell(u"cp -a data backup; cp -a state earlier-state"_s);
         reachPosition(200);
+    }
+
+    void aStampWithoutAThreadAdvancesLater()
+    {
+        shell(u"cp -a data before"_s);
+        {
+            const test::RefusedThreads refused;
+            reachPosition(1 << 20);
+        }
+        QVERIFY(*generation().recognizes(data(u"before"_s)));
+        reachPosition(1 << 20);
+        QVERIFY(!*generation().recognizes(data(u"before"_s)));
     }
 
     void opensTheFilesOfARelease()

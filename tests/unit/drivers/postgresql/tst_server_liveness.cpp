@@ -8,6 +8,7 @@
 #include <QTemporaryDir>
 #include <QTest>
 
+#include <sys/socket.h>
 #include <unistd.h>
 
 namespace clustd::drivers {
@@ -106,6 +107,16 @@ private Q_SLOTS:
         QCOMPARE(QProcess::execute(u"true"_s, {}), 0);
         QVERIFY(!isHungAfter(31));
         QVERIFY(isHungAfter(1));
+
+        // At the limit of tasks, the postmaster itself replies.
+        server.close();
+        QVERIFY(server.listen(path));
+        watch = {};
+        for (int round = 0; round < 3; ++round) {
+            QVERIFY(!isHungAfter(20));
+            const Descriptor client(::accept(int(server.socketDescriptor()), nullptr, nullptr));
+            QCOMPARE(::write(client.get(), "E", 1), 1);
+        }
     }
 };
 
