@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures real daemons on loopback: idle cost at 3 and at 20 machines, and the gap of each kind of failover.
 
-Usage: cluster_bench.py BUILD_DIR [--failovers 20] [--idle-seconds 20] [--only idle|gaps] [--faults WORD[,WORD]]
+Usage: cluster_bench.py BUILD_DIR [--failovers 20] [--idle-seconds 20] [--only idle|gaps|writes] [--faults WORD[,WORD]]
 Prints one line a figure: min, median, max. Everything it started is ended when it ends, however it ends.
 
 The machine is shared by all daemons of the cluster and by whatever else runs on it: figures are of one run and
@@ -10,6 +10,7 @@ so it holds the stop, the wait for the lease, the election and the start.
 """
 
 import argparse
+import contextlib
 import functools
 import json
 import os
@@ -245,6 +246,32 @@ def idle(build, machines, seconds, with_http=False, instances=1, failover_within
             cluster.close()
 
 
+def idle_writes(build, seconds):
+    """What each machine writes to a disk that holds only its state directory, including the file system's journal."""
+    cluster = LoopbackCluster(build, 3, service=False)
+    with contextlib.ExitStack() as undo:
+        undo.callback(cluster.close)
+        counters = []
+        for i in range(3):
+            image, state = cluster.folder / f"disk-{i}", cluster.folder / f"state-{i}"
+            state.mkdir()
+            subprocess.run(["mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_itable_init=0,lazy_journal_init=0", image, "256M"],
+                           stdout=subprocess.DEVNULL, check=True)
+            subprocess.run(["mount", "-o", "loop", image, state], check=True)
+            undo.callback(subprocess.run, ["umount", state], check=True)
+            undo.callback(cluster.power_off, i)
+            device = state.stat().st_dev
+            counters.append(pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}/stat"))
+            cluster.start(i)
+        cluster.wait_master()
+        cluster.wait_reachable(0, 3)
+        time.sleep(45)  # Until the kernel has written back the files of the start
+        sectors = lambda: [int(counter.read_text().split()[6]) for counter in counters]
+        before = sectors()
+        time.sleep(seconds)
+        show("an idle machine, per day", [(a - b) / 2048 * 86400 / seconds for a, b in zip(sectors(), before)], "MiB", 200)
+
+
 def power_cut_of_many(build, instances):
     """All lose their master in one moment."""
     clusters = [LoopbackCluster(build, 3) for _ in range(instances)]
@@ -382,12 +409,15 @@ def main():
     parser.add_argument("--idle-seconds", type=float, default=20)
     parser.add_argument("--failovers", type=int, default=20, help="of each kind")
     parser.add_argument("--faults", type=lambda text: text.split(","), default=known, help=",".join(known))
-    parser.add_argument("--only", choices=["idle", "gaps"])
+    parser.add_argument("--only", choices=["idle", "gaps", "writes"], help="writes needs root, and runs only on request")
     options = parser.parse_args()
     unknown = [word for word in options.faults if word not in known]
     if unknown:
         parser.error(f"no such fault: {', '.join(unknown)}; there are {', '.join(known)}")
     build = options.build.resolve()
+    if options.only == "writes":
+        head("Writes to ext4")
+        return idle_writes(build, max(options.idle_seconds, 120))
     if options.only != "gaps":
         head("Idle daemons")
         # An idle daemon wakes up some 20 times a second for its heartbeats; this is the part of it that is none of its own.

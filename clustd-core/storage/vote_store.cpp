@@ -6,6 +6,7 @@
 #include "util/clock.h"
 #include "util/log_categories.h"
 #include "util/priority.h"
+#include "util/threads.h"
 #include "util/trusted_file.h"
 
 #include <QFile>
@@ -84,6 +85,20 @@ bool replaceFile(const TrustedFolder &folder, const QByteArray &name, const QByt
         && folder.sync();
 }
 
+/// Tests the disk with the smallest durable write, a new modification time. Only if that fails, or
+/// if a new file might be refused, does it replace the file as a vote would. False with errno.
+bool writeProbe(const TrustedFolder &folder, bool hasFailedBefore)
+{
+    struct statvfs system = {};
+    const bool mayCreate = !hasFailedBefore
+        && ::faccessat(folder.descriptor(), ".", W_OK, AT_EACCESS) == 0
+        && ::fstatvfs(folder.descriptor(), &system) == 0
+        && (system.f_files == 0 || system.f_favail > 0);
+    const auto file = folder.openFile(kProbeName, O_WRONLY);
+    return (mayCreate && file && ::futimens(file->get(), nullptr) == 0 && ::fsync(file->get()) == 0)
+        || replaceFile(folder, kProbeName, "clustd checks whether this directory is writable\n");
+}
+
 QString diskFault(const QString &what)
 {
     return what + u": "_s + QLatin1StringView(kDiskRemedy);
@@ -114,7 +129,7 @@ VoteStore::VoteStore(QString directory, StateOwner owner, QObject *parent)
     m_worker->moveToThread(&m_thread);
     connect(&m_thread, &QThread::started, m_worker, &raiseThreadPriority);
     connect(&m_thread, &QThread::finished, m_worker, &QObject::deleteLater);
-    m_thread.start();
+    startThread(m_thread);
 }
 
 VoteStore::~VoteStore()
@@ -320,12 +335,12 @@ void VoteStore::probe()
             else if (!folder.isInPlace())
                 why = u"the directory was replaced while clustd was running: restore the original "
                       u"one; stop clustd before moving it"_s;
-            else if (!replaceFile(
-                         folder, kProbeName, "clustd checks whether this directory is writable\n"))
+            else if (!writeProbe(folder, !m_hasProbePassed))
                 why = diskFault(errnoText(u"a test write failed"_s, errno));
             else if (::fstatvfs(folder.descriptor(), &system) == 0
                 && quint64(system.f_bavail) * system.f_frsize < kRoomMin)
                 why = diskFault(u"less than %1 KiB is free"_s.arg(kRoomMin / 1024));
+            m_hasProbePassed = why.isEmpty();
             Q_EMIT probed(why);
             if (isGone)
                 Q_EMIT deleted(m_directory + u": "_s + why);

@@ -70,6 +70,7 @@ private:
     // The worker's alone, from the first write or probe on:
     std::optional<Place> m_place; ///< From open() on
     bool m_hasVote = false; ///< Stored or loaded
+    bool m_hasProbePassed = false; ///< The last probe found no fault.
     QByteArray m_commitment; ///< As stored
     MachineNames m_names;
 

@@ -246,6 +246,29 @@ private Q_SLOTS:
         QCOMPARE(state->has_value(), deleted == QStringList{u"lock"_s});
     }
 
+    void aRepeatedProbeOnlyTouchesItsFile()
+    {
+        const QTemporaryDir folder;
+        const QString path = folder.path() + u"/state"_s;
+        const auto store = std::make_unique<VoteStore>(path, kOwner);
+        QVERIFY(store->open());
+        const Heard heard(*store);
+        store->probe();
+        QTRY_COMPARE(heard.probes.size(), 1);
+        QFile probe(path + u"/probe"_s);
+        const QDateTime old = QDateTime::fromSecsSinceEpoch(1);
+        QVERIFY(
+            probe.open(QIODevice::Append) && probe.setFileTime(old, QFile::FileModificationTime));
+        store->probe();
+        QTRY_COMPARE(heard.probes.size(), 2);
+        QVERIFY(probe.fileTime(QFile::FileModificationTime) > old);
+
+        QVERIFY(probe.remove());
+        store->probe();
+        QTRY_COMPARE(heard.probes, QStringList(3));
+        QVERIFY(probe.exists());
+    }
+
     void aFolderThatWasMovedIsSaidUntilItIsBack()
     {
         const QTemporaryDir folder;
