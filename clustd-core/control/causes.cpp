@@ -139,6 +139,7 @@ std::vector<Clue> cluesOf(const TimelineEvent &event)
     case K::MaintenanceOn:
     case K::ConfigReloaded:
     case K::ConfigRefused:
+    case K::ProcessKilled:
     case K::Joined:
     case K::Alarm:
     case K::AlarmCleared:

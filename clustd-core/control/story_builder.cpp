@@ -258,6 +258,7 @@ std::uint32_t StoryBuilder::placeOf(const TimelineEvent &event)
     case EventKind::MaintenanceOff:
     case EventKind::ConfigReloaded:
     case EventKind::ConfigRefused:
+    case EventKind::ProcessKilled:
     case EventKind::Joined:
     case EventKind::Alarm:
     case EventKind::AlarmCleared:

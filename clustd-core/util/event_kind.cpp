@@ -43,6 +43,7 @@ constexpr std::array kRows{
     Row{K::DriverStarted, {"driver-started", ""}, S::Info},
     Row{K::DriverStopped, {"driver-stopped", ""}, S::Info},
     Row{K::DriverFailed, {"driver-failed", ""}, S::Warning},
+    Row{K::ProcessKilled, {"process-killed", ""}, S::Warning},
     Row{K::Stalled, {"stalled", ""}, S::Warning},
     Row{K::ServiceUnhealthy, {"service-unhealthy", ""}, S::Warning},
     Row{K::ServiceHealthy, {"service-healthy", ""}, S::Info},

@@ -33,6 +33,7 @@ enum class EventKind : std::uint8_t {
     DriverStarted,
     DriverStopped,
     DriverFailed,
+    ProcessKilled,
     Stalled,
     ServiceUnhealthy,
     ServiceHealthy,

@@ -201,6 +201,7 @@ void ClusterFold::apply(const EventStore &store, const Event &event)
     case EventKind::SwitchoverRequested:
     case EventKind::ConfigReloaded:
     case EventKind::ConfigRefused:
+    case EventKind::ProcessKilled:
     case EventKind::Joined:
     case EventKind::Notified:
     case EventKind::Other:

@@ -41,6 +41,7 @@ constexpr std::array kRows{
     Row{K::DriverStarted, W::Quiet, G::Drivers},
     Row{K::DriverStopped, W::Quiet, G::Drivers},
     Row{K::DriverFailed, W::Grave, G::Drivers},
+    Row{K::ProcessKilled, W::Warning, G::Drivers},
     Row{K::Stalled, W::Warning, G::Daemon},
     Row{K::ServiceUnhealthy, W::Grave, G::Drivers},
     Row{K::ServiceHealthy, W::Good, G::Drivers},

@@ -451,6 +451,7 @@ QString iconOf(EventKind kind)
     case EventKind::DriverFailed:
     case EventKind::ServiceUnhealthy:
     case EventKind::ConfigRefused:
+    case EventKind::ProcessKilled:
         return u"cross"_s;
     case EventKind::MaintenanceOn:
     case EventKind::MaintenanceOff:
