@@ -18,6 +18,7 @@ add_library(clustd_guard STATIC
     kill_timer.cpp
     last_resort.cpp
     lease_page.cpp
+    limit_mark.cpp
     mark_scan.cpp
     memory_release.cpp
     mount_lines.cpp

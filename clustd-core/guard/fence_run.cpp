@@ -63,29 +63,30 @@ bool removeAddressesOf(const FencePlan &plan, const FencePlan::Step &step)
     return areGone;
 }
 
-/// In the forked process: never returns.
-[[noreturn]] void becomeRemoval(const FencePlan &plan)
+bool removePlannedAddresses(const FencePlan &plan)
 {
-    setpgid(0, 0);
-    closeInheritedDescriptors();
     bool areGone = true;
     for (const FencePlan::Step &step : plan.steps()) {
         if (step.kind == FencePlan::StepKind::RemoveAddress)
             areGone = removeAddressesOf(plan, step) && areGone;
     }
-    _exit(areGone ? 0 : 1);
+    return areGone;
 }
 
-/// The kernel may let a removal wait for a lock without end, so it needs a process of its own.
-pid_t forkRemoval(const FencePlan &plan)
+/// The kernel may let a removal wait for a lock without end, so it gets a process of its own. If
+/// fork() fails, this process does the work, because blocking is better than keeping an address.
+/// @return the new process; otherwise 0 if the addresses are gone, or -1
+pid_t beginRemoval(const FencePlan &plan)
 {
     const pid_t pid = fork();
-    if (pid == 0)
-        becomeRemoval(plan);
-    if (pid > 0) {
-        setpgid(pid, pid);
-        raisePriorityOf(pid);
+    if (pid < 0)
+        return removePlannedAddresses(plan) ? 0 : -1;
+    setpgid(pid, pid);
+    if (pid == 0) {
+        closeInheritedDescriptors();
+        _exit(removePlannedAddresses(plan) ? 0 : 1);
     }
+    raisePriorityOf(pid);
     return pid;
 }
 
@@ -95,6 +96,12 @@ bool hasStepOfKind(const FencePlan &plan, FencePlan::StepKind kind)
 }
 
 } // namespace
+
+void FenceRun::setPlanFile(const PlanFile &plans)
+{
+    setStartPermit(plans.startPermit());
+    m_commands.setPlanFile(plans);
+}
 
 void FenceRun::begin(
     const FencePlan &plan, const Orphans &orphans, Instant deadline, Instant now, Attempt attempt)
@@ -243,9 +250,9 @@ void FenceRun::startRemoval(Instant now)
     m_isQuiet = false;
     m_removalUntil
         = now + (m_deadline > now ? std::min(kRemovalTimeout, m_deadline - now) : kRemovalTimeout);
-    m_removal = forkRemoval(*m_plan);
+    m_removal = beginRemoval(*m_plan);
     if (m_removal < 0)
-        failRemoval("could not be started");
+        failRemoval("failed");
 }
 
 void FenceRun::failRemoval(const char *how)
@@ -316,7 +323,7 @@ void FenceRun::removeAddressesEarly()
 {
     m_earlyRemovalAt = kNever;
     if (hasStepOfKind(*m_plan, FencePlan::StepKind::RemoveAddress))
-        m_earlyRemoval = std::max(forkRemoval(*m_plan), 0);
+        m_earlyRemoval = std::max(beginRemoval(*m_plan), 0);
 }
 
 void FenceRun::advanceKilling(Instant now)

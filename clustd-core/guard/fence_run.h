@@ -46,6 +46,11 @@ public:
     /// G16: each attempt deletes the file @p path before it kills anything.
     /// @param path outlives this object; empty if there is no start gate
     void setStartPermit(const char *path) { m_startPermit = path; }
+    /// Sets the start permit, and where the killed users of mounts are recorded (G17).
+    /// @param plans outlives this object
+    void setPlanFile(const PlanFile &plans);
+    /// For a fence that knows neither D nor the end of the lease. See StopCommands::assumeLease().
+    void assumeLease(Duration lease, Instant now) { m_commands.assumeLease(lease, now); }
     /// G18: limits how long one command delays the next.
     void setTurnMax(Duration turnMax) { m_commands.setTurnMax(turnMax); }
 
@@ -133,7 +138,6 @@ private:
     std::array<char, 64> m_how{}; ///< Ends with a NUL
 };
 
-class PlanFile;
 /// Notes for troubleOn() why @p run has failed. @param who is at it: "guard"
 void noteFailure(const PlanFile &plans, const char *who, const FenceRun &run);
 

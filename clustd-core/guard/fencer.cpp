@@ -211,7 +211,7 @@ private:
         const FencePlan &plan, const Orphans &orphans, Instant deadline, FenceRun::Attempt attempt)
     {
         const OrdinaryScheduling ordinary;
-        m_run.setStartPermit(m_plans.startPermit());
+        m_run.setPlanFile(m_plans);
         m_run.setTurnMax(turnMaxFor(m_page.fence()));
         m_run.begin(plan, orphans, deadline, clusterNow(), attempt);
         // The fencer begins so late that a working attempt may outlast the lease. Before a reset,

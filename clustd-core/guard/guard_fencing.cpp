@@ -117,9 +117,10 @@ void GuardLoop::beginFence(Instant now)
     m_isWaitingForFencer = false;
     ++m_attempts;
     m_fenceAgainAt = kNever;
-    // By the mark too: while a fencer is made this process is no subreaper, and what lost its
-    // parent then is below it no longer.
-    const Orphans orphans{.start = m_child.startTicks(), .mark = {m_mark.data(), m_mark.size()}};
+    // While it starts a fencer, this process is no subreaper. Only a process that lost its parent
+    // then needs the search for the mark, which inspects every process of the host.
+    const Orphans orphans{.start = m_child.startTicks(),
+        .mark = {m_mark.data(), m_mayHaveLostOrphans ? m_mark.size() : 0}};
     // After the fencer, or a runner that has finished late, only what fell to this process is left.
     const bool isToDo = m_rules.isActive() && !m_page->isFenced(*m_rules.token())
         && !(m_rules.isLastResortTaken() && m_page->isStopped(*m_rules.token()));

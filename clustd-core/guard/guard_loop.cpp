@@ -1,6 +1,7 @@
 #include "guard/guard_loop.h"
 
 #include "guard/guard_log.h"
+#include "guard/limit_mark.h"
 #include "guard/process_scan.h"
 #include "guard/realtime.h"
 #include "guard/timespec.h"
@@ -55,7 +56,7 @@ GuardLoop::GuardLoop(
     , m_oomScore(oomScore())
     , m_restartDelay(options.restartDelayMin)
 {
-    m_fence.setStartPermit(plans.startPermit());
+    m_fence.setPlanFile(plans);
     sigprocmask(SIG_SETMASK, nullptr, &m_childMask);
     // In one step with the rest, or one that comes in between would end the new process.
     addEndingSignals(m_childMask);
@@ -124,7 +125,7 @@ bool GuardLoop::startChild()
 {
     m_muteUntil = kNever;
     m_incarnation = Incarnation{};
-    m_isLeaving = false;
+    m_isLeaving = m_mayHaveLostOrphans = false;
     if (const std::optional<PlanFile::Note> missed = m_plans.takeMissedDeadline()) {
         m_missedDeadline = *missed;
         m_missedDeadlineAt = clusterNow();
@@ -144,6 +145,7 @@ void GuardLoop::startFencer()
         close(m_timer);
         m_watchdog.forget();
     };
+    m_mayHaveLostOrphans = true;
     m_fencerAgainAt
         = m_fencer->start(letGo, m_options.wantsRealtime) ? kNever : clusterNow() + kFencerAgain;
 }
@@ -170,6 +172,10 @@ void GuardLoop::becomeChild(int pipe)
     m_child.closePipe();
     close(m_signals);
     close(m_timer);
+    // The guard and the fencer must not have the mark, or one would kill the other.
+    setGuardLimitMark(limitMarkFor({m_mark.data(), m_mark.size()}));
+    ChildStart start;
+    start.killedProcesses = m_plans.takeKilledProcesses();
     m_plans.close();
     m_fencer->forget();
     m_watchdog.forget();
@@ -177,7 +183,6 @@ void GuardLoop::becomeChild(int pipe)
     prctl(PR_SET_NAME, m_childName.data());
     sigaction(SIGPIPE, &m_childPipeAction, nullptr);
     sigprocmask(SIG_SETMASK, &m_childMask, nullptr);
-    ChildStart start;
     start.formerIncarnations.assign(
         m_former.begin(), m_former.begin() + static_cast<std::ptrdiff_t>(m_formerCount));
     start.restarts = m_restarts;

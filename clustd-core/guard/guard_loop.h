@@ -91,6 +91,7 @@ private:
     Instant m_muteUntil
         = kNever; ///< The runner's end of the pipe is closed; it is dead if not reaped by then
     Incarnation m_incarnation; ///< 0 before its Hello
+    bool m_mayHaveLostOrphans = false; ///< A fencer was started after the runner.
     bool m_isLeaving = false;
 
     // The activation.

@@ -69,14 +69,13 @@ bool carryOut(PlanFile &plans, Duration limit, std::vector<Incarnation> *former)
         number(owner.token), owner.runner);
 
     FenceRun run;
-    run.setStartPermit(plans.startPermit());
+    run.setPlanFile(plans);
     const Instant end = clusterNow() + limit;
     // The lease was last renewed before this process began.
     const std::optional<Duration> lease = plans.leaseDuration();
     Instant lateAt = lease ? clusterNow() + *lease : kNever;
-    // G18: D is not recorded, but a fifth of L is nearly D/2.
     if (lease)
-        run.setTurnMax(*lease / 5);
+        run.assumeLease(*lease, clusterNow());
     long failures = 0;
     std::string_view culprit;
     for (Instant now = clusterNow(); now < end; now = clusterNow()) {

@@ -50,6 +50,7 @@ struct ChildStart
     std::string lastEnd; ///< "killed by signal 9", for the journal; empty at the first start
     std::string missedDeadline; ///< G5: what the latest late fence had not stopped; empty: none
     Instant missedDeadlineAt{}; ///< When that fence had finished
+    std::string killedProcesses; ///< G17: see PlanFile::takeKilledProcesses().
 };
 
 /// The runner itself. Runs in a fork of a process that has had no thread; its result is the exit

@@ -2,6 +2,7 @@
 
 #include "guard/directory_entries.h"
 #include "guard/guard_log.h"
+#include "guard/limit_mark.h"
 #include "util/descriptor.h"
 #include "util/priority.h"
 #include "util/process_start.h"
@@ -200,7 +201,8 @@ bool MarkScan::inspect(pid_t pid, pid_t owner) const
             && readProcessStat(found.pid).value_or(ProcessStat{}).start == found.start;
     };
     if (std::ranges::none_of(record.all(), isParent)) {
-        const std::optional<bool> isMarked = hasEnvironmentEntry(pid, m_mark);
+        const std::optional<bool> isMarked
+            = process->rssLimit == limitMarkFor(m_mark) ? true : hasEnvironmentEntry(pid, m_mark);
         if (!isMarked.value_or(false) || isDescendant(*process, owner))
             return isMarked.has_value();
     }

@@ -10,7 +10,8 @@
 
 namespace clustd::guard {
 
-/// G4: kills the processes that have a mark in their environment, and their descendants.
+/// G4: kills the processes that have a mark in their environment or their limits (limit_mark.h),
+/// and their descendants.
 ///
 /// Reading the environment of a process waits for that process's memory lock, so a child process
 /// does the search. Afterwards, only the processes that it has found are watched. The descendants

@@ -2,6 +2,7 @@
 
 #include "guard/directory_entries.h"
 #include "guard/mount_lines.h"
+#include "util/clock.h"
 #include "util/descriptor.h"
 
 #include <algorithm>
@@ -32,13 +33,9 @@ std::string procFile(pid_t pid, std::string_view name)
     return "/proc/" + std::to_string(pid) + '/' + std::string(name);
 }
 
-std::string readToEnd(const Descriptor &file)
+std::string readOfProcess(pid_t pid, const char *name)
 {
-    std::string text;
-    std::array<char, 4096> block{};
-    for (ssize_t size = 0; (size = read(file.get(), block.data(), block.size())) > 0;)
-        text.append(block.data(), std::size_t(size));
-    return text;
+    return readToEnd(Descriptor(openOfProcess(pid, name, O_RDONLY)).get());
 }
 
 /// Returns an empty text, and sets errno, if the link cannot be read.
@@ -105,7 +102,7 @@ bool isMarkedEssential(pid_t pid)
 /// umount may open the mount point. The cgroup of a mount unit can also hold a FUSE client.
 bool isUnmountOfSystemd(pid_t pid)
 {
-    const std::string cgroups = readToEnd(Descriptor(openOfProcess(pid, "cgroup", O_RDONLY)));
+    const std::string cgroups = readOfProcess(pid, "cgroup");
     return cgroups.find(".mount\n") != std::string::npos
         && linkTarget(procFile(pid, "exe")).ends_with("/umount");
 }
@@ -199,7 +196,8 @@ bool MountUsers::isOnMount(pid_t pid, const std::string &link) const
 {
     const Descriptor file(openOfProcess(pid, link.c_str(), O_PATH));
     const std::string path = "/proc/self/fdinfo/" + std::to_string(file.get());
-    const std::string info = readToEnd(Descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC)));
+    const std::string info
+        = readToEnd(Descriptor(::open(path.c_str(), O_RDONLY | O_CLOEXEC)).get());
     const std::string_view id = valueAfter(info, "mnt_id:\t");
     return std::ranges::any_of(std::array{pid, getpid(), pid_t{1}}, [&](pid_t owner) {
         return std::ranges::any_of(readMounts(owner),
@@ -223,7 +221,7 @@ bool MountUsers::hasFileOnMount(pid_t pid)
 /// the process sees.
 bool MountUsers::hasMappingOnMount(pid_t pid) const
 {
-    const std::string maps = readToEnd(Descriptor(openOfProcess(pid, "maps", O_RDONLY)));
+    const std::string maps = readOfProcess(pid, "maps");
     const std::string prefix = ' ' + m_path + '/';
     std::set<std::string> devices;
     for (std::size_t at = maps.find(prefix); at != std::string::npos;
@@ -247,7 +245,7 @@ void MountUsers::forEachUser(Search search, const std::function<void(const User 
         if (!(search == Search::Files ? hasFileOnMount(pid) : hasMappingOnMount(pid)))
             return;
         const std::optional<ProcessStat> process = readProcessStat(pid);
-        std::string name = readToEnd(Descriptor(openOfProcess(pid, "comm", O_RDONLY)));
+        std::string name = readOfProcess(pid, "comm");
         if (!process || name.empty())
             return;
         name.pop_back();
@@ -256,20 +254,26 @@ void MountUsers::forEachUser(Search search, const std::function<void(const User 
     });
 }
 
-std::vector<MountUsers::User> MountUsers::find()
+std::vector<MountUsers::User> MountUsers::find(const std::function<bool(const User &)> &isCounted)
 {
     std::vector<User> users;
+    const auto add = [&](const User &user) {
+        if (!isCounted || isCounted(user))
+            users.push_back(user);
+    };
     for (const Search search : {Search::Files, Search::Mappings}) {
         if (users.empty())
-            forEachUser(search, [&users](const User &user) { users.push_back(user); });
+            forEachUser(search, add);
     }
     return users;
 }
 
-void MountUsers::killWhile(Spared spared, const std::function<bool()> &isWanted,
-    const std::function<void()> &reportFree, const std::function<void(const User &)> &reportKill)
+void MountUsers::killWhile(Spared spared, RunningStops &stops,
+    const std::function<bool()> &isWanted, const std::function<void()> &reportFree,
+    const std::function<void(const User &)> &reportKill)
 {
     std::vector<ProcessStat> dying;
+    std::vector<User> holding;
     const auto killUser = [&](const User &user) {
         const ProcessStat &process = user.process;
         const bool isSpared
@@ -277,13 +281,31 @@ void MountUsers::killWhile(Spared spared, const std::function<bool()> &isWanted,
         // A search may have blocked until the next tenure.
         if (isSpared || process.isEnding || !isWanted())
             return;
+        if (process.start >= stops.since) {
+            if (const Instant now = clusterNow(); now < stops.sparedUntil.load()) {
+                stops.heldAt = now;
+                return holding.push_back(user);
+            }
+            ++stops.kills;
+        }
+        reportKill(user);
         killProcessOnce(process.pid, process.start);
         dying.push_back(process);
-        reportKill(user);
     };
     while (isWanted()) {
         forEachUser(Search::Files, killUser);
         forEachUser(Search::Mappings, killUser);
+        const bool wasHeld = !holding.empty();
+        while (!holding.empty()) {
+            std::this_thread::sleep_for(kUserExitPollInterval);
+            for (const User &user : std::exchange(holding, {})) {
+                const std::optional<ProcessStat> process = readProcessStat(user.process.pid);
+                if (process && process->start == user.process.start)
+                    killUser({*process, user.name});
+            }
+        }
+        if (wasHeld)
+            continue;
         for (Duration waited{}; waited < kNewUserPollInterval; waited += kUserExitPollInterval) {
             std::erase_if(dying, [](const ProcessStat &process) {
                 return killProcessOnce(process.pid, process.start);

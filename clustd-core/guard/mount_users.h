@@ -3,6 +3,7 @@
 #include "guard/process_scan.h"
 #include "util/instant.h"
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -23,6 +24,18 @@ inline constexpr Duration kMountFreeTimeout = std::chrono::milliseconds(200);
 /// Keeps the fences of all instances from killing this process and its forks. A program that one of
 /// them executes is not protected.
 void markProcessEssential();
+
+/// G17: what the owner of a fence's stop commands shares with the threads or processes that free
+/// mounts. A service manager may run such a command, so every process that has started during the
+/// fence counts as a possible part of one.
+struct RunningStops
+{
+    std::atomic<std::uint64_t> since = 0; ///< The start of the fence, in clock ticks.
+    /// The end of the fence's fourth fifth while a stop command other than an unmount runs.
+    std::atomic<Instant> sparedUntil = Instant::min();
+    std::atomic<Instant> heldAt = Instant::min(); ///< When a spared process last used a mount.
+    std::atomic<unsigned> kills = 0; ///< Counts the kills that may have hit a stop command.
+};
 
 /// The mount at a path, and the mounts below it, as they were when the object was created.
 ///
@@ -50,14 +63,16 @@ public:
     /// Returns the users other than PID 1, this process and its parents in clustd, essential
     /// processes and systemd's unmount command. Mapped files are searched only if nothing else is
     /// found, because any process can block that search.
-    [[nodiscard]] std::vector<User> find();
+    /// @param isCounted if set, selects the users
+    [[nodiscard]] std::vector<User> find(const std::function<bool(const User &)> &isCounted = {});
     /// Whether a search has met a process that it lacked the privilege to inspect.
     [[nodiscard]] bool wasDenied() const { return m_wasDenied; }
 
     /// Kills the users again and again, until @p isWanted returns false.
+    /// @param spared the unmount's own command
     /// @param reportFree is called after each search, once the killed processes have ended
-    /// @param reportKill is called once for each killed process
-    void killWhile(Spared spared, const std::function<bool()> &isWanted,
+    /// @param reportKill is called once for each process, just before it is killed
+    void killWhile(Spared spared, RunningStops &stops, const std::function<bool()> &isWanted,
         const std::function<void()> &reportFree,
         const std::function<void(const User &)> &reportKill);
 

@@ -30,6 +30,7 @@ constexpr const char *kNewName = "plan.new";
 constexpr const char *kGuardFile = "guard";
 constexpr const char *kTroubleFile = "trouble";
 constexpr const char *kMissedDeadlineFile = "missed-deadline";
+constexpr const char *kKilledFile = "killed";
 constexpr const char *kLeaseFile = "lease-ms";
 constexpr std::size_t kTroubleBytes = 512;
 
@@ -178,7 +179,7 @@ void removeOldPlans(const TrustedFolder &above, const char *name)
     if (!old.isOpen())
         return;
     for (const char *file :
-        {kName, kNewName, kGuardFile, kTroubleFile, kMissedDeadlineFile, kLeaseFile})
+        {kName, kNewName, kGuardFile, kTroubleFile, kMissedDeadlineFile, kKilledFile, kLeaseFile})
         unlinkat(old.get(), file, 0);
     unlinkat(above.descriptor(), name, AT_REMOVEDIR);
 }
@@ -297,6 +298,20 @@ std::optional<PlanFile::Note> PlanFile::takeMissedDeadline() const
     if (note)
         m_directory->remove(kMissedDeadlineFile);
     return note;
+}
+
+Descriptor PlanFile::openKilledProcesses() const
+{
+    constexpr int kFlags = O_RDWR | O_APPEND | O_CREAT | O_NOFOLLOW | O_CLOEXEC;
+    return Descriptor(m_directory ? openat(descriptor(), kKilledFile, kFlags, 0600) : -1);
+}
+
+std::string PlanFile::takeKilledProcesses() const
+{
+    const Descriptor file = openKilledProcesses();
+    if (file.isOpen())
+        m_directory->remove(kKilledFile);
+    return readToEnd(file.get());
 }
 
 void PlanFile::noteLeaseDuration(Duration lease) const

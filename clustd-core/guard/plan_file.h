@@ -108,6 +108,11 @@ public:
     using Note = std::array<char, 256>; ///< Ends with a NUL.
     /// Returns and deletes what noteMissedDeadline() has recorded.
     [[nodiscard]] std::optional<Note> takeMissedDeadline() const;
+    /// G17: opens the list of the killed users of mounts for appending. Each line has the form
+    /// "DRIVER\tPID\tREASON".
+    [[nodiscard]] Descriptor openKilledProcesses() const;
+    /// Returns and deletes that list. It allocates memory.
+    [[nodiscard]] std::string takeKilledProcesses() const;
     /// Records L for `clustd fence`, which reads no configuration.
     void noteLeaseDuration(Duration lease) const;
     [[nodiscard]] std::optional<Duration> leaseDuration() const;

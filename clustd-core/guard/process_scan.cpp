@@ -119,6 +119,15 @@ ssize_t readWhole(const char *path, std::span<char> buffer)
     return size;
 }
 
+std::string readToEnd(int file)
+{
+    std::string text;
+    std::array<char, 4096> block{};
+    for (ssize_t size = 0; (size = read(file, block.data(), block.size())) > 0;)
+        text.append(block.data(), std::size_t(size));
+    return text;
+}
+
 std::string_view valueAfter(std::string_view text, std::string_view key)
 {
     const std::size_t at = text.find(key);
@@ -153,18 +162,17 @@ std::optional<ProcessStat> readThreadStat(pid_t pid, pid_t thread)
     stat.pid = thread;
     unsigned long long start = 0;
     unsigned long long memory = 0;
-    unsigned long long rssLimit = 0;
     unsigned long long pending = 0;
     unsigned flags = 0;
     const int fields = std::sscanf(at, // NOLINT(cert-err34-c): the kernel writes these numbers
         ") %c %d %d %d %*d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %d %*d %llu "
         "%llu %*s %llu %*s %*s %*s %*s %*s %llu",
         &stat.state, &stat.parent, &stat.group, &stat.session, &flags, &stat.threads, &start,
-        &memory, &rssLimit, &pending);
+        &memory, &stat.rssLimit, &pending);
     if (fields != 10)
         return {};
     stat.start = start;
-    stat.checkTag = isCheckTag(rssLimit) ? static_cast<CheckTag>(rssLimit) : 0;
+    stat.checkTag = isCheckTag(stat.rssLimit) ? static_cast<CheckTag>(stat.rssLimit) : 0;
     constexpr unsigned kExiting = 0x4; // PF_EXITING
     constexpr unsigned kSignaled = 0x400; // PF_SIGNALED
     stat.isKilled = (pending & (1ULL << unsigned(SIGKILL - 1))) != 0 || (flags & kSignaled) != 0;

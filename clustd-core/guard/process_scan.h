@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 #include <sys/types.h>
@@ -25,6 +26,7 @@ struct ProcessStat
     std::uint64_t start
         = 0; ///< Clock ticks after the boot; with the pid it names one process for ever
     CheckTag checkTag = 0; ///< 0 unless the process belongs to a health check.
+    unsigned long long rssLimit = 0; ///< The soft limit, which may be a mark (limit_mark.h).
     bool isKilled = false; ///< The process has received a fatal signal.
     bool isEnding = false; ///< The process was killed or is exiting, and runs no more of its code.
     bool isExiting = false; ///< This thread has begun to exit. Others may go on.
@@ -59,6 +61,9 @@ struct ProcessStat
 
 /// Reads as much of a file as fits. @return bytes read, -1 with errno if it cannot be read
 ssize_t readWhole(const char *path, std::span<char> buffer);
+
+/// Unlike the other functions here, it allocates memory.
+[[nodiscard]] std::string readToEnd(int file);
 
 /// Returns the rest of the line after @p key, or an empty text.
 [[nodiscard]] std::string_view valueAfter(std::string_view text, std::string_view key);

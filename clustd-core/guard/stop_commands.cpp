@@ -2,6 +2,8 @@
 
 #include "guard/guard_log.h"
 #include "guard/mount_users.h"
+#include "guard/plan_file.h"
+#include "util/clock.h"
 #include "util/descriptor.h"
 #include "util/priority.h"
 #include "util/process_start.h"
@@ -11,10 +13,12 @@
 #include <csignal>
 #include <cstdio>
 #include <cstring>
+#include <new>
 #include <string_view>
 
 #include <fcntl.h>
 #include <poll.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -26,6 +30,7 @@ using namespace std::chrono_literals;
 constexpr Duration kCommandTimeoutDefault = 5s;
 constexpr Duration kCommandTimeoutMax = 1h;
 constexpr Duration kCommandRetryInterval = 200ms;
+constexpr int kMountFreePollMs = 2;
 
 /// The part of an environment entry before '='.
 std::string_view nameOf(const char *entry)
@@ -54,9 +59,12 @@ const char *findVariable(
     return nullptr;
 }
 
+RunningStops s_unsharedStops;
+
 /// G17: starts a process that kills the users of @p path for as long as this process lives, and
 /// waits until the first of them have ended.
-void freeMountDuringCommand(const char *path, Duration allowed)
+void freeMountDuringCommand(
+    const char *driver, const char *path, Duration patience, RunningStops &stops, int killedList)
 {
     std::array<int, 2> ends{-1, -1};
     const pid_t command = getpid();
@@ -66,34 +74,43 @@ void freeMountDuringCommand(const char *path, Duration allowed)
     if (pid == 0) {
         raiseThreadPriority();
         MountUsers(path).killWhile(
-            {command}, [command] { return getppid() == command; }, [&] { writingEnd.reset(); },
-            [path](const MountUsers::User &user) {
+            {command}, stops, [command] { return getppid() == command; },
+            [&] { writingEnd.reset(); },
+            [&](const MountUsers::User &user) {
+                const long long victim = number(user.process.pid);
                 logLine(LogLevel::Warning, "%s is in use by %s (pid %lld) -> SIGKILL", path,
-                    user.name.c_str(), number(user.process.pid));
+                    user.name.c_str(), victim);
+                dprintf(killedList, "%s\t%lld\t%s is in use by %s (pid %lld)\n", driver, victim,
+                    path, user.name.c_str(), victim);
             });
         _exit(0);
     }
     writingEnd.reset();
     pollfd end{readingEnd.get(), POLLIN, 0};
-    if (pid > 0)
-        poll(&end, 1, static_cast<int>(milliseconds(std::min(allowed / 5, kMountFreeTimeout))));
+    for (Instant since = clusterNow(); pid > 0 && clusterNow() < since + patience;
+         since = std::max(since, stops.heldAt.load())) {
+        if (poll(&end, 1, kMountFreePollMs) != 0)
+            break;
+    }
 }
 
 /// In the forked process: never returns.
-[[noreturn]] void becomeCommand(
-    const FencePlan &plan, const FencePlan::Step &step, Duration allowed)
+[[noreturn]] void becomeCommand(const FencePlan &plan, const FencePlan::Step &step,
+    Duration allowed, Duration mountPatience, RunningStops &stops, const PlanFile *plans)
 {
     setpgid(0, 0);
-    closeInheritedDescriptors();
-    if (const char *mount = findVariable(plan, step, kFenceMountEntry))
-        freeMountDuringCommand(mount, allowed);
+    std::array<const char *, FencePlan::kMaxWords + 1> words{};
+    const std::size_t count = plan.words(step, words);
+    const char *mount = findVariable(plan, step, kFenceMountEntry);
+    const Descriptor killedList = mount && plans ? plans->openKilledProcesses() : Descriptor();
+    closeInheritedDescriptors(std::max(killedList.get(), STDERR_FILENO));
+    if (mount)
+        freeMountDuringCommand(words[0], mount, mountPatience, stops, killedList.get());
     becomeOrdinaryProcess();
     const int nothing = ::open("/dev/null", O_RDWR | O_CLOEXEC);
     if (nothing >= 0)
         dup2(nothing, STDIN_FILENO);
 
-    std::array<const char *, FencePlan::kMaxWords + 1> words{};
-    const std::size_t count = plan.words(step, words);
     std::array<const char *, FencePlan::kMaxWords + 1> argv{};
     std::copy_n(words.begin() + 1, step.argc, argv.begin());
 
@@ -150,8 +167,29 @@ std::array<char, 64> describeFailedExit(int status)
     return how;
 }
 
+StopCommands::StopCommands()
+{
+    void *memory = mmap(
+        nullptr, sizeof(RunningStops), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    m_stops = memory != MAP_FAILED ? new (memory) RunningStops : &s_unsharedStops;
+}
+
+StopCommands::~StopCommands()
+{
+    if (m_stops != &s_unsharedStops)
+        munmap(m_stops, sizeof(RunningStops));
+}
+
+void StopCommands::assumeLease(Duration lease, Instant now)
+{
+    m_turnMax = lease / 5; // Nearly D/2
+    m_leaseEndMin = now + 2 * m_turnMax;
+    m_leaseEndMax = now + lease;
+}
+
 void StopCommands::reset(const FencePlan &plan)
 {
+    m_stops->since = clockTicksNow();
     m_plan = &plan;
     m_count = 0;
     for (const FencePlan::Step &step : plan.steps()) {
@@ -159,6 +197,7 @@ void StopCommands::reset(const FencePlan &plan)
             continue;
         Entry &entry = m_entries[m_count++] = {&step};
         plan.words(step, std::span(&entry.driver, 1));
+        entry.isUnmount = findVariable(plan, step, kFenceMountEntry) != nullptr;
     }
 }
 
@@ -182,6 +221,7 @@ bool StopCommands::advance(Instant now)
     for (Entry &entry : entries()) {
         if (entry.state == State::Running && now >= entry.killAt) {
             killCommand(entry.pid);
+            entry.wasKilled = !entry.isUnmount && std::ranges::any_of(entries(), &Entry::isUnmount);
             recordFailure(entry, "timed out and was killed");
         }
         if (entry.state == State::Due && !isTurnTaken && !isDemoting(entry.driver))
@@ -205,7 +245,18 @@ bool StopCommands::advance(Instant now)
             m_nextStep = std::min(
                 {m_nextStep, entry.killAt, now < entry.turnEndsAt ? entry.turnEndsAt : kNever});
     }
+    updateSparing();
     return runningDriver() != nullptr;
+}
+
+void StopCommands::updateSparing()
+{
+    const bool isStopRunning = std::ranges::any_of(entries(), [](const Entry &entry) {
+        return entry.state == State::Running && !entry.isUnmount && !entry.wasKilled;
+    });
+    m_stops->sparedUntil = isStopRunning
+        ? endOfSparing(std::min(m_deadline, m_leaseEndMin), m_turnMax)
+        : Instant::min();
 }
 
 bool StopCommands::isDemoting(const char *driver)
@@ -230,13 +281,20 @@ void StopCommands::start(Entry &entry, Instant now)
     entry.killAt = now + timeout;
     entry.turnEndsAt = endOfTurn(m_deadline, now, m_turnMax);
     m_hasStartedAny = true;
+    entry.killsAtStart = m_stops->kills;
+    entry.state = State::Running;
+    updateSparing();
+    const Duration allowed = std::min(timeout, left);
+    // The search for a mount's users ends with the command. On a large host, only a longer wait
+    // lets it finish.
+    const bool hasFailed = entry.how.front() != '\0';
+    const Duration patience = hasFailed ? allowed / 5 : std::min(allowed / 5, kMountFreeTimeout);
     entry.pid = fork();
     if (entry.pid == 0)
-        becomeCommand(*m_plan, *entry.step, std::min(timeout, left));
+        becomeCommand(*m_plan, *entry.step, allowed, patience, *m_stops, m_plans);
     if (entry.pid < 0)
         return recordFailure(entry, "could not be started");
     setpgid(entry.pid, entry.pid);
-    entry.state = State::Running;
 }
 
 void StopCommands::childReaped(pid_t pid, int status)
@@ -244,10 +302,14 @@ void StopCommands::childReaped(pid_t pid, int status)
     for (Entry &entry : entries()) {
         if (entry.state != State::Running || entry.pid != pid)
             continue;
-        if (status == 0)
-            recordSuccess(entry);
-        else
+        entry.wasKilled
+            = entry.wasKilled || (!entry.isUnmount && entry.killsAtStart != m_stops->kills);
+        if (status != 0)
             recordFailure(entry, describeFailedExit(status).data());
+        else if (entry.wasKilled && entry.startedAt < std::min(m_deadline, m_leaseEndMax))
+            recordFailure(entry, "was killed before it had finished"); // G5 must apply.
+        else
+            recordSuccess(entry);
     }
 }
 

@@ -12,6 +12,9 @@
 
 namespace clustd::guard {
 
+class PlanFile;
+struct RunningStops;
+
 /// G18: the longest time that one stop command delays the next. With the default timing, this is
 /// the eighth of `failover_within` that the manual grants to all commands together.
 /// @param fence D
@@ -30,6 +33,12 @@ namespace clustd::guard {
     return now + std::min(share, turnMax);
 }
 
+/// G17: the time from which an unmount kills the other stop commands that use the mount.
+[[nodiscard]] constexpr Instant endOfSparing(Instant deadline, Duration turnMax)
+{
+    return deadline - turnMax / 5 * 2;
+}
+
 /// Whether the step is a driver's own stop command, rather than a call to a service manager.
 [[nodiscard]] bool isStopCommand(const FencePlan &plan, const FencePlan::Step &step);
 
@@ -39,7 +48,7 @@ namespace clustd::guard {
 /// again. Calls to a service manager are repeated in each attempt, since it may have started
 /// something meanwhile.
 ///
-/// The class never blocks and allocates nothing. Its owner reaps the child processes.
+/// The class never blocks and allocates nothing on the heap. Its owner reaps the child processes.
 class StopCommands
 {
 public:
@@ -49,6 +58,15 @@ public:
         const char *how = "";
     };
 
+    StopCommands();
+    ~StopCommands();
+    StopCommands(const StopCommands &) = delete;
+    StopCommands &operator=(const StopCommands &) = delete;
+
+    /// G17: the killed users of mounts are recorded there. @p plans outlives this object.
+    void setPlanFile(const PlanFile &plans) { m_plans = &plans; }
+    /// Estimates D from L, and assumes that the lease ends between D and L from @p now.
+    void assumeLease(Duration lease, Instant now);
     /// See turnMaxFor(). Without this call, only the deadline limits a turn.
     void setTurnMax(Duration turnMax) { m_turnMax = turnMax; }
     /// Forgets which commands have succeeded. @p plan outlives the fence.
@@ -79,6 +97,9 @@ private:
         const char *driver = "";
         State state = State::Due;
         bool isRetry = false; ///< The command has already failed in this round.
+        bool isUnmount = false;
+        bool wasKilled = false; ///< A run was killed, and its script may have gone with a mount.
+        unsigned killsAtStart = 0; ///< RunningStops::kills when the latest run began.
         pid_t pid = 0;
         Instant startedAt{};
         Instant turnEndsAt{};
@@ -89,13 +110,18 @@ private:
     [[nodiscard]] std::span<Entry> entries() { return std::span(m_entries).first(m_count); }
     [[nodiscard]] bool isDemoting(const char *driver);
     void start(Entry &entry, Instant now);
+    void updateSparing();
     void recordSuccess(Entry &entry);
     static void recordFailure(Entry &entry, const char *how);
 
     const FencePlan *m_plan = nullptr;
+    const PlanFile *m_plans = nullptr;
+    RunningStops *m_stops; ///< Shared with the children, unless the kernel gave no shared memory.
     std::array<Entry, FencePlan::kMaxSteps> m_entries{};
     std::size_t m_count = 0;
     Instant m_deadline = kNever;
+    Instant m_leaseEndMin = kNever;
+    Instant m_leaseEndMax = kNever;
     Duration m_turnMax = Duration::max();
     Instant m_nextStep = kNever;
     bool m_hasSurvivors = false;

@@ -16,6 +16,12 @@ namespace {
 constexpr std::chrono::seconds kReadyWithin{4};
 constexpr std::chrono::milliseconds kPreflightPollInterval{100};
 
+bool isPostponedFailback(
+    const election::HandOverAsked &asked, const std::function<bool(const NodeId &)> &mayFailBackTo)
+{
+    return asked.reason == HandOverReason::Failback && asked.to && !mayFailBackTo(*asked.to);
+}
+
 } // namespace
 
 QString codeOf(PolicyAlarm alarm)
@@ -148,6 +154,8 @@ void PolicyLoop::ask(const HandOverWanted &wanted)
     const election::HandOverAsked asked{0, wanted.reason, wanted.to};
     if (!isPlanned(wanted.reason))
         return m_election.feed(m_handOvers.ask(asked, then));
+    if (isPostponedFailback(asked, m_mayFailBackTo))
+        return;
     const auto proceed = [this, asked, then] {
         if (std::exchange(m_isAutomaticMovePending, true))
             return; // The policy asks again.
@@ -196,10 +204,14 @@ void PolicyLoop::prepareAndOrder(
     election::HandOverAsked trial = asked;
     trial.isTrial = true;
     order(trial, timeout, [this, asked, timeout, then](const election::Answer &answer) {
-        if (answer.accepted)
-            whenReadyToStop([this, asked, timeout, then] { order(asked, timeout, then); });
-        else
-            then(answer);
+        if (!answer.accepted)
+            return then(answer);
+        whenReadyToStop([this, asked, timeout, then] {
+            // The drivers have only now looked at their mounts.
+            if (isPostponedFailback(asked, m_mayFailBackTo))
+                return then({0, false, "the failback is postponed"});
+            order(asked, timeout, then);
+        });
     });
 }
 

@@ -41,9 +41,15 @@ public:
     /// are pending (R13). Only the built-in election can wait, so this function asks repeatedly.
     void askHandOverOnceChecked(const election::HandOverAsked &asked, const HandOvers::Then &then,
         Duration timeout, Duration patience);
+    /// A failback begins only if @p isMet returns true for its target. Otherwise the policy asks
+    /// again later.
+    void setFailbackCondition(const std::function<bool(const NodeId &)> &isMet)
+    {
+        m_mayFailBackTo = isMet;
+    }
     using FailbackCheck
         = std::function<void(const NodeId &to, const std::function<void()> &proceed)>;
-    /// A failback begins only if @p check calls `proceed`. Otherwise the policy asks again later.
+    /// Sets a further condition that takes time to test. @p check calls `proceed` if it is met.
     void setFailbackCheck(const FailbackCheck &check) { m_checkFailback = check; }
 
     [[nodiscard]] const MastershipPolicy &policy() const { return m_policy; }
@@ -75,6 +81,7 @@ private:
     Services &m_services;
     const Clock &m_clock;
     HandOvers m_handOvers;
+    std::function<bool(const NodeId &)> m_mayFailBackTo = [](const NodeId &) { return true; };
     FailbackCheck m_checkFailback;
     std::deque<PolicyEvent> m_queue;
     bool m_isAutomaticMovePending = false;

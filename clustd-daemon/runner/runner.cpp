@@ -6,6 +6,7 @@
 #include "config_warnings.h"
 #include "control/row_codec.h"
 #include "drivers/chain/former_run.h"
+#include "drivers/chain/process_killed_event.h"
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/driver_processes.h"
@@ -416,6 +417,11 @@ Result<void> Runner::startDaemon(const QString &lastEnd)
     m_others.tell();
     if (!m_listedFiles.digests().rows.empty())
         tellFileDigests();
+    const QString killed = QString::fromStdString(std::exchange(m_setup.start.killedProcesses, {}));
+    for (const QString &line : killed.split(u'\n')) {
+        if (const QStringList words = line.split(u'\t'); words.size() >= 3)
+            m_line.say(drivers::processKilledEvent(words[0], words[1].toInt(), words[2]));
+    }
     if (m_revision)
         m_line.say(*m_revision);
     m_machines.follow();

@@ -6,6 +6,7 @@
 #include "drivers/processes/driver_processes.h"
 
 #include <QObject>
+#include <QSet>
 #include <QStringList>
 #include <QTimer>
 
@@ -145,8 +146,10 @@ private:
         /// The running stop commands of a forced stop, and until when the next driver awaits each.
         std::map<const ManagedDriver *, Instant> turnEnds;
         std::map<const ManagedDriver *, std::unique_ptr<MountFreeing>> freeings;
-        Instant
-            unmountAt{}; ///< The latest time until which an unmount waits for the mount's users.
+        std::shared_ptr<guard::RunningStops> stops = std::make_shared<guard::RunningStops>();
+        /// G17: the drivers whose stop command an unmount may have killed.
+        QSet<const ManagedDriver *> killedStops;
+        Instant freeingSince{}; ///< When the latest of `freeings` began.
         bool areProcessesKilled = false; ///< Set at D/4, if the stop needs commands.
         QStringList failures;
         Instant straysKilledAt{}; ///< The first time
@@ -197,9 +200,10 @@ private:
     // driver_chain_fence.cpp
     void advanceFence();
     [[nodiscard]] ManagedDriver *nextToFence() const;
-    void freeMount(const ManagedDriver &driver);
-    [[nodiscard]] bool isMountReadyToStop(const ManagedDriver &driver);
+    void freeMount(ManagedDriver &driver);
+    [[nodiscard]] bool isMountReadyToStop(ManagedDriver &driver);
     void beginStopCommand(ManagedDriver &driver);
+    void updateSparing();
     void reportStopUnderWay();
     [[nodiscard]] Duration forcedSlice() const;
     void killAll();

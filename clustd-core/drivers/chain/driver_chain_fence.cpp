@@ -7,6 +7,7 @@
 #include "drivers/contract/timer_limits.h"
 #include "guard/mount_users.h"
 #include "guard/stop_commands.h"
+#include "util/clock.h"
 #include "util/log_categories.h"
 #include "util/mount_table.h"
 
@@ -53,6 +54,7 @@ void DriverChain::fence(Term token, const QString &reason, Duration within)
     m_descent->within = within;
     m_descent->failures.clear();
     m_descent->freeings.clear();
+    m_descent->stops->since = guard::clockTicksNow();
     for (ManagedDriver *driver : drivers()) {
         if (driver->part != Part::StopFinished || driver->isActive())
             driver->part = Part::ToStop;
@@ -120,24 +122,38 @@ ManagedDriver *DriverChain::nextToFence() const
 }
 
 /// G17: begins to kill the users of the driver's mount, unless that is already under way.
-void DriverChain::freeMount(const ManagedDriver &driver)
+void DriverChain::freeMount(ManagedDriver &driver)
 {
     std::unique_ptr<MountFreeing> &freeing = m_descent->freeings[&driver];
     if (freeing)
         return;
-    freeing = std::make_unique<MountFreeing>(driver.name(), providedMount(driver.config()));
-    m_descent->unmountAt = m_clock.now()
-        + (m_descent->isForced ? std::min(m_descent->within / 8, guard::kMountFreeTimeout)
-                               : guard::kMountFreeTimeout);
+    freeing = std::make_unique<MountFreeing>(driver, m_descent->stops);
+    m_descent->freeingSince = m_clock.now();
 }
 
 /// Frees the driver's mount, and returns false while the stop should wait for the end of its users.
-bool DriverChain::isMountReadyToStop(const ManagedDriver &driver)
+bool DriverChain::isMountReadyToStop(ManagedDriver &driver)
 {
     if (providedMount(driver.config()).isEmpty() || driver.config().runOn != RunOn::Master)
         return true;
     freeMount(driver);
-    return m_descent->freeings[&driver]->isFree() || m_clock.now() >= m_descent->unmountAt;
+    const Duration patience = m_descent->isForced
+        ? std::min(m_descent->within / 8, guard::kMountFreeTimeout)
+        : guard::kMountFreeTimeout;
+    return m_descent->freeings[&driver]->isFree()
+        || (m_clock.now() >= m_descent->freeingSince + patience
+            && clusterNow() >= m_descent->stops->heldAt.load() + patience);
+}
+
+/// G17: tells the threads that free mounts whether another stop command is running.
+void DriverChain::updateSparing()
+{
+    const bool isStopRunning = std::ranges::any_of(m_descent->turnEnds,
+        [](const auto &turn) { return providedMount(turn.first->config()).isEmpty(); });
+    const Instant end = guard::endOfSparing(
+        m_descent->forcedAt + m_descent->within, guard::turnMaxFor(m_descent->within));
+    m_descent->stops->sparedUntil
+        = isStopRunning ? clusterNow() + (end - m_clock.now()) : Instant::min();
 }
 
 /// The command runs beside the chain's own action, so that it can hold up no other driver for long.
@@ -147,15 +163,24 @@ void DriverChain::beginStopCommand(ManagedDriver &driver)
     const Instant deadline = m_descent->forcedAt + m_descent->within;
     const Instant turnEnd = guard::endOfTurn(deadline, now, guard::turnMaxFor(m_descent->within));
     m_descent->turnEnds[&driver] = turnEnd;
+    updateSparing();
     QTimer::singleShot(timerSpan(turnEnd - now) + 1ms, Qt::PreciseTimer, this, [this] {
         if (m_descent)
             advance();
     });
     const ManagedDriver::FenceLimits limits{
         now < deadline ? deadline - now : driver.config().timeouts.stop, m_descent->within / 4};
-    driver.carryOut(Action::Fence, orders(), limits, [this, &driver](const Outcome &outcome) {
+    const unsigned kills = m_descent->stops->kills;
+    driver.carryOut(Action::Fence, orders(), limits, [this, &driver, kills](Outcome outcome) {
         m_descent->turnEnds.erase(&driver);
-        if (outcome.isOk)
+        updateSparing();
+        if (kills != m_descent->stops->kills && providedMount(driver.config()).isEmpty())
+            m_descent->killedStops += &driver;
+        // The command may ignore the death of a child, and its script may have gone with the mount.
+        if (m_descent->killedStops.contains(&driver))
+            outcome = Outcome::failed(u"an unmount has killed the stop command"_s);
+        // Only a new search kills the repetition of a killed command.
+        if (outcome.isOk || !m_descent->killedStops.isEmpty())
             m_descent->freeings.erase(&driver);
         onDescended(driver, Action::Fence, outcome);
         if (outcome.isOk && isStoppedByRunnersCommand(&driver))
@@ -187,7 +212,8 @@ void DriverChain::reportStopUnderWay()
     for (const ManagedDriver *driver : drivers()) {
         if (driver->isActive() && !needsStopCommand(driver))
             return;
-        isCommandAwaited = isCommandAwaited
+        // The guard would trust a repetition of a killed command.
+        isCommandAwaited = isCommandAwaited || m_descent->killedStops.contains(driver)
             || (driver->isActive() && isStoppedByRunnersCommand(driver)
                 && (m_descent->turnEnds.empty() || m_descent->turnEnds.contains(driver)));
     }

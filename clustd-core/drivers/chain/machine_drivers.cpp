@@ -95,8 +95,13 @@ MachineDrivers::MachineDrivers(
     , m_clock(clock)
     , m_list(std::move(drivers), clock, this)
     , m_reaper(this)
+    , m_mountUseTimer(this)
     , m_rowsTimer(this)
 {
+    m_mountUseTimer.setSingleShot(true);
+    connect(&m_mountUseTimer, &QTimer::timeout, this, [this] { checkMountUse([] {}); });
+    connect(this, &MachineDrivers::fencePlanChanged, this,
+        [this](Term, const guard::FencePlan &plan) { recordServiceCgroups(plan); });
     m_outside.token = kOutside;
     m_rowsTimer.setSingleShot(true);
     connect(&m_rowsTimer, &QTimer::timeout, this, [this] {
@@ -243,7 +248,10 @@ Result<guard::FencePlan> MachineDrivers::fencePlan(const Activation &activation)
 {
     m_startPlan = StartPlan::Current;
     m_planOfStart = 0;
-    return m_list.fencePlan(activation);
+    Result<guard::FencePlan> plan = m_list.fencePlan(activation);
+    if (plan)
+        recordServiceCgroups(*plan);
+    return plan;
 }
 
 void MachineDrivers::activate(const Activation &activation)
@@ -545,7 +553,7 @@ void MachineDrivers::handle(const PrepareStop &)
     };
     for (const std::unique_ptr<ManagedDriver> &driver : m_list.all())
         driver->driver().prepareStop(answer);
-    answer();
+    checkMountUse(answer);
 }
 
 void MachineDrivers::handle(const TolerateRejection &tolerate)

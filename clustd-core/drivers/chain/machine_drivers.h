@@ -107,6 +107,8 @@ private:
     void handle(const LetGo &);
     void handle(const ReadData &read);
     void handle(const PrepareStop &);
+    void checkMountUse(const std::function<void()> &done);
+    void recordServiceCgroups(const guard::FencePlan &plan);
     void handle(const TolerateRejection &tolerate);
     // Commands for each driver that are stored for drivers that a reload adds.
     void handle(const Topology &topology);
@@ -166,6 +168,8 @@ private:
     std::array<std::optional<Cleanup>, kPlaces.size()>
         m_cleanups; ///< Nothing: the answer is to come
     OrphanReaper m_reaper;
+    QList<QByteArray> m_serviceCgroups; ///< Those of the latest fence plan.
+    QTimer m_mountUseTimer; ///< Repeats checkMountUse() while a mount is busy.
     QTimer m_rowsTimer; ///< Several changes, Rows once
 };
 

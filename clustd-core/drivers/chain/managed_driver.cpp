@@ -4,6 +4,7 @@
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/contract/timer_limits.h"
+#include "guard/process_scan.h"
 #include "util/log_categories.h"
 
 #include <QMap>
@@ -256,6 +257,7 @@ void ManagedDriver::carryOut(Action action, const Activation &activation,
         setPhase(Phase::Stopping, m_statusDetail, m_failureOutput);
     switch (action) {
     case Action::Start:
+        m_startPeriod.first = guard::clockTicksNow();
         m_wasStartAttempted = true;
         m_isActive = true;
         m_hasPassedCheckSinceStart = false;
@@ -431,6 +433,7 @@ void ManagedDriver::stopHealthChecks(bool isAboutToStop)
 
 void ManagedDriver::noteStarted()
 {
+    m_startPeriod.second = guard::clockTicksNow();
     m_isCheckOverdue = false;
     m_hasPassedCheckSinceStart = m_driver->isCheckedByStart();
     setPhase(Phase::Started);
@@ -471,6 +474,12 @@ void ManagedDriver::reportStopObstacle(const QString &what)
         return;
     qCWarning(lcDrivers).noquote() << u"%1: %2 -> the stop waits"_s.arg(name(), what);
     setPhase(m_phase, what);
+}
+
+void ManagedDriver::setForeignMountUsers(const QString &text)
+{
+    if (m_phase == Phase::Started && m_isHealthy && text != m_statusDetail)
+        setPhase(m_phase, text);
 }
 
 void ManagedDriver::recordStopAttempt(const Outcome &outcome)

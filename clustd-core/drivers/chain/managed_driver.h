@@ -141,6 +141,10 @@ public:
     void noteOvertaken(const Outcome &outcome);
     /// Logs what holds up a stop, and shows it in the status. An empty text is ignored.
     void reportStopObstacle(const QString &what);
+    /// R6: shows in the status of the started driver which other programs use its mount.
+    void setForeignMountUsers(const QString &text);
+    /// The beginning and the end of the latest successful start, in clock ticks.
+    [[nodiscard]] std::pair<quint64, quint64> startPeriod() const { return m_startPeriod; }
     void recordStopAttempt(const Outcome &outcome);
     /// Records that the driver has stopped.
     /// @param isRestart true if the stop is part of a restart. A restart keeps the driver's health
@@ -214,6 +218,7 @@ private:
     Action m_lastAction = Action::Start; ///< The most recent action.
     /// The time from which reportEvent() measures the duration of an action.
     Instant m_actionStartedAt{};
+    std::pair<quint64, quint64> m_startPeriod;
     Phase m_phase = Phase::Stopped;
     QString m_statusDetail;
     /// The output of the program that failed; empty unless the driver has failed.

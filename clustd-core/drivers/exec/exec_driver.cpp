@@ -298,16 +298,15 @@ Result<QList<QByteArray>> ExecDriver::cgroupsToFreeze() const
 /// A login through PAM, as by `su`, moves a process into another cgroup.
 Outcome ExecDriver::suspend()
 {
-    QList<FoundProcess> outside = processesLeft();
-    const QList<pid_t> frozen = m_processes.cgroup().members();
+    QList<FoundProcess> outside = m_processes.findOutsideCgroup();
     // Checks run outside the cgroup, so what they have left behind cannot be frozen.
     for (const FoundProcess &process : std::as_const(outside)) {
         if (isCheckProcess(process.pid))
             DriverProcesses::signal({process}, SIGKILL);
     }
-    outside.removeIf([this, &frozen](const FoundProcess &process) {
-        return frozen.contains(process.pid) || isHelper(process) || isCheckProcess(process.pid)
-            || isKilled(process.pid) || DriverProcesses::isGone(process.pid, process.startTicks);
+    outside.removeIf([this](const FoundProcess &process) {
+        return isHelper(process) || isCheckProcess(process.pid) || isKilled(process.pid)
+            || DriverProcesses::isGone(process.pid, process.startTicks);
     });
     return outside.isEmpty()
         ? Outcome::ok()

@@ -19,7 +19,9 @@ constexpr int kCheckKillPassesMax = 8;
 bool killCheckRunOnce(quint64 since, guard::CheckTag tag, QSet<pid_t> &killed)
 {
     const qsizetype before = killed.size();
-    const Processes descendants = readDescendants();
+    const auto isOlder
+        = [since](pid_t child) { return DriverProcesses::startTicks(child) < since; };
+    const Processes descendants = readProcessTrees({.skipsChild = isOlder}).all;
     for (const Process &process : descendants) {
         if (process.startTicks < since || killed.contains(process.pid))
             continue;

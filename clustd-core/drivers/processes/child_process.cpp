@@ -1,9 +1,11 @@
 #include "drivers/processes/child_process.h"
 
 #include "drivers/processes/check_processes.h"
+#include "drivers/processes/driver_processes.h"
 #include "drivers/processes/offline_process.h"
 #include "drivers/processes/orphans.h"
 #include "drivers/processes/program_fault.h"
+#include "guard/limit_mark.h"
 #include "util/process_start.h"
 
 #include <QFile>
@@ -70,7 +72,19 @@ struct Prepared
     guard::CheckTag checkTag = 0;
     int (*function)(const char *path) = nullptr;
     bool isOffline = false;
+    guard::LimitMark driverMark = 0;
 };
+
+/// Returns 0 if the environment has no driver's mark.
+guard::LimitMark driverMarkIn(const QList<QByteArray> &environment)
+{
+    for (const QByteArray &entry : environment) {
+        // The fencing token follows the last slash.
+        if (entry.startsWith(DriverProcesses::kMarkName))
+            return guard::limitMarkFor(entry.left(entry.lastIndexOf('/') + 1).toStdString());
+    }
+    return 0;
+}
 
 /// Added to the errno that the child tells: what it could not do is to become another user.
 constexpr int kAccountFailed = 1 << 16;
@@ -105,6 +119,8 @@ void giveUpRights()
         limit = {prepared.checkTag, std::max<rlim_t>(limit.rlim_max, prepared.checkTag)};
         ::setrlimit(RLIMIT_RSS, &limit);
     }
+    if (prepared.driverMark != 0)
+        guard::setDriverLimitMark(prepared.driverMark);
     ::setsid();
     becomeOrdinaryProcess();
     // Without its cgroup a process can still be found by its session, mark and descent.
@@ -269,7 +285,7 @@ Result<void> ChildProcess::start(const ChildSpec &spec)
         spec.output >= 0 ? spec.output : output[1],
         spec.output >= 0 && !spec.keepsErrorsApart ? spec.output : output[1], exec[1], cgroup,
         ::getpid(), spec.account ? &*spec.account : nullptr, spec.isPowerless, spec.checkTag,
-        spec.function, spec.isOffline};
+        spec.function, spec.isOffline, driverMarkIn(environment)};
     // No handler of ours may run in the child before it has put them back to their defaults.
     sigset_t all;
     sigset_t before;

@@ -3,6 +3,7 @@
 #include "drivers/processes/check_processes.h"
 #include "drivers/processes/process_table.h"
 #include "drivers/processes/strays.h"
+#include "guard/limit_mark.h"
 
 #include <QFile>
 #include <QSet>
@@ -65,6 +66,7 @@ QString toText(const QList<FoundProcess> &processes)
 DriverProcesses::DriverProcesses(
     const ProcessScope &scope, const QString &driver, DriverCgroup cgroup)
     : m_mark(QByteArray(kMarkName) + '=' + scope.mark(driver))
+    , m_limitMark(guard::limitMarkFor(m_mark.toStdString()))
     , m_place(QFile::encodeName(scope.place))
     , m_cgroup(std::move(cgroup))
 {
@@ -90,8 +92,24 @@ void DriverProcesses::forgetSession(pid_t leader)
 struct DriverProcesses::Snapshot
 {
     Processes all;
+    QSet<pid_t> members; ///< Of the cgroup
+    bool isComplete = true;
     pid_t self = ::getpid();
 };
+
+/// Orphans come to this process, so no process of this driver is in the tree of another driver.
+DriverProcesses::Snapshot DriverProcesses::readOwnTrees(bool omitsMembers) const
+{
+    const auto isOfOtherDriver = [this](pid_t child) {
+        const guard::LimitMark mark = guard::readDriverLimitMark(child);
+        return mark != 0 && mark != m_limitMark;
+    };
+    const QList<pid_t> list = m_cgroup.members();
+    const QSet<pid_t> members(list.begin(), list.end());
+    const ProcessTrees trees = readProcessTrees(
+        {isOfOtherDriver, list + m_seen.keys(), omitsMembers ? members : QSet<pid_t>()});
+    return {trees.all, members, trees.isComplete};
+}
 
 quint64 DriverProcesses::startTicks(pid_t pid)
 {
@@ -116,17 +134,29 @@ void DriverProcesses::remember(const Process &process)
 QList<FoundProcess> DriverProcesses::find(Reach reach)
 {
     if (reach == Reach::Descendants) {
-        QList<FoundProcess> found = pick({readDescendants()}, reach);
-        if (!found.isEmpty())
+        const Snapshot own = readOwnTrees(false);
+        if (own.isComplete)
+            forgetGone(own);
+        if (QList<FoundProcess> found = pick(own, reach); own.isComplete || !found.isEmpty())
             return found;
     }
-    const Snapshot snapshot{readAllProcesses()};
+    const QList<pid_t> members = m_cgroup.members();
+    const Snapshot snapshot{readAllProcesses(), {members.begin(), members.end()}};
     // This process is always there. Where it is not seen nothing is, as when too many files are
     // open: then what runs is unknown, and not gone.
     if (!snapshot.all.contains(snapshot.self))
         return {{0, 0, 0, u"unknown processes: cannot read /proc"_s}};
     forgetGone(snapshot);
     return pick(snapshot, reach);
+}
+
+QList<FoundProcess> DriverProcesses::findOutsideCgroup()
+{
+    const Snapshot own = readOwnTrees(true);
+    QList<FoundProcess> found
+        = own.isComplete ? pick(own, Reach::Descendants) : find(Reach::Descendants);
+    found.removeIf([&own](const FoundProcess &one) { return own.members.contains(one.pid); });
+    return found;
 }
 
 void DriverProcesses::forgetGone(const Snapshot &snapshot)
@@ -158,8 +188,7 @@ QList<FoundProcess> DriverProcesses::pick(const Snapshot &snapshot, Reach reach)
         spared.insert(parent);
         at = all.constFind(parent);
     }
-    const QList<pid_t> memberList = m_cgroup.members();
-    const QSet<pid_t> members(memberList.begin(), memberList.end());
+    const QSet<pid_t> &members = snapshot.members;
 
     QHash<pid_t, bool> descends;
     QHash<pid_t, bool> belongs;
@@ -168,7 +197,8 @@ QList<FoundProcess> DriverProcesses::pick(const Snapshot &snapshot, Reach reach)
         if (spared.contains(process.pid))
             return false;
         const auto seen = m_seen.constFind(process.pid);
-        if (members.contains(process.pid) || m_sessions.contains(process.session)
+        if (members.contains(process.pid) || members.contains(process.parent)
+            || m_sessions.contains(process.session)
             || (seen != m_seen.constEnd() && *seen == process.startTicks))
             return true;
         if (process.isDead())
@@ -176,7 +206,8 @@ QList<FoundProcess> DriverProcesses::pick(const Snapshot &snapshot, Reach reach)
         const bool isBelow = holdsUpwards(process.pid, all, descends, isOurs);
         if (reach == Reach::Descendants && !isBelow)
             return false;
-        return hasMark(process.pid, m_mark)
+        return (guard::readDriverLimitMark(process.pid) == m_limitMark
+                   || hasMark(process.pid, m_mark))
             && (isBelow || m_place.isEmpty() || !seesOtherFolder(process.pid, m_place));
     };
     QList<FoundProcess> result;

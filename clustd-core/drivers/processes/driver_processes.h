@@ -26,12 +26,12 @@ struct FoundProcess
 
 /// Finds the processes of one driver, wherever they went.
 ///
-/// A process belongs to it if it is in the driver's cgroup, or its environment has the driver's
-/// mark, or it is in a session that a command of the driver began, or it descends from one that
-/// does, or adoptStrays() has taken it in. A process that escapes all of these at once is still
-/// found by the guard, as a descendant of the daemon. Daemons of one name in containers of one host
-/// have the same marks, so the mark counts only where the process sees the state directory of this
-/// one (ProcessScope::place), or descends from this process.
+/// A process belongs to it if it is in the driver's cgroup, or its environment or its limits have
+/// the driver's mark, or it is in a session that a command of the driver began, or it descends from
+/// one that does, or adoptStrays() has taken it in. A process that escapes all of these at once is
+/// still found by the guard, as a descendant of the daemon. Daemons of one name in containers of
+/// one host have the same marks, so the mark counts only where the process sees the state directory
+/// of this one (ProcessScope::place), or descends from this process.
 ///
 /// Thread: one at a time.
 class DriverProcesses
@@ -66,6 +66,8 @@ public:
     };
     /// Live ones, in no order; never a hung check, this process or one that it descends from.
     [[nodiscard]] QList<FoundProcess> find(Reach reach);
+    /// Like find(Reach::Descendants), but saves the time for the members of the cgroup.
+    [[nodiscard]] QList<FoundProcess> findOutsideCgroup();
 
     /// To each one that is still the process that was found.
     static void signal(const QList<FoundProcess> &processes, int signal);
@@ -75,11 +77,13 @@ public:
 
 private:
     struct Snapshot;
+    [[nodiscard]] Snapshot readOwnTrees(bool omitsMembers) const;
     [[nodiscard]] QList<FoundProcess> pick(const Snapshot &snapshot, Reach reach);
     void forgetGone(const Snapshot &snapshot);
     void remember(const Process &process);
 
     QByteArray m_mark; ///< "CLUSTD_DRIVER_MARK=cluster/node/driver/"
+    unsigned long m_limitMark; ///< The same as a guard::LimitMark
     QByteArray m_place; ///< ProcessScope::place
     DriverCgroup m_cgroup;
     QHash<pid_t, quint64> m_sessions; ///< Leader -> its start

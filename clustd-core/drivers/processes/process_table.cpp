@@ -1,5 +1,6 @@
 #include "drivers/processes/process_table.h"
 
+#include "guard/directory_entries.h"
 #include "guard/process_scan.h"
 #include "util/descriptor.h"
 #include "util/read_file.h"
@@ -8,7 +9,9 @@
 #include <QList>
 #include <QRegularExpression>
 
+#include <algorithm>
 #include <csignal>
+#include <string>
 #include <vector>
 
 #include <fcntl.h>
@@ -28,22 +31,19 @@ constexpr qsizetype kEnvironmentBytes = 1024 * 1024;
 /// A process that keeps forking and exiting must not make a scan endless.
 constexpr int kDescendantPassesMax = 8;
 
-/// Adds the processes in @p open and their descendants. Returns true if any of them was new.
-bool addTrees(Processes &result, std::vector<pid_t> open)
+/// Like childrenOf(), but a process with one thread costs a third of the system calls.
+void appendChildren(pid_t pid, std::vector<pid_t> &list)
 {
-    const qsizetype before = result.size();
-    while (!open.empty()) {
-        const pid_t pid = open.back();
-        open.pop_back();
-        const std::optional<Process> process
-            = result.contains(pid) ? std::nullopt : readProcess(pid);
-        if (!process)
-            continue;
-        result.insert(pid, *process);
-        for (const pid_t child : childrenOf(pid))
-            open.push_back(child);
+    const std::string id = std::to_string(pid);
+    const std::string threads = "/proc/" + id + "/task";
+    const auto append = [&list](pid_t child) { list.push_back(child); };
+    // The directory has two links, and one more for each thread.
+    if (struct stat info = {}; ::stat(threads.c_str(), &info) == 0 && info.st_nlink != 3) {
+        std::ranges::for_each(childrenOf(pid), append);
+        return;
     }
-    return result.size() > before;
+    const Descriptor file(::open((threads + '/' + id + "/children").c_str(), O_RDONLY | O_CLOEXEC));
+    guard::forEachListedId(file.get(), append);
 }
 
 } // namespace
@@ -58,16 +58,49 @@ Processes readAllProcesses()
     return result;
 }
 
+ProcessTrees readProcessTrees(const TreeSelection &selection)
+{
+    ProcessTrees result;
+    const pid_t self = ::getpid();
+    QSet<pid_t> visited{self};
+    const auto addTrees = [&](std::vector<pid_t> open) {
+        while (!open.empty()) {
+            const pid_t pid = open.back();
+            open.pop_back();
+            if (visited.contains(pid))
+                continue;
+            visited.insert(pid);
+            if (!selection.omitted.contains(pid)) {
+                const std::optional<Process> process = readProcess(pid);
+                if (!process)
+                    continue;
+                result.all.insert(pid, *process);
+            }
+            appendChildren(pid, open);
+        }
+    };
+    const std::optional<Process> own = readProcess(self);
+    if (!own)
+        return result;
+    result.all.insert(self, *own);
+    addTrees({selection.roots.begin(), selection.roots.end()});
+    // If a parent dies during a pass, its children move to this process, whose list was read first.
+    for (int pass = 0; pass < kDescendantPassesMax && !result.isComplete; ++pass) {
+        const qsizetype before = visited.size();
+        for (const pid_t child : childrenOf(self)) {
+            if (!visited.contains(child) && selection.skipsChild && selection.skipsChild(child))
+                visited.insert(child);
+            addTrees({child});
+        }
+        result.isComplete = pass > 0 && visited.size() == before;
+    }
+    result.isComplete = result.isComplete && ::access("/proc/thread-self/children", F_OK) == 0;
+    return result;
+}
+
 Processes readDescendants()
 {
-    Processes result;
-    addTrees(result, {::getpid()});
-    // If a parent dies during a pass, its children move to this process, whose list was read first.
-    for (int pass = 1; pass < kDescendantPassesMax; ++pass) {
-        if (!addTrees(result, childrenOf(::getpid())))
-            break;
-    }
-    return result;
+    return readProcessTrees({}).all;
 }
 
 /// proc(5): the kernel marks each thread of a killed process, and flags one that is exiting.

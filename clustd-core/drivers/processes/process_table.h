@@ -4,6 +4,10 @@
 
 #include <QByteArray>
 #include <QHash>
+#include <QList>
+#include <QSet>
+
+#include <functional>
 
 #include <sys/types.h>
 
@@ -14,8 +18,24 @@ using Processes = QHash<pid_t, Process>;
 
 [[nodiscard]] Processes readAllProcesses();
 
-/// This process and its descendants, from the kernel's lists of children: far cheaper on a busy
-/// host. May miss one while its sibling ends (proc(5)), so "none" must be confirmed.
+struct ProcessTrees
+{
+    Processes all;
+    /// False if the kernel has no lists of children, or if new orphans kept arriving.
+    bool isComplete = false;
+};
+
+/// Limits the cost of readProcessTrees().
+struct TreeSelection
+{
+    std::function<bool(pid_t)> skipsChild = {}; ///< Omits a child of this process with its tree.
+    QList<pid_t> roots = {}; ///< These trees are read in any case, even if they are elsewhere.
+    QSet<pid_t> omitted = {}; ///< Only the descendants of these processes are read.
+};
+
+/// Reads this process and its descendants from the kernel's lists of children, and inspects no
+/// other process of the host.
+[[nodiscard]] ProcessTrees readProcessTrees(const TreeSelection &selection);
 [[nodiscard]] Processes readDescendants();
 
 /// Whether SIGKILL is pending for the process: it may still wait in the kernel, but never runs an

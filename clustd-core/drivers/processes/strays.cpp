@@ -4,6 +4,7 @@
 #include "drivers/processes/check_processes.h"
 #include "drivers/processes/driver_processes.h"
 #include "drivers/processes/orphans.h"
+#include "guard/limit_mark.h"
 
 #include <mutex>
 
@@ -53,7 +54,8 @@ void noteKept(pid_t pid, quint64 startTicks)
 
 QList<Process> findStrays(quint64 since)
 {
-    const Processes family = readDescendants();
+    const auto isOfDriver = [](pid_t child) { return guard::readDriverLimitMark(child) != 0; };
+    const Processes family = readProcessTrees({.skipsChild = isOfDriver}).all;
     const pid_t self = ::getpid();
     QList<Process> strays;
     for (const Process &process : family) {

@@ -3,8 +3,10 @@
 #include "control/event_names.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/failover_slot_report.h"
+#include "drivers/contract/mount_provider.h"
 #include "mastership/services.h"
 #include "node/node_text.h"
+#include "util/find_by.h"
 #include "util/log_categories.h"
 
 #include <QCborArray>
@@ -59,6 +61,18 @@ serving::Reply withText(serving::Reply reply, const QString &key, const QString 
     };
 }
 
+/// R6: the row of a working mount has a detail only while other programs use the mount.
+QString describeBusyMount(const config::Config &config, const std::vector<control::DriverRow> &rows)
+{
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        const control::DriverRow *row = findBy(rows, &control::DriverRow::name, driver.name);
+        if (driver.runOn == drivers::RunOn::Master && !drivers::providedMount(driver).isEmpty()
+            && row != nullptr && row->isUp() && row->healthy && !row->detail.isEmpty())
+            return row->detail;
+    }
+    return {};
+}
+
 } // namespace
 
 RoleRequests::RoleRequests(const Collaborators &parts)
@@ -76,17 +90,23 @@ RoleRequests::RoleRequests(const Collaborators &parts)
         &RoleRequests::recordAnySuccessorFailure);
     connect(&parts.election, &mastership::ElectionLoop::moveCancelled, this,
         &RoleRequests::handleCancelledMove);
+    parts.policy.setFailbackCondition([this](const NodeId &to) {
+        const QStringList missing = m_failoverSlotWait.missingOn(to);
+        if (!missing.isEmpty())
+            qCInfo(lcElection).noquote()
+                << u"%1 has no usable copy of the failover slot %2 yet -> postpone the failback"_s
+                       .arg(text(to), missing.join(u", "_s));
+        const QString busy
+            = describeBusyMount(m_collaborators.self.config, m_collaborators.services.drivers());
+        if (!busy.isEmpty())
+            qCInfo(lcElection).noquote() << busy + u" -> postpone the failback"_s;
+        return missing.isEmpty() && busy.isEmpty();
+    });
     parts.policy.setFailbackCheck(std::bind_front(&RoleRequests::checkFailback, this));
 }
 
 void RoleRequests::checkFailback(const NodeId &to, const std::function<void()> &proceed)
 {
-    if (const QStringList missing = m_failoverSlotWait.missingOn(to); !missing.isEmpty()) {
-        qCInfo(lcElection).noquote()
-            << u"%1 has no usable copy of the failover slot %2 yet -> postpone the failback"_s.arg(
-                   text(to), missing.join(u", "_s));
-        return;
-    }
     m_unloggedTableCheck.run([to, proceed](const QString &loss) {
         if (loss.isEmpty())
             return proceed();

@@ -1,6 +1,8 @@
 // Does a daemon find what a run before it has left, and nothing of a namesake in a container?
 
 #include "drivers/processes/driver_processes.h"
+#include "drivers/processes/orphans.h"
+#include "drivers/processes/process_table.h"
 #include "drivers/processes/tool_run.h"
 
 #include <QDir>
@@ -136,6 +138,39 @@ private Q_SLOTS:
         QCOMPARE(processes.find(DriverProcesses::Reach::Machine).size(), 1);
         processes.kill(DriverProcesses::Reach::Descendants);
         QTRY_VERIFY(!child.isAlive());
+    }
+
+    void anOrphanWithoutEnvironmentBelongsToItsDriver()
+    {
+        adoptOrphans();
+        const ProcessScope scope{u"test"_s, u"n1"_s, {}};
+        ChildSpec spec;
+        spec.argv = {u"/bin/sh"_s, u"-c"_s, u"env -i /usr/bin/setsid /bin/sleep 300 &"_s};
+        spec.environment
+            = {QByteArray(DriverProcesses::kMarkName) + '=' + scope.mark(u"web"_s) + '7'};
+        ChildProcess command;
+        QVERIFY(command.start(spec));
+        QTRY_VERIFY(!command.isRunning());
+        const auto namesOf = [&scope](const QString &driver) {
+            return toText(
+                DriverProcesses(scope, driver, {}).find(DriverProcesses::Reach::Descendants));
+        };
+        QTRY_VERIFY(namesOf(u"web"_s).startsWith(u"sleep"_s));
+        QCOMPARE(namesOf(u"other"_s), QString());
+        DriverProcesses(scope, u"web"_s, {}).kill(DriverProcesses::Reach::Descendants);
+        QTRY_COMPARE(namesOf(u"web"_s), QString());
+    }
+
+    /// If the trees were incomplete, each search would read every process of the host.
+    void theTreesOfOtherDriversAreNotRead()
+    {
+        const Marked skipped({}, {}, Sees::Same);
+        const Marked read({}, {}, Sees::Same);
+        const ProcessTrees trees
+            = readProcessTrees({.skipsChild = [&](pid_t pid) { return pid != read.pid(); }});
+        QVERIFY(trees.isComplete);
+        QCOMPARE(trees.all.size(), 2);
+        QVERIFY(trees.all.contains(::getpid()) && trees.all.contains(read.pid()));
     }
 
     void whatCannotBeLookedAtIsNotGone()

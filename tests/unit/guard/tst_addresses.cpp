@@ -2,6 +2,8 @@
 // namespace of this process, on its loopback; needs root.
 
 #include "guard/addresses.h"
+#include "guard/fence_run.h"
+#include "util/clock.h"
 #include "util/ip_prefix.h"
 
 #include <QProcess>
@@ -130,6 +132,31 @@ private Q_SLOTS:
                    .isEmpty())
             QSKIP("no interface can be made here");
         QCOMPARE(removeAddress("v0", "2001:db8::10/64"), 0);
+    }
+
+    void aFenceRemovesAddressesWithoutNewProcesses()
+    {
+        if (::geteuid() != 0 || ::unshare(CLONE_NEWNET) != 0)
+            QSKIP("a network namespace needs root");
+        QVERIFY(!ip({u"addr"_s, u"add"_s, u"192.0.2.10/24"_s, u"dev"_s, u"lo"_s}).isEmpty());
+        static FencePlan plan;
+        static FenceRun run;
+        const std::vector<std::string> stop{"true"};
+        QVERIFY(plan.run({"service", stop, {}}) && plan.removeAddress("lo", "192.0.2.10/24"));
+        const pid_t guard = fork();
+        if (guard == 0) {
+            // Once the first process of a PID namespace has ended, every fork() into it fails.
+            if (::unshare(CLONE_NEWPID) != 0 || fork() == 0)
+                _exit(1);
+            wait(nullptr);
+            run.begin(plan, {}, clusterNow() + std::chrono::seconds(10), clusterNow());
+            while (run.advance(run.reapChildren(), clusterNow()) == FenceRun::State::Running) { }
+            _exit(run.culprit() == "service" ? 0 : 1);
+        }
+        int status = -1;
+        QCOMPARE(waitpid(guard, &status, 0), guard);
+        QCOMPARE(status, 0);
+        QVERIFY(!has("192.0.2.10"));
     }
 
     void aRefusalIsSaid()

@@ -1,13 +1,17 @@
 // Are the users of a mount selected by that mount, and never by its device, path or name? (G17)
 
+#include "guard/fence_run.h"
 #include "guard/mount_users.h"
+#include "guard/plan_file.h"
 #include "guard_fixtures.h"
+#include "util/clock.h"
 
 #include <QProcess>
 #include <QScopeGuard>
 
 #include <csignal>
 #include <list>
+#include <thread>
 
 #include <sched.h>
 #include <sys/mount.h>
@@ -17,6 +21,7 @@
 using namespace clustd;
 using namespace clustd::guard;
 using namespace clustd::test;
+using namespace std::chrono_literals;
 using namespace Qt::Literals::StringLiterals;
 
 class TestMountUsers : public QObject
@@ -71,6 +76,62 @@ private Q_SLOTS:
         QCOMPARE(usersOf("/"), QSet<qint64>());
         QCOMPARE(usersOf(m_scratch.path("root")), QSet<qint64>());
         QCOMPARE(usersOf(m_scratch.path("missing")), QSet<qint64>());
+    }
+
+    void theGuardsUnmountSparesAStopCommand_data()
+    {
+        QTest::addColumn<QByteArray>("work");
+        QTest::addColumn<int>("deadlineMs");
+        QTest::addColumn<int>("timeoutMs");
+        QTest::addColumn<bool>("isStopped");
+        QTest::newRow("slow") << QByteArray("sleep 0.5") << 60'000 << 60'000 << true;
+        QTest::newRow("killed") << QByteArray("sleep 60") << 1000 << 60'000 << false;
+        QTest::newRow("timed out") << QByteArray("sleep 60") << 60'000 << 300 << false;
+    }
+
+    /// The command hides the death of its child, and succeeds once the mount is gone.
+    void theGuardsUnmountSparesAStopCommand()
+    {
+        QFETCH(QByteArray, work);
+        QFETCH(int, deadlineMs);
+        QFETCH(int, timeoutMs);
+        QFETCH(bool, isStopped);
+        const ScratchDirectory scratch;
+        const std::string path = scratch.path("mount");
+        std::filesystem::create_directory(path);
+        if (unshare(CLONE_NEWNS) != 0
+            || mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0)
+            QSKIP("this user cannot create a mount namespace");
+        QCOMPARE(mount("none", path.c_str(), "tmpfs", 0, nullptr), 0);
+        const auto detach = qScopeGuard([&path] { umount2(path.c_str(), MNT_DETACH); });
+        std::filesystem::create_directory(path + "/app");
+        const std::vector<std::string> stop{
+            "sh", "-c", "(cd $0/app 2>/dev/null && exec " + work.toStdString() + "); true", path};
+        const std::vector<std::string> unmount{"sh", "-c",
+            "while mountpoint -q $0; do umount $0 2>/dev/null || sleep 0.05; done", path};
+        const std::vector environment{std::string(kFenceMountEntry) + path};
+        FencePlan plan;
+        QVERIFY(plan.run({"app", stop, {}, std::chrono::milliseconds(timeoutMs)}));
+        QVERIFY(plan.run({"disk", unmount, environment, 60s}));
+        PlanFile plans;
+        QVERIFY(plans.open(scratch.path("plans"), 1s));
+        FenceRun run;
+        run.setPlanFile(plans);
+        run.setTurnMax(timeoutMs < deadlineMs ? 10s : 250ms);
+        const Instant deadline = clusterNow() + std::chrono::milliseconds(deadlineMs);
+        const auto attempt = [&](Instant until, FenceRun::Attempt kind) {
+            run.begin(plan, {}, until, clusterNow(), kind);
+            while (run.advance(run.reapChildren(), clusterNow()) == FenceRun::State::Running)
+                std::this_thread::sleep_for(1ms);
+            return run.state() == FenceRun::State::Stopped;
+        };
+        QVERIFY(
+            attempt(deadline, FenceRun::Attempt::First) == isStopped || clusterNow() >= deadline);
+        QCOMPARE(plans.takeKilledProcesses().starts_with("disk\t"), deadlineMs < timeoutMs);
+        QCOMPARE(attempt(clusterNow() + 60s, FenceRun::Attempt::Retry), isStopped);
+        // After the deadline, the last resort has been taken, and a success counts again.
+        QVERIFY(attempt(clusterNow(), FenceRun::Attempt::Retry));
+        QVERIFY(!std::filesystem::exists(path + "/app"));
     }
 
     void onlyTheMountAndItsCopiesCount()

@@ -1,6 +1,7 @@
 // Does the guard kill the right processes, all of them, and no other?
 
 #include "guard/cgroup_kill.h"
+#include "guard/limit_mark.h"
 #include "guard/mark_scan.h"
 #include "guard/memory_release.h"
 #include "guard/process_scan.h"
@@ -185,6 +186,41 @@ private Q_SLOTS:
         QVERIFY(killMarked("CLUSTD_GUARD", other.start()));
         QVERIFY(other.isAlive());
         QVERIFY(longer.isAlive());
+    }
+
+    /// The kernel shows an empty environment during exec.
+    void theLimitMarksAProcessWithoutEnvironment()
+    {
+        const Sleeper other;
+        const Sleeper marked;
+        for (const auto &[sleeper, mark] :
+            {std::pair(&other, "CLUSTD_GUARD=feed"), std::pair(&marked, "CLUSTD_GUARD=beef")}) {
+            const rlimit limit{limitMarkFor(mark), RLIM_INFINITY};
+            QCOMPARE(prlimit(sleeper->pid(), RLIMIT_RSS, &limit, nullptr), 0);
+        }
+        QVERIFY(killMarked("CLUSTD_GUARD=beef", other.start()));
+        QVERIFY(!marked.isAlive());
+        QVERIFY(other.isAlive());
+    }
+
+    void theDriversLimitIsReadWithoutPrivileges()
+    {
+        const pid_t marked = fork();
+        if (marked == 0) {
+            setDriverLimitMark(limitMarkFor("web"));
+            const pid_t reader = fork();
+            if (reader == 0) {
+                const bool isReady = getuid() != 0 || setuid(65534) == 0;
+                _exit(isReady && readDriverLimitMark(getppid()) == limitMarkFor("web") ? 0 : 1);
+            }
+            int status = -1;
+            _exit(waitpid(reader, &status, 0) == reader && status == 0 ? 0 : 1);
+        }
+        int status = -1;
+        QCOMPARE(waitpid(marked, &status, 0), marked);
+        QCOMPARE(status, 0);
+        QCOMPARE(readDriverLimitMark(1), LimitMark{0});
+        QCOMPARE(readDriverLimitMark(marked), LimitMark{0});
     }
 
     /// A named pipe stands in for an environment whose memory lock is never released.
