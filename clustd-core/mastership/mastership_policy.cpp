@@ -255,7 +255,8 @@ void MastershipPolicy::tellServiceAlarms()
                   "master"
             : ignored.isEmpty() ? std::string()
                                 : ignored.text()
-                + " -> the driver is restarted without a failover (on_failure: ignore)",
+                + " -> the driver is restarted without a failover (it is new, or has on_failure: "
+                  "ignore)",
         readLog);
 }
 

@@ -22,6 +22,7 @@ add_library(clustd_node STATIC
     health/address_probe.cpp
     health/address_probe_sweep.cpp
     health/check_tolerance.cpp
+    health/held_back_drivers.cpp
     health/cluster_checks.cpp
     health/disk_health.cpp
     health/failed_starts.cpp

@@ -5,6 +5,7 @@
 #include "election/vote_tally.h"
 #include "node/components.h"
 #include "node/health/check_tolerance.h"
+#include "node/health/held_back_drivers.h"
 #include "node/health/image_mismatch.h"
 #include "node/node_text.h"
 #include "node/state/cluster_plan.h"
@@ -119,6 +120,7 @@ Result<void> Node::start()
         p.preflightRound.cancel();
     p.policy.tell(p.suitability.now());
     m_awaitsElection = !m_setup.resumed;
+    m_electionAwaitedSince = p.self.startedAt;
     p.services->tell(drivers::AwaitElection{m_awaitsElection});
     p.checks.update();
     updateMissedDeadlineAlarm();
@@ -167,6 +169,8 @@ void Node::tick()
     p.topology.tell();
     p.connections.updateReceivers();
     updateCheckTolerance(p.self, p.peers, p.election, *p.services);
+    releaseDriversStartedElsewhere(p.peers, *p.services);
+    updateAwaitedElection(p.election.situation());
     p.checks.update();
     p.disk.look();
     if (p.disk.hasProblem())
@@ -223,6 +227,21 @@ void Node::updateMissedDeadlineAlarm()
             u"alarm"_s});
 }
 
+/// After its own tenure, a machine waits too, so that `run_on: others` learns the successor.
+void Node::updateAwaitedElection(const election::Situation &situation)
+{
+    const Components &p = *m_parts;
+    const bool isMaster = situation.phase != Phase::None;
+    if (isMaster)
+        m_electionAwaitedSince = m_clock.now();
+    // Without a master in time, this machine is one of the others too.
+    const bool isOver = (situation.master && situation.master != p.self.nodeId())
+        || m_clock.now() >= m_electionAwaitedSince + 2 * p.self.config.timing.failoverWithin;
+    const bool awaits = isMaster || (m_awaitsElection && !isOver);
+    if (std::exchange(m_awaitsElection, awaits) != awaits)
+        p.services->tell(drivers::AwaitElection{awaits});
+}
+
 void Node::onStep()
 {
     Components &p = *m_parts;
@@ -252,14 +271,7 @@ void Node::onStep()
     if (isOtherMaster && p.rollout.isDataDue())
         p.policy.tell(mastership::TimePassed{});
     p.role.note(situation);
-    // Without a master in time, this machine is one of the others too.
-    if (m_awaitsElection
-        && (situation.phase == Phase::Active
-            || (situation.master && situation.master != p.self.nodeId())
-            || m_clock.now() >= p.self.startedAt + 2 * p.self.config.timing.failoverWithin)) {
-        m_awaitsElection = false;
-        p.services->tell(drivers::AwaitElection{false});
-    }
+    updateAwaitedElection(situation);
     if (isOtherMaster || situation.phase != before)
         p.probe.updateMaster();
     const bool isNews = p.lookout.look();

@@ -78,6 +78,7 @@ private:
     void onStall(Duration gap);
     void onGuardLost();
     void onStep();
+    void updateAwaitedElection(const election::Situation &situation);
     void send(const election::Envelope &envelope);
     void order(const election::ServiceCommand &command);
     void updateSlowLinks();
@@ -106,6 +107,7 @@ private:
     bool m_areCommitsProtected = false; ///< As the other machines were last told.
     std::vector<NodeId> m_awaitedAfterCleanStop; ///< As last announced to the peers.
     bool m_awaitsElection = false; ///< See drivers::AwaitElection
+    Instant m_electionAwaitedSince{};
     bool m_isLeaving = false;
     bool m_hasLeft = false;
 };

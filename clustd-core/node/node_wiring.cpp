@@ -339,7 +339,9 @@ void Node::onNews(const drivers::News &news)
             p.events.record(event->name, event->detail);
         }
     } else if (const auto *alarm = drivers::newsOf<drivers::AlarmChanged>(news)) {
-        p.alarms.set(!alarm->what.isEmpty(), alarm->code, p.self.id(), alarm->what);
+        // Without replicated data, it does not matter whether the runner knows the master's host.
+        const bool isMoot = alarm->code == u"unlisted-master" && p.self.dataDriver() == nullptr;
+        p.alarms.set(!alarm->what.isEmpty() && !isMoot, alarm->code, p.self.id(), alarm->what);
     } else if (const auto *result = drivers::newsOf<drivers::CheckRan>(news)) {
         p.checks.recordResult(*result);
     } else if (const auto *finished = drivers::newsOf<drivers::PreflightFinished>(news)) {

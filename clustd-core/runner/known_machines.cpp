@@ -23,6 +23,12 @@ std::optional<drivers::Topology> KnownMachines::confirm(drivers::Topology report
             [](const QString &name) { return isName(name); });
     if (!areNamesValid || reported.machines.size() > m_machineCountMax)
         return std::nullopt;
+    // Without replicated data, the name only informs commands, and no driver connects to it.
+    if (reported.host.isEmpty() && reported.machines.isEmpty()) {
+        drivers::Topology nameOnly;
+        nameOnly.master = reported.master;
+        return nameOnly;
+    }
     // Check that the reported master is in the configuration. A local master must have this
     // machine's address. A remote master must have the address of a listed peer. Its id is not
     // checked, because the configuration need not list the ids of peers.

@@ -45,6 +45,7 @@ void DriverChain::activate(const Activation &activation)
             Q_EMIT started(activation.token);
         return;
     }
+    abortRetests();
     endRestart();
     if (!m_roleSince && activation.token != Term{})
         m_roleSince = ticksNow();
@@ -80,7 +81,13 @@ void DriverChain::advance()
 
 void DriverChain::advanceUp()
 {
-    const std::vector<ManagedDriver *> all = drivers();
+    std::vector<ManagedDriver *> all = drivers();
+    for (ManagedDriver *driver : all)
+        driver->probation.isWaiting = m_list.awaitsFailedAddition(*driver);
+    // R16: the service continues without a new driver that must not start.
+    std::erase_if(all, [](const ManagedDriver *driver) {
+        return driver->probation.isHeldBack || (driver->probation.isWaiting && !driver->isVital());
+    });
     if (std::ranges::any_of(all, [](const ManagedDriver *driver) {
             return driver->isVital() && driver->isTried() && driver->isCheckOverdue();
         }))
@@ -93,6 +100,14 @@ void DriverChain::advanceUp()
     if (next == all.end())
         next = std::find_if(
             all.begin(), all.end(), [](const ManagedDriver *driver) { return !driver->isTried(); });
+    // A driver that the same reload has changed may need the new one, which therefore goes first.
+    if (next != all.end() && (*next)->probation.isWaiting) {
+        const auto waiting = next;
+        next = std::find_if(
+            all.begin(), waiting, [](const ManagedDriver *driver) { return !driver->isTried(); });
+        if (next == waiting)
+            return;
+    }
     // A service that failed only its check is restarted only if it stays here (R4). Its clients
     // then need the addresses, even if those come later in the file.
     if (next != all.end() && (*next)->isCheckOverdue()) {
@@ -274,7 +289,11 @@ bool DriverChain::exchange()
 /// Nothing of what goes is active.
 void DriverChain::takeFile()
 {
+    const bool isAnyRemoved = std::ranges::any_of(drivers(), &ManagedDriver::isLeaving);
     const bool isAnyNew = m_list.change(m_place);
+    // A master runs no clean-up, so the alarm about a removed driver's stop command would stay.
+    if (isAnyRemoved && m_up && m_place == RunOn::Master)
+        Q_EMIT cleanedUp(true, brokenStops());
     tellAwaited();
     m_isHalted = isAnyStartFailed();
     for (ManagedDriver *driver : drivers()) {

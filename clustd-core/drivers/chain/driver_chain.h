@@ -185,6 +185,7 @@ private:
     void beginRestart(
         const QString &reason, const std::function<bool(const ManagedDriver &)> &isMeant);
     void endRestart();
+    void abortRetests();
     void interrupt();
     [[nodiscard]] bool hasFailedDriver() const;
     void watchUnmount(ManagedDriver &driver, const QString &mount);

@@ -65,6 +65,7 @@ void DriverChain::restart(const QStringList &names, const QString &reason)
 {
     if (!m_up || isGoingDown())
         return;
+    abortRetests();
     const std::vector<ManagedDriver *> all = drivers();
     // Restarting a vital driver (`on_failure: handover`) also restarts the later drivers in the
     // configuration that depend on it. Find the first vital driver in `names`.
@@ -93,8 +94,10 @@ bool DriverChain::isToStopFor(Term token)
     if (m_up && m_up->token <= token)
         m_up.reset();
     tellAwaited();
-    if (!m_up)
+    if (!m_up) {
+        abortRetests();
         forgetFailures();
+    }
     const bool isLaterTenureActive = m_up && !isGoingDown();
     if (!isLaterTenureActive && isAnyToStop())
         return true;
@@ -223,6 +226,18 @@ void DriverChain::endRestart()
     }
 }
 
+/// R16: a stop command that has failed before may hang, so no other work waits for its retest.
+void DriverChain::abortRetests()
+{
+    for (ManagedDriver *driver : drivers()) {
+        if (!driver->isStopUnderTest() || driver->probation.stopFailure.isEmpty())
+            continue;
+        driver->holdBack(driver->probation.stopFailure);
+        if (driver == m_busy)
+            driver->abortAction();
+    }
+}
+
 void DriverChain::interrupt()
 {
     for (ManagedDriver *driver : drivers()) {
@@ -330,7 +345,7 @@ QString DriverChain::brokenStops() const
 {
     QStringList broken;
     for (const ManagedDriver *driver : drivers()) {
-        if (!driver->lastStopAttemptError().isEmpty())
+        if (!driver->lastStopAttemptError().isEmpty() && driver->probation.stopFailure.isEmpty())
             broken += driver->name() + u": "_s + driver->lastStopAttemptError();
     }
     return broken.join(u"; "_s);
@@ -344,7 +359,7 @@ std::vector<ManagedDriver *> DriverChain::pendingStops() const
     std::copy_if(
         all.rbegin(), all.rend(), std::back_inserter(pending), [this](const ManagedDriver *driver) {
             const bool isCleanUp = m_descent->kind == DescentKind::CleanUp;
-            return driver->part == Part::ToStop
+            return driver->part == Part::ToStop && !driver->probation.isHeldBack
                 && (driver->shouldAdoptRunningService()
                         ? !isCleanUp
                         : driver->isActive() || driver->isNew() || isCleanUp);
@@ -354,7 +369,11 @@ std::vector<ManagedDriver *> DriverChain::pendingStops() const
 
 void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcome &outcome)
 {
-    const bool toleratesStopFailure = m_descent->kind == DescentKind::CleanUp && !driver.isActive();
+    if (driver.probation.isHeldBack)
+        return;
+    const bool toleratesStopFailure
+        = (m_descent->kind == DescentKind::CleanUp && !driver.isActive())
+        || (driver.isStopUnderTest() && !m_descent->isForced && !outcome.isOk); // R16
     switch (action) {
     case Action::Start:
         return;
@@ -409,7 +428,14 @@ void DriverChain::settle(ManagedDriver &driver, QString failure, const QString &
         m_descent->freeings.erase(&driver);
     driver.part = Part::StopFinished;
     m_descent->unreported.erase(&driver);
-    if (failure.isEmpty()) {
+    // R16: a driver that was never started cannot have started anything that must be stopped. The
+    // election depends on the position of replicated data, so such a driver is never held back.
+    const QString stopFailure = failure.isEmpty() ? driver.lastStopAttemptError() : failure;
+    if (!stopFailure.isEmpty() && driver.isStopUnderTest() && !driver.probation.isStartedElsewhere
+        && driver.config().runOn != RunOn::Promotable) {
+        driver.holdBack(stopFailure);
+        Q_EMIT planDue();
+    } else if (failure.isEmpty()) {
         driver.recordStopped(m_descent->kind == DescentKind::Restart);
     } else {
         // A forced stop tries again. Until its time is up, a process that is still exiting has not

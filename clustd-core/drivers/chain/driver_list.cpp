@@ -129,6 +129,40 @@ bool DriverList::isMountUserStopping(const ManagedDriver &mount) const
            });
 }
 
+bool DriverList::awaitsFailedAddition(const ManagedDriver &driver) const
+{
+    return std::ranges::any_of(driver.probation.awaitedDrivers, [this](const QString &name) {
+        const ManagedDriver *awaited = find(name);
+        return awaited != nullptr && awaited->config().onFailure == OnFailure::Handover
+            && awaited->hasFailedProbation();
+    });
+}
+
+/// R16: call this before the drivers that the reload removes are deleted.
+Probation DriverList::probationFor(const DriverConfig &created) const
+{
+    const auto isAddition = [this](const QString &name) {
+        const ManagedDriver *existing = find(name);
+        return existing == nullptr || existing->probation.isUnstarted
+            || existing->hasFailedProbation();
+    };
+    const auto isEstablished = [&](const auto &driver) { return !isAddition(driver->name()); };
+    // A driver that takes the place of another is a part of the service from the beginning.
+    const bool replacesAny = std::ranges::any_of(m_drivers,
+        [&](const auto &driver) { return driver->isLeaving() && isEstablished(driver); });
+    Probation probation;
+    probation.isUnstarted = isAddition(created.name);
+    probation.isOnTrial = probation.isUnstarted && m_isMaster && !replacesAny
+        && created.runOn != RunOn::Promotable && std::ranges::any_of(m_drivers, isEstablished);
+    for (const DriverConfig &earlier : driversConfiguredFor(placeOf(created))) {
+        if (earlier.name == created.name)
+            break;
+        if (isAddition(earlier.name))
+            probation.awaitedDrivers += earlier.name;
+    }
+    return probation;
+}
+
 bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope)
 {
     m_configuredDrivers = std::move(drivers);
@@ -138,6 +172,8 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
             m_configuredDrivers.end(), [&driver](const DriverConfig &configured) {
                 return goesOn(driver->config(), configured);
             }));
+    for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
+        driver->probation.isRetestDue = driver->probation.isHeldBack;
     // A start may be waiting for the very check that this reload corrects.
     for (const DriverConfig &configured : m_configuredDrivers) {
         ManagedDriver *driver = find(configured.name);
@@ -170,7 +206,7 @@ std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn placement) cons
 bool DriverList::isChangeDue(RunOn placement) const
 {
     const auto isUpToDate = [](const auto &driver, const DriverConfig &configured) {
-        return driver->config() == configured;
+        return driver->config() == configured && !driver->probation.isRetestDue;
     };
     // Each step of a chain asks, so the usual answer must not need a search for each driver.
     return !std::ranges::equal(m_drivers, m_configuredDrivers, isUpToDate)
@@ -184,13 +220,21 @@ bool DriverList::change(RunOn placement)
     // - The driver replaces a stopped driver of the same name.
     // - Only clustd can start the service. That is not true of a systemd unit, for example.
     std::vector<bool> isKnownStopped;
+    std::vector<Probation> probations;
+    bool isAnyRetested = false;
     for (const DriverConfig &configured : driversConfiguredFor(placement)) {
         ManagedDriver *existing = find(configured.name);
         if (existing != nullptr && !existing->isLeaving()) {
             existing->applyConfigWithoutRestart(configured);
+            if (std::exchange(existing->probation.isRetestDue, false)) {
+                existing->probation.isHeldBack = false;
+                existing->markAddedByReload(false);
+                isAnyRetested = true;
+            }
             continue;
         }
         added.push_back(configured);
+        probations.push_back(probationFor(configured));
         isKnownStopped.push_back(existing != nullptr && !existing->isServiceStateUnknown()
             && !configured.type->isAlsoStartedByOthers());
     }
@@ -208,10 +252,12 @@ bool DriverList::change(RunOn placement)
     for (std::size_t i = 0; i < added.size(); ++i) {
         ManagedDriver &driver = add(added[i].type->make(added[i], m_processScope));
         driver.markAddedByReload(isKnownStopped[i]);
+        driver.probation = probations[i];
         Q_EMIT this->added(&driver);
     }
     sortInConfigOrder();
-    return std::find(isKnownStopped.begin(), isKnownStopped.end(), false) != isKnownStopped.end();
+    return isAnyRetested
+        || std::find(isKnownStopped.begin(), isKnownStopped.end(), false) != isKnownStopped.end();
 }
 
 void DriverList::sortInConfigOrder()
@@ -233,8 +279,13 @@ Result<guard::FencePlan> DriverList::fencePlan(
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
         drivers.push_back(driver->config());
     drivers = both(std::move(drivers), m_configuredDrivers);
-    std::erase_if(
-        drivers, [&](const DriverConfig &driver) { return omitted.contains(driver.name); });
+    std::erase_if(drivers, [&](const DriverConfig &driver) {
+        // G1: a driver that is held back starts only after setFile() has put it into a plan again.
+        const ManagedDriver *existing = find(driver.name);
+        return omitted.contains(driver.name)
+            || (existing != nullptr && existing->config() == driver
+                && existing->probation.isHeldBack && !existing->probation.isRetestDue);
+    });
     Result<guard::FencePlan> result = fencePlanOf(
         drivers, m_processScope, activation, [this](const DriverConfig &driver) -> const Driver * {
             const ManagedDriver *existing = find(driver.name);

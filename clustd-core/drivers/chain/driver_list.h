@@ -48,6 +48,10 @@ public:
     /// Returns true if another chain is still stopping a driver that depends on @p mount.
     [[nodiscard]] bool isMountUserStopping(const ManagedDriver &mount) const;
 
+    /// R16: returns true if @p driver must wait for a new driver that has failed.
+    [[nodiscard]] bool awaitsFailedAddition(const ManagedDriver &driver) const;
+
+    [[nodiscard]] const std::vector<DriverConfig> &file() const { return m_configuredDrivers; }
     /// Stores a reloaded driver configuration, which change() applies later.
     /// Returns true if the new configuration adds a driver or requires a driver to restart.
     bool setFile(std::vector<DriverConfig> drivers, const ProcessScope &scope);
@@ -77,6 +81,7 @@ private:
         const ManagedDriver &mount, const ManagedDriver &user) const;
     ManagedDriver &add(std::unique_ptr<Driver> driver);
     void sortInConfigOrder();
+    [[nodiscard]] Probation probationFor(const DriverConfig &created) const;
 
     const Clock &m_clock;
     std::vector<DriverConfig> m_configuredDrivers;

@@ -26,6 +26,7 @@ public:
     /// Begins for a service whose start has timed out on this check. Until the first pass, the
     /// check runs at least every second, and its failures are not reported again.
     void beginAfterFailedStart(const Activation &activation);
+    void setMaster(const QString &master) { m_activation.master = master; }
     /// No verdict comes after this. A running check is ended by the driver's cutShort().
     void end();
     /// Stops the clock for a suspension, and discards a running check. Earlier failures still count

@@ -22,6 +22,7 @@ constexpr Duration kStartTimeAfterCrash = std::chrono::milliseconds(1250);
 
 constexpr std::chrono::milliseconds kRowsDelayStep{8};
 constexpr std::size_t kDriversPerRowsDelayStep = 16;
+constexpr std::chrono::milliseconds kRetestInterval = std::chrono::minutes(1);
 
 constexpr Term kOutside{0}; ///< The token of what runs without a mandate
 
@@ -81,6 +82,12 @@ Duration usualStartTime(const DriverChain &chain, Duration lastStart)
     return hasAdopted ? Duration::zero() : lastStart;
 }
 
+bool isAnyHeldBack(const DriverList &list)
+{
+    return std::ranges::any_of(
+        list.all(), [](const auto &driver) { return driver->probation.isHeldBack; });
+}
+
 /// Zero stands for an unknown time.
 Duration sumIfKnown(Duration first, Duration second)
 {
@@ -97,11 +104,14 @@ MachineDrivers::MachineDrivers(
     , m_reaper(this)
     , m_mountUseTimer(this)
     , m_rowsTimer(this)
+    , m_retestTimer(this)
 {
     m_mountUseTimer.setSingleShot(true);
     connect(&m_mountUseTimer, &QTimer::timeout, this, [this] { checkMountUse([] {}); });
     connect(this, &MachineDrivers::fencePlanChanged, this,
         [this](Term, const guard::FencePlan &plan) { recordServiceCgroups(plan); });
+    m_retestTimer.setSingleShot(true);
+    connect(&m_retestTimer, &QTimer::timeout, this, &MachineDrivers::retestHeldBackDrivers);
     m_outside.token = kOutside;
     m_rowsTimer.setSingleShot(true);
     connect(&m_rowsTimer, &QTimer::timeout, this, [this] {
@@ -114,6 +124,8 @@ MachineDrivers::MachineDrivers(
         Q_EMIT said(Rows{rows()});
         reportFinishedPreflight();
         reportSuspendable();
+        if (!m_retestTimer.isActive() && isAnyHeldBack(m_list))
+            m_retestTimer.start(kRetestInterval);
     });
     for (const RunOn place : kPlaces) {
         m_chains[static_cast<std::size_t>(place)] = new DriverChain(place, m_list, clock, this);
@@ -131,6 +143,7 @@ MachineDrivers::MachineDrivers(
         driver->driver().take(m_commitRule);
         driver->driver().take(m_topology);
         driver->driver().take(m_election);
+        updateKnownMaster(*driver);
     });
 }
 
@@ -425,6 +438,16 @@ void MachineDrivers::startOutsideRole(RunOn place)
 
 void MachineDrivers::restart(const QStringList &drivers, const QString &reason)
 {
+    // R16: the daemon names a driver that is held back only if another machine has started it.
+    bool isAnyReleased = false;
+    for (const std::unique_ptr<ManagedDriver> &driver : m_list.all()) {
+        if (drivers.contains(driver->name()) && !driver->probation.stopFailure.isEmpty()) {
+            driver->probation.isStartedElsewhere = isAnyReleased = true;
+            driver->probation.stopFailure.clear();
+        }
+    }
+    if (isAnyReleased)
+        return reconfigure(m_list.file(), m_list.scope());
     if (m_isRoleWaiting && !m_areOthersStopped)
         chain(RunOn::Others).stop(kOutside, u"this machine becomes master"_s);
     // R11: a mount also restarts with every vital driver before it.
@@ -477,8 +500,21 @@ void MachineDrivers::sendToDrivers(const DriverOrder &order)
 
 void MachineDrivers::handle(const Topology &topology)
 {
+    m_knownMaster = topology.master;
+    for (const std::unique_ptr<ManagedDriver> &driver : m_list.all())
+        updateKnownMaster(*driver);
+    if (topology.host.isEmpty() && !topology.master.isEmpty())
+        return; // The cluster replicates no data.
     m_topology = topology;
     sendToDrivers(topology);
+}
+
+/// A driver with `run_on: others` runs only after this machine's own tenure has ended.
+void MachineDrivers::updateKnownMaster(ManagedDriver &driver) const
+{
+    const bool isOutdated
+        = driver.config().runOn == RunOn::Others && m_knownMaster == m_list.scope().node;
+    driver.setKnownMaster(isOutdated ? QString() : m_knownMaster);
 }
 
 void MachineDrivers::handle(const CommitRule &rule)
@@ -623,6 +659,18 @@ void MachineDrivers::reconfigure(
         tellPlan();
     for (DriverChain *chain : m_chains)
         chain->advance();
+}
+
+/// R16: a retest takes the path of a reload, which tells the guard before anything starts (G1).
+void MachineDrivers::retestHeldBackDrivers()
+{
+    if (!isAnyHeldBack(m_list))
+        return;
+    const DriverChain &role = chain(RunOn::Master);
+    if (!m_pause.isOn && (role.isUp() || !role.isAnyActive()))
+        reconfigure(m_list.file(), m_list.scope());
+    else
+        m_retestTimer.start(kRetestInterval);
 }
 
 void MachineDrivers::tellPlan()

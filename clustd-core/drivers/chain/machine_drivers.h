@@ -96,6 +96,8 @@ private:
     void connectChain(RunOn place);
     void connectDriver(ManagedDriver &driver);
     void tellPlan();
+    void retestHeldBackDrivers();
+    void updateKnownMaster(ManagedDriver &driver) const;
     [[nodiscard]] std::vector<ManagedDriver *> activeDrivers() const;
     [[nodiscard]] Result<QList<QByteArray>> cgroupsOfService() const;
     void reportSuspendable();
@@ -153,6 +155,7 @@ private:
     AwaitElection m_election;
     std::optional<Instant> m_preflightAskedAt; ///< Identifies the unanswered AwaitPreflight.
     Topology m_topology;
+    QString m_knownMaster; ///< The most recent master that the daemon has reported.
     CommitRule m_commitRule;
     quint64 m_planCount = 0;
     quint64 m_planWanted = 0; ///< The first with what is new in it
@@ -171,6 +174,7 @@ private:
     QList<QByteArray> m_serviceCgroups; ///< Those of the latest fence plan.
     QTimer m_mountUseTimer; ///< Repeats checkMountUse() while a mount is busy.
     QTimer m_rowsTimer; ///< Several changes, Rows once
+    QTimer m_retestTimer; ///< Runs while a driver is held back (R16).
 };
 
 } // namespace clustd::drivers

@@ -3,6 +3,7 @@
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/mount_provider.h"
+#include "drivers/contract/stop_broken_alarm.h"
 #include "drivers/contract/timer_limits.h"
 #include "guard/process_scan.h"
 #include "util/log_categories.h"
@@ -107,9 +108,10 @@ void ManagedDriver::createOrRemoveHealthCheck()
         const bool isLate = std::exchange(m_isCheckOverdue, false);
         if (isLate)
             reportEvent(u"driver-started"_s, Action::Check, {});
+        const bool wasAwaited = hasFailedProbation();
         if (!m_isHealthy)
             setHealth(true);
-        if (isLate)
+        if (isLate || wasAwaited)
             Q_EMIT passedLate();
         Q_EMIT passed();
     });
@@ -133,7 +135,7 @@ control::DriverRow ManagedDriver::row() const
     control::DriverRow row{name(), m_driver->typeName(),
         toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_statusDetail,
         m_failureOutput};
-    row.isPending = config().runOn == RunOn::All && !isWorking();
+    row.isPending = config().runOn == RunOn::All && !isWorking() && !hasFailedProbation();
     row.alarms = m_alarms;
     row.keys = config().written;
     const CheckResult &check = m_checkHistory.result();
@@ -145,9 +147,28 @@ control::DriverRow ManagedDriver::row() const
             = {u"the check gets HTTP status %1 on every machine that could run the service, "
                u"so clustd keeps the service running"_s.arg(check.rejection),
                 u"correct 'check' or the service, and run 'clustd apply'"_s};
+    if (!probation.stopFailure.isEmpty())
+        row.alarms[kStopBrokenAlarm.toString()]
+            = {u"this new driver is not started, because its stop command fails (%1)"_s.arg(
+                   probation.stopFailure),
+                u"correct the command or remove the driver, and run 'clustd apply'"_s};
+    if (probation.isWaiting && row.detail.isEmpty())
+        row.detail = u"waits for an earlier driver that is new and has failed"_s;
     m_preflight.describe(row);
     m_driver->describe(row);
     return row;
+}
+
+bool ManagedDriver::isVital() const
+{
+    return config().onFailure == OnFailure::Handover && !hasFailedProbation()
+        && !(probation.isWaiting && probation.isUnstarted);
+}
+
+bool ManagedDriver::hasFailedProbation() const
+{
+    return !probation.stopFailure.isEmpty() || probation.isHeldBack
+        || (probation.isOnTrial && m_isFailureReported);
 }
 
 bool ManagedDriver::isWorking() const
@@ -171,6 +192,9 @@ void ManagedDriver::setPhase(Phase phase, const QString &detail, const QString &
 
 void ManagedDriver::setHealth(bool isHealthy, const QString &why, const QString &output)
 {
+    if (!isHealthy && m_isHealthy && (m_hasPassedCheckSinceStart || !hasHealthCheck())
+        && m_runningSince <= m_clock.now() - Probation::kProofTime)
+        probation.isOnTrial = false;
     m_isHealthy = isHealthy;
     if (!isHealthy)
         m_checkHistory.recordFailure();
@@ -241,9 +265,11 @@ void ManagedDriver::reportEvent(const QString &event, Action action, const QStri
 
 // ---- Commands
 
-void ManagedDriver::carryOut(Action action, const Activation &activation,
-    std::optional<FenceLimits> limits, Driver::Done done)
+void ManagedDriver::carryOut(
+    Action action, Activation activation, std::optional<FenceLimits> limits, Driver::Done done)
 {
+    if (!config().needsLease())
+        activation.master = m_knownMaster;
     m_lastAction = action;
     m_activation = activation;
     m_actionStartedAt = m_clock.now();
@@ -260,6 +286,8 @@ void ManagedDriver::carryOut(Action action, const Activation &activation,
         m_startPeriod.first = guard::clockTicksNow();
         m_wasStartAttempted = true;
         m_isActive = true;
+        m_runningSince = kNever;
+        probation = {.isOnTrial = probation.isOnTrial};
         m_hasPassedCheckSinceStart = false;
         m_checkHistory.recordNoAnswer();
         setPhase(Phase::Starting);
@@ -298,6 +326,7 @@ void ManagedDriver::setDuty(const Duty &duty)
 {
     if (std::exchange(m_duty, duty) == duty)
         return;
+    probation.isOnTrial = probation.isOnTrial && duty.role == Duty::Role::Master;
     m_preflight.update(duty);
     m_driver->setDuty(duty);
 }
@@ -320,6 +349,15 @@ void ManagedDriver::checkNow()
 {
     if (m_healthCheck)
         m_healthCheck->checkNow();
+}
+
+void ManagedDriver::setKnownMaster(const QString &master)
+{
+    if (config().needsLease())
+        return;
+    m_activation.master = m_knownMaster = master;
+    if (m_healthCheck)
+        m_healthCheck->setMaster(master);
 }
 
 void ManagedDriver::recordCheckAnswer(int httpStatus)
@@ -403,6 +441,7 @@ void ManagedDriver::adoptAfterReload()
 {
     m_isAddedByReload = false;
     m_isActive = true;
+    probation.stopFailure.clear();
 }
 
 void ManagedDriver::letGo()
@@ -435,6 +474,7 @@ void ManagedDriver::noteStarted()
 {
     m_startPeriod.second = guard::clockTicksNow();
     m_isCheckOverdue = false;
+    m_runningSince = m_clock.now();
     m_hasPassedCheckSinceStart = m_driver->isCheckedByStart();
     setPhase(Phase::Started);
     reportEvent(u"driver-started"_s, Action::Start, {});
@@ -485,6 +525,7 @@ void ManagedDriver::setForeignMountUsers(const QString &text)
 void ManagedDriver::recordStopAttempt(const Outcome &outcome)
 {
     m_lastStopAttemptError = outcome.why;
+    m_lastStopAttemptOutput = outcome.output;
     if (!outcome.isOk)
         m_errorDuringCurrentStop = outcome.why;
 }
@@ -493,6 +534,8 @@ void ManagedDriver::recordStopped(bool isRestart)
 {
     m_isAddedByReload = false;
     const bool wasActive = std::exchange(m_isActive, false);
+    if (!std::exchange(probation.stopFailure, {}).isEmpty())
+        isRestart = false; // The status must no longer show that failure.
     // If the stop command fails but no process of the service is left, the driver still counts as
     // stopped. Mark the service's state as unknown in that case, so that DriverChain::cleanUp()
     // runs the command again.
@@ -518,6 +561,16 @@ void ManagedDriver::recordStopFailed(const QString &why, const QString &output)
     reportEvent(u"driver-failed"_s, m_lastAction, why, output);
 }
 
+void ManagedDriver::holdBack(const QString &why)
+{
+    m_isAddedByReload = false;
+    probation.isHeldBack = true;
+    if (std::exchange(probation.stopFailure, why) == why)
+        return;
+    setPhase(Phase::Stopped, u"not started: "_s + why, m_lastStopAttemptOutput);
+    reportEvent(u"driver-failed"_s, Action::Stop, why, m_lastStopAttemptOutput);
+}
+
 void ManagedDriver::noteEnded(const QString &why, const QString &output)
 {
     if (m_healthCheck)
@@ -536,7 +589,7 @@ void ManagedDriver::noteRevived(const Activation &activation)
     reportEvent(u"driver-started"_s, Action::Check, {});
     setHealth(true);
     if (m_healthCheck)
-        m_healthCheck->begin(activation);
+        m_healthCheck->begin(config().needsLease() ? activation : m_activation);
 }
 
 void ManagedDriver::recordStartBlockedByFailedStop()

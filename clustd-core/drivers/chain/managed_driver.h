@@ -4,6 +4,7 @@
 #include "drivers/chain/health_check.h"
 #include "drivers/chain/mount_watch.h"
 #include "drivers/chain/preflight_command.h"
+#include "drivers/chain/probation.h"
 #include "drivers/chain/readiness.h"
 #include "drivers/contract/driver.h"
 #include "util/clock.h"
@@ -48,8 +49,16 @@ public:
     [[nodiscard]] QString name() const { return config().name; }
     [[nodiscard]] Driver &driver() const { return *m_driver; }
     /// Returns true if a failure of this driver moves the service to another machine (`on_failure:
-    /// handover`). The drivers after it in the configuration depend on it.
-    [[nodiscard]] bool isVital() const { return config().onFailure == OnFailure::Handover; }
+    /// handover`). The drivers after it in the configuration depend on it. A new driver that
+    /// has failed, or that waits for such a driver, is not vital (R16).
+    [[nodiscard]] bool isVital() const;
+    /// R16: returns true if the driver is held back, or has failed while it is on trial.
+    [[nodiscard]] bool hasFailedProbation() const;
+    /// R16: returns true while the chain runs the stop command of a driver that was never started.
+    [[nodiscard]] bool isStopUnderTest() const
+    {
+        return probation.isUnstarted && m_isAddedByReload && !m_isActive;
+    }
     [[nodiscard]] control::DriverRow row() const;
     [[nodiscard]] Phase phase() const { return m_phase; }
 
@@ -120,14 +129,16 @@ public:
 
     /// Runs @p action on the driver and calls @p done with the outcome.
     /// @param limits override the default timeouts of Action::Fence; other actions ignore them
-    void carryOut(Action action, const Activation &activation, std::optional<FenceLimits> limits,
-        Driver::Done done);
+    void carryOut(
+        Action action, Activation activation, std::optional<FenceLimits> limits, Driver::Done done);
     /// Aborts the action in progress.
     void abortAction();
     /// Tells the driver that the guard has stored the new fence plan. If the driver's start was
     /// waiting for that, it continues.
     void notePlanHeld();
     void checkNow();
+    /// Tells the commands of a driver that needs no lease which machine is master.
+    void setKnownMaster(const QString &master);
     /// See TolerateRejection.
     void tolerateRejection(std::int64_t status);
     /// Stops the health checks before the service is frozen, because the time of the suspension
@@ -151,6 +162,8 @@ public:
     /// status, whereas any other stop resets it to healthy.
     void recordStopped(bool isRestart);
     void recordStopFailed(const QString &why, const QString &output);
+    /// R16: records that the driver must not start, because its stop command fails.
+    void holdBack(const QString &why);
     /// Records that the service has exited unexpectedly.
     void noteEnded(const QString &why, const QString &output);
     /// Records that something other than clustd has started the service again.
@@ -169,6 +182,8 @@ public:
     /// This driver's part in the current stop sequence: not included, to be stopped, or finished.
     /// Only DriverChain sets it.
     Part part = Part::None;
+    /// DriverList, DriverChain and MachineDrivers each set a part of it.
+    Probation probation;
 
 Q_SIGNALS:
     /// Emitted when the driver's line in `clustd status`, which row() returns, may have changed.
@@ -181,7 +196,8 @@ Q_SIGNALS:
     void revived();
     /// Emitted when the driver's health check has passed.
     void passed();
-    /// Emitted when a pass has ended isCheckOverdue(), so that later drivers may start.
+    /// Emitted when a pass has ended isCheckOverdue() or hasFailedProbation(), so that later
+    /// drivers may start.
     void passedLate();
     /// Emitted when a started service fails: its process exited, or its check failed more often in
     /// a row than the retries allow. Not emitted again until recovered() or the next start.
@@ -219,6 +235,8 @@ private:
     /// The time from which reportEvent() measures the duration of an action.
     Instant m_actionStartedAt{};
     std::pair<quint64, quint64> m_startPeriod;
+    Instant m_runningSince = kNever; ///< When the most recent start succeeded.
+    QString m_knownMaster;
     Phase m_phase = Phase::Stopped;
     QString m_statusDetail;
     /// The output of the program that failed; empty unless the driver has failed.
@@ -238,6 +256,7 @@ private:
     bool m_isRemovedByReload = false;
     QString m_errorDuringCurrentStop;
     QString m_lastStopAttemptError;
+    QString m_lastStopAttemptOutput;
 };
 
 } // namespace clustd::drivers

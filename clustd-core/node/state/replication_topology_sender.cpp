@@ -12,6 +12,7 @@ namespace clustd::node {
 void ReplicationTopologySender::forget()
 {
     m_sentTopology = {};
+    m_sentMaster.reset();
     m_hasSeenConflictingDatabases = false;
     m_services.tell(m_sentTopology);
 }
@@ -19,6 +20,8 @@ void ReplicationTopologySender::forget()
 bool ReplicationTopologySender::note(const election::Situation &situation)
 {
     m_hasSeenConflictingDatabases = m_hasSeenConflictingDatabases || situation.hasRivals;
+    if (m_self.dataDriver() == nullptr)
+        return situation.master != m_sentMaster;
     const bool hasTokenChanged
         = situation.masterToken != Term{} && situation.masterToken != m_sentTopology.fencingToken;
     return hasTokenChanged || situation.aloneSince != m_sentTopology.reportApprovedForCommitAlone;
@@ -40,11 +43,18 @@ void ReplicationTopologySender::sendCommitRule(const election::Situation &situat
 
 void ReplicationTopologySender::tell()
 {
-    // Return early if this machine runs no driver that replicates data, because building the
-    // topology is expensive.
     const election::Situation situation = m_election.situation();
-    if ((m_self.isWitness() && !situation.isGivingUpData) || m_self.dataDriver() == nullptr)
+    if (m_self.isWitness() && !situation.isGivingUpData)
         return;
+    // Without replicated data, the drivers need only the master's name. The rest is expensive.
+    if (m_self.dataDriver() == nullptr) {
+        if (situation.master && std::exchange(m_sentMaster, situation.master) != situation.master) {
+            drivers::Topology topology;
+            topology.master = text(*situation.master);
+            m_services.tell(topology);
+        }
+        return;
+    }
     const election::View view = m_election.view();
     if (!view.master || !view.set)
         return; // The drivers keep the last topology until there is a new master.

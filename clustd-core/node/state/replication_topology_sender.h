@@ -42,6 +42,7 @@ private:
     const mastership::ElectionLoop &m_election;
     mastership::Services &m_services;
     drivers::Topology m_sentTopology;
+    std::optional<NodeId> m_sentMaster; ///< Used only if no driver replicates data.
     /// The last commit rule (which replicas must acknowledge a commit) that was sent to the
     /// drivers. Empty until this daemon has sent one; the drivers may still have a rule from an
     /// earlier daemon.

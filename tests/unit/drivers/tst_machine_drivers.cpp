@@ -8,6 +8,7 @@
 #include "support/heard.h"
 
 #include <QFile>
+#include <QRegularExpression>
 #include <QSignalSpy>
 
 #include <csignal>
@@ -87,6 +88,12 @@ private:
                     return state.state;
             }
             return {};
+        }
+        bool isHeldBack(const QString &name) const
+        {
+            return std::ranges::any_of(drivers->rows(), [&name](const control::DriverRow &row) {
+                return row.name == name && row.alarms.contains(u"stop-broken"_s);
+            });
         }
 
     private:
@@ -375,6 +382,121 @@ private Q_SLOTS:
         QVERIFY(go.open(QIODevice::WriteOnly));
         QTRY_VERIFY(!stopped.isEmpty());
         QVERIFY(m.said().contains(u"down"_s));
+        m.shutdown();
+    }
+
+    /// R16
+    void aNewDriverWhoseStopFailsIsHeldBack()
+    {
+        Machine m;
+        m.add(u"web"_s);
+        m.make();
+        m.activate(1);
+        test::Heard<DriverFailed> failed(m.drivers.get());
+        const auto steps
+            = [&m] { return m.drivers->fencePlan(ExecFixture::activation(1))->steps().size(); };
+        m.f.add(u"hook"_s, u"say hook up"_s, u"[ -e $DIR/mended ]"_s);
+        m.add(u"later"_s);
+        m.reload();
+        QTRY_VERIFY(m.isHeldBack(u"hook"_s));
+        m.stop(1);
+        m.activate(2);
+        QCOMPARE(m.phaseOf(u"web"_s), u"started"_s);
+        QVERIFY(m.said().filter(QRegularExpression(u"(hook|later) up"_s)).isEmpty());
+        const auto stepsWithoutIt = steps();
+
+        // G1: it starts only once the guard knows it again.
+        QVERIFY(QFile(m.f.folder.filePath(u"mended"_s)).open(QIODevice::WriteOnly));
+        m.isGuardQuick = false;
+        m.reload();
+        test::finishDueWork();
+        QVERIFY(m.isHeldBack(u"hook"_s) && steps() > stepsWithoutIt);
+        m.isGuardQuick = true;
+        m.drivers->notePlanHeld(m.asked.last());
+        QTRY_COMPARE(m.phaseOf(u"later"_s), u"started"_s);
+        QCOMPARE(m.said(), (QStringList{u"hook up"_s, u"later up"_s}));
+        QVERIFY(!m.isHeldBack(u"hook"_s) && failed.isEmpty());
+
+        // From its start on, its failed stop blocks like any other.
+        QVERIFY(QFile::remove(m.f.folder.filePath(u"mended"_s)));
+        test::Heard<ServiceNotStopped> blocked(m.drivers.get());
+        m.drivers->stop(Term{2}, u"enough"_s);
+        QTRY_VERIFY(!blocked.isEmpty());
+    }
+
+    void aHangingRetestDelaysNoTakeover()
+    {
+        Machine m;
+        m.make();
+        m.f.add(u"hook"_s, u"say hook up"_s,
+               u"[ -e $DIR/hang ] && say hanging && sleep 1000; false"_s)
+            .timeouts.stop
+            = 1000s;
+        m.reload();
+        QTRY_VERIFY(m.isHeldBack(u"hook"_s));
+        QVERIFY(QFile(m.f.folder.filePath(u"hang"_s)).open(QIODevice::WriteOnly));
+        m.reload();
+        QVERIFY(m.f.logs(u"hanging"_s));
+        m.activate(1);
+        m.stop(1);
+        QVERIFY(!m.said().contains(u"hook up"_s));
+        m.shutdown();
+    }
+
+    void aDriverThatRunsElsewhereIsNotHeldBack()
+    {
+        Machine m;
+        m.make();
+        m.f.add(u"web"_s, u"touch $DIR/pid"_s, u"rm $DIR/pid"_s);
+        m.reload();
+        QTRY_VERIFY(m.isHeldBack(u"web"_s));
+        test::Heard<CleanUpEnded> cleaned(m.drivers.get());
+        m.drivers->restart({u"web"_s}, u"another machine has started it"_s);
+        QTRY_VERIFY(!cleaned.isEmpty());
+        m.activate(1);
+        QCOMPARE(m.phaseOf(u"web"_s), u"started"_s);
+        m.shutdown();
+    }
+
+    void aNewDriverThatDoesNotStartMovesNothing()
+    {
+        Machine m;
+        m.add(u"web"_s);
+        m.make();
+        m.activate(1);
+        test::Heard<DriverFailed> failed(m.drivers.get());
+        m.f.add(u"hook"_s, u"false"_s, u"true"_s);
+        m.add(u"later"_s);
+        m.reload();
+        QTRY_COMPARE(failed.size(), 1);
+        QVERIFY(!failed[0].movesRole);
+        m.stop(1);
+        QVERIFY(!m.said().contains(u"later up"_s));
+        m.drivers->activate(ExecFixture::activation(2));
+        QTRY_COMPARE(failed.size(), 2);
+        QVERIFY(failed[1].movesRole);
+        m.shutdown();
+    }
+
+    void theOthersLearnTheMaster()
+    {
+        Machine m;
+        m.f.add(u"follow"_s, u"say start $CLUSTD_MASTER"_s, u"say stop $CLUSTD_MASTER"_s).runOn
+            = RunOn::Others;
+        m.make();
+        QTRY_COMPARE(m.phaseOf(u"follow"_s), u"started"_s);
+        Topology topology;
+        topology.master = u"old"_s;
+        m.drivers->tell(topology);
+        m.drivers->tell(AwaitElection{true});
+        (void)m.said();
+        m.activate(1);
+        m.stop(1);
+        topology.master = u"new"_s;
+        m.drivers->tell(topology);
+        m.drivers->tell(AwaitElection{false});
+        QTRY_COMPARE(m.phaseOf(u"follow"_s), u"started"_s);
+        QCOMPARE(m.said(), (QStringList{u"stop old"_s, u"start new"_s}));
         m.shutdown();
     }
 
