@@ -177,6 +177,7 @@ Result<void> chooseInterfaces(NewCluster &cluster, const Arguments &arguments)
                 u"interface"_s, u"give the interface for the virtual IP, as 'ip link' shows it"_s);
         vip.isOnlyAddress = isOnlyAddressOnInterface(vip.interface, vip.address, hosts)
             && isClusterIndependentOfVip(cluster);
+        vip.isInterfaceImplied = given.isEmpty() && drivers::isChosenWithoutInterfaceKey(vip);
     }
     return {};
 }

@@ -31,6 +31,7 @@ constexpr std::chrono::milliseconds kResetTimeout = 30ms;
 
 VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     : Driver(std::move(config), std::move(scope), parent)
+    , m_choice(chooseInterface(this->config().own.as<VipSettings>()))
     , m_interface(configured())
     , m_announcer(this)
     , m_clients(this)
@@ -87,8 +88,22 @@ void VipDriver::start(const Activation &activation, Done done)
     answer(std::move(done), why);
 }
 
+/// G1: a tenure keeps the interface that its fence plan names. Without a choice, the plan covers
+/// all interfaces, so the driver may try again.
+void VipDriver::updateChoice(Term token) const
+{
+    if (!m_isOurs && (token > m_choiceToken || !m_choice.problem.isEmpty()))
+        m_choice = chooseInterface(config().own.as<VipSettings>());
+    m_choiceToken = std::max(m_choiceToken, token);
+}
+
 QString VipDriver::bringUp()
 {
+    updateChoice(m_token);
+    if (!m_choice.problem.isEmpty())
+        return m_choice.problem;
+    if (!m_isOurs)
+        m_interface.setSettings(configured());
     if (QString trouble = m_interface.trouble(); !trouble.isEmpty())
         return trouble;
     if (QString trouble = m_interface.trackedTrouble(); !trouble.isEmpty())
@@ -197,6 +212,7 @@ QString VipDriver::takeDown()
     QString stuck;
     m_clients.release([&] { stuck = removeAll(); });
     if (stuck.isEmpty()) {
+        updateChoice(m_choiceToken);
         m_interface.setSettings(configured());
         watchStrays();
     }
@@ -292,7 +308,9 @@ void VipDriver::answer(Done done, const QString &why)
 /// G1: the guard knows an address until it is removed, even if the file no longer has it.
 bool VipDriver::addFence(guard::FencePlan &plan, const Activation &activation) const
 {
-    return Driver::addFence(plan, activation)
+    updateChoice(activation.token);
+    const QString name = m_choice.problem.isEmpty() ? m_choice.name : kUnknownInterface;
+    return addRemoval(plan, withInterface(configured(), name).addresses)
         && addRemoval(plan, m_interface.addressesNotIn(VipInterface(configured())));
 }
 

@@ -7,6 +7,7 @@
 #include "drivers/contract/stray_addresses.h"
 #include "drivers/vip/announcer.h"
 #include "drivers/vip/clients/client_tracker.h"
+#include "drivers/vip/interface_choice.h"
 #include "drivers/vip/port_watch.h"
 #include "drivers/vip/vip_interface.h"
 #include "drivers/vip/vip_settings.h"
@@ -69,7 +70,11 @@ protected:
 private:
     /// The settings in force. They are those of config() unless a reload could not be applied.
     [[nodiscard]] const VipSettings &own() const { return m_interface.settings(); }
-    [[nodiscard]] const VipSettings &configured() const { return config().own.as<VipSettings>(); }
+    [[nodiscard]] VipSettings configured() const
+    {
+        return withInterface(config().own.as<VipSettings>(), m_choice.name);
+    }
+    void updateChoice(Term token) const;
     [[nodiscard]] QString applyReload();
     [[nodiscard]] QString watchNetwork();
     [[nodiscard]] std::vector<IpPrefix> parsedAddresses() const;
@@ -87,6 +92,8 @@ private:
     [[nodiscard]] bool putBack(const QStringList &missing, const QString &why);
     void answer(Done done, const QString &why);
 
+    mutable InterfaceChoice m_choice; ///< addFence() makes the choice for a tenure.
+    mutable Term m_choiceToken;
     VipInterface m_interface;
     Announcer m_announcer;
     ClientTracker m_clients;

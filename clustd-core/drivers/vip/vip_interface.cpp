@@ -17,9 +17,6 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-/// Marks addresses and routes as clustd's (IFA_PROTO, rtm_protocol). None of
-/// /etc/iproute2/rt_protos.
-constexpr std::uint8_t kOrigin = 99;
 constexpr std::uint32_t kForEver = 0xffffffff;
 constexpr std::uint32_t kFirstOfAll = 1; ///< Metric of IPv6 routes; 1024 is usual
 constexpr int kListingsMax = 16;

@@ -20,6 +20,10 @@ namespace clustd::drivers {
 class VipInterface
 {
 public:
+    /// Marks addresses and routes as clustd's (IFA_PROTO, rtm_protocol). None of
+    /// /etc/iproute2/rt_protos.
+    static constexpr std::uint8_t kOrigin = 99;
+
     explicit VipInterface(const VipSettings &own);
 
     [[nodiscard]] const VipSettings &settings() const { return m_own; }

@@ -3,7 +3,7 @@
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/system_programs.h"
 #include "drivers/vip/announcer.h"
-#include "drivers/vip/vip_settings.h"
+#include "drivers/vip/interface_choice.h"
 #include "drop_in.h"
 
 #include <QHostAddress>
@@ -14,6 +14,12 @@ namespace clustd::drivers {
 using namespace Qt::Literals::StringLiterals;
 
 namespace {
+
+VipSettings settingsHere(const DriverConfig &driver)
+{
+    const auto &own = driver.own.as<VipSettings>();
+    return withInterface(own, chooseInterface(own).name);
+}
 
 bool isAssignedOnThisHost(const InterfaceAddress &vip)
 {
@@ -89,7 +95,7 @@ public:
     [[nodiscard]] std::vector<InterfaceAddress> virtualIps(
         const DriverConfig &driver) const override
     {
-        return driver.own.as<VipSettings>().addresses;
+        return settingsHere(driver).addresses;
     }
 
     /// Reports a fault if a virtual IP is also the address at which the other machines reach this
@@ -115,8 +121,9 @@ public:
     [[nodiscard]] QList<Finding> checkHeartbeatInterface(
         const DriverConfig &driver, const QString &interface) const override
     {
-        const auto &settings = driver.own.as<VipSettings>();
-        if (!driver.needsLease() || settings.interface == interface)
+        const VipSettings settings = settingsHere(driver);
+        if (!driver.needsLease()
+            || settings.interface == interface || settings.interface == kUnknownInterface)
             return {};
         QStringList remedies;
         if (settings.trackedInterfaces.isEmpty())
@@ -141,7 +148,7 @@ public:
     [[nodiscard]] QJsonObject captureServiceState(const DriverConfig &driver) const override
     {
         QJsonObject assigned;
-        for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
+        for (const InterfaceAddress &vip : settingsHere(driver).addresses) {
             if (isAssignedOnThisHost(vip))
                 assigned[vip.address] = true;
         }
@@ -153,7 +160,7 @@ public:
     {
         if (context.areVipsManagedByKeepalived)
             return handServiceBackToOs(driver, context);
-        for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
+        for (const InterfaceAddress &vip : settingsHere(driver).addresses) {
             if (const Result<void> done
                 = state.contains(vip.address) ? addVipIfMissing(vip) : removeVipIfPresent(vip);
                 !done)
@@ -170,7 +177,7 @@ public:
     [[nodiscard]] Result<QString> handServiceBackToOs(
         const DriverConfig &driver, const HandBackContext &context) const override
     {
-        for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
+        for (const InterfaceAddress &vip : settingsHere(driver).addresses) {
             if (context.areVipsManagedByKeepalived)
                 removeVipIfDuplicate(vip);
             else if (const Result<void> added = addVipIfMissing(vip); !added)
@@ -196,7 +203,7 @@ QList<VirtualIp> configuredVirtualIps(const DriverConfig &driver)
     QList<VirtualIp> vips;
     if (&driver.type->provisioning() != &vipProvisioning())
         return vips;
-    const auto &own = driver.own.as<VipSettings>();
+    const VipSettings own = settingsHere(driver);
     for (const InterfaceAddress &one : own.addresses)
         vips += VirtualIp{
             one.address, one.interface, own.label, own.trackedInterfaces, {}, own.mayBeOnlyAddress};
@@ -206,7 +213,9 @@ QList<VirtualIp> configuredVirtualIps(const DriverConfig &driver)
 QList<ServicePort> configuredTcpEndpoints(const DriverConfig &driver)
 {
     QList<ServicePort> endpoints;
-    for (const VirtualIp &vip : configuredVirtualIps(driver)) {
+    if (&driver.type->provisioning() != &vipProvisioning())
+        return endpoints;
+    for (const InterfaceAddress &vip : driver.own.as<VipSettings>().addresses) {
         const QString address = QHostAddress(vip.address.section(u'/', 0, 0)).toString();
         for (const ServicePort &port : driver.own.as<VipSettings>().ports) {
             if (!port.isUdp && (port.address.isEmpty() || port.address == address))
@@ -214,6 +223,14 @@ QList<ServicePort> configuredTcpEndpoints(const DriverConfig &driver)
         }
     }
     return endpoints;
+}
+
+bool isChosenWithoutInterfaceKey(const VirtualIp &vip)
+{
+    VipSettings own;
+    own.addresses = {{vip.address, {}}};
+    const InterfaceChoice choice = chooseInterface(own);
+    return vip.label.isEmpty() && choice.problem.isEmpty() && choice.name == vip.interface;
 }
 
 QString vipDriverYaml(const QString &name, const QList<VirtualIp> &vips)
@@ -230,9 +247,10 @@ QString vipDriverYaml(const QString &name, const QList<VirtualIp> &vips)
         isOnlyAddress = isOnlyAddress || vip.isOnlyAddress;
     }
     ports.removeDuplicates();
+    const bool isImplied = std::ranges::all_of(vips, &VirtualIp::isInterfaceImplied);
     QString text = u"  - name: %1\n    type: vip\n"_s.arg(name)
         + yamlLineWithValues(u"address"_s, addresses)
-        + yamlLineWithValues(u"interface"_s, {vips.first().interface})
+        + yamlLineWithValues(u"interface"_s, {isImplied ? QString() : vips.first().interface})
         + yamlLineWithValues(u"label"_s, {vips.first().label})
         + yamlLineWithValues(u"track_interface"_s, tracked);
     if (!ports.isEmpty())

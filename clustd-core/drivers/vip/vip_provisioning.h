@@ -21,6 +21,7 @@ struct VirtualIp
     QStringList ports = {}; ///< "53/udp"
     /// True if the address is already on the interface, which has no address of its own.
     bool isOnlyAddress = false;
+    bool isInterfaceImplied = false; ///< The configuration need not name the interface.
 
     [[nodiscard]] QHostAddress host() const { return QHostAddress(address.section(u'/', 0, 0)); }
 };
@@ -30,6 +31,9 @@ struct VirtualIp
 
 /// Returns the virtual IPs of @p driver, without their ports. Other driver types have none.
 [[nodiscard]] QList<VirtualIp> configuredVirtualIps(const DriverConfig &driver);
+
+/// Returns true if a driver without `interface` would give the same result on this machine.
+[[nodiscard]] bool isChosenWithoutInterfaceKey(const VirtualIp &vip);
 
 /// Returns the entry of `drivers:` that `init --vip` writes.
 /// @param vips at least one; all have the same interface and label

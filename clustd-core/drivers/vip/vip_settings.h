@@ -23,7 +23,7 @@ struct VipRoute
 struct VipSettings
 {
     std::vector<InterfaceAddress> addresses; ///< All on `interface`
-    QString interface;
+    QString interface; ///< Empty if each machine chooses its own; see chooseInterface().
     QString label; ///< Of the IPv4 addresses, "eth0:web"; empty: none of its own
     bool isSource = true; ///< Connections of this machine may leave from the addresses
     std::vector<VipRoute> routes;

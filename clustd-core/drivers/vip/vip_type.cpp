@@ -1,5 +1,6 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/earlier_drivers.h"
+#include "drivers/vip/interface_choice.h"
 #include "drivers/vip/vip_driver.h"
 #include "drivers/vip/vip_interface.h"
 #include "drivers/vip/vip_provisioning.h"
@@ -249,7 +250,8 @@ public:
     {
         return {{u"address"_s, u"`10.0.0.100/24`, or a list"_s, u"required"_s,
                     u"the virtual IP with its prefix length, IPv4 or IPv6"_s},
-            {u"interface"_s, u"name"_s, u"required"_s,
+            {u"interface"_s, u"name"_s,
+                u"each machine's one interface in the virtual IP's subnet"_s,
                 u"the network interface that gets the address, named as in `ip link`"_s},
             {u"ports"_s, u"`80/tcp`, `53/udp`, or a list"_s, u"none"_s,
                 u"ports on which the service must listen at the virtual IP; a closed port raises "
@@ -276,8 +278,6 @@ public:
     [[nodiscard]] Settings read(const Section &section, Reading &reading) const override
     {
         VipSettings own;
-        if (!section.has(u"interface"_s))
-            section.fault(u"interface"_s, u"is missing"_s, u"name the interface, such as eth0"_s);
         own.interface = readInterface(section, u"interface"_s).value_or(QString());
         own.addresses = readAddresses(section, own.interface, reading);
         own.isSource = section.choice<bool>(u"source"_s, {{u"true"_s, true}, {u"false"_s, false}})
@@ -295,6 +295,10 @@ public:
         own.routes = readRoutes(section, own, reading);
         if (!own.interface.isEmpty())
             own.label = readLabel(section, own);
+        else if (section.has(u"label"_s) && !section.has(u"interface"_s)
+            && !section.isInDoubt(u"interface"_s))
+            section.fault(u"interface"_s, u"is missing: label requires interface"_s,
+                u"name the interface, such as eth0, or remove label"_s);
         return Settings(own);
     }
 
@@ -334,6 +338,8 @@ public:
                     u"choose a free address in that network"_s);
         }
         // The file may be that of another machine, whose interfaces are not known here.
+        if (own.interface.isEmpty())
+            return;
         VipInterface interface(own);
         if (const QString far = interface.outOfReach();
             !far.isEmpty() && interface.hasAnyOf(site.hosts))
@@ -346,7 +352,8 @@ public:
         const auto &before = running.as<VipSettings>();
         const auto &after = fresh.as<VipSettings>();
         return before.interface == after.interface && before.label == after.label
-            && before.isSource == after.isSource;
+            && before.isSource == after.isSource
+            && (!after.interface.isEmpty() || shareSubnet(before, after));
     }
 
     [[nodiscard]] bool standsAlone() const override { return true; }
@@ -367,7 +374,8 @@ public:
         QStringList addresses;
         for (const InterfaceAddress &one : own.addresses)
             addresses += one.address;
-        return u"%1 on %2"_s.arg(joinFirstFew(addresses, u", "_s), own.interface);
+        return u"%1 on %2"_s.arg(joinFirstFew(addresses, u", "_s),
+            own.interface.isEmpty() ? u"the interface in that subnet"_s : own.interface);
     }
 
     [[nodiscard]] QList<Finding> examine(
@@ -379,7 +387,11 @@ public:
     [[nodiscard]] QList<Finding> examineAfter(std::span<const DriverConfig> earlier,
         const DriverConfig &driver, const ProcessScope & /*scope*/) const override
     {
-        VipSettings own = driver.own.as<VipSettings>();
+        const InterfaceChoice choice = chooseInterface(driver.own.as<VipSettings>());
+        if (!choice.problem.isEmpty())
+            return {Finding::faultOf(driver.name, choice.problem,
+                u"correct the machine's network, or set `interface`"_s)};
+        VipSettings own = withInterface(driver.own.as<VipSettings>(), choice.name);
         QList<Finding> list;
         const bool mayBeCreated = std::ranges::any_of(earlier,
             [](const DriverConfig &one) { return one.needsLease() && one.type->hasProcesses(); });
@@ -410,6 +422,11 @@ public:
         if (const QString trouble = interface.trouble();
             !trouble.isEmpty() && !comesLater(own.interface)) {
             QString remedy = u"correct `interface`, or the machine's network"_s;
+            if (isInterfaceMissing(own.interface)
+                && chooseInterface(withInterface(own, {})).problem.isEmpty())
+                remedy += u"; if the machines' interfaces have different names, remove `interface` "
+                          u"and any `label` from the configuration of a member, and run 'clustd "
+                          u"apply' there"_s;
             if (mayBeCreated && isInterfaceMissing(own.interface))
                 remedy += u"; if an earlier driver creates the interface, add "
                           u"`wait_for: {file: /sys/class/net/%1}`"_s.arg(own.interface);
@@ -453,7 +470,10 @@ public:
     [[nodiscard]] bool addFence(guard::FencePlan &plan, const DriverConfig &driver,
         const ProcessScope & /*scope*/, const Activation & /*activation*/) const override
     {
-        return addRemoval(plan, driver.own.as<VipSettings>().addresses);
+        const auto &own = driver.own.as<VipSettings>();
+        // Only the driver object knows its choice, and the plan must be valid until it exists.
+        return addRemoval(plan,
+            (own.interface.isEmpty() ? withInterface(own, kUnknownInterface) : own).addresses);
     }
 };
 

@@ -761,6 +761,32 @@ private Q_SLOTS:
         QVERIFY(!m_network->hasAddress(0, kV4) && !m_network->hasAddress(0, kV6));
     }
 
+    void withoutAnInterfaceTheSubnetDecides()
+    {
+        for (const QString &length : {u"/24"_s, u"/32"_s}) {
+            Machine machine(m_network->name(0), settings({kV4 + length}, {}));
+            QCOMPARE(machine.start(), QString());
+            QVERIFY(m_network->hasAddress(0, kV4));
+            machine.fenceByPlan();
+            QVERIFY(!m_network->hasAddress(0, kV4));
+        }
+
+        QVERIFY(m_network->ip(0, u"addr add 10.98.0.1/24 dev lo"_s));
+        Machine elsewhere(m_network->name(0), settings({u"10.98.0.100/24"_s}, {}));
+        QVERIFY(elsewhere.start().startsWith(u"no interface has an address"));
+        QCOMPARE(elsewhere.stop(), QString());
+        QVERIFY(m_network->ip(0, u"addr del 10.98.0.1/24 dev lo"_s));
+
+        QVERIFY(m_network->ip(0, u"link add spare0 type veth peer name spare1"_s));
+        QVERIFY(m_network->ip(0, u"addr add 10.99.1.77/24 dev spare0"_s));
+        Machine undecided(m_network->name(0), settings({kV4 + u"/24"_s}, {}));
+        QVERIFY(undecided.start().endsWith(u"eth0, spare0"));
+        QVERIFY(m_network->ip(0, u"link del spare0"_s));
+        QCOMPARE(undecided.start(), QString());
+        QCOMPARE(undecided.stop(), QString());
+        QVERIFY(!m_network->hasAddress(0, kV4));
+    }
+
     void theMachinesOwnAddressIsLeftAlone()
     {
         Machine machine(m_network->name(0), settings({m_network->address(0) + u"/24"_s}));

@@ -149,8 +149,8 @@ private Q_SLOTS:
         QTest::addColumn<QString>("fault");
         const QByteArray good = "address: 10.0.0.100/24, interface: eth0, ";
         QTest::newRow("no address") << QByteArray("interface: eth0") << u"address: is missing"_s;
-        QTest::newRow("no interface")
-            << QByteArray("address: 10.0.0.100/24") << u"interface: is missing"_s;
+        QTest::newRow("a label without an interface")
+            << QByteArray("address: 10.0.0.100/24, label: 'eth0:a'") << u"interface: is missing"_s;
         QTest::newRow("no prefix length")
             << QByteArray("address: 10.0.0.100, interface: eth0") << u"write it as 10.0.0.100/24"_s;
         QTest::newRow("one of a list is none")
