@@ -8,13 +8,17 @@
 #include "config/release_support.h"
 #include "control/control_api.h"
 #include "output.h"
+#include "provisioning/added_drivers.h"
 #include "provisioning/config_apply_session.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/neighbours.h"
+#include "provisioning/programs.h"
 #include "provisioning/rollout.h"
+#include "provisioning/unit_sandbox.h"
 #include "runner/admissions.h"
 #include "selected_instance.h"
 
+#include <QDeadlineTimer>
 #include <QJsonArray>
 
 #include <algorithm>
@@ -102,6 +106,30 @@ Result<void> checkRemovalsUnlessForced(
     return status ? checkRemovalsHaveMaster(proposed, *status) : fail(status.error());
 }
 
+/// Waits for the first results of the drivers @p added, and returns a sentence for each problem.
+QStringList awaitAddedDrivers(const QStringList &added, OwnDaemonAccess &daemon)
+{
+    if (added.isEmpty())
+        return {};
+    // A program may exit right after its start, and the other machines need time to report.
+    const QDeadlineTimer settled(std::chrono::milliseconds(1500));
+    AddedDriversReport found;
+    const auto isDecided = [&] {
+        const control::ClusterStatus status = daemon.status().value_or(control::ClusterStatus());
+        found = judgeAddedDrivers(added, status);
+        return !status.master || (found.pending.isEmpty() && settled.hasExpired());
+    };
+    static_cast<void>(waitUnlessInterrupted(isDecided, std::chrono::seconds(10)));
+    QStringList problems = found.failures;
+    if (!problems.isEmpty())
+        problems += u"correct the new driver, or remove it and apply again"_s;
+    for (const QString &name : std::as_const(found.pending))
+        problems
+            += forSelectedInstance(u"the new driver %1 has not started yet; see 'clustd status'"_s)
+                   .arg(name);
+    return problems;
+}
+
 ExitCode executeApply(const Arguments &arguments)
 {
     const Result<QString> file = config::findConfigFile(arguments.config());
@@ -122,6 +150,8 @@ ExitCode executeApply(const Arguments &arguments)
     }
     printWarnings(loaded);
     printObstacleOfServices(*loaded.config);
+    for (const Finding &one : examineSandbox(*loaded.config))
+        printNote(u"warning: %1; %2"_s.arg(one.what, one.remedy));
     const QString path = loaded.config->file;
     OwnDaemonAccess daemon(*loaded.config);
     const Result<QJsonObject> offer = buildConfigValidationRequest(loaded);
@@ -206,6 +236,9 @@ ExitCode executeApply(const Arguments &arguments)
         if (!done)
             return report(done.error(), arguments);
     }
+    const QStringList problems = isDryRun
+        ? QStringList()
+        : awaitAddedDrivers(listAddedDrivers(*loaded.config, *status), daemon);
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"dry_run"_s, isDryRun},
             {u"changes"_s, QJsonArray::fromStringList(changes)},
@@ -213,6 +246,8 @@ ExitCode executeApply(const Arguments &arguments)
     else
         printNote(
             isDryRun ? u"dry run: nothing was changed"_s : u"applied on "_s + names.join(u", "_s));
+    for (const QString &problem : problems)
+        printNote(u"warning: "_s + problem);
     return ExitCode::Done;
 }
 

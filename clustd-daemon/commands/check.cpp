@@ -15,6 +15,7 @@
 #include "drivers/chain/machine_examination.h"
 #include "drivers/chain/suspension.h"
 #include "output.h"
+#include "provisioning/unit_sandbox.h"
 #include "runner/control_socket.h"
 #include "runner/instance_conflicts.h"
 #include "util/duration_text.h"
@@ -85,7 +86,8 @@ Lacks lacksOf(const config::Config &config)
     if (config.drivers.empty() || config.cluster.role == election::MachineRole::Witness)
         return {};
     QStringList lacks{drivers::lackingFor(config.drivers, config::scopeOf(config)).what.text()};
-    for (const Finding &one : examineLastNets(config)) {
+    for (const Finding &one : examineLastNets(config) + provisioning::examineSandbox(config)
+            + provisioning::examineDropIns(config)) {
         if (one.health == Health::Fault)
             lacks += one.remedy.isEmpty() ? one.what : one.what + u"; "_s + one.remedy;
     }
@@ -237,11 +239,12 @@ void findUnknownPreference(config::Loaded &loaded)
     }
 }
 
-void warnAboutUnitParts(config::Loaded &loaded)
+void warnAboutUnits(config::Loaded &loaded)
 {
     if (!loaded.config)
         return;
-    for (const Finding &one : provisioning::examineUnitParts(*loaded.config))
+    for (const Finding &one : provisioning::examineUnitParts(*loaded.config)
+            + provisioning::examineSandbox(*loaded.config))
         yaml::KeyReport(loaded.lines, loaded.findings).warn(u"drivers"_s, one.what, one.remedy);
 }
 
@@ -274,7 +277,7 @@ ExitCode executeCheck(const Arguments &arguments)
     findUnknownPreference(loaded);
     if (!arguments.isSet(u"file-only"_s)) {
         config::refuseRejectedValues(loaded);
-        warnAboutUnitParts(loaded);
+        warnAboutUnits(loaded);
     }
     printFaults(loaded);
     printWarnings(loaded);

@@ -230,7 +230,9 @@ QString outlook(const config::Config &config, bool hasMaster)
             [](const control::NodeRow &row) { return row.id.isEmpty(); });
         return now.waitingFor.contains(now.self)
             || (now.master
-                && (!isThird || isAnyAway || now.canLoseIfRepaired.value_or(now.canLose) > 0));
+                && (!isThird || isAnyAway
+                    || (now.canLoseIfRepaired.value_or(now.canLose) > 0
+                        && !hasAlarm(now, u"single-voter"_s))));
     };
     // Without a master, only the replacement of a single voter has something to wait for.
     static_cast<void>(waitUnlessInterrupted(isSettled, hasMaster ? 15s : isThird ? 0s : 5s));

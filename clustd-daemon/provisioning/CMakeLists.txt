@@ -1,5 +1,6 @@
 # The steps that init, join, leave and apply take on a host. This library prints nothing and parses no command line.
 add_library(clustd_provisioning STATIC
+    added_drivers.cpp
     check_choice.cpp
     cluster_dissolution.cpp
     daemon_access.cpp
@@ -42,6 +43,7 @@ add_library(clustd_provisioning STATIC
     sync_target.cpp
     system_unit.cpp
     unfinished.cpp
+    unit_sandbox.cpp
     unit_usage.cpp
     web_page.cpp)
 target_include_directories(clustd_provisioning PUBLIC ${CMAKE_CURRENT_SOURCE_DIR}/..)

@@ -5,6 +5,7 @@
 #include "drivers/systemd/unstarted_parts.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/neighbours.h"
+#include "provisioning/unit_sandbox.h"
 #include "runner/start_gate.h"
 
 #include <QHostAddress>
@@ -42,7 +43,7 @@ QList<Finding> examineDrivers(const config::Config &config)
             + driver.type->provisioning().checkOwnAddressNotManaged(driver, self.host(), resolve);
     if (config.lastResort == config::LastResort::Reset)
         findings.removeIf([](const Finding &finding) { return finding.isForLastResort; });
-    return findings + examineUnitParts(config);
+    return findings + examineSandbox(config) + examineUnitParts(config);
 }
 
 QList<Finding> examineUnitParts(const config::Config &config)

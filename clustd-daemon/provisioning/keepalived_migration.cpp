@@ -44,7 +44,13 @@ QString remedyForKeyword(const QString &keyword)
     static const QList<std::pair<QString, QString>> remedies{
         {u"vrrp_script|(vrrp_)?track_(script|process|file)"_s,
             u"write a 'check' for the service's driver, or add a driver of 'type: check' (--check)"_s},
-        {u"notify.*"_s, u"use 'start' and 'stop' of an exec driver"_s},
+        {u"notify.*"_s,
+            withManualPath(
+                u"for a message, set notify.command. Otherwise add an exec driver with \"run: "
+                u"'SCRIPT; exec sleep infinity'\", 'on_failure: ignore' and 'timeouts: {stop: "
+                u"1s}', and with 'run_on: others' for a backup. clustd's sandbox hides /root and "
+                u"/home from the script, and forbids most writes (see 'Notify scripts' in "
+                u"/usr/share/doc/clustd/KEEPALIVED.md)"_s)},
         {u"smtp_alert.*|notification_email"_s, u"set notify.mail"_s},
         {u"virtual_routes"_s, u"set 'routes' in the vip driver, or the next master lacks them"_s},
         {u"static_(ipaddress|routes|rules)"_s,

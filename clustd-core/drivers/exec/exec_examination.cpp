@@ -9,6 +9,7 @@
 #include <QDir>
 #include <QFileInfo>
 #include <QNetworkInterface>
+#include <QRegularExpression>
 #include <QStandardPaths>
 
 #include <algorithm>
@@ -95,10 +96,16 @@ Finding programsThere(const QString &name, const ExecSettings &own, const QDir &
     }
     if (missing.isEmpty())
         return {u"driver"_s, Health::Ok, name + u": its programs are installed"_s, {}};
+    static const QRegularExpression hidden(uR"(\A/(root|home|tmp|var/tmp)/)"_s);
+    const bool mayBeHidden
+        = qEnvironmentVariableIsSet("INVOCATION_ID") && !missing.filter(hidden).isEmpty();
     return {u"driver"_s, Health::Fault,
         u"%1: not found or not executable: %2"_s.arg(name, missing.join(u"; "_s)),
-        u"install it, or correct the path; PATH is %1"_s.arg(qEnvironmentVariable("PATH")), isGuess,
-        isOfFile};
+        mayBeHidden
+            ? u"the sandbox of clustd's unit hides /root, /home and /tmp by default, so install it "
+              u"in /usr/local/bin and use that path"_s
+            : u"install it, or correct the path; PATH is %1"_s.arg(qEnvironmentVariable("PATH")),
+        isGuess, isOfFile};
 }
 
 /// What runs as another user is that one's.

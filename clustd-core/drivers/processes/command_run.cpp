@@ -11,6 +11,14 @@ using namespace std::chrono_literals;
 /// How long a command that was cut short is waited for: SIGKILL leaves it nothing to do but vanish.
 constexpr Duration kCutWait = 100ms;
 
+/// systemd sets INVOCATION_ID in a unit.
+QString sandboxHint(const QString &output)
+{
+    return output.contains(u"Read-only file system") && qEnvironmentVariableIsSet("INVOCATION_ID")
+        ? u", probably because the sandbox of clustd's unit forbids a write"_s
+        : QString();
+}
+
 } // namespace
 
 CommandRun::CommandRun(QObject *parent)
@@ -62,7 +70,7 @@ void CommandRun::onEnded(const ChildEnd &end)
     if (end.signal == 0 && !m_isStillborn)
         m_exitCode = end.exitCode;
     if (m_failure.isEmpty() && !end.isOk())
-        m_failure = u"%1 %2"_s.arg(m_what, end.text());
+        m_failure = u"%1 %2%3"_s.arg(m_what, end.text(), sandboxHint(m_lastLine));
     m_action.answer(m_failure.isEmpty() ? Outcome::ok() : Outcome::failed(m_failure, m_lastLine));
 }
 
