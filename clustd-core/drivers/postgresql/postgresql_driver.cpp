@@ -1,5 +1,6 @@
 #include "drivers/postgresql/postgresql_driver.h"
 
+#include "drivers/postgresql/files/database_entries.h"
 #include "drivers/processes/process_table.h"
 #include "util/log_categories.h"
 
@@ -359,6 +360,9 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         if (m_server.disk().isDiskHung()
             && (isOfMaster || m_actions.step() != Step::RunningAsReplica)) {
             m_actions.fail(m_server.disk().hangDescription());
+        } else if (const Result<void> accessible = checkIsAccessible(m_server.directory());
+                   !accessible) {
+            m_actions.fail(accessible.error().text());
         } else if (const std::optional<DataAbsence> absence = m_database.findAbsence(); absence
                    && settings().missingConfigFileError().isEmpty()
                    && m_server.location().checkNotStale()) {

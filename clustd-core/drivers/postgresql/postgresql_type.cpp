@@ -248,6 +248,9 @@ public:
                 return {finding(
                     Health::Fault, path + u" is missing"_s, installationRemedy(pgSettings))};
         }
+        const DataDirectory directory(pgSettings.dataDirectory, pgSettings.ownerAccount);
+        if (const Result<void> accessible = checkIsAccessible(directory); !accessible)
+            return {finding(Health::Fault, accessible.error().what, accessible.error().remedy)};
         if (const PathError missing = pgSettings.pathValidationError(); !missing.isEmpty())
             return {finding(Health::Fault, missing.what, missing.remedy)};
         if (const QString why = readServerConfig(pgSettings).readError(); !why.isEmpty())
@@ -257,7 +260,6 @@ public:
             = DataLocation(pgSettings, scope, driver.name).checkNotStale();
             !checked)
             return {finding(Health::Fault, checked.error().what, checked.error().remedy)};
-        const DataDirectory directory(pgSettings.dataDirectory, pgSettings.ownerAccount);
         // A running driver reports this itself, and notices sooner when a volume is mounted.
         if (const bool isDriverRunning = scope.isInRunner && !scope.isReadOnly;
             !isDriverRunning && !directory.hasData()) {
@@ -281,6 +283,16 @@ public:
         }
         QList<Finding> found{
             finding(Health::Ok, u"PostgreSQL is installed in "_s + pgSettings.binDirectory)};
+        // Patroni leaves this file in the directory whose configuration it uses.
+        const QString patroniMark = u"/postgresql.base.conf"_s;
+        if (const QString used = pgSettings.postgresqlConfPath();
+            QFileInfo::exists(directory.path() + patroniMark)
+            && !QFileInfo::exists(QFileInfo(used).path() + patroniMark))
+            found += finding(Health::Warning,
+                u"the server uses %1, but Patroni used the configuration in %2"_s.arg(
+                    used, directory.path()),
+                withManualPath(u"compare the two, including pg_hba.conf and archive_command "
+                               u"(/usr/share/doc/clustd/PATRONI.md)"_s));
         // The runner ignores warnings, so it need not search the directory.
         if (const QString entry = scope.isInRunner ? QString() : directory.findUnreadableEntry();
             !entry.isEmpty())

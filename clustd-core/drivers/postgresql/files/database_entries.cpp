@@ -1,6 +1,7 @@
 #include "drivers/postgresql/files/database_entries.h"
 
 #include "drivers/processes/scoped_file_system_user.h"
+#include "util/manual_path.h"
 #include "util/mount_table.h"
 
 #include <QDir>
@@ -9,6 +10,9 @@
 #include <QRegularExpression>
 
 #include <algorithm>
+#include <cerrno>
+
+#include <sys/stat.h>
 
 namespace clustd::drivers {
 
@@ -87,8 +91,23 @@ QString findSeparateWalDirectory(const QString &dataDirectory)
                                                                                      : QString();
 }
 
+Result<void> checkIsAccessible(const DataDirectory &data)
+{
+    struct stat status = {};
+    if (::stat(QFile::encodeName(data.path() + u"/PG_VERSION"_s).constData(), &status) == 0
+        || errno != EACCES)
+        return {};
+    return fail(ErrorCode::Refused, {},
+        u"clustd may not read the data directory %1 (Permission denied)"_s.arg(data.path()),
+        withManualPath(u"under systemd, add the drop-in postgresql.conf to clustd's unit "
+                       u"(/usr/share/doc/clustd/SYSTEMD.md) and restart clustd. Otherwise run "
+                       u"clustd as root"_s));
+}
+
 Result<void> checkIsDatabaseOrEmpty(const DataDirectory &data)
 {
+    if (Result<void> accessible = checkIsAccessible(data); !accessible)
+        return accessible;
     const QString wal = findSeparateWalDirectory(data.path());
     if (!hasOrHadAnyOf(
             data.path(), {u"PG_VERSION"_s, u"global/pg_control"_s, kDataDirectoryMarker})) {

@@ -31,6 +31,10 @@ struct DirectoryEntries
 /// empty string.
 [[nodiscard]] QString findSeparateWalDirectory(const QString &dataDirectory);
 
+/// Fails if this process may not look into the data directory, which would then seem to be empty.
+/// Errors: Refused.
+[[nodiscard]] Result<void> checkIsAccessible(const DataDirectory &data);
+
 /// Fails unless the data directory and a separate WAL directory are each empty, or hold a database
 /// or what an interrupted repair has left of one. Errors: Refused, with the name of an entry.
 [[nodiscard]] Result<void> checkIsDatabaseOrEmpty(const DataDirectory &data);
