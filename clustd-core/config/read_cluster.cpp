@@ -1,6 +1,7 @@
 #include "config/addresses.h"
 #include "config/config_text.h"
 #include "config/sections.h"
+#include "util/byte_order_mark.h"
 #include "util/duration_text.h"
 #include "util/secret_form.h"
 #include "util/shell_quoted.h"
@@ -35,29 +36,21 @@ QString makeOne()
     return u"create one with 'clustd keygen' and use the same on every machine"_s;
 }
 
-QString blankText(QChar blank)
-{
-    return blank == u'\n' ? u"a line feed"_s
-        : blank == u'\r'  ? u"a carriage return"_s
-                          : u"white space"_s;
-}
-
 /// It counts, and is easily on one machine and not on the other.
-void warnOfBlanks(const QString &secret, int line, const QString &path, Reading &reading)
+void warnOfBlanks(const QByteArray &secret, int line, const QString &path, Reading &reading)
 {
-    const bool isAtEnd = secret.back().isSpace();
-    if (!isAtEnd && !secret.front().isSpace())
+    const QString stray = describeStrayCharacter(secret);
+    if (stray.isEmpty())
         return;
-    reading.findings.warn({line, path,
-        u"the secret %1 with %2, which is part of the secret"_s.arg(
-            isAtEnd ? u"ends"_s : u"begins"_s, blankText(isAtEnd ? secret.back() : secret.front())),
+    reading.findings.warn({line, path, u"the secret %1, which is part of the secret"_s.arg(stray),
         u"remove it on every machine, or on none (below 'secret: |', use '|-' to drop the line "
         u"feed)"_s});
 }
 
 /// Judges @p secret without repeating anything of it.
-bool isStrong(const QString &secret, int line, const QString &path, Reading &reading)
+bool isStrong(const QByteArray &bytes, int line, const QString &path, Reading &reading)
 {
+    const QString secret = QString::fromUtf8(bytes);
     if (secret.size() < kSecretLengthMin) {
         reading.findings.fault({line, path,
             u"the secret is too short (fewer than %1 characters)"_s.arg(kSecretLengthMin),
@@ -76,7 +69,7 @@ bool isStrong(const QString &secret, int line, const QString &path, Reading &rea
             u"this secret comes from a public example: anyone can join or control the cluster"_s,
             makeOne()});
     }
-    warnOfBlanks(secret, line, path, reading);
+    warnOfBlanks(bytes, line, path, reading);
     return true;
 }
 
@@ -120,7 +113,7 @@ std::optional<QByteArray> readSecretFile(const Section &cluster, Reading &readin
     }
     if (bytes.endsWith('\n'))
         bytes.chop(1);
-    if (!isStrong(QString::fromUtf8(bytes), cluster.line(key), cluster.path(key), reading))
+    if (!isStrong(bytes, cluster.line(key), cluster.path(key), reading))
         return std::nullopt;
     warnIfReadableByOthers(*path, cluster.line(key), cluster.path(key), reading);
     return bytes;
@@ -131,7 +124,8 @@ void warnIfGuessable(
     const Section &cluster, const QString &key, const QByteArray &secret, Reading &reading)
 {
     const bool isPublished = kPublishedSecrets.contains(secret); // Which was said already.
-    if (secret.isEmpty() || isPublished || isGeneratedSecret(secret.trimmed()))
+    if (secret.isEmpty() || isPublished
+        || isGeneratedSecret(withoutByteOrderMark(secret).trimmed()))
         return;
     reading.findings.warn({cluster.line(key), cluster.path(key),
         u"the secret does not come from 'clustd keygen': if a person chose it, anyone who records "
@@ -155,7 +149,7 @@ void readSecrets(const Section &cluster, Config &config, Reading &reading)
     if (hasText) {
         const std::optional<QString> secret = cluster.text(u"secret"_s);
         const QString path = cluster.path(u"secret"_s);
-        if (secret && isStrong(*secret, cluster.line(u"secret"_s), path, reading))
+        if (secret && isStrong(secret->toUtf8(), cluster.line(u"secret"_s), path, reading))
             config.cluster.secret = secret->toUtf8();
     } else if (hasFile) {
         config.cluster.secret = readSecretFile(cluster, reading).value_or(QByteArray());
@@ -174,7 +168,7 @@ void readSecrets(const Section &cluster, Config &config, Reading &reading)
         const QString path = u"%1[%2]"_s.arg(cluster.path(key)).arg(i);
         const std::optional<QString> secret
             = elementText(previous[i], path, u"a secret"_s, reading);
-        if (!secret || !isStrong(*secret, previous[i].line, path, reading))
+        if (!secret || !isStrong(secret->toUtf8(), previous[i].line, path, reading))
             continue;
         const QByteArray bytes = secret->toUtf8();
         if (bytes == config.cluster.secret) {

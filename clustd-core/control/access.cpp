@@ -1,6 +1,7 @@
 #include "control/access.h"
 
 #include "control/printable.h"
+#include "util/byte_order_mark.h"
 #include "util/ipv6_brackets.h"
 #include "util/trusted_file.h"
 
@@ -57,7 +58,7 @@ Result<crypto::Credentials> readTokenFile(const QString &path)
             why.remedy = u"give the file that holds the token"_s;
         return fail(std::move(why));
     }
-    auto token = crypto::parseToken(bytes->trimmed());
+    auto token = crypto::parseToken(withoutByteOrderMark(*bytes).trimmed());
     if (!token)
         return fail(token.error().code, path, token.error().what, token.error().remedy);
     return token;

@@ -79,10 +79,11 @@ QList<AlarmText> serviceAlarms()
         {u"stop-broken"_s,
             u"A driver's `stop` command fails even though the service is not running. If the "
             u"machine became master, it could not hand the service over. After a crash of "
-            u"clustd, it could not rejoin the cluster."_s,
-            u"Make the command succeed when the service is already stopped. clustd retries it "
+            u"clustd, it could not rejoin the cluster. If a reload has added the driver, clustd "
+            u"does not start it, and the other drivers continue."_s,
+            u"The command must succeed when the service is already stopped. [[clustd retries it "
             u"every minute. If you change the command in the configuration, restart clustd "
-            u"on {machine}."_s},
+            u"on {machine}.]]"_s},
         {u"cleanup-incomplete"_s,
             u"A service from a previous run of clustd may still be running on the machine. The "
             u"machine cannot become master until clustd has verified that the service has "
@@ -606,7 +607,8 @@ QList<AlarmText> connectionAlarms()
             u"Another machine uses a different cluster secret, so the two machines cannot "
             u"connect."_s,
             u"Set the same `cluster.secret` on both machines, and run `clustd reload` on the "
-            u"one that you changed."_s,
+            u"one that you changed. If the secrets look alike, the likely cause is stray white "
+            u"space or a byte order mark, which `clustd check` names."_s,
             {.isMismatch = true}},
         {u"not-authentic"_s,
             u"A peer failed to authenticate. Either its secret is wrong, or this is an "

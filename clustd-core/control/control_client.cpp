@@ -46,6 +46,9 @@ Error lostError(
         error.code = ErrorCode::Forbidden;
         error.remedy
             = u"check that the secret or token belongs to this cluster and has not been revoked"_s;
+        if (*ending.reason == CloseReason::UnknownKey)
+            error.remedy += u". If the secret looks right, the likely cause is stray white space "
+                            u"or a byte order mark, which 'clustd check' names"_s;
         if (ending.byPeer)
             error.what = *ending.reason == CloseReason::Revoked
                 ? u"this secret or token has been revoked"_s

@@ -1,5 +1,6 @@
 #include "link/address.h"
 #include "mesh/mesh_private.h"
+#include "util/byte_order_mark.h"
 #include "util/log_categories.h"
 
 #include <QDateTime>
@@ -437,7 +438,7 @@ void Mesh::Private::onLost(Link *link, const link::Disconnection &ending)
 
 namespace {
 
-QString remedyOf(CloseReason reason)
+QString remedyOf(CloseReason reason, const std::vector<QByteArray> &secrets)
 {
     if (reason == CloseReason::WrongCluster)
         return u"use one cluster.name on both machines, or fix the address in cluster.machines"_s;
@@ -445,7 +446,11 @@ QString remedyOf(CloseReason reason)
         return u"remove the name from access.revoked on that machine, or use a token with another name"_s;
     if (reason == CloseReason::Version)
         return u"use releases that speak the same protocol"_s;
-    return u"use one cluster.secret on both machines (old one in previous_secrets) and reload"_s;
+    if (const QString stray = secrets.empty() ? QString() : describeStrayCharacter(secrets.front());
+        !stray.isEmpty())
+        return u"the likely cause is that the secret of the machine that reports this %1; make the "
+               u"secret the same on all machines, byte for byte, and reload"_s.arg(stray);
+    return u"use one cluster.secret on both machines (old one in previous_secrets) and reload; if the secrets look alike, the likely cause is stray white space or a byte order mark on the other machine"_s;
 }
 
 } // namespace
@@ -484,7 +489,7 @@ void Mesh::Private::noteRefusal(
     case CloseReason::Revoked:
     case CloseReason::Version:
         alarms.occurred(ending.label(), where,
-            u"%1: %2 -> %3"_s.arg(where, ending.text(), remedyOf(*ending.reason)));
+            u"%1: %2 -> %3"_s.arg(where, ending.text(), remedyOf(*ending.reason, config.secrets)));
         return;
     case CloseReason::Bye:
     case CloseReason::GoingAway:

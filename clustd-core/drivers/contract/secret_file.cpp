@@ -1,5 +1,6 @@
 #include "drivers/contract/secret_file.h"
 
+#include "util/byte_order_mark.h"
 #include "util/shell_quoted.h"
 #include "util/trusted_file.h"
 #include "util/words.h"
@@ -58,11 +59,12 @@ Result<QByteArray> SecretFile::contents() const
     const auto bytes = readTrustedFile(file, kSecretBytesMax + 1);
     if (!bytes)
         return fail(toError(bytes.error(), file, ErrorCode::Config));
-    if (bytes->trimmed().isEmpty() || bytes->size() > kSecretBytesMax)
+    const QByteArray text = withoutByteOrderMark(*bytes);
+    if (text.trimmed().isEmpty() || bytes->size() > kSecretBytesMax)
         return fail(ErrorCode::Config, file,
             bytes->size() > kSecretBytesMax ? u"is too long for a secret"_s : u"is empty"_s,
             u"put only the secret in this file"_s);
-    return *bytes;
+    return text;
 }
 
 Result<QByteArray> SecretFile::token()

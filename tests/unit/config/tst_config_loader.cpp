@@ -306,6 +306,9 @@ private Q_SLOTS:
             << "\t" + kGoodSecret << "\t" + kGoodSecret << u"begins with white space"_s;
         QTest::newRow("a carriage return is part of it") << kGoodSecret
                 + "\r\n" << kGoodSecret + "\r" << u"ends with a carriage return"_s;
+        const QByteArray marked = QByteArray::fromHex("efbbbf") + kGoodSecret;
+        QTest::newRow("a byte order mark is part of it")
+            << marked << marked << u"begins with a byte order mark"_s;
     }
 
     void readsTheSecretFromAFile()

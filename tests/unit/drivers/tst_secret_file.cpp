@@ -52,6 +52,13 @@ private Q_SLOTS:
             QVERIFY2(token.error().what.startsWith(fault), qPrintable(token.error().text()));
     }
 
+    void skipsAByteOrderMark()
+    {
+        for (const QByteArray &text :
+            {QByteArray::fromHex("efbbbf61620d0a"), QByteArray::fromHex("fffe610062000d000a00")})
+            QCOMPARE(SecretFile(write(text)).token().value_or(QByteArray()), "ab");
+    }
+
     void hidesWhatItRead()
     {
         SecretFile secret(write("a+b/c=="));
