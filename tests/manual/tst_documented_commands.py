@@ -111,7 +111,7 @@ BY_HAND = {
     "apt install ./clustd-monitor_*.deb": "as above",
     "./dev package --test": "as above",
     "apt purge clustd": "as above",
-    "clustd init --vip 10.0.0.100/24 --service nginx --everywhere --replace-keepalived": "needs keepalived",
+    "clustd init --vip 10.0.0.100/24 --service nginx --everywhere --replace-keepalived": "'./dev application keepalived' runs it",
     "systemctl disable --now keepalived": "as above",
     "systemctl enable --now keepalived": "as above",
     "./dev application bench galera --program $clustd": "takes minutes",
