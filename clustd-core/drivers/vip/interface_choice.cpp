@@ -76,7 +76,7 @@ InterfaceChoice chooseInterface(const VipSettings &own)
         for (const AddressEntry &entry : fixed) {
             if (isInSubnet(entry.prefix, vip))
                 inSubnet += names[entry.interface];
-            else if (isInSubnet(vip, entry.prefix))
+            else if (vip.length == (vip.isV6 ? 128 : 32) && isInSubnet(vip, entry.prefix))
                 around += names[entry.interface];
         }
         candidates += inSubnet.isEmpty() ? around : inSubnet;

@@ -778,6 +778,9 @@ private Q_SLOTS:
         QVERIFY(m_network->ip(0, u"addr del 10.98.0.1/24 dev lo"_s));
 
         QVERIFY(m_network->ip(0, u"link add spare0 type veth peer name spare1"_s));
+        QVERIFY(m_network->ip(0, u"addr add 10.98.9.1/16 dev spare0"_s));
+        QVERIFY(elsewhere.start().startsWith(u"no interface has an address"));
+        QCOMPARE(elsewhere.stop(), QString());
         QVERIFY(m_network->ip(0, u"addr add 10.99.1.77/24 dev spare0"_s));
         Machine undecided(m_network->name(0), settings({kV4 + u"/24"_s}, {}));
         QVERIFY(undecided.start().endsWith(u"eth0, spare0"));
