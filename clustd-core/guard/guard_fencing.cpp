@@ -117,10 +117,14 @@ void GuardLoop::beginFence(Instant now)
     m_isWaitingForFencer = false;
     ++m_attempts;
     m_fenceAgainAt = kNever;
-    // While it starts a fencer, this process is no subreaper. Only a process that lost its parent
-    // then needs the search for the mark, which inspects every process of the host.
-    const Orphans orphans{.start = m_child.startTicks(),
-        .mark = {m_mark.data(), m_mayHaveLostOrphans ? m_mark.size() : 0}};
+    // The search for the mark inspects every process of the host. It is needed only for a process
+    // that is not below this one: one that lost its parent while this process started a fencer, or
+    // one that a start command has handed to another daemon. Such a driver has a stop command.
+    const bool needsSearch = m_mayHaveLostOrphans
+        || std::ranges::any_of(m_plan.steps(),
+            [this](const FencePlan::Step &step) { return isStopCommand(m_plan, step); });
+    const Orphans orphans{
+        .start = m_child.startTicks(), .mark = {m_mark.data(), needsSearch ? m_mark.size() : 0}};
     // After the fencer, or a runner that has finished late, only what fell to this process is left.
     const bool isToDo = m_rules.isActive() && !m_page->isFenced(*m_rules.token())
         && !(m_rules.isLastResortTaken() && m_page->isStopped(*m_rules.token()));
