@@ -227,15 +227,18 @@ void Node::updateMissedDeadlineAlarm()
             u"alarm"_s});
 }
 
-/// After its own tenure, a machine waits too, so that `run_on: others` learns the successor.
+/// After its own tenure, a machine waits too, so that `run_on: others` learns the successor. A
+/// machine with replicated data does not, because its database would stay shut down meanwhile.
 void Node::updateAwaitedElection(const election::Situation &situation)
 {
     const Components &p = *m_parts;
-    const bool isMaster = situation.phase != Phase::None;
+    const bool hasData = p.self.dataDriver() != nullptr;
+    const bool isMaster = situation.phase != Phase::None && !hasData;
     if (isMaster)
         m_electionAwaitedSince = m_clock.now();
     // Without a master in time, this machine is one of the others too.
-    const bool isOver = (situation.master && situation.master != p.self.nodeId())
+    const bool isOver = situation.phase == Phase::Active
+        || (situation.master && situation.master != p.self.nodeId())
         || m_clock.now() >= m_electionAwaitedSince + 2 * p.self.config.timing.failoverWithin;
     const bool awaits = isMaster || (m_awaitsElection && !isOver);
     if (std::exchange(m_awaitsElection, awaits) != awaits)
