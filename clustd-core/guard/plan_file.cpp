@@ -112,7 +112,9 @@ bool PlanFile::lock(Duration waitMost) const
                 directory, std::strerror(errno));
             return false;
         }
-        if (const auto guard = guardOf(*m_directory); guard && *guard) {
+        // After an upgrade, the file names this very process, whose children may still be exiting.
+        if (const auto guard = guardOf(*m_directory);
+            guard && *guard && (*guard)->pid != getpid()) {
             logLine(LogLevel::Critical,
                 "plan directory %s is held by another clustd (pid %d) -> not started; stop that "
                 "one first",

@@ -341,6 +341,18 @@ private Q_SLOTS:
         QTRY_VERIFY((m_run.reapChildren(), !isAlive(command)));
     }
 
+    /// An upgrade executes the new guard in the same process, whose fencer may still have the lock.
+    void aGuardWaitsForTheLockOfItsOwnProcess()
+    {
+        const QTemporaryDir directory;
+        const std::string plans = directory.filePath(u"plans"_s).toStdString();
+        PlanFile before;
+        QVERIFY(before.open(plans, 1s));
+        const Instant end = clusterNow() + 50ms;
+        QVERIFY(!PlanFile().open(plans, 50ms));
+        QVERIFY(clusterNow() >= end);
+    }
+
     void aLeftOverPlanIsCarriedOutOrKept_data()
     {
         QTest::addColumn<QByteArray>("script");
