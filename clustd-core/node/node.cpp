@@ -110,6 +110,10 @@ Result<void> Node::start()
     p.events.record(m_setup.resumed ? EventKind::DaemonReplaced : EventKind::Started, detail);
     p.topology.sendCommitRule(p.election.situation());
     p.services->tell(drivers::Pause{p.pause.isOn()});
+    // This must precede the clean-up, whose end starts the drivers with `run_on: others`.
+    m_awaitsElection = !m_setup.resumed;
+    m_electionAwaitedSince = p.self.startedAt;
+    p.services->tell(drivers::AwaitElection{m_awaitsElection});
     if (m_setup.resumed)
         p.services->tell(drivers::ReadConnections{true});
     if (!m_setup.resumed)
@@ -119,9 +123,6 @@ Result<void> Node::start()
     if (m_setup.resumed && m_setup.resumed->master)
         p.preflightRound.cancel();
     p.policy.tell(p.suitability.now());
-    m_awaitsElection = !m_setup.resumed;
-    m_electionAwaitedSince = p.self.startedAt;
-    p.services->tell(drivers::AwaitElection{m_awaitsElection});
     p.checks.update();
     updateMissedDeadlineAlarm();
     p.policy.tell(mastership::TimePassed{});
