@@ -69,11 +69,11 @@ QList<Finding> examineServerCertificate(
                                  : QDir::homePath())
         + u"/.postgresql/root.crt"_s;
     if (connectionOption(settings, u"sslrootcert"_s).isEmpty() && QFileInfo::exists(authority))
-        findings += Finding{u"access"_s, isSelfSigned ? Health::Fault : Health::Ok,
+        findings += Finding{u"access"_s, isSelfSigned ? Health::Fault : Health::Warning,
             u"this machine replicates only from a server whose certificate matches "_s + authority,
             isSelfSigned
                 ? u"move that file away, or give every server such a certificate and set ssl = on"_s
-                : QString()};
+                : u"move that file away. If it verifies every server, name it as sslrootcert in the driver's connection"_s};
     if (isSelfSigned)
         return findings << Finding{u"access"_s, Health::Ok,
                    u"ssl is off, so clustd turns it on with a self-signed certificate"_s, {}};

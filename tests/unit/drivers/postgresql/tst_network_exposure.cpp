@@ -9,6 +9,7 @@
 #include "util/replace_file.h"
 
 #include <QProcess>
+#include <QScopeGuard>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -104,6 +105,23 @@ private Q_SLOTS:
                                  u"hostnossl d d all reject # e\ninclude_dir f\n"_s),
             (QStringList{
                 u"hostssl c @f all md5"_s, u"hostnossl d d all reject"_s, u"include_dir f"_s}));
+    }
+
+    void namesAnAuthorityThatWouldRejectTheServers()
+    {
+        const QTemporaryDir home;
+        QVERIFY(QDir(home.path()).mkdir(u".postgresql"_s));
+        QVERIFY(replaceFile(home.filePath(u".postgresql/root.crt"_s), "unrelated"));
+        const auto restoreHome
+            = qScopeGuard([before = qgetenv("HOME")] { qputenv("HOME", before); });
+        qputenv("HOME", QFile::encodeName(home.path()));
+        PostgresqlSettings settings;
+        settings.extraConninfo = u"channel_binding=require"_s;
+        const auto healthWith = [&settings](const QByteArray &line) {
+            return examineServerCertificate(settings, ServerConfig::fromText(line)).value(0).health;
+        };
+        QCOMPARE(healthWith("ssl = off"), Health::Fault);
+        QCOMPARE(healthWith("ssl = on"), Health::Warning);
     }
 
     void namesACertificateThatCannotBind()
