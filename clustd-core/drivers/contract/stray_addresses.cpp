@@ -29,8 +29,8 @@ StrayAddresses::StrayAddresses(Driver &driver)
     connect(&m_checkTimer, &QTimer::timeout, this, &StrayAddresses::checkAddresses);
 }
 
-void StrayAddresses::begin(
-    const std::vector<InterfaceAddress> &addresses, const RemoveAddressesCallback &remove)
+void StrayAddresses::begin(const std::vector<InterfaceAddress> &addresses,
+    const RemoveAddressesCallback &remove, const std::function<bool()> &chooseAgain)
 {
     if (addresses.empty() || m_driver.config().runOn != RunOn::Master
         || m_driver.scope().sharesNetwork)
@@ -40,6 +40,7 @@ void StrayAddresses::begin(
     for (const InterfaceAddress &one : addresses)
         m_watchedPrefixes.push_back(parseIpPrefix(one.address.toStdString()).value_or(IpPrefix()));
     m_removeAddresses = remove;
+    m_chooseAgain = chooseAgain;
     m_networkWatch.emplace(
         RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
         [this](const NetworkWatch::Event &event) {
@@ -108,6 +109,10 @@ void StrayAddresses::checkAddresses()
         m_checkTimer.start(kRemovalIntervalMin);
         return;
     }
+    // The copy outlives the call, which may replace the member.
+    if (const auto chooseAgain = m_chooseAgain;
+        chooseAgain && !found.ipsOnOtherInterfaces.isEmpty() && chooseAgain())
+        return;
     QStringList problems;
     if (!found.ipsOnConfiguredInterface.isEmpty()) {
         m_lastRemovalAt = now;

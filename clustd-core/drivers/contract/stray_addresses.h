@@ -37,8 +37,10 @@ public:
     /// Starts watching for @p addresses. Does nothing if several cluster members run on this host,
     /// as in tests and demos (ProcessScope::sharesNetwork). The addresses may then belong to
     /// another member.
-    void begin(
-        const std::vector<InterfaceAddress> &addresses, const RemoveAddressesCallback &remove);
+    /// @param chooseAgain is called if an address is on another interface. It returns true if it
+    /// has called begin() with another interface.
+    void begin(const std::vector<InterfaceAddress> &addresses,
+        const RemoveAddressesCallback &remove, const std::function<bool()> &chooseAgain = {});
     void end();
     [[nodiscard]] bool isWatching() const { return m_networkWatch.has_value(); }
 
@@ -60,6 +62,7 @@ private:
     std::vector<InterfaceAddress> m_watchedAddresses;
     std::vector<IpPrefix> m_watchedPrefixes; ///< The parsed form of m_watchedAddresses.
     RemoveAddressesCallback m_removeAddresses;
+    std::function<bool()> m_chooseAgain;
     std::optional<NetworkWatch> m_networkWatch;
     Instant m_lastRemovalAt{};
     QString m_alarmText; ///< The text of the raised alarm; empty if there is none.

@@ -221,7 +221,18 @@ QString VipDriver::takeDown()
 
 void VipDriver::watchStrays()
 {
-    m_strays.begin(own().addresses, [this] { return removeAll(); });
+    // The subnet may have appeared on an interface since the choice, as with a late DHCP lease.
+    const auto chooseAgain = [this] {
+        const auto &written = config().own.as<VipSettings>();
+        const InterfaceChoice choice = chooseInterface(written);
+        if (m_isOurs || !choice.problem.isEmpty() || choice.name == own().interface)
+            return false;
+        m_interface.setSettings(withInterface(written, choice.name));
+        watchStrays();
+        return true;
+    };
+    m_strays.begin(
+        own().addresses, [this] { return removeAll(); }, chooseAgain);
 }
 
 QString VipDriver::removeAll()

@@ -790,6 +790,18 @@ private Q_SLOTS:
         QVERIFY(!m_network->hasAddress(0, kV4));
     }
 
+    void aStrayAddressIsRemovedFromASubnetThatAppearsLate()
+    {
+        const QString address = u"10.98.0.100"_s;
+        Machine follower(m_network->name(0), settings({address + u"/24"_s}, {}));
+        QCOMPARE(follower.act([](Driver &it, auto done) { it.sweep(1s, done); }), QString());
+        QVERIFY(m_network->ip(0, u"addr add 10.98.0.1/24 dev eth0"_s));
+        QVERIFY(m_network->ip(0, u"addr add %1/24 dev eth0"_s.arg(address)));
+        QTRY_COMPARE_WITH_TIMEOUT(follower.intruders.size(), 1, kWait);
+        QVERIFY(!m_network->hasAddress(0, address));
+        QVERIFY(m_network->ip(0, u"addr del 10.98.0.1/24 dev eth0"_s));
+    }
+
     void theMachinesOwnAddressIsLeftAlone()
     {
         Machine machine(m_network->name(0), settings({m_network->address(0) + u"/24"_s}));
