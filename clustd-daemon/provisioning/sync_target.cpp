@@ -61,13 +61,8 @@ void SyncTarget::plan(bool isKnownToBeUp, bool overridesConflicts)
 {
     if (const Result<void> connected = connectAndVerify(isKnownToBeUp); !connected)
         m_report.error = connected.error();
+    m_overridesConflicts = overridesConflicts;
     updatePlan();
-    if (!m_report.error && !overridesConflicts
-        && std::ranges::any_of(m_report.changes, &Change::isConflict))
-        m_report.error = Error{ErrorCode::Refused, {},
-            u"has changes that this machine has never had, and is left as it is"_s,
-            u"decide which machine has the right files: to keep those changes, preview the copy "
-            u"from there with --dry-run; to discard them, preview it here with --dry-run --force"_s};
 }
 
 void SyncTarget::updatePlan()
@@ -92,6 +87,11 @@ void SyncTarget::updatePlan()
     for (const QJsonValue change : changes)
         m_report.changes.push_back(
             {files::bytesFromJson(change[0]), change[1].toString(), change[2].toBool()});
+    if (!m_overridesConflicts && std::ranges::any_of(m_report.changes, &Change::isConflict))
+        m_report.error = Error{ErrorCode::Refused, {},
+            u"has changes that this machine has never had, and is left as it is"_s,
+            u"decide which machine has the right files: to keep those changes, preview the copy "
+            u"from there with --dry-run; to discard them, preview it here with --dry-run --force"_s};
 }
 
 Result<void> SyncTarget::stageContents() const

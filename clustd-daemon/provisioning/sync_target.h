@@ -52,6 +52,7 @@ private:
     std::unique_ptr<SshCommand> m_ssh;
     Report m_report;
     std::optional<std::size_t> m_plannedPathCount;
+    bool m_overridesConflicts = false;
 };
 
 } // namespace clustd::provisioning
