@@ -64,7 +64,7 @@ def server_hangs(_: DatabaseCluster, replica: Machine, client: Client) -> float:
 
 def measure_replica_failures(program: pathlib.Path, rounds: int) -> None:
     with open_cluster(program, True, False, WitnessCluster) as cluster:
-        client = Client(cluster.network, CONNECTION)
+        client = Client(cluster.network.enter(CLIENT), CONNECTION)
         client.start()
         try:
             for fault in (power_cut, server_hangs):

@@ -13,7 +13,7 @@ import signal
 import subprocess
 import sys
 
-from database_cluster import CONNECTION, DatabaseCluster, open_cluster
+from database_cluster import CLIENT, CONNECTION, DatabaseCluster, open_cluster
 from postgresql_bench import Client
 from power_cut_bench import has_recovered, keep_logs, pgbench
 from rig.checks import Failure, check, until
@@ -66,7 +66,7 @@ def main() -> int:
     if min(options.megabytes, options.rounds, options.load_seconds) < 1:
         parser.error("--megabytes, --rounds and --load-seconds must be at least 1")
     with open_cluster(options.program, is_synchronous=False, has_pooler=False) as cluster:
-        client = Client(cluster.network, CONNECTION)
+        client = Client(cluster.network.enter(CLIENT), CONNECTION)
         client.start()
         try:
             client.gap()

@@ -16,11 +16,11 @@ import subprocess
 import sys
 import threading
 import time
+from collections.abc import Sequence
 
 from database_cluster import CLIENT, CONNECTION, POOLER, DatabaseCluster, open_cluster
 from patroni_cluster import DefaultPatroni, FastestPatroni
 from rig.checks import until
-from rig.network import Network
 from rig.postgresql import PATIENCE, bin_dir
 
 INTERVAL = 0.01
@@ -32,9 +32,10 @@ class Client(threading.Thread):
 
     steady_commits = 100  # After this many commits, a fault is over.
 
-    def __init__(self, network: Network, where: str) -> None:
+    def __init__(self, enter: Sequence[str], where: str) -> None:
+        """`enter` is the command that enters the client's network namespace."""
         super().__init__(daemon=True)
-        self.command = [*network.enter(CLIENT), f"{bin_dir()}/psql", "-XAt", "-v", "ON_ERROR_STOP=1", where]
+        self.command = [*enter, f"{bin_dir()}/psql", "-XAt", "-v", "ON_ERROR_STOP=1", where]
         self.last = time.monotonic()
         self.longest = 0.0
         self.count = self.number = 0
@@ -123,7 +124,7 @@ def main() -> int:
     group.add_argument("--patroni", choices=PATRONI, help="measure Patroni with these settings instead of clustd")
     options = parser.parse_args()
     with open_cluster(options.build / "bin/clustd", not options.asynchronous, options.pooler, PATRONI.get(options.patroni, DatabaseCluster)) as cluster:
-        client = Client(cluster.network, f"{POOLER} dbname=postgres" if options.pooler else CONNECTION)
+        client = Client(cluster.network.enter(CLIENT), f"{POOLER} dbname=postgres" if options.pooler else CONNECTION)
         client.start()
         try:
             measure(cluster, client, options.rounds)

@@ -78,7 +78,7 @@ def main() -> int:
     if min(options.rounds, options.rate) < 1:
         parser.error("--rounds and --rate must be at least 1")
     with open_cluster(options.program, is_synchronous=False, has_pooler=False) as cluster:
-        client = Client(cluster.network, CONNECTION)
+        client = Client(cluster.network.enter(CLIENT), CONNECTION)
         client.start()
         try:
             measure(cluster, client, options.rounds, options.rate)

@@ -26,7 +26,7 @@ class RecordingClient(Client):
     steady_commits = 30
 
     def __init__(self, wan: Wan) -> None:
-        super().__init__(wan, CONNECTION)
+        super().__init__(wan.enter(CLIENT), CONNECTION)
         self.committed: list[int] = []
         self._durations: list[float] = []
 
