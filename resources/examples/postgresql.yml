@@ -17,4 +17,3 @@ drivers:
   - name: address                        # the virtual IP that clients connect to
     type: vip
     address: 10.0.0.100/24
-    interface: eth0
