@@ -104,7 +104,8 @@ class TestRedisMoves(ThreeMachines):
     def await_master(self):
         def is_master(machine):
             info = self.redis(machine, "info", "replication")
-            return "role:master" in info and info.count("state=online") == 2 and machine.status().get("active")
+            status = machine.status()  # `can_lose` is 0 until the redundancy check has passed everywhere.
+            return "role:master" in info and info.count("state=online") == 2 and status.get("active") and status["can_lose"] == 1
 
         return until("a master with two replicas", lambda: next(filter(is_master, self.machines), None))
 
