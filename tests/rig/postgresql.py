@@ -143,7 +143,7 @@ class Machine:
         return subprocess.run(self.enter(self.program, *words, "--config", self.folder / "config.yml"),
                               capture_output=True, text=True, timeout=PATIENCE, check=False)
 
-    def status(self):
+    def status(self) -> dict[str, object]:
         answer = self.command("status", "--json")
         return json.loads(answer.stdout) if answer.returncode in (0, 1, 6) and answer.stdout else {}
 
