@@ -1,5 +1,5 @@
 # Who tells people what, and when: a pure class; no process, no socket and no thread is linked here on purpose.
-add_library(clustd_notify_policy STATIC occasion.cpp notification.cpp notification_policy.cpp notifier.cpp)
+add_library(clustd_notify_policy STATIC occasion.cpp notification.cpp notification_policy.cpp notifier.cpp planned_work.cpp)
 target_link_libraries(clustd_notify_policy PUBLIC clustd_control_api)
 clustd_qt_target(clustd_notify_policy WITHOUT_MOC)
 

@@ -1,14 +1,13 @@
 #include "notify/notification.h"
 
 #include "control/client_outage.h"
-#include "control/diagnosis.h"
 #include "control/event_filter.h"
-#include "control/failover_slot_alarm.h"
 #include "control/output.h"
 #include "control/printable.h"
 #include "control/status_text.h"
 #include "control/text_table.h"
 #include "control/verdict.h"
+#include "notify/planned_work.h"
 #include "util/escaped_text.h"
 #include "util/find_by.h"
 #include "util/words.h"
@@ -34,14 +33,12 @@ QString cut(const QString &text, qsizetype most)
     return text.left(text[end - 1].isHighSurrogate() ? end - 1 : end) + u"..."_s;
 }
 
-/// Returns the worst problem and its remedy. A failover slot that is still being copied needs no
-/// action, and gets its own notification if it takes too long.
-QString remedy(const ClusterStatus &status)
+/// Returns the worst problem and its remedy.
+QString remedy(const News &news, const ClusterStatus &status)
 {
-    const control::Diagnosis diagnosis
-        = control::diagnose(control::withoutSlotNotReadyAlarms(status));
-    const control::Problem *worst = diagnosis.worst();
-    return worst ? worst->cause + u". "_s + worst->remedy : u"nothing to do"_s;
+    const std::vector<control::Problem> problems = problemsToActOn(status, news.planned);
+    return problems.empty() ? u"nothing to do"_s
+                            : problems.front().cause + u". "_s + problems.front().remedy;
 }
 
 QString newMasterText(const News &news, const ClusterStatus &status)
@@ -50,21 +47,23 @@ QString newMasterText(const News &news, const ClusterStatus &status)
     const QString &cause = status.masterChangeCause;
     const QString why = cause.isEmpty() ? QString() : u": "_s + cause;
     if (news.former.isEmpty())
-        return u"%1 is master%2, after a period with no master%3; %4"_s.arg(
-            news.master, moment.isEmpty() ? QString() : u" since "_s + moment, why, remedy(status));
+        return u"%1 is master%2, after a period with no master%3; %4"_s.arg(news.master,
+            moment.isEmpty() ? QString() : u" since "_s + moment, why, remedy(news, status));
     return u"%1 took over from %2%3%4; %5"_s.arg(news.master, news.former.last(),
-        moment.isEmpty() ? QString() : u" at "_s + moment, why, remedy(status));
+        moment.isEmpty() ? QString() : u" at "_s + moment, why, remedy(news, status));
 }
 
-QString noMasterText(const ClusterStatus &status, const QString &since)
+QString noMasterText(const News &news, const ClusterStatus &status, const QString &since)
 {
     const QString doubt = control::isCutOff(status) ? u", unless the others have one"_s : QString();
-    return u"no master since %1: %2"_s.arg(since + doubt, remedy(status));
+    return u"no master since %1: %2"_s.arg(since + doubt, remedy(news, status));
 }
 
 QString alarmText(const News &news)
 {
     const QString span = control::spanText(news.standing / std::chrono::seconds(1));
+    if (news.alarms.size() == 1 && news.alarms.front().code == PlannedWork::kUnfinishedCode)
+        return news.alarms.front().text;
     if (news.alarms.size() == 1)
         return u"alarm %1 on %2 has lasted %3: %4"_s.arg(
             news.alarms.front().code, news.alarms.front().node, span, news.alarms.front().text);
@@ -83,22 +82,32 @@ QString subjectOf(const News &news, const ClusterStatus &status, const QDateTime
     case Occasion::NewMaster:
         return newMasterText(news, status);
     case Occasion::NoMaster:
-        return noMasterText(status, since);
+        return noMasterText(news, status, since);
     case Occasion::ProtectionLost:
-        return u"can lose no more machines since %1: %2"_s.arg(since, remedy(status));
+        return u"can lose no more machines since %1: %2"_s.arg(since, remedy(news, status));
     case Occasion::ProtectionRegained:
         return u"redundancy restored at %3: can lose %1 more %2; %4"_s.arg(status.canLose)
-            .arg(status.canLose == 1 ? u"machine"_s : u"machines"_s, since, remedy(status));
+            .arg(status.canLose == 1 ? u"machine"_s : u"machines"_s, since, remedy(news, status));
     case Occasion::Alarm:
         if (const control::OutageRow *outage = control::clientOutageOf(status);
             outage && findBy(news.alarms, &control::AlarmRow::code, outage->code))
             return u"NOT SERVED since %1: %2"_s.arg(
-                control::momentText(outage->since), remedy(status));
+                control::momentText(outage->since), remedy(news, status));
         return alarmText(news);
     case Occasion::Test:
         return u"test notification from %1; nothing to do"_s.arg(status.self);
     }
     return {};
+}
+
+/// The status advises ending a maintenance, so it is left out while that goes as planned.
+QString statusLines(const News &news, const ClusterStatus &status, const QDateTime &now)
+{
+    if (news.alarms.empty() && !news.planned.isEmpty()
+        && problemsToActOn(status, news.planned).empty())
+        return u"The maintenance of %1 is going as planned.\n"_s.arg(news.planned.join(u", "_s));
+    return u"clustd status on %1:\n\n%2"_s.arg(
+        status.self, control::statusText(control::withholdOutput(status), now));
 }
 
 QString eventLines(const std::deque<control::EventEntry> &events)
@@ -130,8 +139,8 @@ Notification compose(const News &news, const ClusterStatus &status,
     result.term = status.term;
     result.subject = status.cluster + u": "_s + subjectOf(news, status, now);
     result = restrained(result);
-    result.text = u"%1\n\nclustd status on %2:\n\n%3\nThe last events:\n\n%4"_s.arg(result.subject,
-        status.self, control::statusText(control::withholdOutput(status), now), eventLines(events));
+    result.text = u"%1\n\n%2\nThe last events:\n\n%3"_s.arg(
+        result.subject, statusLines(news, status, now), eventLines(events));
     return restrained(result);
 }
 

@@ -2,9 +2,7 @@
 
 #include "control/alarm_table.h"
 #include "control/client_outage.h"
-#include "control/diagnosis.h"
 #include "control/event_names.h"
-#include "control/failover_slot_alarm.h"
 #include "control/verdict.h"
 
 #include <algorithm>
@@ -24,17 +22,20 @@ bool hasMaster(const control::ClusterStatus &status)
 }
 
 /// Whether the cluster has problems, but only those that follow every healthy switchover.
-bool isSettling(const control::ClusterStatus &status)
+bool isSettling(const control::ClusterStatus &status, const QStringList &planned)
 {
-    const control::Diagnosis diagnosis
-        = control::diagnose(control::withoutSlotNotReadyAlarms(status));
-    return diagnosis.verdict == control::Verdict::Degraded
-        && std::ranges::all_of(diagnosis.problems, [&status](const control::Problem &problem) {
-               return problem.level == control::Problem::Level::Advice
-                   || problem.code == u"replica-missing" || problem.code == u"driver-pending"
+    const std::vector<control::Problem> problems = problemsToActOn(status, planned);
+    return !problems.empty()
+        && std::ranges::all_of(problems, [&status](const control::Problem &problem) {
+               return problem.code == u"replica-missing" || problem.code == u"driver-pending"
                    || problem.code == u"redundancy-unconfirmed"
                    || (problem.code == u"no-successor" && status.keepsData);
            });
+}
+
+bool hasHadItsDelay(const QString &alarmCode)
+{
+    return control::isClientOutageCode(alarmCode) || alarmCode == PlannedWork::kUnfinishedCode;
 }
 
 } // namespace
@@ -99,9 +100,10 @@ bool NotificationPolicy::isLatest(const control::EventEntry &entry, Moment &last
     return true;
 }
 
-std::optional<News> NotificationPolicy::step(
-    const control::ClusterStatus &status, const std::vector<Notifier> &notifiers, Instant now)
+std::optional<News> NotificationPolicy::step(const control::ClusterStatus &status,
+    const std::vector<Notifier> &notifiers, Instant now, const QDateTime &utc)
 {
+    m_work.observe(status, now, utc);
     lookAtRole(status, now);
     lookAtProtection(status, now);
     lookAtAlarms(status, now);
@@ -109,11 +111,14 @@ std::optional<News> NotificationPolicy::step(
     const bool wasOurTurn = std::exchange(m_isOurTurn, isOurTurn(status, notifiers));
     if (now < m_notBefore || !wasOurTurn || !m_isOurTurn)
         return std::nullopt;
-    if (std::optional<News> news = ofRole(status, now))
-        return news;
-    if (std::optional<News> news = ofProtection(now))
-        return news;
-    return ofAlarms(now);
+    std::optional<News> news = ofRole(status, now);
+    if (!news)
+        news = ofProtection(now);
+    if (!news)
+        news = ofAlarms(now);
+    if (news)
+        news->planned = m_work.machines();
+    return news;
 }
 
 void NotificationPolicy::lookAtRole(const control::ClusterStatus &status, Instant now)
@@ -146,15 +151,22 @@ void NotificationPolicy::lookAtProtection(const control::ClusterStatus &status, 
         m_protectionSince = now;
     }
     m_isAwaitingPreflight = std::ranges::any_of(status.nodes, &control::NodeRow::isUnchecked);
+    if (isOnlyPlannedWork(status, m_work.machines()))
+        m_onlyPlannedWorkAt = now;
     // Whoever has seen a cluster protected counts on that.
     const bool isSettled = now - m_protectionSince >= m_patience.protectionLost;
-    if (!m_toldProtected && (isSettled || m_isProtected.value_or(false)))
+    if (!m_toldProtected && m_onlyPlannedWorkAt == now
+        && status.quorum.voters > status.quorum.needed)
+        m_toldProtected = true; // This daemon has started during the work.
+    else if (!m_toldProtected && (isSettled || m_isProtected.value_or(false)))
         m_toldProtected = m_isProtected;
 }
 
 void NotificationPolicy::lookAtAlarms(const control::ClusterStatus &status, Instant now)
 {
-    std::vector<control::AlarmRow> rows = status.alarms;
+    std::vector<control::AlarmRow> rows = m_work.unfinished();
+    std::ranges::copy_if(status.alarms, std::back_inserter(rows),
+        [this](const control::AlarmRow &row) { return !isExpected(row, m_work.machines()); });
     if (const control::OutageRow *outage = control::clientOutageOf(status); outage && status.master)
         rows.push_back({outage->code, *status.master, {}});
     for (const control::AlarmRow &row : rows) {
@@ -171,8 +183,8 @@ void NotificationPolicy::lookAtAlarms(const control::ClusterStatus &status, Inst
             alarm.seen = now;
     }
     std::erase_if(m_alarms, [&](const auto &entry) {
-        // Every client outage is reported, so forget one before the next can be found.
-        const Duration memory = control::isClientOutageCode(entry.first.first)
+        // Each of these is reported, so forget one before the next can be found.
+        const Duration memory = hasHadItsDelay(entry.first.first)
             ? Duration(control::kClientOutageDelay / 2)
             : m_patience.forgottenAfter;
         return now - entry.second.seen > memory;
@@ -193,7 +205,8 @@ std::optional<News> NotificationPolicy::ofRole(
     if (m_passed.isEmpty() || !status.active || status.master != m_passed.last())
         return std::nullopt;
     // Give the replicas time to follow, or the notification would report them as a fault.
-    if (now - m_protectionSince < m_patience.protectionLost && isSettling(status))
+    if (now - m_protectionSince < m_patience.protectionLost
+        && isSettling(status, m_work.machines()))
         return std::nullopt;
     news.occasion = Occasion::NewMaster;
     news.master = m_passed.last();
@@ -208,6 +221,8 @@ std::optional<News> NotificationPolicy::ofProtection(Instant now) const
     News news;
     news.standing = now - m_protectionSince;
     if (!m_isProtected || !m_toldProtected || *m_isProtected == *m_toldProtected)
+        return std::nullopt;
+    if (!*m_isProtected && now - m_onlyPlannedWorkAt < m_patience.protectionLost)
         return std::nullopt;
     news.occasion = *m_isProtected ? Occasion::ProtectionRegained : Occasion::ProtectionLost;
     // This alarm reports the same loss, so it gets no notification of its own.
@@ -229,8 +244,7 @@ std::optional<News> NotificationPolicy::ofAlarms(Instant now) const
         const Duration standing = now - alarm.since;
         const auto ownDelay = control::alarmTraitsOf(alarm.row.code).notificationDelay;
         const Duration delay = ownDelay ? Duration(*ownDelay) : m_patience.alarm;
-        // A client outage has had its delay.
-        const bool isDue = standing >= delay || control::isClientOutageCode(alarm.row.code);
+        const bool isDue = standing >= delay || hasHadItsDelay(alarm.row.code);
         if (alarm.isTold || alarm.seen != m_lookedAt || !isDue)
             continue;
         news.alarms.push_back(alarm.row);

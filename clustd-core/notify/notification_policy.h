@@ -2,6 +2,7 @@
 
 #include "notify/notifier.h"
 #include "notify/occasion.h"
+#include "notify/planned_work.h"
 
 #include <deque>
 #include <map>
@@ -45,8 +46,8 @@ public:
 
     /// To be called every second or so.
     /// @return what this machine is to tell now; nothing: all is told, or another one tells it
-    [[nodiscard]] std::optional<News> step(
-        const control::ClusterStatus &status, const std::vector<Notifier> &notifiers, Instant now);
+    [[nodiscard]] std::optional<News> step(const control::ClusterStatus &status,
+        const std::vector<Notifier> &notifiers, Instant now, const QDateTime &utc);
     /// What step() said could not be told; it will say it again.
     void noteFailure(Instant now) { m_notBefore = now + m_patience.retry; }
 
@@ -90,6 +91,8 @@ private:
     std::optional<Instant> m_noMasterSince;
     std::optional<bool> m_isProtected; ///< Nothing: no master serves
     Instant m_protectionSince{};
+    PlannedWork m_work;
+    Instant m_onlyPlannedWorkAt{}; ///< When planned work last explained every weakness.
     bool m_isAwaitingPreflight = false; ///< A follower is unchecked (R13).
     std::map<std::pair<QString, QString>, Alarm> m_alarms; ///< By code and machine
     Instant m_lookedAt{};

@@ -88,7 +88,8 @@ void Notifications::look(const control::ClusterStatus &status, std::vector<Notif
         return;
     learn();
     others.push_back({status.self, readiness()});
-    if (const std::optional<News> news = m_policy->step(status, others, m_clock.now()))
+    if (const std::optional<News> news
+        = m_policy->step(status, others, m_clock.now(), QDateTime::currentDateTimeUtc()))
         send(*news, status);
     else if (m_clock.now() >= m_testAt && !m_underWay)
         send({}, status);

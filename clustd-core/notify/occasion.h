@@ -26,6 +26,7 @@ struct News
         = {}; ///< Of NewMaster: who was master since people heard of one; may be empty
     std::vector<control::AlarmRow> alarms = {}; ///< Of Alarm and ProtectionLost
     Duration standing{}; ///< For how long it has been so, where that was waited for
+    QStringList planned = {}; ///< PlannedWork::machines()
 };
 
 /// The detail of an event `notified`: what every machine must know so that nobody is told twice.

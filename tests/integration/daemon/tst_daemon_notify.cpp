@@ -228,6 +228,20 @@ private Q_SLOTS:
         QVERIFY(!isAlarmOn());
         QCOMPARE(m_cluster->command(m_master, {u"notify"_s, u"tset"_s}).code, 2);
     }
+
+    void aMaintenanceThatAScriptHasLeftBehindIsReported()
+    {
+        const auto maintain = [this](const QString &reason) {
+            return m_cluster
+                ->command(m_master,
+                    {u"maintenance"_s, u"on"_s, m_cluster->id(3 - m_master), u"--reason"_s, reason})
+                .code;
+        };
+        const QString left = u"a rolling update has left %1"_s.arg(m_cluster->id(3 - m_master));
+        QCOMPARE(maintain(u"rolling-update (1)"_s), 0);
+        QCOMPARE(maintain(u"rolling-update (stopped)"_s), 0);
+        QTRY_COMPARE_WITH_TIMEOUT(heard(left).size(), 3, kWait);
+    }
 };
 
 QTEST_GUILESS_MAIN(TestDaemonNotify)

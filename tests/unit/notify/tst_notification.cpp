@@ -24,6 +24,21 @@ class TestNotification : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void aMoveForAMaintenanceAsksForActionOnlyIfSomethingElseHasFailed()
+    {
+        ClusterStatus status = control::sampleStatus();
+        status.canLose = 0;
+        status.keepsData = status.nodes[2].maintenance = status.nodes[2].mayBlockFailover = true;
+        News news{.occasion = Occasion::NewMaster, .master = u"cm-1"_s, .former = {u"cm-3"_s}};
+        QVERIFY(compose(news, status, {}, kNow).subject.contains(u"maintenance off cm-3"));
+        news.planned = {u"cm-3"_s};
+        const Notification planned = compose(news, status, {}, kNow);
+        QVERIFY2(planned.subject.endsWith(u"; nothing to do"), qPrintable(planned.subject));
+        QVERIFY2(!planned.text.contains(u"maintenance off"), qPrintable(planned.text));
+        status.nodes[1].healthy = false;
+        QVERIFY(compose(news, status, {}, kNow).subject.contains(u"cm-2 is unhealthy"));
+    }
+
     void theSubjectSaysWhatToDo_data()
     {
         QTest::addColumn<News>("news");

@@ -6,6 +6,7 @@
 #include <QDateTime>
 #include <QTest>
 
+#include <functional>
 #include <map>
 #include <set>
 
@@ -45,6 +46,14 @@ public:
         m_policies.erase(id);
         policyOf(id).begin(timeline);
     }
+    /// Begins a maintenance of cm-3 that leaves the cluster without redundancy.
+    void beginMaintenance(const control::OrderRow &order)
+    {
+        pass(5s);
+        status.nodes[2].maintenance = status.nodes[2].mayBlockFailover = true;
+        status.nodes[2].maintenanceOrder = order;
+        status.canLose = 0;
+    }
     void electAgain(const std::optional<QString> &master)
     {
         status.master = master;
@@ -64,7 +73,8 @@ private:
             notifiers.push_back({machine, state});
         status.self = id;
         status.active = isServing && status.master && readiness.contains(*status.master);
-        const std::optional<News> news = policyOf(id).step(status, notifiers, m_now);
+        const std::optional<News> news = policyOf(id).step(status, notifiers, m_now,
+            QDateTime::fromSecsSinceEpoch(m_now.time_since_epoch() / 1s, Qt::UTC));
         if (!news)
             return;
         if (dyingAsItTells.contains(id)) {
@@ -119,6 +129,108 @@ private Q_SLOTS:
             cluster.pass(span);
         }
         QCOMPARE(cluster.told, QStringList{u"cm-1: protection-lost redundancy-lost"_s});
+    }
+
+    void aMaintenanceWithARebootIsNoNews()
+    {
+        Cluster cluster;
+        cluster.beginMaintenance({{}, u"rolling-update (7)"_s, {}});
+        cluster.status.alarms = {{u"cannot-serve"_s, u"cm-3"_s, {}}};
+        cluster.pass(600s);
+        cluster.restart(u"cm-1"_s);
+        cluster.status.alarms = {{u"redundancy-lost"_s, u"cm-2"_s, {}}};
+        cluster.status.nodes[2].link = u"down"_s;
+        cluster.pass(300s);
+        cluster.status.nodes[2] = control::sampleStatus().nodes[2];
+        cluster.pass(50s); // The machine catches up.
+        cluster.status = control::sampleStatus();
+        cluster.pass(120s);
+        QCOMPARE(cluster.told, QStringList());
+    }
+
+    void aFailureDuringAMaintenanceIsReported_data()
+    {
+        using Fault = std::function<void(ClusterStatus &)>;
+        QTest::addColumn<Fault>("fault");
+        QTest::addColumn<QString>("told");
+        const auto row = [](const char *name, const Fault &fault, const char *told) {
+            QTest::newRow(name) << fault << u"cm-1: "_s + QString::fromUtf8(told);
+        };
+        row(
+            "another machine fails", [](auto &status) { status.nodes[1].link = u"down"_s; },
+            "protection-lost");
+        row(
+            "another service fails", [](auto &status) { status.nodes[1].healthy = false; },
+            "protection-lost");
+        row(
+            "another machine has an alarm",
+            [](auto &status) {
+                status.alarms = {{u"state-disk"_s, u"cm-2"_s, {}}};
+            },
+            "alarm state-disk");
+        row(
+            "the machine has a critical alarm",
+            [](auto &status) {
+                status.alarms = {{u"two-masters"_s, u"cm-3"_s, {}}};
+            },
+            "alarm two-masters");
+        row(
+            "commits block",
+            [](auto &status) {
+                status.outage = {{}, 30'000, {}, {}, u"commits-blocked"_s};
+            },
+            "alarm commits-blocked");
+        row(
+            "the machine does not recover",
+            [](auto &status) { status.nodes[2].maintenance = false; }, "protection-lost");
+    }
+
+    void aFailureDuringAMaintenanceIsReported()
+    {
+        QFETCH(const std::function<void(ClusterStatus &)>, fault);
+        QFETCH(const QString, told);
+        Cluster cluster;
+        cluster.beginMaintenance({});
+        cluster.pass(120s);
+        fault(cluster.status);
+        cluster.pass(80s);
+        QCOMPARE(cluster.told, QStringList{told});
+    }
+
+    void aMaintenanceThatIsOverdueIsReported_data()
+    {
+        QTest::addColumn<QString>("reason");
+        QTest::addColumn<QString>("until");
+        QTest::addColumn<bool>("isDown");
+        QTest::addColumn<int>("quietMinutes");
+        QTest::addColumn<QStringList>("told");
+        const QStringList lost{u"cm-1: protection-lost"_s};
+        const QStringList both = QStringList{u"cm-1: alarm update-unfinished"_s} + lost;
+        const QString run = u"rolling-update (7)"_s;
+        QTest::newRow("forgotten") << QString() << QString() << false << 30 << lost;
+        QTest::newRow("past --for")
+            << QString() << u"1970-01-01T02:16:45.000Z"_s << true << 120 << lost;
+        QTest::newRow("the script has stopped")
+            << u"rolling-update (stopped)"_s << QString() << false << 0 << both;
+        QTest::newRow("the script was killed") << run << QString() << false << 30 << both;
+        QTest::newRow("the host does not return") << run << QString() << true << 10 << both;
+    }
+
+    void aMaintenanceThatIsOverdueIsReported()
+    {
+        QFETCH(const QString, reason);
+        QFETCH(const QString, until);
+        QFETCH(const bool, isDown);
+        QFETCH(const int, quietMinutes);
+        QFETCH(const QStringList, told);
+        Cluster cluster;
+        cluster.beginMaintenance({{}, reason, until});
+        if (isDown)
+            cluster.status.nodes[2].link = u"down"_s;
+        cluster.pass(quietMinutes * 1min);
+        QCOMPARE(cluster.told, QStringList());
+        cluster.pass(20s);
+        QCOMPARE(cluster.told, told);
     }
 
     void everyClientOutageIsReportedOnceWithoutDelay()
