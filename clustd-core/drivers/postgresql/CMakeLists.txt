@@ -48,6 +48,7 @@ add_library(clustd_driver_postgresql STATIC
     server/unit_definition.cpp
     monitors/crash_recovery_monitor.cpp
     monitors/failover_slot_monitor.cpp
+    monitors/replaced_files.cpp
     monitors/replica_lag_monitor.cpp
     monitors/server_health_monitor.cpp
     monitors/shutdown_stall_monitor.cpp

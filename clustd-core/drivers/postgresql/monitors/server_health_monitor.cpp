@@ -2,11 +2,8 @@
 
 #include "drivers/postgresql/files/data_directory.h"
 #include "drivers/postgresql/files/disk_probe.h"
-#include "drivers/processes/scoped_file_system_user.h"
-#include "util/read_file.h"
+#include "drivers/postgresql/monitors/replaced_files.h"
 
-#include <QFileInfo>
-#include <QRegularExpression>
 #include <QStorageInfo>
 
 #include <algorithm>
@@ -43,14 +40,6 @@ QString describeVersionChange(const QString &running, const QString &installed)
     const bool isSame = from == to;
     return u"PostgreSQL %1 runs, %2 is installed"_s.arg(
         isSame ? running : from, isSame ? installed : to);
-}
-
-/// Whether the process @p server uses a shared library that has since been replaced on disk, for
-/// example by a package upgrade.
-bool usesReplacedLibrary(pid_t server)
-{
-    static const QRegularExpression form(u"\\.so[.\\d]* \\(deleted\\)\n"_s);
-    return form.match(QString::fromUtf8(readProcFile(server, "maps"))).hasMatch();
 }
 
 } // namespace
@@ -179,19 +168,10 @@ void ServerHealthMonitor::collectRestartReasons(const queries::PendingRestartInf
     QStringList waiting;
     if (!pending.changedSettingNames.isEmpty())
         waiting += pending.changedSettingNames + u" would be changed by a restart"_s;
-    bool isReplaced = false;
-    if (const auto server
-        = DataDirectory(m_dataDirectoryPath, m_serverAccount).readPostmasterInfo()) {
-        // Switch to the database's user, because root cannot read another user's /proc/PID/exe
-        // without CAP_SYS_PTRACE.
-        const ScopedFileSystemUser fileSystemUser(m_serverAccount);
-        isReplaced = QFileInfo(u"/proc/%1/exe"_s.arg(server->pid))
-                         .symLinkTarget()
-                         .endsWith(" (deleted)"_L1);
-        if (!isReplaced && usesReplacedLibrary(server->pid))
-            waiting += u"the server runs with libraries that were upgraded since it started"_s;
-    }
-    if (!isReplaced) {
+    const ReplacedFiles replaced = findReplacedFiles(m_dataDirectoryPath, m_serverAccount);
+    if (replaced == ReplacedFiles::Libraries)
+        waiting += u"the server runs with libraries that were upgraded since it started"_s;
+    if (replaced != ReplacedFiles::Program) {
         handleRestartReasons(waiting);
         return;
     }
