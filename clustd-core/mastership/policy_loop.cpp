@@ -12,6 +12,7 @@ using election::HandOverReason;
 
 namespace {
 
+constexpr const char *kMoveCancelled = "the move was cancelled before it began";
 /// Commands wait for an answer for 5 s at least.
 constexpr std::chrono::seconds kReadyWithin{4};
 constexpr std::chrono::milliseconds kPreflightPollInterval{100};
@@ -171,48 +172,55 @@ void PolicyLoop::ask(const HandOverWanted &wanted)
         proceed();
 }
 
-void PolicyLoop::askHandOver(
-    election::HandOverAsked asked, const HandOvers::Then &then, Duration timeout)
+void PolicyLoop::askHandOver(election::HandOverAsked asked, const HandOvers::Then &then,
+    Duration timeout, const std::function<bool()> &isCancelled)
 {
+    if (isCancelled && isCancelled())
+        return then({0, false, kMoveCancelled});
     asked.byPerson = true;
     // A suspended service cannot prepare anything, and a shutdown kills it at once (U4).
     if (asked.isTrial || m_election.situation().phase == election::Phase::Suspended)
         order(asked, timeout, then);
     else
-        prepareAndOrder(asked, timeout, then);
+        prepareAndOrder(asked, timeout, then, isCancelled);
 }
 
 void PolicyLoop::askHandOverOnceChecked(const election::HandOverAsked &asked,
-    const HandOvers::Then &then, Duration timeout, Duration patience)
+    const HandOvers::Then &then, Duration timeout, Duration patience,
+    const std::function<bool()> &isCancelled)
 {
     const Instant until = m_clock.now() + patience;
-    const auto askAgainIfPending = [this, asked, then, until](const election::Answer &answer) {
+    const auto askAgainIfPending = [this, asked, then, until, isCancelled](
+                                       const election::Answer &answer) {
         const Duration left = until - m_clock.now() - kPreflightPollInterval;
         if (answer.preflight != election::PreflightObstacle::Pending || left <= Duration::zero())
             return then(answer);
-        QTimer::singleShot(kPreflightPollInterval, this, [this, asked, then, left] {
-            askHandOverOnceChecked(asked, then, election::kSuccessorTimeout, left);
+        QTimer::singleShot(kPreflightPollInterval, this, [this, asked, then, left, isCancelled] {
+            askHandOverOnceChecked(asked, then, election::kSuccessorTimeout, left, isCancelled);
         });
     };
-    askHandOver(asked, askAgainIfPending, timeout);
+    askHandOver(asked, askAgainIfPending, timeout, isCancelled);
 }
 
 /// Lets the drivers prepare their stop, but only if the election would accept the handover.
-void PolicyLoop::prepareAndOrder(
-    const election::HandOverAsked &asked, Duration timeout, const HandOvers::Then &then)
+void PolicyLoop::prepareAndOrder(const election::HandOverAsked &asked, Duration timeout,
+    const HandOvers::Then &then, const std::function<bool()> &isCancelled)
 {
     election::HandOverAsked trial = asked;
     trial.isTrial = true;
-    order(trial, timeout, [this, asked, timeout, then](const election::Answer &answer) {
-        if (!answer.accepted)
-            return then(answer);
-        whenReadyToStop([this, asked, timeout, then] {
-            // The drivers have only now looked at their mounts.
-            if (isPostponedFailback(asked, m_mayFailBackTo))
-                return then({0, false, "the failback is postponed"});
-            order(asked, timeout, then);
+    order(
+        trial, timeout, [this, asked, timeout, then, isCancelled](const election::Answer &answer) {
+            if (!answer.accepted)
+                return then(answer);
+            whenReadyToStop([this, asked, timeout, then, isCancelled] {
+                if (isCancelled && isCancelled())
+                    return then({0, false, kMoveCancelled});
+                // The drivers have only now looked at their mounts.
+                if (isPostponedFailback(asked, m_mayFailBackTo))
+                    return then({0, false, "the failback is postponed"});
+                order(asked, timeout, then);
+            });
         });
-    });
 }
 
 void PolicyLoop::order(election::HandOverAsked asked, Duration timeout, const HandOvers::Then &then)

@@ -35,12 +35,14 @@ public:
     void tell(PolicyEvent event);
     /// A person's word. @p then is called once.
     /// @param timeout how long the election may wait for a successor to become ready (M7)
+    /// @param isCancelled refuses the hand-over if it returns true before the service is stopped
     void askHandOver(election::HandOverAsked asked, const HandOvers::Then &then,
-        Duration timeout = election::kSuccessorTimeout);
+        Duration timeout = election::kSuccessorTimeout,
+        const std::function<bool()> &isCancelled = {});
     /// Like askHandOver(), but first waits up to @p patience while the successor's preflight checks
     /// are pending (R13). Only the built-in election can wait, so this function asks repeatedly.
     void askHandOverOnceChecked(const election::HandOverAsked &asked, const HandOvers::Then &then,
-        Duration timeout, Duration patience);
+        Duration timeout, Duration patience, const std::function<bool()> &isCancelled);
     /// A failback begins only if @p isMet returns true for its target. Otherwise the policy asks
     /// again later.
     void setFailbackCondition(const std::function<bool(const NodeId &)> &isMet)
@@ -70,8 +72,8 @@ private:
     void onStepped();
     void carryOut(const Actions &actions);
     void ask(const HandOverWanted &wanted);
-    void prepareAndOrder(
-        const election::HandOverAsked &asked, Duration timeout, const HandOvers::Then &then);
+    void prepareAndOrder(const election::HandOverAsked &asked, Duration timeout,
+        const HandOvers::Then &then, const std::function<bool()> &isCancelled = {});
     void order(election::HandOverAsked asked, Duration timeout, const HandOvers::Then &then);
     void whenReadyToStop(const std::function<void()> &next);
     void onReadyToStop();

@@ -25,6 +25,9 @@ using Asker = QString;
 /// Called exactly once with the data of the response or why there is none, at once or later.
 using Reply = std::function<void(tl::expected<QCborMap, wire::ResponseError>)>;
 
+/// Returns true once the client has cancelled its request, or has disconnected.
+using IsCancelled = std::function<bool()>;
+
 struct SwitchoverRequest
 {
     QString to; ///< Empty: whoever is next in order
@@ -36,6 +39,7 @@ struct SwitchoverRequest
     Asker asker;
     bool acceptsSlotLoss = false; ///< The successor need not have the failover slots.
     bool ignoresPreflight = false; ///< The successor need not pass its preflight checks.
+    IsCancelled isCancelled = [] { return false; };
 };
 
 struct MaintenanceRequest
@@ -46,6 +50,8 @@ struct MaintenanceRequest
     QString reason;
     Asker asker;
     bool isDeparture = false; ///< The maintenance is the first step of `clustd leave`.
+    QString to = {}; ///< The successor of a master; empty for the next candidate.
+    IsCancelled isCancelled = [] { return false; };
 };
 
 struct LeaveRequest

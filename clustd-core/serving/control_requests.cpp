@@ -84,6 +84,7 @@ const ControlServer::Method *ControlServer::findMethod(const QString &name) cons
         {u"whatif"_s, Audience::Look, &ControlServer::whatIf},
         {u"switchover"_s, Audience::Act, &ControlServer::switchover},
         {u"maintenance"_s, Audience::Act, &ControlServer::maintenance},
+        {u"cancel"_s, Audience::Act, &ControlServer::cancel},
         {u"leave"_s, Audience::Act, &ControlServer::leave},
         {u"approve"_s, Audience::Act, &ControlServer::approve},
         {u"pause"_s, Audience::Act, &ControlServer::pause},
@@ -308,23 +309,26 @@ void ControlServer::switchover(const Call &call)
     if (asked.acceptsLoss && asked.to.isEmpty())
         reader.fail(u"to"_s, u"is required with accept_loss"_s);
     asked.asker = call.asker();
+    asked.isCancelled = call.cancellation();
     if (isWellFormed(call, reader))
         m_backend.switchover(asked, replyTo(call, asked.waitMs));
 }
 
 void ControlServer::maintenance(const Call &call)
 {
-    MapReader reader
-        = call.parameters({u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s, u"ignore_redundancy"_s});
+    MapReader reader = call.parameters(
+        {u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s, u"ignore_redundancy"_s, u"to"_s});
     MaintenanceRequest asked;
     if (!reader.has(u"on"_s))
         reader.fail(u"on"_s, u"is required"_s);
     asked.on = reader.boolean(u"on"_s);
     const bool needsRedundancy = !reader.boolean(u"ignore_redundancy"_s) && asked.on;
     asked.id = readName(reader, u"id"_s);
+    asked.to = readName(reader, u"to"_s);
     asked.forMs = readForMs(reader);
     asked.reason = reader.text(u"reason"_s, control::kReasonLengthMax);
     asked.asker = call.asker();
+    asked.isCancelled = call.cancellation();
     if (!isWellFormed(call, reader))
         return;
     const qint64 waitMs = asked.on ? kStepDownWaitMs : kUsualWaitMs;
@@ -335,6 +339,20 @@ void ControlServer::maintenance(const Call &call)
         asked.id = m_backend.journal().node();
         m_backend.maintenance(asked, replyTo(call, waitMs));
     }
+}
+
+void ControlServer::cancel(const Call &call)
+{
+    MapReader reader = call.parameters({u"request"_s});
+    const std::optional<qint64> only = reader.integerOrNull(u"request"_s, 0);
+    if (!isWellFormed(call, reader))
+        return;
+    for (const quint64 id : call.requester->open) {
+        if (!only || id == quint64(*only))
+            call.requester->cancelled.insert(id);
+    }
+    forwardCancellations();
+    answer(call, QCborMap());
 }
 
 void ControlServer::leave(const Call &call)

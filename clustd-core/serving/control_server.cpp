@@ -90,6 +90,7 @@ void ControlServer::removeClient(mesh::ClientId client)
         return;
     it->second->isGone = true;
     m_clients.erase(it);
+    forwardCancellations();
 }
 
 void ControlServer::addMachine(const election::NodeIncarnation &machine)
@@ -250,6 +251,7 @@ void ControlServer::answer(const Call &call, const Answer &answer)
     const quint64 id = call.request.id;
     if (call.requester->open.erase(id) == 0)
         return;
+    call.requester->cancelled.erase(id);
     if (answer) {
         send(*call.requester, wire::Response{id, *answer, {}});
         return;
@@ -324,7 +326,25 @@ void ControlServer::passOn(const Call &call, const QString &machine, qint64 wait
     };
     if (!ask(to->second, call.request.method, call.request.params, call.requester->text(),
             std::chrono::milliseconds(waitMs) + kPassOnExtra, reply, progress))
-        refuse(call, u"busy"_s, u"the link to %1 does not accept more requests now"_s.arg(machine));
+        return refuse(
+            call, u"busy"_s, u"the link to %1 does not accept more requests now"_s.arg(machine));
+    m_passedOn.at(m_nextRequest - 1).isCancelled = call.cancellation();
+}
+
+void ControlServer::forwardCancellations()
+{
+    std::vector<std::pair<NodeId, quint64>> due; // A failed send may change m_passedOn.
+    for (auto &[id, passed] : m_passedOn) {
+        if (passed.isCancelled && passed.isCancelled()) {
+            passed.isCancelled = {};
+            due.emplace_back(passed.to.machine, id);
+        }
+    }
+    for (const auto &[machine, id] : due) {
+        if (const auto to = m_machines.find(machine); to != m_machines.end())
+            send(*to->second,
+                wire::Request{m_nextRequest++, u"cancel"_s, {{u"request"_s, qint64(id)}}, {}});
+    }
 }
 
 bool ControlServer::ask(const std::shared_ptr<Requester> &machine, const QString &method,

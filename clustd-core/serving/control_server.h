@@ -146,6 +146,7 @@ private:
     void whatIf(const Call &call);
     void switchover(const Call &call);
     void maintenance(const Call &call);
+    void cancel(const Call &call);
     void leave(const Call &call);
     void approve(const Call &call);
     void order(const Call &call);
@@ -166,6 +167,7 @@ private:
     bool ask(const std::shared_ptr<Requester> &machine, const QString &method,
         const QCborMap &params, const QString &onBehalfOf, std::chrono::milliseconds timeout,
         Reply reply, std::function<void(const QString &)> progress);
+    void forwardCancellations();
     void giveUpOverdue();
 
     // control_subscriptions.cpp

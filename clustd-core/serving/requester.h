@@ -28,6 +28,7 @@ struct ControlServer::Requester
     bool isGone = false;
 
     std::set<quint64> open; ///< Numbers of its unanswered requests
+    std::set<quint64> cancelled; ///< Those of them that it has cancelled
     std::deque<wire::Request> waiting; ///< Those of them whose turn has not come
     bool isQueued = false; ///< Stands in m_queue
     bool wasToldNews = false; ///< At its last turn, instead of an answer
@@ -72,6 +73,7 @@ struct ControlServer::PassedOn
     Instant deadline{};
     Reply reply;
     std::function<void(const QString &)> progress;
+    IsCancelled isCancelled = {}; ///< Empty if no cancellation remains to be forwarded.
 };
 
 struct ControlServer::Method
@@ -93,6 +95,12 @@ struct ControlServer::Call
         control::MapReader reader(request.params);
         reader.allowOnly(known);
         return reader;
+    }
+    [[nodiscard]] IsCancelled cancellation() const
+    {
+        return [from = requester, id = request.id] {
+            return from->isGone || from->cancelled.contains(id);
+        };
     }
     /// Returns the original sender, even if another machine has forwarded the request.
     [[nodiscard]] Asker asker() const

@@ -171,7 +171,7 @@ Command switchoverCommand()
         = u"The master stops its services gracefully, and then the new master starts them. "
           u"The command prints how long no machine was active. If no machine can take "
           u"over, the command is refused and prints the reason. Exit code 7 means that the "
-          u"new master did not become active in time."_s,
+          u"new master did not become active in time. Ctrl-C cancels a switchover that still waits."_s,
         .options = {{u"to"_s, u"The new master (default: the next candidate)."_s, u"ID"_s},
             {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s},
             {u"wait"_s,

@@ -124,8 +124,9 @@ void FailoverSlotWait::refuseIfDue(Waiting &waiting, const NodeId &successor) co
     waiting.isOver = true;
     const QString why
         = u"%1 has no usable copy of the failover slot %2 yet. PostgreSQL completes the copy only "
-          u"while a client reads the slot. Check that client and allow more time with --wait, or "
-          u"lose the slot with 'clustd switchover --to %1 --accept-slot-loss'"_s.arg(
+          u"while a client reads the slot. Check that client and allow more time with "
+          u"'clustd switchover --wait 5m', or lose the slot with "
+          u"'clustd switchover --to %1 --accept-slot-loss'"_s.arg(
               text(successor), missingOn(successor).join(u", "_s));
     if (!waiting.request.dryRun)
         return refuse(waiting.reply, u"refused"_s, why);

@@ -36,7 +36,8 @@ void MembershipRequests::handleMaintenanceRequest(
     // must also work without a master.
     m_collaborators.approvals.requestApprovalWithRetries(
         {ApprovalRequest::Command::Maintenance, m_collaborators.viewSources.self.id()},
-        [this, request, reply](const auto &answer) {
+        [this, request = m_collaborators.roleRequests.cancellable(request), reply](
+            const auto &answer) {
             if (!answer && answer.error().code == u"busy")
                 reply(answer);
             else

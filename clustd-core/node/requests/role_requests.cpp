@@ -26,6 +26,9 @@ namespace {
 /// maintenance.
 constexpr QStringView kRollingUpdateReason = u"rolling-update";
 
+/// How long `maintenance on` waits for failover slots, within control::kStepDownWaitMax.
+constexpr std::int64_t kMaintenanceSlotWaitMs = 20'000;
+
 std::optional<NodeId> requestedSuccessor(const serving::SwitchoverRequest &request)
 {
     return request.to.isEmpty() ? std::nullopt : std::optional(NodeId{request.to.toStdString()});
@@ -143,8 +146,8 @@ FailoverSlotWait::Sources RoleRequests::slotWaitSources() const
                 answer.why = m_collaborators.explanations.noHandOver(answer, to).toStdString();
             then(answer);
         };
-        m_collaborators.policy.askHandOverOnceChecked(
-            trial, explain, successorTimeout(request), preflightPatience(request));
+        m_collaborators.policy.askHandOverOnceChecked(trial, explain, successorTimeout(request),
+            preflightPatience(request), request.isCancelled);
     };
     return {slotsOf, candidates, askElection};
 }
@@ -258,7 +261,7 @@ void RoleRequests::startSwitchoverAsMaster(
             if (request.waitMs <= 0)
                 m_pendingSwitchover.finishUnseen();
         },
-        successorTimeout(request), preflightPatience(request));
+        successorTimeout(request), preflightPatience(request), request.isCancelled);
 }
 
 void RoleRequests::recordSwitchoverRequest(const serving::SwitchoverRequest &request)
@@ -373,9 +376,23 @@ void RoleRequests::recordAnySuccessorFailure()
 
 // ---- maintenance
 
+serving::MaintenanceRequest RoleRequests::cancellable(serving::MaintenanceRequest request) const
+{
+    request.isCancelled = [this, byClient = request.isCancelled, count = m_maintenanceOffCount,
+                              wasPaused = m_collaborators.election.view().isPaused] {
+        return byClient() || m_maintenanceOffCount != count
+            || (!wasPaused && m_collaborators.election.view().isPaused);
+    };
+    return request;
+}
+
 void RoleRequests::handleMaintenance(
     const serving::MaintenanceRequest &request, const serving::Reply &reply)
 {
+    if (!request.on)
+        ++m_maintenanceOffCount;
+    else if (request.isCancelled())
+        return refuse(reply, u"refused"_s, u"the maintenance was cancelled before it began"_s);
     const election::Situation situation = m_collaborators.election.situation();
     const bool isSteppingDown
         = situation.phase == Phase::Stopping || situation.phase == Phase::Fencing;
@@ -384,23 +401,33 @@ void RoleRequests::handleMaintenance(
     if (refuseIfNoSuccessorReachable(std::nullopt, reply))
         return;
     m_unloggedTableCheck.run([this, request, reply](const QString &loss) {
-        handOverForMaintenance(request, withText(reply, u"warning"_s, loss));
+        const serving::Reply warned = withText(reply, u"warning"_s, loss);
+        serving::SwitchoverRequest move;
+        move.to = request.to;
+        move.waitMs = kMaintenanceSlotWaitMs;
+        move.acceptsSlotLoss = request.isDeparture; // `clustd leave` has waited already.
+        move.isCancelled = request.isCancelled;
+        m_failoverSlotWait.begin(
+            move, warned, [this, request, warned](const serving::SwitchoverRequest &ready) {
+                handOverForMaintenance(request, requestedSuccessor(ready), warned);
+            });
     });
 }
 
 /// Hands over first, so that the status never shows a master that is in maintenance.
-void RoleRequests::handOverForMaintenance(
-    const serving::MaintenanceRequest &request, const serving::Reply &reply)
+void RoleRequests::handOverForMaintenance(const serving::MaintenanceRequest &request,
+    const std::optional<NodeId> &to, const serving::Reply &reply)
 {
     m_collaborators.policy.askHandOverOnceChecked(
-        {0, HandOverReason::Maintenance, {}},
-        [this, request, reply](const election::Answer &answer) {
+        {0, HandOverReason::Maintenance, to},
+        [this, request, to, reply](const election::Answer &answer) {
             if (!answer.accepted)
-                return refuse(reply, u"refused"_s, m_collaborators.explanations.noHandOver(answer));
+                return refuse(
+                    reply, u"refused"_s, m_collaborators.explanations.noHandOver(answer, to));
             m_collaborators.masterChangeTracker.noteOrder(request.asker, request.reason);
             setMaintenance(request, reply);
         },
-        election::kSuccessorTimeout, election::kPreflightResultTimeout);
+        election::kSuccessorTimeout, election::kPreflightResultTimeout, request.isCancelled);
 }
 
 void RoleRequests::setMaintenance(

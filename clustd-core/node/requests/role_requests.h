@@ -35,6 +35,9 @@ public:
 
     void handleSwitchover(const serving::SwitchoverRequest &request, serving::Reply reply);
     void handleMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    /// Returns @p request, which a later `maintenance off` or `pause` then cancels too.
+    [[nodiscard]] serving::MaintenanceRequest cancellable(
+        serving::MaintenanceRequest request) const;
     void handleDeclareMachinesLost(
         const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
 
@@ -59,8 +62,8 @@ private:
     [[nodiscard]] bool refuseIfNoSuccessorReachable(
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
     void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
-    void handOverForMaintenance(
-        const serving::MaintenanceRequest &request, const serving::Reply &reply);
+    void handOverForMaintenance(const serving::MaintenanceRequest &request,
+        const std::optional<NodeId> &to, const serving::Reply &reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void recordSwitchoverRequest(const serving::SwitchoverRequest &request);
     void handleCancelledMove(const QString &why);
@@ -72,6 +75,7 @@ private:
     UnloggedTableCheck m_unloggedTableCheck;
     /// Whether this machine was in maintenance at the last check. It is used to detect changes.
     bool m_wasInMaintenance;
+    quint64 m_maintenanceOffCount = 0; ///< How many `maintenance off` requests have arrived.
     /// This machine's phase as master (such as starting or active) after the last step of the
     /// election.
     election::Phase m_lastPhase = election::Phase::None;
