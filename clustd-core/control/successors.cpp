@@ -1,5 +1,6 @@
 #include "control/successors.h"
 
+#include "control/request_limits.h"
 #include "control/stopped_replica.h"
 #include "control/verdict.h"
 
@@ -7,7 +8,16 @@
 
 namespace clustd::control {
 
+using namespace Qt::Literals::StringLiterals;
+
 namespace {
+
+constexpr QStringView kWholeHostMark = u"whole host";
+
+bool isOfWholeHost(const QString &reason)
+{
+    return isRollingUpdateReason(reason) || reason.startsWith(kWholeHostMark);
+}
 
 bool hasAlarmAbout(const QString &id, QStringView code, const ClusterStatus &status)
 {
@@ -25,10 +35,30 @@ bool isFitToTakeOver(const NodeRow &node, const ClusterStatus &status)
 
 } // namespace
 
+bool isRollingUpdateReason(const QString &reason)
+{
+    return reason.startsWith(u"rolling-update (");
+}
+
+bool isInRollingUpdate(const NodeRow &node)
+{
+    return node.maintenance && node.maintenanceOrder
+        && isRollingUpdateReason(node.maintenanceOrder->reason);
+}
+
+QString markAsWholeHost(const QString &reason)
+{
+    if (isOfWholeHost(reason))
+        return reason;
+    return reason.isEmpty() ? kWholeHostMark.toString()
+                            : u"%1: %2"_s.arg(kWholeHostMark, reason).left(kReasonLengthMax);
+}
+
 bool isReportingReplica(const NodeRow &node, const ClusterStatus &status)
 {
     const OrderRow order = node.maintenanceOrder.value_or(OrderRow());
     return node.maintenance && status.keepsData && order.until.isEmpty()
+        && !isOfWholeHost(order.reason)
         && (node.role == u"standby" || order.reason == u"reporting");
 }
 

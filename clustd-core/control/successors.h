@@ -6,6 +6,14 @@
 /// maintenance off`. Thread: any.
 namespace clustd::control {
 
+/// Returns whether @p reason is that of a maintenance which the script `rolling-update` has begun.
+[[nodiscard]] bool isRollingUpdateReason(const QString &reason);
+[[nodiscard]] bool isInRollingUpdate(const NodeRow &node);
+
+/// Returns @p reason with the mark of `clustd maintenance on --all`. A machine with such a reason
+/// is no reporting replica, even if it is or becomes a standby.
+[[nodiscard]] QString markAsWholeHost(const QString &reason);
+
 /// Returns whether @p node is in maintenance so that it is never promoted, as
 /// docs/POSTGRESQL-REPLICAS.md describes. Its reason identifies it until it has the role standby.
 /// The role identifies it afterwards, because a repeated `maintenance on` replaces the reason.

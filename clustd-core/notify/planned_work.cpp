@@ -77,7 +77,7 @@ void PlannedWork::observe(const ClusterStatus &status, Instant now, const QDateT
         if (!isOverdue && order.reason != u"rolling-update (stopped)") {
             maintenance.plannedAt = now;
             m_planned += node.id;
-        } else if (order.reason.startsWith(u"rolling-update (")) {
+        } else if (control::isInRollingUpdate(node)) {
             m_unfinished.push_back(unfinishedUpdateOf(node.id));
         }
     }

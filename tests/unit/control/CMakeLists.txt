@@ -7,3 +7,4 @@ clustd_test(NAME tst_link_pages LABEL unit SOURCES tst_link_pages.cpp LIBS clust
 clustd_test(NAME tst_stories LABEL unit SOURCES tst_stories.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_diagnosis LABEL unit SOURCES tst_diagnosis.cpp LIBS clustd_control_api)
 clustd_test(NAME tst_alarm_table LABEL unit SOURCES tst_alarm_table.cpp LIBS clustd_control_api)
+clustd_test(NAME tst_host_readiness LABEL unit SOURCES tst_host_readiness.cpp LIBS clustd_control_api)

@@ -1,0 +1,29 @@
+#pragma once
+
+#include "control/control_api.h"
+
+/// Decides whether the machine that reports a status may go down, and whether it is back. The
+/// result advises operators and their tools, and never affects an election. Thread: any.
+namespace clustd::control {
+
+struct StopWaivers
+{
+    bool ignoresRedundancy = false; ///< A redundancy check (R9) need not pass.
+    /// With fewer than three machines, the service may be down for as long as this machine is.
+    bool acceptsDowntime = false;
+};
+
+/// Returns why the cluster would not survive the loss of `status.self`; empty if it would. A master
+/// is assumed to hand over first. The machine's own faults and maintenance are no obstacles, nor
+/// are the failed starts of others, because the work on the machine may be their cure.
+[[nodiscard]] QStringList obstaclesToStop(const ClusterStatus &status, StopWaivers waivers = {});
+
+/// Returns why `status.self` is not fully back in service; empty if it is. A failed start is no
+/// obstacle, because only the next start can prove a repair.
+[[nodiscard]] QStringList obstaclesToBeingBack(
+    const ClusterStatus &status, bool ignoresMaintenance = false);
+
+/// Returns whether the master could hand over to @p node now. Failed starts are ignored.
+[[nodiscard]] bool isReadySuccessor(const NodeRow &node, const ClusterStatus &status);
+
+} // namespace clustd::control

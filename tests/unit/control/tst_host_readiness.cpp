@@ -1,0 +1,242 @@
+// When may a machine go down, and when is it back?
+
+#include "control/host_readiness.h"
+#include "control/successors.h"
+#include "unit/control/sample_status.h"
+
+#include <QTest>
+
+using namespace clustd::control;
+using namespace Qt::Literals::StringLiterals;
+
+class TestHostReadiness : public QObject
+{
+    Q_OBJECT
+
+    /// Returns the status of @p count healthy voters as cm-@p self sees it. cm-1 is master.
+    static ClusterStatus seenBy(int self, int count = 3)
+    {
+        ClusterStatus status = sampleStatus();
+        status.nodes.resize(std::size_t(count), NodeRow(status.nodes.back()));
+        status.set.voters.clear();
+        for (int number = 1; NodeRow & node : status.nodes) {
+            node.id = u"cm-%1"_s.arg(number);
+            node.link = number++ == self ? u"self"_s : u"up"_s;
+            status.set.voters[node.id] = u"voter"_s;
+        }
+        status.self = u"cm-%1"_s.arg(self);
+        status.quorum = {count, count / 2 + 1, count};
+        return status;
+    }
+
+    static ClusterStatus withDatabase(ClusterStatus status)
+    {
+        status.keepsData = status.synchronous = true;
+        for (NodeRow &node : status.nodes)
+            node.drivers = {{u"db"_s, u"postgresql"_s,
+                node.id == status.master ? u"promoted"_s : u"started"_s, true, {}}};
+        return status;
+    }
+
+    static void beginMaintenance(NodeRow &node, const QString &reason = {})
+    {
+        node.maintenance = true;
+        node.state = u"maintenance"_s;
+        node.maintenanceOrder = OrderRow{{}, reason, {}};
+    }
+
+    static void addAlarm(ClusterStatus &status, const QString &code, int machine)
+    {
+        status.alarms.push_back({code, u"cm-%1"_s.arg(machine), u"fact"_s});
+    }
+
+    static QString toStop(const ClusterStatus &status, StopWaivers waivers = {})
+    {
+        return obstaclesToStop(status, waivers).join(u"; "_s);
+    }
+
+    static QString toBeBack(const ClusterStatus &status, bool ignoresMaintenance = false)
+    {
+        return obstaclesToBeingBack(status, ignoresMaintenance).join(u"; "_s);
+    }
+
+private Q_SLOTS:
+    void eachMachineOfAHealthyClusterMayStopAndIsBack()
+    {
+        for (int self = 1; self <= 3; ++self) {
+            QCOMPARE(toStop(withDatabase(seenBy(self))), QString());
+            QCOMPARE(toBeBack(withDatabase(seenBy(self))), QString());
+        }
+    }
+
+    void aMajorityMustRemain()
+    {
+        ClusterStatus three = seenBy(2);
+        three.nodes[2].link = u"down"_s;
+        QCOMPARE(toStop(three), u"too few voters would remain, because cm-3 is unreachable"_s);
+        three = seenBy(2);
+        three.nodes[2].state = u"starting"_s;
+        QCOMPARE(toStop(three), u"too few voters would remain, because cm-3 has just started"_s);
+        beginMaintenance(three.nodes[2]);
+        QCOMPARE(toStop(three), u"too few voters would remain, because cm-3 is in maintenance"_s);
+        three.set.voters.erase(u"cm-2"_s);
+        QCOMPARE(toStop(three), QString());
+
+        ClusterStatus five = seenBy(2, 5);
+        beginMaintenance(five.nodes[2]);
+        QCOMPARE(toStop(five), QString());
+        beginMaintenance(five.nodes[2], u"rolling-update (stopped)"_s);
+        QCOMPARE(toStop(five), u"cm-3 is in the maintenance of a rolling update"_s);
+    }
+
+    void theMachinesOwnStateIsNoObstacle()
+    {
+        ClusterStatus status = withDatabase(seenBy(2));
+        status.canLose = 0;
+        status.needsCopies = true;
+        status.nodes[1].healthy = false;
+        status.nodes[1].drivers[0] = {u"db"_s, u"postgresql"_s, u"failed"_s, false, {}};
+        QCOMPARE(toStop(status), QString());
+        beginMaintenance(status.nodes[1], u"rolling-update (7)"_s);
+        QCOMPARE(toStop(status), QString());
+    }
+
+    void whatAnUpdateCuresIsNoObstacle()
+    {
+        for (int self = 1; self <= 3; ++self) {
+            ClusterStatus status = seenBy(self);
+            status.canLose = 0;
+            status.nodes[1].failedStarts = status.nodes[2].failedStarts = {u"web"_s};
+            for (const QString &code : {u"restart-required"_s, u"timing-mismatch"_s,
+                     u"differs-from-primary"_s, u"fence-late"_s})
+                addAlarm(status, code, self);
+            QCOMPARE(toStop(status), QString());
+            QCOMPARE(toBeBack(status), QString());
+        }
+    }
+
+    void aMasterNeedsASuccessor()
+    {
+        ClusterStatus status = seenBy(1);
+        status.nodes[2].role = u"witness"_s;
+        QCOMPARE(toStop(status), QString());
+        addAlarm(status, u"cannot-serve"_s, 2);
+        QCOMPARE(toStop(status),
+            u"no other machine can take over, because cm-2 has the alarm cannot-serve and cm-3 is a witness"_s);
+        status.self = u"cm-3"_s;
+        QCOMPARE(toStop(status), QString());
+    }
+
+    void commitsMustNotWait()
+    {
+        ClusterStatus status = withDatabase(seenBy(2));
+        addAlarm(status, u"replica-not-streaming"_s, 3);
+        QCOMPARE(toStop(status),
+            u"commits would wait for a replica, because cm-3 has the alarm replica-not-streaming"_s);
+        status.synchronous = false;
+        QCOMPARE(toStop(status), QString());
+        status = withDatabase(seenBy(2));
+        status.nodes[2].role = u"witness"_s;
+        QCOMPARE(toStop(status), QString());
+    }
+
+    void pausesSlotsLinksAndRedundancyChecksAreObstacles()
+    {
+        ClusterStatus status = seenBy(2);
+        status.paused = true;
+        status.redundancyGap = u"copies fails on cm-3"_s;
+        status.brokenLinks = {{u"cm-1"_s, u"cm-3"_s, {}}, {u"cm-2"_s, u"cm-3"_s, {}}};
+        addAlarm(status, u"slot-not-ready"_s, 3);
+        QCOMPARE(toStop(status),
+            u"the cluster is paused; copies fails on cm-3; cm-1 and cm-3 cannot reach each other; "
+            u"cm-3 has the alarm slot-not-ready"_s);
+        QVERIFY(!toStop(status, {.ignoresRedundancy = true}).contains(u"copies"));
+    }
+
+    void aSlowLinkAndEtcdCountThroughCanLose()
+    {
+        ClusterStatus slow = seenBy(2);
+        addAlarm(slow, u"link-slow"_s, 3);
+        ClusterStatus etcd = seenBy(2);
+        etcd.election = u"etcd"_s;
+        for (ClusterStatus status : {slow, etcd}) {
+            QCOMPARE(toStop(status), QString());
+            status.canLose = 0;
+            QVERIFY(toStop(status).startsWith(u"the cluster can lose no machine"));
+        }
+    }
+
+    void anOutageKeepsOnlyTheMachinesThatCouldEndIt()
+    {
+        ClusterStatus status = seenBy(2);
+        status.nodes[0].healthy = false;
+        addAlarm(status, u"service-unhealthy"_s, 1);
+        status.nodes[2].failedStarts = {u"web"_s};
+        beginMaintenance(status.nodes[1]);
+        QVERIFY(toStop(status).startsWith(u"NOT SERVED"));
+        status.nodes[1].failedStarts = {u"web"_s};
+        QCOMPARE(toStop(status), QString());
+        QVERIFY(toBeBack(status).startsWith(u"NOT SERVED"));
+        status.master.reset();
+        QVERIFY(toStop(status).startsWith(u"NO MASTER"));
+    }
+
+    void smallClustersNeedConsent()
+    {
+        ClusterStatus pair = seenBy(1, 2);
+        pair.set.voters.erase(u"cm-2"_s);
+        pair.quorum = {1, 1, 1};
+        QCOMPARE(toStop(pair), u"too few voters would remain"_s);
+        QCOMPARE(toStop(pair, {.acceptsDowntime = true}), QString());
+        pair.election = u"naive"_s;
+        QCOMPARE(toStop(pair), QString());
+        pair.nodes[1].link = u"down"_s;
+        QCOMPARE(toStop(pair, {.acceptsDowntime = true}), u"cm-2 is unreachable"_s);
+
+        QVERIFY(toStop(seenBy(1, 1)).startsWith(u"no other machine can take over"));
+        QCOMPARE(toStop(seenBy(1, 1), {.acceptsDowntime = true}), QString());
+        ClusterStatus three = seenBy(2);
+        three.nodes[2].link = u"down"_s;
+        QVERIFY(!toStop(three, {.acceptsDowntime = true}).isEmpty());
+    }
+
+    void aMachineIsBackOnceItCouldTakeOver()
+    {
+        const ClusterStatus healthy = withDatabase(seenBy(2));
+        for (bool NodeRow::*flag : {&NodeRow::learner, &NodeRow::lagging, &NodeRow::isUnchecked}) {
+            ClusterStatus status = healthy;
+            status.nodes[2].*flag = true;
+            QCOMPARE(toBeBack(status), QString());
+            status.nodes[1].*flag = true;
+            QVERIFY(toBeBack(status).contains(u"cm-2"));
+        }
+        for (const QString &code :
+            {u"cannot-serve"_s, u"replica-not-streaming"_s, u"slot-not-ready"_s}) {
+            ClusterStatus status = healthy;
+            addAlarm(status, code, 2);
+            QCOMPARE(toBeBack(status), u"cm-2 has the alarm "_s + code);
+        }
+        ClusterStatus status = healthy;
+        status.nodes[1].drivers[0].isPending = true;
+        QCOMPARE(toBeBack(status), u"db does not work on cm-2"_s);
+    }
+
+    void onlyAReportingReplicaIsBackInMaintenance()
+    {
+        ClusterStatus status = withDatabase(seenBy(2));
+        status.nodes[1].role = u"standby"_s;
+        beginMaintenance(status.nodes[1], u"reporting"_s);
+        QCOMPARE(toBeBack(status), QString());
+        for (const QString &reason : {QString(), u"reporting"_s, u"rolling-update (7)"_s}) {
+            beginMaintenance(status.nodes[1], markAsWholeHost(reason));
+            QVERIFY(status.nodes[1].maintenanceOrder->reason.endsWith(reason));
+            QCOMPARE(isInRollingUpdate(status.nodes[1]), reason.startsWith(u"rolling"));
+            QVERIFY(!isReportingReplica(status.nodes[1], status));
+            QCOMPARE(toBeBack(status), u"cm-2 is in maintenance"_s);
+            QCOMPARE(toBeBack(status, true), QString());
+        }
+    }
+};
+
+QTEST_GUILESS_MAIN(TestHostReadiness)
+#include "tst_host_readiness.moc"
