@@ -98,6 +98,10 @@ Result<QString> findConfigFile(const QString &asked)
                 QDir::currentPath(), why.what),
             u"pass it with --config FILE if you want to use it"_s);
     }
+    if (const QList<Instance> named = Instance::all(); !named.isEmpty())
+        return fail(ErrorCode::Config, {}, u"this machine has only named instances"_s,
+            u"select one, as in 'clustd -i %1 status'; 'clustd status --all' lists them"_s.arg(
+                named.first().name()));
     return fail(ErrorCode::Config, {},
         u"no configuration: neither ./config.yml nor /etc/clustd/config.yml exists"_s,
         u"create one with 'clustd init', join a cluster by running 'clustd invite' on a member, "

@@ -19,6 +19,7 @@ Command explainCommand();
 Command whatifCommand();
 Command switchoverCommand();
 Command maintenanceCommand();
+Command hostCommand();
 Command rebuildCommand();
 Command resetFailedCommand();
 Command pauseCommand();
@@ -102,6 +103,9 @@ std::vector<Command> makeCommandTable()
         {{u"Keep cm-2 from being master for two hours."_s,
              u"clustd maintenance on cm-2 --for 2h --reason \"kernel upgrade\""_s},
             {u"Allow this machine to be master again."_s, u"clustd maintenance off"_s}});
+    add(hostCommand(),
+        {{u"Check that this host may be rebooted."_s, u"clustd host may-stop --reboot"_s},
+            {u"Wait until it could take over again."_s, u"clustd host is-back --wait 5m"_s}});
     add(pauseCommand(), {{u"Suspend failover for an hour."_s, u"clustd pause --for 1h"_s}});
     add(resumeCommand(), {{u"End the pause."_s, u"clustd resume"_s}});
     add(drillCommand(), {{u"Test that cm-2 can take over."_s, u"clustd drill --to cm-2"_s}});

@@ -24,6 +24,8 @@ target_sources(clustd_daemon PRIVATE
     commands/events.cpp
     commands/explain.cpp
     commands/first_start.cpp
+    commands/host.cpp
+    commands/host_instances.cpp
     commands/if_needed.cpp
     commands/init.cpp
     commands/init_answers.cpp
@@ -34,6 +36,7 @@ target_sources(clustd_daemon PRIVATE
     commands/leave.cpp
     commands/links.cpp
     commands/maintenance.cpp
+    commands/maintenance_of_host.cpp
     commands/measured_switchover.cpp
     commands/notify.cpp
     commands/pause.cpp

@@ -1,20 +1,33 @@
+#include "commands/maintenance.h"
+
 #include "commands/command_table.h"
-#include "commands/control_session.h"
 #include "commands/ignore_redundancy.h"
 #include "commands/provisioning_support.h"
+#include "control/host_readiness.h"
 #include "control/printable.h"
 #include "control/successors.h"
+#include "control/verdict.h"
 #include "output.h"
+#include "provisioning/deferred_signals.h"
 #include "provisioning/departure.h"
 #include "selected_instance.h"
 #include "util/duration_text.h"
 #include "util/words.h"
+
+#include <QDeadlineTimer>
+#include <QTimer>
 
 namespace clustd::daemon {
 namespace {
 
 using namespace std::chrono_literals;
 using namespace Qt::Literals::StringLiterals;
+using provisioning::DeferredSignals;
+
+/// A successor must serve for this time without a failure, like a service that works (R5).
+constexpr auto kSuccessorWatchTime = 5s;
+constexpr auto kSuccessorTimeout = 90s;
+constexpr auto kReturnTimeout = 60s;
 
 /// The end of a maintenance cancels a departure that has not taken effect yet.
 void forgetCancelledDeparture(const QString &file)
@@ -29,92 +42,108 @@ void forgetCancelledDeparture(const QString &file)
         Unfinished(file, Unfinished::Kind::LeaveAll).remove();
 }
 
-/// Explains that the service is stranded on the successor of @p id. The code is that of the
-/// timeout, because the maintenance is in effect and clustd keeps trying.
-Error failedSuccessorError(const control::ClusterStatus &status, const QString &id)
+bool isServed(const control::ClusterStatus &status)
 {
-    const control::NodeRow *previous = status.find(id);
-    return {ErrorCode::Timeout, {},
-        u"%1 is in maintenance, but the service has failed on its successor %2"_s.arg(
-            id, status.master.value_or(QString())),
-        previous != nullptr && control::isSuccessorInMaintenance(*previous, status)
-            ? u"run 'clustd maintenance off %1' to move the service back, then see 'clustd status'"_s
-                  .arg(id)
-            : u"see 'clustd status'"_s};
+    return status.master && control::verdictOf(status) <= control::Verdict::Paused;
 }
 
-/// Waits until the master @p id, which has accepted maintenance, has a successor, and returns it.
-/// @param since the number of the last event before the request
-Result<QString> awaitSuccessor(ControlSession &session, const QString &id, qint64 since)
+/// Ends the maintenance of @p id, because the service has failed on @p successor, and waits for the
+/// service to return. The result is the error of the whole command.
+Error takeServiceBack(ControlSession &session, const QString &id, const QString &successor)
 {
-    constexpr std::chrono::seconds kSuccessorTimeout{90};
-    Result<QString> successor = fail(ErrorCode::Timeout, {},
-        u"%1 is in maintenance, but no other machine is active yet"_s.arg(id),
-        u"see 'clustd status'"_s);
+    const QString failure = u"the service has failed on the successor %1"_s.arg(successor);
+    if (!session.request(
+            u"maintenance"_s, {{u"on"_s, false}, {u"id"_s, id}, {u"reason"_s, failure}}))
+        return {ErrorCode::Timeout, {}, u"%1, and %2 is still in maintenance"_s.arg(failure, id),
+            u"run 'clustd maintenance off %1' to move the service back"_s.arg(id)};
+    bool hasReturned = false;
     const auto isDecided = [&] {
         const Result<control::ClusterStatus> status = session.status();
-        if (!status) {
-            successor = fail(ErrorCode::Timeout, {},
-                u"%1 is in maintenance, but the result of its switchover is unknown: %2"_s.arg(
-                    id, status.error().what),
-                u"see 'clustd status'"_s);
+        const control::NodeRow *previous = status ? status->find(id) : nullptr;
+        hasReturned = status && status->master == id && isServed(*status);
+        return hasReturned || previous == nullptr
+            || (control::isServiceStranded(*status)
+                && control::reportsServiceFault(*previous, *status));
+    };
+    static_cast<void>(provisioning::waitUnlessInterrupted(isDecided, kReturnTimeout));
+    return {ErrorCode::Timeout, {},
+        (hasReturned ? u"%1, so %2 has left maintenance and serves again"_s
+                     : u"%1, so %2 has left maintenance, but it does not serve yet"_s)
+            .arg(failure, id),
+        u"do not stop %1; see 'clustd status'"_s.arg(id)};
+}
+
+/// Waits until the master @p id, which has accepted maintenance, has a successor that keeps
+/// serving, and returns it.
+/// @param since the number of the last event before the request
+/// @param isTimed whether the maintenance ends by itself, which it may do after the move
+Result<QString> awaitSuccessor(
+    ControlSession &session, const QString &id, qint64 since, bool isTimed)
+{
+    Result<control::ClusterStatus> status = control::ClusterStatus();
+    std::optional<QString> endReason;
+    QDeadlineTimer watch(QDeadlineTimer::Forever);
+    std::uint64_t watchedTerm = 0;
+    const QDeadlineTimer timeout(kSuccessorTimeout);
+    const auto isStranded
+        = [&] { return status->master != id && control::isServiceStranded(*status); };
+    const auto isDecided = [&] {
+        status = session.status();
+        if (!status)
             return true;
-        }
-        if (status->master != id && control::isServiceStranded(*status)) {
-            successor = fail(failedSuccessorError(*status, id));
-            return true;
-        }
-        if (status->active && status->master && status->master != id) {
-            successor = *status->master;
-            return true;
-        }
+        if (status->master == id || !isServed(*status))
+            watch = QDeadlineTimer(QDeadlineTimer::Forever);
+        else if (std::exchange(watchedTerm, status->term) != status->term || watch.isForever())
+            watch.setRemainingTime(kSuccessorWatchTime);
         const QCborMap events
             = session.request(u"events"_s, {{u"since"_s, since}}).value_or(QCborMap());
         since = events.value(u"next"_s).toInteger(since);
-        const std::optional<QString> reason = provisioning::maintenanceEndReason(events, id);
-        if (reason)
-            successor = fail(ErrorCode::Refused, {},
-                u"the maintenance of %1 was cancelled: %2"_s.arg(id, *reason),
-                u"see 'clustd status'"_s);
-        return reason.has_value();
+        if (!isTimed || watchedTerm == 0)
+            endReason = provisioning::maintenanceEndReason(events, id);
+        return endReason || isStranded() || watch.hasExpired()
+            || (watch.isForever() && timeout.hasExpired());
     };
-    static_cast<void>(provisioning::waitUntil(isDecided, kSuccessorTimeout));
-    return successor;
+    const bool isOver
+        = provisioning::waitUnlessInterrupted(isDecided, kSuccessorTimeout + kSuccessorWatchTime);
+    const QString remedy = u"see 'clustd status' before you stop %1"_s.arg(id);
+    if (!status)
+        return fail(ErrorCode::Timeout, {},
+            u"%1 is in maintenance, but the result of its switchover is unknown: %2"_s.arg(
+                id, status.error().what),
+            remedy);
+    if (endReason)
+        return fail(ErrorCode::Refused, {},
+            u"the maintenance of %1 was cancelled: %2"_s.arg(id, *endReason), remedy);
+    if (watch.hasExpired())
+        return status->master.value_or(QString());
+    if (!isOver && DeferredSignals::isInterrupted())
+        return fail(ErrorCode::Timeout, {},
+            u"interrupted after the move had begun: %1 is in maintenance, and its successor has "
+            u"not proved that it keeps serving"_s.arg(id),
+            remedy);
+    if (isStranded() || (status->outage && !status->outage->failedOn.isEmpty()))
+        return fail(takeServiceBack(session, id,
+            isStranded() ? status->master.value_or(QString()) : status->outage->failedOn));
+    return fail(ErrorCode::Timeout, {},
+        u"%1 is in maintenance, but no other machine serves yet"_s.arg(id), remedy);
 }
 
-/// Sends the request. If that makes a master step down, waits for its successor and adds that
-/// machine to the reply as `to`. Prints any failure, and returns its exit code.
-tl::expected<QCborMap, ExitCode> requestMaintenance(
-    const Arguments &arguments, const QCborMap &params)
+/// After a signal, asks the daemon to cancel the request. Its reply then tells whether that was in
+/// time.
+ControlSession::Answer requestUnlessInterrupted(ControlSession &session, const QCborMap &params)
 {
-    const auto opened = ControlSession::make(arguments);
-    if (!opened)
-        return tl::unexpected(opened.error());
-    ControlSession &session = **opened;
-    const ControlSession::Answer newest = session.request(u"events"_s, {{u"limit"_s, 1}});
-    const ControlSession::Answer before = newest ? session.request(u"get_master"_s) : newest;
-    ControlSession::Answer reply = before ? session.request(u"maintenance"_s, params,
-                                       provisioning::DaemonAccess::kStepDownRequestTimeout)
-                                          : before;
-    if (!reply)
-        return tl::unexpected(reportRefusal(arguments, reply.error(), session.where()));
-    if (!params.value(u"on"_s).toBool())
-        return *reply;
-    if (reply->contains(u"warning"_s) && !arguments.isJson())
-        printNote(u"warning: "_s + control::printable(reply->value(u"warning"_s).toString()));
-    const QString id = reply->value(u"id"_s).toString();
-    const auto namesAsMaster = [&id](const ControlSession::Answer &answer) {
-        return answer && answer->value(u"master"_s) == id;
-    };
-    // The machine may have become master while the request waited for its approval.
-    if (!namesAsMaster(before) && !namesAsMaster(session.request(u"get_master"_s)))
-        return *reply;
-    const Result<QString> successor
-        = awaitSuccessor(session, id, newest->value(u"next"_s).toInteger());
-    if (!successor)
-        return tl::unexpected(report(successor.error(), arguments));
-    reply->insert(u"to"_s, *successor);
-    return *reply;
+    if (DeferredSignals::isInterrupted() && params.value(u"on"_s).toBool())
+        return tl::unexpected(wire::ResponseError{u"refused"_s, u"interrupted"_s, {}});
+    QTimer poll;
+    QObject::connect(&poll, &QTimer::timeout, &poll, [&] {
+        if (!DeferredSignals::isInterrupted())
+            return;
+        poll.stop();
+        session.client().request(u"cancel"_s, {}, ControlSession::kUsual, [](const auto &) {});
+    });
+    poll.start(20ms);
+    return session.request(
+        u"maintenance"_s, params, provisioning::DaemonAccess::kStepDownRequestTimeout);
 }
 
 ExitCode executeMaintenance(const Arguments &arguments)
@@ -127,8 +156,10 @@ ExitCode executeMaintenance(const Arguments &arguments)
     const Result<std::optional<Duration>> span = arguments.durationAboveZero(u"for"_s);
     if (!span)
         return report(span.error());
-    if (*span && !isOn)
-        return report({ErrorCode::Usage, u"--for"_s, u"is valid only with 'on'"_s, {}});
+    for (const QString &option : {u"for"_s, u"prefer"_s}) {
+        if (!isOn && arguments.isSet(option))
+            return report({ErrorCode::Usage, u"--"_s + option, u"is valid only with 'on'"_s, {}});
+    }
     QCborMap params{{u"on"_s, isOn}};
     if (const QString id = arguments.positional(1); !id.isEmpty())
         params[u"id"_s] = id;
@@ -141,7 +172,13 @@ ExitCode executeMaintenance(const Arguments &arguments)
         params[u"reason"_s] = **reason;
     if (arguments.isSet(kIgnoreRedundancy))
         params[u"ignore_redundancy"_s] = true;
-    const auto data = requestMaintenance(arguments, params);
+    const DeferredSignals deferredSignals;
+    if (arguments.isSet(u"all"_s))
+        return setMaintenanceOfHost(arguments, params);
+    const auto session = ControlSession::make(arguments);
+    if (!session)
+        return session.error();
+    const auto data = requestMaintenance(**session, arguments, params);
     if (!data)
         return data.error();
     const QString id = data->value(u"id"_s).toString();
@@ -162,6 +199,58 @@ ExitCode executeMaintenance(const Arguments &arguments)
 
 } // namespace
 
+QString findPreferredSuccessor(
+    ControlSession &session, const control::ClusterStatus &status, const Arguments &arguments)
+{
+    const QStringList preferred = arguments.value(u"prefer"_s).split(u',', Qt::SkipEmptyParts);
+    for (const QString &id : preferred) {
+        const control::NodeRow *node = status.find(id);
+        if (node == nullptr || !control::isReadySuccessor(*node, status))
+            continue;
+        const auto trial = session.request(u"switchover"_s, {{u"dry_run"_s, true}, {u"to"_s, id}});
+        if (trial && !trial->contains(u"waits_because"_s))
+            return id;
+    }
+    return {};
+}
+
+tl::expected<QCborMap, ExitCode> requestMaintenance(
+    ControlSession &session, const Arguments &arguments, QCborMap params)
+{
+    const bool isOn = params.value(u"on"_s).toBool();
+    if (const auto status
+        = arguments.isSet(u"prefer"_s) ? session.status() : control::ClusterStatus();
+        status && status->master == params.value(u"id"_s).toString(status->self)) {
+        if (const QString to = findPreferredSuccessor(session, *status, arguments); !to.isEmpty())
+            params[u"to"_s] = to;
+    }
+    const ControlSession::Answer newest = session.request(u"events"_s, {{u"limit"_s, 1}});
+    const ControlSession::Answer before = newest ? session.request(u"get_master"_s) : newest;
+    ControlSession::Answer reply = before ? requestUnlessInterrupted(session, params) : before;
+    if (!reply) {
+        if (isOn && reply.error().code == u"refused" && DeferredSignals::isInterrupted())
+            reply.error().message += u"; no maintenance has begun, and the service has not moved"_s;
+        return tl::unexpected(reportRefusal(arguments, reply.error(), session.where()));
+    }
+    if (!isOn)
+        return *reply;
+    if (reply->contains(u"warning"_s) && !arguments.isJson())
+        printNote(u"warning: "_s + control::printable(reply->value(u"warning"_s).toString()));
+    const QString id = reply->value(u"id"_s).toString();
+    const auto namesAsMaster = [&id](const ControlSession::Answer &answer) {
+        return answer && answer->value(u"master"_s) == id;
+    };
+    // The machine may have become master while the request waited for its approval.
+    if (!namesAsMaster(before) && !namesAsMaster(session.request(u"get_master"_s)))
+        return *reply;
+    const Result<QString> successor = awaitSuccessor(
+        session, id, newest->value(u"next"_s).toInteger(), params.contains(u"for_ms"_s));
+    if (!successor)
+        return tl::unexpected(report(successor.error(), arguments));
+    reply->insert(u"to"_s, *successor);
+    return *reply;
+}
+
 Command maintenanceCommand()
 {
     return {.name = u"maintenance"_s,
@@ -169,6 +258,9 @@ Command maintenanceCommand()
         .details
         = u"Without ID, the command applies to this machine. If the machine is master, it "
           u"switches over first; the command is refused if no other machine can take over. "
+          u"It succeeds once the successor has served for 5 s. If the service fails on every "
+          u"successor, it ends the maintenance, so that the service returns, and exits with 7. "
+          u"Ctrl-C cancels a move that has not begun. "
           u"A machine in maintenance still votes, and it stays in maintenance after a "
           u"restart. To suspend failover for the whole cluster, use 'clustd pause' "
           u"instead."_s,
@@ -178,6 +270,11 @@ Command maintenanceCommand()
         .options
         = {{u"for"_s, u"End the maintenance automatically after this time, e.g. 2h."_s, u"TIME"_s},
             {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s},
+            {u"all"_s,
+                u"Cover every instance on this machine, except a reporting replica. 'on' requires "
+                u"that 'clustd host may-stop' passes, and is undone if one instance fails."_s},
+            {u"prefer"_s, u"Move the service to the first of these machines that can take over."_s,
+                u"ID,..."_s},
             ignoreRedundancyOption()},
         .run = executeMaintenance};
 }

@@ -5,6 +5,8 @@
 #include "commands/short_status.h"
 #include "commands/status_board.h"
 #include "commands/status_wait.h"
+#include "config/config_text.h"
+#include "config/instance.h"
 #include "control/printable.h"
 #include "output.h"
 #include "provisioning/departure.h"
@@ -167,6 +169,15 @@ ExitCode waitAndShow(const StatusWait &wait, const Arguments &arguments)
         {}});
 }
 
+/// Without a default instance, the named ones are meant.
+bool coversAllInstances(const Arguments &arguments)
+{
+    return arguments.isSet(u"all"_s)
+        || (config::namedConfigFile(arguments.config()).isEmpty()
+            && arguments.connectUri().isEmpty() && arguments.tokenFile().isEmpty()
+            && !config::findConfigFile({}) && !config::Instance::all().isEmpty());
+}
+
 ExitCode executeStatus(const Arguments &arguments)
 {
     const Result<std::optional<StatusWait>> wait = readStatusWait(arguments);
@@ -177,12 +188,12 @@ ExitCode executeStatus(const Arguments &arguments)
         if (!wait || *wait)
             return pluginCodeOf(report({ErrorCode::Usage, u"--nagios"_s, u"does not wait"_s,
                 u"remove --wait and --for"_s}));
-        return pluginCodeOf(arguments.isSet(u"all"_s) ? runForAll(arguments, Extent::FirstLine)
-                                                      : showForPlugin(arguments));
+        return pluginCodeOf(coversAllInstances(arguments) ? runForAll(arguments, Extent::FirstLine)
+                                                          : showForPlugin(arguments));
     }
     if (!wait)
         return report(wait.error(), arguments);
-    if (arguments.isSet(u"all"_s))
+    if (coversAllInstances(arguments))
         return runForAll(arguments, Extent::FirstLine);
     if (*wait)
         return waitAndShow(**wait, arguments);

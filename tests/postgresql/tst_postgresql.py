@@ -61,6 +61,7 @@ class TestAsynchronous(TestPostgresql):
             self.assertRegex(new.command("switchover", "--to", old.id, option).stderr, "failover slot sub .*--accept-slot-loss")
         for machine in self.machines:
             until(f"the alarm on {machine.id}", lambda m=machine: ("slot-not-ready", old.id) in [(one["code"], one["node"]) for one in m.status()["alarms"]])
+        self.assertIn(f"{old.id} has the alarm slot-not-ready", new.command("host", "may-stop").stdout)
         until("the copy", lambda: new.ask(taken) is not None and new.command("switchover", "--to", old.id, "--dry-run").returncode == 0)
         self.assertEqual(old.alarm("slot-not-ready"), "")
         self.assertEqual(new.command("switchover", "--to", old.id).returncode, 0)

@@ -106,6 +106,7 @@ class TestRecipes(TestDebian):
             await_answer(machine, "SELECT slot_name FROM pg_replication_slots", "site2")
         self.await_ok()
         self.assertIn("maintenance", self.first.command("switchover", "--to", self.reporting.id, "--dry-run").stderr)
+        self.assertIn("\tstandby\treporting\tcm-1,cm-2,cm-3\tcurrent\t", self.reporting.command("host", "list").stdout)
 
         # An unmanaged standby cannot follow a new primary that has less WAL than it.
         await_answer(self.first, "SELECT count(*) FROM pg_stat_replication WHERE flush_lsn = pg_current_wal_flush_lsn()", "4")

@@ -89,6 +89,44 @@ def each_is_on_its_machine(_):
     good(hosts[0], "clustd -i db resume")
 
 
+def host_list(box):
+    """Returns the role and the state of each instance."""
+    return {fields[0]: tuple(fields[3:5]) for fields in (line.split("\t") for line in good(box, "clustd host list").splitlines())}
+
+
+def a_whole_host_leaves_and_returns(first):
+    second, third = hosts[1:]
+    listed = good(first, "clustd status")
+    check(f"status does not list the instances: {listed}", all(name in listed for name in NAMES))
+    check("a command advises init", "clustd -i bot" in run(first, "clustd links").stderr)
+    idle = {"db": ("master", "active"), "web": ("follower", "active"), "bot": ("follower", "active")}
+    check(f"the list is {host_list(first)}", host_list(first) == idle)
+
+    good(first, "clustd host may-stop --reboot --wait 30s; echo 'typo: 1' >>/etc/clustd/web.yml; clustd host may-stop")
+    refused = run(first, "clustd host may-stop --reboot")
+    check(f"a typo allows a reboot: {refused}", refused.returncode == 6 and refused.stdout.startswith("web: clustd could not start"))
+    good(first, "sed -i '$d' /etc/clustd/web.yml")
+
+    good(second, "clustd -i bot maintenance on")
+    refused = run(first, "clustd maintenance on --all")
+    check(f"a needed host leaves: {refused}", refused.returncode == 6 and "bot: too few voters" in refused.stderr and host_list(first) == idle)
+    good(second, "clustd maintenance off --all")
+
+    interrupted = run(first, "clustd maintenance on --all & until clustd host list | grep -q maintenance; do sleep 0.05; done; kill $!; wait $!")
+    check(f"an interrupted command is not undone: {interrupted}", interrupted.returncode != 0 and host_list(first) == idle)
+
+    good(first, "clustd maintenance on --all --prefer cm-9,cm-3")
+    check(f"the list is {host_list(first)}", set(host_list(first).values()) == {("follower", "maintenance")})
+    check("the preference has no effect", status("db")["master"] == "cm-3")
+    check("the wrong host may stop", [run(box, "clustd host may-stop").returncode for box in (first, third)] == [0, 6])
+    check("a host in maintenance is back", run(first, "clustd host is-back").returncode == 6)
+    good(first, "systemctl stop clustd@bot")
+    check("a stopped instance is overlooked", "bot: clustd is not running" in run(first, "clustd host is-back --ignore-maintenance").stdout)
+    good(first, "systemctl start clustd@bot && clustd host is-back --ignore-maintenance --wait 30s")
+    good(first, "clustd maintenance off --all && clustd host is-back --wait 30s")
+    await_master("db", 0)
+
+
 def any_user_can_ask_for_the_master(_):
     nobody = "setpriv --reuid=65534 --regid=65534 --clear-groups"
     for box, own in zip(hosts, NAMES):
@@ -182,7 +220,7 @@ def one_has_the_watchdog(first):
     check(f"not a word of db: {said}", "/dev/watchdog is also used by /etc/clustd/db.yml" in said)
 
 
-STORY = [set_up, each_is_on_its_machine, any_user_can_ask_for_the_master,
+STORY = [set_up, each_is_on_its_machine, a_whole_host_leaves_and_returns, any_user_can_ask_for_the_master,
     one_is_killed_alone, one_that_does_not_stop_is_fenced_alone, avoids_the_other, comes_back, gives_way,
     what_has_one_owner_stays_with_it, one_conflict_excuses_no_other, one_has_the_watchdog]
 

@@ -93,32 +93,38 @@ private Q_SLOTS:
         QCOMPARE(cluster.activeMaster(0), cluster.id(next));
     }
 
-    void maintenanceReportsAtOnceThatNoSuccessorWorks_data()
+    void maintenanceNeedsASuccessorThatKeepsServing_data()
     {
+        QTest::addColumn<QString>("broken");
         QTest::addColumn<bool>("worksOnThird");
-        QTest::newRow("both successors fail") << false;
-        QTest::newRow("the third machine takes over") << true;
+        const QString failsToStart = u"start: 'false', stop: 'true'"_s;
+        QTest::newRow("both successors fail to start") << failsToStart << false;
+        QTest::newRow("both successors exit soon") << u"run: 'sleep 1; exit 1'"_s << false;
+        QTest::newRow("the third machine takes over") << failsToStart << true;
     }
 
-    void maintenanceReportsAtOnceThatNoSuccessorWorks()
+    void maintenanceNeedsASuccessorThatKeepsServing()
     {
+        QFETCH(QString, broken);
         QFETCH(bool, worksOnThird);
         DaemonCluster::Options options;
-        options.drivers = [worksOnThird](int i) {
-            return u"drivers:\n  - {name: web, type: exec, start: '%1', stop: 'true'}\n"_s.arg(
-                i == 0 || (i == 2 && worksOnThird) ? u"true"_s : u"false"_s);
+        options.drivers = [broken, worksOnThird](int i) {
+            return u"drivers:\n  - {name: web, type: exec, %1}\n"_s.arg(
+                i == 0 || (i == 2 && worksOnThird) ? u"run: 'sleep infinity'"_s : broken);
         };
         DaemonCluster cluster(options);
         QCOMPARE(cluster.startOnFirst(), QString());
-        const auto on = cluster.command(0, {u"maintenance"_s, u"on"_s});
+        const auto on = cluster.command(0, {u"maintenance"_s, u"on"_s}, 3 * kWait);
         QVERIFY2(on.code == (worksOnThird ? 0 : 7), on.err);
-        if (worksOnThird) {
-            QCOMPARE(cluster.activeMaster(0), u"cm-3"_s);
+        QCOMPARE(cluster.activeMaster(0), worksOnThird ? u"cm-3"_s : u"cm-1"_s);
+        if (worksOnThird)
             return;
+        QVERIFY2(on.err.contains("cm-1 has left maintenance and serves again"), on.err);
+        // An update may be the cure, so the failed starts hold up no machine.
+        for (const QString &question : {u"may-stop"_s, u"is-back"_s}) {
+            const auto answer = cluster.command(1, {u"host"_s, question, u"--wait=20s"_s});
+            QVERIFY2(answer.code == 0, answer.out);
         }
-        QVERIFY2(on.err.contains("run 'clustd maintenance off cm-1'"), on.err);
-        QCOMPARE(cluster.command(1, {u"maintenance"_s, u"off"_s, u"cm-1"_s}).code, 0);
-        QTRY_COMPARE_WITH_TIMEOUT(cluster.activeMaster(0), u"cm-1"_s, kWait);
     }
 
     void anOrderThatWasRefusedIsNoCause()

@@ -8,6 +8,7 @@
 #include <QTest>
 
 #include <algorithm>
+#include <csignal>
 #include <future>
 
 using namespace Qt::Literals::StringLiterals;
@@ -101,6 +102,47 @@ private Q_SLOTS:
         const CommandResult moved = move.get();
         QVERIFY2(moved.code == 0, moved.err);
         QCOMPARE(cluster.waitForMaster(), 1);
+    }
+
+    void aWaitingMoveCanBeCancelled()
+    {
+        DaemonCluster cluster(optionsFor());
+        QCOMPARE(start(cluster), QString());
+        const QDir folder(cluster.folder());
+        QVERIFY(setMaintenanceOfSecond(cluster, u"on"_s) && folder.mkdir(u"held"_s));
+        QVERIFY(setMaintenanceOfSecond(cluster, u"off"_s));
+        QVERIFY(isSeen([&] { return isSecondUnchecked(cluster); }));
+        const auto beginWaiting = [&cluster](QProcess &process, int i, const QStringList &words) {
+            const QString line = words.first() + u" asked by"_s;
+            const qsizetype before = cluster.log(0).count(line);
+            process.start(
+                cluster.program(), words + QStringList{u"--config"_s, cluster.configFile(i)});
+            return isSeen([&] { return cluster.log(0).count(line) > before; });
+        };
+        const QStringList on{u"maintenance"_s, u"on"_s, u"cm-1"_s};
+        QProcess command;
+        for (const int asked : {0, 2}) {
+            QVERIFY(beginWaiting(command, asked, on));
+            QVERIFY(
+                ::kill(pid_t(command.processId()), SIGINT) == 0 && command.waitForFinished(kWait));
+            const QByteArray said = command.readAllStandardError();
+            QVERIFY2(command.exitCode() == 1 && said.contains("cancelled before it began")
+                    && said.contains("the service has not moved"),
+                said);
+        }
+        QVERIFY(beginWaiting(command, 0, on));
+        QCOMPARE(cluster.command(0, {u"maintenance"_s, u"off"_s}).code, 0);
+        QVERIFY(command.waitForFinished(kWait));
+        QVERIFY(command.readAllStandardError().contains("cancelled before it began"));
+
+        const qsizetype cancellations = cluster.log(0).count(u"cancel asked by"_s);
+        QVERIFY(beginWaiting(command, 2, {u"switchover"_s}));
+        command.kill();
+        QVERIFY(command.waitForFinished(kWait));
+        QVERIFY(isSeen([&] { return cluster.log(0).count(u"cancel asked by"_s) > cancellations; }));
+        QVERIFY(folder.rmdir(u"held"_s));
+        QCOMPARE(cluster.command(0, {u"status"_s, u"--wait=20s"_s}).code, 0);
+        QCOMPARE(cluster.command(0, {u"switchover"_s, u"--to"_s, u"cm-2"_s}).code, 0);
     }
 
     void whatAnUpdateHasBrokenIsNeverOk_data()

@@ -1,0 +1,36 @@
+#pragma once
+
+#include "commands/control_session.h"
+
+#include <functional>
+
+/// The instances of clustd on this host, for the commands that cover all of them. Thread: main.
+namespace clustd::daemon {
+
+struct HostInstance
+{
+    QString name; ///< As `-i` takes it; empty for the default instance.
+    config::Config config; ///< As far as the file could be read.
+    QString unit; ///< Empty if no systemd unit belongs to the file.
+
+    /// Errors: Unreachable, Forbidden.
+    [[nodiscard]] Result<std::unique_ptr<ControlSession>> connect() const;
+    [[nodiscard]] Result<control::ClusterStatus> status() const;
+    /// Prefixes @p text with the instance's name, and makes its commands act on the instance.
+    [[nodiscard]] QString label(const QString &text) const;
+    /// Returns whether systemd knows the unit, and would not start it at boot.
+    [[nodiscard]] bool isDisabled() const;
+};
+
+/// Returns the instance that --instance or --config names, or else all. Those that neither run nor
+/// start at boot are then left out, with a note. Errors: Config, Forbidden.
+[[nodiscard]] Result<std::vector<HostInstance>> findHostInstances(const Arguments &arguments);
+
+using HostRule = std::function<QStringList(const control::ClusterStatus &)>;
+
+/// Polls until @p rule finds no obstacle in any of @p instances, @p timeout expires or a deferred
+/// signal arrives. Returns the last obstacles, with labels. A daemon that does not answer is one.
+[[nodiscard]] QStringList awaitNoObstacle(const std::vector<HostInstance> &instances,
+    const HostRule &rule, std::chrono::milliseconds timeout);
+
+} // namespace clustd::daemon
