@@ -227,7 +227,7 @@ def upgrades_the_master_last(cluster):
     site.variables["clustd_deb"] = repacked(cluster.package, "99.1", cluster.folder)
     site.machines["cm-4"].done("pause")
     site.variables["clustd_wait"] = 2
-    site.apply("upgrade of a paused cluster", fails_with="PAUSED")
+    site.apply("upgrade of a paused cluster", fails_with="the cluster is paused")
     check("a machine was upgraded", not any("99.1" in machine.enter("dpkg-query", "-W", "clustd").stdout for machine in cluster.machines))
     site.machines["cm-4"].done("resume")
     site.variables["clustd_wait"] = 90

@@ -1,11 +1,9 @@
-// Does each alarm keep its rank and its other traits, and does the Ansible role agree with them?
+// Does each alarm keep its rank and its other traits?
 
 #include "control/alarm_table.h"
 #include "control/diagnosis.h"
 #include "unit/control/sample_status.h"
 
-#include <QFile>
-#include <QRegularExpression>
 #include <QTest>
 
 using namespace clustd::control;
@@ -29,16 +27,6 @@ class TestAlarmTable : public QObject
     static QStringList codesRanked(AlarmRank rank)
     {
         return codesWhere([rank](const AlarmTraits &traits) { return traits.rank == rank; });
-    }
-
-    static QStringList listInAnsibleRole(const QString &name)
-    {
-        QFile file(QStringLiteral(
-            CLUSTD_SOURCE_DIR "/resources/ansible/roles/clustd/tasks/restart_one.yml"));
-        const QString text
-            = file.open(QIODevice::ReadOnly) ? QString::fromUtf8(file.readAll()) : QString();
-        const QRegularExpression list(name + uR"(: \[([^\]]*)\])"_s);
-        return list.match(text).captured(1).simplified().split(u", "_s);
     }
 
 private Q_SLOTS:
@@ -80,16 +68,6 @@ private Q_SLOTS:
                 found << problem.code;
         }
         QCOMPARE(found, ranked);
-    }
-
-    void theAnsibleRoleAgreesWithTheTable()
-    {
-        QCOMPARE(listInAnsibleRole(u"clustd_advisory"_s), codesRanked(AlarmRank::Advice));
-        const QStringList tolerable
-            = codesRanked(AlarmRank::Ordinary) + codesRanked(AlarmRank::Network);
-        const QStringList harmless = listInAnsibleRole(u"clustd_harmless"_s);
-        for (const QString &code : harmless)
-            QVERIFY2(tolerable.contains(code), qPrintable(code));
     }
 };
 

@@ -6,8 +6,14 @@
   block:
     # A machine whose clustd is down cannot be lost a second time, and the package may repair it.
     - name: Wait before the upgrade
-      ansible.builtin.import_tasks: wait.yml
+      ansible.builtin.import_tasks: ask.yml
+      vars:
+        clustd_question: may-stop --accept-downtime
       when: clustd_self.is_running
+
+    - name: Wait before the upgrade, with an earlier release
+      ansible.builtin.import_tasks: wait.yml
+      when: clustd_self.is_running and clustd_answer.rc == 2
 
     - name: Upgrade the package on {{ clustd_turn }}
       ansible.builtin.apt:
@@ -20,5 +26,11 @@
       changed_when: false
 
     - name: Wait after the upgrade
-      ansible.builtin.import_tasks: wait.yml
+      ansible.builtin.import_tasks: ask.yml
+      vars:
+        clustd_question: is-back --ignore-maintenance
       when: clustd_self.is_running
+
+    - name: Wait after the upgrade, with an earlier release
+      ansible.builtin.import_tasks: wait.yml
+      when: clustd_self.is_running and clustd_answer.rc == 2
