@@ -1,14 +1,18 @@
 #!/usr/bin/env python3
 """Does the packaged script rolling-update keep nginx and PostgreSQL available on hosts with systemd and sshd? As root:
 
-    tst_update_hosts.py --packages build/package [--only web|witness|database]
+    tst_update_hosts.py --packages build/package --earlier PACKAGE [--only web|witness|database|instances|upgrade]
 
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
 import functools
 import glob
+import http.server
+import json
 import os
 import pathlib
+import re
+import shlex
 import shutil
 import signal
 import subprocess
@@ -19,7 +23,7 @@ import uuid
 
 from cluster import all_at_once, package_parser
 from machines import needs_of
-from rig import checks, debian, hosts, steps
+from rig import ROOT, checks, debian, hosts, steps
 from rig.checks import check
 from rig.debian_host import DebianHost
 from rig.shell import await_master, expect, invite, run, status, until
@@ -38,13 +42,35 @@ printf 'User admin\\nIdentityFile /etc/ssh/test-key\\n' >/etc/ssh/ssh_config.d/t
 echo 'server { listen 80 default_server; root /var/www/html; location /stream { limit_rate 1k; sendfile off; } }' >/etc/nginx/sites-available/default
 echo site >/var/www/html/index.html
 truncate -s 10M /var/www/html/stream
+printf '[Service]\\nExecStartPre=/bin/sh /etc/release\\nExecStart=/bin/sleep infinity\\n' >/etc/systemd/system/worker.service
+echo true >/etc/release
 systemctl disable nginx e2scrub_reap
 rm -r /etc/postgresql/* /var/lib/postgresql/* # A host could not rename a directory of the shared layer.
 """
+PUBLISH = """
+cd /repository
+mkdir -p shop/DEBIAN shop/etc
+echo /etc/shop.conf >shop/DEBIAN/conffiles
+for version in 1 2; do
+    printf 'Package: shop\\nVersion: %s\\nArchitecture: all\\nMaintainer: none\\nDescription: test\\n' $version >shop/DEBIAN/control
+    echo $version >shop/etc/shop.conf
+    dpkg-deb --build shop
+    [ $version = 2 ] || dpkg --install shop.deb
+done
+echo edited >>/etc/shop.conf
+for file in *.deb; do dpkg-deb --field $file; printf 'Filename: ./%s\\nSize: %s\\n\\n' $file $(stat -c %s $file); done >Packages
+rm -f /etc/apt/sources.list.d/* /usr/sbin/policy-rc.d
+echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list
+"""
+TUNE = "sed -i -e '/^cluster:/a\\  failover_within: 6s' -e 's|http://127.0.0.1:80/|tcp://127.0.0.1:80|'"  # Only --verify sends a request.
 LATE_START = "[Service]\nExecStartPre=/bin/sleep 8\n"  # SSH is up long before clustd.
 LOGGING_SSH = '#!/bin/bash\nscript=$(cat)\necho "${script##*run_step }" >>/exchange/steps\nexec ssh "$@" <<<"$script"\n'
 BREAK_NGINX = "echo 'removed_directive on;' >/etc/nginx/conf.d/old.conf"
 REPAIR_NGINX = "rm -f /etc/nginx/conf.d/old.conf"
+FAIL_REQUESTS = "sed -i 's/root /return 500; &/' /etc/nginx/sites-available/default"
+SERVE_REQUESTS = "sed -i 's/return 500; //g' /etc/nginx/sites-available/default"
+VERIFY = f"--verify 'curl -fsS -m 2 http://{VIP}/'"
+DATABASE_VIP = f"{hosts.NETWORK}.101"
 PSQL = "runuser -u postgres -- psql -XAtqc"
 web_clients = functools.partial(connected, [WebClient, StreamClient], VIP)
 
@@ -77,10 +103,26 @@ class RebootingHost(DebianHost):
         os.close(network)
 
 
+class Pager(http.server.BaseHTTPRequestHandler):
+    """Receives the notifications of all instances."""
+
+    subjects = []
+
+    def do_POST(self):
+        self.subjects.append(json.loads(self.rfile.read(int(self.headers["Content-Length"])))["subject"])
+        self.send_response(200)
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
 class Site:
     def __init__(self, lab):
         checks.run("ip", "address", "add", f"{hosts.NETWORK}.250/24", "dev", "side0")
         self.machines = [lab.add_host() for _ in range(3)]
+        self.instances = []
+        threading.Thread(target=http.server.HTTPServer((f"{hosts.NETWORK}.250", 8080), Pager).serve_forever, daemon=True).start()
         self.workstation = lab.add_host("workstation")
         self.workstation.box.write("programs/logging-ssh", LOGGING_SSH, 0o755)
         all_at_once(lab.hosts, RebootingHost.boot)
@@ -88,10 +130,28 @@ class Site:
     def form(self, options, has_witness):
         first, second, third = self.machines
         expect(first, f"clustd init --yes --vip {VIP}/24 {options}")
-        expect(first, f"sed -i '/^cluster:/a\\  failover_within: 6s' {hosts.CONFIG}; systemctl restart clustd; clustd status --wait 1m --for served")
+        expect(first, f"{TUNE} {hosts.CONFIG}; systemctl restart clustd; clustd status --wait 1m --for served")
         expect(second, f"{invite(first)} --yes")
         expect(third, f"{invite(first)} --yes {'--witness' * has_witness}")
         expect(first, "clustd status --wait 100s")
+
+    def add_instance(self, name, first, options):
+        clustd = f"clustd -i {name}"
+        expect(first, f"{clustd} init --yes {options}")
+        expect(first, f"{TUNE} /etc/clustd/{name}.yml; systemctl restart clustd@{name}; {clustd} status --wait 1m --for served")
+        for host in self.machines:
+            if host is not first:
+                expect(host, f"{invite(first, f'--new -i {name}')} --yes")
+        expect(first, f"{clustd} status --wait 100s")
+        self.instances.append(name)
+
+    def statuses(self):
+        """Returns the status of each named instance."""
+        return {name: json.loads(expect(self.machines[0], f"clustd -i {name} status --json --wait 100s")) for name in self.instances}
+
+    def master_of(self, instance):
+        master = self.statuses()[instance]["master"]
+        return next(host for host in self.machines if host.name == master)
 
     def roles(self):
         master = await_master(self.machines)
@@ -100,7 +160,7 @@ class Site:
     def start(self, command, machines, options=""):
         self.workstation.box.write("exchange/steps", "")
         self.workstation.box.write("exchange/command", command)
-        line = f'{SCRIPT} --ssh logging-ssh {options} "$(cat /exchange/command)" {" ".join(host.address for host in machines)}'
+        line = f'env --default-signal=INT {SCRIPT} --ssh logging-ssh {options} "$(cat /exchange/command)" {" ".join(host.address for host in machines)}'
         return self.workstation.start(line, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
 
     def finish(self, script, code=0, text=""):
@@ -152,6 +212,43 @@ def a_broken_configuration_stops_the_script(site):
     check("the service has moved", site.roles()[0] is master)
 
 
+def the_virtual_ip_is_no_host(site):
+    follower = site.roles()[1]
+    expect(site.workstation, f"{SCRIPT} true {follower.address} {VIP}", 1, f"{VIP}: this is a virtual IP")
+    site.expect_maintenance([])
+
+
+def a_release_that_fails_every_request_is_stopped(site):
+    master = site.roles()[0]
+    site.update(FAIL_REQUESTS, site.machines, f"--no-reboot {VERIFY}", 1, f"{master.address} is left as master, not in maintenance")
+    expect(site.workstation, f"curl -fsS http://{VIP}/", text="site")
+    expect(master, "! grep 500 /etc/nginx/sites-available/default")
+    site.update(SERVE_REQUESTS, site.machines, f"--no-reboot {VERIFY}")
+
+
+def ctrl_c_during_a_move_leaves_the_old_release_reachable(site):
+    """The second run must not take the failing test for a fault that the update might cure."""
+    master, follower, _ = site.roles()
+    script = site.start(FAIL_REQUESTS, [follower, master], "--no-reboot")
+    until("the service has moved", lambda: status(follower).get("master") == follower.name)
+    os.killpg(script.pid, signal.SIGINT)
+    output = script.communicate(timeout=120)[0]
+    state = "in" if "maintenance" in expect(master, "clustd host list") else "not in"
+    check(f"the script has misreported the state:\n{output}", f"{master.address} is left as follower, {state} maintenance" in output)
+    print(f"  the host was left {state} maintenance")
+    site.update(FAIL_REQUESTS, [follower, master], f"--no-reboot {VERIFY}", 1, f"{master.address} is left as master, not in maintenance")
+    expect(site.workstation, f"curl -fsS http://{VIP}/", text="site")
+    expect(follower, SERVE_REQUESTS)
+
+
+def an_invalid_configuration_prevents_the_reboot(site):
+    follower = site.roles()[1]
+    boots = follower.boots
+    site.update(f"echo 'typo: 1' >>{hosts.CONFIG}", [follower], "--timeout 10", 1, "in the step 'reboot'")
+    check("the host was rebooted", follower.boots == boots)
+    site.update(f"sed -i /^typo:/d {hosts.CONFIG}", [follower], "--no-reboot")
+
+
 def a_host_does_not_return(site):
     master, follower, other = site.roles()
     follower.returns, boots = False, (master.boots, other.boots)
@@ -172,7 +269,7 @@ def a_hung_connection_stops_the_script(site):
     site.finish(script, 1, "in the step 'update'")
     follower.set_cut_off(False)
     script = site.start("test -e /exchange/ended", [follower], "--no-reboot")
-    until("the second run has to wait", lambda: site.workstation.box.read("exchange/steps").count("rank") > 1)
+    until("the second run has to wait", lambda: site.workstation.box.read("exchange/steps").count("list") > 1)
     follower.box.write("exchange/end", "")
     site.finish(script)
 
@@ -209,34 +306,134 @@ def without_a_preflight_the_service_returns(site):
         site.update(BREAK_NGINX, site.machines, "--no-reboot", 1, f"stopped at {master.address}")
     check("the service has not returned", site.roles()[0] is master)
     site.expect_maintenance([])
-    expect(follower, f"{REPAIR_NGINX}; clustd reset-failed")
     site.update(REPAIR_NGINX, [master, follower], "--no-reboot")
 
 
-def two_hosts_and_a_witness_run_postgresql(site):
-    first = site.machines[0]
+def create_database(machines):
+    """Returns the name of the PostgreSQL cluster. The first machine has the table."""
+    first = machines[0]
     version = expect(first, "ls /usr/lib/postgresql")
-    for host in site.machines[:2]:
+    for host in machines:
         expect(host, f"pg_createcluster --start {version} main")
     expect(first, f"echo 'host all app {hosts.NETWORK}.0/24 trust' >>/etc/postgresql/{version}/main/pg_hba.conf")
     expect(first, f"{PSQL} 'CREATE USER app; CREATE TABLE rows (number int); GRANT ALL ON rows TO app'")
-    site.form(f"--postgresql {version}/main", has_witness=True)
-    until("replication is synchronous", lambda: status(first).get("synchronous"))
+    return f"{version}/main"
+
+
+def expect_all_commits(primary):
+    committed = set(DatabaseClient.committed)
+    lost = committed - set(map(int, expect(primary, f"{PSQL} 'TABLE rows'").split()))
+    print(f"  {len(lost)} of {len(committed)} commits were lost")
+    check(f"these commits were lost: {lost}", not lost)
+
+
+def two_hosts_and_a_witness_run_postgresql(site):
+    site.form(f"--postgresql {create_database(site.machines[:2])}", has_witness=True)
+    until("replication is synchronous", lambda: status(site.machines[0]).get("synchronous"))
 
 
 def no_commit_is_lost(site):
     with connected([DatabaseClient], VIP, 20):
         site.update_all()
-    committed = set(DatabaseClient.committed)
-    lost = committed - set(map(int, expect(site.roles()[0], f"{PSQL} 'TABLE rows'").split()))
-    print(f"  {len(lost)} of {len(committed)} commits were lost")
-    check(f"these commits were lost: {lost}", not lost)
+    expect_all_commits(site.roles()[0])
+
+
+def a_replaced_postgresql_is_restarted(site):
+    site.update("cd /usr/lib/postgresql/*/bin; cp postgres new; mv new postgres", site.machines[:2], "--no-reboot")
+    for host in site.machines[:2]:
+        expect(host, "readlink /proc/$(pgrep -xo postgres)/exe | grep -v deleted")
+
+
+def three_hosts_run_two_instances(site):
+    first, second, _ = site.machines
+    expect(first, "systemctl start nginx")
+    site.add_instance("web", first, f"--service nginx --vip {VIP}/24")
+    expect(second, "systemctl start worker")
+    site.add_instance("jobs", second, "--service worker")
+
+
+def three_hosts_run_three_instances(site):
+    """Each host is master of one instance."""
+    three_hosts_run_two_instances(site)
+    site.add_instance("db", site.machines[2], f"--postgresql {create_database(site.machines[::-1])} --vip {DATABASE_VIP}/24")
+    until("replication is synchronous", lambda: site.statuses()["db"].get("synchronous"))
+
+
+@steps.required
+def they_send_notifications(site):
+    for name in site.instances:
+        expect(site.machines[0], f"echo 'notify: {{webhook: {{url: \"http://{hosts.NETWORK}.250:8080/\"}}}}' >>/etc/clustd/{name}.yml; clustd -i {name} apply --sudo")
+
+
+def each_instance_moves_at_most_twice(site):
+    Pager.subjects.clear()
+    boots, before = [host.boots + 1 for host in site.machines], site.statuses()
+    with web_clients(10), connected([DatabaseClient], DATABASE_VIP, 20):
+        site.update("touch /etc/updated", site.machines, VERIFY)
+    moves = {name: now["term"] - before[name]["term"] for name, now in site.statuses().items()}
+    print(f"  moves: {moves}")
+    check(f"an instance has moved too often: {moves}", max(moves.values()) <= 2)
+    check("a host was not rebooted once", [host.boots for host in site.machines] == boots)
+    for host in site.machines:
+        expect(host, "rm /etc/updated")
+    expect_all_commits(site.master_of("db"))
+    check(f"somebody was paged: {Pager.subjects}", Pager.subjects and all("nothing to do" in subject for subject in Pager.subjects))
+
+
+def a_stopped_run_is_reported(site):
+    site.update("false", site.machines[:1], "--no-reboot", 1, "in the step 'update'")
+    until("somebody is paged", lambda: any("a rolling update has left" in subject for subject in Pager.subjects))
+    site.update("true", site.machines[:1], "--no-reboot")
+
+
+def a_failed_test_returns_the_instances(site):
+    site.update(FAIL_REQUESTS, site.machines, f"--no-reboot {VERIFY}", 1, "has failed before its update")
+    expect(site.workstation, f"curl -fsS http://{VIP}/", text="site")
+    for host in site.machines:
+        expect(host, SERVE_REQUESTS)
+
+
+def a_broken_worker_stops_the_script(site):
+    site.update("echo false >/etc/release", site.machines, "--no-reboot --instance web", 1, "in the step 'claim'")
+    until("the worker runs", lambda: any(run(host, "systemctl is-active worker").returncode == 0 for host in site.machines))
+    site.update("echo true >/etc/release", site.machines, "--no-reboot")
+
+
+def a_second_run_completes_all_instances(site):
+    """The first run is killed when only some instances are in maintenance, and the second after its move."""
+    with web_clients(10), connected([DatabaseClient], DATABASE_VIP, 20):
+        host = site.master_of("db")
+        for is_due in (lambda: "rolling-update" in run(host, "clustd host list").stdout, lambda: "watch" in site.workstation.box.read("exchange/steps")):
+            script = site.start("true", [host])
+            until("the script has come far enough", is_due)
+            os.killpg(script.pid, signal.SIGKILL)
+            script.communicate()
+        site.update("true", [host], VERIFY)
+    expect(host, "! clustd host list | grep maintenance")
+    expect_all_commits(site.master_of("db"))
+
+
+def the_manuals_command_upgrades_clustd(site):
+    """The upgrade also brings a new version of a configuration file that the administrator has edited."""
+    line, = re.findall(r"rolling-update ('apt-get update.*)", (ROOT / "docs/MAINTENANCE.md").read_text())
+    expect(site.workstation, "dpkg --install /repository/clustd.deb")
+    for host in site.machines:
+        expect(host, PUBLISH)
+    with web_clients(10):
+        site.update(shlex.split(line)[0], site.machines, VERIFY)
+    for host in site.machines:
+        expect(host, "clustd host is-back; grep edited /etc/shop.conf; grep 2 /etc/shop.conf.dpkg-dist")
 
 
 STORIES = {
-    "web": [three_hosts_run_nginx, they_are_updated, a_host_does_not_return, a_hung_connection_stops_the_script, a_second_run_completes_a_killed_one],
+    "web": [three_hosts_run_nginx, they_are_updated, the_virtual_ip_is_no_host, a_release_that_fails_every_request_is_stopped,
+            ctrl_c_during_a_move_leaves_the_old_release_reachable, an_invalid_configuration_prevents_the_reboot, a_host_does_not_return,
+            a_hung_connection_stops_the_script, a_second_run_completes_a_killed_one],
     "witness": [two_hosts_and_a_witness_run_nginx, a_broken_configuration_stops_the_script, without_a_preflight_the_service_returns],
-    "database": [two_hosts_and_a_witness_run_postgresql, no_commit_is_lost],
+    "database": [two_hosts_and_a_witness_run_postgresql, no_commit_is_lost, a_replaced_postgresql_is_restarted],
+    "instances": [three_hosts_run_three_instances, they_send_notifications, each_instance_moves_at_most_twice, a_stopped_run_is_reported,
+                  a_failed_test_returns_the_instances, a_broken_worker_stops_the_script, a_second_run_completes_all_instances],
+    "upgrade": [three_hosts_run_two_instances, the_manuals_command_upgrades_clustd],
 }
 
 
@@ -247,14 +444,17 @@ def play(story):
     with tempfile.TemporaryDirectory(prefix="clustd-update-") as name:
         base = pathlib.Path(name, "base")
         debian.unpack_base(OPTIONS.release, [*PACKAGES, *needs_of(package)], base)
-        shutil.copy(package, base / "clustd.deb")
-        checks.run("chroot", base, "sh", "-ec", f"dpkg --install /clustd.deb{PREPARE}")
+        shutil.copy(OPTIONS.earlier if story is STORIES["upgrade"] else package, base / "installed.deb")
+        os.mkdir(base / "repository")
+        shutil.copy(package, base / "repository/clustd.deb")
+        checks.run("chroot", base, "sh", "-ec", f"dpkg --install /installed.deb{PREPARE}")
         return hosts.play(story, OPTIONS, Site, host_type=functools.partial(RebootingHost, base))
 
 
 if __name__ == "__main__":
     parser = package_parser(__doc__, sum(STORIES.values(), []))
     parser.add_argument("--only", choices=STORIES, help="run only this story")
+    parser.add_argument("--earlier", required=True, help="the package of an earlier release, for the story 'upgrade'")
     parser.add_argument("--verbose", action="store_true", help="print the output of the script")
     OPTIONS = parser.parse_args()
     # A lab takes over the namespaces of its process.

@@ -26,6 +26,7 @@ SCRIPT = ROOT / "resources/scripts/rolling-update"
 HOSTS = ["alpha", "beta", "gamma", "delta"]  # These differ from the machines' ids.
 *VOTERS, REPORTING = HOSTS
 COMMAND = 'echo "$HOST update" >>"$LAB/done"; point command; echo finished'
+STOPPED = "rolling-update (stopped)"
 STAND_INS = {
     "point": 'if [ "$1" = "$HOLD" ] && mv "$LAB/armed" "$LAB/held" 2>/dev/null; then while [ -e "$LAB/held" ]; do /bin/sleep 0.05; done; fi',
     "sleep": 'point "sleep-$1"; exec /bin/sleep 0.1',
@@ -35,7 +36,9 @@ STAND_INS = {
 for word; do HOST=$line line=$word; done
 export HOST
 script=$(cat)
-point "before-${script##*run_step }"
+step=${script##*run_step }
+point "before-${step%% *}"
+[ -d "$LAB/$HOST" ] || { echo "ssh: Could not resolve hostname $HOST" >&2; exit 255; }
 [ ! -e "$LAB/$HOST/off" ] || { point off; echo "ssh: connect to host $HOST: No route to host" >&2; exit 255; }
 . "$LAB/$HOST/environment"
 setsid -w $ENTER unshare --mount sh -ec "mount --bind $LAB/$HOST/run /run
@@ -69,10 +72,14 @@ class Site:
         master = HOSTS[self.cluster.serving().machine]
         return [master, *(host for host in VOTERS if host != master)]
 
+    def is_master(self, host):
+        """Returns a command for --verify that passes while the host is master."""
+        return f"clustd is-master --config {self.cluster.path(HOSTS.index(host), 'yml')} || ! point test-failed"
+
     def maintenance(self):
         """Returns the reasons of the running hosts that are in maintenance."""
         nodes = {host: node for machine, host in enumerate(HOSTS) for node in self.cluster.status(machine).get("nodes", []) if node["link"] == "self"}
-        return {host: node["maintenance_order"]["reason"].partition(" (")[0] for host, node in nodes.items() if node["maintenance"]}
+        return {host: node["maintenance_order"]["reason"] for host, node in nodes.items() if node["maintenance"]}
 
     def take_actions(self):
         """Returns the updates and reboots since the last call."""
@@ -102,8 +109,8 @@ class Site:
         if hold:
             (self.directory / "armed").touch()
         environment = os.environ | {"PATH": f"{self.directory}:{os.environ['PATH']}", "LAB": str(self.directory), "HOLD": hold}
-        run = subprocess.Popen([SCRIPT, *arguments], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                               text=True, start_new_session=True)
+        run = subprocess.Popen(["env", "--default-signal=INT", SCRIPT, *arguments], env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                               stderr=subprocess.STDOUT, text=True, start_new_session=True)
         self.runs.append(run)
         if hold:
             until(f"the script reaches {hold}", lambda: self.advance_reboots() or (self.directory / "held").exists() or run.poll() is not None)
@@ -116,7 +123,7 @@ class Site:
     def finish(self, run, code=0, text=""):
         until("the script ends", lambda: self.advance_reboots() or run.poll() is not None)
         output = run.stdout.read()
-        check(f"{run.args[1:]} has exited with {run.returncode}:\n{output}", run.returncode == code and text in output)
+        check(f"{run.args[3:]} has exited with {run.returncode}:\n{output}", run.returncode == code and text in output)
 
     def update(self, *arguments, code=0, text=""):
         self.finish(self.start(*arguments), code, text)
@@ -130,6 +137,10 @@ class Site:
         for run in self.runs:
             if run.poll() is None:
                 os.killpg(run.pid, signal.SIGKILL)
+
+
+def id_of(host):
+    return f"cm-{HOSTS.index(host) + 1}"
 
 
 def both_actions(*hosts):
@@ -149,19 +160,63 @@ def the_master_is_last_and_moves_once(site):
     check(f"the service ran as {site.cluster.runs()}", len(site.cluster.runs()) == before + 1)
 
 
+def the_hosts_are_compared_with_the_cluster(site):
+    master, first, second = site.roles()
+    site.update("--dry-run", "--timeout", "1m", "--instance", "web", COMMAND, master, first,
+                text=f"Order: {first} {master}. These voters are not among the hosts: {id_of(second)}.")
+    (site.directory / "alias").symlink_to(master)
+    site.update(COMMAND, first, master, "alias", code=1, text=f"{master} and alias are the same machine")
+    site.update(COMMAND, first, "typo", code=1, text="Could not resolve hostname typo")
+    site.update("--verify", "typo", COMMAND, first, code=1, text="cannot be run")
+    site.expect([])
+
+
+def a_cancelled_run_begins_nothing(site):
+    master, _, second = site.roles()
+    site.cluster.power_off(HOSTS.index(second))
+    until("the link is down", lambda: any(node["link"] == "down" for node in site.cluster.status(HOSTS.index(master))["nodes"]))
+    run = site.start(COMMAND, master, hold="sleep-2")
+    os.killpg(run.pid, signal.SIGINT)
+    site.finish(run, 1, f"{master} is left as master, not in maintenance")
+    site.proceed()
+    site.cluster.boot(HOSTS.index(second))
+    site.cluster.wait_until_redundant()
+    site.expect([])
+    check("the service has moved", site.roles()[0] == master)
+
+
+def a_failed_test_returns_the_service(site):
+    """The test passes only on the first master. The second run must not mistake its failure for an earlier fault."""
+    master, first, _ = site.roles()
+    arguments = "--no-reboot", "--verify", site.is_master(master), COMMAND, master, first
+    site.update(*arguments, code=1, text=f"{master} is left as master, not in maintenance")
+    site.expect([f"{first} update"])
+    run = site.start(*arguments[:3], COMMAND, master, hold="test-failed")
+    os.killpg(run.pid, signal.SIGKILL)
+    site.proceed()
+    site.update(*arguments, code=1, text=f"{master} is left as master, not in maintenance")
+    site.expect([])
+
+
+def a_test_that_failed_before_counts_from_the_move(site):
+    master, first, _ = site.roles()
+    site.update("--no-reboot", "--verify", site.is_master(first), COMMAND, master, first, text="may be the cure")
+    site.expect([f"{first} update", f"{master} update"])
+
+
 def a_new_master_is_postponed(site):
     master, first, second = site.roles()
     run = site.start("--no-reboot", COMMAND, first, second, master, hold="command")
-    site.clustd(master, "switchover", "--to", f"cm-{HOSTS.index(second) + 1}")
+    site.clustd(master, "switchover", "--to", id_of(second))
     site.proceed()
     site.finish(run)
     site.expect([f"{host} update" for host in (first, master, second)])
 
 
 def a_second_run_completes_a_killed_one(site):
-    for point in ("sleep-2", "sleep-1", "before-update", "command", "before-reboot", "off", "before-release", "sleep-10"):
+    for point in ("before-watch", "before-update", "command", "before-reboot", "off", "before-restarted", "before-release", "before-back"):
         master, follower, _ = site.roles()
-        host = master if point in ("sleep-1", "off") else follower
+        host = master if point in ("before-watch", "off") else follower
         site.hosts_return = point != "off"
         run = site.start(COMMAND, host, hold=point)
         os.killpg(run.pid, signal.SIGKILL)
@@ -176,7 +231,7 @@ def a_second_run_completes_a_killed_one(site):
 def two_runs_take_one_machine_down(site):
     _, first, second = site.roles()
     earlier = site.start(COMMAND, first, hold="before-reboot")
-    site.update(COMMAND, second, code=1, text="another machine is in the maintenance of a rolling update")
+    site.update("--timeout", "1", COMMAND, second, code=1, text="rolling update")
     site.update("--no-reboot", "true", first)
     site.proceed()
     site.finish(earlier, 1, "another run or an administrator")
@@ -185,19 +240,19 @@ def two_runs_take_one_machine_down(site):
 
 def simultaneous_claims_are_withdrawn(site):
     _, first, second = site.roles()
-    run = site.start(COMMAND, first, hold="sleep-2")
+    run = site.start("--timeout", "5", COMMAND, first, hold="before-update")
     site.clustd(second, "maintenance", "on", "--reason", "rolling-update (other)")
     until("the claim is seen", lambda: "(other)" in str(site.cluster.status(HOSTS.index(first))))
     site.proceed()
-    site.finish(run, 1, "another machine is in the maintenance of a rolling update")
-    site.expect([], {second: "rolling-update"})
+    site.finish(run, 1, f"{first} is left as follower, not in maintenance")
+    site.expect([], {second: "rolling-update (other)"})
     site.clustd(second, "maintenance", "off")
 
 
 def a_failed_command_is_repeated_first(site):
     _, first, second = site.roles()
     site.update("exit 75", second, first, code=1, text="exit code 75")
-    site.expect([], {second: "rolling-update"})
+    site.expect([], {second: STOPPED})
     site.update("--no-reboot", COMMAND, first, second)
     site.expect([f"{second} update", f"{first} update"])
 
@@ -206,7 +261,7 @@ def a_host_does_not_return(site):
     _, first, second = site.roles()
     site.hosts_return = False
     site.update("--timeout", "3", COMMAND, first, second, code=1, text=f"stopped at {first}")
-    site.update("--timeout", "1", COMMAND, second, code=1, text="the status is not OK")
+    site.update("--timeout", "1", COMMAND, second, code=1, text=f"{id_of(first)} ")
     site.expect(both_actions(first))
     site.hosts_return = True
     site.update("--no-reboot", "true", first)
@@ -215,11 +270,11 @@ def a_host_does_not_return(site):
 
 def no_reboot_after_the_loss_of_another_machine(site):
     _, first, second = site.roles()
-    run = site.start(COMMAND, first, hold="command")
+    run = site.start("--timeout", "5", COMMAND, first, hold="command")
     site.cluster.power_off(HOSTS.index(second))
     until("the link is down", lambda: any(node["link"] == "down" for node in site.cluster.status(HOSTS.index(first))["nodes"]))
     site.proceed()
-    site.finish(run, 1, "another machine is unreachable")
+    site.finish(run, 1, "in the step 'reboot'")
     site.cluster.boot(HOSTS.index(second))
     site.cluster.wait_until_redundant()
     site.update("--no-reboot", "true", first)
@@ -235,28 +290,39 @@ def other_maintenance_and_a_pause_are_respected(site):
     site.clustd(master, "pause")
     site.update(COMMAND, master, code=1, text="paused")
     site.clustd(master, "resume")
-    for arguments in ([], [COMMAND], ["--timeout", "1m", COMMAND, first], ["--ssh"], [COMMAND, first, "--no-reboot"]):
+    for arguments in ([], [COMMAND], ["--ssh"], [COMMAND, first, "--no-reboot"]):
         site.update(*arguments, code=2, text="Usage")
+    site.update("--timeout", "soon", COMMAND, first, code=2, text="such as 90s")
     site.expect([])
 
 
+@steps.required
 def a_failed_successor_ends_the_maintenance(site):
     master, *followers = site.roles()
-    run = site.start(COMMAND, master, hold="sleep-1")
+    run = site.start(COMMAND, master, hold="before-watch")
     for host in followers:
         site.cluster.path(HOSTS.index(host), "stamps.broken").touch()
     stamp = site.cluster.path(site.cluster.serving().machine, "stamps").read_text().splitlines()[-2]
     send_signal([int(stamp.split()[0])], signal.SIGKILL)
     until("the service is down", lambda: site.cluster.command(HOSTS.index(master), "status").returncode == 6)
     site.proceed()
-    site.finish(run, 1, "the service has failed on the master")
+    site.finish(run, 1, "the service has failed on its new master")
     site.expect([])
     check("the service has not returned", site.roles()[0] == master)
 
 
-STORY = [three_voters_have_a_reporting_replica, the_master_is_last_and_moves_once, a_new_master_is_postponed, a_second_run_completes_a_killed_one,
+def the_update_repairs_the_successors(site):
+    master, *followers = site.roles()
+    site.update("--no-reboot", 'rm -f "${CLUSTD_CONFIG%yml}stamps.broken"', master, *followers)
+    site.expect([])
+    check("the service has not moved", site.roles()[0] != master)
+
+
+STORY = [three_voters_have_a_reporting_replica, the_master_is_last_and_moves_once, the_hosts_are_compared_with_the_cluster, a_cancelled_run_begins_nothing,
+         a_failed_test_returns_the_service, a_test_that_failed_before_counts_from_the_move, a_new_master_is_postponed, a_second_run_completes_a_killed_one,
          two_runs_take_one_machine_down, simultaneous_claims_are_withdrawn, a_failed_command_is_repeated_first, a_host_does_not_return,
-         no_reboot_after_the_loss_of_another_machine, other_maintenance_and_a_pause_are_respected, a_failed_successor_ends_the_maintenance]
+         no_reboot_after_the_loss_of_another_machine, other_maintenance_and_a_pause_are_respected, a_failed_successor_ends_the_maintenance,
+         the_update_repairs_the_successors]
 
 
 def main():
