@@ -37,11 +37,18 @@ QString whyNotJoined(const NodeRow &node)
     return hasStoppedReplica(node) ? u"the replica on %1 has stopped"_s.arg(node.id) : QString();
 }
 
-/// A machine in maintenance still votes, but it may go down at any moment.
-QString whyNotDependable(const NodeRow &node)
+QString whyNotInService(const NodeRow &node)
 {
     return node.maintenance && node.isReachable() ? u"%1 is in maintenance"_s.arg(node.id)
                                                   : whyNotJoined(node);
+}
+
+/// A machine in maintenance still votes. Its vote does not count if its host is about to go down,
+/// or if it may have the newest data, because it would then block the election.
+QString whyNotVoting(const NodeRow &node, const ClusterStatus &status)
+{
+    return status.keepsData || isInHostMaintenance(node) ? whyNotInService(node)
+                                                         : whyNotJoined(node);
 }
 
 QString whyNotReplicating(const NodeRow &node, const ClusterStatus &status)
@@ -72,7 +79,7 @@ QString whyNotSuccessor(const NodeRow &node, const ClusterStatus &status)
 {
     if (node.role == u"witness")
         return u"%1 is a witness"_s.arg(node.name());
-    const QString why = whyNotDependable(node);
+    const QString why = whyNotInService(node);
     return why.isEmpty() ? whyNotAbleToServe(node, status) : why;
 }
 
@@ -102,7 +109,7 @@ QString whyCommitsWouldWait(std::vector<NodeRow> otherVoters, const ClusterStatu
     std::erase_if(otherVoters, [](const NodeRow &node) { return node.role == u"witness"; });
     return requireAtLeast(std::min<qsizetype>(status.quorum.needed, withData), otherVoters,
         u"commits would wait for a replica"_s, [&status](const NodeRow &node) {
-            for (const QString &why : {whyNotDependable(node), whyNotReplicating(node, status)}) {
+            for (const QString &why : {whyNotInService(node), whyNotReplicating(node, status)}) {
                 if (!why.isEmpty())
                     return why;
             }
@@ -125,8 +132,9 @@ QStringList obstaclesAmongOthers(const ClusterStatus &status, StopWaivers waiver
         return obstacles;
     std::erase_if(
         others, [&status](const NodeRow &node) { return !status.set.voters.contains(node.id); });
-    const QString quorum = requireAtLeast(
-        status.quorum.needed, others, u"too few voters would remain"_s, whyNotDependable);
+    const QString quorum
+        = requireAtLeast(status.quorum.needed, others, u"too few voters would remain"_s,
+            [&status](const NodeRow &node) { return whyNotVoting(node, status); });
     return obstacles << (quorum.isEmpty() ? whyCommitsWouldWait(others, status) : quorum);
 }
 
@@ -211,7 +219,7 @@ QStringList obstaclesToBeingBack(const ClusterStatus &status, bool ignoresMainte
         return {u"the status does not list this machine"_s};
     const bool isReporting = isReportingReplica(*self, status);
     QStringList obstacles{whyNotServed(status), status.redundancyGap,
-        isReporting || ignoresMaintenance ? whyNotJoined(*self) : whyNotDependable(*self)};
+        isReporting || ignoresMaintenance ? whyNotJoined(*self) : whyNotInService(*self)};
     if (self->role != u"witness")
         obstacles << (isReporting ? whyNotReplicating(*self, status)
                                   : whyNotAbleToServe(*self, status));

@@ -12,11 +12,11 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr QStringView kWholeHostMark = u"whole host";
+constexpr QStringView kWholeHostMark = u"(whole host)";
 
 bool isOfWholeHost(const QString &reason)
 {
-    return isRollingUpdateReason(reason) || reason.startsWith(kWholeHostMark);
+    return isRollingUpdateReason(reason) || reason.endsWith(kWholeHostMark);
 }
 
 bool hasAlarmAbout(const QString &id, QStringView code, const ClusterStatus &status)
@@ -50,16 +50,21 @@ QString markAsWholeHost(const QString &reason)
 {
     if (isOfWholeHost(reason))
         return reason;
-    return reason.isEmpty() ? kWholeHostMark.toString()
-                            : u"%1: %2"_s.arg(kWholeHostMark, reason).left(kReasonLengthMax);
+    const QString kept = reason.left(kReasonLengthMax - kWholeHostMark.size() - 1);
+    return u"%1 %2"_s.arg(kept, kWholeHostMark).trimmed();
+}
+
+bool isInHostMaintenance(const NodeRow &node)
+{
+    return node.maintenance && node.maintenanceOrder
+        && isOfWholeHost(node.maintenanceOrder->reason);
 }
 
 bool isReportingReplica(const NodeRow &node, const ClusterStatus &status)
 {
     const OrderRow order = node.maintenanceOrder.value_or(OrderRow());
-    return node.maintenance && status.keepsData && order.until.isEmpty()
-        && !isOfWholeHost(order.reason)
-        && (node.role == u"standby" || order.reason == u"reporting");
+    return node.maintenance && order.until.isEmpty() && !isInHostMaintenance(node)
+        && (order.reason == u"reporting" || (status.keepsData && node.role == u"standby"));
 }
 
 bool mayAdviseMaintenanceOff(const NodeRow &node, const ClusterStatus &status)

@@ -10,9 +10,11 @@ namespace clustd::control {
 [[nodiscard]] bool isRollingUpdateReason(const QString &reason);
 [[nodiscard]] bool isInRollingUpdate(const NodeRow &node);
 
-/// Returns @p reason with the mark of `clustd maintenance on --all`. A machine with such a reason
-/// is no reporting replica, even if it is or becomes a standby.
+/// Returns @p reason with the mark of `clustd maintenance on --all`.
 [[nodiscard]] QString markAsWholeHost(const QString &reason);
+/// Returns whether the reason of the maintenance has that mark, or is that of a rolling update. The
+/// machine is then expected to go down, and it is no reporting replica.
+[[nodiscard]] bool isInHostMaintenance(const NodeRow &node);
 
 /// Returns whether @p node is in maintenance so that it is never promoted, as
 /// docs/POSTGRESQL-REPLICAS.md describes. Its reason identifies it until it has the role standby.

@@ -77,13 +77,16 @@ private Q_SLOTS:
         three = seenBy(2);
         three.nodes[2].state = u"starting"_s;
         QCOMPARE(toStop(three), u"too few voters would remain, because cm-3 has just started"_s);
-        beginMaintenance(three.nodes[2]);
+        beginMaintenance(three.nodes[2], u"lacks the service"_s);
+        QCOMPARE(toStop(three), QString());
+        QVERIFY(toStop(withDatabase(three)).startsWith(u"too few voters would remain"));
+        beginMaintenance(three.nodes[2], markAsWholeHost(u"new disk"_s));
         QCOMPARE(toStop(three), u"too few voters would remain, because cm-3 is in maintenance"_s);
         three.set.voters.erase(u"cm-2"_s);
         QCOMPARE(toStop(three), QString());
 
         ClusterStatus five = seenBy(2, 5);
-        beginMaintenance(five.nodes[2]);
+        beginMaintenance(five.nodes[2], markAsWholeHost({}));
         QCOMPARE(toStop(five), QString());
         beginMaintenance(five.nodes[2], u"rolling-update (stopped)"_s);
         QCOMPARE(toStop(five), u"cm-3 is in the maintenance of a rolling update"_s);
@@ -225,11 +228,14 @@ private Q_SLOTS:
     {
         ClusterStatus status = withDatabase(seenBy(2));
         status.nodes[1].role = u"standby"_s;
-        beginMaintenance(status.nodes[1], u"reporting"_s);
+        beginMaintenance(status.nodes[1]);
         QCOMPARE(toBeBack(status), QString());
+        ClusterStatus withoutData = seenBy(2);
+        beginMaintenance(withoutData.nodes[1], u"reporting"_s);
+        QCOMPARE(toBeBack(withoutData), QString());
         for (const QString &reason : {QString(), u"reporting"_s, u"rolling-update (7)"_s}) {
             beginMaintenance(status.nodes[1], markAsWholeHost(reason));
-            QVERIFY(status.nodes[1].maintenanceOrder->reason.endsWith(reason));
+            QVERIFY(status.nodes[1].maintenanceOrder->reason.startsWith(reason));
             QCOMPARE(isInRollingUpdate(status.nodes[1]), reason.startsWith(u"rolling"));
             QVERIFY(!isReportingReplica(status.nodes[1], status));
             QCOMPARE(toBeBack(status), u"cm-2 is in maintenance"_s);
