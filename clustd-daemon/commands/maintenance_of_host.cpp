@@ -1,6 +1,7 @@
 #include "commands/host_instances.h"
 #include "commands/ignore_redundancy.h"
 #include "commands/maintenance.h"
+#include "commands/measured_switchover.h"
 #include "control/host_readiness.h"
 #include "control/printable.h"
 #include "control/successors.h"
@@ -55,6 +56,26 @@ Result<Step> readStep(const HostInstance &instance)
     return Step{instance, *status, self != nullptr ? *self : control::NodeRow()};
 }
 
+/// Ends the maintenance that this command has begun, and moves the service back, unless the user
+/// has interrupted the command. Returns the resulting state, with %1 for the machine.
+QString restore(const Step &before)
+{
+    const QCborValue reason = u"the host's maintenance has failed"_s;
+    const Result<Step> now = readStep(before.instance);
+    const auto session = before.instance.connect();
+    if (!now || !session
+        || (now->self.maintenance
+            && !(*session)->request(u"maintenance"_s, {{u"on"_s, false}, {u"reason"_s, reason}})))
+        return u"%1 may still be in maintenance; run 'clustd maintenance off %1'"_s;
+    if (!before.isMaster() || now->isMaster())
+        return u"%1 is now out of maintenance"_s;
+    if (!DeferredSignals::isInterrupted()
+        && moveMeasured(
+            **session, {{u"to"_s, before.self.id}, {u"reason"_s, reason}}, kWaitDefault))
+        return u"%1 is now out of maintenance, and is master again"_s;
+    return u"%1 is now out of maintenance, but it is no longer master"_s;
+}
+
 class HostMaintenance
 {
 public:
@@ -96,10 +117,12 @@ Result<void> HostMaintenance::prepare(const std::vector<HostInstance> &instances
                 instance.label(u"%1 is in somebody else's maintenance"_s.arg(step->self.id)), {});
         m_steps.push_back(*step);
     }
-    // Followers come first, because they are undone without downtime. An existing maintenance only
-    // changes its reason and its end, which happens last and so needs no undoing.
-    std::ranges::stable_sort(m_steps, {},
-        [](const Step &step) { return std::pair(step.self.maintenance, step.isMaster()); });
+    // Followers come first, because they are undone without downtime, and a database is the last
+    // master. An existing maintenance only changes its reason and its end, which happens last and
+    // so needs no undoing.
+    std::ranges::stable_sort(m_steps, {}, [](const Step &step) {
+        return std::tuple(step.self.maintenance, step.isMaster(), step.status.keepsData);
+    });
     Result<void> result = askRule();
     for (const Step &step : m_steps) {
         if (result && step.isMaster())
@@ -155,7 +178,7 @@ ExitCode HostMaintenance::request(Step &step)
         QCborMap params = m_params;
         if (isOn && step.self.maintenance)
             params[u"ignore_redundancy"_s] = true;
-        if (isOn && step.status.keepsData)
+        if (isOn)
             params[u"reason"_s] = control::markAsWholeHost(m_params.value(u"reason"_s).toString());
         const auto session = step.instance.connect();
         if (!session)
@@ -199,24 +222,11 @@ ExitCode HostMaintenance::beginAll()
     return ExitCode::Done;
 }
 
-/// Ends each maintenance that this command has begun, and says in what state that leaves the host.
 void HostMaintenance::undo() const
 {
     for (const Step &before : m_steps) {
-        if (!before.isRequested || before.self.maintenance)
-            continue;
-        const Result<Step> now = readStep(before.instance);
-        const auto session = before.instance.connect();
-        const bool isEnded = now && session
-            && (!now->self.maintenance
-                || (*session)->request(u"maintenance"_s,
-                    {{u"on"_s, false}, {u"reason"_s, u"the host's maintenance has failed"_s}}));
-        QString text = isEnded
-            ? u"%1 is not in maintenance"_s
-            : u"%1 may still be in maintenance; run 'clustd maintenance off %1'"_s;
-        if (isEnded && before.isMaster() && !now->isMaster())
-            text += u", but it is no longer master"_s;
-        printNote(before.instance.label(text.arg(before.self.id)));
+        if (before.isRequested && !before.self.maintenance)
+            printNote(before.instance.label(restore(before).arg(before.self.id)));
     }
 }
 

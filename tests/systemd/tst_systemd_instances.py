@@ -107,10 +107,12 @@ def a_whole_host_leaves_and_returns(first):
     check(f"a typo allows a reboot: {refused}", refused.returncode == 6 and refused.stdout.startswith("web: clustd could not start"))
     good(first, "sed -i '$d' /etc/clustd/web.yml")
 
-    good(second, "clustd -i bot maintenance on")
+    for box in second, third:
+        good(box, "clustd -i db maintenance on")
     refused = run(first, "clustd maintenance on --all")
-    check(f"a needed host leaves: {refused}", refused.returncode == 6 and "bot: too few voters" in refused.stderr and host_list(first) == idle)
-    good(second, "clustd maintenance off --all")
+    check(f"a needed host leaves: {refused}", refused.returncode == 6 and "db: no other machine can take over" in refused.stderr and host_list(first) == idle)
+    for box in second, third:
+        good(box, "clustd maintenance off --all")
 
     interrupted = run(first, "clustd maintenance on --all & until clustd host list | grep -q maintenance; do sleep 0.05; done; kill $!; wait $!")
     check(f"an interrupted command is not undone: {interrupted}", interrupted.returncode != 0 and host_list(first) == idle)
@@ -125,6 +127,23 @@ def a_whole_host_leaves_and_returns(first):
     good(first, "systemctl start clustd@bot && clustd host is-back --ignore-maintenance --wait 30s")
     good(first, "clustd maintenance off --all && clustd host is-back --wait 30s")
     await_master("db", 0)
+
+
+def a_failed_successor_undoes_all_moves(first):
+    reconfigure("bot", "failback: 100ms", "failback: 5m")
+    good(first, "clustd -i bot switchover --to cm-1")
+    for box in hosts:
+        start = "true" if box is first else "false"
+        good(box, f"echo '  - {{name: app, type: exec, start: /bin/{start}, stop: /bin/true}}' >>/etc/clustd/db.yml; clustd -i db reload")
+    before = host_list(first)
+    failed = run(first, "clustd maintenance on --all --prefer cm-2")
+    check(f"the host is not as before: {failed}", failed.returncode == 7 and "bot: cm-1 is now out of maintenance, and is master again" in failed.stderr
+        and host_list(first) == before)
+    for box in hosts:
+        good(box, "sed -i '$d' /etc/clustd/db.yml; clustd -i db reload; clustd -i db reset-failed; clustd -i db maintenance off")
+    reconfigure("bot", "failback: 5m", "failback: 100ms")
+    for index, name in enumerate(NAMES):
+        await_master(name, index)
 
 
 def any_user_can_ask_for_the_master(_):
@@ -220,7 +239,7 @@ def one_has_the_watchdog(first):
     check(f"not a word of db: {said}", "/dev/watchdog is also used by /etc/clustd/db.yml" in said)
 
 
-STORY = [set_up, each_is_on_its_machine, a_whole_host_leaves_and_returns, any_user_can_ask_for_the_master,
+STORY = [set_up, each_is_on_its_machine, a_whole_host_leaves_and_returns, a_failed_successor_undoes_all_moves, any_user_can_ask_for_the_master,
     one_is_killed_alone, one_that_does_not_stop_is_fenced_alone, avoids_the_other, comes_back, gives_way,
     what_has_one_owner_stays_with_it, one_conflict_excuses_no_other, one_has_the_watchdog]
 
