@@ -335,8 +335,9 @@ def takes_over_a_database(cluster):
 def waits_for_the_restart_of_the_primary(cluster):
     site = cluster.site
     version = cluster.machines[0].enter("ls", "/etc/postgresql").stdout.strip()
+    # New parameters alone would restart only the replica, so max_lag changes too.
     site.variables["clustd_drivers"] = [
-        {"name": "db", "type": "postgresql", "cluster": f"{version}/main", "parameters": {"shared_buffers": "64MB"}},
+        {"name": "db", "type": "postgresql", "cluster": f"{version}/main", "parameters": {"shared_buffers": "64MB"}, "max_lag": "32MB"},
         {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}]
     check("--check does not name the restart", re.search(r"drivers.db: .*restarted", site.apply("--check", "--check")))
     site.apply("restart of the database", downtime_max=20)
