@@ -58,7 +58,10 @@ for version in 1 2; do
     [ $version = 2 ] || dpkg --install shop.deb
 done
 echo edited >>/etc/shop.conf
-for file in *.deb; do dpkg-deb --field $file; printf 'Filename: ./%s\\nSize: %s\\n\\n' $file $(stat -c %s $file); done >Packages
+for file in *.deb; do
+    dpkg-deb --field $file
+    printf 'Filename: ./%s\\nSize: %s\\nSHA256: %.64s\\n\\n' $file $(stat -c %s $file) "$(sha256sum $file)"
+done >Packages
 rm -f /etc/apt/sources.list.d/* /usr/sbin/policy-rc.d
 echo 'deb [trusted=yes] file:/repository ./' >/etc/apt/sources.list
 """
@@ -69,6 +72,7 @@ BREAK_NGINX = "echo 'removed_directive on;' >/etc/nginx/conf.d/old.conf"
 REPAIR_NGINX = "rm -f /etc/nginx/conf.d/old.conf"
 FAIL_REQUESTS = "sed -i 's/root /return 500; &/' /etc/nginx/sites-available/default"
 SERVE_REQUESTS = "sed -i 's/return 500; //g' /etc/nginx/sites-available/default"
+REPLACE_POSTGRESQL = "cd /usr/lib/postgresql/*/bin; cp postgres new; mv new postgres"
 VERIFY = f"--verify 'curl -fsS -m 2 http://{VIP}/'"
 DATABASE_VIP = f"{hosts.NETWORK}.101"
 PSQL = "runuser -u postgres -- psql -XAtqc"
@@ -339,9 +343,17 @@ def no_commit_is_lost(site):
 
 
 def a_replaced_postgresql_is_restarted(site):
-    site.update("cd /usr/lib/postgresql/*/bin; cp postgres new; mv new postgres", site.machines[:2], "--no-reboot")
+    site.update(REPLACE_POSTGRESQL, site.machines[:2], "--no-reboot")
     for host in site.machines[:2]:
         expect(host, "readlink /proc/$(pgrep -xo postgres)/exe | grep -v deleted")
+
+
+def a_primary_with_a_replaced_program_is_named(site):
+    replica = site.roles()[1]
+    script = site.start("true", site.machines[:2], "--no-reboot")
+    until("the replica is promoted", lambda: "watch" in site.workstation.box.read("exchange/steps"))
+    expect(replica, REPLACE_POSTGRESQL)
+    site.finish(script, text=f"PostgreSQL on {replica.address} still runs the replaced program")
 
 
 def three_hosts_run_two_instances(site):
@@ -430,7 +442,8 @@ STORIES = {
             ctrl_c_during_a_move_leaves_the_old_release_reachable, an_invalid_configuration_prevents_the_reboot, a_host_does_not_return,
             a_hung_connection_stops_the_script, a_second_run_completes_a_killed_one],
     "witness": [two_hosts_and_a_witness_run_nginx, a_broken_configuration_stops_the_script, without_a_preflight_the_service_returns],
-    "database": [two_hosts_and_a_witness_run_postgresql, no_commit_is_lost, a_replaced_postgresql_is_restarted],
+    "database": [two_hosts_and_a_witness_run_postgresql, no_commit_is_lost, a_replaced_postgresql_is_restarted,
+                 a_primary_with_a_replaced_program_is_named],
     "instances": [three_hosts_run_three_instances, they_send_notifications, each_instance_moves_at_most_twice, a_stopped_run_is_reported,
                   a_failed_test_returns_the_instances, a_broken_worker_stops_the_script, a_second_run_completes_all_instances],
     "upgrade": [three_hosts_run_two_instances, the_manuals_command_upgrades_clustd],

@@ -204,6 +204,13 @@ def a_test_that_failed_before_counts_from_the_move(site):
     site.expect([f"{first} update", f"{master} update"])
 
 
+def a_test_that_fails_after_a_host_stops_the_script(site):
+    _, first, second = site.roles()
+    site.update("--no-reboot", "--verify", 'test ! -e "$LAB/done"', COMMAND, first, second, code=1, text="failed its test after the update")
+    site.expect([f"{first} update"], {first: STOPPED})
+    site.update("--no-reboot", "true", first)
+
+
 def a_new_master_is_postponed(site):
     master, first, second = site.roles()
     run = site.start("--no-reboot", COMMAND, first, second, master, hold="command")
@@ -319,7 +326,8 @@ def the_update_repairs_the_successors(site):
 
 
 STORY = [three_voters_have_a_reporting_replica, the_master_is_last_and_moves_once, the_hosts_are_compared_with_the_cluster, a_cancelled_run_begins_nothing,
-         a_failed_test_returns_the_service, a_test_that_failed_before_counts_from_the_move, a_new_master_is_postponed, a_second_run_completes_a_killed_one,
+         a_failed_test_returns_the_service, a_test_that_failed_before_counts_from_the_move, a_test_that_fails_after_a_host_stops_the_script,
+         a_new_master_is_postponed, a_second_run_completes_a_killed_one,
          two_runs_take_one_machine_down, simultaneous_claims_are_withdrawn, a_failed_command_is_repeated_first, a_host_does_not_return,
          no_reboot_after_the_loss_of_another_machine, other_maintenance_and_a_pause_are_respected, a_failed_successor_ends_the_maintenance,
          the_update_repairs_the_successors]
