@@ -101,6 +101,8 @@ struct DriverRow
     /// The driver runs on all machines, and has not started or does not pass its check here.
     bool isPending = false;
     DriverReports reports = {};
+    /// During a drain: the connections that this machine, the old master, still serves.
+    std::optional<qint64> drainingConnections = {};
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -118,7 +120,8 @@ struct DriverRow
             Field("keys", &DriverRow::keys, Shown::ToMachines),
             Field("check", &DriverRow::check, Shown::ToMachines),
             Field("pending", &DriverRow::isPending, Shown::IfSet),
-            Field("reports", &DriverRow::reports, Shown::Here));
+            Field("reports", &DriverRow::reports, Shown::Here),
+            Field("draining_connections", &DriverRow::drainingConnections, Shown::IfSet));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };

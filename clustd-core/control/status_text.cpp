@@ -142,7 +142,8 @@ QString driverTable(const ClusterStatus &status, const Diagnosis &diagnosis)
     for (const NodeRow &node : status.nodes) {
         for (const DriverRow &driver : node.drivers) {
             const bool isReady = !isUnready(driver, node, diagnosis);
-            const bool isQuiet = driver.state == u"stopped" && driver.healthy && isReady;
+            const bool isQuiet = driver.state == u"stopped" && driver.healthy && isReady
+                && !driver.drainingConnections;
             if (isQuiet && node.id != status.master && driver.detail.isEmpty())
                 continue;
             const bool showsRole = &driver == replicatedDriver(node) && !driver.copy;
@@ -201,6 +202,9 @@ QString alarmTable(const ClusterStatus &status)
 
 QString lagText(const DriverRow &driver)
 {
+    if (driver.drainingConnections)
+        return u"draining, %1 %2 left"_s.arg(*driver.drainingConnections)
+            .arg(*driver.drainingConnections == 1 ? u"connection"_s : u"connections"_s);
     if (driver.copy)
         return copyText(*driver.copy);
     const qint64 bytes = driver.lagBytes.value_or(0);

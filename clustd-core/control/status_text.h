@@ -28,8 +28,8 @@ namespace clustd::control {
 /// The line, the details and the alarms.
 [[nodiscard]] QString statusText(const ClusterStatus &status, const QDateTime &now);
 
-/// The lag of a replica of data, "3 MB behind", or how much of it is fetched; empty where it is not
-/// behind, or nobody knows.
+/// The lag of a replica of data, "3 MB behind", how much of it is fetched, or the state of a
+/// drain; empty where there is nothing to say.
 [[nodiscard]] QString lagText(const DriverRow &driver);
 
 /// The role of @p node in the committed voter set, whereas NodeRow::role is its configured role.

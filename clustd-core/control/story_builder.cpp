@@ -245,6 +245,9 @@ std::uint32_t StoryBuilder::placeOf(const TimelineEvent &event)
     case EventKind::ServiceUnhealthy:
     case EventKind::ServiceHealthy:
         return serviceStory(event);
+    case EventKind::DrainStarted:
+    case EventKind::DrainEnded:
+        return roleStory(event, false);
     case EventKind::VerdictChanged:
         return verdictStory(event);
     case EventKind::Paused:
@@ -259,6 +262,7 @@ std::uint32_t StoryBuilder::placeOf(const TimelineEvent &event)
     case EventKind::ConfigReloaded:
     case EventKind::ConfigRefused:
     case EventKind::ProcessKilled:
+    case EventKind::DrainFailed:
     case EventKind::Joined:
     case EventKind::Alarm:
     case EventKind::AlarmCleared:

@@ -182,6 +182,13 @@ enum class HandOverReason {
         || reason == HandOverReason::Failback;
 }
 
+/// Whether the move has a cause other than a fault of this machine.
+[[nodiscard]] constexpr bool isVoluntary(HandOverReason reason)
+{
+    return reason == HandOverReason::Shutdown
+        || (isPlanned(reason) && reason != HandOverReason::FailedCheck);
+}
+
 /// M5: the role is to move. Answered in Effects::answers under the same number. The answer to a
 /// planned move may come in a later step (M7).
 struct HandOverAsked
@@ -293,6 +300,7 @@ struct ServiceCommand
     /// (M8), or because the election only compares new data (D9). It decides nothing here.
     bool mayStayHere = false;
     bool isAutomatic = false; ///< For Stop: see election::isAutomatic().
+    bool isVoluntary = false; ///< For Stop: see election::isVoluntary(). It decides nothing here.
 };
 
 /// G2: the lease of `token` now ends at `deadline` (q + L). Never falls for one token.

@@ -36,7 +36,8 @@ void Outbox::command(const Mandate &mandate, ServiceCommand::Kind kind, const st
         && (mandate.handOver->needsFinalCheck
             || mandate.handOver->reason == HandOverReason::NewData);
     m_effects.service.push_back({kind, mandate.token, mandate.lease.until(), reason, isLossAccepted,
-        mayStayHere, mandate.handOver && isAutomatic(mandate.handOver->reason)});
+        mayStayHere, mandate.handOver && isAutomatic(mandate.handOver->reason),
+        mandate.handOver && isVoluntary(mandate.handOver->reason)});
 }
 
 void Outbox::notice(EventKind kind, const NodeId &node, Term term, std::string text)

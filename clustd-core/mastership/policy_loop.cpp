@@ -155,7 +155,7 @@ void PolicyLoop::ask(const HandOverWanted &wanted)
     const election::HandOverAsked asked{0, wanted.reason, wanted.to};
     if (!isPlanned(wanted.reason))
         return m_election.feed(m_handOvers.ask(asked, then));
-    if (isPostponedFailback(asked, m_mayFailBackTo))
+    if (isPostponedFailback(asked, m_mayFailBackTo) || (isVoluntary(wanted.reason) && !m_mayMove()))
         return;
     const auto proceed = [this, asked, then] {
         if (std::exchange(m_isAutomaticMovePending, true))

@@ -49,6 +49,8 @@ public:
     {
         m_mayFailBackTo = isMet;
     }
+    /// The policy's voluntary moves begin only while @p isMet returns true. It asks again later.
+    void setMoveCondition(const std::function<bool()> &isMet) { m_mayMove = isMet; }
     using FailbackCheck
         = std::function<void(const NodeId &to, const std::function<void()> &proceed)>;
     /// Sets a further condition that takes time to test. @p check calls `proceed` if it is met.
@@ -84,6 +86,7 @@ private:
     const Clock &m_clock;
     HandOvers m_handOvers;
     std::function<bool(const NodeId &)> m_mayFailBackTo = [](const NodeId &) { return true; };
+    std::function<bool()> m_mayMove = [] { return true; };
     FailbackCheck m_checkFailback;
     std::deque<PolicyEvent> m_queue;
     bool m_isAutomaticMovePending = false;

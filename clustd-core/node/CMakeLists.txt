@@ -5,6 +5,7 @@ add_library(clustd_node STATIC
     state/clock_offset.cpp
     state/cluster_plan.cpp
     state/connection_relay.cpp
+    state/drain_relay.cpp
     state/etcd_fleet.cpp
     state/etcd_health.cpp
     state/event_log.cpp

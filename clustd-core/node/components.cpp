@@ -110,13 +110,15 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
           })
     , topology(self, mesh, peers, election, *services)
     , connections(self, mesh, peers, election, *services)
+    , drains(self, mesh, peers, election, *services,
+          [this] { return policy.policy().service().vital().isEmpty() && checks.arePassing(); })
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , nearMiss(self.config.timing)
     , pause(self, persistentSettings, peers, election, policy, events, fleet.get())
     , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig),
           [this] { return clusterView.status(); })
     , role({self, peers, explanations, persistentSettings, failures, change, events, election,
-          policy, *services})
+          policy, *services, drains})
     , membershipChangeApprovals(self, election, control)
     , membership({clusterViewSources, explanations, alarms, membershipChangeApprovals, role})
     , joining(self, mesh, events, membershipChangeApprovals, setup)

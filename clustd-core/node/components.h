@@ -9,6 +9,7 @@
 #include "node/health/near_miss_detector.h"
 #include "node/requests/request_router.h"
 #include "node/state/connection_relay.h"
+#include "node/state/drain_relay.h"
 #include "node/state/replication_topology_sender.h"
 #include "node/state/setup.h"
 #include "node/state/status_sender.h"
@@ -68,6 +69,7 @@ struct Components
     StatusSender sender;
     ReplicationTopologySender topology;
     ConnectionRelay connections;
+    DrainRelay drains;
     DiskHealth disk;
     NearMissDetector nearMiss;
     PauseOrders pause;

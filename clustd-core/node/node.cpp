@@ -428,7 +428,21 @@ void Node::setAdmissions(const QStringList &lines, bool hasKey)
 
 // ---- the end
 
+/// A master that still forwards the connections of its predecessor first lets them end.
 void Node::leave(const QString &why)
+{
+    DrainRelay &drains = m_parts->drains;
+    drains.beginShutdown();
+    const bool isMaster = m_parts->election.situation().phase != Phase::None;
+    if (isMaster && drains.holdsMoves()) {
+        qCInfo(lcCluster).noquote() << why << "-> waiting for the end of the drain";
+        drains.awaitEnd(drivers::kDrainDurationMax, [this, why] { handOverAndLeave(why); });
+    } else {
+        handOverAndLeave(why);
+    }
+}
+
+void Node::handOverAndLeave(const QString &why)
 {
     if (std::exchange(m_isLeaving, true))
         return;
@@ -456,6 +470,7 @@ void Node::onGuardLost()
     m_parts->reporter.noteLeaving();
     m_parts->events.record(EventKind::Stopping, {{u"reason"_s, kGuardLostReason}});
     m_parts->policy.tell(mastership::GuardLost{});
+    m_parts->drains.abort(u"the old master has lost its guard"_s);
     continueLeaving();
 }
 
@@ -463,7 +478,7 @@ void Node::onGuardLost()
 void Node::continueLeaving()
 {
     Components &p = *m_parts;
-    if (!m_isLeaving || m_hasLeft || p.services->isActive())
+    if (!m_isLeaving || m_hasLeft || p.services->isActive() || p.drains.isActive())
         return;
     const election::Situation situation = p.election.situation();
     if (situation.phase != Phase::None)

@@ -91,6 +91,7 @@ private:
     void tick();
     void updateMissedDeadlineAlarm();
     void updateFileAlarms();
+    void handOverAndLeave(const QString &why);
     void continueLeaving();
 
     Setup m_setup; ///< Until start()

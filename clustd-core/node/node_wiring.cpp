@@ -213,7 +213,7 @@ void Node::order(const election::ServiceCommand &command)
     // Only a shutdown can end a tenure during a pause, or without a successor.
     if (command.kind == election::ServiceCommand::Kind::Stop && !command.mayStayHere
         && !(m_isLeaving && (p.pause.isOn() || p.election.succession().empty())))
-        p.services->tell(drivers::AnnounceMove{command.token});
+        p.services->tell(drivers::AnnounceMove{command.token, p.drains.drainMaxFor(command)});
     p.services->carryOut(command, {p.self.id(), m_previousMaster});
     if (command.kind == election::ServiceCommand::Kind::Start) {
         p.connections.beginTenure(command.token);
@@ -305,6 +305,10 @@ void Node::connectServices()
         [&p](const QString &code, bool isRaised, const control::AlarmMessage &what) {
             p.alarms.set(isRaised, code, p.self.id(), what);
         });
+    connect(&p.drains, &DrainRelay::changed, this, [this, &p] {
+        p.probe.setDraining(p.drains.isActive());
+        continueLeaving();
+    });
     connect(&p.policy, &PolicyLoop::selfChanged, &p.reporter, &Reporter::noteFact);
     connect(&p.persistentSettings, &PersistentSettings::changed, this, &Node::updatePreflight,
         Qt::QueuedConnection);

@@ -44,6 +44,8 @@ void ServicesHost::listenToServices()
             return setAlarm(alarm->code, alarm->what);
         if (const auto *result = drivers::newsOf<drivers::CheckRan>(news))
             m_checks[result->driver] = *result;
+        if (drivers::newsOf<drivers::DrainMessage>(news))
+            m_drainExpiry.setRemainingTime(2 * drivers::kDrainSilenceTimeout);
         m_line.say(news);
         if (!drivers::newsOf<drivers::FreshExamined>(news))
             return;

@@ -5,6 +5,8 @@
 #include "runner/known_machines.h"
 #include "runner/messages.h"
 
+#include <QDeadlineTimer>
+
 #include <functional>
 #include <map>
 #include <optional>
@@ -38,6 +40,8 @@ public:
 
     /// Where a new process can go on from here: nothing is being started or stopped.
     [[nodiscard]] bool isSettled() const;
+    /// Whether a driver takes part in a drain, or did a moment ago.
+    [[nodiscard]] bool isDraining() const { return !m_drainExpiry.hasExpired(); }
     /// Token of what runs, or may still run.
     [[nodiscard]] std::optional<Term> active() const
     {
@@ -116,6 +120,7 @@ private:
     std::optional<mastership::CleanUpEnded> m_cleanUp; ///< The last one
     std::optional<mastership::MachineExamined> m_examined; ///< The last one
     std::optional<mastership::CopiesReported> m_copies; ///< The last one
+    QDeadlineTimer m_drainExpiry;
     bool m_isPaused = false;
     bool m_isGuardSilent = false;
     bool m_isExamining = false;

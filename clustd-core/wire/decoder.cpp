@@ -42,6 +42,9 @@ std::optional<Content> message(std::string_view name, FieldReader &f)
             f.set(), f.promise()};
     if (name == "connections")
         return Connections{f.bytes("piece")};
+    if (name == "drain")
+        return Drain{f.string("state"), f.string("driver"), f.term(), f.bytes("mac"),
+            f.micros("remaining_us"), f.u("arrived"), f.string("why")};
     return std::nullopt;
 }
 

@@ -282,6 +282,12 @@ CborBytes toMap(const Connections &m)
 {
     return CborBytes::map({{"msg", "connections"}, {"piece", CborBytes(QCborValue(m.piece))}});
 }
+CborBytes toMap(const Drain &m)
+{
+    return CborBytes::map({{"msg", "drain"}, {"state", m.state}, {"driver", m.driver},
+        {"term", cbor(m.token)}, {"mac", CborBytes(QCborValue(m.mac))},
+        {"remaining_us", micros(m.remaining)}, {"arrived", u(m.arrived)}, {"why", m.why}});
+}
 CborBytes toMap(const Request &m)
 {
     QCborMap params = m.params;

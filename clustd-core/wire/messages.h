@@ -54,6 +54,18 @@ struct Connections
     QByteArray piece; ///< See drivers::ConnectionTable.
 };
 
+/// The state of a drain, between the old and the new master. See drivers::DrainMessage.
+struct Drain
+{
+    QString state; ///< "draining", "forwarding" or "ended"
+    QString driver;
+    Term token;
+    QByteArray mac;
+    Duration remaining{};
+    std::uint64_t arrived = 0;
+    QString why;
+};
+
 struct Request
 {
     std::uint64_t id = 0;
@@ -102,6 +114,6 @@ struct Encoded
 using Content = std::variant<Ready, Bye, Ping, Pong, election::Heartbeat, election::HeartbeatAck,
     election::PreVote, election::PreVoteReply, election::RequestVote, election::VoteReply,
     election::Released, election::Recover, election::RecoverReply, NodeStatusMessage, Request,
-    Response, Progress, ClientEvent, Connections, Unknown, Encoded>;
+    Response, Progress, ClientEvent, Connections, Drain, Unknown, Encoded>;
 
 } // namespace clustd::wire

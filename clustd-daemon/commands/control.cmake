@@ -14,6 +14,7 @@ target_sources(clustd_daemon PRIVATE
     commands/doctor_priority.cpp
     commands/doctor_timing.cpp
     commands/stall_tolerance.cpp
+    commands/drain_wait.cpp
     commands/drill.cpp
     commands/drill_drivers.cpp
     commands/drill_ports.cpp

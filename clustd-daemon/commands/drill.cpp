@@ -1,5 +1,6 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
+#include "commands/drain_wait.h"
 #include "commands/drill_drivers.h"
 #include "commands/drill_ports.h"
 #include "commands/ignore_redundancy.h"
@@ -270,6 +271,7 @@ ExitCode executeDrill(const Arguments &arguments)
     const auto gone = moveMeasured(**session, there, wait);
     if (!gone)
         return report.failed(gone.error(), where);
+    awaitDrains(**session); // Until then, the previous master would answer its own probes.
     const QString failedAway = awaitDriverStarts(**session, gone->to, *status, wait);
     const Probed away = awaitProbes(**session);
     report.moved(*gone, away);
@@ -290,6 +292,7 @@ ExitCode executeDrill(const Arguments &arguments)
     const auto back = moveMeasured(**session, wayBack, wait);
     if (!back)
         return report.failed(back.error(), where);
+    awaitDrains(**session);
     const QString failedAtHome = awaitDriverStarts(**session, back->to, *status, wait);
     const Probed home = awaitProbes(**session);
     report.moved(*back, home);

@@ -4,6 +4,7 @@
 #include "commands/own_gate.h"
 #include "control/control_api.h"
 #include "drivers/systemd/gate_drop_in.h"
+#include "drivers/vip/drain/drain_footprint.h"
 #include "guard/guard_process.h"
 #include "guard/mount_users.h"
 #include "output.h"
@@ -60,6 +61,7 @@ ExitCode executeFence(const Arguments &arguments)
     }
     // Fence commands may have left processes, and the next start must not meet one that is dying.
     killRestOfEndedUnit(deadline - clusterNow());
+    drivers::DrainFootprint::removeLeftovers();
     if (isStopped && !arguments.isJson() && !directories->isEmpty())
         printNote(
             u"nothing that a previous clustd started is left running, according to the fence plans "

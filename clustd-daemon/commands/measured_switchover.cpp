@@ -1,5 +1,6 @@
 #include "commands/measured_switchover.h"
 
+#include "commands/drain_wait.h"
 #include "control/event_names.h"
 
 #include <QCborArray>
@@ -76,6 +77,7 @@ tl::expected<Moved, wire::ResponseError> moveMeasured(
         if (!newest)
             return tl::unexpected(newest.error());
         since = *newest;
+        awaitDrains(session);
     }
     const ControlSession::Answer answer = session.request(u"switchover"_s, params, wait + 5s);
     if (!answer)

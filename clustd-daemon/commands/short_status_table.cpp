@@ -66,7 +66,7 @@ Line machineStateCell(const NodeRow &node, const control::Diagnosis &diagnosis)
 Line driverRemark(const DriverRow &driver, const NodeRow &node, const ClusterStatus &status,
     const control::Diagnosis &diagnosis)
 {
-    if (driver.copy)
+    if (driver.copy || driver.drainingConnections)
         return Line(control::lagText(driver), Ink::Warn);
     if (driver.state == u"suspended")
         return Line(driver.state, Ink::Bad);

@@ -10,6 +10,7 @@
 #include "drivers/processes/command_environment.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/driver_processes.h"
+#include "drivers/vip/drain/drain_footprint.h"
 #include "exit_code.h"
 #include "logging.h"
 #include "runner/config_revision.h"
@@ -326,6 +327,7 @@ Result<void> Runner::start()
     if (!hostRecord.isEmpty())
         m_storage.keepFile(QLatin1StringView(config::kHostRecordName), hostRecord);
     m_storage.keepFile(QLatin1StringView(drivers::kRunRecordName), m_reader.runRecord());
+    drivers::DrainFootprint::removeLeftovers();
     followConfig();
     const std::vector<config::Machine> &others = m_setup.config.cluster.machines;
     if (m_storage.isBeginning() && m_setup.config.cluster.election == config::ElectionMode::Quorum
@@ -594,10 +596,10 @@ void Runner::askToLeave()
     m_leave.start();
 }
 
-/// Stopping the services may take long; nothing else may.
+/// Stopping the services and draining may take long; nothing else may.
 void Runner::onNotLeaving()
 {
-    if (!m_host.isSettled())
+    if (!m_host.isSettled() || m_host.isDraining())
         return m_leave.start();
     qCWarning(lcDaemon, "the daemon did not shut down in time -> killing it");
     m_daemon->kill();

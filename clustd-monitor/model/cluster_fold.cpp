@@ -202,6 +202,9 @@ void ClusterFold::apply(const EventStore &store, const Event &event)
     case EventKind::ConfigReloaded:
     case EventKind::ConfigRefused:
     case EventKind::ProcessKilled:
+    case EventKind::DrainStarted:
+    case EventKind::DrainEnded:
+    case EventKind::DrainFailed:
     case EventKind::Joined:
     case EventKind::Notified:
     case EventKind::Other:

@@ -2,6 +2,7 @@
 
 #include "control/control_api.h"
 #include "drivers/contract/check_state.h"
+#include "drivers/contract/drain_message.h"
 #include "drivers/contract/service_report.h"
 
 #include <QCborMap>
@@ -86,7 +87,7 @@ struct PreflightFinished
 };
 
 using News = std::variant<ServiceReport, DriverEvent, Rows, ReadyToStop, FreshExamined,
-    AlarmChanged, CheckRan, ConnectionsChanged, PreflightFinished>;
+    AlarmChanged, CheckRan, ConnectionsChanged, PreflightFinished, DrainMessage>;
 
 namespace detail {
 template <typename T, typename Variant> inline constexpr bool kIsVariantAlternative = false;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "drivers/contract/drain_message.h"
 #include "drivers/contract/replication.h"
 #include "util/instant.h"
 #include "util/strong_id.h"
@@ -92,7 +93,8 @@ struct WakeClients
 struct AnnounceMove
 {
     Term token;
-    [[nodiscard]] auto fields() { return std::tie(token); }
+    Duration drainMax = {}; ///< Limits the drain of this move. Zero forbids it.
+    [[nodiscard]] auto fields() { return std::tie(token, drainMax); }
 };
 
 /// Asks for one PreflightFinished, as soon as all preflight checks have a result (rule R13).
@@ -104,8 +106,8 @@ struct AwaitPreflight
     [[nodiscard]] auto fields() { return std::tie(askedAt, isRepeat); }
 };
 
-using DriverOrder
-    = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection, LetGo,
-        CommitRule, TolerateRejection, ReadConnections, WakeClients, AnnounceMove, AwaitPreflight>;
+using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
+    LetGo, CommitRule, TolerateRejection, ReadConnections, WakeClients, AnnounceMove,
+    AwaitPreflight, DrainMessage>;
 
 } // namespace clustd::drivers

@@ -112,6 +112,12 @@ ForwardingRules parseIpvsTable(const QString &text)
     return rules;
 }
 
+QString findFirewallProgram(const QString &name)
+{
+    return QStandardPaths::findExecutable(
+        name, {u"/usr/local/sbin"_s, u"/usr/sbin"_s, u"/sbin"_s, u"/usr/bin"_s});
+}
+
 ForwardingRules readForwardingRules()
 {
     ForwardingRules rules
@@ -121,8 +127,7 @@ ForwardingRules readForwardingRules()
     };
     bool hasTimedOut = false;
     const auto outputOf = [&hasTimedOut](QStringList argv) {
-        argv.first() = QStandardPaths::findExecutable(
-            argv.first(), {u"/usr/local/sbin"_s, u"/usr/sbin"_s, u"/sbin"_s, u"/usr/bin"_s});
+        argv.first() = findFirewallProgram(argv.first());
         if (argv.first().isEmpty() || hasTimedOut)
             return QString();
         const ProgramResult result = runToEnd(argv, {.timeout = kRuleListingTimeout});

@@ -35,4 +35,7 @@ using ForwardingRules = std::vector<ForwardingRule>;
 /// Thread: any that may block.
 [[nodiscard]] ForwardingRules readForwardingRules();
 
+/// Returns the path of a program such as `nft`, or an empty string if it is not installed.
+[[nodiscard]] QString findFirewallProgram(const QString &name);
+
 } // namespace clustd::drivers

@@ -26,6 +26,8 @@ constexpr Duration kPutBackPause = 200ms;
 constexpr std::chrono::milliseconds kResetTimeoutWhileServing = 1s;
 /// Otherwise the wait adds to the downtime. The successor wakes the remaining clients.
 constexpr std::chrono::milliseconds kResetTimeout = 30ms;
+/// How long each machine waits for the rules of a drain. The old master still serves meanwhile.
+constexpr std::chrono::milliseconds kDrainSetUpTimeout = 1s;
 
 } // namespace
 
@@ -53,6 +55,8 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     connect(&m_ports, &PortWatch::waitingChanged, this, &Driver::rowChanged);
     connect(&m_clients, &ClientTracker::connectionsChanged, this,
         [this](const QByteArray &piece) { Q_EMIT said(ConnectionsChanged{piece}); });
+    connect(&m_clients, &ClientTracker::drainChanged, this, &Driver::rowChanged);
+    connect(&m_clients, &ClientTracker::drainReported, this, &Driver::said);
     connect(&m_clients, &ClientTracker::limitChanged, this, [this](bool isExceeded) {
         Q_EMIT alarmed(u"clients-not-covered"_s,
             isExceeded ? u"the virtual IPs have more than %1 connections, so some clients would "
@@ -79,13 +83,30 @@ void VipDriver::start(const Activation &activation, Done done)
     m_token = activation.token;
     m_isMoveAnnounced = false;
     m_isServiceRunning = false;
-    const QString why = bringUp();
+    m_isUp = false;
+    if (const QString why = prepareStart(); !why.isEmpty())
+        return answer(std::move(done), why);
+    m_isStarting = true;
+    m_clients.acceptOffer(
+        kDrainSetUpTimeout, [this, done = std::move(done)] { finishStart(done); });
+}
+
+void VipDriver::finishStart(const Done &done)
+{
+    const QString why
+        = std::exchange(m_isStarting, false) ? m_interface.add() : u"start was interrupted"_s;
     m_isUp = why.isEmpty();
     if (m_isUp) {
         m_announcer.announce();
         m_ports.start(own());
     }
-    answer(std::move(done), why);
+    answer(done, why);
+}
+
+void VipDriver::cutShort()
+{
+    m_isStarting = false;
+    m_clients.endWait();
 }
 
 /// G1: a tenure keeps the interface that its fence plan names. Without a choice, the plan covers
@@ -97,7 +118,7 @@ void VipDriver::updateChoice(Term token) const
     m_choiceToken = std::max(m_choiceToken, token);
 }
 
-QString VipDriver::bringUp()
+QString VipDriver::prepareStart()
 {
     updateChoice(m_token);
     if (!m_choice.problem.isEmpty())
@@ -126,7 +147,7 @@ QString VipDriver::bringUp()
     if (QString mute = openAnnouncer(); !mute.isEmpty())
         return mute;
     trackClients();
-    return m_interface.add();
+    return {};
 }
 
 /// An address that every machine has, on its loopback interface, never moves.
@@ -175,8 +196,13 @@ void VipDriver::refuseConnectionsDuringMove(std::uint16_t port)
 
 void VipDriver::take(const DriverOrder &order)
 {
-    if (const auto *move = std::get_if<AnnounceMove>(&order))
+    if (const auto *move = std::get_if<AnnounceMove>(&order)) {
         m_isMoveAnnounced = move->token == m_token;
+        m_drainMax = move->drainMax;
+    }
+    if (const auto *drain = std::get_if<DrainMessage>(&order);
+        drain != nullptr && drain->driver == config().name && own().drain > 0ms)
+        m_clients.recordOffer(*drain);
     m_clients.handle(order);
 }
 
@@ -184,8 +210,12 @@ void VipDriver::stop(const Activation &activation, Done done)
 {
     if (!activation.isRoleEnding || !m_isUp || m_isLeft)
         return answer(std::move(done), takeDown());
-    m_clients.beginMove({m_isMoveAnnounced, std::exchange(m_databasePorts, {})},
-        m_isServiceRunning ? kResetTimeoutWhileServing : kResetTimeout,
+    const Duration drain = m_isMoveAnnounced && own().resetsConnections
+        ? std::min<Duration>(own().drain, m_drainMax)
+        : Duration::zero();
+    const auto resetTimeout = m_isServiceRunning ? kResetTimeoutWhileServing : kResetTimeout;
+    m_clients.beginMove({m_isMoveAnnounced, std::exchange(m_databasePorts, {}), drain},
+        drain > 0ms ? kDrainSetUpTimeout : resetTimeout,
         [this, done = std::move(done)] { answer(done, takeDown()); });
 }
 
@@ -248,7 +278,7 @@ QString VipDriver::removeAll()
 
 void VipDriver::killNow()
 {
-    m_isUp = false;
+    m_isUp = m_isStarting = false;
     m_announcer.close(); // It would defend the addresses against the next master.
     if (m_isRefused)
         return;
@@ -292,6 +322,7 @@ void VipDriver::describe(control::DriverRow &row) const
 {
     if (m_ports.isWaiting() && row.detail.isEmpty())
         row.detail = control::kAwaitingPortsDetail;
+    row.drainingConnections = m_clients.drainingConnections();
 }
 
 void VipDriver::setServiceRunning(bool isRunning)

@@ -24,7 +24,7 @@ namespace clustd::drivers {
 /// start: they are added, and the neighbours are told. Fails at once where the interface cannot
 /// serve, or where an address is the machine's own.
 /// stop, fence, sweep: they are gone at once. Only the stop of a planned move first resets the
-/// clients' connections (ClientTracker).
+/// clients' connections, or begins to drain them (ClientTracker).
 /// The kernel tells of each change: an interface that is removed, renamed or down is inDoubt(), as
 /// is one whose carrier stays lost for Activation::outageTolerance. A tracked interface may have
 /// any of these faults for that long. An address or a route that
@@ -49,7 +49,7 @@ public:
     void sweep(Duration killWithin, Done done) override;
     [[nodiscard]] bool isCheckedByStart() const override { return true; }
     void check(const Activation &activation, Done done) override;
-    void cutShort() override { m_clients.endWait(); }
+    void cutShort() override;
     void killNow() override;
     void reassert() override;
     [[nodiscard]] Outcome suspend() override;
@@ -81,7 +81,8 @@ private:
     [[nodiscard]] QString openAnnouncer();
     void trackClients();
     void watchStrays();
-    [[nodiscard]] QString bringUp();
+    [[nodiscard]] QString prepareStart();
+    void finishStart(const Done &done);
     [[nodiscard]] QString takeDown();
     [[nodiscard]] QString removeAll();
     [[nodiscard]] QString lastingTrouble();
@@ -100,6 +101,8 @@ private:
     std::set<std::uint16_t> m_databasePorts; ///< The next stop refuses these ports.
     Term m_token; ///< The fencing token of the last start.
     bool m_isMoveAnnounced = false; ///< Whether AnnounceMove has arrived for that token.
+    Duration m_drainMax{}; ///< See AnnounceMove.
+    bool m_isStarting = false;
     PortWatch m_ports;
     StrayAddresses m_strays; ///< While it is down
     std::optional<NetworkWatch> m_networkWatch; ///< While it is up

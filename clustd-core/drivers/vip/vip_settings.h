@@ -2,6 +2,7 @@
 
 #include "drivers/contract/interface_address.h"
 #include "drivers/vip/service_port.h"
+#include "util/instant.h"
 
 #include <QString>
 #include <QStringList>
@@ -33,6 +34,7 @@ struct VipSettings
     bool mayBeOnlyAddress = false;
     std::vector<ServicePort> ports = {};
     bool resetsConnections = true; ///< Connected clients are told of a move.
+    Duration drain{}; ///< How long connections may continue after a planned move.
 
     friend bool operator==(const VipSettings &, const VipSettings &) = default;
 };

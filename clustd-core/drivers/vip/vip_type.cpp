@@ -288,6 +288,7 @@ public:
             = section.choice<bool>(u"reset_connections"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(true);
         own.trackedInterfaces = readTrackedInterfaces(section, reading);
+        own.drain = section.duration(u"drain"_s).value_or(Duration::zero());
         own.mayBeOnlyAddress
             = section.choice<bool>(u"only_address"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(false);

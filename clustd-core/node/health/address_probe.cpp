@@ -173,7 +173,8 @@ void AddressProbe::updateMaster()
     if (m_masterPort == 0)
         m_masterPort = static_cast<quint16>(m_self.config.server.remoteAddress.port(3001));
 
-    const bool isProbing = !m_targetsToProbe.empty() && !isServing && isDesignatedProber();
+    const bool isProbing
+        = !m_targetsToProbe.empty() && !isServing && !m_isDraining && isDesignatedProber();
     // A machine that is starting or stopping the service may answer its own probes.
     const std::uint64_t probedTerm
         = isProbing && situation.phase == election::Phase::None ? activeTerm : 0;
@@ -200,6 +201,12 @@ void AddressProbe::updateMaster()
                 Q_EMIT resultChanged();
         },
         Qt::QueuedConnection);
+}
+
+void AddressProbe::setDraining(bool isDraining)
+{
+    m_isDraining = isDraining;
+    updateMaster();
 }
 
 void AddressProbe::scheduleAttempt(Duration delay)

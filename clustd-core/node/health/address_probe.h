@@ -42,6 +42,8 @@ public:
     /// Starts or stops probing the virtual IPs. Call it whenever the master or the master's state
     /// may have changed.
     void updateMaster();
+    /// A machine does not probe during its drain, because it would answer itself.
+    void setDraining(bool isDraining);
 
     /// Returns the latest probe result for the virtual IPs, or nothing if this machine does not
     /// probe them.
@@ -96,6 +98,7 @@ private:
     Instant m_providerMoveEndsAt{}; ///< Until then, a silent address is no fault of the network.
     /// The TCP port on which the daemon of the most recent master listens.
     quint16 m_masterPort = 0;
+    bool m_isDraining = false;
     bool m_isProbing = false;
     /// The open connection attempts, oldest first. The sockets are QObject children of the probe.
     std::deque<QTcpSocket *> m_attemptSockets;

@@ -1,6 +1,7 @@
 #include "node/requests/role_requests.h"
 
 #include "control/event_names.h"
+#include "control/request_limits.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/failover_slot_report.h"
 #include "drivers/contract/mount_provider.h"
@@ -106,6 +107,25 @@ RoleRequests::RoleRequests(const Collaborators &parts)
         return missing.isEmpty() && busy.isEmpty();
     });
     parts.policy.setFailbackCheck(std::bind_front(&RoleRequests::checkFailback, this));
+    parts.policy.setMoveCondition([this] { return !m_collaborators.drains.holdsMoves(); });
+}
+
+/// Returns true if the request must wait for a drain. It is then retried, or refused after
+/// @p patience, so that no move begins after its client has given up.
+bool RoleRequests::waitsForDrain(
+    Duration patience, const serving::Reply &reply, const std::function<void()> &retry) const
+{
+    DrainRelay &drains = m_collaborators.drains;
+    if (!drains.holdsMoves())
+        return false;
+    drains.awaitEnd(patience, [&drains, reply, retry] {
+        if (!drains.holdsMoves())
+            return retry();
+        refuse(reply, u"busy"_s,
+            u"the previous master is still draining its connections; try again when that has "
+            u"ended"_s);
+    });
+    return true;
 }
 
 void RoleRequests::checkFailback(const NodeId &to, const std::function<void()> &proceed)
@@ -164,6 +184,19 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
 {
     const election::View view = m_collaborators.election.view();
     if (view.role == election::Role::Master) {
+        const Instant askedAt = m_collaborators.self.clock.now();
+        const auto retry = [this, request, reply, askedAt] {
+            serving::SwitchoverRequest later = request;
+            if (later.waitMs > 0)
+                later.waitMs = std::max<std::int64_t>(1,
+                    later.waitMs
+                        - (m_collaborators.self.clock.now() - askedAt)
+                            / std::chrono::milliseconds(1));
+            handleSwitchover(later, reply);
+        };
+        if (!request.dryRun
+            && waitsForDrain(std::chrono::milliseconds(request.waitMs) * 3 / 4, reply, retry))
+            return;
         reply = withDnsTtl(std::move(reply), m_collaborators.self.config);
         if (!refuseIfSwitchoverImpossible(request, reply))
             checkUnloggedTables(request, reply);
@@ -398,7 +431,9 @@ void RoleRequests::handleMaintenance(
         = situation.phase == Phase::Stopping || situation.phase == Phase::Fencing;
     if (!request.on || situation.role != election::Role::Master || isSteppingDown)
         return setMaintenance(request, reply);
-    if (refuseIfNoSuccessorReachable(std::nullopt, reply))
+    if (waitsForDrain(control::kStepDownWaitMax * 2 / 3, reply,
+            [this, request, reply] { handleMaintenance(request, reply); })
+        || refuseIfNoSuccessorReachable(std::nullopt, reply))
         return;
     m_unloggedTableCheck.run([this, request, reply](const QString &loss) {
         const serving::Reply warned = withText(reply, u"warning"_s, loss);

@@ -4,6 +4,7 @@
 #include "node/changes/failover_slot_wait.h"
 #include "node/changes/unlogged_table_check.h"
 #include "node/health/service_failure_tracker.h"
+#include "node/state/drain_relay.h"
 #include "node/state/event_log.h"
 #include "node/status/explanations.h"
 #include "node/status/master_change_tracker.h"
@@ -29,6 +30,7 @@ public:
         mastership::ElectionLoop &election;
         mastership::PolicyLoop &policy;
         mastership::Services &services;
+        DrainRelay &drains;
     };
     /// All references must outlive this object.
     explicit RoleRequests(const Collaborators &parts);
@@ -53,6 +55,8 @@ private:
     [[nodiscard]] Duration successorTimeout(const serving::SwitchoverRequest &request) const;
     [[nodiscard]] bool refuseIfSwitchoverImpossible(
         const serving::SwitchoverRequest &request, const serving::Reply &reply) const;
+    [[nodiscard]] bool waitsForDrain(
+        Duration patience, const serving::Reply &reply, const std::function<void()> &retry) const;
     void checkFailback(const NodeId &to, const std::function<void()> &proceed);
     void checkUnloggedTables(
         const serving::SwitchoverRequest &request, const serving::Reply &reply);

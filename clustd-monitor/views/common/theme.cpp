@@ -452,6 +452,7 @@ QString iconOf(EventKind kind)
     case EventKind::ServiceUnhealthy:
     case EventKind::ConfigRefused:
     case EventKind::ProcessKilled:
+    case EventKind::DrainFailed:
         return u"cross"_s;
     case EventKind::MaintenanceOn:
     case EventKind::MaintenanceOff:

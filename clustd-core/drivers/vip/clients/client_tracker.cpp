@@ -37,6 +37,18 @@ public:
             if (!trackers.isEmpty())
                 Q_EMIT trackers.constFirst()->limitChanged(isExceeded);
         });
+        connect(&m_worker->drains(), &Drains::said, this, [this](const News &news) {
+            if (!trackers.isEmpty())
+                Q_EMIT trackers.constFirst()->drainReported(news);
+        });
+        connect(&m_worker->drains(), &Drains::connectionsCounted, this,
+            [this](const QString &driver, std::optional<qint64> count) {
+                for (ClientTracker *tracker : std::as_const(trackers)) {
+                    if (tracker->m_held && tracker->m_held->driver == driver
+                        && std::exchange(tracker->m_drainingCount, count) != count)
+                        Q_EMIT tracker->drainChanged();
+                }
+            });
         m_thread.setObjectName(u"clients"_s);
         startThread(m_thread);
     }
@@ -134,15 +146,44 @@ void ClientTracker::beginMove(
     if (!m_held || m_held->state != AddressState::Held
         || (!m_held->isTracked && move.databasePorts.empty()))
         return then();
-    m_afterResets = std::move(then);
+    awaitWorker([held = m_held, move](ClientWorker &worker,
+                    QDeadlineTimer deadline) { worker.beginMove(held, move, deadline); },
+        timeout, std::move(then));
+}
+
+void ClientTracker::recordOffer(const DrainMessage &message)
+{
+    m_offer = message;
+    m_offerExpiry.setRemainingTime(kDrainSilenceTimeout);
+}
+
+void ClientTracker::acceptOffer(std::chrono::milliseconds timeout, std::function<void()> then)
+{
+    const std::optional<DrainMessage> offer = std::exchange(m_offer, std::nullopt);
+    if (!offer || offer->kind != DrainMessage::Kind::Draining || m_offerExpiry.hasExpired()
+        || !m_held || !m_held->isTracked || offer->token >= m_held->token)
+        return then();
+    awaitWorker(
+        [held = m_held, offer = *offer](ClientWorker &worker, QDeadlineTimer deadline) {
+            worker.drains().beginIncoming(*held, offer, deadline);
+        },
+        timeout, std::move(then));
+}
+
+/// The job's deadline leaves it time to undo a failure before the driver goes on.
+void ClientTracker::awaitWorker(const std::function<void(ClientWorker &, QDeadlineTimer)> &job,
+    std::chrono::milliseconds timeout, std::function<void()> then)
+{
+    m_afterWait = std::move(then);
     m_waitTimer.start(timeout);
     ClientThread *shared = &sharedThread();
-    shared->post([shared, self = QPointer(this), held = m_held, move](ClientWorker &worker) {
-        worker.beginMove(held, move);
+    shared->post([shared, self = QPointer(this), job, wait = ++m_waitCount,
+                     deadline = QDeadlineTimer(timeout * 3 / 4)](ClientWorker &worker) {
+        job(worker, deadline);
         QMetaObject::invokeMethod(
             shared,
-            [self, held] {
-                if (!self.isNull() && self->m_held == held)
+            [self, wait] {
+                if (!self.isNull() && self->m_waitCount == wait)
                     self->endWait();
             },
             Qt::QueuedConnection);
@@ -152,7 +193,7 @@ void ClientTracker::beginMove(
 void ClientTracker::endWait()
 {
     m_waitTimer.stop();
-    if (const auto then = std::exchange(m_afterResets, {}))
+    if (const auto then = std::exchange(m_afterWait, {}))
         then();
 }
 
@@ -169,12 +210,16 @@ void ClientTracker::handle(const DriverOrder &order)
 {
     const auto *read = std::get_if<ReadConnections>(&order);
     const auto *wake = std::get_if<WakeClients>(&order);
+    const auto *drain = std::get_if<DrainMessage>(&order);
     // Every driver receives the command, but the worker needs it only once.
-    if ((read == nullptr && wake == nullptr) || sharedThread().trackers.constFirst() != this)
+    if ((read == nullptr && wake == nullptr && drain == nullptr)
+        || sharedThread().trackers.constFirst() != this)
         return;
     if (read != nullptr)
         m_thread->post(
             [read = *read](ClientWorker &worker) { worker.requestChanges(read.isFirst); });
+    else if (drain != nullptr)
+        m_thread->post([drain = *drain](ClientWorker &worker) { worker.drains().handle(drain); });
     else
         m_thread->post([wake = *wake](ClientWorker &worker) {
             worker.addClientsToWake(wake.token, wake.piece);

@@ -30,6 +30,7 @@ std::vector<TcpSocket> socketsAt(const HeldAddresses &held, const std::vector<Tc
 ClientWorker::ClientWorker()
     : m_finishTimer(this)
     , m_refuser(this)
+    , m_drains(m_held, this)
     , m_scanTimer(this)
 {
     m_finishTimer.setSingleShot(true);
@@ -37,6 +38,11 @@ ClientWorker::ClientWorker()
     m_scanTimer.setTimerType(Qt::PreciseTimer);
     m_scanTimer.setInterval(kConnectionScanInterval);
     connect(&m_scanTimer, &QTimer::timeout, this, &ClientWorker::scan);
+    connect(&m_drains, &Drains::forwardingEnded, this, &ClientWorker::beginWaking);
+    connect(&m_drains, &Drains::connectionsFound, this, [this](const auto &connections) {
+        m_tenure.released.insert(m_tenure.released.end(), connections.begin(), connections.end());
+        publish();
+    });
 }
 
 void ClientWorker::enterTenure(Term token)
@@ -51,6 +57,7 @@ void ClientWorker::enterTenure(Term token)
 void ClientWorker::hold(const SharedAddresses &held)
 {
     finishMoves();
+    m_drains.cancelOutgoing(held->driver);
     m_movingSocketsExpiry = {};
     enterTenure(held->token);
     m_tenure.isOwn = true;
@@ -64,8 +71,15 @@ void ClientWorker::hold(const SharedAddresses &held)
         m_scanTimer.start();
 }
 
-void ClientWorker::beginMove(const SharedAddresses &held, const PlannedMove &move)
+void ClientWorker::beginMove(
+    const SharedAddresses &held, const PlannedMove &move, QDeadlineTimer deadline)
 {
+    if (move.drain > Duration::zero()) {
+        m_tenure.scanner.distrustPorts();
+        scan();
+        if (m_drains.beginOutgoing(held, m_tenure.scanner, move.drain, deadline))
+            return;
+    }
     m_moves[held->driver] = {held, held->isTracked && move.isCertain};
     if (held->isTracked && m_movingSocketsExpiry.hasExpired()) {
         // The refuser comes first, so that it sees every connection that the scan misses.
@@ -117,6 +131,7 @@ void ClientWorker::release(const SharedAddresses &held)
     if (std::ranges::all_of(
             m_held, [this](const auto &one) { return m_removed.contains(one.first); }))
         finishMoves();
+    m_drains.checkIncoming();
 }
 
 void ClientWorker::finishMoves()
@@ -148,6 +163,7 @@ void ClientWorker::forget(const HeldAddresses &held)
 
 void ClientWorker::quitAfterMove()
 {
+    m_drains.abortOutgoing(QStringLiteral("clustd exits on the old master"));
     QTimer::singleShot(int(m_quitDeadline.remainingTime()), this, [this] { thread()->quit(); });
 }
 
@@ -164,8 +180,16 @@ void ClientWorker::wakeClients()
 {
     if (m_held.empty() || std::exchange(m_tenure.hasServed, true))
         return;
-    m_tenure.waker->begin();
+    beginWaking();
     scan(); // The service may close its ports before the first regular scan.
+}
+
+/// During a drain, the clients of the previous master still have working connections.
+void ClientWorker::beginWaking()
+{
+    if (m_tenure.hasServed && !m_held.empty() && !m_drains.isForwarding()
+        && !std::exchange(m_tenure.isWaking, true))
+        m_tenure.waker->begin();
 }
 
 std::vector<TcpSocket> ClientWorker::scan()

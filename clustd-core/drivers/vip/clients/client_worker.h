@@ -3,6 +3,7 @@
 #include "drivers/vip/clients/client_waker.h"
 #include "drivers/vip/clients/connection_refuser.h"
 #include "drivers/vip/clients/connection_scanner.h"
+#include "drivers/vip/drain/drains.h"
 
 #include <QObject>
 #include <QTimer>
@@ -21,8 +22,9 @@ public:
 
     /// A driver has added its addresses, or a reload has changed them.
     void hold(const SharedAddresses &held);
-    /// Resets the connections to @p held, until the driver removes these addresses.
-    void beginMove(const SharedAddresses &held, const PlannedMove &move);
+    /// Resets the connections to @p held, until the driver removes these addresses, or begins to
+    /// drain them. The driver waits until @p deadline at most.
+    void beginMove(const SharedAddresses &held, const PlannedMove &move, QDeadlineTimer deadline);
     /// A driver has removed its addresses. Their connections stay listed for the successor.
     void release(const SharedAddresses &held);
 
@@ -34,6 +36,8 @@ public:
     void wakeClients();
     /// Asks for one connectionsChanged(). See ReadConnections.
     void requestChanges(bool isFirst);
+
+    [[nodiscard]] Drains &drains() { return m_drains; }
 
 Q_SIGNALS:
     void connectionsChanged(const QByteArray &piece);
@@ -54,6 +58,7 @@ private:
         bool isOwn = false; ///< A driver has added its addresses.
         bool hasPublished = false;
         bool hasServed = false;
+        bool isWaking = false;
     };
 
     struct Move
@@ -63,6 +68,7 @@ private:
     };
 
     void enterTenure(Term token);
+    void beginWaking();
     void resetConnections(const std::vector<TcpSocket> &sockets, const HeldAddresses &held,
         HeldAddresses::State state);
     void finishMoves();
@@ -81,6 +87,7 @@ private:
     QDeadlineTimer m_movingSocketsExpiry;
     QTimer m_finishTimer;
     ConnectionRefuser m_refuser;
+    Drains m_drains;
     QDeadlineTimer m_quitDeadline;
     Tenure m_tenure;
     ConnectionTable m_table;

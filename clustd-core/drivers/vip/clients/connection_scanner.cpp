@@ -4,19 +4,11 @@
 #include "util/process_stat.h"
 #include "util/read_file.h"
 
-#include <QtEndian>
-
 #include <filesystem>
 
 namespace clustd::drivers {
 
 namespace {
-
-QHostAddress toHostAddress(const IpAddress &address)
-{
-    const std::uint8_t *bytes = address.bytes().data();
-    return address.isV6() ? QHostAddress(bytes) : QHostAddress(qFromBigEndian<quint32>(bytes));
-}
 
 /// Returns the inodes of the sockets that the processes of OpenSSH and Dropbear have.
 std::set<quint64> sshSocketInodes()
@@ -51,7 +43,7 @@ ConnectionScanner::Scan ConnectionScanner::scan(const AddressesByDriver &held)
     for (const auto &[driver, one] : held) {
         daemonPort = one->daemonPort;
         for (const IpAddress &address : one->addresses)
-            addresses.emplace(address, toHostAddress(address));
+            addresses.emplace(address, address.toHostAddress());
     }
     Scan scan;
     const auto hasRoom = [&scan] {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "drivers/vip/clients/tcp_connection.h"
+#include "util/instant.h"
 #include "util/interfaces.h"
 #include "util/strong_id.h"
 
@@ -48,6 +49,7 @@ struct PlannedMove
     bool isCertain = false;
     /// New connections to them are refused after the removal, even with `reset_connections: false`.
     std::set<std::uint16_t> databasePorts;
+    Duration drain = {}; ///< If not zero, the connections may continue for this long.
 };
 
 /// Whether packets of this address family that arrive on @p interface are routed on.

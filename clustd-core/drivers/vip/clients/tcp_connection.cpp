@@ -34,6 +34,12 @@ std::span<const std::uint8_t> IpAddress::bytes() const
     return std::span(m_bytes).last(isV6() ? kIpv6Size : kIpv4Size);
 }
 
+QHostAddress IpAddress::toHostAddress() const
+{
+    return isV6() ? QHostAddress(bytes().data())
+                  : QHostAddress(qFromBigEndian<quint32>(bytes().data()));
+}
+
 bool IpAddress::isUnicast() const
 {
     const std::uint8_t first = bytes().front();

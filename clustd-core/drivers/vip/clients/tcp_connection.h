@@ -2,6 +2,8 @@
 
 #include "drivers/contract/connection_table.h"
 
+#include <QHostAddress>
+
 #include <array>
 #include <compare>
 #include <cstdint>
@@ -25,6 +27,7 @@ public:
     [[nodiscard]] bool isV6() const;
     /// Returns 4 or 16 bytes in network order.
     [[nodiscard]] std::span<const std::uint8_t> bytes() const;
+    [[nodiscard]] QHostAddress toHostAddress() const;
     /// False for an unspecified, loopback, multicast or reserved address.
     [[nodiscard]] bool isUnicast() const;
 

@@ -1,0 +1,73 @@
+#include "commands/drain_wait.h"
+
+#include "control/drain_status.h"
+#include "control/printable.h"
+#include "drivers/contract/drain_message.h"
+#include "output.h"
+#include "provisioning/programs.h"
+
+namespace clustd::daemon {
+
+using namespace Qt::Literals::StringLiterals;
+using control::ClusterStatus;
+using control::NodeRow;
+
+namespace {
+
+constexpr std::chrono::seconds kDrainStatusTimeout{2};
+
+/// Waits while a machine drains for which @p isAwaited returns true.
+void awaitDrainsOf(ControlSession &session,
+    const std::function<bool(const ClusterStatus &, const NodeRow &)> &isAwaited)
+{
+    bool isAnnounced = false;
+    const auto isOver = [&] {
+        const Result<ClusterStatus> status = session.status(kDrainStatusTimeout);
+        return !status || std::ranges::none_of(status->nodes, [&](const NodeRow &node) {
+            if (!control::isDraining(node) || !isAwaited(*status, node))
+                return false;
+            if (!std::exchange(isAnnounced, true))
+                printNote(u"waiting until %1 has drained its connections"_s.arg(
+                    control::printable(node.id)));
+            return true;
+        });
+    };
+    static_cast<void>(
+        provisioning::waitUntil(isOver, drivers::kDrainDurationMax + kDrainStatusTimeout));
+}
+
+bool hasHealthyMaster(const ClusterStatus &status)
+{
+    const NodeRow *master = status.master ? status.find(*status.master) : nullptr;
+    return master != nullptr && master->healthy;
+}
+
+} // namespace
+
+void awaitDrains(ControlSession &session)
+{
+    awaitDrainsOf(session,
+        [](const ClusterStatus &status, const NodeRow &) { return hasHealthyMaster(status); });
+}
+
+MaintenanceReply requestMaintenanceBetweenDrains(const Arguments &arguments, const QCborMap &params,
+    const std::function<MaintenanceReply(const Arguments &, const QCborMap &)> &request)
+{
+    if (!params.value(u"on"_s).toBool())
+        return request(arguments, params);
+    const auto session = ControlSession::make(arguments);
+    if (!session)
+        return tl::unexpected(session.error());
+    awaitDrainsOf(**session, [&params](const ClusterStatus &status, const NodeRow &) {
+        return hasHealthyMaster(status)
+            && status.master == params.value(u"id"_s).toString(status.self);
+    });
+    MaintenanceReply reply = request(arguments, params);
+    if (reply)
+        awaitDrainsOf(**session, [&reply](const ClusterStatus &, const NodeRow &node) {
+            return node.id == reply->value(u"id"_s).toString();
+        });
+    return reply;
+}
+
+} // namespace clustd::daemon
