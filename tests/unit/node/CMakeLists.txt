@@ -13,6 +13,7 @@ clustd_test(NAME tst_unlogged_table_check LABEL unit SOURCES tst_unlogged_table_
 clustd_test(NAME tst_reach LABEL unit SOURCES tst_reach.cpp LIBS clustd_node)
 clustd_test(NAME tst_delay_record LABEL unit SOURCES tst_delay_record.cpp LIBS clustd_node)
 clustd_test(NAME tst_orders LABEL unit SOURCES tst_orders.cpp parts_by_hand.h LIBS clustd_node)
+clustd_test(NAME tst_drain_relay LABEL unit SOURCES tst_drain_relay.cpp parts_by_hand.h LIBS clustd_node)
 clustd_test(NAME tst_peer_detail LABEL unit SOURCES tst_peer_detail.cpp LIBS clustd_node)
 clustd_test(NAME tst_near_miss LABEL unit SOURCES tst_near_miss.cpp LIBS clustd_node)
 clustd_test(NAME tst_clock_offset LABEL unit SOURCES tst_clock_offset.cpp LIBS clustd_node)

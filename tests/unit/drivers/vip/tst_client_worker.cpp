@@ -142,7 +142,7 @@ private Q_SLOTS:
         ClientWorker worker;
         worker.hold(m_held);
         const auto early = connectClient();
-        worker.beginMove(m_held, {true, {}});
+        worker.beginMove(m_held, {true, {}}, {});
         QVERIFY(isReset(*early));
         const auto late = connectClient();
         QCOMPARE(late->state(), QAbstractSocket::ConnectedState);
@@ -157,7 +157,7 @@ private Q_SLOTS:
         ClientWorker worker;
         worker.hold(m_held);
         QVERIFY(m_network->speak(kClient, m_address));
-        worker.beginMove(m_held, {true, {kDatabasePort}});
+        worker.beginMove(m_held, {true, {kDatabasePort}}, {});
         removeAddress(*m_held);
         enter(kClient);
         QTcpSocket client, databaseClient;
@@ -205,7 +205,7 @@ private Q_SLOTS:
             QCOMPARE(::shutdown(int(client->socketDescriptor()), SHUT_WR), 0);
             QCOMPARE(::recv(accepted.get(), data.data(), 1, 0), 0);
         }
-        worker.beginMove(m_held, {true, {}});
+        worker.beginMove(m_held, {true, {}}, {});
         removeAddress(*m_held);
         worker.release(m_held);
         QVERIFY(isReset(*client));
@@ -228,12 +228,12 @@ private Q_SLOTS:
         worker.hold(m_held);
         worker.hold(first);
         const auto early = connectClient();
-        worker.beginMove(first, {true, {}});
+        worker.beginMove(first, {true, {}}, {});
         first->state = HeldAddresses::State::Removed;
         worker.release(first);
         QVERIFY(isAlive(*early, *m_server));
         const auto late = connectClient();
-        worker.beginMove(m_held, {true, {}});
+        worker.beginMove(m_held, {true, {}}, {});
         removeAddress(*m_held);
         worker.release(m_held);
         QVERIFY(isReset(*early));
@@ -264,7 +264,7 @@ private Q_SLOTS:
         QVERIFY(isAlive(*client, *m_server));
         worker.wakeClients();
         m_server->close();
-        worker.beginMove(m_held, {true, {}});
+        worker.beginMove(m_held, {true, {}}, {});
         QVERIFY(isReset(*client));
     }
 
@@ -273,7 +273,7 @@ private Q_SLOTS:
         ClientWorker worker;
         worker.hold(m_held);
         const auto client = connectClient();
-        worker.beginMove(m_held, {false, {}});
+        worker.beginMove(m_held, {false, {}}, {});
         removeAddress(*m_held);
         worker.release(m_held);
         QVERIFY(addAddress(kMaster));
