@@ -140,6 +140,9 @@ std::vector<Clue> cluesOf(const TimelineEvent &event)
     case K::ConfigReloaded:
     case K::ConfigRefused:
     case K::ProcessKilled:
+    case K::DrainStarted:
+    case K::DrainEnded:
+    case K::DrainFailed:
     case K::Joined:
     case K::Alarm:
     case K::AlarmCleared:

@@ -157,11 +157,13 @@ void ClientTracker::recordOffer(const DrainMessage &message)
     m_offerExpiry.setRemainingTime(kDrainSilenceTimeout);
 }
 
+/// Only the direct successor forwards. A later master has come by a failover, which must not wait,
+/// and must wake the clients of the master that has failed.
 void ClientTracker::acceptOffer(std::chrono::milliseconds timeout, std::function<void()> then)
 {
     const std::optional<DrainMessage> offer = std::exchange(m_offer, std::nullopt);
     if (!offer || offer->kind != DrainMessage::Kind::Draining || m_offerExpiry.hasExpired()
-        || !m_held || !m_held->isTracked || offer->token >= m_held->token)
+        || !m_held || !m_held->isTracked || offer->token.value() + 1 != m_held->token.value())
         return then();
     awaitWorker(
         [held = m_held, offer = *offer](ClientWorker &worker, QDeadlineTimer deadline) {

@@ -1,6 +1,5 @@
 #include "drivers/vip/drain/drain_footprint.h"
 
-#include "drivers/vip/drain/drain_rules.h"
 #include "drivers/vip/forwarding_rules.h"
 #include "guard/addresses.h"
 #include "util/run_to_end.h"
@@ -137,11 +136,12 @@ QString DrainFootprint::load(const QString &rules, QDeadlineTimer deadline) cons
                                 : result.failure);
 }
 
-std::optional<std::uint64_t> DrainFootprint::forwardedPackets(std::uint8_t family) const
+std::optional<std::uint64_t> DrainFootprint::readCounter(
+    std::uint8_t family, const char *name) const
 {
     RouteRequest request = nftRequest(NFT_MSG_GETOBJ, family);
     addNftName(request, NFTA_OBJ_TABLE, drainTableName(m_number));
-    addNftName(request, NFTA_OBJ_NAME, kDrainCounterName.latin1());
+    addNftName(request, NFTA_OBJ_NAME, name);
     request.add(NFTA_OBJ_TYPE, qToBigEndian<quint32>(NFT_OBJECT_COUNTER));
     std::optional<std::uint64_t> count;
     RouteSocket(0, NETLINK_NETFILTER).ask(request, [&count](const RouteReply &reply) {

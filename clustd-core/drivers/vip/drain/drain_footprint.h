@@ -31,9 +31,10 @@ public:
     [[nodiscard]] QString tableName() const;
     /// Runs `nft`, and kills it at @p deadline.
     [[nodiscard]] QString load(const QString &rules, QDeadlineTimer deadline) const;
-    /// Reads kDrainCounterName. Returns nothing if the table has gone.
+    /// Returns the packets of a counter, or nothing if the table has gone.
     /// @param family NFPROTO_INET or NFPROTO_NETDEV
-    [[nodiscard]] std::optional<std::uint64_t> forwardedPackets(std::uint8_t family) const;
+    [[nodiscard]] std::optional<std::uint64_t> readCounter(
+        std::uint8_t family, const char *name) const;
 
     /// Adds @p addresses to `lo`, or renews them. The kernel removes them after kKeptLifetime.
     [[nodiscard]] QString keep(const std::vector<IpAddress> &addresses);

@@ -41,8 +41,9 @@ QString rulesForFamily(QString rules, const DrainTable &table, bool isV6)
 
 QString tableWithCounter(const QString &family, const DrainTable &table, const QString &rules)
 {
-    return u"table %1 %2 {\n    counter %3 { packets 0 bytes 0; }%4%5}\n"_s.arg(family, table.name,
-        kDrainCounterName, rulesForFamily(rules, table, false), rulesForFamily(rules, table, true));
+    return u"table %1 %2 {\n    counter forwarded { packets 0 bytes 0; }\n"
+           u"    counter overflow { packets 0 bytes 0; }%3%4}\n"_s.arg(family, table.name,
+               rulesForFamily(rules, table, false), rulesForFamily(rules, table, true));
 }
 
 } // namespace
@@ -54,9 +55,9 @@ QString drainingRules(const DrainTable &table, const QHostAddress &arpSender)
     $ADDRESS_SET
     chain count_$IP {
         type filter hook prerouting priority -150
-        $IP daddr @addresses_$IP $TTL %1 counter name %2
+        $IP daddr @addresses_$IP $TTL %1 counter name forwarded
     }
-)"_s.arg(QString::number(kForwardedTtl), kDrainCounterName);
+)"_s.arg(kForwardedTtl);
     const QString muting = uR"(table arp %1 {
     $ADDRESS_SET
     chain mute {
@@ -79,16 +80,16 @@ QString forwardingRules(
     set new_$IP { type $TYPE . $TYPE . inet_service . inet_service; flags dynamic; size %1; }
     chain sort_$IP {
         tcp flags syn add @new_$IP { $IP saddr . $IP daddr . tcp sport . tcp dport } accept
-        tcp flags syn delete @addresses_$IP { $IP daddr } accept
+        tcp flags syn counter name overflow delete @addresses_$IP { $IP daddr } accept
         $IP saddr . $IP daddr . tcp sport . tcp dport @new_$IP accept
-        tcp dport != 0 $TTL > %2 $TTL set %2 counter name %3 ether daddr set %4 ether saddr set %5 fwd to "%6"
+        tcp dport != 0 $TTL > %2 $TTL set %2 counter name forwarded ether daddr set %3 ether saddr set %4 fwd to "%5"
     }
     chain ingress_$IP {
-        type filter hook ingress device "%6" priority 0
+        type filter hook ingress device "%5" priority 0
         meta pkttype host meta l4proto tcp $IP daddr @addresses_$IP goto sort_$IP
     }
-)"_s.arg(QString::number(kNewConnectionsMax), QString::number(kForwardedTtl), kDrainCounterName,
-        nftMacText(oldMaster), nftMacText(interface.mac.value_or(MacAddress())),
+)"_s.arg(QString::number(kNewConnectionsMax), QString::number(kForwardedTtl), nftMacText(oldMaster),
+        nftMacText(interface.mac.value_or(MacAddress())),
         QString::fromLocal8Bit(interface.name.data()));
     return tableWithCounter(u"netdev"_s, table, rules);
 }

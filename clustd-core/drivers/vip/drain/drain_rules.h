@@ -12,9 +12,6 @@
 /// timeout, so the kernel ends its effect by itself. The functions are pure.
 namespace clustd::drivers {
 
-/// The name of the counter of forwarded packets, in the tables of both machines.
-inline constexpr QLatin1StringView kDrainCounterName("forwarded");
-
 struct DrainTable
 {
     QString name;
@@ -22,13 +19,14 @@ struct DrainTable
     std::chrono::seconds lifetime;
 };
 
-/// The old master's rules. An `inet` table counts the forwarded packets. An `arp` table keeps the
+/// The old master's rules. An `inet` table has the counter `forwarded`. An `arp` table keeps the
 /// machine from claiming the IPv4 addresses, which Linux would do even for those on `lo`.
 /// @param arpSender replaces a virtual IP as the sender of this machine's ARP requests
 [[nodiscard]] QString drainingRules(const DrainTable &table, const QHostAddress &arpSender);
 
 /// The new master's rules. A `netdev` table records each connection whose SYN arrives at
-/// @p interface, and sends all other TCP packets for the addresses to @p oldMaster.
+/// @p interface, and sends all other TCP packets for the addresses to @p oldMaster. It has the
+/// counters `forwarded` and `overflow`, which counts the connections that it had no room for.
 [[nodiscard]] QString forwardingRules(
     const DrainTable &table, const NetworkInterface &interface, const MacAddress &oldMaster);
 

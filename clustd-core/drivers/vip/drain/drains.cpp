@@ -154,7 +154,8 @@ void Drains::handleReport(const DrainMessage &report)
     } else if (m_held.contains(report.driver)) {
         Q_EMIT said(DrainMessage{.driver = report.driver,
             .token = report.token,
-            .why = u"the new master does not forward; it may lack the key 'drain'"_s});
+            .why
+            = u"the new master does not forward; it lacks the key 'drain', or has come by a failover"_s});
     }
 }
 

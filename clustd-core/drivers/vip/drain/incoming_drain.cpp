@@ -31,9 +31,12 @@ QString IncomingDrain::begin(
 QString IncomingDrain::handleReport(const DrainMessage &report)
 {
     m_heardAt = clusterNow();
-    const std::optional<std::uint64_t> forwarded = m_footprint.forwardedPackets(NFPROTO_NETDEV);
+    const std::optional<std::uint64_t> forwarded
+        = m_footprint.readCounter(NFPROTO_NETDEV, "forwarded");
     if (!forwarded)
         return u"another program has deleted the new master's nftables table"_s;
+    if (m_footprint.readCounter(NFPROTO_NETDEV, "overflow") > 0U)
+        return u"the new master's table of new connections is full"_s;
     if (m_lossDetector.isLosing({report.arrived, *forwarded}, m_heardAt))
         return u"the forwarded packets do not reach the old master; the network may filter source "
                u"addresses"_s;

@@ -68,7 +68,7 @@ QString OutgoingDrain::poll()
         return m_replyCount > 0 ? u"the new master no longer answers"_s
                                 : u"no new master has begun to forward in time; it may run an "
                                   u"older release, or lack the key 'drain'"_s;
-    const std::optional<std::uint64_t> arrived = m_footprint.forwardedPackets(NFPROTO_INET);
+    const std::optional<std::uint64_t> arrived = m_footprint.readCounter(NFPROTO_INET, "forwarded");
     if (!arrived)
         return u"another program has deleted the old master's nftables table"_s;
     m_arrived = *arrived;
