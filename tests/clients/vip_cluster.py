@@ -183,7 +183,7 @@ def set_up(cluster):
     cluster.await_redundancy()
 
 
-def play(doc, story, programs=()):
+def play(doc, story, programs=(), cluster_type=VipCluster):
     """Runs the story on a VipCluster, and returns the exit code. After each step, it searches all files for the clients' addresses."""
     parser = steps.parser(doc, story)
     parser.add_argument("--program", required=True, help="clustd")
@@ -194,7 +194,7 @@ def play(doc, story, programs=()):
         steps.skip_unless(shutil.which(program), program)
     steps.exit_on_signals()
     with Network(topology.MACHINES) as network, tempfile.TemporaryDirectory(prefix="clustd-clients-") as directory, \
-            contextlib.closing(VipCluster(network, pathlib.Path(directory), options.program)) as cluster:
+            contextlib.closing(cluster_type(network, pathlib.Path(directory), options.program)) as cluster:
         topology.wire(network)
         if code := steps.run(story, options, cluster, cluster.finish_step):
             cluster.print_logs()
