@@ -4,6 +4,7 @@
 #include "config/config_text.h"
 #include "config/listed_files.h"
 #include "drivers/check_only/check_settings.h"
+#include "drivers/contract/combination_check.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/read_drivers.h"
 #include "util/duration_text.h"
@@ -418,6 +419,13 @@ void checkConfig(const Config &config, const yaml::LineMap &lines, yaml::Finding
     checkListedFiles(config, yaml::KeyReport(lines, findings));
     drivers::checkDrivers(
         config.drivers, {scopeOf(config), hostsOf(config), config.timing.fence}, lines, findings);
+    const drivers::Combination all{config.drivers, config.cluster.election == ElectionMode::Etcd};
+    for (std::size_t i = 0; i < config.drivers.size(); ++i) {
+        const drivers::DriverConfig &driver = config.drivers[i];
+        if (const auto *type = dynamic_cast<const drivers::ChecksCombination *>(driver.type))
+            type->checkCombination(
+                driver, all, yaml::KeyReport(lines, findings, u"drivers[%1]"_s.arg(i)));
+    }
 }
 
 drivers::ProcessScope scopeOf(const Config &config)

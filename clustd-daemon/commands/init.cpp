@@ -315,6 +315,8 @@ QString optionsKey(const Arguments &arguments)
         words += arguments.values(name).join(u',');
     if (arguments.isSet(u"everywhere"_s))
         words += u"everywhere"_s;
+    if (arguments.isSet(u"drain"_s))
+        words += u"drain="_s + arguments.value(u"drain"_s);
     if (arguments.isSet(u"name"_s))
         words += u"name="_s + arguments.value(u"name"_s);
     if (arguments.isSet(u"last-resort"_s))
@@ -522,6 +524,10 @@ Command initCommand()
         {u"everywhere"_s,
             u"Run the units on all machines and move only the virtual IP. This suits a web "
             u"server or proxy."_s},
+        {u"drain"_s,
+            u"After a planned move, let TCP connections finish on the old master for up to TIME, "
+            u"e.g. 15s. Units need --everywhere."_s,
+            u"TIME"_s},
         {u"accept-local-data"_s,
             u"Accept that the data of a unit stay on their machine when the unit moves."_s},
         {u"last-resort"_s,

@@ -2,12 +2,14 @@
 
 #include "commands/init_drivers.h"
 #include "config/host.h"
+#include "drivers/contract/drain_message.h"
 #include "drivers/contract/interface_address.h"
 #include "provisioning/driver_hooks.h"
 #include "provisioning/keepalived.h"
 #include "provisioning/keepalived_migration.h"
 #include "provisioning/neighbours.h"
 #include "provisioning/own_address.h"
+#include "util/duration_text.h"
 #include "util/words.h"
 
 #include <QHostAddress>
@@ -130,6 +132,34 @@ bool isClusterIndependentOfVip(const NewCluster &cluster)
         return source && !QHostAddress(*source).isLoopback()
             && !virtualHostsOf(cluster).contains(QHostAddress(*source));
     });
+}
+
+/// Reads --drain, after the options that it depends on.
+Result<void> readDrainOption(NewCluster &cluster, const Arguments &arguments)
+{
+    if (!arguments.isSet(u"drain"_s))
+        return {};
+    const QString where = u"--drain"_s;
+    const QString text = arguments.value(u"drain"_s);
+    const Result<Duration> drain = parseDuration(text);
+    if (!drain || *drain <= Duration::zero() || *drain > drivers::kDrainDurationMax
+        || meaningOf(text, *drain) != Meaning::Clear)
+        return fail(ErrorCode::Usage, where, quoted(text) + u" is not a valid time"_s,
+            u"give a time with its unit, such as 15s, and at most %1s"_s.arg(
+                drivers::kDrainDurationMax.count()));
+    if (cluster.vips.isEmpty())
+        return fail(ErrorCode::Usage, where, u"needs a virtual IP"_s, u"add --vip"_s);
+    if (!cluster.optionValues.isEmpty())
+        return fail(ErrorCode::Usage, where,
+            u"cannot be combined with --%1, because only the master may serve its clients"_s.arg(
+                cluster.optionValues.firstKey()),
+            u"omit --drain"_s);
+    if (!cluster.services.isEmpty() && !cluster.areServicesEverywhere)
+        return fail(ErrorCode::Usage, where, u"needs units that run on all machines"_s,
+            u"add --everywhere if %1 may serve clients on two machines at once; otherwise omit "
+            u"--drain"_s.arg(cluster.services.join(u", "_s)));
+    cluster.drain = *drain;
+    return {};
 }
 
 } // namespace
@@ -257,6 +287,8 @@ Result<NewCluster> readRequestedCluster(const Arguments &arguments, int port)
     if (cluster.areServicesEverywhere && arguments.isSet(u"once"_s))
         return fail(ErrorCode::Usage, u"init"_s, u"--once and --everywhere contradict each other"_s,
             u"give one of them"_s);
+    if (const Result<void> read = readDrainOption(cluster, arguments); !read)
+        return fail(read.error());
     return cluster;
 }
 

@@ -1,7 +1,9 @@
 #include "provisioning/differences.h"
 
 #include "drivers/check_only/check_settings.h"
+#include "drivers/vip/vip_settings.h"
 #include "provisioning/driver_hooks.h"
+#include "util/duration_text.h"
 
 #include <QHostAddress>
 
@@ -34,6 +36,20 @@ QString describeVirtualIpDifference(const drivers::VirtualIp &vip, const config:
     return configured.isEmpty()
         ? u"no driver has the virtual IP "_s + vip.address
         : u"the virtual IP is %1, not %2"_s.arg(configured.join(u", "_s), vip.address);
+}
+
+QString describeDrainDifference(const NewCluster &cluster, const config::Config &config)
+{
+    const auto isRequested = [&cluster](const drivers::VirtualIp &vip) {
+        return std::ranges::count(cluster.vips, vip.host(), &drivers::VirtualIp::host) > 0;
+    };
+    for (const drivers::DriverConfig &driver : config.drivers) {
+        if (cluster.drain > Duration::zero()
+            && std::ranges::any_of(drivers::configuredVirtualIps(driver), isRequested)
+            && driver.own.as<drivers::VipSettings>().drain != cluster.drain)
+            return u"%1 does not have 'drain: %2'"_s.arg(driver.name, durationText(cluster.drain));
+    }
+    return {};
 }
 
 QString describeUnitDifference(
@@ -118,6 +134,7 @@ QStringList differencesFrom(const NewCluster &cluster, const config::Config &con
         differences += u"the cluster is named %1, not %2"_s.arg(config.cluster.name, cluster.name);
     for (const drivers::VirtualIp &vip : cluster.vips)
         differences += describeVirtualIpDifference(vip, config);
+    differences += describeDrainDifference(cluster, config);
     for (const QString &unit : cluster.services)
         differences += describeUnitDifference(unit,
             cluster.areServicesEverywhere ? drivers::RunOn::All : drivers::RunOn::Master, config);

@@ -4,6 +4,7 @@
 #include "drivers/systemd/systemd_provisioning.h"
 #include "drivers/vip/vip_provisioning.h"
 #include "provisioning/driver_hooks.h"
+#include "util/duration_text.h"
 #include "util/ipv6_brackets.h"
 #include "util/words.h"
 
@@ -82,6 +83,10 @@ QString driverYamlForVips(const NewCluster &cluster, QStringList &names)
     for (const QList<drivers::VirtualIp> &group : std::as_const(groups)) {
         names += uniqueDriverNameForUnit(kVipDriverName, names);
         text += drivers::vipDriverYaml(names.last(), group);
+        if (cluster.drain > Duration::zero())
+            text
+                += u"    drain: %1  # after a planned move, connections finish on the old master\n"_s
+                       .arg(durationText(cluster.drain));
     }
     return text;
 }

@@ -2,6 +2,7 @@
 
 #include "control/access.h"
 #include "drivers/vip/vip_provisioning.h"
+#include "util/instant.h"
 #include "util/result.h"
 
 #include <QByteArray>
@@ -53,6 +54,7 @@ struct NewCluster
     /// The values of `files`, by unit or by option, such as "--compose". The last driver gets those
     /// of the empty key.
     QMap<QString, QStringList> files = {};
+    Duration drain = {}; ///< The value of `drain` for all virtual IPs. Zero omits the key.
 };
 
 /// Returns a driver's line for the key `files`, or an empty string if there are no @p paths.

@@ -10,6 +10,7 @@ Summary: Runs a service on exactly one of several machines
 License: MIT and others: see /usr/share/doc/clustd/libraries
 %{?homepage:URL: %{homepage}}
 Requires: systemd
+Suggests: nftables
 AutoReqProv: no
 Provides: %{bundled}
 

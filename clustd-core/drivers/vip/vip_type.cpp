@@ -1,5 +1,6 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/earlier_drivers.h"
+#include "drivers/vip/drain/drain_key.h"
 #include "drivers/vip/interface_choice.h"
 #include "drivers/vip/vip_driver.h"
 #include "drivers/vip/vip_interface.h"
@@ -237,7 +238,7 @@ bool waitsForInterface(const DriverConfig &driver, const QString &name)
         [&name](const Needed &needed) { return needed.what == u"/sys/class/net/"_s + name; });
 }
 
-class VipType final : public DriverType, public UsesEarlierDrivers
+class VipType final : public DriverType, public UsesEarlierDrivers, public ChecksCombination
 {
 public:
     [[nodiscard]] QString name() const override { return u"vip"_s; }
@@ -272,7 +273,10 @@ public:
             {u"probe"_s, u"`true`, `false`"_s, u"true"_s,
                 u"whether the other machines check that the virtual IP answers"_s},
             {u"reset_connections"_s, u"`true`, `false`"_s, u"true"_s,
-                u"whether a move resets the TCP connections of clients, so that they reconnect"_s}};
+                u"whether a move resets the TCP connections of clients, so that they reconnect"_s},
+            {u"drain"_s, u"time, up to 60s"_s, u"none"_s,
+                u"how long the old master keeps serving its TCP connections after a planned "
+                u"move"_s}};
     }
 
     [[nodiscard]] Settings read(const Section &section, Reading &reading) const override
@@ -288,7 +292,7 @@ public:
             = section.choice<bool>(u"reset_connections"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(true);
         own.trackedInterfaces = readTrackedInterfaces(section, reading);
-        own.drain = section.duration(u"drain"_s).value_or(Duration::zero());
+        own.drain = readDrain(section);
         own.mayBeOnlyAddress
             = section.choice<bool>(u"only_address"_s, {{u"true"_s, true}, {u"false"_s, false}})
                   .value_or(false);
@@ -345,6 +349,12 @@ public:
         if (const QString far = interface.outOfReach();
             !far.isEmpty() && interface.hasAnyOf(site.hosts))
             report.warn(u"address"_s, far, kOutOfReachRemedy);
+    }
+
+    void checkCombination(const DriverConfig &driver, const Combination &combination,
+        const yaml::KeyReport &report) const override
+    {
+        checkDrain(driver, combination, report);
     }
 
     /// These three keys concern every address. VipDriver::onAdjusted() applies the others.
@@ -450,7 +460,7 @@ public:
             list.push_back({u"driver"_s, Health::Ok,
                 u"%1: %2 is up, and addresses can be added"_s.arg(driver.name, own.interface), {}});
         if (own.resetsConnections && driver.runOn == RunOn::Master)
-            list += ClientTracker::examine(driver.name);
+            list += ClientTracker::examine(driver.name) + examineDrain(driver);
         if (const QString far = interface.outOfReach(); !far.isEmpty())
             list.push_back(
                 {u"driver"_s, Health::Warning, driver.name + u": "_s + far, kOutOfReachRemedy});

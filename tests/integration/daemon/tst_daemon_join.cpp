@@ -162,6 +162,16 @@ private Q_SLOTS:
         const QStringList all = own + QStringList{u"--machine"_s, u"127.0.0.1:3002"_s};
         QTest::newRow("once and everywhere")
             << (own + QStringList{u"--once"_s, u"--everywhere"_s}) << 2 << u"contradict"_s;
+        const QStringList drain = own + QStringList{u"--vip=10.0.0.100/24"_s, u"--drain=15s"_s};
+        for (const QString &time : {u"15"_s, u"0s"_s, u"61s"_s, u"soon"_s})
+            QTest::addRow("a drain of %s", qPrintable(time))
+                << (own + QStringList{u"--drain"_s, time}) << 2 << u"is not a valid time"_s;
+        QTest::newRow("a drain without a virtual IP")
+            << (own + QStringList{u"--drain=15s"_s}) << 2 << u"add --vip"_s;
+        QTest::newRow("a drain of a master-only unit")
+            << (drain + QStringList{u"--service=nginx"_s}) << 2 << u"add --everywhere if"_s;
+        QTest::newRow("a drain of a database")
+            << (drain + QStringList{u"--postgresql=15/main"_s}) << 2 << u"with --postgresql"_s;
         QTest::newRow("no address") << (own + QStringList{u"--machine"_s, u"a b"_s}) << 2
                                     << u"'a b' is not the address of a machine"_s;
         QTest::newRow("twice the same") << (own + QStringList{u"--machine"_s, u"127.0.0.1:3001"_s})

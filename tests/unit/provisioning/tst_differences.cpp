@@ -48,11 +48,29 @@ private Q_SLOTS:
         QVERIFY(after(&NewCluster::vips, QList{drivers::VirtualIp{u"10.0.0.100/24"_s, u"eth1"_s}})
                     .contains(u"not on eth1"));
         QVERIFY(after(&NewCluster::areServicesEverywhere, true).contains(u"not 'run_on: all'"));
+        QCOMPARE(after(&NewCluster::drain, std::chrono::seconds(15)),
+            u"address does not have 'drain: 15s'"_s);
         QVERIFY(after(&NewCluster::services, QStringList{u"backup"_s}).contains(u"unit backup"));
         QVERIFY(withOption(u"postgresql"_s, u"15/main"_s).contains(u"15/main"));
         QVERIFY(withOption(u"compose"_s, u"/srv/shop"_s).contains(u"/srv/shop"));
         QVERIFY(after(&NewCluster::others, QList{*readMember(u"127.0.0.4"_s)}).contains(u"0.0.4"));
         QVERIFY(after(&NewCluster::preferred, QStringList{u"cm-1"_s}).contains(u"prefer"));
+    }
+
+    void theDrainIsWrittenForEachVirtualIp()
+    {
+        NewCluster made;
+        made.self = *readMember(u"cm-1=127.0.0.1"_s);
+        made.vips = {{u"10.0.0.100/24"_s, u"eth0"_s}, {u"10.0.1.100/24"_s, u"eth1"_s}};
+        made.services = {u"nginx"_s};
+        made.areServicesEverywhere = true;
+        made.drain = std::chrono::seconds(15);
+        made.secret = "q3Zk8Xv1LmN0pR7sT2uW9yB4cD6eF5gHjK1aS3dF7gQ=";
+        const QByteArray text = configTextOf(made).replace("cluster:\n", "cluster:\n  id: cm-1\n");
+        QCOMPARE(text.count("drain: 15s"), 2);
+        const config::Loaded loaded = config::parseConfig(text, u"/config.yml"_s);
+        QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
+        QCOMPARE(differencesFrom(made, *loaded.config), QStringList());
     }
 };
 

@@ -1,4 +1,5 @@
 clustd_test(NAME tst_vip_type LABEL unit SOURCES tst_vip_type.cpp LIBS clustd_config)
+clustd_test(NAME tst_drain_key LABEL unit SOURCES tst_drain_key.cpp LIBS clustd_config)
 clustd_test(NAME tst_neighbour_packets LABEL unit SOURCES tst_neighbour_packets.cpp LIBS clustd_driver_vip)
 clustd_test(NAME tst_tcp_segment LABEL unit SOURCES tst_tcp_segment.cpp LIBS clustd_driver_vip)
 clustd_test(NAME tst_drain_rules LABEL unit SOURCES tst_drain_rules.cpp LIBS clustd_driver_vip)

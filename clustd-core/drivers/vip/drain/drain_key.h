@@ -1,0 +1,22 @@
+#pragma once
+
+#include "drivers/contract/combination_check.h"
+#include "drivers/contract/finding.h"
+#include "yaml/section.h"
+
+#include <QList>
+
+/// The key `drain` of `type: vip`. Thread: any.
+namespace clustd::drivers {
+
+/// Returns zero if the key is absent, turned off or faulty.
+[[nodiscard]] Duration readDrain(const yaml::Section &section);
+
+/// Refuses a drain that would be unsafe, or that could never work.
+void checkDrain(
+    const DriverConfig &driver, const Combination &combination, const yaml::KeyReport &report);
+
+/// Warns if this machine cannot drain. That is no fault, because the machine can still serve.
+[[nodiscard]] QList<Finding> examineDrain(const DriverConfig &driver);
+
+} // namespace clustd::drivers
