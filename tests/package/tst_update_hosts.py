@@ -18,14 +18,12 @@ import signal
 import subprocess
 import sys
 import tempfile
-import threading
-import uuid
 
 from cluster import all_at_once, package_parser
 from machines import needs_of
 from rig import ROOT, checks, debian, hosts, steps
 from rig.checks import check
-from rig.debian_host import DebianHost
+from rig.debian_host import RebootingHost
 from rig.shell import await_master, expect, invite, run, status, until
 from update_clients import DatabaseClient, StreamClient, WebClient, connected
 
@@ -77,34 +75,6 @@ VERIFY = f"--verify 'curl -fsS -m 2 http://{VIP}/'"
 DATABASE_VIP = f"{hosts.NETWORK}.101"
 PSQL = "runuser -u postgres -- psql -XAtqc"
 web_clients = functools.partial(connected, [WebClient, StreamClient], VIP)
-
-
-class RebootingHost(DebianHost):
-    """Boots again, with a new boot id, after its systemd has shut down."""
-
-    returns = True
-
-    def boot(self):
-        pathlib.Path(self.box.path("programs/ssh")).unlink(missing_ok=True)
-        self.box.booted_states.append("starting")
-        super().boot()
-        network = os.open(f"/proc/{self.box.init}/ns/net", os.O_RDONLY)  # This keeps the port until it is deleted.
-        threading.Thread(target=self._await_shutdown, args=[network], daemon=True).start()
-
-    def _connect(self):
-        self.box.write("exchange/boot_id", f"{uuid.uuid4()}\n")
-        check("no boot id", self.box.enter("mount", "--bind", "/exchange/boot_id", "/proc/sys/kernel/random/boot_id").returncode == 0)
-        super()._connect()
-
-    def _await_shutdown(self, network):
-        self.box.process.wait()
-        if self.is_on:
-            self.is_on, self.box.init = False, 0
-            self.box.power_off()
-            checks.run("ip", "link", "delete", self.port)
-            if self.returns:
-                self.boot()
-        os.close(network)
 
 
 class Pager(http.server.BaseHTTPRequestHandler):

@@ -5,9 +5,11 @@ import os
 import pathlib
 import shutil
 import tempfile
+import threading
+import uuid
 
 from . import ROOT, debian, steps
-from .checks import run
+from .checks import check, run
 from .hosts import Host
 from .sandbox import skip_without_sandboxes
 
@@ -75,3 +77,31 @@ class DebianHost(Host):
 
     def journal(self, lines):
         return self.box.enter("journalctl", "--no-pager", "--no-hostname", "--output=short-precise", f"--lines={lines}").stdout if self.is_on else ""
+
+
+class RebootingHost(DebianHost):
+    """Boots again, with a new boot id, after its systemd has shut down."""
+
+    returns = True
+
+    def boot(self):
+        pathlib.Path(self.box.path("programs/ssh")).unlink(missing_ok=True)
+        self.box.booted_states.append("starting")
+        super().boot()
+        network = os.open(f"/proc/{self.box.init}/ns/net", os.O_RDONLY)  # This keeps the port until it is deleted.
+        threading.Thread(target=self._await_shutdown, args=[network], daemon=True).start()
+
+    def _connect(self):
+        self.box.write("exchange/boot_id", f"{uuid.uuid4()}\n")
+        check("no boot id", self.box.enter("mount", "--bind", "/exchange/boot_id", "/proc/sys/kernel/random/boot_id").returncode == 0)
+        super()._connect()
+
+    def _await_shutdown(self, network):
+        self.box.process.wait()
+        if self.is_on:
+            self.is_on, self.box.init = False, 0
+            self.box.power_off()
+            run("ip", "link", "delete", self.port)
+            if self.returns:
+                self.boot()
+        os.close(network)

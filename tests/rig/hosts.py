@@ -72,7 +72,7 @@ for unit in /etc/systemd/system/multi-user.target.wants/*; do [ ! -L $unit ] || 
 """
 
 
-def enter_network(pid):
+def enter_network(pid: int) -> None:
     """Moves the calling thread into the network namespace of a process."""
     with open(f"/proc/{pid}/ns/net", "rb") as namespace:
         if LIBC.setns(namespace.fileno(), CLONE_NEWNET) != 0:

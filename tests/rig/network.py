@@ -185,11 +185,11 @@ class Network:
 
 
 class Relay:
-    """The process of relay.py or wan_switch.py; answers within a bound or counts as broken."""
+    """The process of relay.py or wan_switch.py; answers within a bound or counts as broken. `bridge` is the name or path of its namespace."""
 
     def __init__(self, bridge: str, script: str = "relay.py", arguments: Iterable[str] = ()) -> None:
         self._process = subprocess.Popen(
-            ["nsenter", f"--net=/run/netns/{bridge}", "--", sys.executable, str(HERE / script), *arguments],
+            ["nsenter", f"--net={os.path.join('/run/netns', bridge)}", "--", sys.executable, str(HERE / script), *arguments],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
 
     def on(self, machine, milliseconds, jitter, loss):

@@ -82,7 +82,7 @@ class Sandbox:
             raise Failure("the sandbox ended: " + self.read("log").strip())
         return self.read("exchange/probe").strip()
 
-    def nsenter(self):
+    def nsenter(self) -> list[str]:
         return ["nsenter", "--target", str(self.init), "--mount", "--pid", "--uts", "--ipc", "--net", "--cgroup", "--root", "--wd=/"]
 
     def enter(self, *command, timeout=60):

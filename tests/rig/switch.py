@@ -11,7 +11,7 @@ class Switch:
         # Without an address of its own, a bridge changes its address when a port is removed or added.
         self.ip(f"link add {name} address 02:00:00:00:01:00 up type bridge mcast_snooping 0")
 
-    def ip(self, *commands):
+    def ip(self, *commands: str) -> None:
         run(*self._enter, "ip", "-batch", "-", text="".join(f"{command}\n" for command in commands))
 
     def connect(self, port, namespace, address):
