@@ -110,6 +110,7 @@ BY_HAND = {
     "./dev test": "continuous integration runs it before this",
     "cmake -B build": "builds everything a second time; tst_cmake_install installs the existing build",
     'cmake --build build --parallel "$(nproc)"': "as above",
+    "clustd init --name web --vip 10.0.0.100/24 --service nginx --everywhere": "bench/web_bench.py runs it, and tst_tutorials runs it with --drain",
     "./dev demo --monitor": "needs a desktop",
     "./dev package": "builds everything a second time; './dev package --test' tries the result on clean machines",
     "./dev package --portable": "as above",

@@ -27,7 +27,7 @@ from rig.nat import Nat
 UPDATE = "--update" in sys.argv
 # The machines share /usr with this host, so the test only does the rest of what each package does.
 INSTALLATIONS = {
-    "apt install nginx dbus": "mkdir -p /var/www/html /var/log/nginx /var/lib/nginx && systemctl enable --now nginx",
+    "apt install nginx nftables dbus": "mkdir -p /var/www/html /var/log/nginx /var/lib/nginx && systemctl enable --now nginx",
     # Debian's package enables TLS with a self-signed certificate.
     "apt install postgresql": f"pg_createcluster --start-conf=auto {VERSION} main -- --no-sync && cd {hosts.DATA} && "
                               "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout server.key -out server.crt -config /dev/null && "
