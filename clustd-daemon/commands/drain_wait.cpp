@@ -1,6 +1,5 @@
 #include "commands/drain_wait.h"
 
-#include "control/drain_status.h"
 #include "control/printable.h"
 #include "drivers/contract/drain_message.h"
 #include "output.h"
@@ -16,6 +15,13 @@ namespace {
 
 constexpr std::chrono::seconds kDrainStatusTimeout{2};
 
+bool isDraining(const NodeRow &node)
+{
+    return node.isReachable() && std::ranges::any_of(node.drivers, [](const auto &driver) {
+        return driver.drainingConnections.has_value();
+    });
+}
+
 /// Waits while a machine drains for which @p isAwaited returns true.
 void awaitDrainsOf(ControlSession &session,
     const std::function<bool(const ClusterStatus &, const NodeRow &)> &isAwaited)
@@ -24,7 +30,7 @@ void awaitDrainsOf(ControlSession &session,
     const auto isOver = [&] {
         const Result<ClusterStatus> status = session.status(kDrainStatusTimeout);
         return !status || std::ranges::none_of(status->nodes, [&](const NodeRow &node) {
-            if (!control::isDraining(node) || !isAwaited(*status, node))
+            if (!isDraining(node) || !isAwaited(*status, node))
                 return false;
             if (!std::exchange(isAnnounced, true))
                 printNote(u"waiting until %1 has drained its connections"_s.arg(

@@ -322,7 +322,7 @@ void VipDriver::describe(control::DriverRow &row) const
 {
     if (m_ports.isWaiting() && row.detail.isEmpty())
         row.detail = control::kAwaitingPortsDetail;
-    row.drainingConnections = m_clients.drainingConnections();
+    row.drainingConnections = m_clients.drainingConnections(config().name);
 }
 
 void VipDriver::setServiceRunning(bool isRunning)

@@ -43,11 +43,10 @@ public:
         });
         connect(&m_worker->drains(), &Drains::connectionsCounted, this,
             [this](const QString &driver, std::optional<qint64> count) {
-                for (ClientTracker *tracker : std::as_const(trackers)) {
-                    if (tracker->m_held && tracker->m_held->driver == driver
-                        && std::exchange(tracker->m_drainingCount, count) != count)
-                        Q_EMIT tracker->drainChanged();
-                }
+                if (std::exchange(drainingCounts[driver], count) == count)
+                    return;
+                for (ClientTracker *tracker : std::as_const(trackers))
+                    Q_EMIT tracker->drainChanged();
             });
         m_thread.setObjectName(u"clients"_s);
         startThread(m_thread);
@@ -65,6 +64,8 @@ public:
     }
 
     QList<ClientTracker *> trackers;
+    /// By driver. A drain outlasts the tracker of a driver that a reload replaces.
+    QHash<QString, std::optional<qint64>> drainingCounts;
 
 private:
     QThread m_thread;
@@ -206,6 +207,11 @@ void ClientTracker::release(const std::function<void()> &remove)
     remove();
     if (wasHeld)
         sharedThread().post([held = m_held](ClientWorker &worker) { worker.release(held); });
+}
+
+std::optional<qint64> ClientTracker::drainingConnections(const QString &driver) const
+{
+    return m_thread.isNull() ? std::nullopt : m_thread->drainingCounts.value(driver);
 }
 
 void ClientTracker::handle(const DriverOrder &order)

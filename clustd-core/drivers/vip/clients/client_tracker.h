@@ -53,7 +53,7 @@ public:
     void handle(const DriverOrder &order);
 
     /// See control::DriverRow::drainingConnections.
-    [[nodiscard]] std::optional<qint64> drainingConnections() const { return m_drainingCount; }
+    [[nodiscard]] std::optional<qint64> drainingConnections(const QString &driver) const;
 
 Q_SIGNALS:
     void drainChanged();
@@ -63,8 +63,6 @@ Q_SIGNALS:
     void drainReported(const clustd::drivers::News &news);
 
 private:
-    friend class ClientThread;
-
     ClientThread &sharedThread();
     void awaitWorker(const std::function<void(ClientWorker &, QDeadlineTimer)> &job,
         std::chrono::milliseconds timeout, std::function<void()> then);
@@ -73,7 +71,6 @@ private:
     std::shared_ptr<HeldAddresses> m_held; ///< Those of the last start, even after their removal.
     std::optional<DrainMessage> m_offer;
     QDeadlineTimer m_offerExpiry;
-    std::optional<qint64> m_drainingCount;
     std::function<void()> m_afterWait;
     quint64 m_waitCount = 0; ///< Tells the current wait from one that has timed out.
     QTimer m_waitTimer;
