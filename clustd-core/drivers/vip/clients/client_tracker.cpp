@@ -57,6 +57,13 @@ public:
         m_thread.wait();
     }
 
+    /// The one for the drivers of the calling thread. Null until it is first needed.
+    static QPointer<ClientThread> &current()
+    {
+        static thread_local QPointer<ClientThread> shared;
+        return shared;
+    }
+
     void post(const std::function<void(ClientWorker &)> &job)
     {
         QMetaObject::invokeMethod(
@@ -93,7 +100,7 @@ ClientTracker::~ClientTracker()
 /// the constructor.
 ClientThread &ClientTracker::sharedThread()
 {
-    static thread_local QPointer<ClientThread> shared;
+    QPointer<ClientThread> &shared = ClientThread::current();
     if (m_thread.isNull()) {
         if (shared.isNull())
             shared = new ClientThread(QAbstractEventDispatcher::instance());
@@ -216,6 +223,9 @@ std::optional<qint64> ClientTracker::drainingConnections(const QString &driver) 
 
 void ClientTracker::handle(const DriverOrder &order)
 {
+    // A driver that a reload adds gets commands at once. It may have to report a running drain.
+    if (!ClientThread::current().isNull())
+        sharedThread();
     const auto *read = std::get_if<ReadConnections>(&order);
     const auto *wake = std::get_if<WakeClients>(&order);
     const auto *drain = std::get_if<DrainMessage>(&order);
