@@ -77,8 +77,9 @@ tl::expected<Moved, wire::ResponseError> moveMeasured(
         if (!newest)
             return tl::unexpected(newest.error());
         since = *newest;
-        awaitDrains(session);
     }
+    if (!isDryRun)
+        awaitDrains(session);
     const ControlSession::Answer answer = session.request(u"switchover"_s, params, wait + 5s);
     if (!answer)
         return tl::unexpected(answer.error());
