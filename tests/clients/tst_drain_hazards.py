@@ -15,7 +15,7 @@ from rig.checks import check, run, until
 from rig.network import Network
 from rig.processes import remove_cgroups, send_signal
 from tcp_clients import SERVICE_ROUTES, Route, await_resets, check_answers, check_open, talking
-from topology import CLIENT, DUAL_PORT, IPV4_PORT, IPV6_PORT, SERVERS, VIP4, VIP6
+from topology import CLIENT, DUAL_PORT, IPV4_PORT, IPV6_PORT, SERVERS, VIP4, VIP6, ip
 from vip_cluster import COVERED_AGE, SERVICE, VipCluster
 
 LONG, SHORT = 50, 3  # Only a short drain reaches its deadline.
@@ -361,6 +361,29 @@ def failing_old_master(cluster):
     cluster.path(old, "sick").unlink()
 
 
+def death_of_the_old_service(cluster):
+    old, new, _ = roles(cluster)
+    connections = begin_drain(cluster, old, new)
+    listener = run(*cluster.network.enter(old), "ss", "-Hltnp", f"sport = {DUAL_PORT}")
+    send_signal([int(re.search(r"pid=(\d+)", listener)[1])], signal.SIGKILL)
+    until("the connections end", lambda: all(connection.has_ended() for connection in connections), RESET_WITHIN)
+    until("the drain ends", lambda: not cluster.drain_tables(new), RESET_WITHIN)
+
+
+def old_master_loses_its_cable(cluster):
+    """The two masters still talk over a cable of their own. The clients are idle."""
+    old, new, _ = roles(cluster)
+    ip(cluster.network, old, f"link add direct up type veth peer name direct netns {cluster.network.name(new)}")
+    for one, other in (new, old), (old, new):
+        ip(cluster.network, one, "link set direct up", f"route add {Network.address(other)} dev direct")
+    connections = begin_drain(cluster, old, new)
+    cluster.network.unplug(old, False)
+    check_reset_in_time(connections)
+    cluster.await_event(old, "drain-failed", "has lost its link")
+    cluster.network.unplug(old, True)
+    ip(cluster.network, old, "link delete direct")
+
+
 def failing_successor(cluster):
     old, new, _ = roles(cluster)
     connections = begin_drain(cluster, old, new)
@@ -441,8 +464,8 @@ def two_instances(cluster):
 
 STORY = [set_up, status_and_endless_stream, three_moves_in_a_ring, maintenance_waits, stop_waits, drill_waits, both_forward_to_each_other,
          source_address_filter, missing_nft, hanging_nft, full_table, successor_without_the_key, successor_that_ignores_the_messages,
-         firewall_reload, reload_that_replaces_the_driver,
-         two_instances, failing_old_master, power_cut_of_the_old_master, power_cut_of_the_new_master, kill_of_all_processes,
+         firewall_reload, reload_that_replaces_the_driver, two_instances, failing_old_master, death_of_the_old_service, old_master_loses_its_cable,
+         power_cut_of_the_old_master, power_cut_of_the_new_master, kill_of_all_processes,
          no_drain_after_a_fence, failing_successor, no_drain_after_a_fault]
 
 if __name__ == "__main__":

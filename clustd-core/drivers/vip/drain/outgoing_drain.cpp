@@ -3,6 +3,8 @@
 #include "drivers/vip/drain/drain_rules.h"
 #include "util/clock.h"
 
+#include <net/if.h>
+
 #include <linux/netfilter.h>
 
 namespace clustd::drivers {
@@ -68,6 +70,11 @@ QString OutgoingDrain::poll()
         return m_replyCount > 0 ? u"the new master no longer answers"_s
                                 : u"no new master has begun to forward in time; it may run an "
                                   u"older release, or lack the key 'drain'"_s;
+    // The cluster may use another interface, so the messages do not prove that this one works.
+    RouteSocket routes;
+    if (NetworkInterface link; findInterface(routes, m_held->interface.name.data(), link) != 0
+        || (link.flags & IFF_RUNNING) == 0)
+        return u"the old master's interface has lost its link"_s;
     const std::optional<std::uint64_t> arrived = m_footprint.readCounter(NFPROTO_INET, "forwarded");
     if (!arrived)
         return u"another program has deleted the old master's nftables table"_s;
