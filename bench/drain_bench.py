@@ -2,7 +2,8 @@
 """How many HTTP requests does a planned move fail, and how long does a new connection wait?
 
 Three Debian hosts run nginx with `keepalive_time 5s`, and a backend. A fourth runs the clients of drain_clients.py, of which 16 nearly always
-have a slow request in flight. The wait is the longest short GET on a new connection that overlaps the move.
+have a slow request in flight. The downtime is the longest gap between the answers to a further client, which connects every 10 ms.
+A connection whose SYN is lost in that gap waits for a second, so the repeated SYNs are counted too.
 
 drain           `clustd switchover` in a cluster from `init --everywhere --drain 15s`
 reset           the same without `--drain`
@@ -14,6 +15,7 @@ It needs root, mmdebstrap and python3-pycurl. With `drain` and `rolling-update`,
 import argparse
 import collections
 import contextlib
+import dataclasses
 import functools
 import json
 import os
@@ -24,15 +26,15 @@ import sys
 import time
 from typing import Any
 
-from drain_clients import BIG_FILE, HOME_PAGE, SHORT_GET, Outcome, running_clients
+from drain_clients import BIG_FILE, HOME_PAGE, Outcome, running_clients
 from rig import ROOT, debian_host
 from rig.checks import Failure, check, run, until
-from rig.hosts import CONFIG, NETWORK, Host, Lab
+from rig.hosts import CONFIG, Host, Lab
 from rig.network import Relay
 from rig.sandbox import ROOT_SHELL
+from web_bench import VIP, polling
 
 PACKAGES = ["keepalived", "nftables", "nginx", "openssh-server", "openssl", "procps", "python3", "systemd-sysv"]
-VIP = f"{NETWORK}.100"
 DRAIN_SECONDS = 15
 FILES = {
     "etc/nginx/sites-available/default": f"""server {{
@@ -72,6 +74,13 @@ def prepare_root(root: pathlib.Path) -> None:
     shutil.copy(ROOT / "bench/drain_backend.py", root / "opt")
     shutil.copy(ROOT / "resources/scripts/rolling-update", root / "usr/local/bin")
     run("chroot", root, "sh", "-ec", PREPARE)
+
+
+@dataclasses.dataclass(frozen=True)
+class Move:
+    outcomes: list[Outcome]
+    downtime_ms: int
+    repeated_syns: int
 
 
 class Site:
@@ -115,16 +124,23 @@ class Site:
             self.servers[0].set_up("clustd status --wait 2m")
         return self.find_master(self.servers)
 
-    def measure_move(self) -> tuple[list[Outcome], float]:
-        """Returns the outcomes of all requests, and the wait of new connections in seconds."""
-        master = self.await_readiness()
+    def count_repeated_syns(self) -> int:
+        names, values = pathlib.Path(f"/proc/{self.client.box.init}/net/netstat").read_text().splitlines()[:2]
+        return int(values.split()[names.split().index("TCPSynRetrans")])
+
+    def measure_move(self) -> Move:
+        master, earlier_syns = self.await_readiness(), self.count_repeated_syns()
         with running_clients(self.url, self.client.box.init) as outcomes:
-            begin = time.monotonic()
-            master.set_up("systemctl restart keepalived" if self.contender == "keepalived" else "clustd switchover")
-            self.find_master([host for host in self.servers if host is not master])
-            end = time.monotonic()
+            with polling(self.lab, self.client) as answers:
+                until("the site answers", lambda: answers.answers(0))
+                begin = time.monotonic()
+                master.set_up("systemctl restart keepalived" if self.contender == "keepalived" else "clustd switchover")
+                self.find_master([host for host in self.servers if host is not master])
+                moved = time.monotonic()
+                until("the new master answers", lambda: answers.answers(moved + 0.1))
+                downtime = answers.longest_gap(begin)
             time.sleep(DRAIN_SECONDS + 2 if self.contender == "drain" else 3)
-        return outcomes, max(one.end - one.begin for one in outcomes if one.kind == SHORT_GET.name and one.end > begin and one.begin < end + 0.1)
+        return Move(outcomes, round(1000 * downtime), self.count_repeated_syns() - earlier_syns)
 
     def measure_rolling_update(self) -> list[Outcome]:
         self.await_readiness()
@@ -142,18 +158,18 @@ def report(title: str, outcomes: list[Outcome]) -> int:
     return failures.total()
 
 
-def measure(site: Site, moves: int) -> int:
+def measure(site: Site, count: int) -> int:
     """Returns the number of failed requests."""
     if site.contender == "rolling-update":
         return report(site.contender, site.measure_rolling_update())
-    failures, waits, requests = [], [], 0
-    for number in range(1, moves + 1):
-        outcomes, wait = site.measure_move()
-        failures.append(report(f"move {number}, wait {1000 * wait:.0f} ms", outcomes))
-        waits.append(1000 * wait)
-        requests += len(outcomes)
-    print(f"{site.contender}: {requests} requests; failed per move: median {statistics.median(failures):g} of {sorted(failures)}; "
-          f"wait: median {statistics.median(waits):.0f} ms, longest {max(waits):.0f} ms")
+    moves, failures = [], []
+    for number in range(1, count + 1):
+        moves.append(move := site.measure_move())
+        failures.append(report(f"move {number}, downtime {move.downtime_ms} ms, {move.repeated_syns} repeated SYNs", move.outcomes))
+    print(f"{site.contender}: {sum(len(move.outcomes) for move in moves)} requests")
+    for name, values in (("failed requests", failures), ("downtime in ms", [move.downtime_ms for move in moves]),
+                         ("repeated SYNs", [move.repeated_syns for move in moves])):
+        print(f"{name} per move: median {statistics.median(values):g} of {sorted(values)}")
     return sum(failures)
 
 

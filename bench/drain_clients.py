@@ -39,8 +39,6 @@ class Kind:
 @dataclasses.dataclass(frozen=True)
 class Outcome:
     kind: str
-    begin: float
-    end: float
     error: str  # Empty after a success.
 
 
@@ -48,11 +46,10 @@ def post(seconds: float, body: bytes) -> Request:
     return Request(f"/work/{seconds:.2f}", b"%d" % zlib.crc32(body), body)
 
 
-SHORT_GET = Kind("get", 4, lambda: Request("/", HOME_PAGE), False, 0.03)
 KINDS = (
-    SHORT_GET,
-    Kind("get-kept", 4, SHORT_GET.request, True, 0.05),
-    Kind("idle-kept", 4, SHORT_GET.request, True, 3600),
+    Kind("get", 4, lambda: Request("/", HOME_PAGE), False, 0.03),
+    Kind("get-kept", 4, lambda: Request("/", HOME_PAGE), True, 0.05),
+    Kind("idle-kept", 4, lambda: Request("/", HOME_PAGE), True, 3600),
     Kind("post", 8, lambda: post(random.uniform(0.3, 3), b"order"), False, 0.02),
     Kind("post-kept", 4, lambda: post(random.uniform(0.3, 3), b"order"), True, 0.02),
     Kind("download", 2, lambda: Request("/big", BIG_FILE), False, 0.02),
@@ -100,9 +97,7 @@ def running_clients(site: str, pid: int) -> Iterator[list[Outcome]]:
             curl.setopt(pycurl.FORBID_REUSE, not kind.keeps_connection)
 
             def ask() -> None:
-                begin = time.monotonic()
-                error = perform(curl, site, kind.request())
-                outcomes.append(Outcome(kind.name, begin, time.monotonic(), error))
+                outcomes.append(Outcome(kind.name, perform(curl, site, kind.request())))
 
             time.sleep(random.random())
             ask()

@@ -44,15 +44,21 @@ def set_up(servers: list[Host], is_everywhere: bool = True, preparation: str = "
 
 
 @contextlib.contextmanager
-def open_client(lab: Lab) -> Iterator[AnswerLog]:
-    host, path = lab.add_host("client"), lab.memory / "answers"
-    host.boot()
+def polling(lab: Lab, host: Host) -> Iterator[AnswerLog]:
+    """Runs polling_client.py in the network of `host`."""
+    path = lab.memory / "answers"
     command = ["nsenter", f"--net=/proc/{host.box.init}/ns/net", sys.executable, polling_client.__file__, VIP]
     with open(path, "wb") as log, subprocess.Popen(command, stdout=log, preexec_fn=die_with_parent) as process:
         try:
             yield AnswerLog(path)
         finally:
             process.kill()
+
+
+def open_client(lab: Lab) -> contextlib.AbstractContextManager[AnswerLog]:
+    host = lab.add_host("client")
+    host.boot()
+    return polling(lab, host)
 
 
 def holds_address(host: Host) -> bool:
