@@ -51,7 +51,8 @@ FILES = {
     location /work/ {{ proxy_pass http://127.0.0.1:8000; }}
 }}
 """,
-    "etc/systemd/system/backend.service": "[Service]\nExecStart=python3 /opt/drain_backend.py\n[Install]\nWantedBy=multi-user.target\n",
+    "etc/systemd/system/backend.service":
+        "[Unit]\nBefore=nginx.service\n[Service]\nExecStart=python3 /opt/drain_backend.py\n[Install]\nWantedBy=multi-user.target\n",
     "etc/keepalived/keepalived.conf":
         f"vrrp_instance web {{\n state BACKUP\n nopreempt\n interface eth0\n virtual_router_id 7\n virtual_ipaddress {{\n  {VIP}/24\n }}\n}}\n",
 }
@@ -108,6 +109,7 @@ class Site:
     def delay_cables(self, relay: Relay, milliseconds: float) -> None:
         """Each packet passes two cables, so each cable gets half of the delay."""
         switch = self.lab.switches[0]
+        relay.prioritize()
         for host in self.lab.hosts:
             switch.ip(f"link add d{host.serial} up type veth peer name e{host.serial}", f"link set e{host.serial} up")
             relay.ask(f"on {host.serial} {milliseconds / 2} 0 0")

@@ -192,6 +192,10 @@ class Relay:
             ["nsenter", f"--net={os.path.join('/run/netns', bridge)}", "--", sys.executable, str(HERE / script), *arguments],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1)
 
+    def prioritize(self) -> None:
+        """Keeps a busy host from adding to the delay."""
+        os.sched_setscheduler(self._process.pid, os.SCHED_FIFO, os.sched_param(1))
+
     def on(self, machine, milliseconds, jitter, loss):
         self.ask(f"on {machine} {milliseconds} {jitter} {loss}")
 

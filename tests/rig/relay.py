@@ -20,6 +20,7 @@ import time
 SOL_PACKET = 263
 PACKET_VNET_HDR = 15
 PACKET_OUTGOING = 4
+SO_RCVBUFFORCE = 33
 ETH_P_ALL = 3
 FRAME_MAX = 70_000  # With segmentation left to the card, one is longer than the MTU
 QUEUE_MAX = 20_000
@@ -29,6 +30,7 @@ def open_port(name):
     port = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ETH_P_ALL))
     # Frames of a veth may be unsegmented and without checksum; this header carries what is still to be done to them.
     port.setsockopt(SOL_PACKET, PACKET_VNET_HDR, 1)
+    port.setsockopt(socket.SOL_SOCKET, SO_RCVBUFFORCE, 16 << 20)  # A download's burst must not overflow it.
     port.bind((name, ETH_P_ALL))
     port.setblocking(False)
     return port
