@@ -58,7 +58,8 @@ QString OutgoingDrain::begin(QDeadlineTimer deadline)
         std::chrono::ceil<std::chrono::seconds>(m_duration) + 2 * DrainFootprint::kKeptLifetime};
     QString why = m_footprint.load(drainingRules(table, ownAddressBeside(*m_held)), deadline);
     if (why.isEmpty())
-        why = m_footprint.keep(m_held->addresses);
+        why = m_held->state == HeldAddresses::State::Held ? m_footprint.keep(m_held->addresses)
+                                                          : u"the old master has been fenced"_s;
     scan();
     m_heardAt = clusterNow();
     return why;
