@@ -474,6 +474,8 @@ QString iconOf(EventKind kind)
     case EventKind::AlarmCleared:
     case EventKind::DriverStarted:
     case EventKind::DriverStopped:
+    case EventKind::DrainStarted:
+    case EventKind::DrainEnded:
     case EventKind::ConfigReloaded:
     case EventKind::Joined:
         return u"check"_s;
