@@ -23,7 +23,7 @@ from rig.checks import check
 from rig.hosts import Lab
 from rig.shell import await_master, expect, run, until
 
-PACKAGES = ["nginx", "certbot", "pebble", "openssh-server", "rsync", "sudo", "curl"]
+PACKAGES = ["nginx", "nftables", "certbot", "pebble", "openssh-server", "rsync", "sudo", "curl"]
 NAME, VIP = "www.example.com", "10.0.0.100"
 SHORT_KEY = re.compile(r"ssh-ed25519 \.\.\. root@(\S+)")
 CONFLICT, UNREACHABLE = 1, 4
