@@ -629,10 +629,10 @@ QList<AlarmText> connectionAlarms()
             u"machine and run `clustd reload` there. Also check that both machines have the "
             u"same secret."_s},
         {u"version"_s,
-            u"Another machine uses an incompatible version of clustd's network protocol, so "
-            u"the two machines cannot connect."_s,
-            u"Upgrade clustd on the machine with the older version: see "
-            u"[UPGRADE.md](UPGRADE.md)."_s,
+            u"Another machine runs a version before 0.10.0, or an incompatible network protocol. "
+            u"With `election: quorum`, the two machines do not connect."_s,
+            u"[Upgrade](UPGRADE.md) the older machine. A version before 0.10.0 must first be "
+            u"upgraded to 0.10.0."_s,
             {.isMismatch = true}},
         {u"old-secret"_s,
             u"A connection or an access token still uses a previous cluster secret. The alarm "

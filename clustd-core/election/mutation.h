@@ -163,6 +163,7 @@ enum class Mutation {
     AnyRegisterIsOwn, ///< E11: a machine campaigns in whichever register answers
     RestoreNeedsConfirmation, ///< E11: only the cluster ID identifies a register
     AnyMasterConfirms, ///< E11: a master that has not moved confirms the move of others
+    UnnamedPromiseIsOwn, ///< T3: a value without a promise expires by the reader's own file
     LostTermUnpublished, ///< E9: a follower keeps silent when the register's term is lower
     ReleaseKeepsOldTerm, ///< E9: a restored value is released with the term of the backup
     NewcomerAwaitsNoTerms, ///< E9: a machine without state does not wait for the others' terms

@@ -142,7 +142,6 @@ void RegisterElection::on(const RegisterSeen &event)
         m_alarms.compareTimes(m_self.machine, m_timing.promise, record->holder.machine,
             record->holder == m_self ? Duration::zero() : record->promise, m_term,
             m_effects.notices);
-        m_seenPromise = m_heardPace.promiseAfter(record->holder, record->renewal, m_now, m_timing);
         if (hadValue && record->successor)
             m_calledUntil = m_now + m_timing.failoverWithin;
     }

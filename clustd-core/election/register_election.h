@@ -3,7 +3,6 @@
 #include "election/alarm_board.h"
 #include "election/durable_gate.h"
 #include "election/election.h"
-#include "election/heartbeat_pace.h"
 #include "election/mandate.h"
 #include "election/peer_table.h"
 #include "election/register_access.h"
@@ -188,8 +187,6 @@ private:
     std::string m_movedFrom; ///< See MasterRecord::movedFrom.
     Instant m_storePeersAt = kNever; ///< T4: set while a machine is missing in the stored list.
     Instant m_awaitsTermsUntil = Instant::min(); ///< E9
-    HeartbeatPace m_heardPace;
-    Duration m_seenPromise{}; ///< T3: where the record names none
     AlarmBoard m_alarms;
     IncarnationMemory m_memory; ///< As last handed out
     std::optional<NodeStatus> m_published;

@@ -40,9 +40,13 @@ std::string RegisterElection::ownRefusal() const
 Duration RegisterElection::patience() const
 {
     const std::optional<MasterRecord> &record = m_register.known()->record;
-    if (!record || mutated(Mutation::PromiseOfOwnFile))
+    // A value without a holder is unreadable, so no version of clustd has written it.
+    if (!record || record->holder.machine == NodeId{} || mutated(Mutation::PromiseOfOwnFile))
         return m_timing.promise;
-    return record->promise > Duration::zero() ? record->promise : m_seenPromise;
+    if (record->promise > Duration::zero())
+        return record->promise;
+    // T3: a writer that names no promise may hold the longest lease that can be configured.
+    return mutated(Mutation::UnnamedPromiseIsOwn) ? m_timing.promise : kPromiseMax;
 }
 
 std::string RegisterElection::standingRefusal(Instant now) const

@@ -2,6 +2,7 @@
 
 #include "link/address.h"
 #include "link/connection_race.h"
+#include "link/oldest_version.h"
 #include "link/tcp_socket.h"
 #include "util/assert.h"
 #include "util/log_categories.h"
@@ -215,6 +216,8 @@ void Link::becomeUpIfReady()
 {
     if (m_stage != Stage::Frame0 || !m_peerReady)
         return;
+    if (m_refusesOldVersion && isTooOld(m_peerReady->software))
+        return fail(CloseReason::Version, m_peerReady->software.left(32) + u" is too old"_s);
     m_stage = Stage::Up;
     m_upSince = m_lastOpened;
     m_serverHandshake.reset();

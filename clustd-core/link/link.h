@@ -133,6 +133,9 @@ public:
     [[nodiscard]] const crypto::PeerIdentity &peer() const { return *m_peer; }
     /// The other's frame 0; only once up.
     [[nodiscard]] const wire::Ready &peerReady() const { return *m_peerReady; }
+    /// If the peer is too old (see isTooOld()), the link ends with CloseReason::Version before it
+    /// is up, so it delivers no message. Call this before admit().
+    void refuseOldVersion() { m_refusesOldVersion = true; }
     /// An IPv4-mapped address (::ffff:10.0.0.1) is shown as IPv4.
     [[nodiscard]] QHostAddress peerAddress() const { return m_peerAddress; }
     /// The addresses of the dialled name that this link does not lead to.
@@ -215,6 +218,7 @@ private:
     Duration m_timeLeft = kHandshakeTime;
     std::optional<crypto::PeerIdentity> m_peer;
     std::optional<wire::Ready> m_peerReady;
+    bool m_refusesOldVersion = false;
     Liveness m_liveness;
     QHostAddress m_peerAddress;
     QString m_address;

@@ -43,6 +43,9 @@ struct MeshConfig
     Duration rtt{};
     Duration fastRedialTime{}; ///< For how long a stalled link is redialled without a back-off.
     link::SourcePolicy source = {};
+    /// Whether a machine with a version before 0.10.0 is refused. The refusal is a partition, so
+    /// the election must be safe in one.
+    bool refusesOldVersions = false;
 };
 
 enum class LinkState { Up, Suspect, Down, Refused };

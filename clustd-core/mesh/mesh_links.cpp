@@ -1,4 +1,5 @@
 #include "link/address.h"
+#include "link/oldest_version.h"
 #include "mesh/mesh_private.h"
 #include "util/byte_order_mark.h"
 #include "util/log_categories.h"
@@ -162,6 +163,8 @@ void Mesh::Private::judge(Link &link)
     if (note->second.target == nullptr && !isNamed(machine) && !machines.contains(machine)
         && !isRoomForStranger())
         return link.close(CloseReason::Busy);
+    if (config.refusesOldVersions)
+        link.refuseOldVersion();
     Peer &peer = machines[machine];
     if (peer.links.empty() || peer.node.incarnation == identity.incarnation)
         return link.admit(machineLiveness());
@@ -445,7 +448,7 @@ QString remedyOf(CloseReason reason, const std::vector<QByteArray> &secrets)
     if (reason == CloseReason::Revoked)
         return u"remove the name from access.revoked on that machine, or use a token with another name"_s;
     if (reason == CloseReason::Version)
-        return u"use releases that speak the same protocol"_s;
+        return link::upgradeRemedy();
     if (const QString stray = secrets.empty() ? QString() : describeStrayCharacter(secrets.front());
         !stray.isEmpty())
         return u"the likely cause is that the secret of the machine that reports this %1; make the "

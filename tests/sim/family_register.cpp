@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 /// A register decides who is master (E1-E11): faults of machines, of the register and on the way
 /// between them; or one of them in calm weather, and guarantees 3 and 4.
@@ -208,6 +209,8 @@ void runRegisterChaos(SimCluster &cluster)
     const Duration within = cluster.plan().timing.failoverWithin;
     Random &random = cluster.random();
     RegisterFaults faults(cluster);
+    bool &dropsPromises = cluster.sharedRegister()->dropsPromises;
+    dropsPromises = cluster.plan().seed % 16 == 5;
     for (std::size_t i = 0; i < cluster.size(); ++i)
         cluster.after(random.upTo(within), [&cluster, i] { cluster.machine(i).powerOn(); });
     if (random.chance(1, 2))
@@ -222,6 +225,8 @@ void runRegisterChaos(SimCluster &cluster)
     if (cluster.isBroken())
         return;
     faults.calm();
+    if (std::exchange(dropsPromises, false))
+        cluster.runFor(election::kPromiseMax * 11 / 10);
     // A reset machine boots, and services that failed have their turns.
     cluster.runFor(cluster.plan().longestWithin() * 5);
     expectMaster(cluster, cluster.plan().longestWithin() * 3, "the end of all faults");

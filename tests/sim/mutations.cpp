@@ -15,6 +15,8 @@ constexpr std::array kMutations = {
         "a promise lasts as long as the voter's own file says (T3)", 1, Family::Chaos, 41},
     MutationCase{Mutation::PromiseOfOwnFile, "register-patience-of-own-file",
         "others wait for a value as long as their own files say (T3)", 1, Family::Register},
+    MutationCase{Mutation::UnnamedPromiseIsOwn, "register-unnamed-promise-is-own",
+        "a value that names no promise expires by the reader's own file (T3)", 1, Family::Register},
     MutationCase{Mutation::NoTransition, "no-transition",
         "who is restarted with a register waits for nobody that still votes (T4)", 1,
         Family::Register},

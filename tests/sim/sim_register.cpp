@@ -81,6 +81,8 @@ void SimRegister::take(
                                   : Duration::zero();
     if (isTaken) {
         m_state = {++m_revision, call.write->record};
+        if (dropsPromises)
+            m_state.record->promise = {};
         m_cluster.after(span, [this] { tellChange(); });
     }
     m_cluster.after(span,

@@ -27,6 +27,8 @@ public:
         std::string store = "1";
     };
     Identity identity;
+    /// Values are stored without their promise, as an old version writes them (T3).
+    bool dropsPromises = false;
 
     explicit SimRegister(SimCluster &cluster);
 

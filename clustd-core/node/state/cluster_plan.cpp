@@ -26,6 +26,8 @@ mesh::MeshConfig meshConfig(const OwnMachine &self)
     for (const QString &entry : settings.revoked)
         mesh.revoked.push_back(entry.toStdString());
     mesh.software = u"clustd "_s + self.version;
+    // With `naive`, a partition makes two masters. With etcd, no link protects the lease.
+    mesh.refusesOldVersions = settings.cluster.election == config::ElectionMode::Quorum;
     mesh.heartbeat = settings.timing.uncappedHeartbeat;
     mesh.failoverWithin = settings.timing.failoverWithin;
     mesh.rtt = settings.timing.rtt;

@@ -10,6 +10,7 @@
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/failover_slot_report.h"
 #include "drivers/contract/image_report.h"
+#include "link/oldest_version.h"
 #include "mesh/roster.h"
 #include "node/health/failover_slot_readiness.h"
 #include "node/node_text.h"
@@ -166,6 +167,17 @@ void selectInstanceInCommands(control::ClusterStatus &status)
     }
     if (!status.active) // Otherwise the text may quote the reason that a user gave.
         status.why = control::forInstance(status.why, status.instance);
+}
+
+/// With `naive` and etcd, a machine that is too old is not refused, so it reports its version.
+void addVersionAlarms(control::ClusterStatus &status)
+{
+    for (const control::NodeRow &node : status.nodes) {
+        if (link::isTooOld(node.version))
+            status.alarms.push_back(control::AlarmRow::of(u"version"_s, node.id,
+                {u"%1 runs clustd %2, which is too old"_s.arg(node.id, node.version),
+                    link::upgradeRemedy()}));
+    }
 }
 
 } // namespace
@@ -563,6 +575,7 @@ control::ClusterStatus ClusterView::status() const
                 status.alarms.back().text = u"%1 says: %2"_s.arg(text(id), alarm.text);
         }
     }
+    addVersionAlarms(status);
     addSlotNotReadyAlarms(
         status, [this](const QString &id) { return usableFailoverSlots(m_sources, id); });
     status.redundancyGap = m_sources.checks.redundancyGap();

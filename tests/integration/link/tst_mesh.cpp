@@ -32,6 +32,8 @@ private Q_SLOTS:
     void shutdownSaysByeAndFinishes();
     void peerThatDoesNotReadIsClosedAsSlow();
     void usedPortIsNamed();
+    void tooOldMachineIsRefused_data();
+    void tooOldMachineIsRefused();
 };
 
 void TestMesh::machinesThatKnowEachOtherTalk()
@@ -55,6 +57,42 @@ void TestMesh::machinesThatKnowEachOtherTalk()
     QCOMPARE(b.heard[0].from, a.config.self);
     QCOMPARE(std::get<election::Heartbeat>(b.heard[0].content).seq, 1U);
     QVERIFY(b.heard[0].at >= before && b.heard[0].at <= clusterNow());
+}
+
+void TestMesh::tooOldMachineIsRefused_data()
+{
+    QTest::addColumn<QString>("software");
+    QTest::addColumn<bool>("refusesOldVersions");
+    QTest::addColumn<bool>("isDialled");
+    QTest::addColumn<bool>("isRefused");
+    QTest::newRow("0.9.0 is dialled") << u"clustd 0.9.0"_s << true << true << true;
+    QTest::newRow("0.1.0 dials") << u"clustd 0.1.0"_s << true << false << true;
+    QTest::newRow("0.10.0") << u"clustd 0.10.0"_s << true << true << false;
+    QTest::newRow("1.0.0") << u"clustd 1.0.0"_s << true << true << false;
+    QTest::newRow("naive election") << u"clustd 0.9.0"_s << false << true << false;
+}
+
+void TestMesh::tooOldMachineIsRefused()
+{
+    QFETCH(QString, software);
+    QFETCH(bool, refusesOldVersions);
+    QFETCH(bool, isDialled);
+    QFETCH(bool, isRefused);
+    MeshMachine a("n1"), b("n2");
+    a.config.refusesOldVersions = refusesOldVersions;
+    b.config.software = software;
+    QCOMPARE(a.listen(), QString());
+    QCOMPARE(b.listen(), QString());
+    a.knows(isDialled ? b.port() : freePort(), "n2");
+    b.knows(isDialled ? freePort() : a.port(), "n1");
+    connect(
+        b.mesh.get(), &mesh::Mesh::peerUp, &b, [&] { b.mesh->send(a.config.self, heartbeat(1)); });
+    a.mesh->start();
+    b.mesh->start();
+    QTRY_VERIFY(a.alarms.contains(u"version n2"_s) || !a.heard.empty());
+    QCOMPARE(a.alarms.contains(u"version n2"_s), isRefused);
+    QCOMPARE(a.ups.empty(), isRefused);
+    QCOMPARE(a.heard.empty(), isRefused);
 }
 
 void TestMesh::oneSideThatCanDialIsEnough()

@@ -25,8 +25,14 @@ constexpr int kWait = 60000 * test::kPatience;
 class Nodes
 {
 public:
+    /// @param election `naive` has two machines, and `quorum` three
+    explicit Nodes(const QString &election = u"quorum"_s)
+        : m_election(election)
+    {
+    }
+
     /// Null with a message where it does not start.
-    node::Node *start(int i)
+    node::Node *start(int i, const QString &version = u"test"_s)
     {
         config::Loaded loaded = config::parseConfig(yaml(i), m_folder.filePath(u"config.yml"_s));
         if (!loaded.config) {
@@ -36,7 +42,7 @@ public:
         node::Node::Setup setup;
         setup.config = std::move(*loaded.config);
         setup.incarnation = Incarnation{++m_incarnations};
-        setup.version = u"test"_s;
+        setup.version = version;
         const config::Config &config = setup.config;
         auto store = std::make_unique<storage::VoteStore>(config.stateDir,
             storage::StateOwner{config.cluster.name.toStdString(), config.cluster.id});
@@ -95,13 +101,14 @@ private:
         QString text
             = u"server: {bind_address: 127.0.0.1, remote_address: 'ws://127.0.0.1:%1'}\n"
               "state_dir: state-%2\n"
-              "cluster:\n  id: cm-%2\n  failover_within: %3s\n"
+              "cluster:\n  id: cm-%2\n  failover_within: %3s\n  election: %4\n"
               "  secret: 'qjt9OvVJOs8np40D9pHXDvzGxUsq56e3PgxJW3Ks5fieb7lxyrI6lsn5NC0XRgvl'\n  machines:\n"_s
                   .arg(m_ports[i])
                   .arg(i + 1)
                   // All three share this thread, and a busy host must not move the role.
-                  .arg(6 * test::kPatience);
-        for (int other = 0; other < 3; ++other) {
+                  .arg(6 * test::kPatience)
+                  .arg(m_election);
+        for (int other = 0; other < (m_election == u"naive" ? 2 : 3); ++other) {
             if (other != i)
                 text += u"    - {uri: 'ws://127.0.0.1:%1', id: cm-%2}\n"_s.arg(m_ports[other])
                             .arg(other + 1);
@@ -109,6 +116,7 @@ private:
         return text.toUtf8();
     }
 
+    QString m_election;
     SystemClock m_clock;
     QTemporaryDir m_folder;
     QList<quint16> m_ports = test::freePorts(3);
@@ -146,6 +154,29 @@ private Q_SLOTS:
         QCOMPARE(lossSeenBy(nodes.at(next)), EventKind::MasterLost);
         QVERIFY(nodes.start(master) != nullptr);
         QCOMPARE(nodes.waitForMaster(), next);
+    }
+
+    void aTooOldMachineRaisesAnAlarm_data()
+    {
+        QTest::addColumn<QString>("election");
+        QTest::addColumn<QString>("link");
+        QTest::newRow("a quorum refuses it") << u"quorum"_s << u"refused"_s;
+        QTest::newRow("a naive pair stays connected") << u"naive"_s << u"up"_s;
+    }
+    void aTooOldMachineRaisesAnAlarm()
+    {
+        QFETCH(QString, election);
+        Nodes nodes(election);
+        QVERIFY(nodes.start(0) != nullptr && nodes.start(1, u"0.9.0"_s) != nullptr);
+        const auto status = [&nodes] { return nodes.at(0).requests().status(); };
+        const auto isRaised = [&status] {
+            return std::ranges::any_of(status().alarms, [](const control::AlarmRow &alarm) {
+                return alarm.code == u"version" && alarm.node == u"cm-2"
+                    && alarm.text.contains(u"upgraded to 0.10.0");
+            });
+        };
+        QVERIFY(QTest::qWaitFor(isRaised, kWait));
+        QTEST(status().find(u"cm-2"_s)->link, "link");
     }
 
     void aFollowerThatWasStartedAgainKnowsSinceWhenTheMasterIs()

@@ -113,6 +113,20 @@ private Q_SLOTS:
         QCOMPARE(hand.view().master, std::optional(hand.self));
     }
 
+    void t3AValueWithoutAPromiseOutlastsEveryLease()
+    {
+        ElectionByHand hand = machine();
+        Register reg;
+        run(hand, reg, 0ms);
+        reg.hold({node("n2"), Term{9}, 1, false, {}, Duration::zero()});
+        hand.setNow(100ms);
+        hand.step(RegisterSeen{0, reg.state});
+        run(hand, reg, kPromiseMax + 99ms);
+        QCOMPARE(reg.state.record->holder, node("n2"));
+        run(hand, reg, kPromiseMax + 100ms);
+        QCOMPARE(reg.state.record->holder, hand.self);
+    }
+
     void e2TheLeaseRunsFromTheSendingOfWhatHasSucceeded()
     {
         ElectionByHand hand = machine();
