@@ -55,7 +55,7 @@ Config readAll(const YamlNode &root, const QString &file, const LoadOptions &opt
     config.file = file;
     const Section top(&root, QString(),
         {u"server"_s, u"cluster"_s, u"timing"_s, u"last_resort"_s, u"watchdog"_s, u"state_dir"_s,
-            u"legacy_v1"_s, u"access"_s, u"drivers"_s, u"notify"_s, u"http"_s, u"log"_s},
+            u"access"_s, u"drivers"_s, u"notify"_s, u"http"_s, u"log"_s},
         reading);
     if (root.kind == YamlNode::Kind::Null)
         reading.findings.fault({0, {}, u"the file has no keys"_s,

@@ -53,22 +53,6 @@ void readLog(const Section &top, Config &config, Reading &reading)
     config.log.journal = log.filePath(u"journal"_s).value_or(config.stateDir + u"/events.jsonl"_s);
 }
 
-/// Files of before may still have it.
-void readLegacy(const Section &top)
-{
-    const QString key = u"legacy_v1"_s;
-    const std::optional<QString> text = top.text(key);
-    if (!text)
-        return;
-    const QString remedy = u"remove the key; to notify a program, use type: app"_s;
-    if (meansNone(*text))
-        top.warn(key, u"is no longer supported"_s, remedy);
-    else
-        top.fault(key,
-            u"the protocol of the original clustd is not supported, because it is insecure"_s,
-            remedy);
-}
-
 } // namespace
 
 void readOperation(const Section &top, Config &config, Reading &reading)
@@ -82,7 +66,6 @@ void readOperation(const Section &top, Config &config, Reading &reading)
             u"this machine has no %1, and without it no service will start here"_s.arg(
                 config.watchdog),
             u"run 'modprobe softdog' to get a software /dev/watchdog, or use watchdog: none"_s);
-    readLegacy(top);
 
     const std::optional<QString> stateDir = top.neededPath(
         u"state_dir"_s, u"use a directory that survives a reboot: clustd stores its vote there"_s);

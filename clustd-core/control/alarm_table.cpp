@@ -635,11 +635,9 @@ QList<AlarmText> connectionAlarms()
             u"upgraded to 0.10.0."_s,
             {.isMismatch = true}},
         {u"old-secret"_s,
-            u"A connection or an access token still uses a previous cluster secret. The alarm "
-            u"is also raised if a peer runs an older version of clustd, which does not protect "
-            u"a weak secret against guessing."_s,
-            u"For a machine, give it the current secret and run `clustd reload` there, or "
-            u"upgrade clustd on it. For a token, create a new one: see `clustd token --help`."_s,
+            u"A connection or an access token still uses a previous cluster secret."_s,
+            u"For a machine, give it the current secret and run `clustd reload` there. For a "
+            u"token, create a new one: see `clustd token --help`."_s,
             {.isMismatch = true}},
     };
 }

@@ -149,7 +149,6 @@ struct AlarmRow
             Field("remedy", &AlarmRow::remedy, Shown::ToMachines),
             Field("drivers", &AlarmRow::drivers, Shown::ToMachines));
     }
-    void usePresentNames(); ///< Of a row that was read
     friend bool operator==(const AlarmRow &, const AlarmRow &) = default;
 };
 
@@ -247,7 +246,7 @@ struct NodeRow
     /// It is in maintenance, and would refuse the other candidates if it had the newest data.
     bool mayBlockFailover = false;
     std::optional<ProbeRow> probe = {}; ///< Absent unless the machine probes a virtual IP.
-    bool supportsChecks = false; ///< The machine's release knows `type: check`.
+    bool supportsChecks = false; ///< Version 0.10.0 needs it to accept `type: check`.
     QString dataRole = {}; ///< "primary" or "replica"; empty if no replicated service runs there.
     QString downSince = {}; ///< ISO time of its last message; empty if reachable or unknown.
     /// D13: it was stopped cleanly, and does not campaign because these may have newer data.

@@ -1,6 +1,5 @@
 #include "control/event_filter.h"
 
-#include "control/event_names.h"
 #include "control/map_reader.h"
 
 #include <QCborArray>
@@ -108,8 +107,7 @@ EventFilter readFilter(MapReader &reader)
     filter.from = readTime(reader, u"from"_s);
     filter.until = readTime(reader, u"until"_s);
     filter.machines = readWords(reader, u"machines"_s);
-    for (const QString &name : readWords(reader, u"names"_s))
-        filter.names += presentName(name);
+    filter.names = readWords(reader, u"names"_s);
     filter.drivers = readWords(reader, u"drivers"_s);
     const QString severity = reader.textOrNull(u"severity"_s).value_or(severityNames().first());
     if (const qsizetype level = severityNames().indexOf(severity); level >= 0)

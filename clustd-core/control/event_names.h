@@ -5,7 +5,7 @@
 
 namespace clustd::control {
 
-/// The present name of an event or alarm, which journals and machines of earlier builds may know
+/// The present name of an event or alarm, which journals of earlier builds may know
 /// under another one. Thread: any.
 [[nodiscard]] QString presentName(const QString &name);
 

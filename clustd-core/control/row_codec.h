@@ -155,8 +155,6 @@ template <typename T> void readValue(MapReader &reader, const QString &key, T &v
 template <typename Row> void readRow(MapReader &reader, Row &row)
 {
     forEachField<Row>([&](const auto &field) { readValue(reader, field.key, row.*field.member); });
-    if constexpr (requires { row.usePresentNames(); })
-        row.usePresentNames();
 }
 
 } // namespace detail

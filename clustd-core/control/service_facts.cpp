@@ -49,9 +49,6 @@ ClusterStatus normalized(ClusterStatus status)
             markSuspended(node);
         }
     }
-    // An earlier release reveals the mode only while a master is active.
-    if (status.replication.isEmpty() && status.keepsData && status.active)
-        status.replication = status.synchronous ? u"synchronous"_s : u"asynchronous"_s;
     return status;
 }
 

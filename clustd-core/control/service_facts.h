@@ -6,8 +6,7 @@
 namespace clustd::control {
 
 /// Corrects the reports that a status may have outlived: a silent machine is unreachable, and a
-/// suspended service is not healthy. Also fills in NodeRow::dataRole. The daemon applies this to
-/// its own status, and statusFromCbor() applies it for the sake of earlier releases.
+/// suspended service is not healthy. Also fills in NodeRow::dataRole.
 [[nodiscard]] ClusterStatus normalized(ClusterStatus status);
 
 /// Returns the driver that makes @p node a primary or a replica, or null.

@@ -1,6 +1,5 @@
 #include "control/control_api.h"
 #include "control/diagnosis.h"
-#include "control/event_names.h"
 #include "control/row_codec.h"
 #include "control/service_facts.h"
 
@@ -54,11 +53,6 @@ AlarmMessage AlarmRow::message() const
     return message;
 }
 
-void AlarmRow::usePresentNames()
-{
-    code = presentName(code);
-}
-
 QCborMap toCbor(const LinkRow &row)
 {
     return cborOf(row);
@@ -71,10 +65,7 @@ QCborMap toCbor(const ClusterStatus &status)
 
 Result<ClusterStatus> statusFromCbor(const QCborMap &map)
 {
-    Result<ClusterStatus> status = parseRowStrictly<ClusterStatus>(map);
-    if (status)
-        *status = normalized(std::move(*status));
-    return status;
+    return parseRowStrictly<ClusterStatus>(map);
 }
 
 Result<LinkRow> linkFromCbor(const QCborMap &map)

@@ -47,13 +47,8 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
         const QString name = node.id.isEmpty() ? node.uri : node.id;
         if (node.state == u"unreachable")
             return {{}, u"%1 is unreachable, so its delays are not known"_s.arg(name)};
-        // A machine that reports no `delays` runs an earlier release, which does not adopt the
-        // master's timing (T3). Changing `failover_within` one machine at a time would then be
-        // unsafe, so give no advice.
         if (!node.delays)
-            return {{},
-                u"%1 runs an earlier release, so failover_within cannot be changed safely while it "
-                u"runs"_s.arg(name)};
+            return {{}, u"%1 has not reported its delays"_s.arg(name)};
     }
     const auto extreme = [&status](std::int64_t DelayRow::*member, int sign) -> const NodeRow & {
         return *std::max_element(

@@ -40,9 +40,6 @@ Approval Approvals::decideDeparture(
     }
     if (!isSettled)
         return obstacle(Verdict::Pending, "the voter set is changing");
-    if (m_cluster.hearsEarlierRelease())
-        return obstacle(
-            Verdict::Refused, "some machines run an earlier release; upgrade them first");
     for (const Member &member : m_cluster.set()->members()) {
         if (member.id != machine && m_local.isDeparting(member.id))
             return obstacle(Verdict::Pending, member.id.value() + " is leaving; let it finish");

@@ -157,7 +157,7 @@ bool CleanStopWait::isLastMasterConfirmed() const
 
 bool CleanStopWait::mayKeepData(const Peer &peer) const
 {
-    if (m_reports.contains(peer.id) && !peer.isEarlierRelease)
+    if (m_reports.contains(peer.id))
         return peer.membership.wantsSynchronous.has_value();
     const Member *member = m_cluster.set()->find(peer.id);
     return member ? !member->isWitness : !m_cluster.isWitnessByFile(peer.id);

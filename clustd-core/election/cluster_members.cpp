@@ -248,20 +248,6 @@ std::size_t ClusterMembers::heardVoters() const
     return heard;
 }
 
-bool ClusterMembers::hearsEarlierRelease() const
-{
-    return std::ranges::any_of(m_peers.all(),
-        [this](const Peer &peer) { return peer.isEarlierRelease && hears(peer.id); });
-}
-
-bool ClusterMembers::isLeaseKept() const
-{
-    return isMajority(*m_set, [this](const NodeId &id) {
-        const Peer *peer = m_peers.find(id);
-        return !peer || !peer->ownPromise || m_clock.timing().lease <= *peer->ownPromise * 5 / 4;
-    });
-}
-
 void ClusterMembers::watchQuorum()
 {
     if (!m_set)

@@ -91,9 +91,6 @@ public:
     // Reachability
     [[nodiscard]] bool hears(const NodeId &id) const;
     [[nodiscard]] std::size_t heardVoters() const;
-    [[nodiscard]] bool hearsEarlierRelease() const;
-    /// Whether a majority promises for long enough to cover this machine's lease (T3).
-    [[nodiscard]] bool isLeaseKept() const;
     /// Reports when the quorum is lost or regained.
     void watchQuorum();
 

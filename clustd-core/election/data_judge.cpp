@@ -26,7 +26,7 @@ std::optional<Refusal> DataJudge::dataRefusal(const NodeIncarnation &asker,
         = m_votes.promise().holder() == asker && m_clock.now() < m_votes.promise().until();
     if (isPromised || mutated(Mutation::DataIgnored))
         return std::nullopt;
-    if (m_local.refusesAsLearner(asker.machine, position) || m_cluster.isBelowFloor(position))
+    if (m_local.refusesAsLearner(position) || m_cluster.isBelowFloor(position))
         return Refusal::OlderData;
     if (!m_local.dataRules())
         return std::nullopt; // A witness has no position to compare.

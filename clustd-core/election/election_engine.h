@@ -256,8 +256,6 @@ private:
     std::vector<PendingMove> m_pendingMoves; ///< M7: they are answered even if the tenure ends.
     std::uint64_t m_seq = 0; ///< Of heartbeats; goes on through mandates
 
-    std::optional<ReleasedIncarnation>
-        m_freedBy; ///< What ended the last promise, until one is made anew
     std::vector<Incarnation>
         m_deadIncarnations; ///< Former incarnations of this machine, told to every new link (G3)
 

@@ -60,9 +60,6 @@ std::string ElectionEngine::standingRefusal(bool acceptsLoss) const
     if (heard < m_cluster.set()->majority())
         return "reaches only " + std::to_string(heard) + " of "
             + std::to_string(m_cluster.set()->size()) + " voters";
-    if (!m_cluster.isLeaseKept())
-        return "most voters run an earlier release with a shorter failover_within, and would not "
-               "honor this machine's lease";
     std::string refusal = isLossAccepted ? std::string() : m_dataJudge.onlyVoterRefusal();
     if (refusal.empty())
         refusal = m_dataJudge.firstStartRefusal();

@@ -61,7 +61,7 @@ void ElectionEngine::considerSetChange()
     // J1: synchronous replication needs three voters, and the configuration of all that are heard.
     const std::optional<bool> agreed = m_replicas.agreedSynchronous();
     const bool isSynchronousDue = !m_cluster.set()->isSynchronous() && agreed == true
-        && m_cluster.set()->size() >= 3 && aim.size() >= 3 && !m_cluster.hearsEarlierRelease();
+        && m_cluster.set()->size() >= 3 && aim.size() >= 3;
     const bool isAsynchronousDue
         = m_cluster.set()->isSynchronous() && (agreed == false || aim.size() < 3);
     m_mandate->endsSynchronousSince

@@ -83,14 +83,7 @@ void ElectionEngine::onMessage(const Received &event, const NodeStatus &message)
             = peer->heardAt + std::min(*message.quiet, quietMax) + 2 * (usual - m_timing.heartbeat);
     else
         peer->quietUntil.reset();
-    peer->slowness = message.quiet ? Duration::zero() : 2 * (usual - m_timing.heartbeat);
-    // Such a release says only how much later than usual it may speak, now and then.
-    if (message.pace)
-        peer->ownPromise.reset();
-    else if (message.quiet > Duration::zero())
-        peer->ownPromise = *message.quiet * 2;
     peer->isEligible = message.eligible;
-    peer->isEarlierRelease = !message.membership;
     peer->isInMaintenance = message.state == "maintenance";
     const Membership before
         = std::exchange(peer->membership, message.membership.value_or(Membership{}));

@@ -146,7 +146,6 @@ void ElectionEngine::answerRequest(
     // V2: term and vote are durable before the answer leaves; V1: the promise holds from now on.
     if (message.term > m_votes.term())
         m_votes.setTerm(message.term, from, true, "vote for " + from.machine.value());
-    m_freedBy.reset();
     m_preVoter.forgetCrossings();
     if (!mutated(Mutation::VoteMakesNoPromise))
         m_votes.promiseTo(from, message.term, message.promise);
@@ -213,14 +212,13 @@ void ElectionEngine::onMessage(const Received &event, const Heartbeat &message)
     // M3's and M6's extra turns let the others go first, and one of them did.
     m_preVoter.setExtraTurns(0);
     m_preVoter.forgetCrossings();
-    m_freedBy.reset();
     m_nominee.endCall();
     m_preVoter.holdBackUntil(Instant::min()); // V4: what was waited for has come.
     m_dataJudge.endLossAcceptance();
     if (message.term > m_votes.term())
         m_votes.setTerm(
             message.term, std::nullopt, false, "heartbeat from " + from.machine.value());
-    m_votes.promiseTo(from, message.term, m_knownMaster.promiseSpanFor(from, message));
+    m_votes.promiseTo(from, message.term, message.promise);
     if (message.isResuming && m_replicas.isSynchronous())
         m_votes.makePromiseIrrevocable();
     if (m_knownMaster.current() != from)
@@ -249,15 +247,10 @@ void ElectionEngine::takeIn(
     const bool isPromiseMatched = m_votes.forgetPromise(released);
     m_cleanStopWait.recordRelease(released);
     m_knownMaster.handleRelease(released);
-    // M6: a relay may be quicker than the machine itself. That of version 0.1.0 names no successor.
-    const bool isSuccessorNews = successor && (isNews || isPromiseMatched || m_freedBy == released);
-    if (isPromiseMatched)
-        m_freedBy = released;
-    if (successor)
-        m_freedBy.reset();
+    const bool isSuccessorNews = successor && (isNews || isPromiseMatched);
     if (isSuccessorNews)
         m_nominee.callElection(m_clock.now() + m_timing.failoverWithin);
-    if (!isNews && !isPromiseMatched && !isSuccessorNews)
+    if (!isNews && !isPromiseMatched)
         return;
     m_outbox.trace([&] {
         return "lease released by " + released.node.machine.value() + " up to term "

@@ -36,13 +36,6 @@ void KnownMaster::beginTenure(Term token)
     m_lastMaster.reset();
 }
 
-Duration KnownMaster::promiseSpanFor(const NodeIncarnation &master, const Heartbeat &heartbeat)
-{
-    const Duration estimate
-        = m_heardPace.promiseAfter(master, heartbeat.seq, m_clock.now(), m_clock.timing());
-    return heartbeat.promise > Duration::zero() ? heartbeat.promise : estimate;
-}
-
 void KnownMaster::follow(const NodeIncarnation &master, Term term, Duration patience)
 {
     m_masterHeardAt = m_clock.now();

@@ -1,7 +1,6 @@
 #pragma once
 
 #include "election/cluster_members.h"
-#include "election/heartbeat_pace.h"
 #include "election/local_machine.h"
 #include "election/outbox.h"
 #include "election/step_clock.h"
@@ -32,10 +31,6 @@ public:
     [[nodiscard]] Term lastOwnToken() const { return m_lastToken; }
 
     // Heartbeats
-    /// Returns how long a promise @p master needs (T3). If the heartbeat does not say, the result
-    /// is estimated from the intervals, so call this for every accepted heartbeat.
-    [[nodiscard]] Duration promiseSpanFor(
-        const NodeIncarnation &master, const Heartbeat &heartbeat);
     /// Records an accepted heartbeat. The master is lost unless another follows within @p patience.
     void follow(const NodeIncarnation &master, Term term, Duration patience);
     void acknowledge(const NodeIncarnation &to, const Heartbeat &heartbeat);
@@ -77,7 +72,6 @@ private:
     Term m_masterTerm; ///< The term of the last accepted heartbeat.
     Instant m_masterHeardAt = Instant::min();
     Instant m_masterUntil = Instant::min();
-    HeartbeatPace m_heardPace;
     /// The acknowledgement of the last heartbeat, if that asked for the position (J2).
     std::optional<HeartbeatAck> m_positionAck;
     std::optional<NodeIncarnation> m_lastMaster; ///< Kept until it is known to have stepped down.

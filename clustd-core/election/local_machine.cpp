@@ -199,13 +199,6 @@ void LocalMachine::considerCaughtUp(const NodeId &master, const Heartbeat &heart
     const std::uint64_t generation = m_dataGeneration;
     if (heartbeat.isCaughtUp && heartbeat.caughtUpGeneration.value_or(generation) == generation)
         endLearning(master.value() + " has confirmed that the data here have caught up");
-    const Peer *peer = m_cluster.findPeer(master);
-    if (!isLearner() || !peer || !peer->isEarlierRelease)
-        return;
-    m_outbox.requestDataRead();
-    if (m_dataRead && m_dataRead->isWhole && m_dataRead->isReplicating && peer->service.data
-        && m_dataRead->position.token == peer->service.data->token)
-        endLearning("this machine replicates from " + master.value());
 }
 
 void LocalMachine::endLearning(const std::string &why)
@@ -236,14 +229,10 @@ bool LocalMachine::votesAsLearner(const std::optional<DataPosition> &candidateDa
     return (isLearner() || areDataAbsent()) && !beginsNewDatabase(candidateData);
 }
 
-bool LocalMachine::refusesAsLearner(
-    const NodeId &candidate, const std::optional<DataPosition> &candidateData) const
+bool LocalMachine::refusesAsLearner(const std::optional<DataPosition> &candidateData) const
 {
-    if (!votesAsLearner(candidateData))
-        return false;
-    const Peer *peer = m_cluster.findPeer(candidate);
-    return (peer && peer->isEarlierRelease)
-        || (!candidateData && m_cluster.set()->policy().floor != DataPosition{});
+    return votesAsLearner(candidateData) && !candidateData
+        && m_cluster.set()->policy().floor != DataPosition{};
 }
 
 bool LocalMachine::mayVoteWithoutData(

@@ -76,8 +76,7 @@ public:
     /// Decides whether this machine is a learner, once it has recovered the voter set (V4).
     void finishRecovery();
     /// Promotes this machine from learner to full voter once the master confirms that the local
-    /// replica has caught up. A master that runs an earlier release never sends that confirmation.
-    /// In that case, it is enough that the local replica is replicating from the master.
+    /// replica has caught up.
     void considerCaughtUp(const NodeId &master, const Heartbeat &heartbeat);
     void endLearning(const std::string &why);
     /// Whether the cluster changes over to another database, as after pg_upgrade. This machine
@@ -91,11 +90,9 @@ public:
     /// @param candidateData the candidate's data position. If it is kLossAccepted
     /// (`--accept-loss`), the result is false.
     [[nodiscard]] bool votesAsLearner(const std::optional<DataPosition> &candidateData) const;
-    /// Whether this machine, as a learner, must refuse to vote for @p candidate. It refuses if:
-    /// - The candidate has no data, although the voter set requires a minimum position of a master.
-    /// - The candidate runs an earlier release, which would count a learner's vote as a full vote.
-    [[nodiscard]] bool refusesAsLearner(
-        const NodeId &candidate, const std::optional<DataPosition> &candidateData) const;
+    /// Whether this machine, as a learner, must refuse a candidate because that has no data,
+    /// although the voter set requires a minimum position of a master.
+    [[nodiscard]] bool refusesAsLearner(const std::optional<DataPosition> &candidateData) const;
     /// Whether a machine with absent data may give @p candidate a learner's vote, which counts only
     /// if every voter grants. No replica has more than the last primary, so it is enough that the
     /// last primary is the candidate, or is among the voters that compare their data.

@@ -101,9 +101,7 @@ MoveVerdict MoveChecker::judgeAfterStop(Mandate &mandate)
     const Instant deadline
         = check.stoppedAt + std::max(m_clock.timing().failoverWithin, kSuccessorTimeout);
     std::string obstacle = "no other eligible machine is reachable";
-    if (peer && peer->isEarlierRelease)
-        obstacle.clear();
-    else if (peer && check.position)
+    if (peer && check.position)
         obstacle = missingWrites(*peer, *check.position);
     // A master that cannot serve again relies on the barrier from before the stop.
     const bool canServe = check.position && m_local.state().barred.empty();
@@ -219,8 +217,7 @@ MoveVerdict MoveChecker::judgeSuccessor(
     if (comparesPositions(move.request) && peer.membership.restart != PlannedRestart::None
         && m_clock.now() < move.request.waitUntil && !mutated(Mutation::MoveBeforeRestart))
         return {name + " is restarting its database server", true};
-    if (comparesPositions(move.request) && !peer.isEarlierRelease
-        && !mutated(Mutation::MoveWithoutBarrier)) {
+    if (comparesPositions(move.request) && !mutated(Mutation::MoveWithoutBarrier)) {
         const auto barrier = mandate.barriers.firstPositionRequestedSince(move.requestedAt);
         const std::string missing = barrier
             ? missingWrites(peer, *barrier)

@@ -15,11 +15,7 @@ struct Peer
     NodeId id;
     Incarnation incarnation; ///< Of its last message; 0: never heard
     Instant heardAt = Instant::min(); ///< Any message of the election
-    std::optional<Instant> quietUntil; ///< V7, by its own word; nothing: it knows no such rule
-    Duration slowness{}; ///< T3: how much later it is missed, if it knows no such rule.
-    /// T3: of a release that waits for a master as long as its own file says; nothing: of one that
-    /// waits for as long as the master needs, or it is not known.
-    std::optional<Duration> ownPromise;
+    std::optional<Instant> quietUntil; ///< V7, by its own word; nothing: it has not said so yet
     bool isEligible = false; ///< By its last NodeStatus
     std::int64_t priority = 100;
     ServiceRecord service;
@@ -32,7 +28,6 @@ struct Peer
     std::optional<DataPosition> firstBarrier; ///< J3: the first one read since `dataKnownSince`.
     bool isInMaintenance = false; ///< From its last status.
     Membership membership; ///< From its last status.
-    bool isEarlierRelease = false; ///< Its status had no Membership.
     std::optional<DataPosition> reached; ///< J2: from its last acknowledgement.
     Instant ackedAt = Instant::min(); ///< When its last acknowledgement arrived.
 
@@ -44,7 +39,7 @@ struct Peer
     /// What silence counts from.
     [[nodiscard]] Instant lastSign() const
     {
-        return std::max(heardAt + slowness, quietUntil.value_or(heardAt));
+        return std::max(heardAt, quietUntil.value_or(heardAt));
     }
     /// Whether its replica has the master's history up to @p position.
     [[nodiscard]] bool hasReached(const DataPosition &position) const

@@ -64,10 +64,7 @@ std::optional<bool> ReplicaTracker::agreedSynchronous() const
 {
     const bool own = m_local.dataRules() && m_local.dataRules()->isSynchronous;
     const bool isAgreed = std::ranges::all_of(m_cluster.peers().all(), [&](const Peer &peer) {
-        const Member *member = m_cluster.set()->find(peer.id);
-        const bool isUnknown = peer.isEarlierRelease && member && !member->isWitness;
-        return !m_cluster.hears(peer.id)
-            || (!isUnknown && peer.membership.wantsSynchronous != !own);
+        return !m_cluster.hears(peer.id) || peer.membership.wantsSynchronous != !own;
     });
     // The master's own file is enough if it already obeys it, or if no other member has data.
     // Otherwise, at least one other voter with data must have reported the same value.
@@ -301,11 +298,6 @@ bool ReplicaTracker::hasCaughtUp(Mandate &mandate, const NodeId &id, Instant sin
     if (!m_local.dataRules())
         return true;
     const Peer &peer = *m_cluster.findPeer(id);
-    // A peer that runs an earlier release does not report its data position. Use the primary's list
-    // of up-to-date replicas instead (D4).
-    if (peer.isEarlierRelease)
-        return !isSynchronous() || !m_cluster.set()->contains(id)
-            || std::ranges::count(m_replication.whole, id) > 0;
     // An empty `wantsSynchronous` means that the peer has no database, so it cannot catch up.
     if (!peer.membership.wantsSynchronous)
         return false;
@@ -320,7 +312,7 @@ bool ReplicaTracker::hasReachedFirstBarrier(Mandate &mandate, const NodeId &id)
 {
     const bool isNear = hasCaughtUp(mandate, id);
     Peer &peer = *m_cluster.findPeer(id);
-    if (!m_local.dataRules() || peer.isEarlierRelease || mutated(Mutation::LearnerMayLag))
+    if (!m_local.dataRules() || mutated(Mutation::LearnerMayLag))
         return isNear;
     // A lower barrier replaces it, because Redis may count from 0 again after a restart.
     const auto barrier = mandate.barriers.firstPositionRequestedSince(peer.dataKnownSince);

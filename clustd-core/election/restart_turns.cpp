@@ -62,8 +62,7 @@ bool RestartTurns::mayRestart() const
     // service is down anyway, and the new settings may repair it.
     if (!m_knownMaster.current())
         return m_clock.now() - m_clock.timing().failoverWithin >= m_knownMaster.expiresAt();
-    const Peer *master = m_cluster.findPeer(m_knownMaster.current()->machine);
-    return m_hasRestartTurn || !master || master->isEarlierRelease;
+    return m_hasRestartTurn || m_cluster.findPeer(m_knownMaster.current()->machine) == nullptr;
 }
 
 void RestartTurns::assignRestartTurn()

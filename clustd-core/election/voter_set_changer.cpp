@@ -166,7 +166,7 @@ void VoterSetChanger::endSynchronous(Mandate &mandate)
 void VoterSetChanger::considerFloor(Mandate &mandate)
 {
     if (!m_local.dataRules() || m_cluster.oldSet() || mandate.renewal
-        || m_cluster.hearsEarlierRelease() || mutated(Mutation::LagNotCommitted))
+        || mutated(Mutation::LagNotCommitted))
         return;
     if (isTokenFloorDue(mandate))
         return considerTokenFloor(mandate);
@@ -192,7 +192,7 @@ void VoterSetChanger::considerFloor(Mandate &mandate)
 bool VoterSetChanger::isTokenFloorDue(const Mandate &mandate) const
 {
     return m_local.dataRules() && m_local.dataRules()->candidateLagMax == kUnlimitedLag
-        && m_cluster.set()->policy().floor.token < mandate.token && !m_cluster.hearsEarlierRelease()
+        && m_cluster.set()->policy().floor.token < mandate.token
         && !mutated(Mutation::TenureHasNoFloor);
 }
 

@@ -23,10 +23,9 @@ Limits limitsOf(const ClientLimit::Client &client)
         return {ClientLimit::kObserversMax};
     case PeerRole::Admin:
         return {ClientLimit::kAdminsMax};
-    case PeerRole::Driver:
-        return {ClientLimit::kDriversMax};
     case PeerRole::Joiner:
         return {ClientLimit::kJoinersMax, 1};
+    case PeerRole::Driver:
     case PeerRole::Node:
         break;
     }

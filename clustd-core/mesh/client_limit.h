@@ -23,7 +23,6 @@ public:
 
     static constexpr std::size_t kObserversMax = 64;
     static constexpr std::size_t kAdminsMax = 8;
-    static constexpr std::size_t kDriversMax = 32;
     static constexpr std::size_t kJoinersMax = 8;
     /// The connections of one name.
     static constexpr std::size_t kPerNameMax = 4;

@@ -133,12 +133,6 @@ bool Mesh::Private::isOfOldSecret(const link::Link &link) const
     return !keys->empty() && keys->front().keyId() != link.peer().keyId;
 }
 
-bool Mesh::Private::isOfPlainSecret(const link::Link &link) const
-{
-    return std::any_of(keys->begin() + static_cast<std::ptrdiff_t>(keysToDial), keys->end(),
-        [&](const crypto::ClusterKeys &one) { return one.keyId() == link.peer().keyId; });
-}
-
 std::vector<crypto::Credentials> Mesh::adminCredentials(const std::string &name) const
 {
     std::vector<crypto::Credentials> all;
@@ -181,12 +175,7 @@ void Mesh::Private::noteOldSecret(const NodeId &machine, const Peer &peer)
         [this](const link::Link *link) { return isOfOldSecret(*link); });
     if (!isOld)
         return alarms.clear(u"old-secret"_s, name);
-    const bool isPlain = std::any_of(peer.links.begin(), peer.links.end(),
-        [this](const link::Link *link) { return isOfPlainSecret(*link); });
-    alarms.raise(u"old-secret"_s, name,
-        isPlain ? u"the link to %1 does not protect the secret against guessing, because that "
-                  u"clustd is an older release: update it"_s.arg(name)
-                : u"the link to %1 still uses a previous secret"_s.arg(name));
+    alarms.raise(u"old-secret"_s, name, u"the link to %1 still uses a previous secret"_s.arg(name));
     if (!renewAgain.isActive())
         renewAgain.start(kRenewEvery);
 }

@@ -136,7 +136,8 @@ void Mesh::Private::judge(Link &link)
     // The handshake may have begun before a reload took its secret away.
     if (!isKeyAccepted(identity))
         return link.close(CloseReason::GoingAway);
-    if (isRevoked(identity))
+    // The role `driver` only derives keys, such as the replication password.
+    if (isRevoked(identity) || identity.role == PeerRole::Driver)
         return link.close(CloseReason::Revoked);
     if (hasEnded(identity))
         return link.close(CloseReason::Expired);

@@ -166,8 +166,6 @@ public:
     /// Whether @p link was made with a secret that is not the current one any more, or with the
     /// current one as an older release uses it.
     [[nodiscard]] bool isOfOldSecret(const link::Link &link) const;
-    /// The latter, whichever secret it is.
-    [[nodiscard]] bool isOfPlainSecret(const link::Link &link) const;
     void noteOldSecret(const NodeId &machine, const Peer &peer);
     /// Notes an old secret for whoever comes with the token of @p client. Commands on the machine
     /// itself make their own from its file, and are left out.

@@ -92,7 +92,6 @@ const ControlServer::Method *ControlServer::findMethod(const QString &name) cons
         {u"reload"_s, Audience::Act, &ControlServer::reload},
         {u"adopt"_s, Audience::Act, &ControlServer::adopt},
         {u"notify_test"_s, Audience::Act, &ControlServer::testNotify},
-        {u"health"_s, Audience::Driver, &ControlServer::health},
         {u"invite"_s, Audience::Act, &ControlServer::invite},
         {u"join"_s, Audience::Join, &ControlServer::join},
     };
@@ -458,13 +457,6 @@ void ControlServer::testNotify(const Call &call)
 {
     if (isWellFormed(call, call.parameters({})))
         m_backend.testNotify(replyTo(call, kUsualWaitMs));
-}
-
-void ControlServer::health(const Call &call)
-{
-    refuse(call, u"not-found"_s,
-        u"this request is obsolete: a driver of 'type: app' tells a program whether it is "
-        u"master"_s);
 }
 
 void ControlServer::invite(const Call &call)

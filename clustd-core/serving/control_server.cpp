@@ -35,7 +35,7 @@ Audience audienceOf(PeerRole role)
     case PeerRole::Driver:
         break;
     }
-    return Audience::Driver;
+    return Audience::None;
 }
 
 namespace {

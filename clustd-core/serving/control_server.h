@@ -156,7 +156,6 @@ private:
     void reload(const Call &call);
     void adopt(const Call &call);
     void testNotify(const Call &call);
-    void health(const Call &call);
     void invite(const Call &call);
     void join(const Call &call);
 

@@ -13,7 +13,7 @@ namespace clustd::serving {
 enum class Audience {
     Look, ///< observer, admin, node
     Act, ///< admin, node
-    Driver, ///< driver
+    None, ///< The role `driver`, which only derives keys
     Join ///< joiner
 };
 [[nodiscard]] Audience audienceOf(crypto::PeerRole role);

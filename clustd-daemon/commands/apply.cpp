@@ -5,7 +5,6 @@
 #include "commands/questions.h"
 #include "commands/stall_tolerance.h"
 #include "config/config_text.h"
-#include "config/release_support.h"
 #include "control/control_api.h"
 #include "output.h"
 #include "provisioning/added_drivers.h"
@@ -160,13 +159,6 @@ ExitCode executeApply(const Arguments &arguments)
         return report(status.error(), arguments);
     std::vector<RolloutTarget> targets
         = listRolloutTargets(*loaded.config, *status, arguments.values(u"without"_s));
-    std::vector<control::NodeRow> recipients = status->nodes;
-    std::erase_if(recipients, [&targets](const control::NodeRow &row) {
-        return std::ranges::count(targets, row.id, &RolloutTarget::machineName) == 0;
-    });
-    if (const Result<void> supported = config::checkReleasesSupport(*loaded.config, recipients);
-        !supported)
-        return report(supported.error(), arguments);
     if (loaded.config->cluster.election == config::ElectionMode::Etcd
         && !confirmSendingSecretToHosts(targets, arguments))
         return ExitCode::Failed;

@@ -305,7 +305,6 @@ ExitCode executeCheck(const Arguments &arguments)
         object.insert(u"file"_s, loaded.file);
         object.insert(u"valid"_s, loaded.config.has_value());
         object.insert(u"errors"_s, findingsJson(loaded.findings.faults));
-        object.insert(u"faults"_s, findingsJson(loaded.findings.faults)); // Their earlier name
         object.insert(u"warnings"_s, findingsJson(loaded.findings.warnings));
         if (lacks)
             object.insert(u"lacks"_s, *lacks);

@@ -117,7 +117,7 @@ private:
             m_found.push_back({key, there, here});
     }
 
-    /// Whole milliseconds are what a daemon tells; an older release tells nothing.
+    /// Whole milliseconds are what a daemon tells; 0 means unknown.
     void compareSpan(const QString &key, std::int64_t thereMs, Duration here)
     {
         if (thereMs != 0 && thereMs != here / 1ms)
@@ -142,7 +142,6 @@ private:
         compare(u"drivers"_s, listText(there), listText(here));
         for (const drivers::DriverConfig &driver : m_file.drivers) {
             for (const control::DriverRow &row : own.drivers) {
-                // An older release tells no keys.
                 if (row.name == driver.name && row.type == driver.type->name() && !row.keys.empty())
                     compareKeys(driver, row.keys);
             }

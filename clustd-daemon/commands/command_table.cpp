@@ -152,7 +152,8 @@ std::vector<Command> makeCommandTable()
     add(fenceCommand(), {{u"Stop the services after clustd was killed."_s, u"clustd fence"_s}});
     add(gateCommand(),
         {{u"Let systemd start the service here while clustd is stopped."_s, u"clustd gate open"_s},
-            {u"Remove all start gates before a downgrade."_s, u"clustd gate remove --all"_s}});
+            {u"Remove all start gates before you uninstall clustd."_s,
+                u"clustd gate remove --all"_s}});
     return table;
 }
 

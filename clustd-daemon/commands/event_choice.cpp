@@ -33,14 +33,12 @@ Result<QString> momentOf(const Arguments &arguments, const QString &option, cons
     return control::eventTime(*moment);
 }
 
-/// The values of an option, each of which must be among @p known, by its present or an earlier
-/// name.
+/// The values of an option, each of which must be among @p known.
 Result<QStringList> knownWords(const Arguments &arguments, const QString &option,
     const QString &what, const QStringList &known)
 {
     QStringList words = arguments.values(option);
-    for (QString &word : words) {
-        word = control::presentName(word);
+    for (const QString &word : std::as_const(words)) {
         if (known.contains(word))
             continue;
         const QString meant = nearestWord(word, known);

@@ -5,7 +5,6 @@
 #include "control/control_api.h"
 #include "output.h"
 #include "provisioning/start_gates.h"
-#include "runner/renewal.h"
 #include "runner/start_gate.h"
 #include "util/words.h"
 
@@ -26,8 +25,7 @@ Result<void> installGatesForRunner(const config::Instance &instance)
         return qEnvironmentVariable(variable).split(u' ', Qt::SkipEmptyParts);
     };
     return provisioning::installStartGates(instance,
-        {unitsIn(runner::kGatedUnitsVariable), unitsIn(runner::kUngatedUnitsVariable)},
-        QFile::decodeName(Renewal::installedProgram()), printNote);
+        {unitsIn(runner::kGatedUnitsVariable), unitsIn(runner::kUngatedUnitsVariable)}, printNote);
 }
 
 Result<void> removeGatesOf(const QList<config::Instance> &instances)
@@ -84,7 +82,7 @@ Command gateCommand()
                    u"successfully, when the pause ends, or at a reboot. If clustd's unit is "
                    u"stopped and disabled, the gate stays open after a reboot. 'remove' disables "
                    u"the units and their triggers, and then removes the gates. It leaves alone a "
-                   u"unit that is active after 'open'. Use it before a downgrade, or before you "
+                   u"unit that is active after 'open'. Use it before you "
                    u"uninstall clustd by hand. clustd itself runs 'install' when it starts or "
                    u"reloads."_s,
         .argumentsSyntax = u"open|remove|install"_s,

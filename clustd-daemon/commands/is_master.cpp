@@ -60,9 +60,7 @@ std::optional<bool> answerWithoutPrivileges(const Arguments &arguments)
     }
     if (const std::optional<bool> isMaster = MasterFlag::query(file))
         return isMaster;
-    // The runner of an earlier release has a socket but no flag. A "no" would silently skip the
-    // job.
-    if (!loaded.config && config::Instance::ofFile(file) && !ControlSocket::existsInUnit(file))
+    if (!loaded.config && config::Instance::ofFile(file))
         return false;
     return std::nullopt;
 }

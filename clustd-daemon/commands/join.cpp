@@ -443,12 +443,11 @@ Result<JoinRequest> readRequest(const Arguments &arguments, const QString &file)
 
 /// Everything is checked and confirmed for @p checked.
 ExitCode enter(const config::Config &checked, const Result<Member> &self, bool isWitness,
-    FirstStart &start, const JoinRequest &request, const JoinRequest::Answer &first,
-    const Arguments &arguments)
+    FirstStart &start, const JoinRequest &request, const Arguments &arguments)
 {
     // Asking again reserves name and role, and brings the machines that have joined meanwhile.
-    const auto answer = request.ask(QString::fromStdString(checked.cluster.id.value()), {},
-        first.reservesRole ? std::optional(isWitness) : std::nullopt);
+    const auto answer
+        = request.ask(QString::fromStdString(checked.cluster.id.value()), {}, isWitness);
     if (!answer)
         return reportRefusal(arguments, answer.error(), request.inviter().toString());
     const Result<OwnFile> own = ownFileOf(request, *answer, checked.file, self, isWitness);
@@ -550,7 +549,7 @@ ExitCode executeJoin(const Arguments &arguments)
             notes.removeAll(QString());
             if (!questions.confirm(notes))
                 break;
-            return enter(config, self, isWitness, start, *request, *answer, arguments);
+            return enter(config, self, isWitness, start, *request, arguments);
         }
         if (isWitness || !questions.askYesOrNo(u"Join as a witness, which only votes?"_s, false))
             break;

@@ -86,7 +86,6 @@ QJsonObject faultsJson(const config::Loaded &loaded)
     return {{u"schema"_s, control::kSchema}, {u"ok"_s, false}, {u"code"_s, u"config"_s},
         {u"error"_s, faults.isEmpty() ? QString() : faults.first().text(loaded.file)},
         {u"file"_s, loaded.file}, {u"errors"_s, findingsJson(faults)},
-        {u"faults"_s, findingsJson(faults)}, // Their earlier name
         {u"warnings"_s, findingsJson(loaded.findings.warnings)}};
 }
 

@@ -11,8 +11,6 @@
 #include <QDir>
 #include <QFileInfo>
 
-#include <cstdlib>
-
 #include <unistd.h>
 
 namespace clustd::daemon {
@@ -48,16 +46,6 @@ std::optional<runner::StartGate::Setup> gateOfThisRun(
     if (ofFile && provisioning::instancesWithStartGates().contains(*ofFile))
         return {{*ofFile, {}}};
     return std::nullopt;
-}
-
-void openGateForDowngrade(const config::Instance &instance, const QByteArray &program)
-{
-    if (!provisioning::instancesWithStartGates().contains(instance))
-        return;
-    const QByteArray command
-        = QFile::encodeName(provisioning::downgradeCommand(instance, QFile::decodeName(program)));
-    // NOLINTNEXTLINE(concurrency-mt-unsafe): the guard has one thread, and no Qt application
-    [[maybe_unused]] const int status = std::system(command.constData());
 }
 
 void closeGateOfEndedUnit()

@@ -12,9 +12,6 @@ namespace clustd::daemon {
 [[nodiscard]] std::optional<runner::StartGate::Setup> gateOfThisRun(
     const QString &file, const QByteArray &program);
 
-/// Call this before the guard's process becomes @p program, which may be an earlier release.
-void openGateForDowngrade(const config::Instance &instance, const QByteArray &program);
-
 /// Does nothing unless this process is the ExecStopPost= command of clustd's unit.
 void closeGateOfEndedUnit();
 

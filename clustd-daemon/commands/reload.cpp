@@ -4,7 +4,6 @@
 #include "commands/stall_tolerance.h"
 #include "commands/text_table.h"
 #include "config/config_text.h"
-#include "config/release_support.h"
 #include "output.h"
 
 #include <QCborArray>
@@ -24,17 +23,6 @@ bool isToldBySignal(const Arguments &arguments)
     return own && own->guard && own->guard->signal(SIGHUP);
 }
 
-/// A daemon of an earlier release refuses a newer setting as if it were a typing error.
-Result<void> checkDaemonSupportsFile(ControlSession &session, const Arguments &arguments)
-{
-    const Result<QString> file = config::findConfigFile(arguments.config());
-    const Result<control::ClusterStatus> status = session.status();
-    const control::NodeRow *self = status ? status->find(status->self) : nullptr;
-    if (!file || self == nullptr || self->supportsChecks || arguments.isSet(u"connect"_s))
-        return {};
-    return config::checkReleasesSupport(loadFile(*file, Uses::File).asFarAsRead, status->nodes);
-}
-
 ExitCode executeReload(const Arguments &arguments)
 {
     const bool isDryRun = arguments.isSet(u"dry-run"_s);
@@ -43,11 +31,6 @@ ExitCode executeReload(const Arguments &arguments)
         return session.error();
     const ControlSession::Answer data
         = (*session)->request(u"reload"_s, {{u"dry_run"_s, isDryRun}});
-    if (!data && data.error().code == u"refused") {
-        if (const Result<void> supported = checkDaemonSupportsFile(**session, arguments);
-            !supported)
-            return report(supported.error(), arguments);
-    }
     if (!data) {
         const Error why = control::toError(data.error(), (*session)->where());
         const ExitCode exitCode = exitCodeOf(why.code);

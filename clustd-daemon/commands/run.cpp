@@ -235,8 +235,6 @@ ExitCode executeRun(const Arguments &arguments)
         });
     if (code != Renewal::kBeginAnew)
         return static_cast<ExitCode>(code);
-    if (gate)
-        openGateForDowngrade(gate->instance, program);
     Renewal::beginAnew(program, arguments.argv());
     return report({ErrorCode::System, QFile::decodeName(program),
         errnoText(u"cannot be started"_s, errno), u"install clustd again"_s});

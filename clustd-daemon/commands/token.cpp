@@ -13,16 +13,15 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-/// Roles that hold a token; a machine holds the secret instead. `driver` is still taken, for
-/// scripts.
+/// Roles that hold a token; a machine holds the secret instead.
 const QStringList kRoles{u"observer"_s, u"admin"_s};
 
 Result<crypto::PeerRole> roleFrom(const QString &word)
 {
     const std::optional<crypto::PeerRole> role = crypto::peerRoleFrom(word.toStdString());
-    if (role && *role != crypto::PeerRole::Node)
+    if (role && kRoles.contains(word))
         return *role;
-    if (role)
+    if (role == crypto::PeerRole::Node)
         return fail(ErrorCode::Usage, u"token"_s, u"a machine does not need a token"_s,
             u"give it the cluster's secret"_s);
     const QString meant = nearestWord(word, kRoles);
@@ -87,10 +86,6 @@ ExitCode executeToken(const Arguments &arguments)
     const Result<QByteArray> token = tokenFor(config->cluster, *role, client);
     if (!token)
         return report(token.error(), arguments);
-    if (*role == crypto::PeerRole::Driver)
-        printNote(u"the role 'driver' is obsolete. To tell a program whether its machine is "
-                  u"master, use a driver of 'type: app'; for read-only access, use an observer "
-                  u"token"_s);
     const QString id = prefix + QString::fromStdString(client.id());
     if (arguments.isJson()) {
         printJson({{u"schema"_s, 1}, {u"cluster"_s, config->cluster.name},

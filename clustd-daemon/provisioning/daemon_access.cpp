@@ -35,14 +35,7 @@ QStringList toStringListFromCbor(const QCborValue &value)
 
 QStringList changedKeysIn(const QCborMap &reply)
 {
-    if (reply.contains(u"keys"_s))
-        return toStringListFromCbor(reply.value(u"keys"_s));
-    // Earlier releases send no `keys`. Extract the keys from the lines of `changes`, which have the
-    // form "key: description".
-    QStringList keys = toStringListFromCbor(reply.value(u"changes"_s));
-    for (QString &key : keys)
-        key = key.section(u':', 0, 0);
-    return keys;
+    return toStringListFromCbor(reply.value(u"keys"_s));
 }
 
 std::optional<QString> maintenanceEndReason(const QCborMap &events, const QString &machine)

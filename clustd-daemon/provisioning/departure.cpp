@@ -230,14 +230,8 @@ Result<Departure::Plan> Departure::planByQueryingDaemon()
             if (row.link == u"suspect" && !planned->unreachableMachines.contains(row.id))
                 planned->unreachableMachines += row.id;
         }
-    } else if (reply.error().code != u"unknown-method") {
-        return fail(control::toError(reply.error(), {}));
-    } else if (m_config.cluster.machines.empty() && isOnlyVoter(m_config)) {
-        return Plan{.isLastMachine = true};
     } else {
-        return fail(ErrorCode::Refused, {},
-            u"an earlier release of clustd runs here or on the master"_s,
-            u"upgrade all machines first"_s);
+        return fail(control::toError(reply.error(), {}));
     }
     const bool needsKey = planned && !planned->isLastMachine && isListedByMaster
         && m_options.force != ForcedLeaveMode::EvenWithoutApproval
@@ -449,9 +443,9 @@ Result<void> Departure::handOverIfMaster()
             return fail(moved.error());
     }
     // Turn on maintenance mode, so that the service cannot move back here before clustd stops.
-    QCborMap params{{u"on"_s, true}, {u"reason"_s, u"leaving"_s}};
-    if (const control::NodeRow *self = status->find(status->self); self && self->supportsChecks)
-        params[u"ignore_redundancy"_s] = true; // The command has already decided that.
+    // The command has already decided about the redundancy.
+    const QCborMap params{
+        {u"on"_s, true}, {u"reason"_s, u"leaving"_s}, {u"ignore_redundancy"_s, true}};
     static_cast<void>(m_daemon.request(u"maintenance"_s, params));
     return {};
 }

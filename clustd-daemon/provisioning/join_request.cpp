@@ -97,7 +97,6 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     answer.isOpen = data->value(u"open"_s).toBool();
     answer.hasMaster = data->value(u"has_master"_s).toBool();
     answer.clusterNumber = quint64(data->value(u"cluster"_s).toInteger());
-    answer.reservesRole = data->value(u"reserves_role"_s).toBool();
     answer.seenAddress = QHostAddress(data->value(u"seen_address"_s).toString());
     bool isIpv4 = false; // A dual-stack listener sees IPv4 addresses in their IPv6 form.
     if (const quint32 ipv4 = answer.seenAddress.toIPv4Address(&isIpv4); isIpv4)

@@ -52,22 +52,18 @@ public:
         /// Whether the join token also admits a machine that the configuration does not list.
         bool isOpen = false;
         bool hasMaster = false;
-        /// The cluster's settled number (rule S6). It is 0 if there is none, or if the inviting
-        /// machine runs an earlier release.
+        /// The cluster's settled number (rule S6). It is 0 if there is none.
         quint64 clusterNumber = 0;
-        /// Whether the inviting machine supports the `isWitness` argument of ask(). Earlier
-        /// releases refuse a request that sets it.
-        bool reservesRole = false;
         QList<quint16> closed; ///< The requested ports that the inviter could not reach
         /// The source address of the request, as the inviting machine saw it. `closed` refers to
-        /// this address. It is null if that machine runs an earlier release.
+        /// this address.
         QHostAddress seenAddress = {};
     };
     /// Sends the join request and returns the reply. The first call binds the join token to this
     /// machine, which may then repeat the request. Errors: see docs/PROTOCOL.md, "Joining".
     /// @param name The id for this machine, if the configuration does not list it yet.
     /// @param ports The ports of this machine that the inviting machine should try to reach.
-    /// @param isWitness Whether this machine joins as a witness. A master of an earlier release
+    /// @param isWitness Whether this machine joins as a witness. A master with version 0.10.0
     /// then checks that it supports synchronous replication with that layout. Give a value only in
     /// the last call before writing the configuration.
     [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,

@@ -48,11 +48,8 @@ QString portForwardingRemedy(const QUrl &uri)
 /// The remedy for an address that does not lead to this machine.
 QString wrongAddressRemedy(const QUrl &uri, const AddressProbes &probes)
 {
-    if (probes.seenAddress == QHostAddress(uri.host()) && !probes.seenAddress.isNull())
+    if (probes.seenAddress == QHostAddress(uri.host()))
         return portForwardingRemedy(uri) + u", or give another port with --address ADDRESS:PORT"_s;
-    if (probes.seenAddress.isNull())
-        return u"correct the address, or upgrade clustd on the inviting machine so that it can "
-               u"test the address"_s;
     return u"the inviting machine sees this one at %1, so use %2, or a host name that resolves to "
            u"this machine"_s.arg(
                probes.seenAddress.toString(), addressOptionFor(withSeenAddress(uri, probes)));

@@ -5,7 +5,6 @@
 #include "runner/start_gate.h"
 #include "util/descriptor.h"
 #include "util/replace_file.h"
-#include "util/shell_quoted.h"
 
 #include <QDir>
 #include <QFileInfo>
@@ -22,21 +21,10 @@ using drivers::UnitProperties;
 
 namespace {
 
-/// This drop-in of clustd's own unit is written before the first gate and removed after the last.
-QString downgradeDropInPath(const config::Instance &instance)
+/// Version 0.10.0 wrote this drop-in of clustd's own unit. It is removed with the last gate.
+QString obsoleteDropInPath(const config::Instance &instance)
 {
     return u"/etc/systemd/system/%1.d/start-gate.conf"_s.arg(instance.systemdUnitName());
-}
-
-QByteArray downgradeDropIn(const config::Instance &instance, const QString &program)
-{
-    QString command = downgradeCommand(instance, program);
-    for (const QChar special : {u'\\', u'%', u'$'})
-        command.replace(special, QString(2, special));
-    return u"# Written by clustd: opens the start gates after a downgrade to a release without "
-           u"them.\n"
-           "[Service]\nExecStartPre=-/bin/sh -c \"%1\"\n"_s.arg(command.replace(u'"', u"\\\""_s))
-               .toUtf8();
 }
 
 /// Two instances may change the same gate when a unit moves from one to the other.
@@ -202,7 +190,7 @@ Result<void> applyGateChanges(const config::Instance &instance, const drivers::G
     if (done
         && drivers::unitsGatedBy(runner::startPermitOf(instance), drivers::installedGates())
                .isEmpty()) {
-        record(deleteGateFile(downgradeDropInPath(instance)));
+        record(deleteGateFile(obsoleteDropInPath(instance)));
         record(trySystemctl({u"daemon-reload"_s}));
     }
     return done;
@@ -211,7 +199,7 @@ Result<void> applyGateChanges(const config::Instance &instance, const drivers::G
 } // namespace
 
 Result<void> installStartGates(const config::Instance &instance,
-    const drivers::ConfiguredUnits &units, const QString &program, const ProgressCallback &report)
+    const drivers::ConfiguredUnits &units, const ProgressCallback &report)
 {
     const Descriptor lock = lockStartGates();
     const auto changes = drivers::findGateChanges(
@@ -219,12 +207,8 @@ Result<void> installStartGates(const config::Instance &instance,
     if (!changes)
         return fail(changes.error());
     Result<void> done;
-    if (changes->needsReload) {
-        done = writeGateFile(downgradeDropInPath(instance), downgradeDropIn(instance, program));
-        if (!done)
-            return done;
+    if (changes->needsReload)
         done = applyGateChanges(instance, *changes, GateRemoval::Disable, report);
-    }
     for (auto gate = changes->toCopy.begin(); gate != changes->toCopy.end(); ++gate) {
         if (!writeGateFile(drivers::gateCopyPath(gate.key()), gate.value()))
             report(u"cannot write %1, so 'systemctl revert' would delete this gate"_s.arg(
@@ -237,7 +221,7 @@ Result<void> removeStartGates(
     const config::Instance &instance, GateRemoval how, const ProgressCallback &report)
 {
     if (!instancesWithStartGates().contains(instance)
-        && !QFileInfo::exists(downgradeDropInPath(instance)))
+        && !QFileInfo::exists(obsoleteDropInPath(instance)))
         return {};
     const Descriptor lock = lockStartGates();
     return applyGateChanges(instance,
@@ -259,13 +243,6 @@ QList<config::Instance> instancesWithStartGates()
         }
     }
     return instances;
-}
-
-QString downgradeCommand(const config::Instance &instance, const QString &program)
-{
-    // The exit code 2 means that the command is unknown. A broken program opens nothing.
-    return u"%1 gate --help >/dev/null 2>&1; [ $? != 2 ] || touch %2"_s.arg(
-        shellQuoted(program), shellQuoted(runner::startPermitOf(instance)));
 }
 
 } // namespace clustd::provisioning

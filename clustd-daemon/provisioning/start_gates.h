@@ -17,18 +17,13 @@ enum class GateRemoval {
 };
 
 /// Gives @p instance exactly the gates that @p units need.
-/// @param program the path of clustd
 /// @param report is told about each unit that is disabled
 [[nodiscard]] Result<void> installStartGates(const config::Instance &instance,
-    const drivers::ConfiguredUnits &units, const QString &program, const ProgressCallback &report);
+    const drivers::ConfiguredUnits &units, const ProgressCallback &report);
 [[nodiscard]] Result<void> removeStartGates(
     const config::Instance &instance, GateRemoval how, const ProgressCallback &report);
 
 /// Includes the instances whose configuration has been deleted.
 [[nodiscard]] QList<config::Instance> instancesWithStartGates();
-
-/// Returns a shell command that creates the start permit if @p program is a release that knows no
-/// gates. That release could otherwise never start its units.
-[[nodiscard]] QString downgradeCommand(const config::Instance &instance, const QString &program);
 
 } // namespace clustd::provisioning

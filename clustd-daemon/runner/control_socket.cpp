@@ -129,11 +129,6 @@ QString ControlSocket::digestOfPath(const QString &file)
     return QString::fromLatin1(sum.toHex().first(8));
 }
 
-bool ControlSocket::existsInUnit(const QString &file)
-{
-    return !listSocketsWithPrefix(unitsRuntimeDirectory(file), socketNamePrefix(file)).isEmpty();
-}
-
 Descriptor ControlSocket::takeFrom(std::vector<Descriptor> &files)
 {
     const auto hasOption = [](const Descriptor &file, int option, int value) {

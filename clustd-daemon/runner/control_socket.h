@@ -46,8 +46,6 @@ public:
     /// several machines on this host share that file, $CLUSTD_ID or the machine id in @p config
     /// selects one. Returns nothing if none is running, or if this user may not use its socket.
     [[nodiscard]] static std::optional<Running> find(const config::Config &config);
-    /// Whether the systemd unit of the configuration @p file has a socket. Any user can tell.
-    [[nodiscard]] static bool existsInUnit(const QString &file);
     /// Returns the part of the socket's name that stands for the configuration @p file. All paths
     /// that lead to the same file give the same digest. The file need not exist.
     [[nodiscard]] static QString digestOfPath(const QString &file);

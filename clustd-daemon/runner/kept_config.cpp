@@ -31,7 +31,7 @@ struct Content
     QList<QByteArray> etcd; ///< Authority, certificate, key, password; the same
     config::Host host; ///< The machine for which the latest was read
     /// What the runner has read from the services' files for `running` and `latest`. Both are
-    /// optional at the end of the bytes: earlier releases neither write nor read them.
+    /// left out if empty. A change of that needs a new kProtocolVersion.
     config::ResolvedValues runningValues;
     config::ResolvedValues latestValues;
 

@@ -67,10 +67,6 @@ if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
     /usr/bin/clustd gate remove --all || true
     find /etc/systemd/system/multi-user.target.wants -name 'clustd*.service' -printf '%%f\n' | xargs -r systemctl --quiet disable
 fi
-# After a downgrade, the installed program may not know the copies of the start gates, and would never remove them.
-if [ "$1" -gt 0 ] && ! /usr/bin/clustd gate --help 2>/dev/null | grep -q 'gate open'; then
-    rm -f /usr/local/lib/systemd/system/*.d/zz-clustd-start-gate.conf
-fi
 
 %postun
 if [ -d /run/systemd/system ]; then systemctl daemon-reload; fi

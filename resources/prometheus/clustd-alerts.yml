@@ -4,13 +4,13 @@ groups:
     rules:
       # These rules are evaluated in order, so keep them in one group.
       # Maps each target to its cluster, and remembers that while the target is stalled or silent. The value is the size of the cluster.
-      # Earlier releases export no cluster_id, so they are grouped by name. The last line bridges a downtime of Prometheus.
+      # A machine without a cluster_id is grouped by name. The last line bridges a downtime of Prometheus.
       - record: clustd:member_machines
         expr: |
           max by (job, instance, cluster, cluster_id) (
             clustd_cluster_info * on (job, instance, cluster) group_left clustd_machines
             or on (job, instance, cluster) (clustd:member_machines and on (job, instance, cluster) clustd_up)
-            or on (job, instance, cluster) 0 * (clustd_up or clustd_active)
+            or on (job, instance, cluster) 0 * clustd_up
             or on (job, instance) (clustd:member_machines and on (job, instance) up == 0)
             or on (job, instance) (topk by (job, instance) (1, last_over_time(clustd:member_machines[1d])) and on (job, instance) up == 0))
       - record: clustd:member
@@ -72,13 +72,10 @@ groups:
         annotations:
           summary: "clustd is not responding on {{ $labels.instance }}"
           description: "The daemon is stopped or stalled, or the machine is unreachable."
-      # The part after "or" covers earlier releases, which export no verdict.
       - alert: ClustdNoRedundancy
         expr: |
           group by (cluster, cluster_id) (
             clustd:reporter and on (job, instance, cluster) clustd_verdict{verdict="DEGRADED"} and on (job, instance, cluster) clustd_can_lose == 0)
-          or (max by (cluster) (clustd_quorum_margin unless on (job, instance, cluster) clustd_verdict) <= 0
-            and max by (cluster) (clustd_voters_reachable unless on (job, instance, cluster) clustd_verdict) > 1)
         for: 5m
         labels: {severity: warning}
         annotations:

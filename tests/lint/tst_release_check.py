@@ -244,7 +244,7 @@ class TestReleaseSteps(unittest.TestCase):
     def test_a_change_expires_the_steps_that_use_it_and_no_others(self):
         inputs = self.inputs()
         for file, expired, kept in (
-                ("clustd-monitor/CMakeLists.txt", "views monitor asan", "simulator chaos services machine fuzz upgrade-from-ddedc171"),
+                ("clustd-monitor/CMakeLists.txt", "views monitor asan", "simulator chaos services machine fuzz upgrade-from-f40a4e4f"),
                 ("resources/icons/icons.qrc", "views monitor asan", "simulator chaos services"),
                 ("docs/SERVICES.md", "services candidate", "simulator chaos asan views changelog"),
                 ("docs/drivers/app.md", "asan", "simulator chaos services"),

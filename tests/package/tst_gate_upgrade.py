@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Can the master always restart its systemd unit while the package moves to and from a release without start gates? (G16)
+"""Can the master always restart its systemd unit while the package is upgraded, and can a user after its removal? (G16)
 
-    tst_gate_upgrade.py --packages build/package --earlier clustd_0.9.0_amd64.deb
+    tst_gate_upgrade.py --packages build/package --earlier clustd_0.10.0_amd64.deb
 
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
@@ -12,10 +12,8 @@ from cluster import CONFIG, package_parser, play, repacked
 from rig.checks import check, until
 
 WORKER = "[Service]\nExecStart=/programs/stamp_service /exchange/stamps\nRestart=always\n[Install]\nWantedBy=multi-user.target\n"
-DOWNGRADE = "apt-get install -y --allow-downgrades /programs/earlier.deb"
 FIND_GATES = "find /etc/systemd /usr/local/lib -name '*start-gate*'"
 STATUS = "/proc/$(systemctl show -P MainPID clustd)/exe status --wait 60s --for served"  # The installed program may be broken.
-REPLACE_PROGRAM = "dpkg-deb -x /programs/{}.deb /tmp/unpacked; mv /tmp/unpacked/usr/bin/clustd /usr/bin/; rm -r /tmp/unpacked"
 
 
 def shell(machine, line):
@@ -57,55 +55,22 @@ def starts_with_the_earlier_release(cluster):
     machine, = cluster.machines
     machine.add(OPTIONS.earlier, "earlier.deb")
     machine.put("/etc/systemd/system/worker.service", WORKER)
-    shell(machine, f"{DOWNGRADE}; systemctl enable --now worker; clustd init --yes --service worker; "
+    shell(machine, "apt-get install -y --allow-downgrades /programs/earlier.deb; systemctl enable --now worker; clustd init --yes --service worker; "
                    f"sed -i '/^cluster:/a\\  failover_within: 6s' {CONFIG}; systemctl restart clustd")
+    until("the gate", lambda: has_gate(machine))
 
 
 def an_upgrade_fails(cluster):
-    broken = repacked(cluster.package, "0.10.0", cluster.folder, [("usr/bin/clustd", "/bin/false")])
+    broken = repacked(cluster.package, "0.11.0~", cluster.folder, [("usr/bin/clustd", "/bin/false")])
     machine = survives(cluster, lambda machine: check("the upgrade works", "NOT restarted" in machine.install(broken)))
-    check("the earlier runner has a gate", not has_gate(machine))
+    check("the gate is gone", has_gate(machine))
 
 
-def an_upgrade_restarts_clustd_and_installs_the_gate(cluster):
+def an_upgrade_restarts_clustd_and_keeps_the_gate(cluster):
     machine, = cluster.machines
     check("clustd was not restarted", "clustd is restarted" in machine.install(cluster.package))
     until("the gate", lambda: has_gate(machine))
     survives(cluster, lambda machine: check("doctor misses the gate", "has no start gate" not in machine.clustd("doctor").stdout))
-
-
-def a_downgrade_removes_the_gate(cluster):
-    machine, = cluster.machines
-    shell(machine, "systemctl enable worker; systemctl revert worker")
-    check("revert has deleted the gate", has_gate(machine))
-    await_service(machine)
-    shell(machine, f"{DOWNGRADE} 2>&1 | grep 'disabled worker.service'; ! systemctl is-enabled worker")
-    check("files are left", not shell(machine, FIND_GATES))
-    survives(cluster, lambda machine: check("the gate is left", not has_gate(machine)))
-
-
-def a_dependency_strands_no_gate_at_a_downgrade(cluster):
-    machine, = cluster.machines
-    machine.upgrade(cluster.package)
-    restart_with_gate(machine)
-    machine.put("/etc/systemd/system/app.target", "[Unit]\nWants=worker.service\n")
-    await_service(machine)
-    shell(machine, f"systemctl start app.target; {DOWNGRADE} 2>&1 | grep 'app.target can start it'")
-    check("files are left", not shell(machine, FIND_GATES))
-    shell(machine, "systemctl stop app.target; rm /etc/systemd/system/app.target; systemctl daemon-reload; systemctl restart clustd")
-    survives(cluster, lambda machine: check("the gate is left", not has_gate(machine)))
-
-
-def a_program_that_is_replaced_by_hand_finds_the_gate_open(cluster):
-    machine, = cluster.machines
-    machine.upgrade(cluster.package)
-    shell(machine, "clustd pause")
-    restart_with_gate(machine)
-    shell(machine, REPLACE_PROGRAM.format("earlier"))
-    check("the earlier program does not refuse a live upgrade", machine.clustd("upgrade").returncode == 1)
-    shell(machine, "systemctl restart clustd; clustd resume")
-    survives(cluster, lambda machine: shell(machine, "cmp /usr/bin/clustd /proc/$(systemctl show -P MainPID clustd)/exe"))
-    shell(machine, REPLACE_PROGRAM.format("clustd"))
 
 
 def the_unit_starts_by_hand_after_a_removal(cluster):
@@ -128,12 +93,11 @@ def a_removal_leaves_a_unit_that_was_taken_back(cluster):
     check("files are left", not shell(machine, FIND_GATES))
 
 
-STORY = [starts_with_the_earlier_release, an_upgrade_fails, an_upgrade_restarts_clustd_and_installs_the_gate, a_downgrade_removes_the_gate,
-         a_dependency_strands_no_gate_at_a_downgrade, a_program_that_is_replaced_by_hand_finds_the_gate_open,
+STORY = [starts_with_the_earlier_release, an_upgrade_fails, an_upgrade_restarts_clustd_and_keeps_the_gate,
          the_unit_starts_by_hand_after_a_removal, a_removal_leaves_a_unit_that_was_taken_back]
 
 if __name__ == "__main__":
     parser = package_parser(__doc__, STORY)
-    parser.add_argument("--earlier", required=True, type=os.path.abspath, help="the package of version 0.9.0")
+    parser.add_argument("--earlier", required=True, type=os.path.abspath, help="the package of the previous release")
     OPTIONS = parser.parse_args()
     sys.exit(play(STORY, OPTIONS, count=1))

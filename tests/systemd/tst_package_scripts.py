@@ -24,7 +24,7 @@ class PackageScripts(unittest.TestCase):
         (self.root / "run/systemd/system").mkdir(parents=True)
         for path in [f"bin/{name}" for name in PROGRAMS] + ["usr/libexec/clustd/upgrade-units"]:
             self.write(path, f'#!/bin/sh\necho "${{0##*/}} $*" >>{self.root}/calls\n')
-        self.write("bin/dpkg-query", '#!/bin/sh\ncase $3 in *Version*) echo 0.10.0+20270101;; *) echo "$WANT";; esac\n')
+        self.write("bin/dpkg-query", '#!/bin/sh\necho "$WANT"\n')
 
     def write(self, path, text):
         file = self.root / path
@@ -68,9 +68,8 @@ class PackageScripts(unittest.TestCase):
         self.assertIn(f"clustd leave --config {self.root}/etc/clustd/db.yml", said)
         self.assertNotIn("clustd leave", calls)
 
-    def test_the_start_gates_go_with_the_last_release_that_knows_them(self):
+    def test_the_start_gates_go_at_a_removal_but_not_at_an_upgrade(self):
         self.assertRegex(self.prerm("remove", "deinstall")[1], r"(?s)stop clustd.service.*clustd gate remove --all")
-        self.assertIn("clustd gate remove --all", self.prerm("upgrade 0.9.0+20261230", "install")[1])
         self.assertEqual(self.prerm("upgrade 0.10.0+20270101", "install")[1], "")
 
     def test_a_broken_program_leaves_no_start_gate(self):
@@ -89,31 +88,6 @@ class PackageScripts(unittest.TestCase):
         self.describe_units(starters="worker.service")
         self.assertEqual(self.run_debian_script("postrm", "remove"), ("", "--system daemon-reload\n"))
         self.assertEqual(self.gates(), [])
-
-    def test_a_downgrade_to_a_release_without_gates_strands_none(self):
-        self.write(COPY.format("worker.service"), "[Unit]\n")
-        self.describe_units(starters="app.target")
-        self.assertEqual(self.run_debian_script("postrm", "upgrade 0.10.0+20270102"), ("", ""))
-        self.assertIn("app.target can start it", self.run_debian_script("postrm", "upgrade 0.9.0")[0])
-        self.assertEqual(self.gates(), [])
-
-    def test_an_earlier_build_finds_only_the_gates_that_it_knows(self):
-        self.write(GATE.format("part.service"), "# Part of web.service\n")
-        self.write(GATE.format("web.service"), "[Unit]\n")
-        self.run_debian_script("postinst", "configure 0.10.0+20261231")
-        (self.root / GATE.format("web.service")).unlink()
-        self.prerm("upgrade 0.10.0+20270102", "install")
-        self.assertEqual(self.gates(), [GATE.format("part.service"), COPY.format("part.service"), COPY.format("web.service")])
-        self.prerm("upgrade 0.10.0+20261231", "install")
-        self.assertEqual(self.gates(), [GATE.format("web.service")])
-
-    def test_an_earlier_rpm_finds_no_copy_of_a_gate(self):
-        preun = (SOURCE / "resources/portable/clustd.spec").read_text().split("\n%preun\n")[1].split("\n%")[0]
-        self.write(COPY.format("web.service"), "[Unit]\n")
-        for help_text, left in ("clustd gate open", 1), ("clustd gate remove", 0):
-            self.write("usr/bin/clustd", f"#!/bin/sh\necho {help_text}\n")
-            self.run_script(preun, "1")
-            self.assertEqual(len(self.gates()), left)
 
     def test_a_purge_leaves(self):
         self.write("etc/clustd/db.yml", "")

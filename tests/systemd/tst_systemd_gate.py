@@ -154,7 +154,6 @@ class Story:
     def the_gate_survives_a_revert(self):
         _, follower = self.roles()
         copy = "/usr/local/lib/systemd/system/worker.service.d/zz-clustd-start-gate.conf"
-        # This leaves the gate as an earlier release has installed it.
         until("the copy", lambda: run(follower, f"rm {copy}").returncode == 0)
         expect(follower, "clustd reload")
         until("a new copy", lambda: run(follower, f"test -e {copy}").returncode == 0)

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Do the alert rules and the dashboard tell clusters with one name apart, also during an upgrade and when machines are silent?"""
+"""Do the alert rules and the dashboard tell clusters with one name apart, also when machines are silent?"""
 
 import json
 import shutil
@@ -11,14 +11,13 @@ from rig import steps
 STALLED = 'clustd_up{cluster="clustd"} 0\n'
 
 
-def old(active=0, margin=1):
-    """Returns the metrics of a release that exports neither a verdict nor an identity."""
+def common(active, margin):
     values = {"up": 1, "quorum_margin": margin, "can_lose": max(margin, 0), "voters_reachable": margin + 2}
     return f'clustd_active{{cluster="clustd",group="main"}} {active}\n' + "".join(f'clustd_{name}{{cluster="clustd"}} {value}\n' for name, value in values.items())
 
 
 def new(identity, verdict="OK", active=0, margin=1):
-    return (old(active, margin) + f'clustd_verdict{{cluster="clustd",verdict="{verdict}"}} 1\nclustd_machines{{cluster="clustd"}} 3\n'
+    return (common(active, margin) + f'clustd_verdict{{cluster="clustd",verdict="{verdict}"}} 1\nclustd_machines{{cluster="clustd"}} 3\n'
             + (f'clustd_cluster_info{{cluster="clustd",cluster_id="{identity}"}} 1\n' if identity else ""))
 
 
@@ -26,8 +25,7 @@ def cluster(identity, verdict="OK", active=1):
     return [new(identity, verdict, active), new(identity, verdict), new(identity, verdict)]
 
 
-A, B, OLD, SILENT = cluster("a"), cluster("b"), [old(1), old(), old()], [None] * 3
-HALF = [new("a"), old(1), old()]
+A, B, SILENT = cluster("a"), cluster("b"), [None] * 3
 ISOLATED = new("a", "NO MASTER", margin=-1)
 # The scrapes before and after a change, and the critical alerts that follow.
 CHANGES = {
@@ -40,19 +38,6 @@ CHANGES = {
     "a follower is isolated": (A, A[:2] + [ISOLATED], []),
     "only Prometheus has lost the master": (A, [None] + A[1:], []),
     "a machine waits to join": (A[:2], A[:2] + [new("", "NO MASTER", margin=-1)], []),
-    "an old cluster has no master": (A + OLD, A + [old()] * 3, ["ClustdNoMaster"]),
-    "an old cluster is silent": (A + OLD, A + SILENT, ["ClustdNoMaster"]),
-    "an old cluster has two masters": (OLD, [old(1), old(1), old()], ["ClustdTwoMasters"]),
-    "a new cluster is silent beside an old one": (A + OLD, SILENT + OLD, ["ClustdNoMaster a"]),
-    "the master is upgraded first": (OLD, [A[0], old(), old()], []),
-    "the only upgraded machine is isolated": (HALF, [ISOLATED] + HALF[1:], []),
-    "the only upgraded machine is silent": (HALF, [None] + HALF[1:], []),
-    "the service fails on an old master": (HALF, [new("a", "NOT SERVED")] + HALF[1:], ["ClustdNoMaster a"]),
-    "a half-upgraded cluster is silent": (HALF + B, SILENT + B, ["ClustdNoMaster a"]),
-    "an old and a new machine are master": (HALF, A[:1] + HALF[1:], ["ClustdTwoMasters"]),
-    "two clusters are half upgraded": (OLD + OLD, HALF + [new("b"), old(1), old()], []),
-    "an old cluster fails beside a half-upgraded one": (OLD + OLD, A[:2] + [old()] * 4, ["ClustdNoMaster"]),
-    "a cluster is downgraded": (A, OLD, []),
 }
 
 
@@ -62,7 +47,7 @@ def firing(minutes, severity="critical", interval=1):
 
 class TestAlertRules(unittest.TestCase):
     def test_healthy_clusters_are_quiet(self):
-        self.assertEqual(alerts([A + B + OLD] * 8), [])
+        self.assertEqual(alerts([A + B] * 8), [])
 
     def test_changes(self):
         for name, (before, after, expected) in CHANGES.items():
@@ -84,13 +69,13 @@ class TestAlertRules(unittest.TestCase):
     def test_the_dashboard_shows_each_cluster(self):
         panels = json.loads((RESOURCES / "clustd-dashboard.json").read_text())["panels"]
         queries = {panel["title"]: panel["targets"][0]["expr"] for panel in panels}
-        minutes = [A + B + cluster("c") + OLD, A + cluster("b", "NOT SERVED") + SILENT + OLD]
+        minutes = [A + B + cluster("c"), A + cluster("b", "NOT SERVED") + SILENT]
 
         def show(query, identity):
             return evaluate(query.replace("$cluster_id", identity).replace("$cluster", "clustd"), minutes)
 
         self.assertCountEqual([(one.get("cluster_id"), one["verdict"]) for one in show(queries["Verdict"], ".*")],
-                              [("a", "OK"), ("b", "NOT SERVED"), ("c", "no master answers"), (None, "active (earlier release)")])
+                              [("a", "OK"), ("b", "NOT SERVED"), ("c", "no master answers")])
         everything = show(" or ".join(f"({query})" for query in queries.values()), "b")
         self.assertEqual({one.get("instance") or one["cluster_id"] for one in everything}, {"b", "host3", "host4", "host5"})
 

@@ -1,8 +1,6 @@
 #include "node/changes/config_reloader.h"
 
 #include "config/config_differences.h"
-#include "config/release_support.h"
-#include "drivers/check_only/check_settings.h"
 
 #include <QCborArray>
 
@@ -23,7 +21,7 @@ constexpr std::chrono::seconds kPreflightTimeout{3};
 
 ConfigReloader::ConfigReloader(const OwnMachine &self, const DriverRollout &rollout,
     mastership::Services &services, EventLog &events, Alarms &alarms, ReadConfigFunction reread,
-    ApplyConfigFunction apply, std::function<control::ClusterStatus()> status)
+    ApplyConfigFunction apply)
     : m_self(self)
     , m_rollout(rollout)
     , m_services(services)
@@ -31,7 +29,6 @@ ConfigReloader::ConfigReloader(const OwnMachine &self, const DriverRollout &roll
     , m_alarms(alarms)
     , m_configReader(std::move(reread))
     , m_applyConfig(std::move(apply))
-    , m_clusterStatus(std::move(status))
 {
     connect(&services, &mastership::Services::said, this, [this](const drivers::News &report) {
         const auto *preflight = drivers::newsOf<drivers::FreshExamined>(report);
@@ -72,13 +69,6 @@ void ConfigReloader::handleConfigRead(const Result<FreshConfig> &newConfig)
 {
     if (!newConfig)
         return finishReload(fail(newConfig.error()));
-    // Checks that already run can always be corrected.
-    if (std::ranges::none_of(m_self.config.drivers, drivers::isCheckOnly)) {
-        if (const Result<void> supported
-            = config::checkReleasesSupport(newConfig->config, m_clusterStatus().nodes);
-            !supported)
-            return finishReload(fail(supported.error()));
-    }
     if (!m_services.isActive() || m_self.advise
         || newConfig->config.drivers == m_self.config.drivers)
         return finishReload(acceptConfig(*newConfig));

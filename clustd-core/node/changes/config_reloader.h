@@ -33,7 +33,7 @@ public:
     /// All references must outlive this object.
     ConfigReloader(const OwnMachine &self, const DriverRollout &rollout,
         mastership::Services &services, EventLog &events, Alarms &alarms, ReadConfigFunction reread,
-        ApplyConfigFunction apply, std::function<control::ClusterStatus()> status);
+        ApplyConfigFunction apply);
 
     /// Reloads the configuration without blocking. Reloads run one at a time.
     /// @param onFinished is called once, possibly before this function returns
@@ -68,7 +68,6 @@ private:
     Alarms &m_alarms;
     const ReadConfigFunction m_configReader;
     const ApplyConfigFunction m_applyConfig;
-    const std::function<control::ClusterStatus()> m_clusterStatus;
     /// The queue of reload requests. The first one is in progress.
     std::deque<PendingReload> m_pendingReloads;
     /// The reloaded configuration whose drivers are undergoing the preflight check. Empty if no

@@ -78,9 +78,7 @@ void MembershipApprovals::requestApprovalWithoutRetry(
     const auto translate = [this, master, command = request.command, reply](
                                const tl::expected<QCborMap, wire::ResponseError> &answer) {
         const QString code = answer ? QString() : answer.error().code;
-        if (code == u"unknown-method")
-            refuse(reply, u"unsupported"_s, u"the master runs an earlier release"_s);
-        else if (answer || code == u"refused" || code == u"busy")
+        if (answer || code == u"refused" || code == u"busy")
             reply(answer);
         else if (code == u"forbidden" && command == ApprovalRequest::Command::Leave
             && election::isRemovalConfirmedBy(*master, m_election.view(), m_self.nodeId()))

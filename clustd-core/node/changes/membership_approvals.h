@@ -18,7 +18,7 @@ namespace clustd::node {
 /// Error codes:
 /// - `refused`: the master has rejected the request, and retrying does not help.
 /// - `busy`, `no-master`: no decision was made in time.
-/// - `unsupported`: `cluster.election` is not `quorum`, or the master runs an earlier release.
+/// - `unsupported`: `cluster.election` is not `quorum`.
 ///
 /// Thread: the cluster thread.
 class MembershipApprovals

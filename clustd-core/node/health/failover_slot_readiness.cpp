@@ -35,9 +35,6 @@ void addSlotNotReadyAlarms(control::ClusterStatus &status,
         if (node.role == u"witness" || node.maintenance || hasReplicationFault(node, status))
             continue;
         const std::optional<QStringList> usable = slotsOf(node.id);
-        // A running server without a report belongs to an earlier release, which never sends one.
-        if (!usable && !node.dataRole.isEmpty())
-            continue;
         QStringList missing = required;
         missing.removeIf([&](const QString &name) { return usable && usable->contains(name); });
         if (!missing.isEmpty())

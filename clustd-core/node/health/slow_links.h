@@ -23,19 +23,16 @@ public:
         Duration roundTripMax{}; ///< See election::Timing::roundTripMax().
         bool isWitness = false;
         bool isVoter = true;
-        /// The machine's release gives up a pre-vote after half of `roundTripMax`.
-        bool hasShortPreVote = false;
     };
     struct Measurement
     {
         Machine one;
         Machine other;
         Duration roundTrip{}; ///< 0 if it is unknown.
-        bool isSmoothed = false; ///< The time is a mean, which stays high after a spike.
     };
 
     /// Judges @p links, and forgets all others. Returns whether a verdict has changed.
-    bool update(const std::vector<Measurement> &links, Instant now);
+    bool update(const std::vector<Measurement> &links);
     /// In each row, the candidate `from` cannot count on the voter `to`.
     [[nodiscard]] std::vector<control::LinkRow> rows() const;
     /// Returns the text of the alarm `link-slow`, or an empty string.
@@ -47,7 +44,6 @@ private:
     struct Direction
     {
         Measurement link; ///< `one` is the candidate, and `other` is the voter.
-        Instant fastAt = Instant::min();
         bool isSlow = false;
     };
     std::map<std::pair<QString, QString>, Direction> m_directions;

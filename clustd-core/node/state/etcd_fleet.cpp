@@ -186,10 +186,9 @@ control::AlarmMessage EtcdFleet::doubtBeside(const NodeId &master) const
     if (m_register->entryFailure())
         return u"it cannot write its entry to etcd"_s;
     const auto theirs = m_keyIds.find(master);
-    // An earlier release publishes no key ids.
-    if (theirs == m_keyIds.end() || theirs->second.isEmpty()
-        || std::ranges::any_of(
-            m_mesh.keyIds(), [&](const QString &id) { return theirs->second.contains(id); }))
+    if (theirs == m_keyIds.end() || std::ranges::any_of(m_mesh.keyIds(), [&](const QString &id) {
+            return theirs->second.contains(id);
+        }))
         return {};
     return {u"its cluster.secret differs from that of the master"_s,
         u"give both the same secret or, if they belong to different clusters, give "

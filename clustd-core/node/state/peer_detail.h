@@ -127,7 +127,7 @@ struct PeerDetail
     std::optional<AddressReport> addresses; ///< Empty if the sender runs an earlier release.
     /// The client outage that the master has found. Other machines repeat it.
     std::optional<control::OutageRow> clientOutage;
-    bool supportsChecks = false; ///< The sender's release knows `type: check`.
+    bool supportsChecks = false; ///< Version 0.10.0 needs it to accept `type: check`.
     std::vector<CheckReportRow> checks;
     /// The sender asks for the result of every run of a check, not only for changes.
     bool awaitsCheckResults = false;

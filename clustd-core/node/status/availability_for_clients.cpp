@@ -17,8 +17,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 /// Returns what the reachable probers say about the master of @p term.
-std::vector<AddressReport> collectAddressReports(
-    const Peers &peers, Term term, const QStringList &addresses)
+std::vector<AddressReport> collectAddressReports(const Peers &peers, Term term)
 {
     std::vector<AddressReport> reports;
     for (const auto &[id, peer] : peers.all()) {
@@ -27,10 +26,6 @@ std::vector<AddressReport> collectAddressReports(
             continue;
         if (detail.addresses && detail.addresses->term == term.value())
             reports.push_back(*detail.addresses);
-        // A prober of an earlier release gets through unless it raises the alarm.
-        if (!detail.addresses
-            && !findBy(detail.alarms, &control::AlarmRow::code, u"address-unreachable"))
-            reports.push_back({.reached = addresses});
     }
     return reports;
 }
@@ -49,9 +44,9 @@ bool AvailabilityTracker::updateClientOutage(const Alarms &alarms,
             m_commitsBlockedSince = now - drivers::kCommitsBlockedAlarmDelay;
         const bool areCommitsBlocked
             = now - m_commitsBlockedSince.value_or(now) >= control::kClientOutageDelay;
-        const QString address = findDeadAddress(provenAddresses,
-            collectAddressReports(m_peers, situation.term, provenAddresses),
-            m_ownClientOutage ? m_ownClientOutage->address : QString());
+        const QString address
+            = findDeadAddress(provenAddresses, collectAddressReports(m_peers, situation.term),
+                m_ownClientOutage ? m_ownClientOutage->address : QString());
         const auto stranding = std::ranges::find_if(drivers, [](const control::DriverRow &row) {
             return row.alarms.contains(control::kPointsElsewhereAlarm);
         });

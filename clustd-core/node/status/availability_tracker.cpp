@@ -325,8 +325,8 @@ bool AvailabilityTracker::updateSlowLinks(Alarms &alarms)
 {
     if (!isOfQuorum())
         return false;
-    const bool hasChanged = m_slowLinks.update(
-        collectLinkMeasurements(m_self, m_peers, m_election.view()), m_self.clock.now());
+    const bool hasChanged
+        = m_slowLinks.update(collectLinkMeasurements(m_self, m_peers, m_election.view()));
     Duration slowest{};
     for (const control::LinkRow &link : slowLinksOfCluster())
         slowest = std::max(slowest, reportedRoundTrip(link.rttUs));

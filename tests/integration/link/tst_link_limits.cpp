@@ -107,7 +107,7 @@ private Q_SLOTS:
     void serverThatSendsRubbishIsRefused();
     void serverThatRefusesTheUpgradeIsDialledAgain();
     void anotherPathIsMalformed();
-    void sixtyFifthObserverAndThirtyThirdDriverReplaceAnIdleOne();
+    void sixtyFifthObserverReplacesAnIdleOne();
     void serverThatProvesOurOwnNameIsAnAlarm();
     void displacedStrangersDoNotPileUp();
     void aLookAtThePortIsNoRefusal();
@@ -408,31 +408,28 @@ void TestLinkLimits::anotherPathIsMalformed()
     QVERIFY(lost.read().contains("malformed"));
 }
 
-void TestLinkLimits::sixtyFifthObserverAndThirtyThirdDriverReplaceAnIdleOne()
+void TestLinkLimits::sixtyFifthObserverReplacesAnIdleOne()
 {
     std::vector<std::unique_ptr<HandClient>> all;
-    for (const auto &[role, most] :
-        {std::pair{PeerRole::Observer, 64}, std::pair{PeerRole::Driver, 32}}) {
-        for (int i = 0; i < most; ++i) {
-            all.push_back(clientOf(*m_n1, role, "c" + std::to_string(i)));
-            QTRY_VERIFY(all.back()->hasSession());
-            all.back()->sendReady();
-        }
-        // Nobody has said a word, but for a moment each counts as one in use.
-        std::unique_ptr<HandClient> late;
-        const auto isIn = [&, role = role] {
-            if (!late || late->isClosed())
-                late = clientOf(*m_n1, role, "late");
-            return late->hasSession();
-        };
-        QTRY_VERIFY_WITH_TIMEOUT(isIn(), 10000);
-        late->sendReady();
-        all.push_back(std::move(late));
+    for (int i = 0; i < 64; ++i) {
+        all.push_back(clientOf(*m_n1, PeerRole::Observer, "c" + std::to_string(i)));
+        QTRY_VERIFY(all.back()->hasSession());
+        all.back()->sendReady();
     }
-    QTRY_COMPARE(m_n1->clientDowns, 2);
+    // Nobody has said a word, but for a moment each counts as one in use.
+    std::unique_ptr<HandClient> late;
+    const auto isIn = [&] {
+        if (!late || late->isClosed())
+            late = clientOf(*m_n1, PeerRole::Observer, "late");
+        return late->hasSession();
+    };
+    QTRY_VERIFY_WITH_TIMEOUT(isIn(), 10000);
+    late->sendReady();
+    all.push_back(std::move(late));
+    QTRY_COMPARE(m_n1->clientDowns, 1);
     QTRY_COMPARE(
-        std::count_if(all.begin(), all.end(), [](const auto &one) { return one->isClosed(); }), 2);
-    QTRY_COMPARE(m_n1->mesh->clients().size(), 96U);
+        std::count_if(all.begin(), all.end(), [](const auto &one) { return one->isClosed(); }), 1);
+    QTRY_COMPARE(m_n1->mesh->clients().size(), 64U);
 }
 
 void TestLinkLimits::serverThatProvesOurOwnNameIsAnAlarm()

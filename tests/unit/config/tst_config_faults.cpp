@@ -252,8 +252,6 @@ private Q_SLOTS:
             "use alarm, reset");
         row("a watchdog that the lease is too short for", kSample + "watchdog: /dev/watchdog\n", 10,
             "watchdog", "1s > 1200ms - 200ms");
-        row("protocol of the original", kSample + "legacy_v1: on\n", 10, "legacy_v1",
-            "remove the key");
         row("no state folder", kSample + "state_dir: none\n", 10, "state_dir", "stores its vote");
         row("a state folder that is a no", kSample + "state_dir: no\n", 10, "state_dir",
             "is required");

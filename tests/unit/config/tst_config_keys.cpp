@@ -43,7 +43,7 @@ private Q_SLOTS:
         for (const QString &key : known) {
             const QRegularExpression word(u"\\b%1\\b"_s.arg(QRegularExpression::escape(key)));
             // Those of drivers have a page of their own; the last is of the first clustd.
-            if (key != u"drivers" && key != u"legacy_v1")
+            if (key != u"drivers")
                 QVERIFY2(manual.contains(word), qPrintable(key));
         }
     }

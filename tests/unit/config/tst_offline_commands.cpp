@@ -93,7 +93,6 @@ private Q_SLOTS:
         QCOMPARE(bad.exitCode, 3);
         QCOMPARE(json(bad)[u"valid"].toBool(true), false);
         QCOMPARE(json(bad)[u"errors"].toArray().size(), 3);
-        QCOMPARE(json(bad)[u"faults"], json(bad)[u"errors"]); // For scripts of before
         QCOMPARE(json(bad)[u"code"].toString(), u"config"_s);
     }
 
@@ -120,7 +119,6 @@ private Q_SLOTS:
         QCOMPARE(data[u"file"].toString(), bad);
         QVERIFY(data[u"error"].toString().startsWith(bad));
         QCOMPARE(data[u"errors"][0][u"key"].toString(), u"cluster.secret"_s);
-        QCOMPARE(data[u"faults"], data[u"errors"]);
         QVERIFY(outcome.err.contains("cluster.machines: is missing"));
 
         const Outcome absent = folder.clustd(words + QStringList{u"-c"_s, bad + u'x', u"--json"_s});

@@ -303,21 +303,6 @@ private Q_SLOTS:
         QCOMPARE(codesOf(status), u"link-slow too-few-voters"_s);
     }
 
-    void aClientCorrectsTheStatusOfAnEarlierRelease()
-    {
-        ClusterStatus sent = sampleStatus();
-        sent.nodes[0].state = u"suspended"_s;
-        sent.nodes[0].drivers[0].state = u"promoted"_s;
-        sent.nodes[1].link = u"suspect"_s;
-        sent.nodes[2].drivers[0].state = u"started"_s;
-        sent.nodes[2].drivers[0].lagBytes = 56 << 20;
-        const ClusterStatus status = *statusFromCbor(toCbor(sent));
-        QCOMPARE(status.nodes[0].drivers[0].state, u"suspended"_s);
-        QVERIFY(!status.nodes[0].healthy && !status.nodes[1].healthy);
-        QCOMPARE(dataRoleText(status.nodes[0]), u"primary"_s);
-        QCOMPARE(dataRoleText(status.nodes[2]), u"replica, 56 MB behind"_s);
-    }
-
     void outputReachesOnlyAdmins()
     {
         ClusterStatus status = sampleStatus();

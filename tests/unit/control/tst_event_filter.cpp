@@ -66,14 +66,6 @@ private Q_SLOTS:
         QVERIFY(readFilter(reader) == filter);
         QVERIFY(!reader.fault());
     }
-
-    void aClientOfBeforeAsksByEarlierNames()
-    {
-        QCborMap params;
-        addFilter(params, {.names = {u"service-sick"_s, u"active"_s}});
-        MapReader reader(params);
-        QCOMPARE(readFilter(reader).names, (QStringList{u"service-unhealthy"_s, u"active"_s}));
-    }
 };
 
 QTEST_APPLESS_MAIN(TestEventFilter)

@@ -73,22 +73,6 @@ private Q_SLOTS:
         QCOMPARE(read("alarm", "recovering")->detail[u"code"_s].toString(), u"recovering"_s);
     }
 
-    void machinesOfEarlierBuildsAreUnderstood()
-    {
-        control::EventEntry event = entry(u"alarm-cleared"_s, {{u"code"_s, u"id-twice"_s}});
-        event.time = u"2026-01-01T00:00:00Z"_s;
-        event.node = u"cm-1"_s;
-        const auto read = control::eventFromCbor(control::toCbor(event));
-        QVERIFY(read.has_value());
-        QCOMPARE(read->detail[u"code"_s].toString(), u"duplicate-entry"_s);
-
-        control::ClusterStatus status;
-        status.alarms = {{u"service-sick"_s, u"cm-1"_s, u"web: its check failed"_s, {}}};
-        const auto seen = control::statusFromCbor(control::toCbor(status));
-        QVERIFY(seen.has_value());
-        QCOMPARE(seen->alarms.front().code, u"service-unhealthy"_s);
-    }
-
     void whereAnEarlierReleaseGaveTheReasonInTheTextAlone_data()
     {
         QTest::addColumn<QString>("text");

@@ -47,7 +47,7 @@ private Q_SLOTS:
     {
         ClusterStatus status = withThird({});
         QVERIFY(!adviseTiming(status).recommendedFailoverWithinMs);
-        QVERIFY(adviseTiming(status).explanation.startsWith(u"cm-3 runs an earlier release"));
+        QVERIFY(adviseTiming(status).explanation.startsWith(u"cm-3 has not reported"));
         status.nodes[2].state = u"unreachable"_s;
         QVERIFY(adviseTiming(status).explanation.startsWith(u"cm-3 is unreachable"));
     }

@@ -84,16 +84,6 @@ private Q_SLOTS:
         QCOMPARE(choice->filter.severity, Severity::Warning);
     }
 
-    /// Scripts were written when they were called so.
-    void earlierNamesMeanThePresentOnes()
-    {
-        const auto choice = choose(
-            {"--event", "service-sick", "--event", "switchover-asked", "--event", "stranger"});
-        QVERIFY(choice.has_value());
-        QCOMPARE(choice->filter.names,
-            (QStringList{u"service-unhealthy"_s, u"switchover-requested"_s, u"unknown-machine"_s}));
-    }
-
     void wrongWordsAreRefused_data()
     {
         QTest::addColumn<QList<QByteArray>>("words");

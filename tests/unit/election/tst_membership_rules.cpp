@@ -259,15 +259,6 @@ private Q_SLOTS:
             approvalFor(hand, Command::Maintenance, "n1").verdict == Approval::Verdict::Refused);
     }
 
-    void nobodyLeavesWhileAnEarlierReleaseRuns()
-    {
-        ElectionByHand hand;
-        becomeActive(hand);
-        const Approval approval = approvalFor(hand, ApprovalAsked::Command::Leave, "n2");
-        QVERIFY(approval.verdict == Approval::Verdict::Refused);
-        QVERIFY(approval.why.find("earlier release") != std::string::npos);
-    }
-
     void aNameIsReservedForOneHost()
     {
         JoinNameReservations claims;

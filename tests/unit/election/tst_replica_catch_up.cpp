@@ -91,19 +91,6 @@ private Q_SLOTS:
         reportPosition(hand, "n3", {Term{5}, 100});
         QCOMPARE(hand.view().whyNotEligible.c_str(), "");
     }
-
-    void replicatingIsEnoughUnderAMasterOfAnEarlierRelease()
-    {
-        ElectionByHand hand(learnerAmong(voters({"n1", "n2", "n3"})));
-        addDatabase(hand);
-        reportPosition(hand, "n2", {Term{5}, 0});
-        hand.step(DataRead{{Term{4}, 100}, true, hand.at(hand.now())});
-        hand.heartbeat(node("n2"), Term{5}, 1);
-        QCOMPARE(hand.view().learners, std::vector{NodeId{"n1"}});
-        hand.step(DataRead{{Term{5}, 100}, true, hand.at(hand.now())});
-        hand.heartbeat(node("n2"), Term{5}, 2);
-        QVERIFY(hand.view().learners.empty());
-    }
 };
 
 QTEST_GUILESS_MAIN(TestReplicaCatchUp)

@@ -1,7 +1,6 @@
 // Does a machine keep to what others rely on when its own file says something else than theirs, or
 // than it did before? (T3, T4)
 
-#include "election/heartbeat_pace.h"
 #include "election/transition.h"
 #include "support/election_by_hand.h"
 
@@ -74,20 +73,6 @@ private Q_SLOTS:
         hand.setNow(longer);
         QCOMPARE(verdict(sentTo<PreVoteReply>("n2", hand.tell(node("n2"), question))),
             QByteArray("granted"));
-    }
-
-    void t3AMasterThatSaysNoTimesIsJudgedByItsPace()
-    {
-        const Timing own = roundTiming();
-        HeartbeatPace pace;
-        const auto after = [&](std::uint64_t seq, Duration when) {
-            return pace.promiseAfter(node("n2"), seq, at(when), own);
-        };
-        QCOMPARE(after(1, 0ms), own.promise);
-        QCOMPARE(after(2, own.heartbeat), own.promise);
-        // One that is lost says nothing.
-        QCOMPARE(after(9, own.heartbeat + 5s), own.promise);
-        QVERIFY(after(10, own.heartbeat + 6s) >= 6 * 1s);
     }
 
     void t4AMajorityOfTheVotersHasToMove()

@@ -74,7 +74,7 @@ private Q_SLOTS:
         QVERIFY(calm.front().quiet == 3 * n3.hand.timing.heartbeat);
     }
 
-    void oldReleasesHearItEveryInterval()
+    void aPeerThatHasNotSaidItMayBeQuietHearsItEveryInterval()
     {
         Follower n3(true);
         n3.hear(20);

@@ -25,7 +25,6 @@ private Q_SLOTS:
         QTest::addColumn<std::size_t>("most");
         QTest::newRow("observers") << PeerRole::Observer << ClientLimit::kObserversMax;
         QTest::newRow("admins") << PeerRole::Admin << ClientLimit::kAdminsMax;
-        QTest::newRow("drivers") << PeerRole::Driver << ClientLimit::kDriversMax;
         QTest::newRow("joiners") << PeerRole::Joiner << ClientLimit::kJoinersMax;
     }
 

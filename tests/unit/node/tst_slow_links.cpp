@@ -53,21 +53,21 @@ private Q_SLOTS:
     void theVerdictHasHysteresis()
     {
         SlowLinks links;
-        QVERIFY(!links.update({linkOf(260ms)}, m_start));
-        QVERIFY(links.update({linkOf(265ms)}, m_start));
-        QVERIFY(!links.update({linkOf(260ms)}, m_start));
+        QVERIFY(!links.update({linkOf(260ms)}));
+        QVERIFY(links.update({linkOf(265ms)}));
+        QVERIFY(!links.update({linkOf(260ms)}));
         QCOMPARE(links.rows().size(), 2U);
-        QVERIFY(links.update({linkOf(252ms)}, m_start));
+        QVERIFY(links.update({linkOf(252ms)}));
         QCOMPARE(links.alarm(m_timing, {}).text(), QString());
     }
 
     void theAlarmAllowsForTheSlowestLinkAndEndsWithItsLink()
     {
         SlowLinks links;
-        links.update({linkOf(400ms)}, m_start);
+        links.update({linkOf(400ms)});
         QVERIFY(links.alarm(m_timing, {}).text().contains(u"'failover_within: 4s'"));
         QVERIFY(links.alarm(m_timing, 1s).text().contains(u"'failover_within: 10s'"));
-        QVERIFY(links.update({}, m_start));
+        QVERIFY(links.update({}));
         QCOMPARE(links.alarm(m_timing, 1s).text(), QString());
     }
 
@@ -77,37 +77,8 @@ private Q_SLOTS:
         witnesses.one.isWitness = witnesses.other.isWitness = true;
         SlowLinks::Measurement standbys = linkOf(1s);
         standbys.one.isVoter = standbys.other.isVoter = false;
-        QVERIFY(!SlowLinks().update({witnesses}, m_start));
-        QVERIFY(!SlowLinks().update({standbys}, m_start));
-    }
-
-    void anEarlierReleaseNeedsAFasterLink()
-    {
-        SlowLinks links;
-        SlowLinks::Measurement mixed = linkOf(160ms);
-        mixed.other.hasShortPreVote = true;
-        links.update({mixed}, m_start);
-        QCOMPARE(links.rows().size(), 1U);
-        QCOMPARE(links.rows().front().from, u"b"_s);
-        QCOMPARE(links.alarm(m_timing, {}).text(), QString());
-        mixed.one.isWitness = true;
-        links.update({mixed}, m_start);
-        QVERIFY(links.alarm(m_timing, {}).text().endsWith(u"upgrade clustd on b"));
-    }
-
-    void aSmoothedTimeMustStayHigh()
-    {
-        SlowLinks links;
-        const auto changesVerdict = [&](Duration roundTrip, Duration at) {
-            SlowLinks::Measurement reported = linkOf(roundTrip);
-            reported.isSmoothed = true;
-            return links.update({reported}, m_start + at);
-        };
-        QVERIFY(!changesVerdict(0ms, 0s));
-        QVERIFY(changesVerdict(400ms, 1s)); // This link has never been fast.
-        QVERIFY(changesVerdict(1ms, 2s));
-        QVERIFY(!changesVerdict(400ms, 20s));
-        QVERIFY(changesVerdict(400ms, 40s));
+        QVERIFY(!SlowLinks().update({witnesses}));
+        QVERIFY(!SlowLinks().update({standbys}));
     }
 
     void everyAdvisedValueAllowsForTheRoundTrip()

@@ -111,7 +111,6 @@ private Q_SLOTS:
         QTest::addColumn<bool>("passesDryRun");
         QTest::newRow("refused") << u"refused"_s << false;
         QTest::newRow("no master") << u"no-master"_s << false;
-        QTest::newRow("an earlier release") << u"unknown-method"_s << false;
         QTest::newRow("another command came first") << u"busy"_s << true;
     }
 

@@ -271,12 +271,8 @@ private Q_SLOTS:
         QCOMPARE(inForce, m_fresh);
     }
 
-    void changedKeysAreKnownFromEveryRelease()
+    void changedKeysAreCollectedFromTheTargets()
     {
-        const QCborArray lines{u"cluster.secret: is changed"_s};
-        QCOMPARE(changedKeysIn({{u"changes"_s, lines}}), QStringList{u"cluster.secret"_s});
-        QCOMPARE(changedKeysIn({{u"changes"_s, lines}, {u"keys"_s, QCborArray{u"log"_s}}}),
-            QStringList{u"log"_s});
         ConfigApplySession change(host(kOwn).file(), host(kOwn).daemon, nullptr);
         const ConfigValidationResult check = validateConfigOnTargets(
             {{u"a"_s, QUrl(), true,

@@ -273,15 +273,13 @@ private Q_SLOTS:
             row(PeerRole::Admin, method, "ok");
             row(PeerRole::Driver, method, "forbidden");
         }
-        for (const QString &method : looks + acts + QStringList{u"invite"_s, u"health"_s})
+        for (const QString &method : looks + acts + QStringList{u"invite"_s})
             row(PeerRole::Joiner, method, "forbidden");
         row(PeerRole::Joiner, u"join"_s, "ok");
         for (const PeerRole role : {PeerRole::Observer, PeerRole::Admin, PeerRole::Driver})
             row(role, u"join"_s, "forbidden");
         row(PeerRole::Observer, u"invite"_s, "forbidden");
         row(PeerRole::Admin, u"invite"_s, "forbidden");
-        row(PeerRole::Driver, u"health"_s, "not-found");
-        row(PeerRole::Admin, u"health"_s, "forbidden");
         row(PeerRole::Observer, u"make_coffee"_s, "unknown-method");
         row(PeerRole::Observer, u""_s, "unknown-method");
     }

@@ -62,19 +62,6 @@ private Q_SLOTS:
                 == nomination);
         }
     }
-
-    void anEarlierReleaseIsKnownByItsStatus()
-    {
-        wire::NodeStatusMessage message;
-        QVERIFY(!transmitted(message).status.membership);
-        for (const Membership &membership :
-            {Membership{}, Membership{true, false, false, PlannedRestart::Waiting, 3, true, false},
-                Membership{false, true, true, PlannedRestart::UnderWay, 0, false, true},
-                Membership{.wantsSynchronous = true, .isDefaultPending = true}}) {
-            message.status.membership = membership;
-            QVERIFY(transmitted(message).status.membership == membership);
-        }
-    }
 };
 
 QTEST_APPLESS_MAIN(TestMembershipFields)

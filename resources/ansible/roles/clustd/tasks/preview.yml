@@ -1,4 +1,4 @@
-# For --check. An earlier release of clustd, which lacks --against, exits with 2.
+# For --check.
 - name: Compare the new configuration with the present one
   ansible.builtin.command:
     argv: [sh, -c, "{{ clustd_check_script }} --json --against {{ clustd_file }}"]
@@ -12,6 +12,5 @@
 - name: Show what would change and restart
   ansible.builtin.debug:
     msg: >-
-      {{ (clustd_previewed.stdout | from_json).changes if clustd_previewed.rc == 0
-         else 'The installed clustd is too old to list the changes.' if clustd_previewed.rc == 2 else clustd_previewed.stderr }}
-  failed_when: clustd_previewed.rc not in [0, 2]
+      {{ (clustd_previewed.stdout | from_json).changes if clustd_previewed.rc == 0 else clustd_previewed.stderr }}
+  failed_when: clustd_previewed.rc != 0
