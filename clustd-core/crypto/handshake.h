@@ -15,10 +15,12 @@
 /// clock.
 namespace clustd::crypto {
 
+/// Levels 1 and 2 are the same protocol. Version 0.10.0 offers only level 1, so a later version can
+/// refuse it in the handshake by raising `min`.
 struct Levels
 {
     std::uint8_t min = 1;
-    std::uint8_t max = 1;
+    std::uint8_t max = 2;
 };
 
 /// Who the other side proved to be.
