@@ -24,7 +24,7 @@ Duration failoverWithinFor(Duration roundTrip)
 QString slowLinkAdvice(Duration roundTrip)
 {
     return u"set 'failover_within: %1' on every machine, and restart clustd on one machine at a "
-           u"time, the master last"_s.arg(clustd::durationText(failoverWithinFor(roundTrip)));
+           u"time, the master last"_s.arg(durationText(failoverWithinFor(roundTrip)));
 }
 
 } // namespace clustd::control

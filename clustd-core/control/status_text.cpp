@@ -9,6 +9,7 @@
 #include "control/text_table.h"
 #include "control/timing_advice.h"
 #include "control/verdict.h"
+#include "util/duration_text.h"
 
 #include <algorithm>
 
@@ -30,7 +31,9 @@ QString sinceText(const QString &time, const QDateTime &now)
     if (!since.isValid())
         return {};
     const QString text = u" since "_s + momentText(time);
-    return now.isValid() ? text + u" (%1)"_s.arg(spanText(since.secsTo(now))) : text;
+    return now.isValid()
+        ? text + u" (%1)"_s.arg(readableDuration(std::chrono::seconds(since.secsTo(now))))
+        : text;
 }
 
 /// The part of the first line that says who is master.
@@ -126,7 +129,7 @@ QString machineTable(const ClusterStatus &status, const Diagnosis &diagnosis)
             committedRole(node, status), node.state, toText(healthOf(node, diagnosis)), node.link,
             rttText(node.rttUs), isKnown ? QString::number(node.term) : u"-"_s,
             isKnown ? QString::number(node.priority) : u"-"_s,
-            isKnown ? spanText(node.uptimeS) : u"-"_s, node.uri,
+            isKnown ? readableDuration(std::chrono::seconds(node.uptimeS)) : u"-"_s, node.uri,
             joinNotes(
                 {node.downSince.isEmpty() ? QString() : u"down"_s + sinceText(node.downSince, {}),
                     node.detail})});

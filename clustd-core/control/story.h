@@ -91,7 +91,4 @@ struct Story
 /// All sentences of storyText(), with %1 ... for what they name.
 [[nodiscard]] std::span<const char *const> storySentences();
 
-/// "30 ms", "1.2 s", "12 s", "3 h 5 min".
-[[nodiscard]] QString durationText(std::int64_t ms);
-
 } // namespace clustd::control

@@ -181,7 +181,8 @@ private:
 
     [[nodiscard]] QString duration(std::int64_t ms) const
     {
-        return m_say ? durationText(ms).replace(u'.', QLocale().decimalPoint()) : durationText(ms);
+        QString text = readableDuration(std::chrono::milliseconds(ms));
+        return m_say ? text.replace(u'.', QLocale().decimalPoint()) : text;
     }
 
     [[nodiscard]] QString role() const
@@ -318,15 +319,6 @@ QString whyMasterText(const Story &story, const std::function<QString(const char
 std::span<const char *const> storySentences()
 {
     return kStorySentences;
-}
-
-QString durationText(std::int64_t ms)
-{
-    if (ms < 1000)
-        return u"%1 ms"_s.arg(ms);
-    if (ms < 10'000)
-        return u"%1 s"_s.arg(std::round(double(ms) / 100) / 10);
-    return spanText(ms / 1000);
 }
 
 } // namespace clustd::control

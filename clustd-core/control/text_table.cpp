@@ -33,19 +33,4 @@ QString textTable(const std::vector<QStringList> &rows)
     return text;
 }
 
-QString spanText(qint64 seconds)
-{
-    seconds = std::max<qint64>(0, seconds);
-    const qint64 days = seconds / 86400;
-    const qint64 hours = seconds / 3600 % 24;
-    const qint64 minutes = seconds / 60 % 60;
-    if (days > 0)
-        return u"%1 d %2 h"_s.arg(days).arg(hours);
-    if (hours > 0)
-        return u"%1 h %2 min"_s.arg(hours).arg(minutes);
-    if (minutes > 0)
-        return u"%1 min"_s.arg(minutes);
-    return u"%1 s"_s.arg(seconds);
-}
-
 } // namespace clustd::control

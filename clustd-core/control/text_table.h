@@ -12,7 +12,4 @@ namespace clustd::control {
 /// trailing spaces; every row ends with a line feed. Empty when there is only a head.
 [[nodiscard]] QString textTable(const std::vector<QStringList> &rows);
 
-/// "13 min", "2 h 5 min", "4 d 3 h": the two largest units.
-[[nodiscard]] QString spanText(qint64 seconds);
-
 } // namespace clustd::control

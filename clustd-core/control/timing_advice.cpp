@@ -1,6 +1,7 @@
 #include "control/timing_advice.h"
 
 #include "control/story.h"
+#include "util/duration_text.h"
 
 #include <algorithm>
 #include <array>
@@ -34,7 +35,7 @@ std::int64_t safetyFactorForObservation(std::int64_t seconds)
 
 QString formatMicroseconds(std::int64_t us)
 {
-    return durationText((us + 999) / 1000);
+    return readableDuration(std::chrono::milliseconds((us + 999) / 1000));
 }
 
 } // namespace
@@ -73,7 +74,7 @@ TimingAdvice adviseTiming(const ClusterStatus &status)
     };
     const QString observation
         = u"in %1, heartbeats were at most %2 late (on %3), and storing a vote took %4 (on %5)"_s
-              .arg(durationText(std::min<std::int64_t>(seconds, 86'400'000) * 1000),
+              .arg(readableDuration(std::chrono::seconds(seconds)),
                   formatMicroseconds(mostDelayed.delays->worstUs), mostDelayed.id,
                   formatMicroseconds(slowestWriter.delays->writeUs), slowestWriter.id);
     const auto *const smallest = std::find_if(
@@ -90,7 +91,8 @@ QString tradeOffText(std::int64_t failoverMs, std::int64_t toleratedStallMs)
     // Round the tolerated stall down, because users read the printed value as a guarantee.
     const std::int64_t step = toleratedStallMs < 1000 ? 10 : toleratedStallMs < 10'000 ? 100 : 1000;
     return u"fails over in about %1; tolerates a stall of %2"_s.arg(
-        durationText((failoverMs + 5) / 10 * 10), durationText(toleratedStallMs / step * step));
+        readableDuration(std::chrono::milliseconds((failoverMs + 5) / 10 * 10)),
+        readableDuration(std::chrono::milliseconds(toleratedStallMs / step * step)));
 }
 
 } // namespace clustd::control

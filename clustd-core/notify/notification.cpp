@@ -8,6 +8,7 @@
 #include "control/text_table.h"
 #include "control/verdict.h"
 #include "notify/planned_work.h"
+#include "util/duration_text.h"
 #include "util/escaped_text.h"
 #include "util/find_by.h"
 #include "util/words.h"
@@ -61,7 +62,7 @@ QString noMasterText(const News &news, const ClusterStatus &status, const QStrin
 
 QString alarmText(const News &news)
 {
-    const QString span = control::spanText(news.standing / std::chrono::seconds(1));
+    const QString span = readableDuration(std::chrono::floor<std::chrono::seconds>(news.standing));
     if (news.alarms.size() == 1 && news.alarms.front().code == PlannedWork::kUnfinishedCode)
         return news.alarms.front().text;
     if (news.alarms.size() == 1)

@@ -4,6 +4,7 @@
 
 #include <QRegularExpression>
 
+#include <algorithm>
 #include <array>
 #include <cmath>
 
@@ -72,6 +73,22 @@ QString durationText(Duration span)
     if (text.endsWith(u'.'))
         text.chop(1);
     return text + u"ms"_s;
+}
+
+QString readableDuration(std::chrono::duration<double> span)
+{
+    const qint64 ms = std::llround(std::clamp(span.count(), 0.0, 1e15) * 1000);
+    if (ms > 0 && ms < 1000)
+        return u"%1 ms"_s.arg(ms);
+    if (ms < 10'000)
+        return u"%1 s"_s.arg(std::round(static_cast<double>(ms) / 100) / 10);
+    const qint64 minutes = ms / 60'000;
+    const qint64 hours = minutes / 60;
+    if (hours >= 24)
+        return u"%1 d %2 h"_s.arg(hours / 24).arg(hours % 24);
+    if (hours > 0)
+        return u"%1 h %2 min"_s.arg(hours).arg(minutes % 60);
+    return minutes > 0 ? u"%1 min"_s.arg(minutes) : u"%1 s"_s.arg(ms / 1000);
 }
 
 } // namespace clustd

@@ -35,4 +35,8 @@ enum class Meaning { Clear, Doubtful, Impossible };
 /// "66.667ms". The value is first rounded to microseconds.
 [[nodiscard]] QString durationText(Duration span);
 
+/// Formats a duration approximately, for prose and tables: "30 ms", "1.2 s", "12 s", "13 min",
+/// "2 h 5 min" or "4 d 3 h". A negative value counts as 0. No other unit overflows the parameter.
+[[nodiscard]] QString readableDuration(std::chrono::duration<double> span);
+
 } // namespace clustd

@@ -15,8 +15,7 @@ namespace {
 
 QString roundedDurationText(Duration span)
 {
-    return control::durationText(
-        std::chrono::round<std::chrono::milliseconds>(span / 10).count() * 10);
+    return readableDuration(std::chrono::round<std::chrono::milliseconds>(span / 10) * 10);
 }
 
 /// Returns why the configuration rules out a smaller `failover_within`, or an empty string.

@@ -7,6 +7,7 @@
 #include "control/remedy.h"
 #include "control/service_facts.h"
 #include "control/text_table.h"
+#include "util/duration_text.h"
 
 #include <algorithm>
 #include <span>
@@ -68,7 +69,8 @@ QString clusterSentence(const ClusterStatus &status, Verdict verdict, const QDat
 {
     QStringList parts{masterClause(status, now)};
     if (verdict == Verdict::NotServed && status.outage) {
-        parts << u"service down for "_s + control::spanText(status.outage->forMs / 1000);
+        parts << u"service down for "_s
+                + readableDuration(std::chrono::seconds(status.outage->forMs / 1000));
     } else if (verdict <= Verdict::Degraded && !status.paused) {
         if (status.canLose == 1)
             parts << u"can lose 1 more machine"_s;

@@ -4,6 +4,7 @@
 #include "control/service_facts.h"
 #include "control/status_text.h"
 #include "control/text_table.h"
+#include "util/duration_text.h"
 
 #include <QUrl>
 
@@ -206,7 +207,9 @@ std::vector<Line> shortStatusTable(const ClusterStatus &status, const control::D
 QString ageText(const QString &isoTime, const QDateTime &now)
 {
     const QDateTime since = QDateTime::fromString(isoTime, Qt::ISODateWithMs);
-    return since.isValid() && now.isValid() ? control::spanText(since.secsTo(now)) : QString();
+    return since.isValid() && now.isValid()
+        ? readableDuration(std::chrono::seconds(since.secsTo(now)))
+        : QString();
 }
 
 } // namespace clustd::daemon

@@ -6,7 +6,6 @@
 namespace clustd::daemon {
 
 using control::printable;
-using control::spanText;
 using control::textTable;
 
 } // namespace clustd::daemon

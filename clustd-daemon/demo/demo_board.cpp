@@ -5,6 +5,7 @@
 #include "control/diagnosis.h"
 #include "control/event_names.h"
 #include "control/event_text.h"
+#include "util/duration_text.h"
 
 #include <QDateTime>
 
@@ -107,8 +108,9 @@ Line verdictLine(const BoardModel &model, const ClusterStatus *view, const Signs
         line.add(signs.crown + u' ', Ink::Good);
     line.add(verdictWord(*view), verdictInk(*view)).add(u"  "_s);
     const QDateTime since = QDateTime::fromString(view->since, Qt::ISODateWithMs);
-    const QString span
-        = since.isValid() ? u" for %1"_s.arg(spanText(since.secsTo(now))) : QString();
+    const QString span = since.isValid()
+        ? u" for %1"_s.arg(readableDuration(std::chrono::seconds(since.secsTo(now))))
+        : QString();
     if (view->master)
         line.add(*view->master, Ink::Strong)
             .add(u" is master in term %1%2"_s.arg(view->term).arg(span));
@@ -195,7 +197,7 @@ Line machineLine(const BoardModel &model, std::size_t index, const Signs &signs)
     line.to(kSees).add(isAwake ? machine.status->master.value_or(u"nobody"_s) : u"-"_s,
         isAwake && !machine.status->master ? Ink::Warn : Ink::Plain);
     line.to(kTerm).add(isAwake ? QString::number(self->term) : u"-"_s);
-    line.to(kUp).add(isAwake ? spanText(self->uptimeS) : u"-"_s);
+    line.to(kUp).add(isAwake ? readableDuration(std::chrono::seconds(self->uptimeS)) : u"-"_s);
     for (std::size_t to = 0; to < model.machines.size(); ++to)
         addLink(line, model, index, to, signs);
     return line;

@@ -3,6 +3,7 @@
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/driver_processes.h"
 #include "drivers/processes/exiting_processes.h"
+#include "util/duration_text.h"
 #include "util/log_categories.h"
 #include "util/trusted_file.h"
 #include "util/trusted_path.h"
@@ -334,10 +335,10 @@ void AppDriver::look()
         if (now >= m_giveUpAt)
             finish(Outcome::failed(m_socket
                     ? u"start took longer than %1: pid %2 did not report that it is active"_s
-                          .arg(spanText(config().timeouts.start))
+                          .arg(durationText(config().timeouts.start))
                           .arg(m_program->pid)
                     : u"start took longer than %1: no program is connected to %2"_s.arg(
-                        spanText(config().timeouts.start), socketPath())));
+                        durationText(config().timeouts.start), socketPath())));
         return;
     }
     const bool isKilledByFence = now >= std::min(m_killAt + kDismissalDelay, m_giveUpAt)

@@ -8,6 +8,7 @@
 #include "guard/mount_users.h"
 #include "guard/stop_commands.h"
 #include "util/clock.h"
+#include "util/duration_text.h"
 #include "util/log_categories.h"
 #include "util/mount_table.h"
 
@@ -65,7 +66,7 @@ void DriverChain::fence(Term token, const QString &reason, Duration within)
     if (hasCommands)
         m_stopCommandTimer.start(std::min(timerSpan(within / 16), kFenceRetryDelayMax));
     qCWarning(lcDrivers).noquote() << u"%1 -> force-stop all drivers within %2"_s.arg(
-        reason, spanText(hasCommands ? within : within / 4));
+        reason, durationText(timerSpan(hasCommands ? within : within / 4)));
     std::ranges::reverse(all);
     for (const ManagedDriver *driver : all)
         driver->driver().beginFence(std::max(forcedSlice() / 2, within / 16));

@@ -2,6 +2,7 @@
 
 #include "drivers/checks/mount_probe.h"
 #include "drivers/contract/timer_limits.h"
+#include "util/duration_text.h"
 #include "util/mount_table.h"
 #include "util/words.h"
 
@@ -66,7 +67,7 @@ void Readiness::await(const std::vector<Needed> &needed, Duration within, Driver
 void Readiness::giveUpAfter(Duration within)
 {
     m_action.limit(within, [this, within] {
-        finish(Outcome::failed(u"waited %1 for %2%3"_s.arg(spanText(within),
+        finish(Outcome::failed(u"waited %1 for %2%3"_s.arg(durationText(timerSpan(within)),
             toText(m_needed.front()), m_why.isEmpty() ? QString() : u": "_s + m_why)));
     });
 }

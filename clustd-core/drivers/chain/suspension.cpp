@@ -5,6 +5,7 @@
 #include "drivers/processes/driver_cgroup.h"
 #include "guard/cgroup_kill.h"
 #include "util/clock.h"
+#include "util/duration_text.h"
 #include "util/find_by.h"
 #include "util/mount_table.h"
 
@@ -209,7 +210,7 @@ Result<Suspension::End> Suspension::freezeAndWait(const Service &service)
         if (clusterNow() - begin >= service.limit)
             return fail(ErrorCode::Timeout, {},
                 u"no majority answered for %1, the limit for a database without a virtual IP"_s.arg(
-                    spanText(service.limit)));
+                    durationText(service.limit)));
         if (polls % kResuspendEveryNPolls == 0) {
             if (const Result<void> suspended = suspendDrivers(service.drivers); !suspended)
                 return fail(suspended.error());

@@ -1,6 +1,7 @@
 #include "drivers/checks/address_check.h"
 
 #include "drivers/contract/timer_limits.h"
+#include "util/duration_text.h"
 #include "util/host_lookup.h"
 
 #include <QNetworkProxy>
@@ -49,7 +50,8 @@ void AddressCheck::start(const QUrl &address, Duration within, Driver::Done done
     m_httpStatus = 0;
     m_action.begin(std::move(done));
     m_action.limit(within, [this, within] {
-        finish(Outcome::failed(u"check took longer than %1"_s.arg(spanText(within))));
+        finish(
+            Outcome::failed(u"check took longer than %1"_s.arg(durationText(timerSpan(within)))));
     });
     m_begin.start(0);
 }

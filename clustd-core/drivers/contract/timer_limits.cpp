@@ -4,18 +4,12 @@
 
 namespace clustd::drivers {
 
-using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
 std::chrono::milliseconds timerSpan(Duration duration)
 {
     return std::clamp<std::chrono::milliseconds>(
         std::chrono::ceil<std::chrono::milliseconds>(duration), 0ms, std::chrono::hours(24 * 20));
-}
-
-QString spanText(Duration duration)
-{
-    return u"%1 ms"_s.arg(timerSpan(duration).count());
 }
 
 } // namespace clustd::drivers

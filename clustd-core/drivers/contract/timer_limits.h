@@ -2,8 +2,6 @@
 
 #include "util/instant.h"
 
-#include <QString>
-
 #include <chrono>
 
 namespace clustd::drivers {
@@ -13,8 +11,5 @@ inline constexpr Duration kKillWithin = std::chrono::seconds(5);
 
 /// How long Qt's timers wait for @p duration: rounded up, within their range.
 [[nodiscard]] std::chrono::milliseconds timerSpan(Duration duration);
-
-/// "1500 ms", for logs.
-[[nodiscard]] QString spanText(Duration duration);
 
 } // namespace clustd::drivers

@@ -6,6 +6,7 @@
 #include "drivers/processes/process_table.h"
 #include "guard/cgroup_kill.h"
 #include "guard/process_scan.h"
+#include "util/duration_text.h"
 #include "util/log_categories.h"
 
 #include <algorithm>
@@ -376,7 +377,7 @@ void ExecDriver::onStartLate()
         return;
     }
     interruptCheck();
-    const QString late = u"start took longer than %1"_s.arg(spanText(within));
+    const QString late = u"start took longer than %1"_s.arg(durationText(timerSpan(within)));
     finish(Outcome::failed(
         m_probeFailure.isEmpty() ? late : late + u": "_s + m_probeFailure, m_lastLine));
 }

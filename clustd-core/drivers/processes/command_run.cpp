@@ -1,5 +1,7 @@
 #include "drivers/processes/command_run.h"
 
+#include "util/duration_text.h"
+
 #include <csignal>
 
 namespace clustd::drivers {
@@ -76,7 +78,7 @@ void CommandRun::onEnded(const ChildEnd &end)
 
 void CommandRun::onTimeout()
 {
-    m_failure = u"%1 took longer than %2"_s.arg(m_what, spanText(m_limits.within));
+    m_failure = u"%1 took longer than %2"_s.arg(m_what, durationText(timerSpan(m_limits.within)));
     if (m_limits.grace <= Duration::zero()) {
         kill();
         return;

@@ -3,6 +3,7 @@
 #include "drivers/contract/timer_limits.h"
 #include "drivers/processes/command_run.h"
 #include "drivers/processes/exiting_processes.h"
+#include "util/duration_text.h"
 #include "util/log_categories.h"
 
 #include <algorithm>
@@ -87,7 +88,7 @@ void ProcessSweep::look()
         m_killingSince = now;
         m_pause = kPauseMin;
         qCWarning(lcDrivers).noquote() << u"%1: still up %2 after stop: %3 -> SIGKILL"_s.arg(
-            m_name, spanText(now - m_startedAt), toText(found));
+            m_name, durationText(timerSpan(now - m_startedAt)), toText(found));
     } else if (m_limits.killWithin < kKillWithin
         && now - m_killingSince >= std::min<Duration>(kDismissalDelay, m_limits.killWithin)
         && dismissIfOnlyReleasingMemory(processIdsOf(found), {m_processes.cgroup().path()})) {

@@ -4,6 +4,7 @@
 #include "drivers/systemd/package_work.h"
 #include "drivers/systemd/systemd_driver.h"
 #include "drivers/systemd/unit_reason.h"
+#include "util/duration_text.h"
 
 #include <memory>
 
@@ -36,10 +37,10 @@ Outcome SystemdDriver::describeFailure() const
         return Outcome::failed(u"the guard has not confirmed the fence plan"_s);
     case Failure::StartLate:
         return Outcome::failed(u"took longer than %1: %2 is still %3"_s.arg(
-            spanText(startWithin()), name, unit.phase()));
+            durationText(startWithin()), name, unit.phase()));
     case Failure::CheckLate:
         return Outcome::failed(
-            u"took longer than %1: %2"_s.arg(spanText(config().timeouts.start), m_refusal.why),
+            u"took longer than %1: %2"_s.arg(durationText(config().timeouts.start), m_refusal.why),
             m_refusal.output);
     case Failure::NotRunning: {
         const QString startResult = m_jobResult.isEmpty() ? u"failed"_s : m_jobResult;
@@ -50,11 +51,11 @@ Outcome SystemdDriver::describeFailure() const
     case Failure::RestartLate:
         return Outcome::failed(
             u"%1 was restarted by somebody else and is not active after %2"_s.arg(
-                name, spanText(startWithin())));
+                name, durationText(startWithin())));
     case Failure::RestartLoop:
         return Outcome::failed(u"%1, %2 times within %3"_s.arg(describeAutomaticRestart(),
             QString::number(m_rules.state().observed.restartedAt.size()),
-            spanText(config().restarts.within)));
+            durationText(config().restarts.within)));
     case Failure::ProcessesGone:
         return Outcome::failed(name + u" has no process any more, and systemd does not respond"_s);
     case Failure::ExecStopFailed:

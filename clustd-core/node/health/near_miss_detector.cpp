@@ -37,8 +37,8 @@ QString NearMissDetector::alarmText(Instant now) const
     return u"within the last hour, the master's lease was renewed %1 late. A stall of more than %2 "
            u"can cause a failover. If such stalls are normal here, set 'failover_within: %3' on "
            u"all "
-           u"machines"_s.arg(control::durationText(m_worstStall / 1ms),
-               control::durationText(m_timing.toleratedStall(m_isServiceSuspendable) / 1ms),
+           u"machines"_s.arg(readableDuration(m_worstStall),
+               readableDuration(m_timing.toleratedStall(m_isServiceSuspendable)),
                durationText(
                    election::comfortableFailoverWithin(m_worstStall, m_isServiceSuspendable)));
 }

@@ -200,7 +200,7 @@ private Q_SLOTS:
         timeline.at(1000, "cm-1", 1, EventKind::Active);
         timeline.at(60'000, "cm-1", 1, EventKind::VerdictChanged, down);
         timeline.at(3'660'000, "cm-1", 1, EventKind::VerdictChanged, {{u"verdict"_s, u"OK"_s}});
-        const QString hour = durationText(3'600'000);
+        const QString hour = readableDuration(std::chrono::hours(1));
         QCOMPARE(timeline.told(),
             QStringList{u"Outage on cm-1, %1 without service: probe failed on cm-1"_s.arg(hour)});
         // A failover ends the second outage.
@@ -635,6 +635,8 @@ private Q_SLOTS:
     {
         QTest::addColumn<qint64>("ms");
         QTest::addColumn<QString>("text");
+        QTest::newRow("negative") << qint64(-5) << u"0 s"_s;
+        QTest::newRow("days") << qint64(356'400'000) << u"4 d 3 h"_s;
         QTest::newRow("ms") << qint64(30) << u"30 ms"_s;
         QTest::newRow("s") << qint64(1234) << u"1.2 s"_s;
         QTest::newRow("tens") << qint64(12'345) << u"12 s"_s;
@@ -643,7 +645,7 @@ private Q_SLOTS:
     void durationsAreShort()
     {
         QFETCH(qint64, ms);
-        QTEST(durationText(ms), "text");
+        QTEST(readableDuration(std::chrono::milliseconds(ms)), "text");
     }
 };
 

@@ -133,7 +133,7 @@ private Q_SLOTS:
         f.add(u"a"_s, u"exec sleep 1000"_s, u"say down"_s).timeouts.start = 50ms;
         f.make();
         f.chain->activate(ExecFixture::activation(1));
-        QVERIFY(f.hears(u"failed: start took longer than 50 ms"_s));
+        QVERIFY(f.hears(u"failed: start took longer than 50ms"_s));
         QTRY_COMPARE(f.log(), QStringList{u"down"_s});
     }
 
@@ -456,7 +456,7 @@ private Q_SLOTS:
         ExecFixture f;
         f.add(u"a"_s, u"true"_s, u"true"_s, u"sleep 1000"_s).timeouts.check = 30ms;
         QVERIFY(f.starts());
-        QVERIFY(f.hears(u"failed: check took longer than 30 ms"_s));
+        QVERIFY(f.hears(u"failed: check took longer than 30ms"_s));
         QVERIFY(f.stops());
     }
 

@@ -536,9 +536,9 @@ private Q_SLOTS:
         QTest::addColumn<QString>("what");
         QTest::addColumn<QString>("why");
         QTest::newRow("a file") << int(Needed::Kind::File) << u"/no/such"_s
-                                << u"waited 50 ms for the file /no/such"_s;
+                                << u"waited 50ms for the file /no/such"_s;
         QTest::newRow("a mount") << int(Needed::Kind::Mount) << u"/usr/bin"_s
-                                 << u"waited 50 ms for a mount at /usr/bin"_s;
+                                 << u"waited 50ms for a mount at /usr/bin"_s;
         QTest::newRow("a server") << int(Needed::Kind::Tcp) << u"127.0.0.1"_s
                                   << u"a server at 127.0.0.1 port 9: Connection refused"_s;
     }

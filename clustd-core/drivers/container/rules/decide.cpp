@@ -2,6 +2,7 @@
 
 #include "drivers/container/rules/mutation.h"
 #include "drivers/contract/timer_limits.h"
+#include "util/duration_text.h"
 
 #include <algorithm>
 #include <initializer_list>
@@ -84,7 +85,7 @@ struct Decider
         else if (why.isEmpty())
             why = state.troubleSince ? troubleOf(state, facts) : u"the containers are not ready"_s;
         return {Action::ReportFailure, {},
-            u"start took longer than %1: %2"_s.arg(spanText(facts.startTimeout), why),
+            u"start took longer than %1: %2"_s.arg(durationText(facts.startTimeout), why),
             check.output};
     }
 
@@ -259,7 +260,7 @@ struct Decider
         QString text = exitText(one) + u" -> started again"_s;
         if (isCounted) {
             const QString limit = QString::number(facts.restarts.count);
-            const QString period = spanText(facts.restarts.within);
+            const QString period = durationText(facts.restarts.within);
             qsizetype count = history.restartTimes.size();
             if (mutated(Mutation::RestartsCountedPerProject)) {
                 for (const History &other : state.history)

@@ -103,7 +103,7 @@ private Q_SLOTS:
     {
         const Server server;
         AddressCheck check;
-        QCOMPARE(ask(check, server.url(), 30ms), u"check took longer than 30 ms"_s);
+        QCOMPARE(ask(check, server.url(), 30ms), u"check took longer than 30ms"_s);
         // To take the connection is all that tcp asks for.
         QCOMPARE(ask(check, server.url(u"tcp://127.0.0.1:%1"_s)), u"ok"_s);
     }

@@ -295,7 +295,7 @@ private Q_SLOTS:
             m_systemd->become(name, u"activating"_s, u"start-pre"_s);
         };
         const Outcome started = start();
-        QVERIFY2(started.why.contains(u"took longer than 300 ms")
+        QVERIFY2(started.why.contains(u"took longer than 300ms")
                 && started.why.contains(u"activating (start-pre)"),
             qPrintable(started.why));
         // The driver reports the failure without waiting for the reply to its stop request.
