@@ -1,11 +1,9 @@
 #pragma once
 
-#include <QString>
+#include "util/escaped_text.h"
 
 namespace clustd::control {
 
-/// Other people's words in a column or a cell, see dotted() in util/escaped_text.h. Names and
-/// reasons were chosen by somebody else. Thread: any.
-[[nodiscard]] QString printable(const QString &text);
+using clustd::printable;
 
 } // namespace clustd::control

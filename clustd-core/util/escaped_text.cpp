@@ -52,7 +52,7 @@ QString visibleLines(const QString &text)
     return lines.join(u'\n');
 }
 
-QString dotted(const QString &text)
+QString printable(const QString &text)
 {
     QString shown;
     shown.reserve(text.size());

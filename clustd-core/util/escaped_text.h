@@ -19,6 +19,6 @@ enum class Tabs { Kept, SpelledOut };
 
 /// @p text at its length, for columns and cells: a dot in place of each letter that would be
 /// obeyed.
-[[nodiscard]] QString dotted(const QString &text);
+[[nodiscard]] QString printable(const QString &text);
 
 } // namespace clustd

@@ -2,6 +2,8 @@
 
 #include "util/words.h"
 
+#include <QJsonArray>
+#include <QJsonDocument>
 #include <QRegularExpression>
 #include <QUrl>
 
@@ -19,16 +21,8 @@ const QRegularExpression &placeholderForm()
 
 QString jsonEscaped(const QString &value)
 {
-    QString result;
-    for (const QChar letter : value) {
-        if (letter == u'"' || letter == u'\\')
-            result += u'\\';
-        if (letter < u' ')
-            result += u"\\u%1"_s.arg(uint{letter.unicode()}, 4, 16, QChar(u'0'));
-        else
-            result += letter;
-    }
-    return result;
+    const QByteArray array = QJsonDocument(QJsonArray{value}).toJson(QJsonDocument::Compact);
+    return QString::fromUtf8(array.sliced(2).chopped(2)); // Without the brackets and quotes.
 }
 
 QString onOneLine(QString value)

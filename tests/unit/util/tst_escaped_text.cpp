@@ -45,8 +45,8 @@ private Q_SLOTS:
         QFETCH(QByteArray, logged);
         QCOMPARE(visible(text), shown);
         QCOMPARE(visibleLines(text + u"\n\tb"_s), shown + u"\n\tb"_s);
-        QCOMPARE(dotted(text), cell);
-        QCOMPARE(dotted(text).size(), text.size());
+        QCOMPARE(printable(text), cell);
+        QCOMPARE(printable(text).size(), text.size());
         QByteArray bytes = text.toUtf8();
         blotOut(std::span(bytes.data(), std::size_t(bytes.size())));
         QCOMPARE(bytes, logged);
