@@ -129,7 +129,7 @@ struct DriverRow
 /// Something that a person should act on.
 struct AlarmRow
 {
-    QString code; ///< "voter-set-differs"
+    QString code; ///< "voter-set-mismatch"
     QString node; ///< Whom it is about
     QString text; ///< The fact and its remedy
     Output output = QString(); ///< Of the drivers that it is about

@@ -32,8 +32,8 @@ public:
     {
         /// To be accepted, and dialled with: the first secret's keys first.
         std::vector<crypto::ClusterKeys> own;
-        /// To be accepted alone: of secrets as they are, without stretching. Older releases, tokens
-        /// of theirs and commands on this machine come with them.
+        /// The keys of the secrets without stretching. They are accepted, because tokens from
+        /// earlier versions use them, but never dialled with.
         std::vector<crypto::ClusterKeys> plain;
     };
     /// Blocks for what was not prepared. Errors: those of crypto::stretched(), or a name that is

@@ -31,9 +31,9 @@ public:
     /// Predicts which machine would be master if the given machines were down.
     [[nodiscard]] WhatIf whatIf(
         const QStringList &down, const control::ClusterStatus &status) const;
-    /// Returns the error message for a refused switchover: @p why, followed by details such as the
-    /// target's alarms. If the target cannot start the service, returns only why it cannot.
-    /// @param why the reason for the refusal
+    /// Returns the error message for a refused switchover: the reason in @p answer, followed by
+    /// details such as the target's alarms. If the target cannot start the service, returns only
+    /// why it cannot.
     /// @param to the target machine, if the request named one
     [[nodiscard]] QString noHandOver(
         const election::Answer &answer, const std::optional<NodeId> &to = {}) const;
