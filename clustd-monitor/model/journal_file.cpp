@@ -18,27 +18,6 @@ namespace {
 /// An event takes some hundred bytes; a longer line is no event.
 constexpr qint64 kLineMax = qint64(1024) * 1024;
 
-/// Of "2026-01-01T12:00:00.123Z", or any other ISO 8601 time.
-bool isTime(const QString &time)
-{
-    static constexpr QStringView kShape = u"dddd-dd-ddTdd:dd:dd.dddZ";
-    const bool hasShape = time.size() == kShape.size()
-        && std::equal(time.begin(), time.end(), kShape.begin(), [](QChar is, QChar wanted) {
-               return wanted == u'd' ? is >= u'0' && is <= u'9' : is == wanted;
-           });
-    if (hasShape) {
-        const auto number = [&time](qsizetype at) {
-            return time[at].digitValue() * 10 + time[at + 1].digitValue();
-        };
-        // Days beyond the 28th are worth a second look.
-        const bool isPlain = number(5) >= 1 && number(5) <= 12 && number(8) >= 1 && number(8) <= 28
-            && number(11) <= 23 && number(14) <= 59 && number(17) <= 59;
-        if (isPlain)
-            return true;
-    }
-    return QDateTime::fromString(time, Qt::ISODateWithMs).isValid();
-}
-
 Result<EventEntry> eventOf(const QByteArray &line)
 {
     QJsonParseError fault;
@@ -48,7 +27,7 @@ Result<EventEntry> eventOf(const QByteArray &line)
     if (!json.isObject())
         return fail(ErrorCode::Malformed, {}, u"valid JSON, but not an object"_s);
     Result<EventEntry> entry = control::eventFromJson(json.object());
-    if (entry && !isTime(entry->time))
+    if (entry && !QDateTime::fromString(entry->time, Qt::ISODateWithMs).isValid())
         return fail(ErrorCode::Malformed, {}, u"'%1' is not a time"_s.arg(entry->time.left(40)));
     return entry;
 }
