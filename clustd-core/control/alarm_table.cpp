@@ -12,22 +12,20 @@ QList<AlarmText> serviceAlarms()
 {
     return {
         {u"service-unhealthy"_s,
-            u"The service is failing, and clustd cannot fail over because no other machine can "
-            u"run it. The alarm is also raised if the service has stopped while the cluster is "
-            u"paused."_s,
+            u"The service is failing and no other machine can run it, or it has stopped while "
+            u"the cluster is paused."_s,
             u"Read the driver's output with `journalctl -u clustd` on {machine}, and fix the "
             u"cause. If the cluster is paused, run `clustd resume` to let clustd start the "
             u"service again."_s},
         {u"driver-down"_s,
-            u"A driver has failed, but its failure does not cause a failover. Either the "
-            u"driver has `on_failure: ignore`, or it runs on a machine that is not master."_s,
+            u"A driver has failed without causing a failover, because it has `on_failure: "
+            u"ignore` or the machine is not master."_s,
             u"Read the driver's output with `journalctl -u clustd` on {machine}, and fix the "
             u"cause. If the cluster is paused, run `clustd resume` to let clustd start the "
             u"driver again."_s},
         {u"failback-waits"_s,
             u"The service has failed on this preferred machine, so clustd delays the failback "
-            u"to it. The delay is one minute after the first failure. It grows to 5 minutes, "
-            u"25 minutes and so on, up to a day."_s,
+            u"to it. The delay begins at one minute, and grows fivefold up to a day."_s,
             u"Find the failure with `journalctl -u clustd` on {machine}, and repair it. Then "
             u"run `clustd maintenance off {id}` to end the delay."_s},
         {u"cannot-serve"_s,
@@ -45,17 +43,15 @@ QList<AlarmText> serviceAlarms()
             u"that certificate expires soon."_s,
             u"[[Copy the master's certificate and key to {machine}, and reload the service.]]"_s},
         {u"files-differ"_s,
-            u"A path in a driver's `files` has differed between the master and this machine for "
-            u"five minutes, or clustd cannot read it there. The alarm is only advice, and does not "
-            u"change the verdict."_s,
+            u"A path in a driver's `files` has differed between the master and this machine "
+            u"for five minutes, or clustd cannot read it there. This is only advice."_s,
             u"[[Run `clustd sync --dry-run` on both machines, and copy from the one that has the "
             u"right files.]] The latest change may be the faulty one. A file that should differ "
             u"needs an exception in `files`. `clustd doctor` says why a path cannot be read."_s,
             {.rank = AlarmRank::Advice}},
         {u"clients-not-covered"_s,
             u"The virtual IPs have more TCP connections than clustd can reset in a move. The "
-            u"remaining clients would wait for their own timeout. The alarm is only advice, and "
-            u"does not change the verdict."_s,
+            u"remaining clients would wait for their own timeout. This is only advice."_s,
             u"Give the clients a timeout or TCP keepalives. The alarm ends below 40,000 "
             u"connections."_s,
             {.rank = AlarmRank::Advice}},
@@ -85,9 +81,8 @@ QList<AlarmText> serviceAlarms()
             u"every minute. If you change the command in the configuration, restart clustd "
             u"on {machine}.]]"_s},
         {u"cleanup-incomplete"_s,
-            u"A service from a previous run of clustd may still be running on the machine. The "
-            u"machine cannot become master until clustd has verified that the service has "
-            u"stopped."_s,
+            u"A service from a previous run of clustd may still be running. The machine "
+            u"cannot become master until that has stopped."_s,
             u"Stop the service by hand on {machine}. clustd checks again every 10 s."_s},
         {u"job-failed"_s,
             u"The most recent run of a systemd timer's job failed. The timer keeps running."_s,
@@ -137,9 +132,8 @@ QList<AlarmText> serviceAlarms()
             u"[[Replace the driver with one of [`type: container`](drivers/container.md). If "
             u"the containers may run on all machines at once, set `run_on: all`.]]"_s},
         {u"second-copy"_s,
-            u"A service that must run only on the master, or a part of it, is running on a "
-            u"machine that is not master. clustd did not start it. If the master runs it too, "
-            u"this is split brain."_s,
+            u"Somebody else has started a master-only service, or a part of it, on a machine "
+            u"that is not master. If the master runs it too, this is split brain."_s,
             u"[[Stop it on {machine}, and find out what started it.]]"_s,
             {.rank = AlarmRank::Urgent}},
         {u"agent-confined"_s,
@@ -211,10 +205,9 @@ QList<AlarmText> databaseAlarms()
             u"[[Wait for clustd to finish repairing the replica on {machine}. If the alarm's "
             u"message names an obstacle, remove it as the message says.]]"_s},
         {u"commits-missing"_s,
-            u"The machine's database has acknowledged commits that the primary lacks. The alarm "
-            u"is also raised if clustd cannot rule that out, because the data were written in "
-            u"another cluster or are too old to compare. clustd leaves the data untouched, and the "
-            u"machine does not replicate."_s,
+            u"The machine's database has acknowledged commits that the primary lacks, or its "
+            u"data are from another cluster or too old to compare. clustd leaves the data "
+            u"untouched, and the machine does not replicate."_s,
             u"Save both databases, then choose one. **The commits that only the other one has "
             u"are lost.** To keep the database of {machine}, run `clustd switchover --to {id} "
             u"--accept-loss`. To keep the primary's, run `clustd rebuild {id}`. The "
@@ -227,8 +220,7 @@ QList<AlarmText> databaseAlarms()
             u"Free disk space, or repair the file system and its permissions. The alarm clears "
             u"within seconds."_s},
         {u"replica-not-streaming"_s,
-            u"The replica on the machine has received nothing from the primary for 10 s, so "
-            u"new transactions are not replicated to it."_s,
+            u"The machine's replica has received nothing from the primary for 10 s."_s,
             u"Check that {machine} can reach the primary's PostgreSQL port. If the alarm's "
             u"message shows no connection error, read PostgreSQL's log on the primary."_s},
         {u"replay-held-up"_s,
@@ -238,8 +230,7 @@ QList<AlarmText> databaseAlarms()
             u"`SELECT pg_wal_replay_resume()` there."_s},
         {u"settings-differ"_s,
             u"A limit such as `max_connections` is lower on the replica than on the primary. "
-            u"The replica runs with the primary's value for now, but the lower limit will "
-            u"apply after a failover to this machine."_s,
+            u"The replica runs with the primary's value until it is promoted."_s,
             u"Set the primary's value on {machine} too, or the lower limit will apply after a "
             u"failover."_s},
         {u"differs-from-primary"_s,
@@ -270,9 +261,9 @@ QList<AlarmText> databaseAlarms()
             u"run `REINDEX DATABASE` and `ALTER DATABASE ... REFRESH COLLATION VERSION`. See "
             u"[POSTGRESQL.md](POSTGRESQL.md).]]"_s},
         {u"slot-lost"_s,
-            u"A replication slot that belongs to another program did not survive the change of "
-            u"primary, or has fallen behind by more than `max_slot_wal_keep_size`. That "
-            u"program has lost its position in the WAL."_s,
+            u"Another program's replication slot did not survive the change of primary, or "
+            u"has fallen behind by more than `max_slot_wal_keep_size`. That program has lost "
+            u"its position in the WAL."_s,
             u"[[On the current primary, drop the slot if it still exists, and create it "
             u"again. Then resynchronize the program that reads it. If the slot is gone and "
             u"you no longer need it, the alarm clears after an hour.]]"_s},
@@ -387,9 +378,8 @@ QList<AlarmText> machineAlarms()
 {
     return {
         {u"recovering"_s,
-            u"The machine has no state file (`vote`), because it is starting for the first "
-            u"time or has lost the file. It cannot vote until it has heard from the other "
-            u"machines."_s,
+            u"The machine is new, or has lost its state file (`vote`). It cannot vote until "
+            u"it has heard from the other machines."_s,
             u"Start clustd on the machines that the alarm's message names. If they are "
             u"permanently lost, run `clustd adopt` on the waiting machine."_s},
         {u"state-disk"_s,
@@ -422,8 +412,8 @@ QList<AlarmText> machineAlarms()
             {.rank = AlarmRank::Network}},
         {u"near-miss"_s,
             u"Within the last hour, the master or the network stalled for more than half of "
-            u"the time that clustd tolerates. No failover occurred, and the status remains OK, "
-            u"but a longer stall would interrupt the service."_s,
+            u"the time that clustd tolerates. The status remains OK, but a longer stall would "
+            u"interrupt the service."_s,
             u"Remove the cause of the stall, such as CPU overload, swapping or packet loss. "
             u"Alternatively, increase `failover_within`; the alarm's message suggests a "
             u"value. A higher value also makes failovers slower."_s,
@@ -439,9 +429,8 @@ QList<AlarmText> machineAlarms()
             u"Run `clustd notify test` on {machine} to see the error. Correct the channel's "
             u"settings under `notify` or its network access, and run the test again."_s},
         {u"certificate-expires"_s,
-            u"A certificate named in the configuration, or the certificate of an etcd server, "
-            u"expires within two weeks. For a certificate that is valid for less than eight "
-            u"weeks, the alarm is raised in the last quarter of its lifetime."_s,
+            u"A certificate in the configuration, or that of an etcd server, expires within "
+            u"two weeks, or within a quarter of its lifetime if that is less."_s,
             u"Renew the certificate and replace its file, keeping the same path. clustd loads "
             u"the new file automatically. Renew etcd's certificate on the etcd server."_s},
         {u"guard-unresponsive"_s,
@@ -452,9 +441,8 @@ QList<AlarmText> machineAlarms()
             u"continue it with `kill -CONT` and its process id. Otherwise, restart clustd on "
             u"{machine}."_s},
         {u"guard-refused"_s,
-            u"The guard, clustd's supervisor process, did not accept the fence plan, which "
-            u"tells it how to stop the services in an emergency. No service starts on the "
-            u"machine without that plan. clustd tries again after 10 s."_s,
+            u"The guard did not accept the fence plan, which tells it how to stop the "
+            u"services, so none starts on the machine. clustd tries again after 10 s."_s,
             u"Find the guard's error with `journalctl -u clustd` on {machine}. Usually you "
             u"must make `state_dir` writable. If `state_dir` was deleted or restored, restart "
             u"clustd."_s},
@@ -464,8 +452,8 @@ QList<AlarmText> machineAlarms()
             u"Restart clustd without `--advise`. Until then, run `clustd maintenance on {id}` "
             u"to keep the machine from becoming master."_s},
         {u"upgrade-failed"_s,
-            u"The newly installed version of clustd could not take over from the running one. "
-            u"The previous version keeps running."_s,
+            u"The newly installed version of clustd could not take over. The previous version "
+            u"keeps running."_s,
             u"Run `clustd check` on {machine} and correct any errors. Then restart clustd. If "
             u"the machine is master, the restart causes a switchover."_s},
     };
@@ -495,14 +483,14 @@ QList<AlarmText> configurationAlarms()
             u"To finish it, run `clustd leave` on {machine} again. To keep the machine in the "
             u"cluster, see [SETUP.md](SETUP.md#interrupted-commands)."_s},
         {u"synchronous-differs"_s,
-            u"The value of `synchronous` in a machine's configuration differs from the value "
-            u"that the cluster uses. The cluster keeps its value until all reachable machines "
-            u"agree on a new one. If the cluster has stored no value, the machines' configurations differ from each other, and the master follows its own."_s,
+            u"A machine's `synchronous` differs from the cluster's, which holds until all "
+            u"reachable machines agree on a new value. If the cluster has stored none, the "
+            u"master follows its own file."_s,
             u"Set the value that you want in the configuration file, and run `clustd apply`."_s},
         {u"admission-waits"_s,
-            u"A machine has joined or left the cluster, but clustd cannot record that in this "
-            u"machine's configuration file. For example, the file is read-only or has changes "
-            u"that were not reloaded."_s,
+            u"A machine has joined or left, but this machine's configuration file cannot "
+            u"record that, for example because it is read-only or has changes that were not "
+            u"reloaded."_s,
             u"Add or remove the entry in `cluster.machines` by hand; the alarm's message has "
             u"the exact change. Then run `clustd reload` on {machine}."_s},
         {u"reload-waits"_s,
@@ -550,13 +538,10 @@ QList<AlarmText> configurationAlarms()
             u"each machine."_s,
             {.isMismatch = true}},
         {u"id-mismatch"_s,
-            u"The machine that answers at an address in `cluster.machines` has a different id "
-            u"than that entry specifies."_s,
+            u"The machine at an address in `cluster.machines` has another id than its entry."_s,
             u"Correct the `id` or the `uri` of the entry, and run `clustd reload`."_s,
             {.isMismatch = true}},
-        {u"role-mismatch"_s,
-            u"Two configuration files disagree about a machine's `role`, for example whether "
-            u"it is a voter or a witness."_s,
+        {u"role-mismatch"_s, u"Two configuration files disagree about a machine's `role`."_s,
             u"Give the machine the same `role` in all files, and run `clustd reload` on each "
             u"machine."_s,
             {.isMismatch = true}},
