@@ -22,8 +22,9 @@ bool isDraining(const NodeRow &node)
     });
 }
 
-/// Waits while a machine drains for which @p isAwaited returns true.
-void awaitDrainsOf(ControlSession &session,
+/// Waits while a machine drains for which @p isAwaited returns true. Returns whether that has
+/// ended.
+bool awaitDrainsOf(ControlSession &session,
     const std::function<bool(const ClusterStatus &, const NodeRow &)> &isAwaited)
 {
     bool isAnnounced = false;
@@ -38,8 +39,8 @@ void awaitDrainsOf(ControlSession &session,
             return true;
         });
     };
-    static_cast<void>(
-        provisioning::waitUntil(isOver, drivers::kDrainDurationMax + kDrainStatusTimeout));
+    return provisioning::waitUnlessInterrupted(
+        isOver, drivers::kDrainDurationMax + kDrainStatusTimeout);
 }
 
 bool hasHealthyMaster(const ClusterStatus &status)
@@ -56,24 +57,17 @@ void awaitDrains(ControlSession &session)
         [](const ClusterStatus &status, const NodeRow &) { return hasHealthyMaster(status); });
 }
 
-MaintenanceReply requestMaintenanceBetweenDrains(const Arguments &arguments, const QCborMap &params,
-    const std::function<MaintenanceReply(const Arguments &, const QCborMap &)> &request)
+void awaitDrainsTo(ControlSession &session, const std::optional<QString> &machine)
 {
-    if (!params.value(u"on"_s).toBool())
-        return request(arguments, params);
-    const auto session = ControlSession::make(arguments);
-    if (!session)
-        return tl::unexpected(session.error());
-    awaitDrainsOf(**session, [&params](const ClusterStatus &status, const NodeRow &) {
-        return hasHealthyMaster(status)
-            && status.master == params.value(u"id"_s).toString(status.self);
+    awaitDrainsOf(session, [&machine](const ClusterStatus &status, const NodeRow &) {
+        return hasHealthyMaster(status) && status.master == machine.value_or(status.self);
     });
-    MaintenanceReply reply = request(arguments, params);
-    if (reply)
-        awaitDrainsOf(**session, [&reply](const ClusterStatus &, const NodeRow &node) {
-            return node.id == reply->value(u"id"_s).toString();
-        });
-    return reply;
+}
+
+bool awaitDrainsFrom(ControlSession &session, const QString &machine)
+{
+    return awaitDrainsOf(session,
+        [&machine](const ClusterStatus &, const NodeRow &node) { return node.id == machine; });
 }
 
 } // namespace clustd::daemon

@@ -2,7 +2,7 @@
 
 #include "commands/control_session.h"
 
-#include <functional>
+#include <optional>
 
 /// Lets commands wait for a drain. A wait also ends if the status cannot be read, which the
 /// command's next request then reports.
@@ -11,12 +11,10 @@ namespace clustd::daemon {
 /// Waits until no machine drains, or the master fails.
 void awaitDrains(ControlSession &session);
 
-using MaintenanceReply = tl::expected<QCborMap, ExitCode>;
-/// Calls @p request, which sends the request `maintenance` with @p params. If that turns
-/// maintenance on, the function waits before it while the machine is the new master of a drain, and
-/// after it while the machine drains.
-[[nodiscard]] MaintenanceReply requestMaintenanceBetweenDrains(const Arguments &arguments,
-    const QCborMap &params,
-    const std::function<MaintenanceReply(const Arguments &, const QCborMap &)> &request);
+/// Waits while @p machine, by default the connected one, is the healthy new master of a drain.
+void awaitDrainsTo(ControlSession &session, const std::optional<QString> &machine);
+
+/// Waits while @p machine drains. Returns false if it still does, for example after Ctrl-C.
+[[nodiscard]] bool awaitDrainsFrom(ControlSession &session, const QString &machine);
 
 } // namespace clustd::daemon

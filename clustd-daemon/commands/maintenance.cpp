@@ -1,6 +1,7 @@
 #include "commands/maintenance.h"
 
 #include "commands/command_table.h"
+#include "commands/drain_wait.h"
 #include "commands/ignore_redundancy.h"
 #include "commands/provisioning_support.h"
 #include "control/host_readiness.h"
@@ -218,6 +219,9 @@ tl::expected<QCborMap, ExitCode> requestMaintenance(
     ControlSession &session, const Arguments &arguments, QCborMap params)
 {
     const bool isOn = params.value(u"on"_s).toBool();
+    if (const QCborValue machine = params.value(u"id"_s); isOn)
+        awaitDrainsTo(
+            session, machine.isString() ? std::optional(machine.toString()) : std::nullopt);
     if (const auto status
         = arguments.isSet(u"prefer"_s) ? session.status() : control::ClusterStatus();
         status && status->master == params.value(u"id"_s).toString(status->self)) {
@@ -241,13 +245,19 @@ tl::expected<QCborMap, ExitCode> requestMaintenance(
         return answer && answer->value(u"master"_s) == id;
     };
     // The machine may have become master while the request waited for its approval.
-    if (!namesAsMaster(before) && !namesAsMaster(session.request(u"get_master"_s)))
-        return *reply;
-    const Result<QString> successor = awaitSuccessor(
-        session, id, newest->value(u"next"_s).toInteger(), params.contains(u"for_ms"_s));
-    if (!successor)
-        return tl::unexpected(report(successor.error(), arguments));
-    reply->insert(u"to"_s, *successor);
+    if (namesAsMaster(before) || namesAsMaster(session.request(u"get_master"_s))) {
+        const Result<QString> successor = awaitSuccessor(
+            session, id, newest->value(u"next"_s).toInteger(), params.contains(u"for_ms"_s));
+        if (!successor)
+            return tl::unexpected(report(successor.error(), arguments));
+        reply->insert(u"to"_s, *successor);
+    }
+    if (!awaitDrainsFrom(session, id))
+        return tl::unexpected(
+            report({ErrorCode::Timeout, {},
+                       u"%1 is in maintenance, but it still drains its connections"_s.arg(id),
+                       u"see 'clustd status' before you stop %1"_s.arg(id)},
+                arguments));
     return *reply;
 }
 

@@ -11,7 +11,8 @@ namespace clustd::daemon {
 
 /// Sends the request `maintenance`. If that makes a master step down, waits until a successor keeps
 /// serving, and adds that machine to the reply as `to`. A deferred signal cancels a move that has
-/// not begun. Prints any failure with the state that it leaves, and returns its exit code.
+/// not begun. It also waits for drains. Prints any failure with the state that it leaves, and
+/// returns its exit code.
 [[nodiscard]] tl::expected<QCborMap, ExitCode> requestMaintenance(
     ControlSession &session, const Arguments &arguments, QCborMap params);
 

@@ -18,6 +18,7 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 
 from cluster import all_at_once, package_parser
 from machines import needs_of
