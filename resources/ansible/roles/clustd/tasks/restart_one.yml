@@ -17,7 +17,7 @@
         name: clustd
         state: restarted
 
-    - name: Wait until {{ clustd_turn }} is back
+    - name: Wait for the return of {{ clustd_turn }}
       ansible.builtin.import_tasks: ask.yml
       vars:
         clustd_question: is-back --ignore-maintenance
