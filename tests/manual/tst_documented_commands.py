@@ -107,6 +107,7 @@ ELSEWHERE |= {command: "tst_update_hosts" for command in PAGES if command.starts
 ELSEWHERE |= {command: "tst_postgresql_recipes" for command, where in PAGES.items() if where.startswith("docs/POSTGRESQL-REPLICAS.md")}
 # Run by hand, and why.
 BY_HAND = {
+    "clustd host": "only the name of the command",
     "./dev test": "continuous integration runs it before this",
     "cmake -B build": "builds everything a second time; tst_cmake_install installs the existing build",
     'cmake --build build --parallel "$(nproc)"': "as above",
@@ -287,7 +288,7 @@ def what_to_do_when(first):
     does(hosts[1], "clustd maintenance on", says="cm-2")
     until("cm-2 hands over", lambda: status(first).get("master") in ("cm-1", "cm-3"))
     does(first, "clustd maintenance on ID", says="cm-2", given=[("ID", "cm-2")])
-    does(hosts[1], "clustd status --wait 2m --for served")
+    does(hosts[1], "clustd host is-back --ignore-maintenance --wait 2m", says="is back")
     does(hosts[1], "clustd maintenance off", says="cm-2")
     does(first, "clustd maintenance off ID", says="cm-2", given=[("ID", "cm-2")])
     settles()
