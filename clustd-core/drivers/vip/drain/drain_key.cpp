@@ -7,6 +7,8 @@
 #include "util/duration_text.h"
 #include "util/words.h"
 
+#include <algorithm>
+
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
@@ -14,6 +16,12 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr auto kDrainKey = "drain"_L1;
+
+/// A timer, such as the one that renews a certificate, serves no clients.
+bool isTimerUnit(const ExclusiveResource &resource)
+{
+    return resource.kind == ExclusiveResource::Kind::Unit && resource.name.endsWith(u".timer");
+}
 
 /// Returns why @p other rules out a drain, or an empty string if it does not.
 QString drainObstacleOf(const DriverConfig &other)
@@ -23,7 +31,8 @@ QString drainObstacleOf(const DriverConfig &other)
                u"by ARP alone"_s;
     if (other.runOn == RunOn::Promotable || other.type->data(other.own))
         return u"which is replicated; during a drain, clients would use two machines at once"_s;
-    if (other.runOn == RunOn::Master)
+    if (other.runOn == RunOn::Master
+        && std::ranges::none_of(other.type->owned(other.own), isTimerUnit))
         return u"which runs only on the master; a drain needs the service on both machines"_s;
     return {};
 }

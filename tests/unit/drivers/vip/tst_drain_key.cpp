@@ -49,6 +49,7 @@ private Q_SLOTS:
     void acceptsDriversThatNeedNoSingleMaster()
     {
         for (const char *other : {"{name: b, type: systemd, unit: nginx, run_on: all}",
+                 "{name: b, type: systemd, unit: certbot.timer}",
                  "{name: b, type: exec, run: sleep, run_on: others}",
                  "{name: b, type: check, check: /bin/true}",
                  "{name: b, type: vip, address: 10.0.0.101/24}"}) {
@@ -73,6 +74,8 @@ private Q_SLOTS:
         row("without resets", "drain: 15s, reset_connections: false", "", "remove one of the two");
         row("on loopback", "drain: 15s, interface: lo", "", "`interface: lo`");
         row("beside a master-only unit", "drain: 15s", "{name: b, type: systemd, unit: nginx}",
+            "'b', which runs only on the master");
+        row("beside a socket", "drain: 15s", "{name: b, type: systemd, unit: web.socket}",
             "'b', which runs only on the master");
         row("beside a provider's tool", "drain: 15s",
             "{name: b, type: exec, start: aws, stop: /bin/true, on_failure: ignore}",
