@@ -353,7 +353,7 @@ private Q_SLOTS:
         QCOMPARE(start.out, QByteArray("start of cm-1 as cm-1\nkept\n"));
         const Outcome stop = tried({u"web"_s, u"stop"_s, u"--force"_s, u"--json"_s});
         QCOMPARE(stop.exitCode, 1);
-        QVERIFY2(json(stop)[u"error"].toString().contains(u"200 ms"), stop.out);
+        QVERIFY2(json(stop)[u"error"].toString().contains(u"200ms"), stop.out);
 
         const Outcome service = tried({u"worker"_s, u"start"_s, u"--force"_s});
         QVERIFY2(service.exitCode == 0, service.err);

@@ -191,10 +191,19 @@ private Q_SLOTS:
         const auto holdFor = [&](Duration span, bool isStored) {
             for (const Duration end = hand.now() + span; hand.now() < end;) {
                 const auto beats = sent<Heartbeat>(hand.wakeUntil(hand.now() + 100ms));
+                const DataPosition position{hand.situation().masterToken, 100};
+                hand.step(DataRead{position, true, hand.at(hand.now())});
                 for (const char *other : answering) {
+                    NodeStatus status;
+                    status.term = hand.view().term;
+                    status.wanted = hand.set->members();
+                    status.set = hand.set;
+                    if (node(other) == node("n2"))
+                        status.membership.emplace().wantsSynchronous = true;
+                    hand.tell(node(other), status);
                     for (const Heartbeat &beat : beats)
-                        hand.tell(node(other), HeartbeatAck{beat.term, beat.seq, true, held});
-                    hand.status(node(other), false);
+                        hand.tell(
+                            node(other), HeartbeatAck{beat.term, beat.seq, true, held, position});
                 }
                 hand.persisted();
                 if (isStored)

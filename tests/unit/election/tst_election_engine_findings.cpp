@@ -29,7 +29,7 @@ private Q_SLOTS:
         QVERIFY(!late.ok);
     }
 
-    void m6DirectReleaseAfterTheRelayedOneStillNamesTheSuccessor_data()
+    void m6ARelayedReleaseBeforeTheDirectOneNamesTheSuccessor_data()
     {
         QTest::addColumn<QByteArray>("successor");
         QTest::addColumn<int>("after");
@@ -37,7 +37,7 @@ private Q_SLOTS:
         QTest::newRow("another one is") << QByteArray("n1") << 300;
     }
 
-    void m6DirectReleaseAfterTheRelayedOneStillNamesTheSuccessor()
+    void m6ARelayedReleaseBeforeTheDirectOneNamesTheSuccessor()
     {
         QFETCH(QByteArray, successor);
         QFETCH(int, after);
@@ -53,8 +53,9 @@ private Q_SLOTS:
         relayed.eligible = true;
         relayed.released = ReleasedIncarnation{node("n3"), Term{5}};
         relayed.set = hand.set;
-        hand.tell(node("n1"), relayed);
-        Effects effects = hand.tell(node("n3"),
+        relayed.nomination = Nomination{NodeId{successor.toStdString()}};
+        Effects effects = hand.tell(node("n1"), relayed);
+        hand.tell(node("n3"),
             Released{Incarnation{1}, Term{5}, NodeId{successor.toStdString()}, hand.set});
         if (after > 0) {
             QVERIFY(sent<PreVote>(hand.wakeUntil(begin + std::chrono::milliseconds(after) - 1ms))

@@ -77,13 +77,13 @@ private Q_SLOTS:
         QCOMPARE(c.unreadyMachines(), QStringList());
     }
 
-    void aMissingReportCountsOnlyUntilTheServerRuns()
+    void aMissingReportCountsEvenIfTheServerRuns()
     {
         SlotReports c;
         c.usable[u"cm-3"_s].reset();
         QCOMPARE(c.unreadyMachines(), QStringList{u"cm-3"_s});
         c.status.nodes[2].dataRole = u"replica"_s;
-        QCOMPARE(c.unreadyMachines(), QStringList());
+        QCOMPARE(c.unreadyMachines(), QStringList{u"cm-3"_s});
     }
 
     void aFaultyReplicaShowsOnlyItsFault()
