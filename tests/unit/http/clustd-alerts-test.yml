@@ -49,6 +49,10 @@ tests:
     input_series:
       - series: clustd_active{cluster="web",group="main",instance="cm-1"}
         values: 1x20 _x60
+      - series: clustd_up{cluster="web",instance="cm-1"}
+        values: 1x20 _x60
+      - series: clustd_up{cluster="web",instance="cm-2"}
+        values: 1x80
       - series: clustd_active{cluster="web",group="main",instance="cm-2"}
         values: 0x22 1x58
       - series: clustd_failovers_total{cause="silent",cluster="web",group="main",instance="cm-2"}
@@ -68,6 +72,10 @@ tests:
     input_series:
       - series: clustd_active{cluster="web",group="main",instance="cm-1"}
         values: 1x20 0x60
+      - series: clustd_up{cluster="web",instance="cm-1"}
+        values: 1x80
+      - series: clustd_up{cluster="web",instance="cm-2"}
+        values: 1x80
       - series: clustd_active{cluster="web",group="main",instance="cm-2"}
         values: 0x80
     alert_rule_test:
@@ -87,8 +95,14 @@ tests:
         values: 0x80
       - series: clustd_quorum_margin{cluster="web",instance="cm-2"}
         values: 0x80
-      - series: clustd_voters_reachable{cluster="web",instance="cm-2"}
-        values: 2x80
+      - series: clustd_up{cluster="web",instance="cm-2"}
+        values: 1x80
+      - series: clustd_active{cluster="web",group="main",instance="cm-2"}
+        values: 1x80
+      - series: clustd_verdict{cluster="web",instance="cm-2",verdict="DEGRADED"}
+        values: 1x80
+      - series: clustd_can_lose{cluster="web",instance="cm-2"}
+        values: 0x80
     alert_rule_test:
       - eval_time: 10m
         alertname: ClustdDown
