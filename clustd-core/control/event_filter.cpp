@@ -1,5 +1,6 @@
 #include "control/event_filter.h"
 
+#include "control/event_names.h"
 #include "control/map_reader.h"
 
 #include <QCborArray>
