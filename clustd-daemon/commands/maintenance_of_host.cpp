@@ -79,9 +79,9 @@ QString restore(const Step &before)
 class HostMaintenance
 {
 public:
-    HostMaintenance(const Arguments &arguments, QCborMap params)
+    HostMaintenance(const Arguments &arguments, const QCborMap &params)
         : m_arguments(arguments)
-        , m_params(std::move(params))
+        , m_params(params)
     {
     }
 

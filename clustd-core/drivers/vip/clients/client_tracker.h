@@ -5,6 +5,7 @@
 #include "drivers/contract/orders.h"
 #include "drivers/vip/clients/held_addresses.h"
 
+#include <QDeadlineTimer>
 #include <QList>
 #include <QObject>
 #include <QPointer>
