@@ -70,7 +70,7 @@ QString whyNotAbleToServe(const NodeRow &node, const ClusterStatus &status)
         return u"%1 has not finished its preflight checks"_s.arg(node.id);
     if (node.lagging)
         return u"the replica on %1 is too far behind"_s.arg(node.id);
-    if (const QString why = whyNotReplicating(node, status); !why.isEmpty())
+    if (QString why = whyNotReplicating(node, status); !why.isEmpty())
         return why;
     return describeAlarm(node, status, {u"cannot-serve"_s, u"mount-slow"_s});
 }
