@@ -2,7 +2,7 @@
 
 #include "drivers/vip/forwarding_rules.h"
 #include "guard/addresses.h"
-#include "util/route_socket.h"
+#include "util/interfaces.h"
 #include "util/run_to_end.h"
 
 #include <QRandomGenerator>
