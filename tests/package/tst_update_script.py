@@ -28,7 +28,9 @@ HOSTS = ["alpha", "beta", "gamma", "delta"]  # These differ from the machines' i
 COMMAND = 'echo "$HOST update" >>"$LAB/done"; point command; echo finished'
 STOPPED = "rolling-update (stopped)"
 STAND_INS = {
-    "point": 'if [ "$1" = "$HOLD" ] && mv "$LAB/armed" "$LAB/held" 2>/dev/null; then while [ -e "$LAB/held" ]; do /bin/sleep 0.05; done; fi',
+    # Without the trap, bash ignores a SIGINT that arrives while its child is exiting.
+    "point": """trap 'exit 130' INT
+if [ "$1" = "$HOLD" ] && mv "$LAB/armed" "$LAB/held" 2>/dev/null; then while [ -e "$LAB/held" ]; do /bin/sleep 0.05; done; fi""",
     "sleep": 'point "sleep-$1"; exec /bin/sleep 0.1',
     "systemctl": '[ "$*" = reboot ] && echo "$HOST reboot" >>"$LAB/done" && touch "$LAB/$HOST/rebooting"',
     # As with sshd, the remote command outlives its client, and loses only its output.
