@@ -32,7 +32,8 @@ STAND_INS = {
     "point": """trap 'exit 130' INT
 if [ "$1" = "$HOLD" ] && mv "$LAB/armed" "$LAB/held" 2>/dev/null; then while [ -e "$LAB/held" ]; do /bin/sleep 0.05; done; fi""",
     "sleep": 'point "sleep-$1"; exec /bin/sleep 0.1',
-    "systemctl": '[ "$*" = reboot ] && echo "$HOST reboot" >>"$LAB/done" && touch "$LAB/$HOST/rebooting"',
+    "systemctl": """[ "$*" = reboot ] && echo "$HOST reboot" >>"$LAB/done" && touch "$LAB/$HOST/rebooting" || exit
+[ ! -e "$LAB/never-returns" ] || exec /bin/sleep infinity""",
     # As with sshd, the remote command outlives its client, and loses only its output.
     "ssh": """set -o pipefail
 for word; do HOST=$line line=$word; done
@@ -237,6 +238,14 @@ def a_second_run_completes_a_killed_one(site):
         site.expect(both_actions(host))
 
 
+def a_reboot_may_kill_its_own_step(site):
+    _, first, _ = site.roles()
+    (site.directory / "never-returns").touch()
+    site.update(COMMAND, first)
+    (site.directory / "never-returns").unlink()
+    site.expect(both_actions(first))
+
+
 def two_runs_take_one_machine_down(site):
     _, first, second = site.roles()
     earlier = site.start(COMMAND, first, hold="before-reboot")
@@ -329,7 +338,7 @@ def the_update_repairs_the_successors(site):
 
 STORY = [three_voters_have_a_reporting_replica, the_master_is_last_and_moves_once, the_hosts_are_compared_with_the_cluster, a_cancelled_run_begins_nothing,
          a_failed_test_returns_the_service, a_test_that_failed_before_counts_from_the_move, a_test_that_fails_after_a_host_stops_the_script,
-         a_new_master_is_postponed, a_second_run_completes_a_killed_one,
+         a_new_master_is_postponed, a_second_run_completes_a_killed_one, a_reboot_may_kill_its_own_step,
          two_runs_take_one_machine_down, simultaneous_claims_are_withdrawn, a_failed_command_is_repeated_first, a_host_does_not_return,
          no_reboot_after_the_loss_of_another_machine, other_maintenance_and_a_pause_are_respected, a_failed_successor_ends_the_maintenance,
          the_update_repairs_the_successors]
