@@ -1,4 +1,4 @@
-"""The application behind nginx in drain_bench.py. It answers `POST /work/SECONDS` after that time, with the checksum of the body."""
+"""The application behind nginx in drain_bench.py. It answers `POST /slow/SECONDS` after that time, with the checksum of the body."""
 
 import contextlib
 import http.server

@@ -48,7 +48,7 @@ FILES = {
     client_max_body_size 10m;
     location = / {{ return 200 {HOME_PAGE.decode()}; }}
     location = /big {{ limit_rate 1m; }}
-    location /work/ {{ proxy_pass http://127.0.0.1:8000; }}
+    location /slow/ {{ proxy_pass http://127.0.0.1:8000; }}
 }}
 """,
     "etc/systemd/system/backend.service":

@@ -43,7 +43,7 @@ class Outcome:
 
 
 def post(seconds: float, body: bytes) -> Request:
-    return Request(f"/work/{seconds:.2f}", b"%d" % zlib.crc32(body), body)
+    return Request(f"/slow/{seconds:.2f}", b"%d" % zlib.crc32(body), body)
 
 
 KINDS = (
