@@ -23,7 +23,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace {
 
 constexpr QByteArrayView kDrainTablePrefix("clustd_drain_");
-constexpr int kLoopbackInterface = 1; ///< Its index in every network namespace.
+constexpr int kLoopbackInterface = 1; ///< The interface index of `lo` in every network namespace.
 constexpr std::uint32_t kDrainNumberMin = 1'000'000'000; ///< Above any metric in ordinary use.
 
 QByteArray drainTableName(std::uint32_t number)
