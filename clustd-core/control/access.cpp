@@ -1,7 +1,7 @@
 #include "control/access.h"
 
-#include "control/printable.h"
 #include "util/byte_order_mark.h"
+#include "util/escaped_text.h"
 #include "util/ipv6_brackets.h"
 #include "util/trusted_file.h"
 

@@ -3,13 +3,13 @@
 #include "control/diagnosis.h"
 #include "control/event_text.h"
 #include "control/machine_health.h"
-#include "control/printable.h"
 #include "control/remedy.h"
 #include "control/service_facts.h"
 #include "control/text_table.h"
 #include "control/timing_advice.h"
 #include "control/verdict.h"
 #include "util/duration_text.h"
+#include "util/escaped_text.h"
 
 #include <algorithm>
 

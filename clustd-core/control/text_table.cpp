@@ -1,6 +1,6 @@
 #include "control/text_table.h"
 
-#include "control/printable.h"
+#include "util/escaped_text.h"
 
 #include <algorithm>
 

@@ -3,11 +3,11 @@
 #include "control/diagnosis.h"
 #include "control/event_text.h"
 #include "control/machine_health.h"
-#include "control/printable.h"
 #include "control/service_facts.h"
 #include "control/status_text.h"
 #include "control/story_builder.h"
 #include "control/verdict.h"
+#include "util/escaped_text.h"
 
 #include <QDateTime>
 #include <QJsonDocument>
@@ -40,11 +40,11 @@ QJsonArray lastStories(std::vector<control::EventEntry> entries)
         const control::Story *incident = builder.storyOf(i);
         if (incident != nullptr && incident->events.front() == i)
             incidents.append(QJsonObject{{u"time"_s, entries[i].time},
-                {u"text"_s, control::printable(control::storyText(*incident))}});
+                {u"text"_s, printable(control::storyText(*incident))}});
         // Until a client outage ends, its verdict may be its only event, and so forms no story.
         if (incident == nullptr && entries[i].detail.contains(u"unserved_ms"_s))
             incidents.append(QJsonObject{{u"time"_s, entries[i].time},
-                {u"text"_s, control::printable(control::eventText(entries[i]))}});
+                {u"text"_s, printable(control::eventText(entries[i]))}});
     }
     return incidents;
 }
@@ -64,8 +64,8 @@ std::string summaryText(const control::ClusterStatus &status, const QJsonArray &
     const QJsonObject summary{{u"schema"_s, control::kSchema},
         {u"line"_s, control::statusLine(shown, QDateTime::currentDateTimeUtc())},
         {u"tone"_s, statusSeverityName(diagnosis.verdict)},
-        {u"remedy"_s, worst ? control::printable(worst->remedy) : QString()},
-        {u"service"_s, control::printable(control::serviceText(shown))}, {u"data_roles"_s, roles},
+        {u"remedy"_s, worst ? printable(worst->remedy) : QString()},
+        {u"service"_s, printable(control::serviceText(shown))}, {u"data_roles"_s, roles},
         {u"health"_s, health}, {u"stories"_s, incidents}, {u"cluster"_s, control::toJson(shown)}};
     return QJsonDocument(summary).toJson(QJsonDocument::Compact).toStdString();
 }

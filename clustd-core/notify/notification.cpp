@@ -3,7 +3,6 @@
 #include "control/client_outage.h"
 #include "control/event_filter.h"
 #include "control/output.h"
-#include "control/printable.h"
 #include "control/status_text.h"
 #include "control/text_table.h"
 #include "control/verdict.h"
@@ -147,7 +146,7 @@ Notification compose(const News &news, const ClusterStatus &status,
 
 Notification restrained(Notification notification)
 {
-    notification.subject = cut(control::printable(notification.subject), kSubjectMax);
+    notification.subject = cut(printable(notification.subject), kSubjectMax);
     notification.text = cut(visibleLines(notification.text), kTextMax);
     for (QString *name : {&notification.cluster, &notification.node, &notification.master,
              &notification.previousMaster}) {

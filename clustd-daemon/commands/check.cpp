@@ -11,7 +11,6 @@
 #include "config/rejected_values.h"
 #include "control/control_api.h"
 #include "control/machine_health.h"
-#include "control/printable.h"
 #include "drivers/chain/machine_examination.h"
 #include "drivers/chain/suspension.h"
 #include "output.h"
@@ -19,6 +18,7 @@
 #include "runner/control_socket.h"
 #include "runner/instance_conflicts.h"
 #include "util/duration_text.h"
+#include "util/escaped_text.h"
 #include "util/words.h"
 #include "yaml/key_report.h"
 
@@ -177,8 +177,8 @@ QString summary(
     else if (lacks)
         line(u"machine"_s, u"lacks no prerequisite; this command runs no preflight command"_s);
     for (const control::Problem &problem : problems) {
-        line(u"problem"_s, control::printable(problem.cause));
-        line(u"remedy"_s, control::printable(problem.remedy));
+        line(u"problem"_s, printable(problem.cause));
+        line(u"remedy"_s, printable(problem.remedy));
     }
     line(u"state"_s, config.stateDir);
     return text;

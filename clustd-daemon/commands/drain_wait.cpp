@@ -1,9 +1,9 @@
 #include "commands/drain_wait.h"
 
-#include "control/printable.h"
 #include "drivers/contract/drain_message.h"
 #include "output.h"
 #include "provisioning/programs.h"
+#include "util/escaped_text.h"
 
 namespace clustd::daemon {
 
@@ -34,8 +34,8 @@ bool awaitDrainsOf(ControlSession &session,
             if (!isDraining(node) || !isAwaited(*status, node))
                 return false;
             if (!std::exchange(isAnnounced, true))
-                printNote(u"waiting until %1 has drained its connections"_s.arg(
-                    control::printable(node.id)));
+                printNote(
+                    u"waiting until %1 has drained its connections"_s.arg(printable(node.id)));
             return true;
         });
     };

@@ -1,9 +1,9 @@
 #include "commands/event_stories.h"
 
 #include "control/event_names.h"
-#include "control/printable.h"
 #include "control/status_text.h"
 #include "control/story_builder.h"
+#include "util/escaped_text.h"
 
 #include <algorithm>
 #include <span>
@@ -21,7 +21,7 @@ QString storyLine(const Story &story, const std::vector<EventEntry> &entries)
     const quint64 seq = entries[story.key].seq;
     QString time = entries[story.events.front()].time;
     time.replace(u'T', u' ');
-    return control::printable(u"%1  %2  %3 (%4 events)"_s.arg(
+    return printable(u"%1  %2  %3 (%4 events)"_s.arg(
         (seq != 0 ? QString::number(seq) : QString()).rightJustified(5), time,
         control::storyText(story), QString::number(story.events.size())));
 }

@@ -3,12 +3,12 @@
 #include "commands/ignore_redundancy.h"
 #include "commands/load_config.h"
 #include "control/host_readiness.h"
-#include "control/printable.h"
 #include "control/successors.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/postgresql/monitors/replaced_files.h"
 #include "output.h"
 #include "runner/instance_conflicts.h"
+#include "util/escaped_text.h"
 #include "util/words.h"
 
 #include <QJsonArray>
@@ -89,7 +89,7 @@ ExitCode listInstances(const Instances &instances, const Arguments &arguments)
         QStringList fields;
         QJsonObject object;
         for (const auto &[key, value] : describeInstance(instance, *status)) {
-            const QString field = control::printable(value.simplified());
+            const QString field = printable(value.simplified());
             fields << (field.isEmpty() ? u"-"_s : field);
             object.insert(key, value);
         }

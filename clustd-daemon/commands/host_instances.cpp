@@ -4,10 +4,10 @@
 #include "commands/provisioning_support.h"
 #include "config/config_text.h"
 #include "config/instance.h"
-#include "control/printable.h"
 #include "control/remedy.h"
 #include "output.h"
 #include "provisioning/programs.h"
+#include "util/escaped_text.h"
 
 #include <QFile>
 
@@ -111,7 +111,7 @@ QStringList awaitNoObstacle(const std::vector<HostInstance> &instances, const Ho
             const Result<control::ClusterStatus> status = instance.status();
             const QStringList found = status ? rule(*status) : QStringList{status.error().text()};
             for (const QString &obstacle : found)
-                obstacles << instance.label(control::printable(obstacle));
+                obstacles << instance.label(printable(obstacle));
         }
         return obstacles.isEmpty();
     };

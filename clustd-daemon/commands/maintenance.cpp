@@ -5,7 +5,6 @@
 #include "commands/ignore_redundancy.h"
 #include "commands/provisioning_support.h"
 #include "control/host_readiness.h"
-#include "control/printable.h"
 #include "control/successors.h"
 #include "control/verdict.h"
 #include "output.h"
@@ -13,6 +12,7 @@
 #include "provisioning/departure.h"
 #include "selected_instance.h"
 #include "util/duration_text.h"
+#include "util/escaped_text.h"
 #include "util/words.h"
 
 #include <QDeadlineTimer>
@@ -239,7 +239,7 @@ tl::expected<QCborMap, ExitCode> requestMaintenance(
     if (!isOn)
         return *reply;
     if (reply->contains(u"warning"_s) && !arguments.isJson())
-        printNote(u"warning: "_s + control::printable(reply->value(u"warning"_s).toString()));
+        printNote(u"warning: "_s + printable(reply->value(u"warning"_s).toString()));
     const QString id = reply->value(u"id"_s).toString();
     const auto namesAsMaster = [&id](const ControlSession::Answer &answer) {
         return answer && answer->value(u"master"_s) == id;

@@ -3,12 +3,12 @@
 #include "commands/maintenance.h"
 #include "commands/measured_switchover.h"
 #include "control/host_readiness.h"
-#include "control/printable.h"
 #include "control/successors.h"
 #include "output.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/programs.h"
 #include "selected_instance.h"
+#include "util/escaped_text.h"
 
 #include <QCborArray>
 
@@ -197,7 +197,7 @@ ExitCode HostMaintenance::request(Step &step)
     }
     result[u"instance"_s] = step.instance.name;
     m_results += result;
-    m_lines << step.instance.label(control::printable(line));
+    m_lines << step.instance.label(printable(line));
     return ExitCode::Done;
 }
 

@@ -1,7 +1,7 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
-#include "control/printable.h"
 #include "output.h"
+#include "util/escaped_text.h"
 
 #include <QCborArray>
 
@@ -34,7 +34,7 @@ ExitCode executeResetFailed(const Arguments &arguments)
             return reportRefusal(arguments, reply.error(), (*session)->where());
         machines.append(*reply);
         if (!arguments.isJson())
-            printOut(control::printable(resetFailedText(*reply)) + u'\n');
+            printOut(printable(resetFailedText(*reply)) + u'\n');
     }
     if (arguments.isJson())
         printJson(doneJson({{u"machines"_s, machines}}));

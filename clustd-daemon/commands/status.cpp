@@ -7,9 +7,9 @@
 #include "commands/status_wait.h"
 #include "config/config_text.h"
 #include "config/instance.h"
-#include "control/printable.h"
 #include "output.h"
 #include "provisioning/departure.h"
+#include "util/escaped_text.h"
 #include "util/find_by.h"
 
 #include <QJsonArray>
@@ -75,7 +75,7 @@ QJsonArray noteUnfinished(const Arguments &arguments, const control::ClusterStat
 ExitCode showForPlugin(const Arguments &arguments)
 {
     const auto say = [](const QString &line, ExitCode code) {
-        printOut(pluginText(control::printable(line)) + u'\n');
+        printOut(pluginText(printable(line)) + u'\n');
         return code;
     };
     const auto session = ControlSession::make(arguments);

@@ -1,8 +1,8 @@
 #include "commands/status_board.h"
 
 #include "control/event_text.h"
-#include "control/printable.h"
 #include "control/verdict.h"
+#include "util/escaped_text.h"
 
 namespace clustd::daemon {
 
@@ -76,7 +76,7 @@ QStringList eventRows(const control::EventEntry &entry, int columns)
         return wrapToScreen(eventLine(entry), columns);
     const QString line = u"%1 %2Z %3 %4  %5"_s.arg(QString::number(entry.seq),
         entry.time.section(u'T', 1).left(8), entry.node, entry.event, control::eventText(entry));
-    return wrapToScreen(control::printable(line), columns);
+    return wrapToScreen(printable(line), columns);
 }
 
 ExitCode exitCodeFor(const ClusterStatus &status)

@@ -2,11 +2,11 @@
 #include "commands/control_session.h"
 #include "commands/if_needed.h"
 #include "commands/measured_switchover.h"
-#include "control/printable.h"
 #include "control/request_limits.h"
 #include "output.h"
 #include "provisioning/programs.h"
 #include "selected_instance.h"
+#include "util/escaped_text.h"
 
 namespace clustd::daemon {
 namespace {
@@ -88,8 +88,7 @@ ExitCode reportMove(const tl::expected<Moved, wire::ResponseError> &moved,
         if (const QString note = moved->dnsCacheNote(); !note.isEmpty())
             printNote(note);
         if (moved->data.contains(u"warning"_s))
-            printNote(
-                u"warning: "_s + control::printable(moved->data.value(u"warning"_s).toString()));
+            printNote(u"warning: "_s + printable(moved->data.value(u"warning"_s).toString()));
     }
     return ExitCode::Done;
 }

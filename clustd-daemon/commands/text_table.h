@@ -1,11 +1,10 @@
 #pragma once
 
-#include "control/printable.h"
 #include "control/text_table.h"
+#include "util/escaped_text.h"
 
 namespace clustd::daemon {
 
-using control::printable;
 using control::textTable;
 
 } // namespace clustd::daemon

@@ -1,6 +1,6 @@
 #include "provisioning/added_drivers.h"
 
-#include "control/printable.h"
+#include "util/escaped_text.h"
 #include "util/find_by.h"
 
 #include <algorithm>
@@ -36,7 +36,7 @@ AddedDriversReport judgeAddedDrivers(const QStringList &names, const control::Cl
                 = !row->healthy || (row->state == u"stopped" && !row->detail.isEmpty());
             const QString output = row->output.value_or(QString());
             if (hasFailed)
-                report.failures += control::printable(
+                report.failures += printable(
                     u"the new driver %1 has failed on %2: %3%4"_s.arg(name, node.id, row->detail,
                         output.isEmpty() ? QString() : u" (output: %1)"_s.arg(output)));
             isDecided = isDecided || row->isUp() || hasFailed;

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "control/control_api.h"
-#include "control/printable.h"
 #include "model/event_weight.h"
+#include "util/escaped_text.h"
 
 #include <QByteArray>
 #include <QCborMap>
@@ -77,7 +77,5 @@ private:
     QHash<QString, QString> m_names; ///< So that equal names share their letters
     std::unordered_set<quint64> m_known; ///< identityOf() of all events
 };
-
-using control::printable;
 
 } // namespace clustd::monitor

@@ -5,10 +5,10 @@
 
 #include "control/control_api.h"
 #include "control/event_text.h"
-#include "control/printable.h"
 #include "control/verdict.h"
 #include "fuzz/fuzz.h"
 #include "support/cbor_values.h"
+#include "util/escaped_text.h"
 
 #include <QJsonDocument>
 
@@ -26,7 +26,7 @@ void checkError(const Error &error)
 /// What a screen would obey must not be left.
 void checkPrintable(const QString &text)
 {
-    for (const char32_t letter : control::printable(text).toUcs4()) {
+    for (const char32_t letter : printable(text).toUcs4()) {
         const QChar::Category category = QChar::category(letter);
         FUZZ_PROMISE(category != QChar::Other_Control && category != QChar::Other_Format);
     }

@@ -3,7 +3,6 @@
 #include "config/config_text.h"
 #include "control/diagnosis.h"
 #include "control/event_names.h"
-#include "control/printable.h"
 #include "control/remedy.h"
 #include "control/service_facts.h"
 #include "control/verdict.h"
@@ -16,6 +15,7 @@
 #include "node/node_text.h"
 #include "node/status/takeover.h"
 #include "util/build_commit.h"
+#include "util/escaped_text.h"
 #include "util/words.h"
 
 #include <QDateTime>
@@ -607,7 +607,7 @@ QString ClusterView::line(const control::ClusterStatus &now)
         line += u"; %1 alarms"_s.arg(now.alarms.size());
     const control::Diagnosis diagnosis = control::diagnose(now);
     if (const control::Problem *worst = diagnosis.worst())
-        line.prepend(u"%1: %2; "_s.arg(diagnosis.word, control::printable(worst->cause)));
+        line.prepend(u"%1: %2; "_s.arg(diagnosis.word, printable(worst->cause)));
     return line;
 }
 

@@ -1,6 +1,6 @@
 #include "common/theme.h"
 
-#include "control/printable.h"
+#include "util/escaped_text.h"
 
 #include <QAbstractItemView>
 #include <QCoreApplication>
@@ -496,7 +496,7 @@ QString wrappable(const QString &text)
     constexpr int kRunMax = 24;
     QString made;
     int run = 0;
-    const QString clean = control::printable(text);
+    const QString clean = printable(text);
     for (const QChar letter : clean) {
         made += letter;
         run = letter.isSpace() ? 0 : run + 1;
