@@ -140,7 +140,6 @@ void KnownMaster::loseMaster(EventKind how)
 {
     const NodeId was = m_master->machine;
     m_master.reset();
-    // Earlier releases look for ": released" in the text.
     const char *fact = how == EventKind::MasterLost ? ": no heartbeat arrived before the timeout"
         : how == EventKind::MasterDied ? " has died and everything it ran has stopped: released"
                                        : ": released";

@@ -163,8 +163,7 @@ public:
     void configureTargets();
     void updateDialers();
     void settleDialers(const NodeId &machine);
-    /// Whether @p link was made with a secret that is not the current one any more, or with the
-    /// current one as an older release uses it.
+    /// Whether @p link was made with a previous secret, or with the current one without stretching.
     [[nodiscard]] bool isOfOldSecret(const link::Link &link) const;
     void noteOldSecret(const NodeId &machine, const Peer &peer);
     /// Notes an old secret for whoever comes with the token of @p client. Commands on the machine
