@@ -30,8 +30,7 @@ struct Content
     QByteArray httpToken; ///< The same
     QList<QByteArray> etcd; ///< Authority, certificate, key, password; the same
     config::Host host; ///< The machine for which the latest was read
-    /// What the runner has read from the services' files for `running` and `latest`. Both are
-    /// left out if empty. A change of that needs a new kProtocolVersion.
+    /// What the runner has read from the services' files for `running` and `latest`.
     config::ResolvedValues runningValues;
     config::ResolvedValues latestValues;
 
@@ -39,18 +38,16 @@ struct Content
     {
         out << content.file << content.begunWith << content.latest << content.secrets
             << content.httpToken << content.etcd << content.host.id << content.host.name
-            << content.host.addresses << content.running;
-        if (!content.runningValues.isEmpty() || !content.latestValues.isEmpty())
-            out << content.runningValues << content.latestValues;
+            << content.host.addresses << content.running << content.runningValues
+            << content.latestValues;
         return out;
     }
     friend QDataStream &operator>>(QDataStream &in, Content &content)
     {
         in >> content.file >> content.begunWith >> content.latest >> content.secrets
             >> content.httpToken >> content.etcd >> content.host.id >> content.host.name
-            >> content.host.addresses >> content.running;
-        if (!in.atEnd())
-            in >> content.runningValues >> content.latestValues;
+            >> content.host.addresses >> content.running >> content.runningValues
+            >> content.latestValues;
         return in;
     }
 };
