@@ -15,35 +15,25 @@ groups:
             or on (job, instance) (topk by (job, instance) (1, last_over_time(clustd:member_machines[1d])) and on (job, instance) up == 0))
       - record: clustd:member
         expr: clustd:member_machines >= bool 0
-      - record: clustd:active
-        expr: clustd_active * on (job, instance, cluster) group_left (cluster_id) clustd:member
       # The machine whose diagnosis counts: the active master, or else one that has a quorum. The value is 0 if there is neither.
       - record: clustd:reporter
         expr: |
           topk by (cluster, cluster_id) (1,
             (2 * clustd_active + on (job, instance, cluster) (clustd_quorum_margin >= bool 0))
-            * on (job, instance, cluster) group_left (cluster_id) clustd:member
-            and on (job, instance, cluster) clustd_verdict)
+            * on (job, instance, cluster) group_left (cluster_id) clustd:member)
       - record: clustd:verdict
         expr: group by (cluster, cluster_id, verdict) (clustd_verdict * on (job, instance, cluster) group_left (cluster_id) clustd:reporter)
       - record: clustd:first_problem
         expr: group by (cluster, cluster_id, code) ((clustd_problem_rank == 1) * on (job, instance, cluster) group_left (cluster_id) clustd:reporter)
-      - record: clustd:served
+      # A machine that waits to join has no cluster_id. These are the names whose clusters have room for all such targets.
+      - record: clustd:joining
         expr: |
-          group by (cluster, cluster_id) (
-            clustd:verdict{verdict=~"OK|DEGRADED|PAUSED"} or (clustd:active == 1 unless on (job, instance, cluster) clustd_verdict))
-      # During an upgrade, a cluster has machines that export no cluster_id yet.
-      - record: clustd:unidentified_machines
-        expr: max by (cluster, cluster_id) (clustd:member_machines) - count by (cluster, cluster_id) (clustd:member) > 0
-      # The names for which these machines account for all targets without a cluster_id.
-      - record: clustd:upgrading
-        expr: sum by (cluster) (clustd:unidentified_machines) >= count by (cluster) (clustd:member{cluster_id=""})
-      # During an upgrade, the upgraded machines speak for the cluster, unless they lack a quorum and another machine serves.
+          sum by (cluster) (max by (cluster, cluster_id) (clustd:member_machines) - count by (cluster, cluster_id) (clustd:member) > 0)
+          >= count by (cluster) (clustd:member{cluster_id=""})
       - record: clustd:down
         expr: |
-          group by (cluster, cluster_id) (clustd:member unless (clustd:member{cluster_id=""} and on (cluster) clustd:upgrading))
-          unless clustd:served
-          unless (clustd:unidentified_machines and on (cluster) clustd:served{cluster_id=""} unless on (cluster, cluster_id) clustd:reporter > 0)
+          group by (cluster, cluster_id) (clustd:member unless (clustd:member{cluster_id=""} and on (cluster) clustd:joining))
+          unless on (cluster, cluster_id) clustd:verdict{verdict=~"OK|DEGRADED|PAUSED"}
 
       # The verdict is not a label, because each change of it would restart the delay. The second line covers a job that has never answered.
       - alert: ClustdNoMaster
@@ -56,10 +46,7 @@ groups:
           summary: "The service is down in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }}{{ $labels.job }}"
           description: "There is no master, or clients cannot use it. 'clustd status' on any machine says why."
       - alert: ClustdTwoMasters
-        expr: |
-          sum by (cluster, cluster_id, group) (clustd:active{cluster_id!=""} or (clustd:active unless on (cluster) clustd:upgrading)) > 1
-          or sum by (cluster, group) (clustd:active{cluster_id=""} or (clustd:active and on (cluster, cluster_id) clustd:unidentified_machines))
-            > on (cluster) group_left () (count by (cluster) (clustd:unidentified_machines) and clustd:upgrading)
+        expr: sum by (cluster, cluster_id, group) (clustd_active * on (job, instance, cluster) group_left (cluster_id) clustd:member) > 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -135,9 +122,7 @@ groups:
           summary: "clustd keeps stalling on {{ $labels.instance }}"
           description: "The machine is short of CPU time or memory, or its hypervisor pauses it. A master may lose its lease."
       - alert: ClustdVersionsDiffer
-        expr: |
-          count by (cluster, cluster_id) (count by (cluster, cluster_id, version) (clustd_build_info * on (job, instance, cluster) group_left (cluster_id) clustd:member)) > 1
-          or clustd:upgrading
+        expr: count by (cluster, cluster_id) (count by (cluster, cluster_id, version) (clustd_build_info * on (job, instance, cluster) group_left (cluster_id) clustd:member)) > 1
         for: 1d
         labels: {severity: info}
         annotations:

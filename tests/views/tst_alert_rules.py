@@ -11,22 +11,20 @@ from rig import steps
 STALLED = 'clustd_up{cluster="clustd"} 0\n'
 
 
-def common(active, margin):
-    values = {"up": 1, "quorum_margin": margin, "can_lose": max(margin, 0), "voters_reachable": margin + 2}
-    return f'clustd_active{{cluster="clustd",group="main"}} {active}\n' + "".join(f'clustd_{name}{{cluster="clustd"}} {value}\n' for name, value in values.items())
-
-
-def new(identity, verdict="OK", active=0, margin=1):
-    return (common(active, margin) + f'clustd_verdict{{cluster="clustd",verdict="{verdict}"}} 1\nclustd_machines{{cluster="clustd"}} 3\n'
+def machine(identity, verdict="OK", active=0, margin=1):
+    values = {"up": 1, "quorum_margin": margin, "can_lose": max(margin, 0), "machines": 3}
+    return ("".join(f'clustd_{name}{{cluster="clustd"}} {value}\n' for name, value in values.items())
+            + f'clustd_active{{cluster="clustd",group="main"}} {active}\nclustd_verdict{{cluster="clustd",verdict="{verdict}"}} 1\n'
             + (f'clustd_cluster_info{{cluster="clustd",cluster_id="{identity}"}} 1\n' if identity else ""))
 
 
 def cluster(identity, verdict="OK", active=1):
-    return [new(identity, verdict, active), new(identity, verdict), new(identity, verdict)]
+    return [machine(identity, verdict, active), machine(identity, verdict), machine(identity, verdict)]
 
 
 A, B, SILENT = cluster("a"), cluster("b"), [None] * 3
-ISOLATED = new("a", "NO MASTER", margin=-1)
+ISOLATED = machine("a", "NO MASTER", margin=-1)
+JOINING = machine("", "NO MASTER", margin=-1)
 # The scrapes before and after a change, and the critical alerts that follow.
 CHANGES = {
     "one of two clusters has no master": (A + B, A + cluster("b", "NO MASTER", 0), ["ClustdNoMaster b"]),
@@ -37,7 +35,10 @@ CHANGES = {
     "no target has ever answered": (SILENT, SILENT, ["ClustdNoMaster"]),
     "a follower is isolated": (A, A[:2] + [ISOLATED], []),
     "only Prometheus has lost the master": (A, [None] + A[1:], []),
-    "a machine waits to join": (A[:2], A[:2] + [new("", "NO MASTER", margin=-1)], []),
+    "a machine waits to join": (A[:2], A[:2] + [JOINING], []),
+    "a cluster fails while a machine waits to join": (A[:2], [ISOLATED, ISOLATED, JOINING], ["ClustdNoMaster a"]),
+    "a cluster has two masters while a machine waits to join": (A[:2], [A[0], A[0], JOINING], ["ClustdTwoMasters a"]),
+    "a second cluster never forms": (A, A + [JOINING] * 3, ["ClustdNoMaster"]),
 }
 
 
@@ -60,11 +61,14 @@ class TestAlertRules(unittest.TestCase):
     def test_a_gap_in_the_data_does_not_hide_a_silent_cluster(self):
         self.assertEqual(firing([A + B] + [[]] * 30 + [A + SILENT] * 3), ["ClustdNoMaster b"])
 
+    def test_a_machine_that_waits_to_join_is_no_unfinished_upgrade(self):
+        self.assertEqual(firing([A[:2] + [JOINING]] * 26 * 15, "info", interval=4), [])
+
     def test_an_alternating_verdict_fires(self):
         self.assertEqual(firing([cluster("a", "NO MASTER", 0), cluster("a", "NOT SERVED")] * 2), ["ClustdNoMaster a"])
 
     def test_each_cluster_gets_one_warning(self):
-        self.assertEqual(firing([cluster("b", "PAUSED") + [new("a", "DEGRADED", 1, 0)]] * 8, "warning"), ["ClustdDegraded b", "ClustdNoRedundancy a"])
+        self.assertEqual(firing([cluster("b", "PAUSED") + [machine("a", "DEGRADED", 1, 0)]] * 8, "warning"), ["ClustdDegraded b", "ClustdNoRedundancy a"])
 
     def test_the_dashboard_shows_each_cluster(self):
         panels = json.loads((RESOURCES / "clustd-dashboard.json").read_text())["panels"]

@@ -14,8 +14,8 @@ tests:
         values: 1x80
       - series: clustd_quorum_margin{cluster="web",instance="cm-1"}
         values: 1x80
-      - series: clustd_voters_reachable{cluster="web",instance="cm-1"}
-        values: 3x80
+      - series: clustd_verdict{cluster="web",instance="cm-1",verdict="OK"}
+        values: 1x80
       - series: clustd_failovers_total{cause="silent",cluster="web",group="main",instance="cm-1"}
         values: 0x80
       - series: clustd_link_up{cluster="web",instance="cm-1",peer="cm-2"}
@@ -51,6 +51,14 @@ tests:
         values: 1x20 _x60
       - series: clustd_up{cluster="web",instance="cm-1"}
         values: 1x20 _x60
+      - series: clustd_quorum_margin{cluster="web",instance="cm-2"}
+        values: 1x20 0x60
+      - series: clustd_verdict{cluster="web",instance="cm-2",verdict="OK"}
+        values: 1x20 stale
+      - series: clustd_verdict{cluster="web",instance="cm-2",verdict="NO MASTER"}
+        values: _x21 1 1 stale
+      - series: clustd_verdict{cluster="web",instance="cm-2",verdict="DEGRADED"}
+        values: _x23 1x57
       - series: clustd_up{cluster="web",instance="cm-2"}
         values: 1x80
       - series: clustd_active{cluster="web",group="main",instance="cm-2"}
@@ -74,6 +82,12 @@ tests:
         values: 1x20 0x60
       - series: clustd_up{cluster="web",instance="cm-1"}
         values: 1x80
+      - series: clustd_quorum_margin{cluster="web",instance="cm-1"}
+        values: 1x80
+      - series: clustd_verdict{cluster="web",instance="cm-1",verdict="OK"}
+        values: 1x20 stale
+      - series: clustd_verdict{cluster="web",instance="cm-1",verdict="NO MASTER"}
+        values: _x21 1x59
       - series: clustd_up{cluster="web",instance="cm-2"}
         values: 1x80
       - series: clustd_active{cluster="web",group="main",instance="cm-2"}
