@@ -115,10 +115,8 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
             u"copy the file yourself"_s,
             {}});
     if (!lines.contains(runner::formatNonceForJoinReply(QString::fromLatin1(m_nonce))))
-        return tl::unexpected(wire::ResponseError{u"refused"_s,
-            u"the reply does not match this request. If that machine runs an earlier release, "
-            u"upgrade clustd there and use a new join command"_s,
-            {}});
+        return tl::unexpected(wire::ResponseError{
+            u"refused"_s, u"the reply does not match this request; use a new join command"_s, {}});
     answer.notes = JoinNotes::fromJoinReplyLines(lines);
     answer.admissions = runner::Admissions(*m_joinKey, lines);
     QStringList pending;
