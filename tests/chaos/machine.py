@@ -41,8 +41,7 @@ class Machine:
         self.state = folder / f"state-{self.id}"
         self.log = folder / f"{self.id}.log"
         self.stamps = [folder / "stamps" / f"{self.id}.{which}" for which in ("service", "descendant")]
-        self._is_previous = bool(options.previous) and index % 2 == 1
-        self._program = options.previous if self._is_previous else options.program
+        self._program = options.previous if options.previous and index % 2 == 1 else options.program
         self._network = network
         self._socket = folder / f"{self.id}.sock" if options.app else None
         self._service = options.service
@@ -75,7 +74,7 @@ class Machine:
                                           kin=self.stamps[1]))
         service.chmod(0o700)
         driver = (f"type: app\n    socket: {self._socket}" if self._socket else f"type: exec\n    run: ['{service}']")
-        if options.suspend and not self._is_previous:
+        if options.suspend:
             driver += "\n    suspend: true"
         self.config.write_text(
             f"server:\n  bind_address: {address}\n  bind_port: {PORT}\n  remote_address: ws://{address}:{PORT}\n"

@@ -27,9 +27,6 @@ def now():
 
 
 class Observer:
-    # A release without the request `leave` has no field `synchronous` either. None: no daemon has been asked yet.
-    reports_synchronous = None
-
     def __init__(self, host, history):
         self.status = None  # The latest status, or None while the daemon does not answer.
         self.status_asked = 0.0
@@ -38,7 +35,6 @@ class Observer:
         self.bulk_bytes_left = 0  # The client writes this much WAL without pausing.
         self.audit_wanted = threading.Event()
         self._host, self._label, self._pid, self._boot, self._history = host, str(host), host.box.init, host.boots, history
-        self._has_synchronous_replica = False
         self._connect = Database if host.lab.has_postgresql else Store
         self._alarms = set()
         self._stopped = threading.Event()
@@ -47,11 +43,6 @@ class Observer:
 
     def stop(self):
         self._stopped.set()
-
-    def is_synchronous(self, status):
-        if Observer.reports_synchronous:
-            return bool(status.get("synchronous"))
-        return self._has_synchronous_replica and config_text.is_synchronous(self._host.read(CONFIG))
 
     def _repeat(self, session):
         try:
@@ -72,8 +63,6 @@ class Observer:
                 self.status = None
 
     def _poll_status(self, daemon):
-        if Observer.reports_synchronous is None:
-            Observer.reports_synchronous = daemon.request("leave", dry_run=True).get("error", {}).get("code") != "unknown-method"
         cluster = config_text.secret(self._host.read(CONFIG))
         tenure = previous = None
         while not self._stopped.is_set():
@@ -83,7 +72,7 @@ class Observer:
             self._record_alarms(status["alarms"] if status else [])
             facts = None
             if status and status["master"] == status["self"] and status["active"] and status["lease_ms_left"]:
-                facts = (status["token"], status["set"], self.is_synchronous(status))
+                facts = (status["token"], status["set"], bool(status.get("synchronous")))
                 if facts == previous:
                     tenure.end = asked
                 else:
@@ -104,7 +93,7 @@ class Observer:
                         return
                 self._poll_role(database)
         finally:
-            self.is_primary, self._has_synchronous_replica, self.newest_row = False, False, 0
+            self.is_primary, self.newest_row = False, 0
 
     def _poll_role(self, database):
         span = None
@@ -119,8 +108,6 @@ class Observer:
                 span = Span(self._label, now(), asked)
                 self._history.primaries.append(span)
             self.is_primary = is_primary
-            if self.is_primary and Observer.reports_synchronous is False and self._connect is Database:
-                self._has_synchronous_replica = bool(database.query("SELECT 1 FROM pg_stat_replication WHERE sync_state IN ('sync', 'quorum')"))
             if self.is_primary and self.audit_wanted.is_set():
                 self._history.audits.append(Audit(asked, self._label, database.rows()))
                 self.audit_wanted.clear()

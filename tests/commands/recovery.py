@@ -40,7 +40,7 @@ def recover(administrator):
             span.end = min(span.end, now())
         cluster.in_maintenance -= {host.name for host in cluster.members()}
         master, status = cluster.master()
-        cluster.round = Round(now(), bool(master) and cluster.observers[master].is_synchronous(status))
+        cluster.round = Round(now(), bool(master and status.get("synchronous")))
         administrator.faults.backups.drop_outdated()
         administrator.spares.trim()
 
@@ -251,7 +251,7 @@ def _protection_problem(cluster, master, status):
     if size >= 3 and not status["can_lose"]:
         return "the cluster can lose no machine"
     is_wanted = size >= 3 and config_text.is_synchronous(master.read(CONFIG))
-    if cluster.observers[master].is_synchronous(status) != is_wanted:
+    if bool(status.get("synchronous")) != is_wanted:
         return f"replication is {'not' if is_wanted else 'still'} synchronous"
     return ""
 
@@ -261,4 +261,4 @@ def _summary(cluster):
     if not master:
         return f"complete: {cluster.standalone()} runs the service without clustd"
     names = ", ".join(str(host) + f" ({cluster.role(host)})" * (cluster.role(host) != "voter") for host in cluster.members())
-    return f"complete: {names}; {master} is master with token {status['token']}" + ", synchronous" * cluster.observers[master].is_synchronous(status)
+    return f"complete: {names}; {master} is master with token {status['token']}" + ", synchronous" * bool(status.get("synchronous"))

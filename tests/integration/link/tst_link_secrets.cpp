@@ -7,7 +7,7 @@
 #include <QTest>
 
 /// Can who records a link try secrets that a person has chosen, and do clusters that have one go on
-/// working, also beside older releases and while it is changed?
+/// working, also with keys that were not stretched and while it is changed?
 using namespace clustd;
 using namespace clustd::test;
 using namespace Qt::Literals::StringLiterals;
@@ -42,7 +42,7 @@ class TestLinkSecrets : public QObject
 private Q_SLOTS:
     void aRecordedHelloIsUnderTheStretchedSecret();
     void machinesWithAChosenSecretAreLinked();
-    void olderReleasesAreStillLinked();
+    void unstretchedKeysAreAcceptedWithAnAlarm();
     void aChosenSecretIsTakenOverByAReload();
 };
 
@@ -72,12 +72,12 @@ void TestLinkSecrets::machinesWithAChosenSecretAreLinked()
     QVERIFY(a.everAlarmed.isEmpty() && b.everAlarmed.isEmpty());
 }
 
-void TestLinkSecrets::olderReleasesAreStillLinked()
+void TestLinkSecrets::unstretchedKeysAreAcceptedWithAnAlarm()
 {
     MeshMachine a("n1");
     a.config.secrets = {kChosen};
     QCOMPARE(a.listen(), QString());
-    // They do not stretch, as credentialsOf() does not.
+    // credentialsOf() does not stretch the secret.
     HandClient old(MeshMachine::uriOf(a.port()), crypto::PeerRole::Node, "n2",
         credentialsOf(kChosen, crypto::PeerRole::Node, "n2"));
     QTRY_VERIFY(old.hasSession());

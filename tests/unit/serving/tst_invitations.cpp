@@ -24,7 +24,7 @@ private Q_SLOTS:
         QVERIFY(invitations.add({"a"}, {kNow + 1min}, kNow)); // That does not revive it.
         QCOMPARE(invitations.find("a", kNow)->user, "first");
         QCOMPARE(invitations.find("b", kNow)->user, "");
-        // An earlier release cannot be told from another machine.
+        // Without a nonce, a repeated request could come from another machine.
         invitations.bind("b", {});
         QVERIFY(!invitations.find("b", kNow));
     }
