@@ -25,6 +25,5 @@
   <releases>
     <release version="0.11.0" type="development" date="2027-01-04"/>
     <release version="0.10.0" date="2027-01-03"/>
-    <release version="0.9.0" date="2026-12-31"/>
   </releases>
 </component>
