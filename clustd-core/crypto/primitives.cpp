@@ -3,6 +3,7 @@
 #include "util/assert.h"
 
 #include <openssl/core_names.h>
+#include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/params.h>
 #include <openssl/rand.h>
@@ -12,6 +13,13 @@
 
 namespace clustd::crypto {
 namespace {
+
+/// By default, OpenSSL frees its state at exit, when threads may still be using it: some are
+/// detached, and QThread::wait() returns before a thread has freed its share of that state.
+[[gnu::constructor]] void keepOpenSslUntilTheEnd()
+{
+    OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, nullptr);
+}
 
 /// One HMAC context per thread; the first use pays for the fetch.
 EVP_MAC_CTX *macContext()

@@ -7,6 +7,11 @@
 #include <QTest>
 
 #include <algorithm>
+#include <cstdlib>
+#include <thread>
+
+#include <sys/wait.h>
+#include <unistd.h>
 
 using namespace clustd;
 using namespace clustd::crypto;
@@ -32,6 +37,19 @@ QByteArray hmac(const QByteArray &key, const QByteArray &message)
     QByteArray mac(32, '\0');
     hmacSha256(bytes(key), bytes(message), reinterpret_cast<std::uint8_t *>(mac.data()));
     return mac;
+}
+
+bool s_worksDuringExit = false;
+
+/// Stands for a detached thread. Such a function runs after the handlers of atexit().
+[[gnu::destructor]] void workDuringExit()
+{
+    if (!s_worksDuringExit)
+        return;
+    std::thread([] {
+        Key32 random;
+        ::_exit(randomBytes(random.data(), Key32::size()) ? EXIT_SUCCESS : EXIT_FAILURE);
+    }).join();
 }
 
 } // namespace
@@ -176,6 +194,20 @@ private Q_SLOTS:
         QCOMPARE(raw(one), QByteArray(32, '\0')); // NOLINT(bugprone-use-after-move): its contract
         two.wipe();
         QCOMPARE(raw(two), QByteArray(32, '\0'));
+    }
+
+    void threadsMayWorkWhileTheProcessExits()
+    {
+        Key32 random;
+        QVERIFY(randomBytes(random.data(), Key32::size()));
+        const pid_t child = ::fork();
+        if (child == 0) {
+            s_worksDuringExit = true;
+            std::exit(EXIT_FAILURE); // NOLINT(concurrency-mt-unsafe): the child has one thread.
+        }
+        int status = -1;
+        QCOMPARE(::waitpid(child, &status, 0), child);
+        QCOMPARE(status, 0);
     }
 };
 
