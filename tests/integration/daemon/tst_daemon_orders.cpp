@@ -110,7 +110,7 @@ private Q_SLOTS:
         DaemonCluster::Options options;
         options.drivers = [broken, worksOnThird](int i) {
             return u"drivers:\n  - {name: web, type: exec, %1}\n"_s.arg(
-                i == 0 || (i == 2 && worksOnThird) ? u"run: 'sleep infinity'"_s : broken);
+                i == 0 || (i == 2 && worksOnThird) ? u"run: 'sleep 1000'"_s : broken);
         };
         DaemonCluster cluster(options);
         QCOMPARE(cluster.startOnFirst(), QString());
