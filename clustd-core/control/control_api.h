@@ -103,6 +103,7 @@ struct DriverRow
     DriverReports reports = {};
     /// During a drain: the connections that this machine, the old master, still serves.
     std::optional<qint64> drainingConnections = {};
+    int majorVersion = 0; ///< The major version of the local database; 0 if there is none.
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -121,7 +122,8 @@ struct DriverRow
             Field("check", &DriverRow::check, Shown::ToMachines),
             Field("pending", &DriverRow::isPending, Shown::IfSet),
             Field("reports", &DriverRow::reports, Shown::Here),
-            Field("draining_connections", &DriverRow::drainingConnections, Shown::IfSet));
+            Field("draining_connections", &DriverRow::drainingConnections, Shown::IfSet),
+            Field("major_version", &DriverRow::majorVersion, Shown::IfSet));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };
@@ -255,6 +257,9 @@ struct NodeRow
     QStringList ignoredFailedStarts = {}; ///< The same for drivers with `on_failure: ignore`.
     bool isUpgradePending = false; ///< A live upgrade has not replaced the runner and guard yet.
     bool isUnchecked = false; ///< R13: the preflight checks of this follower have no result yet.
+    bool hasNoData = false; ///< There is no master, and its database is empty or absent.
+    bool hasOlderData = false; ///< There is no master, and a reachable machine has newer data.
+    bool isDatabaseOutdated = false; ///< D18: its new data directory lacks committed writes.
 
     [[nodiscard]] const QString &name() const { return id.isEmpty() ? uri : id; }
     [[nodiscard]] bool isReachable() const
@@ -285,7 +290,10 @@ struct NodeRow
             Field("ignored_failed_starts", &NodeRow::ignoredFailedStarts, Shown::IfSet),
             Field("waits_for", &NodeRow::waitsFor, Shown::IfSet),
             Field("upgrade_pending", &NodeRow::isUpgradePending, Shown::IfSet),
-            Field("preflight_pending", &NodeRow::isUnchecked, Shown::IfSet));
+            Field("preflight_pending", &NodeRow::isUnchecked, Shown::IfSet),
+            Field("no_data", &NodeRow::hasNoData, Shown::IfSet),
+            Field("older_data", &NodeRow::hasOlderData, Shown::IfSet),
+            Field("database_outdated", &NodeRow::isDatabaseOutdated, Shown::IfSet));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };

@@ -74,6 +74,7 @@ std::vector<Problem> ProblemFinder::find(const ClusterStatus &status, Verdict av
     if (blocked != nullptr)
         finder.addClientOutage(*blocked);
     finder.addOutage(blocked != nullptr ? Verdict::Ok : availability); // The service itself runs.
+    finder.addVersionMismatch();
     finder.addAlarms(AlarmRank::Urgent);
     finder.addUnreachableMachines();
     finder.addBrokenLinks();
@@ -83,7 +84,7 @@ std::vector<Problem> ProblemFinder::find(const ClusterStatus &status, Verdict av
         finder.addFailedStarts(Problem::Level::Warning);
     const bool hasOtherObstacle = std::ranges::any_of(status.nodes,
         [](const NodeRow &node) { return node.role != u"witness" && !obstacleOf(node).isEmpty(); });
-    if (isServed && (!status.canLoseIfRepaired || hasOtherObstacle))
+    if (isServed && !finder.addSingleCopy() && (!status.canLoseIfRepaired || hasOtherObstacle))
         finder.addLostRedundancy();
     finder.addAlarms(AlarmRank::Ordinary);
     finder.addRemainingWeaknesses(isServed);

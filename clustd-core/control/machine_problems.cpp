@@ -7,10 +7,12 @@
 #include "control/stopped_replica.h"
 #include "control/successors.h"
 #include "util/find_by.h"
+#include "util/manual_path.h"
 
 #include <QUrl>
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 namespace clustd::control {
@@ -99,6 +101,38 @@ void ProblemFinder::addSlowLinks()
     }
 }
 
+void ProblemFinder::addVersionMismatch()
+{
+    std::map<int, QStringList> machines;
+    for (const NodeRow &node : m_status.nodes) {
+        for (const DriverRow &row : node.drivers) {
+            if (row.majorVersion != 0 && node.isReachable())
+                machines[row.majorVersion] << node.id;
+        }
+    }
+    if (machines.size() < 2)
+        return;
+    QStringList facts;
+    QStringList all;
+    for (const auto &[version, ids] : machines) {
+        facts << tr("%1 on %2").arg(version).arg(ids.join(u", "_s));
+        all << ids;
+    }
+    const QString cause
+        = tr("the databases have different major versions: %1").arg(facts.join(u"; "_s));
+    const QString remedy = withManualPath(
+        tr("name the same version in each machine's configuration. During an upgrade, first read "
+           "'Upgrade to a new major version' in /usr/share/doc/clustd/POSTGRESQL.md"));
+    // Different versions keep the machines from electing a master, so no data need to be given up.
+    for (Problem &problem : m_problems) {
+        if (problem.code == u"election-failed" || problem.code == u"no-candidate") {
+            problem.cause += u": "_s + cause;
+            problem.remedy = remedy;
+        }
+    }
+    add(Level::Warning, u"database-versions-differ"_s, all, cause, remedy);
+}
+
 void ProblemFinder::addPendingUpgrade()
 {
     const NodeRow *master = m_status.master ? m_status.find(*m_status.master) : nullptr;
@@ -133,11 +167,34 @@ QString ProblemFinder::obstacleOf(const NodeRow &node)
         return tr("%1 is unreachable").arg(node.name());
     if (node.maintenance)
         return tr("%1 is in maintenance").arg(node.id);
+    if (node.isDatabaseOutdated)
+        return tr("the database on %1 lacks commits that were made after it was copied or upgraded")
+            .arg(node.id);
     if (hasMissedTenure(node))
         return tr("%1 has missed a change of master").arg(node.id);
     if (node.lagging)
         return tr("%1 is further behind than max_lag").arg(node.id);
     return {};
+}
+
+bool ProblemFinder::addSingleCopy()
+{
+    const auto &voters = m_status.set.voters;
+    const auto isUnelectable = [this](const auto &voter) {
+        return voter.second == u"witness" || voter.first == m_status.master;
+    };
+    if (m_status.replication != u"synchronous" || voters.size() < 3 || !m_status.master
+        || !std::ranges::all_of(voters, isUnelectable))
+        return false;
+    const QStringList replicas = machinesWhere([this](const NodeRow &node) {
+        return node.id != m_status.master && node.role == u"voter";
+    });
+    add(Level::Warning, u"replica-missing"_s, replicas,
+        tr("commits have only one copy, on %1").arg(*m_status.master),
+        replicas.isEmpty()
+            ? tr("add a machine with 'clustd invite'")
+            : tr("wait for the replica to catch up, or repair it as its alarm says"));
+    return true;
 }
 
 void ProblemFinder::addLostRedundancy()

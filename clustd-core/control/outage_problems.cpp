@@ -202,6 +202,7 @@ QString ProblemFinder::electionRemedy() const
     QStringList missing;
     QStringList unhealthy;
     QStringList commands;
+    QStringList fallbacks; // These machines have older data than another.
     bool mayLackWrites = false;
     for (const NodeRow &node : m_status.nodes) {
         if (node.role == u"witness")
@@ -210,9 +211,10 @@ QString ProblemFinder::electionRemedy() const
         const bool isServerStarting = std::ranges::any_of(node.drivers, [](const DriverRow &row) {
             return row.type == u"postgresql" && row.state == u"starting";
         });
-        if (node.isReachable() && !node.maintenance && !hasStoppedReplica(node)
-            && !isServerStarting)
-            commands << u"'clustd switchover --to %1 --accept-loss'"_s.arg(node.id);
+        if (node.isReachable() && !node.maintenance && !hasStoppedReplica(node) && !isServerStarting
+            && !node.hasNoData)
+            (node.hasOlderData ? fallbacks : commands)
+                << u"'clustd switchover --to %1 --accept-loss'"_s.arg(node.id);
         if (!node.isReachable())
             missing << node.name();
         else if (mayAdviseMaintenanceOff(node, m_status) && !node.lagging) // It may block others.
@@ -220,6 +222,8 @@ QString ProblemFinder::electionRemedy() const
         else if (!node.healthy || node.id == failedMachine(m_status))
             unhealthy << node.id;
     }
+    if (commands.isEmpty())
+        commands = fallbacks;
     // The primary may only have stalled, so do not suggest giving up its data at once.
     const bool mayGiveUpData = isElectionOverdue(m_status) && !commands.isEmpty();
     const QString choice = commands.join(tr(" or "));
@@ -232,6 +236,15 @@ QString ProblemFinder::electionRemedy() const
     if (!unhealthy.isEmpty())
         return tr("repair the service on %1; 'clustd events' shows how it failed")
             .arg(unhealthy.join(u", "_s));
+    if (findBy(m_status.nodes, &NodeRow::isDatabaseOutdated, true) && mayGiveUpData)
+        return tr("to keep those commits, name the previous data directory on each machine again, "
+                  "restart clustd, and read the status. To lose them, run %1")
+            .arg(choice);
+    if (mayLackWrites && std::ranges::all_of(m_status.nodes, [](const NodeRow &node) {
+            return node.hasNoData || node.role == u"witness";
+        }))
+        return tr("no machine reports a database with content; check that the configuration names "
+                  "the right data directory");
     if (mayLackWrites && mayGiveUpData)
         return tr("if no database is still starting, choose the machine with the newest data: "
                   "run %1. Writes that it lacks are lost")

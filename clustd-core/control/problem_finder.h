@@ -44,7 +44,10 @@ private:
     void addUnhealthyMachines();
     /// Adds the failed starts that have @p level. They are advice while another successor remains.
     void addFailedStarts(Problem::Level level);
+    void addVersionMismatch();
     void addPendingUpgrade();
+    /// Returns true if the primary may commit alone (D4, D16).
+    [[nodiscard]] bool addSingleCopy();
     void addLostRedundancy();
     void addBlockingMaintenance(const NodeRow &node);
     void addMissingSuccessor();

@@ -2,8 +2,10 @@
 
 #include "election/first_copy.h"
 #include "election/mutation.h"
+#include "election/trace_text.h"
 
 #include <algorithm>
+#include <utility>
 
 namespace clustd::election {
 
@@ -79,6 +81,8 @@ std::string DataJudge::firstStartRefusal() const
         || mutated(Mutation::EmptyCopyWins))
         return {};
     const FirstCopy local{*position, m_local.service().origin};
+    const std::string choice
+        = "'clustd switchover --to " + m_cluster.self().value() + " --accept-loss'";
     std::string missing;
     std::string newer;
     if (!m_cluster.configured().complete || !m_cluster.configured().wanted)
@@ -109,10 +113,10 @@ std::string DataJudge::firstStartRefusal() const
         } else if (isReachable) {
             missing = id.value() + " has not reported its data position yet";
         } else {
-            missing = id.value()
-                + " does not answer, and may have the only data: if it is permanently lost, "
-                  "'clustd switchover --to "
-                + m_cluster.self().value() + " --accept-loss' starts without it";
+            missing = id.value() + " does not answer, and may have the only data"
+                + (m_local.hasNoData()
+                        ? std::string()
+                        : ": if it is permanently lost, " + choice + " starts without it");
         }
     }
     // Do not wait for the other machines to report their data if `clustd init` made this machine
@@ -122,7 +126,59 @@ std::string DataJudge::firstStartRefusal() const
         && !local.isEmpty() && m_cluster.set()->epoch().term != Term{} && !m_local.isLearner())
         missing.clear();
     const std::string rivals = missing.empty() ? rivalsText() : std::string();
-    return !rivals.empty() ? rivals : !newer.empty() ? newer : missing;
+    if (!rivals.empty() || !newer.empty() || !missing.empty())
+        return !rivals.empty() ? rivals : !newer.empty() ? newer : missing;
+    const std::optional<Term> lost = findMissingTenure();
+    if (!lost)
+        return {};
+    return "its database " + std::string(m_local.hasNoData() ? "is empty, and " : "")
+        + "lacks the commits of term " + number(*lost)
+        + ", which the previous data directories have"
+        + (m_local.hasNoData() ? std::string() : ": " + choice + " gives them up");
+}
+
+std::optional<Term> DataJudge::findMissingTenure() const
+{
+    const ServiceRecord &own = m_local.service();
+    if (!own.data || !m_local.lastRead() || !m_cluster.set() || !m_cluster.isUnwritten(*own.data)
+        || mutated(Mutation::OutdatedCopyWins))
+        return std::nullopt;
+    bool isNewDirectory = own.isInNewDirectory;
+    Tenure newest = own.markedTenure;
+    for (const Peer &peer : m_cluster.peers().all()) {
+        isNewDirectory = isNewDirectory || peer.service.isInNewDirectory;
+        newest = std::max(newest, peer.service.markedTenure);
+    }
+    const bool isContained = std::ranges::any_of(m_local.lastRead()->history,
+        [&newest](const Tenure &tenure) { return tenure.isSameAs(newest); });
+    return isNewDirectory && newest.term != Term{} && !isContained ? std::optional(newest.term)
+                                                                   : std::nullopt;
+}
+
+bool DataJudge::isDatabaseOutdated() const
+{
+    return findMissingTenure() && !m_local.hasNoData();
+}
+
+std::vector<NodeId> DataJudge::machinesWithOlderData() const
+{
+    std::vector<std::pair<NodeId, FirstCopy>> copies;
+    const auto add = [&](const NodeId &id, const ServiceRecord &record) {
+        if (record.data && m_cluster.hears(id))
+            copies.push_back({id, {*record.data, record.origin}});
+    };
+    add(m_cluster.self(), m_local.service());
+    for (const Peer &peer : m_cluster.peers().all())
+        add(peer.id, peer.service);
+    std::vector<NodeId> machines;
+    for (const auto &one : copies) {
+        if (std::ranges::any_of(copies, [&one](const auto &other) {
+                return other.second.position > one.second.position
+                    && !one.second.isUnrelatedDatabase(other.second);
+            }))
+            machines.push_back(one.first);
+    }
+    return machines;
 }
 
 std::string DataJudge::onlyVoterRefusal() const

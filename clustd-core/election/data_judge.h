@@ -34,6 +34,13 @@ public:
     /// with the real data is down or slow. It applies until a master of this cluster writes to the
     /// local data.
     [[nodiscard]] std::string firstStartRefusal() const;
+    /// After a change of data directory, returns the newest tenure that any commit mark records, if
+    /// the local database lacks it (D18).
+    [[nodiscard]] std::optional<Term> findMissingTenure() const;
+    /// Whether the local database has content, but findMissingTenure() keeps it from being elected.
+    [[nodiscard]] bool isDatabaseOutdated() const;
+    /// Returns the machines that publish an older position of a database than another machine.
+    [[nodiscard]] std::vector<NodeId> machinesWithOlderData() const;
     /// No voter checks the data of the only voter. While that machine is a learner, it therefore
     /// compares them with those of the standbys. Returns why it must not campaign, or an empty
     /// string.

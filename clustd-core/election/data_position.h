@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <limits>
+#include <tuple>
 
 namespace clustd::election {
 
@@ -15,6 +16,21 @@ struct DataPosition
     std::uint64_t offset = 0; ///< Grows with each write. For PostgreSQL, this is the WAL position.
 
     friend auto operator<=>(const DataPosition &, const DataPosition &) = default;
+};
+
+/// One tenure in a database's write history (D11).
+struct Tenure
+{
+    Term term; ///< The master's fencing token; 0 if there is no such tenure.
+    /// Tells apart the tenures that two clusters began in the same term; 0 if it is unknown.
+    std::uint64_t id = 0;
+
+    [[nodiscard]] bool isSameAs(const Tenure &other) const
+    {
+        return term == other.term && (id == other.id || id == 0 || other.id == 0);
+    }
+    [[nodiscard]] auto fields() { return std::tie(term, id); }
+    friend auto operator<=>(const Tenure &, const Tenure &) = default;
 };
 
 /// The data position that a candidate reports after an operator has accepted data loss

@@ -95,6 +95,10 @@ struct DataRead
     bool isReplicating = true;
     /// J3: changes whenever the database is replaced or restored by anybody but clustd.
     std::uint64_t generation = 0;
+    /// D18: the tenures whose writes the data contain. It is empty if the driver keeps no history.
+    std::vector<Tenure> history = {};
+    /// D18: the newest tenure in this machine's commit mark, whichever database that describes.
+    Tenure markedTenure = {};
 };
 
 /// D4: the master's service names the machines that have every write it has ever confirmed.
@@ -207,7 +211,7 @@ struct HandOverAsked
 /// J4: an administrator's command needs the master's approval. Effects::approval answers it.
 struct ApprovalAsked
 {
-    enum class Command { Maintenance, Leave };
+    enum class Command { Maintenance, Leave, Rebuild };
     Command command = Command::Maintenance;
     NodeId machine;
     bool isTrial = false; ///< The command will not be carried out.

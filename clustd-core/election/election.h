@@ -85,6 +85,11 @@ struct View
     bool isPaused = false;
     std::vector<NodeId> learners; ///< J3: this machine too, if it is one.
     std::vector<NodeId> lagging; ///< D6, D12: the machines that are too far behind to be elected.
+    /// The machines that have no database, or only an empty one. It is set while there is no
+    /// master.
+    std::vector<NodeId> withoutData;
+    std::vector<NodeId> withOlderData; ///< The same for those whose data are behind another's.
+    std::vector<NodeId> outdated; ///< D18: the machines whose database lacks committed writes.
     /// The voters in maintenance that refuse a candidate if their own data are newer (D1).
     std::vector<NodeId> blockingVoters;
     /// D13: the machines that this one waits for, if nothing else keeps it from campaigning.

@@ -1,5 +1,5 @@
-// Before any machine runs `leave` or `maintenance on`, it asks the master for approval. The master
-// approves one command at a time (J4).
+// Before any machine runs `leave`, `maintenance on` or `rebuild`, it asks the master for approval
+// (J4, D17).
 
 #include "election/election_engine.h"
 
@@ -12,7 +12,11 @@ void ElectionEngine::on(const ApprovalAsked &event)
 {
     const Approval approval = decide(event);
     m_outbox.answerApproval(approval);
-    if (approval.verdict == Verdict::Approved && !event.isTrial)
+    if (approval.verdict != Verdict::Approved || event.isTrial)
+        return;
+    if (event.command == Command::Rebuild)
+        m_replicas.recordRebuild(event.machine);
+    else
         m_approvals.reserve(event);
 }
 
@@ -21,6 +25,8 @@ Approval ElectionEngine::decide(const ApprovalAsked &request)
     if (isSuspended())
         return {Verdict::Pending, "the master has suspended the service until a majority answers"};
     const bool isSteady = isLeading() && m_mandate->phase != Phase::Stopping;
+    if (isSteady && request.command == Command::Rebuild)
+        return m_replicas.decideRebuild(request.machine);
     if (!isSteady || (m_local.state().maintenance && request.machine != m_self.machine))
         return {Verdict::Pending, "the master is handing over"};
     if (const std::optional<NodeId> busy = m_approvals.reservedMachine();

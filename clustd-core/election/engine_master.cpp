@@ -28,13 +28,17 @@ void ElectionEngine::win()
     m_preVoter.endCampaign();
     m_mandate.emplace(term, askedAt, std::move(lease));
     m_knownMaster.beginTenure(term);
-    m_replicas.beginTenure();
+    const bool isLossAccepted = m_dataJudge.isLossAccepted();
+    const std::optional<DataPosition> &data = m_local.service().data;
+    using Win = ReplicaTracker::Win;
+    m_replicas.beginTenure(data && m_cluster.isUnwritten(*data) ? Win::ReplacedData
+            : isLossAccepted                                    ? Win::LossAccepted
+                                                                : Win::Ordinary);
     m_approvals.beginTenure();
     m_local.endLearning("this machine was elected with its own data");
-    const bool isLossAccepted = m_dataJudge.isLossAccepted();
     m_dataJudge.endLossAcceptance();
-    if (m_local.service().data && !isLossAccepted)
-        m_mandate->lag.continueFrom(*m_local.service().data);
+    if (data && !isLossAccepted)
+        m_mandate->lag.continueFrom(*data);
     m_outbox.clearAlarm(ElectionAlarm::TimingMismatch, m_self.machine, term);
     m_outbox.notice(EventKind::MasterElected, m_self.machine, term,
         std::to_string(votes) + " votes for term " + number(term) + " -> master");

@@ -70,8 +70,10 @@ void ElectionEngine::considerSetChange()
     const bool isReliedOn = m_replicas.isAlone(*m_mandate) || m_cluster.set()->isSynchronous()
         || std::ranges::any_of(
             m_cluster.peers().all(), [](const Peer &peer) { return peer.membership.isLeaving; });
+    const std::optional<std::vector<Member>> roles
+        = isAsynchronousDue ? std::nullopt : m_replicas.membersWithDueRoles(*m_mandate);
     if (aim == m_cluster.set()->members() && (m_cluster.isSetOfOwnTerm(*m_mandate) || !isReliedOn)
-        && !isSynchronousDue && !isAsynchronousDue)
+        && !roles && !isSynchronousDue && !isAsynchronousDue)
         return;
     // What backs the lease must be a majority of this set alone before the next one is made: its
     // overlap with the next is what bars a second master.
@@ -80,6 +82,13 @@ void ElectionEngine::considerSetChange()
         return;
     if (m_cluster.set()->epoch().term != m_votes.term()) {
         m_setChanger.issueSet(*m_mandate, m_cluster.set()->members(), "same voters, new term");
+        return;
+    }
+    if (roles) {
+        m_setChanger.issueSet(*m_mandate, *roles,
+            countElectable(*roles) == 1
+                ? "no replica can be elected, so the primary may commit alone"
+                : "the replicas can be elected again");
         return;
     }
     if (mutated(Mutation::SeveralVotersAtOnce)) {

@@ -40,7 +40,7 @@ NodeStatus ElectionEngine::ownStatus() const
         m_restarts.plannedRestart(), m_local.dataGeneration(),
         m_votes.promise().isStartingUp(m_clock.now()),
         !status.eligible && m_knownMaster.current() && standingRefusal(true).empty(),
-        m_replicas.isDefaultPending()};
+        m_replicas.isDefaultPending(), m_local.hasNoData(), m_dataJudge.isDatabaseOutdated()};
     status.set = m_cluster.set();
     // Who is master speaks with each heartbeat all the same.
     status.pace = Pace{m_timing.heartbeat, m_timing.promise};
@@ -186,12 +186,19 @@ View ElectionEngine::view(Instant now) const
     view.waitingFor = m_recovery ? m_recovery->waitingFor(m_cluster.configured(), m_self.machine)
                                  : m_transition.waitingFor();
     view.isPaused = m_isPaused;
-    if (m_local.isLearner())
-        view.learners.push_back(m_self.machine);
-    for (const Peer &peer : m_cluster.peers().all()) {
-        if (peer.membership.isLearner)
-            view.learners.push_back(peer.id);
-    }
+    const auto classify = [&](const NodeId &id, const Membership &membership) {
+        if (membership.isLearner)
+            view.learners.push_back(id);
+        if (membership.isDatabaseOutdated)
+            view.outdated.push_back(id);
+        if (!view.master && membership.hasNoData)
+            view.withoutData.push_back(id);
+    };
+    classify(m_self.machine, *ownStatus().membership);
+    for (const Peer &peer : m_cluster.peers().all())
+        classify(peer.id, peer.membership);
+    if (!view.master)
+        view.withOlderData = m_dataJudge.machinesWithOlderData();
     view.lagging = m_replicas.laggingMachines();
     view.blockingVoters = m_replicas.blockingVoters();
     if (view.whyNotEligible == m_cleanStopWait.refusal())

@@ -149,7 +149,9 @@ void ElectionEngine::answerRequest(
     m_preVoter.forgetCrossings();
     if (!mutated(Mutation::VoteMakesNoPromise))
         m_votes.promiseTo(from, message.term, message.promise);
-    if (m_local.beginsNewDatabase(message.data))
+    // D18: the candidate may still lose, and an outdated copy must not count in the next election.
+    if (m_local.beginsNewDatabase(message.data)
+        && (!m_dataJudge.isDatabaseOutdated() || mutated(Mutation::OutdatedCopyVotesItselfIn)))
         m_local.endLearning("the cluster begins with a new database");
     m_outbox.send(from,
         VoteReply{message.term, true, std::nullopt, m_cluster.set(),

@@ -38,6 +38,8 @@ bool LocalMachine::update(SelfChanged fresh, bool isMaster)
     } else if (fresh.data) {
         fresh.service.data = m_machine.service.data;
         fresh.service.origin = m_machine.service.origin;
+        fresh.service.markedTenure = m_machine.service.markedTenure;
+        fresh.service.isInNewDirectory = m_machine.service.isInNewDirectory;
     }
     m_machine.isSuspendable = fresh.isSuspendable; // The others need not know.
     const bool isNews = m_machine != fresh;
@@ -93,6 +95,8 @@ bool LocalMachine::withholdPosition(const std::optional<DataPosition> &placehold
 {
     m_freeSince = kNever;
     m_machine.service.origin = 0;
+    m_machine.service.markedTenure = {};
+    m_machine.service.isInNewDirectory = false;
     return std::exchange(m_machine.service.data, placeholder) != placeholder;
 }
 
@@ -106,18 +110,19 @@ void LocalMachine::beginPublishing()
 
 bool LocalMachine::publish(const DataRead &read, const std::optional<Recovery> &recovery)
 {
-    ServiceRecord &service = m_machine.service;
-    const std::optional<DataPosition> counted = publishedPosition(read, recovery);
-    if (read.askedAt >= m_freeSince && (service.data != counted || service.origin != read.origin)) {
-        service.data = counted;
-        service.origin = read.origin;
-        m_outbox.trace([&] {
-            return "local data position: " + number(read.position.token) + "/"
-                + std::to_string(read.position.offset) + (read.isWhole ? "" : ", inconsistent");
-        });
-        return true;
-    }
-    return false;
+    ServiceRecord service = m_machine.service;
+    service.data = publishedPosition(read, recovery);
+    service.origin = read.origin;
+    service.markedTenure = read.markedTenure;
+    service.isInNewDirectory = namesNewDirectory();
+    if (read.askedAt < m_freeSince || service == m_machine.service)
+        return false;
+    m_machine.service = service;
+    m_outbox.trace([&] {
+        return "local data position: " + number(read.position.token) + "/"
+            + std::to_string(read.position.offset) + (read.isWhole ? "" : ", inconsistent");
+    });
+    return true;
 }
 
 bool LocalMachine::isDataKnown() const
@@ -128,6 +133,14 @@ bool LocalMachine::isDataKnown() const
 bool LocalMachine::areDataAbsent() const
 {
     return m_dataRead && AbsentData::fromPosition(m_dataRead->position);
+}
+
+bool LocalMachine::hasNoData() const
+{
+    // A driver reports an empty database at offset 1.
+    return m_dataRead
+        && (areDataAbsent()
+            || (m_dataRead->origin == 0 && m_dataRead->position <= DataPosition{Term{}, 1}));
 }
 
 bool LocalMachine::isReplicaUnfit(bool isLossAccepted) const
@@ -212,8 +225,12 @@ void LocalMachine::endLearning(const std::string &why)
 
 bool LocalMachine::beginsNewDatabase(const std::optional<DataPosition> &candidateData) const
 {
-    return (isLearner() || areDataAbsent()) && m_dataDirectoryHash != 0 && !hasOwnData()
-        && candidateData && m_cluster.isUnwritten(*candidateData);
+    return namesNewDirectory() && candidateData && m_cluster.isUnwritten(*candidateData);
+}
+
+bool LocalMachine::namesNewDirectory() const
+{
+    return (isLearner() || areDataAbsent()) && m_dataDirectoryHash != 0 && !hasOwnData();
 }
 
 bool LocalMachine::votesAsLearner(const std::optional<DataPosition> &candidateData) const

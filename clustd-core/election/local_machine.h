@@ -52,6 +52,9 @@ public:
     [[nodiscard]] bool publish(const DataRead &read, const std::optional<Recovery> &recovery);
     [[nodiscard]] bool isDataKnown() const;
     [[nodiscard]] bool areDataAbsent() const;
+    /// Whether this machine should have data, but the last read has found none or an empty
+    /// database.
+    [[nodiscard]] bool hasNoData() const;
     /// Whether the replica's state keeps this machine from campaigning (D5). An operator may choose
     /// a running replica that has less than the position with which it votes.
     [[nodiscard]] bool isReplicaUnfit(bool isLossAccepted) const;
@@ -106,6 +109,7 @@ private:
     /// directory that the configuration has only just named is empty (D8).
     [[nodiscard]] std::optional<DataPosition> publishedPosition(
         const DataRead &read, const std::optional<Recovery> &recovery) const;
+    [[nodiscard]] bool namesNewDirectory() const;
     void recordDataDirectory();
 
     const StepClock &m_clock;

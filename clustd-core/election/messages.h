@@ -189,6 +189,9 @@ struct Membership
     bool lacksOnlyWrites = false;
     /// J1: `wantsSynchronous` is only the default, and the voter set has not recorded it yet.
     bool isDefaultPending = false;
+    bool hasNoData
+        = false; ///< Its database is empty or absent, so no remedy proposes its election.
+    bool isDatabaseOutdated = false; ///< D18: its database lacks a tenure that has committed.
 
     friend bool operator==(const Membership &, const Membership &) = default;
 };

@@ -23,10 +23,12 @@ constexpr Duration kOwnDatabaseTimeout = 10s;
 /// How long no automatic move begins after one was called off, because each costs downtime.
 constexpr Duration kCancelledMoveBackoff = 1min;
 
-std::string acceptLossRemedy(const NodeId &successor)
+std::string acceptLossRemedy(const Peer &successor)
 {
+    if (successor.membership.hasNoData)
+        return "; it has no data yet";
     return "; repair the replication, or discard unreplicated writes with 'clustd switchover --to "
-        + successor.value() + " --accept-loss'";
+        + successor.id.value() + " --accept-loss'";
 }
 
 /// Returns why @p peer may lack writes up to @p position, or an empty string if it has them all.
@@ -111,7 +113,7 @@ MoveVerdict MoveChecker::judgeAfterStop(Mandate &mandate)
         return {{}, false, next};
     const bool isReady = m_local.lastRead() && m_local.lastRead()->isWhole;
     if (m_clock.now() >= deadline + (isReady ? Duration::zero() : kOwnDatabaseTimeout))
-        return {next ? obstacle + acceptLossRemedy(*next) : obstacle};
+        return {peer ? obstacle + acceptLossRemedy(*peer) : obstacle};
     mandate.barriers.keepPollingPrimaryUntil(m_clock.now() + m_clock.timing().failoverWithin);
     pollPositions(mandate, check.stoppedAt);
     return {obstacle, true};
@@ -204,7 +206,7 @@ MoveVerdict MoveChecker::judgeSuccessor(
             + " is a standby, and its synchronous commits would wait for every voter; give it the "
               "role voter"};
     if (!acceptsLoss && (peer.membership.lacksOnlyWrites || isBarredByVoters))
-        return {name + " has not caught up with the master" + acceptLossRemedy(peer.id), true};
+        return {name + " has not caught up with the master" + acceptLossRemedy(peer), true};
     // A replica is ineligible for a moment whenever its server starts. So is any machine that has
     // just returned, which is worth waiting for if an operator has named it.
     const bool isNamed = move.request.to && move.request.byPerson;
@@ -223,7 +225,7 @@ MoveVerdict MoveChecker::judgeSuccessor(
             ? missingWrites(peer, *barrier)
             : "the master cannot read its data position, so " + name + " may be behind";
         if (!missing.empty())
-            return {missing + acceptLossRemedy(peer.id), true};
+            return {missing + acceptLossRemedy(peer), true};
     }
     MoveVerdict voters = judgeVoters(acceptsLoss);
     return voters.obstacle.empty() ? MoveVerdict{{}, false, peer.id} : std::move(voters);

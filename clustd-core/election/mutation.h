@@ -53,6 +53,14 @@ enum class Mutation {
     DataIgnored, ///< D1
     OldReadingCounts, ///< D2
     AloneBeforeHeld, ///< D4: the master writes alone before a majority knows
+    AloneByFile, ///< D4: the configured voters are counted, not those of the set
+    AloneEndsEarly, ///< D4, D16: the replicas become electable before they have caught up
+    NewDataAwaitReplicas, ///< D16: commits wait for the first base backup
+    NewDataStayNew, ///< D16: the primary commits alone again after its replicas have caught up
+    RebuildBlocksCommits, ///< D17: every rebuild is approved
+    RebuildsOverlap, ///< D17: a replica still counts after its rebuild was approved
+    OutdatedCopyWins, ///< D18: nobody compares a new data directory with the commit marks
+    OutdatedCopyVotesItselfIn, ///< D18: granting a vote makes an outdated copy count
     TooFewCopies, ///< D3: beside a witness, a commit waits for one machine less
     FewerCopiesAtOnce, ///< D3: a new master needs fewer copies before its set is stored
     ResizeWithFewerCopies, ///< D3: the set changes its size under the rule of the smaller quorum

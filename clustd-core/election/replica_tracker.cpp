@@ -15,6 +15,8 @@ namespace {
 /// primary's write position. A replica has caught up once it reaches a barrier, so dropping old
 /// barriers limits the replica's lag (Ongaro 2014, 4.2.1).
 constexpr int kBarrierAgeMaxFactor = 4;
+/// A replica whose rebuild has not ended its stream after this time counts again.
+constexpr Duration kRebuildStartTimeout = std::chrono::minutes(1);
 } // namespace
 
 ReplicaTracker::ReplicaTracker(const StepClock &clock, Outbox &outbox, ClusterMembers &cluster,
@@ -27,8 +29,10 @@ ReplicaTracker::ReplicaTracker(const StepClock &clock, Outbox &outbox, ClusterMe
 {
 }
 
-void ReplicaTracker::beginTenure()
+void ReplicaTracker::beginTenure(Win win)
 {
+    m_win = isSynchronous() ? win : Win::Ordinary;
+    m_rebuilds.clear();
     m_replication = {};
     m_nextSet.reset();
 }
@@ -39,6 +43,10 @@ bool ReplicaTracker::recordReport(const ReplicationSeen &report)
         return false;
     m_replication = report;
     m_replicationAt = m_clock.now();
+    if (hasEnoughReplicas() && !mutated(Mutation::NewDataStayNew))
+        m_win = Win::Ordinary;
+    std::erase_if(
+        m_rebuilds, [this](const auto &rebuild) { return !hasEveryCommit(rebuild.first); });
     return true;
 }
 
@@ -185,29 +193,108 @@ std::vector<Member> ReplicaTracker::aimedMembers() const
     std::vector<Member> members = *m_cluster.configured().wanted;
     if (!isSynchronous())
         return members;
-    const auto replicaCount = std::count_if(
-        members.begin(), members.end(), [](const Member &member) { return !member.isWitness; });
-    // A standby is a machine that does not vote but can be elected. The master must not commit
-    // alone beside one, unless the voter set is marked as synchronous and therefore bars it.
-    const bool hasStandbys = m_cluster.configured().others.size() + 1 > members.size()
-        && !m_cluster.set()->isSynchronous();
-    // Look up this master's own entry, because --accept-loss can elect a machine that the voter set
-    // lists as a witness. In that case, making the replica a witness too would leave only
-    // witnesses.
-    const Member *local = m_cluster.set()->find(m_cluster.self());
-    const bool mayCommitAlone = replicaCount == 2 && !hasStandbys && m_replication.number != 0
-        && local && !local->isWitness;
-    const bool isLate = m_clock.now() >= m_replicationAt + m_clock.timing().failoverWithin;
+    // While the master may be committing alone, only membersWithDueRoles() changes a role.
+    const bool isMasterAlone = std::ranges::all_of(m_cluster.set()->members(),
+        [this](const Member &member) { return member.isWitness || member.id == m_cluster.self(); });
     for (Member &member : members) {
-        const auto &upToDate = m_replication.whole;
-        if (member.isWitness || member.id == m_cluster.self()
-            || std::find(upToDate.begin(), upToDate.end(), member.id) != upToDate.end())
-            continue;
         const Member *present = m_cluster.set()->find(member.id);
-        member.isWitness = !present || present->isWitness
-            || (mayCommitAlone && (isLate || !m_cluster.hears(member.id)));
+        if (member.id != m_cluster.self() && (!present || present->isWitness)
+            && (isMasterAlone || !hasEveryCommit(member.id)))
+            member.isWitness = true;
     }
     return members;
+}
+
+std::optional<std::vector<Member>> ReplicaTracker::membersWithDueRoles(Mandate &mandate)
+{
+    // A standby that is master cannot commit alone, because a set needs an electable member.
+    if (!isSynchronous() || !m_cluster.isVoter() || m_replication.number == 0)
+        return std::nullopt;
+    std::vector<Member> members = m_cluster.set()->members();
+    if (mustCommitAlone()) {
+        for (Member &member : members)
+            member.isWitness = member.id != m_cluster.self();
+    } else if (isAlone(mandate) && (hasEnoughReplicas() || mutated(Mutation::AloneEndsEarly))) {
+        // A replica that is still behind returns too. The others refuse it their votes (D1).
+        const WantedMembers &wanted = m_cluster.configured().wanted;
+        for (Member &member : members) {
+            const bool isAbsentVoter = !m_cluster.hears(member.id) && wanted
+                && std::ranges::count(*wanted, Member{member.id}) > 0;
+            member.isWitness = !hasData(member) && !isAbsentVoter;
+        }
+        if (!mutated(Mutation::AloneEndsEarly)
+            && !dataRefusalOfSet(mandate, VoterSet(Epoch{}, members)).empty())
+            return std::nullopt;
+    }
+    return members == m_cluster.set()->members() ? std::nullopt : std::optional(members);
+}
+
+bool ReplicaTracker::hasEveryCommit(const NodeId &id) const
+{
+    return std::ranges::count(m_replication.whole, id) > 0;
+}
+
+bool ReplicaTracker::hasEnoughReplicas() const
+{
+    return m_replication.whole.size()
+        >= std::max<std::size_t>(m_replication.rule.requiredAckCount, 1);
+}
+
+const Member *ReplicaTracker::findOnlyReplica() const
+{
+    const VoterSet &set = *m_cluster.set();
+    const WantedChanged &file = m_cluster.configured();
+    // Only a set that is marked as synchronous bars the standbys, which would lack the commits.
+    const bool mayHaveStandbys
+        = !set.isSynchronous() && (!file.complete || file.others.size() + 1 > set.size());
+    const Member *own = set.find(m_cluster.self());
+    const bool isByFile = mutated(Mutation::AloneByFile);
+    if (mayHaveStandbys || !own || own->isWitness || countElectable(set.members()) != 2
+        || (isByFile && (!file.wanted || countElectable(*file.wanted) != 2)))
+        return nullptr;
+    return &*std::ranges::find_if(
+        set.members(), [own](const Member &member) { return !member.isWitness && &member != own; });
+}
+
+bool ReplicaTracker::mustCommitAlone() const
+{
+    const bool isLate = m_clock.now() >= m_replicationAt + m_clock.timing().failoverWithin;
+    if (const Member *replica = findOnlyReplica();
+        replica && !hasEveryCommit(replica->id) && (isLate || !m_cluster.hears(replica->id)))
+        return true;
+    if (!m_cluster.set()->isSynchronous() || mutated(Mutation::NewDataAwaitReplicas))
+        return false;
+    // A report lists no replica until the primary has confirmed the commit rule.
+    const bool isNew = m_win == Win::ReplacedData
+        || (m_win == Win::LossAccepted && isLate && isCommitRuleConfirmed());
+    return isNew && !hasEnoughReplicas();
+}
+
+Approval ReplicaTracker::decideRebuild(const NodeId &id) const
+{
+    if (!m_commitRule || countElectable(m_cluster.set()->members()) == 1 || findOnlyReplica()
+        || mutated(Mutation::RebuildBlocksCommits))
+        return {Approval::Verdict::Approved, {}};
+    if (!isCommitRuleConfirmed())
+        return {Approval::Verdict::Pending,
+            "the primary has not reported yet which replicas commits need"};
+    const auto stays = [&](const NodeId &other) {
+        const auto rebuild = m_rebuilds.find(other);
+        return other != id && m_cluster.hears(other)
+            && (rebuild == m_rebuilds.end() || m_clock.now() >= rebuild->second);
+    };
+    if (hasEveryCommit(id) && hasEnoughReplicas()
+        && std::ranges::count_if(m_replication.whole, stays) < m_commitRule->requiredAckCount)
+        return {Approval::Verdict::Refused,
+            "commits need the replica on " + id.value()
+                + ", and would block until its base backup has ended"};
+    return {Approval::Verdict::Approved, {}};
+}
+
+void ReplicaTracker::recordRebuild(const NodeId &id)
+{
+    if (!mutated(Mutation::RebuildsOverlap))
+        m_rebuilds[id] = m_clock.now() + kRebuildStartTimeout;
 }
 
 bool ReplicaTracker::isAlone(const Mandate &mandate) const
@@ -228,7 +315,7 @@ bool ReplicaTracker::isAlone(const Mandate &mandate) const
 std::uint64_t ReplicaTracker::aloneSince(const Mandate &mandate) const
 {
     const bool isHeld = !m_cluster.oldSet() || mutated(Mutation::AloneBeforeHeld);
-    return m_replication.number != 0 && isAlone(mandate) && isHeld
+    return m_replication.number != 0 && !hasEnoughReplicas() && isAlone(mandate) && isHeld
             && m_cluster.isSetOfOwnTerm(mandate)
         ? m_replication.number
         : 0;

@@ -8,6 +8,7 @@
 #include "election/step_clock.h"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,7 +23,13 @@ public:
     ReplicaTracker(const StepClock &clock, Outbox &outbox, ClusterMembers &cluster,
         const LocalMachine &local, const KnownMaster &knownMaster);
 
-    void beginTenure();
+    /// How the master has won its election.
+    enum class Win {
+        Ordinary,
+        LossAccepted, ///< The replicas may need a repair before they can follow it.
+        ReplacedData ///< No master has written to its data (D8), so no replica has them.
+    };
+    void beginTenure(Win win);
     /// Records the primary's report on its replicas. Returns false for a repeated report.
     [[nodiscard]] bool recordReport(const ReplicationSeen &report);
 
@@ -46,18 +53,23 @@ public:
     [[nodiscard]] bool prepareCommitRule(const Mandate &mandate, const VoterSet &next);
     [[nodiscard]] const SharedCommitRule &commitRule() const { return m_commitRule; }
     [[nodiscard]] bool areCommitsProtected(const Mandate &mandate) const;
-    /// Returns the target membership of the voter set, which is normally the configured membership.
-    /// Under synchronous replication (D4), a replica's machine is listed as a witness, which votes
-    /// but cannot be elected, in two cases:
-    /// - The replica is still catching up with the committed writes.
-    /// - It is the only replica and has been lost. The change lets the master commit alone.
+    /// Returns the configured members. Under synchronous replication, a machine that cannot be
+    /// elected yet is listed as a witness until its replica has every committed write.
     [[nodiscard]] std::vector<Member> aimedMembers() const;
+    /// Returns the members of the voter set with other roles, if the master must begin or end
+    /// committing alone (D4, D16). No majority changes, so the files need not agree on this set.
+    [[nodiscard]] std::optional<std::vector<Member>> membersWithDueRoles(Mandate &mandate);
     /// Whether this machine is master and no other machine can be elected. Committing alone is then
     /// safe, because only this master can make another machine electable, by changing the voter set
     /// (D4).
     [[nodiscard]] bool isAlone(const Mandate &mandate) const;
     /// See Situation::aloneSince.
     [[nodiscard]] std::uint64_t aloneSince(const Mandate &mandate) const;
+
+    /// Refuses to rebuild the replica on @p id if commits that complete now would block (D17).
+    [[nodiscard]] Approval decideRebuild(const NodeId &id) const;
+    /// Stops counting on the replica on @p id, which the primary may list for a moment longer.
+    void recordRebuild(const NodeId &id);
 
     // Replication lag
     /// Whether the master must watch the lag of its replicas.
@@ -106,6 +118,14 @@ private:
     /// Returns how many members of the voter set must have a commit.
     [[nodiscard]] std::size_t requiredCopies(const Mandate *mandate) const;
     [[nodiscard]] bool isCommitRuleConfirmed() const;
+    [[nodiscard]] bool hasEveryCommit(const NodeId &id) const;
+    /// Whether the last report lists as many replicas with every commit as a commit needs. Only the
+    /// report decides, so no report both lets the primary commit alone and makes a replica
+    /// electable.
+    [[nodiscard]] bool hasEnoughReplicas() const;
+    /// Returns the only other electable member, if the master may commit alone without it (D4).
+    [[nodiscard]] const Member *findOnlyReplica() const;
+    [[nodiscard]] bool mustCommitAlone() const;
     /// Whether commits could complete under the rule of the next set, and that set is still due.
     [[nodiscard]] bool isNextSetDue() const;
 
@@ -119,6 +139,9 @@ private:
     std::optional<NextSet> m_nextSet;
     ReplicationSeen m_replication; ///< The last report of this tenure.
     Instant m_replicationAt; ///< When that report arrived.
+    Win m_win = Win::Ordinary; ///< It becomes ordinary once enough replicas have followed.
+    /// The replicas whose rebuild was approved, and the time until which a report may list them.
+    std::map<NodeId, Instant> m_rebuilds;
 };
 
 } // namespace clustd::election

@@ -43,6 +43,9 @@ struct ServiceRecord
     bool isDoubted = false;
     /// R13: its preflight checks have had no result since its start, or since its maintenance.
     bool isUnchecked = false;
+    /// D18: see DataRead::markedTenure. This field and the next are published with `data`.
+    Tenure markedTenure = {};
+    bool isInNewDirectory = false; ///< D18: the configuration names a new data directory.
 
     friend bool operator==(const ServiceRecord &, const ServiceRecord &) = default;
 };

@@ -102,6 +102,8 @@ template <typename T> void put(QDataStream &out, const T &value)
         put(out, value.value()); // StrongId
     else if constexpr (control::IsRow<T>)
         putRow(out, value);
+    else if constexpr (requires(T copy) { copy.fields(); })
+        std::apply([&out](const auto &...field) { (put(out, field), ...); }, T(value).fields());
     else if constexpr (IsTextMap<T>::value) {
         out << quint32(value.size());
         for (const auto &[key, one] : value) {
@@ -148,6 +150,8 @@ template <typename T> void take(QDataStream &in, T &value)
         value = T(std::move(inner));
     } else if constexpr (control::IsRow<T>) {
         takeRow(in, value);
+    } else if constexpr (requires { value.fields(); }) {
+        std::apply([&in](auto &...field) { (take(in, field), ...); }, value.fields());
     } else if constexpr (IsTextMap<T>::value) {
         quint32 size = 0;
         for (in >> size; size > 0 && in.status() == QDataStream::Ok; --size) {

@@ -64,7 +64,7 @@ struct LeaveRequest
 /// J4: a machine asks the master whether a command may be carried out.
 struct ApprovalRequest
 {
-    enum class Command { Maintenance, Leave, Join };
+    enum class Command { Maintenance, Leave, Join, Rebuild };
     Command command = Command::Maintenance;
     QString id; ///< The machine that the command is about.
     bool isDryRun = false;
@@ -147,7 +147,9 @@ public:
     virtual void leave(const LeaveRequest &request, const Reply &reply) = 0;
     /// Errors: `refused`; `busy` or `no-master` if asking again may succeed.
     virtual void approve(const ApprovalRequest &request, const Reply &reply) = 0;
-    /// What this machine alone can do, and needs no more to know than that: "rebuild".
+    /// @param acceptsDowntime the replica is rebuilt even if commits then block
+    virtual void rebuild(bool acceptsDowntime, const Asker &asker, const Reply &reply) = 0;
+    /// What this machine alone can do, and needs no more to know than that: "reset_failed".
     [[nodiscard]] virtual bool takesOrder(const QString &name) const = 0;
     /// @param name that takesOrder() knows
     virtual void order(const QString &name, const Asker &asker, const Reply &reply) = 0;

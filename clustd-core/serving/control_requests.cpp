@@ -67,7 +67,7 @@ std::optional<bool> readWitness(MapReader &reader, const wire::Request &request)
 }
 
 /// In the order of ApprovalRequest::Command.
-const QStringList kApprovedCommands{u"maintenance"_s, u"leave"_s, u"join"_s};
+const QStringList kApprovedCommands{u"maintenance"_s, u"leave"_s, u"join"_s, u"rebuild"_s};
 
 } // namespace
 
@@ -87,6 +87,7 @@ const ControlServer::Method *ControlServer::findMethod(const QString &name) cons
         {u"cancel"_s, Audience::Act, &ControlServer::cancel},
         {u"leave"_s, Audience::Act, &ControlServer::leave},
         {u"approve"_s, Audience::Act, &ControlServer::approve},
+        {u"rebuild"_s, Audience::Act, &ControlServer::rebuild},
         {u"pause"_s, Audience::Act, &ControlServer::pause},
         {u"resume"_s, Audience::Act, &ControlServer::resume},
         {u"reload"_s, Audience::Act, &ControlServer::reload},
@@ -394,6 +395,15 @@ bool ControlServer::askApproval(
     return to != m_machines.end()
         && ask(to->second, u"approve"_s, params, {}, std::chrono::milliseconds(kUsualWaitMs), reply,
             [](const QString &) {});
+}
+
+void ControlServer::rebuild(const Call &call)
+{
+    MapReader reader = call.parameters({u"id"_s, u"accept_downtime"_s});
+    const QString id = readName(reader, u"id"_s);
+    const bool acceptsDowntime = reader.boolean(u"accept_downtime"_s);
+    if (isWellFormed(call, reader) && isMeantForUs(call, id, kUsualWaitMs))
+        m_backend.rebuild(acceptsDowntime, call.asker(), replyTo(call, kUsualWaitMs));
 }
 
 void ControlServer::order(const Call &call)

@@ -149,6 +149,7 @@ private:
     void cancel(const Call &call);
     void leave(const Call &call);
     void approve(const Call &call);
+    void rebuild(const Call &call);
     void order(const Call &call);
     [[nodiscard]] bool isMeantForUs(const Call &call, const QString &id, qint64 waitMs);
     void pause(const Call &call);

@@ -71,6 +71,9 @@ election::ServiceRecord serviceRecord(FieldReader &f)
     record.data = f.data();
     if (f.has("origin"))
         record.origin = std::uint64_t(f.i("origin"));
+    if (f.has("marked_term"))
+        record.markedTenure = {Term{f.u("marked_term")}, std::uint64_t(f.i("marked_id"))};
+    record.isInNewDirectory = f.flag("new_directory");
     return record;
 }
 

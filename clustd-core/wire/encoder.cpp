@@ -61,6 +61,8 @@ CborBytes cbor(const election::Membership &membership)
         entries.emplace_back("generation", u(membership.dataGeneration));
     addFlag(entries, "quiet_start", membership.isInQuietStart);
     addFlag(entries, "lacks_writes", membership.lacksOnlyWrites);
+    addFlag(entries, "no_data", membership.hasNoData);
+    addFlag(entries, "outdated", membership.isDatabaseOutdated);
     return CborBytes::map(std::move(entries));
 }
 CborBytes encodeSet(const SharedVoterSet &set)
@@ -240,6 +242,11 @@ CborBytes toMap(const NodeStatusMessage &message)
     add(entries, m.nomination);
     if (service.origin != 0) // May use all 64 bits
         entries.emplace_back("origin", std::int64_t(service.origin));
+    if (service.markedTenure.term != Term{}) {
+        entries.emplace_back("marked_term", cbor(service.markedTenure.term));
+        entries.emplace_back("marked_id", std::int64_t(service.markedTenure.id));
+    }
+    addFlag(entries, "new_directory", service.isInNewDirectory);
     if (m.quiet)
         entries.emplace_back("quiet_us", micros(*m.quiet));
     if (m.pace) {

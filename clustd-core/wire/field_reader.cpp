@@ -189,6 +189,8 @@ std::optional<election::Membership> FieldReader::membership()
     membership.dataGeneration = fields.generation().value_or(0);
     membership.isInQuietStart = fields.flag("quiet_start");
     membership.lacksOnlyWrites = fields.flag("lacks_writes");
+    membership.hasNoData = fields.flag("no_data");
+    membership.isDatabaseOutdated = fields.flag("outdated");
     check(fields.isOk());
     return membership;
 }

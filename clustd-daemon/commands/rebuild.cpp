@@ -13,6 +13,8 @@ ExitCode executeRebuild(const Arguments &arguments)
     QCborMap params;
     if (const QString id = arguments.positional(0); !id.isEmpty())
         params[u"id"_s] = id;
+    if (arguments.isSet(u"accept-downtime"_s))
+        params[u"accept_downtime"_s] = true;
     const auto data = askOnce(arguments, u"rebuild"_s, params);
     if (!data)
         return data.error();
@@ -34,9 +36,12 @@ Command rebuildCommand()
         .details
         = u"Without ID, the command applies to this machine. Use it if a replica is "
           u"damaged, or if an alarm recommends it. The data directory is replaced. The old "
-          u"one is kept as a backup if possible. The command is refused on the master."_s,
+          u"one is kept as a backup if possible. The command is refused on the master, and "
+          u"if synchronous commits need this replica."_s,
         .argumentsSyntax = u"[ID]"_s,
         .argumentsMax = 1,
+        .options = {{u"accept-downtime"_s,
+            u"Rebuild even if commits then block until the base backup has ended."_s}},
         .run = executeRebuild};
 }
 

@@ -3,7 +3,7 @@ add_library(clustd_sim STATIC administrator.cpp drifting_clock.h faults.cpp fami
     check_story.cpp doubt_story.cpp crash_story.cpp data_safety_stories.cpp machine_storage.cpp family_sites.cpp family_suspension.cpp machine_suspension.cpp
     families.cpp family_sets.cpp family_failing.cpp family_register.cpp register_moves.cpp family_single.cpp going_on_stories.cpp judge.cpp lag_stories.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
     absent_data_stories.cpp broken_replica_stories.cpp network.cpp plan.cpp replicated_data.cpp runner.cpp scheduler.cpp service_stories.cpp shutdown_stories.cpp sim_cluster.cpp sim_register.cpp stranger.cpp
-    layout_stories.cpp)
+    layout_stories.cpp single_copy_stories.cpp)
 set_target_properties(clustd_sim PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 22)
 target_include_directories(clustd_sim PUBLIC ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(clustd_sim PUBLIC clustd_policy_mutable clustd_guard Threads::Threads PRIVATE clustd_warnings clustd_crypto clustd_util clustd_qt_rules)

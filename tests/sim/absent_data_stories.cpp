@@ -82,8 +82,7 @@ void replicasNameEmptyDirectories(SimCluster &cluster)
 {
     GrownCluster grown(cluster, 3, kSynchronous);
     grown.powerOff({0, 1, 2});
-    cluster.data()->forgetCommitted();
-    cluster.data()->recreate(0, true);
+    cluster.data()->upgrade(0);
     for (std::size_t host = 0; host < 3; ++host) {
         cluster.data()->setAbsent(host, host != 0);
         grown[host].setDataRules(election::DataRules{true, 0, kDataDirectory + 1});

@@ -92,11 +92,7 @@ void majorUpgrade(SimCluster &cluster)
 {
     GrownCluster grown(cluster, 3, kSynchronous);
     grown.powerOff({0, 1, 2});
-    cluster.data()->forgetCommitted();
-    for (std::size_t host = 0; host < 3; ++host) {
-        cluster.data()->recreate(host, host == 0);
-        grown[host].setDataRules(election::DataRules{true, 0, kDataDirectory + 1});
-    }
+    grown.upgradeOn(0);
     grown.blockReplicas(true);
     for (int starts = 0; starts < 2; ++starts) {
         grown.powerOff({0});

@@ -67,6 +67,7 @@ void runCrashStory(SimCluster &cluster, std::uint64_t number);
 void runShutdownStory(SimCluster &cluster, std::uint64_t number);
 /// Synchronous replication beside witnesses and standbys (D3, D4).
 void runLayoutStory(SimCluster &cluster, std::uint64_t number);
+void runSingleCopyStory(SimCluster &cluster, std::uint64_t number);
 
 /// G8 at its worst moments, from a calm beginning under @p master: a part of the single family.
 void runGoingOnStory(SimCluster &cluster, std::size_t master);

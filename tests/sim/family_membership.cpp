@@ -187,6 +187,7 @@ void runMembership(SimCluster &cluster)
     constexpr std::uint64_t kSeedsPerNoHeirStory = 256;
     constexpr std::uint64_t kSeedsPerGrowingStory = 64;
     constexpr std::uint64_t kSeedsPerLayoutStory = 16;
+    constexpr std::uint64_t kSeedsPerSingleCopyStory = 16;
     if (seed % kSeedsPerAbsentDataStory == 15)
         runAbsentDataStory(cluster, seed / kSeedsPerAbsentDataStory);
     else if (seed % kSeedsPerStory == 0)
@@ -207,6 +208,8 @@ void runMembership(SimCluster &cluster)
         runLeaveWhileGrowingStory(cluster);
     else if (seed % kSeedsPerLayoutStory == 7)
         runLayoutStory(cluster, seed / kSeedsPerLayoutStory);
+    else if (seed % kSeedsPerSingleCopyStory == 9)
+        runSingleCopyStory(cluster, seed / kSeedsPerSingleCopyStory);
     else
         runRandomCommands(cluster);
 }

@@ -57,6 +57,19 @@ public:
             cluster.data()->setBlocked(host, isBlocked);
     }
 
+    /// Names a new data directory on each machine. All but that of @p primary are empty.
+    void upgradeOn(std::size_t primary)
+    {
+        cluster.data()->upgrade(primary);
+        for (std::size_t host = 0; host < cluster.size(); ++host) {
+            if (!cluster.machine(host).keepsData() || !administrator.isMember(host))
+                continue;
+            if (host != primary)
+                cluster.data()->recreate(host, false);
+            cluster.machine(host).setDataRules(election::DataRules{true, 0, kDataDirectory + 1});
+        }
+    }
+
     [[nodiscard]] Machine &operator[](std::size_t host) { return cluster.machine(host); }
 
     SimCluster &cluster;

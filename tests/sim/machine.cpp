@@ -622,7 +622,9 @@ election::WantedChanged Machine::wanted() const
     }
     std::sort(members.begin(), members.end(),
         [](const election::Member &a, const election::Member &b) { return a.id < b.id; });
-    wanted.wanted = std::move(members);
+    wanted.complete = !m_hasUnknownId;
+    if (wanted.complete)
+        wanted.wanted = std::move(members);
     return wanted;
 }
 

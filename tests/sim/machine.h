@@ -121,6 +121,8 @@ public:
     /// At first, a machine's address equals its id. Only the stored names depend on it.
     void setAddress(std::string address) { m_address = std::move(address); }
     /// What its file says of the database; nothing: it keeps none.
+    /// Whether the file lists a machine whose id is unknown. It takes effect at the next start.
+    void setUnknownId(bool hasUnknownId) { m_hasUnknownId = hasUnknownId; }
     void setDataRules(std::optional<election::DataRules> rules);
     void setReplicaRunning(bool isRunning);
     void setDeparting(bool isDeparting);
@@ -280,6 +282,7 @@ private:
     std::optional<election::Commitment> m_leftover; ///< See election::Options.
     std::optional<election::CleanStop> m_cleanStop; ///< As stored in the settings.
     std::optional<election::Approval> m_approval; ///< Of the last step that had one.
+    bool m_hasUnknownId = false;
     bool m_isUnplugged = false;
     bool m_isPowered = false;
     bool m_isFrozen = false;

@@ -176,7 +176,7 @@ void Machine::readData()
         const ReplicatedData::Copy copy = m_cluster.data()->read(m_index);
         callDaemon(m_cluster.random().upTo(kQueryMax), [this, copy, askedAt] {
             step(election::DataRead{copy.position, copy.isWhole, askedAt, copy.origin,
-                copy.isReplicating, copy.generation});
+                copy.isReplicating, copy.generation, copy.history, copy.markedTenure});
         });
     });
 }

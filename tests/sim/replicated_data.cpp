@@ -61,6 +61,15 @@ DataPosition ReplicatedData::positionOf(const Replica &copy)
     return {copy.replayed == 0 ? Term{} : copy.log[copy.replayed - 1].token, copy.log.size()};
 }
 
+std::vector<election::Tenure> ReplicatedData::historyOf(const Log &log)
+{
+    std::vector<election::Tenure> history;
+    for (auto first = log.begin(); first != log.end();
+         first = std::ranges::upper_bound(first, log.end(), first->token, {}, &Entry::token))
+        history.push_back({first->token, first->number});
+    return history;
+}
+
 /// Each entry names the one history that it is part of.
 bool ReplicatedData::isPrefix(const Log &part, const Log &whole)
 {
@@ -73,13 +82,13 @@ ReplicatedData::Copy ReplicatedData::read(std::size_t machine) const
     const DataPosition now = positionOf(replica);
     if (replica.isAbsent)
         return {election::AbsentData{now.token, now.token == replica.promotedIn}.toPosition(),
-            false, 0, false, replica.generation};
+            false, 0, false, replica.generation, {}, replica.markedTenure};
     if (replica.isBroken)
         return {replica.bound.position().value_or(now), false, 0, false, replica.generation};
     const bool isForgotten = election::mutated(election::Mutation::TouchedCopyForgets);
     return {isForgotten ? now : std::max(now, replica.before), replica.isWhole && !isDown(machine),
         replica.origin, !replica.isBrought && !replica.log.empty() && !isDown(machine),
-        replica.generation};
+        replica.generation, historyOf(replica.log), replica.markedTenure};
 }
 
 void ReplicatedData::setBroken(std::size_t machine, bool isBroken)
@@ -167,9 +176,25 @@ void ReplicatedData::restore(std::size_t machine, bool isNoticed)
 
 void ReplicatedData::recreate(std::size_t machine, bool hasContent)
 {
-    const std::uint64_t generation = m_replicas[machine].generation;
+    const Replica previous = std::move(m_replicas[machine]);
     replaceDisk(machine, hasContent ? std::optional(Term{}) : std::nullopt);
-    m_replicas[machine].generation = generation + 1;
+    m_replicas[machine].generation = previous.generation + 1;
+    m_replicas[machine].markedTenure = previous.markedTenure;
+}
+
+void ReplicatedData::upgrade(std::size_t machine)
+{
+    m_replicas[machine].origin = ++m_count;
+    ++m_replicas[machine].generation;
+}
+
+void ReplicatedData::dropLastTenure(std::size_t machine)
+{
+    Replica &copy = m_replicas[machine];
+    std::erase_if(copy.log,
+        [last = copy.log.back().token](const Entry &entry) { return entry.token == last; });
+    copy.replayed = copy.log.size();
+    copy.before = {};
 }
 
 void ReplicatedData::restart(std::size_t machine)
@@ -245,13 +270,13 @@ void ReplicatedData::considerCopies(std::size_t master)
     Confirmation &own = m_confirmations[master];
     const Log &log = m_replicas[master].log;
     std::vector<NodeId> whole;
-    bool isAnyNear = false;
+    std::size_t nearCount = 0;
     for (std::size_t other = 0; other < m_cluster.size(); ++other) {
         const Replica &copy = m_replicas[other];
         if (!isCounted(master, other) || !isReached(master, other) || !copy.isWhole
             || !isPrefix(copy.log, log))
             continue;
-        isAnyNear = true;
+        ++nearCount;
         if (own.isWaiting && copy.log.size() >= own.wholeFrom)
             whole.push_back(m_cluster.plan().machines[other].id);
     }
@@ -261,10 +286,10 @@ void ReplicatedData::considerCopies(std::size_t master)
         own.reportedRule = obeyed;
         tell(master);
     }
-    if (own.isWaiting && own.rule.requiredAckCount > 0 && !isAnyNear
-        && own.aloneSince == own.number) {
+    const bool areEnoughNear = nearCount >= own.rule.requiredAckCount;
+    if (own.isWaiting && !areEnoughNear && own.aloneSince == own.number) {
         own.isWaiting = false;
-    } else if (!own.isWaiting && isAnyNear) {
+    } else if (!own.isWaiting && areEnoughNear) {
         own.isWaiting = true;
         own.wholeFrom = log.size();
     }
@@ -352,8 +377,14 @@ void ReplicatedData::confirm(std::size_t master)
     std::sort(reached.begin(), reached.end(), std::greater<>());
     const std::size_t acks = own.isWaiting ? own.rule.requiredAckCount : 0;
     const std::size_t far = acks < reached.size() ? reached[acks] : 0;
-    if (far > m_confirmed.size() && log[far - 1].token == log.back().token)
-        m_confirmed.assign(log.begin(), log.begin() + std::ptrdiff_t(far));
+    if (far <= m_confirmed.size() || log[far - 1].token != log.back().token)
+        return;
+    m_confirmed.assign(log.begin(), log.begin() + std::ptrdiff_t(far));
+    const election::Tenure tenure = historyOf(log).back();
+    for (Replica &copy : m_replicas) {
+        if (copy.log.size() >= far && isPrefix(copy.log, log))
+            copy.markedTenure = tenure;
+    }
 }
 
 /// D12, with the time that the manual states.

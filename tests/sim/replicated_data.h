@@ -45,6 +45,8 @@ public:
         std::uint64_t origin = 0; ///< See ServiceRecord::origin
         bool isReplicating = true; ///< See election::DataRead, as for the next.
         std::uint64_t generation = 0;
+        std::vector<election::Tenure> history = {};
+        election::Tenure markedTenure = {};
     };
     [[nodiscard]] Copy read(std::size_t machine) const;
     /// Takes over the commit rule (J1) and the permission to commit alone (D4).
@@ -57,6 +59,10 @@ public:
     void restore(std::size_t machine, bool isNoticed);
     /// Gives the machine a new database, which is empty unless @p hasContent.
     void recreate(std::size_t machine, bool hasContent);
+    /// Turns the machine's data into a new database with the same content, as pg_upgrade does.
+    void upgrade(std::size_t machine);
+    /// Replaces the machine's data with a copy from before their last tenure.
+    void dropLastTenure(std::size_t machine);
     /// Gives the machine the data that @p source has now.
     void seed(std::size_t machine, std::size_t source) { m_replicas[machine] = m_replicas[source]; }
     /// A firewall keeps the replica from its primary, while the daemons hear each other.
@@ -115,6 +121,7 @@ private:
         bool isBroken = false;
         election::VoteBound bound;
         Term promotedIn;
+        election::Tenure markedTenure; ///< D11: it is in the state directory, not in the data.
         std::uint64_t generation = 0;
         TrueTime downUntil{}; ///< For a planned restart.
     };
@@ -147,6 +154,7 @@ private:
     void confirm(std::size_t master);
     void confirmAgedWrites(std::size_t master);
     [[nodiscard]] static election::DataPosition positionOf(const Replica &copy);
+    [[nodiscard]] static std::vector<election::Tenure> historyOf(const Log &log);
     [[nodiscard]] static bool isPrefix(const Log &part, const Log &whole);
 
     SimCluster &m_cluster;

@@ -575,7 +575,7 @@ void MachineDrivers::handle(const ReadData &read)
             continue; // D9: only the data of the driver that replaces this one count.
         managed->driver().readData([this, askedAt = read.askedAt](const DataCopy &copy) {
             say(DataReported{{{copy.token, copy.offset}, copy.isWhole, askedAt, copy.origin,
-                copy.isReplicating, copy.generation}});
+                copy.isReplicating, copy.generation, copy.history, copy.markedTenure}});
         });
     }
 }

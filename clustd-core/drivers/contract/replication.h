@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/data_position.h"
 #include "util/strong_id.h"
 
 #include <QByteArray>
@@ -9,6 +10,7 @@
 #include <functional>
 #include <optional>
 #include <tuple>
+#include <vector>
 
 /// Data exchanged with the drivers of services that replicate their data. See rules D1 to D8 in
 /// docs/RULES.md.
@@ -84,6 +86,8 @@ struct DataCopy
     /// Changes whenever the database is replaced or restored by anybody but clustd, which makes
     /// this machine a learner (rule J3). It stays 0 if the driver cannot tell.
     quint64 generation = 0;
+    std::vector<election::Tenure> history = {}; ///< See election::DataRead, as for the next.
+    election::Tenure markedTenure = {};
 
     friend bool operator==(const DataCopy &, const DataCopy &) = default;
 };

@@ -129,7 +129,7 @@ struct DataReported
     [[nodiscard]] auto fields()
     {
         return std::tie(read.position.token, read.position.offset, read.isWhole, read.askedAt,
-            read.origin, read.isReplicating, read.generation);
+            read.origin, read.isReplicating, read.generation, read.history, read.markedTenure);
     }
 };
 

@@ -234,6 +234,7 @@ void PostgresqlDriver::readData(const DataRead &then)
     const bool isSynchronous = m_standbys.rule().isSynchronous() || settings().isSynchronous;
     m_database.readPosition(isSynchronous, [this, then](DataCopy position) {
         position.generation = m_persistentState.generation().number();
+        position.markedTenure = m_commitProtection.mark().newestTenure();
         then(position);
     });
 }
@@ -247,6 +248,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
         || (m_actions.step() == Step::RunningAsReplica
             && m_serverHealthMonitor.hasCollationMismatch());
     row.copy = m_follower.repair().progress();
+    row.majorVersion = m_majorVersion;
     if (m_commitProtection.isHoldingData() && row.healthy) {
         row.healthy = false;
         row.detail = u"its data have diverged from the primary's"_s;
@@ -256,7 +258,7 @@ void PostgresqlDriver::describe(control::DriverRow &row) const
         row.healthy = false;
         row.detail = m_sessionRefusal;
     }
-    if (m_supportsFailoverSlots)
+    if (m_majorVersion >= FailoverSlotMonitor::kServerVersionMin)
         row.reports.failoverSlots = m_failoverSlotMonitor.usableSlots();
     const QStringList &atRisk = m_follower.thirdPartySlots().slotsAtRisk();
     if (m_actions.step() == Step::RunningAsPrimary && !atRisk.isEmpty() && row.healthy
@@ -317,10 +319,8 @@ void PostgresqlDriver::onStepChanged(Step previous)
         m_shutdownStallMonitor.recordLaunch();
         m_crashRecoveryMonitor.recordLaunch();
         m_isPostmasterHung = false;
-        m_supportsFailoverSlots
-            = m_server.directory().majorVersion() >= FailoverSlotMonitor::kServerVersionMin;
-        if (m_supportsFailoverSlots)
-            Q_EMIT rowChanged();
+        m_majorVersion = m_server.directory().majorVersion();
+        Q_EMIT rowChanged();
     } else if (previous == Step::Launching && (m_actions.isServerUp() || step == Step::Promoting)) {
         m_shutdownStallMonitor.recordServerUp(
             ticksNow() + 1); // A launch may take less than a tick.
@@ -357,6 +357,8 @@ void PostgresqlDriver::start(const Activation &activation, Done done)
         m_activation = activation;
         const bool isOfMaster = activation.isOfMaster();
         m_follower.setEnabled(!isOfMaster);
+        if (!m_server.disk().isDiskHung() && m_actions.step() == Step::StoppedOrFailed)
+            m_majorVersion = m_server.directory().majorVersion();
         if (m_server.disk().isDiskHung()
             && (isOfMaster || m_actions.step() != Step::RunningAsReplica)) {
             m_actions.fail(m_server.disk().hangDescription());

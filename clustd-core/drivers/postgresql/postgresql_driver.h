@@ -187,7 +187,7 @@ private:
     StandbySlotsUpdater m_standbySlotsUpdater;
     UnloggedTableScan m_unloggedTableScan;
     FailoverSlotMonitor m_failoverSlotMonitor;
-    bool m_supportsFailoverSlots = false; ///< As of the last launch.
+    int m_majorVersion = 0; ///< The version of the data at the last start or launch.
     SynchronousStandbys m_standbys;
     CommitProtection m_commitProtection;
     Follower m_follower;

@@ -101,10 +101,12 @@ void MembershipApprovals::decideAsMaster(
     if (request.command == ApprovalRequest::Command::Leave && !request.isDryRun)
         m_joinNameReservations.release(request.id.toStdString());
     using Command = election::ApprovalAsked::Command;
+    const Command command = request.command == ApprovalRequest::Command::Leave ? Command::Leave
+        : request.command == ApprovalRequest::Command::Rebuild                 ? Command::Rebuild
+                                                               : Command::Maintenance;
     m_pendingReplies.push_back(reply);
-    m_election.feed(election::ApprovalAsked{
-        request.command == ApprovalRequest::Command::Leave ? Command::Leave : Command::Maintenance,
-        NodeId{request.id.toStdString()}, request.isDryRun});
+    m_election.feed(
+        election::ApprovalAsked{command, NodeId{request.id.toStdString()}, request.isDryRun});
 }
 
 void MembershipApprovals::replyWithDecision(const election::Approval &approval)

@@ -20,33 +20,14 @@ using Collaborators = RequestRouter::Collaborators;
 
 constexpr QLatin1StringView kProbePortsRequest("probe_ports");
 
-void handleRebuildRequest(const Collaborators &parts, const std::optional<QString> &master,
-    const serving::Asker &asker, const serving::Reply &reply)
-{
-    const OwnMachine &self = parts.viewSources.self;
-    const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
-    if (driver == nullptr || !driver->type->data(driver->own)->canRebuildReplica)
-        return refuse(
-            reply, u"refused"_s, u"%1 has no replica that clustd could rebuild"_s.arg(self.id()));
-    if (master == self.id())
-        return refuse(reply, u"refused"_s,
-            u"%1 is master, and the others copy its data; run 'clustd switchover' first"_s.arg(
-                self.id()));
-    if (!master)
-        return refuse(reply, u"refused"_s, u"there is no master to copy the data from"_s);
-    parts.services.tell(drivers::RebuildCopy{});
-    reply(QCborMap{{u"id"_s, self.id()}, {u"from"_s, *master}, {u"by"_s, asker}});
-}
-
-void handleKeepServicesOnExitRequest(const Collaborators &parts,
-    const std::optional<QString> & /*master*/, const serving::Asker &asker,
-    const serving::Reply &reply)
+void handleKeepServicesOnExitRequest(
+    const Collaborators &parts, const serving::Asker &asker, const serving::Reply &reply)
 {
     parts.membershipRequests.handleKeepServicesOnExitRequest(asker, reply);
 }
 
-void handleResetFailedRequest(const Collaborators &parts, const std::optional<QString> & /*master*/,
-    const serving::Asker &asker, const serving::Reply &reply)
+void handleResetFailedRequest(
+    const Collaborators &parts, const serving::Asker &asker, const serving::Reply &reply)
 {
     const QStringList names = parts.failedStarts.reset();
     if (!names.isEmpty())
@@ -56,8 +37,8 @@ void handleResetFailedRequest(const Collaborators &parts, const std::optional<QS
         {u"id"_s, parts.viewSources.self.id()}, {u"drivers"_s, QCborArray::fromStringList(names)}});
 }
 
-void handleFileDigestsRequest(const Collaborators &parts, const std::optional<QString> & /*master*/,
-    const serving::Asker & /*asker*/, const serving::Reply &reply)
+void handleFileDigestsRequest(
+    const Collaborators &parts, const serving::Asker & /*asker*/, const serving::Reply &reply)
 {
     QCborArray machines;
     for (const files::MachineDigests &digests : parts.viewSources.peers.fileDigests())
@@ -67,10 +48,10 @@ void handleFileDigestsRequest(const Collaborators &parts, const std::optional<QS
 
 /// Returns the handlers of the requests that a machine carries out locally, by request name
 /// (docs/PROTOCOL.md).
-const QHash<QString, decltype(&handleRebuildRequest)> &localRequestHandlers()
+const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers()
 {
-    static const QHash<QString, decltype(&handleRebuildRequest)> handlers{
-        {u"rebuild"_s, &handleRebuildRequest}, {u"let_go"_s, &handleKeepServicesOnExitRequest},
+    static const QHash<QString, decltype(&handleResetFailedRequest)> handlers{
+        {u"let_go"_s, &handleKeepServicesOnExitRequest},
         {u"reset_failed"_s, &handleResetFailedRequest},
         {u"file_digests"_s, &handleFileDigestsRequest}};
     return handlers;
@@ -88,7 +69,44 @@ void RequestRouter::order(
 {
     if (name == kProbePortsRequest)
         return m_portProbe.handleRequest(m_collaborators.viewSources.self.config.drivers, reply);
-    localRequestHandlers().value(name)(m_collaborators, status().master, asker, reply);
+    localRequestHandlers().value(name)(m_collaborators, asker, reply);
+}
+
+void RequestRouter::rebuild(
+    bool acceptsDowntime, const serving::Asker &asker, const serving::Reply &reply)
+{
+    const OwnMachine &self = m_collaborators.viewSources.self;
+    const drivers::DriverConfig *driver = self.isWitness() ? nullptr : self.dataDriver();
+    if (driver == nullptr || !driver->type->data(driver->own)->canRebuildReplica)
+        return refuse(
+            reply, u"refused"_s, u"%1 has no replica that clustd could rebuild"_s.arg(self.id()));
+    const auto begin = [this, id = self.id(), asker, reply](const QString &objection) {
+        const std::optional<QString> master = status().master;
+        if (master == id)
+            return refuse(reply, u"refused"_s,
+                u"%1 is master, and the others copy its data; run 'clustd switchover' first"_s.arg(
+                    id));
+        if (!master)
+            return refuse(reply, u"refused"_s, u"there is no master to copy the data from"_s);
+        if (!objection.isEmpty())
+            return refuse(reply, u"refused"_s,
+                u"%1; try again when 'clustd status' is OK, or add --accept-downtime"_s.arg(
+                    objection));
+        m_collaborators.services.tell(drivers::RebuildCopy{});
+        reply(QCborMap{{u"id"_s, id}, {u"from"_s, *master}, {u"by"_s, asker}});
+    };
+    const election::Situation situation = m_collaborators.viewSources.election.situation();
+    if (acceptsDowntime || !situation.commitRule || !situation.master
+        || situation.master == self.nodeId())
+        return begin({});
+    m_collaborators.approvals.requestApprovalWithRetries(
+        {serving::ApprovalRequest::Command::Rebuild, self.id()}, [begin](const auto &answer) {
+            begin(answer ? QString()
+                    : answer.error().code == u"no-master"
+                    ? u"the master has not confirmed that commits can continue (%1)"_s.arg(
+                        answer.error().message)
+                    : answer.error().message);
+        });
 }
 
 void RequestRouter::reload(bool dryRun, const serving::Asker &asker, serving::Reply reply)

@@ -99,6 +99,8 @@ public:
     {
         m_collaborators.clusterPauseRequests.resume(asker, std::move(reply));
     }
+    void rebuild(
+        bool acceptsDowntime, const serving::Asker &asker, const serving::Reply &reply) override;
     [[nodiscard]] bool takesOrder(const QString &name) const override;
     void order(
         const QString &name, const serving::Asker &asker, const serving::Reply &reply) override;

@@ -488,6 +488,9 @@ control::ClusterStatus ClusterView::status() const
 
     const QStringList learners = nodeIdsToStrings(view.learners);
     const QStringList lagging = nodeIdsToStrings(view.lagging);
+    const QStringList withoutData = nodeIdsToStrings(view.withoutData);
+    const QStringList withOlderData = nodeIdsToStrings(view.withOlderData);
+    const QStringList outdated = nodeIdsToStrings(view.outdated);
     const QStringList blockingVoters = nodeIdsToStrings(view.blockingVoters);
     for (control::NodeRow &node : status.nodes) {
         node.learner = learners.contains(node.id);
@@ -499,6 +502,9 @@ control::ClusterStatus ClusterView::status() const
                 ? u"its replica has missed a change of master"_s
                 : u"its replica is too far behind to take over (max_lag)"_s;
         node.mayBlockFailover = blockingVoters.contains(node.id);
+        node.hasNoData = withoutData.contains(node.id);
+        node.hasOlderData = withOlderData.contains(node.id);
+        node.isDatabaseOutdated = outdated.contains(node.id);
     }
     status = control::normalized(std::move(status));
     fillMasterFields(status, view);

@@ -2,6 +2,7 @@
 
 #include "control/stopped_replica.h"
 #include "control/verdict.h"
+#include "election/set_change.h"
 #include "node/node_text.h"
 #include "util/find_by.h"
 
@@ -149,8 +150,8 @@ int Takeover::toleratedFailures() const
     return m_electorate->toleratedFailureCount(masters, limit);
 }
 
-/// A commit needs a copy in every majority (rule D3). If only two voters store data, the survivor
-/// may commit alone (rule D4).
+/// A commit needs a copy in every majority (rule D3). If only two voters are electable, the
+/// survivor may commit alone (rule D4).
 std::optional<int> Takeover::spareReplicas(const QStringList &down) const
 {
     const drivers::DriverConfig *data = m_sources.self.dataDriver();
@@ -168,8 +169,7 @@ std::optional<int> Takeover::spareReplicas(const QStringList &down) const
     int usable = 0;
     for (const control::NodeRow &node : m_status.nodes) {
         const election::Member *member = m_view.set->find(NodeId{node.id.toStdString()});
-        // A voter that is still catching up is listed as a witness. It is no usable replica, but
-        // its presence keeps the master from committing alone.
+        // A voter that is still catching up is listed as a witness. It is no usable replica.
         machines += member && (!member->isWitness || node.role == u"voter") ? 1 : 0;
         const auto *driver = findBy(node.drivers, &control::DriverRow::name, data->name);
         if (member && !member->isWitness && driver && driver->isUp() && !node.learner
@@ -178,8 +178,9 @@ std::optional<int> Takeover::spareReplicas(const QStringList &down) const
     }
     const election::VoterSet &set = *m_view.set;
     const bool isMasterAVoter = set.contains(NodeId{m_status.master->toStdString()});
-    if (machines <= 2 && (isMasterAVoter || down.contains(*m_status.master)))
-        return machines;
+    if (election::countElectable(set.members()) <= 2
+        && (isMasterAVoter || down.contains(*m_status.master)))
+        return int(election::countElectable(set.members()));
     const bool hasWitness = machines < int(set.size());
     return usable - std::min(int(hasWitness ? set.copiesNeeded() : set.majority()), machines);
 }

@@ -64,6 +64,20 @@ class TestDiagnosis : public QObject
         return status;
     }
 
+    static ClusterStatus learnersWithoutMaster()
+    {
+        ClusterStatus status = sampleStatus();
+        status.master.reset();
+        status.active = false;
+        status.keepsData = true;
+        status.outage = OutageRow{status.since, 60'000, {}, {}};
+        for (NodeRow &node : status.nodes) {
+            node.state = u"follower"_s;
+            node.learner = true;
+        }
+        return status;
+    }
+
     /// cm-1 is in maintenance, the service does not start on cm-2, and cm-3 is a witness.
     static ClusterStatus failedSuccessorStatus()
     {
@@ -290,6 +304,59 @@ private Q_SLOTS:
         QCOMPARE(codesOf(status), u"electing machine-unreachable"_s);
         status.nodes[1].lagging = status.nodes[2].lagging = true;
         QCOMPARE(diagnose(status).problems.front().remedy, u"Start or reconnect cm-1."_s);
+    }
+
+    void aPrimaryThatMayCommitAloneHasOneCopy()
+    {
+        ClusterStatus status = sampleStatus();
+        status.replication = u"synchronous"_s;
+        status.set.voters
+            = {{u"cm-1"_s, u"voter"_s}, {u"cm-2"_s, u"witness"_s}, {u"cm-3"_s, u"voter"_s}};
+        QCOMPARE(codesOf(status), QString());
+        status.set.voters[u"cm-3"_s] = u"witness"_s;
+        status.canLose = 0;
+        QCOMPARE(codesOf(status), u"replica-missing"_s);
+        QCOMPARE(diagnose(status).problems.front().cause, u"commits have only one copy, on cm-1"_s);
+    }
+
+    void consentIsOfferedOnlyForTheNewestDatabase()
+    {
+        ClusterStatus status = learnersWithoutMaster();
+        const auto offers = [&status] {
+            return diagnose(status).problems.front().remedy.count(u"--accept-loss"_s);
+        };
+        QCOMPARE(offers(), 3);
+        status.nodes[0].hasNoData = true;
+        status.nodes[1].hasOlderData = true;
+        QCOMPARE(offers(), 1);
+        QVERIFY(diagnose(status).problems.front().remedy.contains(u"--to cm-3"));
+        status.nodes[2].hasNoData = true;
+        QVERIFY(diagnose(status).problems.front().remedy.contains(u"--to cm-2"));
+        status.nodes[1].hasNoData = true;
+        QCOMPARE(offers(), 0);
+    }
+
+    void anOutdatedDatabaseIsNamedWithTheWayBack()
+    {
+        ClusterStatus status = learnersWithoutMaster();
+        status.nodes[0].isDatabaseOutdated = true;
+        status.nodes[1].hasNoData = status.nodes[2].hasNoData = true;
+        const Problem problem = diagnose(status).problems.front();
+        QVERIFY(problem.cause.contains(u"the database on cm-1 lacks commits"));
+        QVERIFY(problem.remedy.startsWith(u"To keep those commits, name the previous"));
+    }
+
+    void differentMajorVersionsExplainAFailedElection()
+    {
+        ClusterStatus status = learnersWithoutMaster();
+        for (NodeRow &node : status.nodes)
+            node.drivers[0].majorVersion = 18;
+        QCOMPARE(codesOf(status), u"election-failed"_s);
+        status.nodes[2].drivers[0].majorVersion = 15;
+        QCOMPARE(codesOf(status), u"election-failed database-versions-differ"_s);
+        const Problem problem = diagnose(status).problems.front();
+        QVERIFY(problem.cause.endsWith(u"15 on cm-3; 18 on cm-1, cm-2"));
+        QVERIFY(!problem.remedy.contains(u"--accept-loss"));
     }
 
     void aMachineThatCannotVoteYetIsNotMissing()

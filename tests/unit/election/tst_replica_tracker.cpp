@@ -22,8 +22,28 @@ private Q_SLOTS:
         QVERIFY(rig.replicas.recordReport(report));
         QVERIFY(!rig.replicas.recordReport(report));
         QVERIFY(rig.replicas.areCommitsProtected(mandate));
-        rig.replicas.beginTenure();
+        rig.replicas.beginTenure(ReplicaTracker::Win::Ordinary);
         QVERIFY(!rig.replicas.areCommitsProtected(mandate));
+    }
+
+    void aReportThatListsAReplicaIsNotApprovedForCommittingAlone()
+    {
+        EngineComponents rig(Replication::Synchronous);
+        Mandate mandate = rig.becomeMaster();
+        rig.replicas.beginTenure(ReplicaTracker::Win::ReplacedData);
+        rig.replicas.updateCommitRule(&mandate);
+        QVERIFY(!rig.replicas.membersWithDueRoles(mandate));
+        QVERIFY(rig.replicas.recordReport({1, {}}));
+        const auto members = rig.replicas.membersWithDueRoles(mandate);
+        QVERIFY(members);
+        const VoterSet before = *rig.cluster.set();
+        rig.cluster.beginChange(
+            VoterSet({mandate.token, 9}, *members, before.identity(), before.policy()), {});
+        QCOMPARE(rig.replicas.aloneSince(mandate), 0U);
+        rig.cluster.completeChange();
+        QCOMPARE(rig.replicas.aloneSince(mandate), 1U);
+        QVERIFY(rig.replicas.recordReport({2, {rig.n2}, *rig.replicas.commitRule()}));
+        QCOMPARE(rig.replicas.aloneSince(mandate), 0U);
     }
 
     void firstBarrierToleratesNoLag()

@@ -119,7 +119,11 @@ public:
         calls << u"approve "_s + request.id;
         finish(reply);
     }
-    [[nodiscard]] bool takesOrder(const QString &name) const override { return name == u"rebuild"; }
+    void rebuild(bool acceptsDowntime, const Asker &asker, const Reply &reply) override
+    {
+        order(acceptsDowntime ? u"forced rebuild"_s : u"rebuild"_s, asker, reply);
+    }
+    [[nodiscard]] bool takesOrder(const QString &name) const override { return name == u"let_go"; }
     void order(const QString &name, const Asker &asker, const Reply &reply) override
     {
         calls << name + u" by "_s + asker;
@@ -654,6 +658,8 @@ private Q_SLOTS:
         QVERIFY(f.backend.calls.isEmpty());
         f.ask(u"rebuild"_s);
         QCOMPARE(f.backend.calls, QStringList{u"rebuild by admin/alice"_s});
+        f.ask(u"rebuild"_s, {{u"accept_downtime"_s, true}});
+        QCOMPARE(f.backend.calls.last(), u"forced rebuild by admin/alice"_s);
         QCOMPARE(codeOf(f.ask(u"rebuild"_s, {{u"id"_s, u"cm-9"_s}})), u"not-found"_s);
     }
 

@@ -116,6 +116,8 @@ private Q_SLOTS:
         NodeStatusMessage message;
         message.status.service = {election::LastRun::CannotStart, Term{4}, Term{3}, false};
         message.status.service.isDoubted = true;
+        message.status.service.markedTenure = {Term{7}, ~std::uint64_t{0}};
+        message.status.service.isInNewDirectory = true;
         message.status.service.isUnchecked = true;
         const QByteArray bytes = encode(message);
         const auto read = decode(bytes, crypto::PeerRole::Node, false);

@@ -26,6 +26,14 @@ struct CommitMark
     quint64 agedLsn = 0;
     WriteHistory::Entry agedTenure = {}; ///< The tenure that wrote those commits.
 
+    /// Returns the newest tenure that is known to have committed, in either mode (D18).
+    [[nodiscard]] election::Tenure newestTenure() const
+    {
+        const WriteHistory::Entry &newest
+            = agedTenure.masterTerm > tenure.masterTerm ? agedTenure : tenure;
+        return {newest.masterTerm, newest.id};
+    }
+
     /// Parses the result of toText(). Returns nothing if @p text is malformed.
     [[nodiscard]] static std::optional<CommitMark> fromText(const QByteArray &text);
     [[nodiscard]] QByteArray toText() const;

@@ -112,8 +112,7 @@ std::optional<DataAbsence> DataVolumes::findAbsence(
     return DataAbsence{
         {u"the data in %1 are missing"_s.arg(info.isSymLink() ? info.symLinkTarget() : directory),
             u"mount their volume. If they are lost, clustd takes a base backup once there is a "
-            u"master. If none is elected, choose one with --accept-loss: see "
-            u"'clustd switchover --help'"_s}};
+            u"master. If none is elected, follow the first remedy of 'clustd status'"_s}};
 }
 
 } // namespace clustd::drivers

@@ -60,6 +60,15 @@ void WriteHistory::add(const Entry &entry)
         m_entries.erase(m_entries.begin());
 }
 
+std::vector<election::Tenure> WriteHistory::tenures() const
+{
+    std::vector<election::Tenure> tenures;
+    tenures.reserve(m_entries.size());
+    for (const Entry &entry : m_entries)
+        tenures.push_back({entry.masterTerm, entry.id});
+    return tenures;
+}
+
 WriteHistory WriteHistory::truncatedAt(quint64 end) const
 {
     WriteHistory part = *this;

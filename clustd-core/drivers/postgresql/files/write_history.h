@@ -1,5 +1,6 @@
 #pragma once
 
+#include "election/data_position.h"
 #include "util/strong_id.h"
 
 #include <QString>
@@ -54,6 +55,7 @@ public:
 
     /// Appends @p entry, and drops the oldest entry if the history is full.
     void add(const Entry &entry);
+    [[nodiscard]] std::vector<election::Tenure> tenures() const;
     [[nodiscard]] Entry lastEntry() const { return m_entries.empty() ? Entry() : m_entries.back(); }
     [[nodiscard]] Term lastEntryTerm() const
     {

@@ -219,7 +219,7 @@ void CommitProtection::collectWriteResult(Duration timeout)
 bool CommitProtection::checkDiscard(const DiscardInputs &data)
 {
     stopTracking();
-    const Term lastTerm = std::max(m_mark.tenure.masterTerm, m_mark.agedTenure.masterTerm);
+    const Term lastTerm = m_mark.newestTenure().term;
     const QString missing
         = u"the primary on %1 lacks commits that were acknowledged up to term %2, and %3 has them"_s
               .arg(m_topology.master, QString::number(lastTerm.value()), m_localMachine);

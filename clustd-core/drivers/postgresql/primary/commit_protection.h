@@ -17,7 +17,7 @@ namespace clustd::drivers {
 
 /// Keeps clustd from destroying acknowledged commits without an operator's consent (D11 of
 /// docs/RULES.md). It maintains this machine's CommitMark, and checks it before each repair. This
-/// is a second line of defence: it knows nothing of voter sets and reports nothing to the election.
+/// is a second line of defence: it knows nothing of voter sets.
 ///
 /// Thread: the driver chain's. A separate thread writes the file. Owner: the driver.
 /// Errors: failed queries and writes are retried. A failed write raises `commit-mark-unsaved`.

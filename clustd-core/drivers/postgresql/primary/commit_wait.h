@@ -11,7 +11,7 @@
 namespace clustd::drivers {
 
 /// The largest replication lag, in bytes, at which a replica is considered nearly up to date. Such
-/// a replica will catch up soon, so the primary does not commit alone while one exists.
+/// a replica will catch up soon, so the primary does not commit alone while enough of them exist.
 inline constexpr quint64 kNearlyCaughtUpLagBytesMax = 16ULL << 20U;
 
 /// A summary of the streaming replicas that are listed in `synchronous_standby_names`.
@@ -19,12 +19,12 @@ struct ReplicaSummary
 {
     QStringList
         caughtUpMachines; ///< The machines that have every acknowledged commit, sorted by name.
-    /// At least one replica lags by no more than kNearlyCaughtUpLagBytesMax.
-    bool isAnyNearlyCaughtUp = false;
+    /// The machines that lag by no more than kNearlyCaughtUpLagBytesMax.
+    QStringList nearlyCaughtUpMachines;
 };
 
-/// Determines which streaming replicas have received every acknowledged commit, and whether any
-/// replica is nearly up to date.
+/// Determines which streaming replicas have received every acknowledged commit, and which are
+/// nearly up to date.
 /// @param members the machines that may act as synchronous standbys
 /// @param commitsWaitFrom the WAL position since which all commits have been synchronous. If it is
 /// not set, no replica counts as having every commit.
@@ -40,10 +40,13 @@ struct ReplicaSummary
         if (machine == members.cend())
             continue;
         if (standby.flushedPosition + kNearlyCaughtUpLagBytesMax >= standbys.primaryFlushedPosition)
-            summary.isAnyNearlyCaughtUp = true;
+            summary.nearlyCaughtUpMachines += *machine;
         if (commitsWaitFrom && standby.flushedPosition >= *commitsWaitFrom)
             summary.caughtUpMachines += *machine;
     }
+    // After a reconnection, a name can occur twice.
+    summary.nearlyCaughtUpMachines.removeDuplicates();
+    summary.caughtUpMachines.removeDuplicates();
     summary.caughtUpMachines.sort();
     return summary;
 }
@@ -51,8 +54,8 @@ struct ReplicaSummary
 struct CommitWaitInputs
 {
     bool areCommitsSynchronous = true; ///< Commits currently wait for replicas.
-    /// At least one replica lags by no more than kNearlyCaughtUpLagBytesMax.
-    bool isAnyReplicaNearlyCaughtUp = false;
+    /// As many replicas as a commit needs lag by no more than kNearlyCaughtUpLagBytesMax.
+    bool areReplicasNearlyCaughtUp = false;
     /// The sequence number of the driver's latest report to the election. Each report lists the
     /// up-to-date replicas.
     quint64 latestReplicaReportNumber = 0;
@@ -66,15 +69,15 @@ enum class CommitWaitStep { NoChange, CommitWithoutReplicas, WaitForReplicas };
 [[nodiscard]] constexpr CommitWaitStep nextCommitWaitStep(const CommitWaitInputs &facts)
 {
     if (!facts.areCommitsSynchronous)
-        return facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::WaitForReplicas
-                                                : CommitWaitStep::NoChange;
+        return facts.areReplicasNearlyCaughtUp ? CommitWaitStep::WaitForReplicas
+                                               : CommitWaitStep::NoChange;
     // A majority's approval to commit alone is valid only for the driver's latest report of
     // up-to-date replicas. A newer report may list a replica that can become master. That replica
     // would lack the commits that the primary makes alone.
     const bool isPermitted = facts.approvedReplicaReportNumber != 0
         && facts.approvedReplicaReportNumber == facts.latestReplicaReportNumber;
-    return isPermitted && !facts.isAnyReplicaNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas
-                                                            : CommitWaitStep::NoChange;
+    return isPermitted && !facts.areReplicasNearlyCaughtUp ? CommitWaitStep::CommitWithoutReplicas
+                                                           : CommitWaitStep::NoChange;
 }
 
 } // namespace clustd::drivers

@@ -226,12 +226,10 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
         restoreStandbyNames();
         return;
     }
-    // Only the primary of a single replica can commit alone, and it should not wait until
-    // PostgreSQL gives up on that replica.
-    const bool hasOneReplica = m_synchronousCommitRule.members.size() <= 2;
-    const ReplicaSummary replicas = summarizeReplicas(
-        hasOneReplica ? m_stalledReplicas.filter(standbys, clusterNow()) : standbys,
-        m_synchronousCommitRule.members, m_synchronousCommitStartLsn);
+    // A primary that may commit alone should not wait until PostgreSQL gives up on a replica.
+    const ReplicaSummary replicas
+        = summarizeReplicas(m_stalledReplicas.filter(standbys, clusterNow()),
+            m_synchronousCommitRule.members, m_synchronousCommitStartLsn);
     updateCommitsBlockedAlarm(
         m_commitProgress.update(standbys, m_synchronousCommitRule, clusterNow()));
     const CommitRule obeyed = m_synchronousCommitStartLsn ? m_synchronousCommitRule : CommitRule();
@@ -243,7 +241,8 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
     }
     const CommitWaitStep step
         = nextCommitWaitStep({.areCommitsSynchronous = m_doCommitsWaitForReplicas,
-            .isAnyReplicaNearlyCaughtUp = replicas.isAnyNearlyCaughtUp,
+            .areReplicasNearlyCaughtUp
+            = replicas.nearlyCaughtUpMachines.size() >= m_synchronousCommitRule.requiredAckCount,
             .latestReplicaReportNumber = m_lastCaughtUpReport.sequenceNumber,
             .approvedReplicaReportNumber = m_reportApprovedForCommitAlone});
     if (step == CommitWaitStep::NoChange)
@@ -251,8 +250,9 @@ void SynchronousStandbys::handleReplicaStates(const queries::StreamingStatus &st
     const bool isBack = step == CommitWaitStep::WaitForReplicas;
     qCInfo(lcDrivers).noquote() << m_driverName
             + (isBack
-                    ? u": a replica is back -> commits wait for it again"_s
-                    : u": no replica has the data, and no other machine can become master -> "
+                    ? u": enough replicas are back -> commits wait for them again"_s
+                    : u": too few replicas have the data, and no other machine can become master "
+                      u"-> "
                       u"synchronous replication is suspended; commits are on this machine only"_s);
     setCommitsWaitForReplicas(isBack);
 }

@@ -32,6 +32,7 @@ struct FollowDecisionInputs
     bool isMasterChosenByOperator = false;
     /// The driver has delayed the start of the local server until a master is known.
     bool isServerStartDeferred = false;
+    bool hasOtherMajorVersion = false; ///< The master runs another major version of PostgreSQL.
 };
 
 enum class FollowStep {
@@ -43,6 +44,7 @@ enum class FollowStep {
     /// Move the local database aside and take a base backup. The local database is unrelated to the
     /// master's, but may hold user data. If it cannot be moved aside, report a problem instead.
     MoveDataAsideAndClone,
+    AwaitSameVersion, ///< Raise an alarm, because the local server could not use a base backup.
     AwaitOperator, ///< Leave the data untouched and raise an alarm.
     /// Start the server as a replica, because the write histories can only be compared while it
     /// runs.
@@ -58,6 +60,8 @@ enum class FollowStep {
         return FollowStep::CloneOnRequest;
     if (!facts.hasUsableData)
         return FollowStep::CloneBecauseNoUsableData;
+    if (facts.hasOtherMajorVersion)
+        return FollowStep::AwaitSameVersion;
     if (!facts.isUnrelatedDatabase)
         return facts.isServerStartDeferred ? FollowStep::StartReplica
                                            : FollowStep::CompareWriteHistories;

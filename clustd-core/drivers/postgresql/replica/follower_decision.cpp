@@ -106,6 +106,7 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
         ? DatabaseKind::NeverManagedEmpty
         : DatabaseKind::NeverManagedWithUserData;
     const std::optional<DataAbsence> absence = m_database.findAbsence();
+    const int majorVersion = absence ? 0 : m_server.directory().majorVersion();
     const FollowDecisionInputs facts{.isRebuildRequested
         = m_isRebuildRequested || m_persistentState.isDataReplacementRequested(),
         .hasUsableData = !absence && m_database.hasUsableData(),
@@ -113,7 +114,8 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
         = m_database.controlData() && m_database.systemId() != m_masterSystemId,
         .managementState = m_database.isNewToClustd() ? surveyed : DatabaseKind::Managed,
         .isMasterChosenByOperator = m_topology.didOperatorChooseMasterDatabase,
-        .isServerStartDeferred = m_actions.step() == Step::StoppedUntilMasterKnown};
+        .isServerStartDeferred = m_actions.step() == Step::StoppedUntilMasterKnown,
+        .hasOtherMajorVersion = majorVersion != 0 && majorVersion != master.majorVersion};
     using ExistingData = BaseBackupJob::LocalDataState;
     const QString otherDatabase
         = u"the local database is unrelated to the master's, and will be replaced with a "
@@ -144,6 +146,12 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
         return takeBaseBackup(otherDatabase, ExistingData::Diverged);
     case FollowStep::MoveDataAsideAndClone:
         return takeBaseBackup(otherDatabase, ExistingData::UnrelatedDatabase);
+    case FollowStep::AwaitSameVersion:
+        return reportRepairProblem(
+            {u"%1 holds data of PostgreSQL %2, but the primary on %3 runs version %4"_s.arg(
+                 m_server.directory().path(), QString::number(majorVersion), m_topology.master,
+                 QString::number(master.majorVersion)),
+                u"name the same version in each machine's configuration"_s});
     case FollowStep::AwaitOperator:
         return reportRepairProblem(
             {u"%1 holds a database in use that is unrelated to the database on %2"_s.arg(

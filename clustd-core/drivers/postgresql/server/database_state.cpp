@@ -308,8 +308,10 @@ DataCopy DatabaseState::toReportedPosition(const LocalDataPosition &position) co
     // every database with user data (D8).
     const bool isEmpty
         = position.writeHistory.lastEntryTerm() == Term{} && m_systemIdIfNotEmpty == 0;
-    return {position.writeHistory.lastEntryTerm(), isEmpty ? 1 : position.walEndLsn, true,
-        m_systemIdIfNotEmpty};
+    return {.token = position.writeHistory.lastEntryTerm(),
+        .offset = isEmpty ? 1 : position.walEndLsn,
+        .origin = m_systemIdIfNotEmpty,
+        .history = position.writeHistory.tenures()};
 }
 
 std::optional<DataAbsence> DatabaseState::findAbsence() const

@@ -72,15 +72,17 @@ Query<MasterServerState> masterServerState()
 {
     const QString sql
         = u"SELECT %1, NOT pg_is_in_recovery(), system_identifier, coalesce(CASE WHEN NOT "
-          u"pg_is_in_recovery() THEN pg_current_wal_flush_lsn() END - '0/0', 0) FROM "
-          u"pg_control_system();"_s.arg(kStoredWriteHistorySql);
+          u"pg_is_in_recovery() THEN pg_current_wal_flush_lsn() END - '0/0', 0), "
+          u"current_setting('server_version_num')::int / 10000 FROM pg_control_system();"_s.arg(
+              kStoredWriteHistorySql);
     const auto parse = [](const QStringList &rows) {
         RowReader row = RowReader::fromSingleRow(rows);
         return row.valueIfFullyParsed(
             MasterServerState{.writeHistory = WriteHistory::fromText(row.readText()),
                 .isPromoted = row.readBoolean(),
                 .systemIdentifier = QString::number(row.readInteger()),
-                .flushedPosition = row.readWalPosition()});
+                .flushedPosition = row.readWalPosition(),
+                .majorVersion = int(row.readInteger())});
     };
     return {sql, parse};
 }

@@ -52,6 +52,7 @@ struct MasterServerState
     QString systemIdentifier;
     /// The WAL position that the master has flushed; 0 until its server is promoted.
     quint64 flushedPosition = 0;
+    int majorVersion = 0;
 };
 [[nodiscard]] Query<MasterServerState> masterServerState();
 

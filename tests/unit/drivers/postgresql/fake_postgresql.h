@@ -203,7 +203,7 @@ esac
         if (sql == queries::localWalState().sql)
             return {u"read position"_s, {u"%1|%2|%2|1@100|f"_s.arg(isReplica, end)}};
         if (sql == queries::masterServerState().sql)
-            return {u"query master"_s, {masterHistory + u"|t|7|%1"_s.arg(masterWalEnd)}};
+            return {u"query master"_s, {masterHistory + u"|t|7|%1|15"_s.arg(masterWalEnd)}};
         if (sql == queries::isReadyAsRewindSource().sql)
             return {u"await checkpoint"_s, {u"t"_s}};
         if (sql == queries::sourceFiles().sql)

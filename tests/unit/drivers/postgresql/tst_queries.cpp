@@ -167,8 +167,8 @@ private Q_SLOTS:
                 {"f|0|18446744073709551615||f\n", "false;0;18446744073709551615;;false"},
                 {"t||8||f\n", kMalformed}, {"t|-1|8||f\n", kMalformed}});
         addRows("master", queries::masterServerState(),
-            {{"5@1|t|7400000000000000001|9\n", "5@1;true;7400000000000000001;9"},
-                {"|f|-5|0\n", ";false;-5;0"}, {"5@1|t||9\n", kMalformed},
+            {{"5@1|t|7400000000000000001|9|18\n", "5@1;true;7400000000000000001;9"},
+                {"|f|-5|0|15\n", ";false;-5;0"}, {"5@1|t||9|15\n", kMalformed},
                 {"5@1|t|7\n", kMalformed}});
         addRows("tenure", queries::tenureStartPosition(),
             {{"9|2|5@1\n", "9;5@1"}, {"9|2|\n", "9;"}, {"9|5@1\n", kMalformed},

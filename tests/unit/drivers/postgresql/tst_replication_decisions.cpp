@@ -43,6 +43,11 @@ private Q_SLOTS:
             FollowStep::CloneOnRequest);
         row("other database, managed", {.isUnrelatedDatabase = true},
             FollowStep::MoveDataAsideAndClone);
+        row("other major version, empty",
+            {.isUnrelatedDatabase = true,
+                .managementState = DatabaseKind::NeverManagedEmpty,
+                .hasOtherMajorVersion = true},
+            FollowStep::AwaitSameVersion);
         row("other database, empty",
             {.isUnrelatedDatabase = true, .managementState = DatabaseKind::NeverManagedEmpty},
             FollowStep::CloneBecauseDatabaseEmpty);
@@ -261,7 +266,8 @@ private Q_SLOTS:
         const auto isNear = [](quint64 flushed, const QString &name) {
             const queries::StreamingStatus standbys{
                 kNearlyCaughtUpLagBytesMax + 100, {}, {{flushed, name}}};
-            return summarizeReplicas(standbys, {u"b"_s}, std::nullopt).isAnyNearlyCaughtUp;
+            return !summarizeReplicas(standbys, {u"b"_s}, std::nullopt)
+                        .nearlyCaughtUpMachines.isEmpty();
         };
         QVERIFY(isNear(100, u"b"_s));
         QVERIFY(!isNear(99, u"b"_s));
