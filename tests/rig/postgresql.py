@@ -117,9 +117,9 @@ class Machine:
                                            stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
                                            env={**os.environ, **FOR_CLIENTS, **self.environment})
 
-    def refuse(self, other):
-        """Its database does not hear @p other any more; None: it hears everybody again."""
-        rule = f"ip saddr {other.host} tcp dport 5432 drop;" if other else ""
+    def refuse(self, *others):
+        """Its database does not hear @p others any more; None: it hears everybody again."""
+        rule = " ".join(f"ip saddr {other.host} tcp dport 5432 drop;" for other in others if other)
         subprocess.run(self.enter("nft", "-f", "-"), text=True, check=True,
                        input=f"table ip refused\ndelete table ip refused\ntable ip refused {{ chain in {{ type filter hook input priority 0; {rule} }}\n}}\n")
 
