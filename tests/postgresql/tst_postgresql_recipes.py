@@ -19,9 +19,9 @@ PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/POSTGRESQL-REPLICAS.m
 VIRTUAL_IP = "  - {name: address, type: vip, address: 10.99.77.100/24, interface: eth0}\n"
 
 
-def blocks_under(heading):
+def blocks_under(heading, page=PAGE):
     """Returns the code blocks of a section, with the addresses and the PostgreSQL version of this test."""
-    section = PAGE.read_text(encoding="utf-8").split(f"\n## {heading}")[1].split("\n## ")[0]
+    section = page.read_text(encoding="utf-8").split(f"## {heading}")[1].split("\n##")[0]
     section = re.sub(r"\b15(?=[ /]main)", str(version()), re.sub(r"\b10\.[01]\.0\.", "10.99.77.", section))
     return [textwrap.dedent(block) for block in re.findall(r"^ *```\w+\n(.*?)^ *```$", section, re.M | re.S)]
 
@@ -87,6 +87,17 @@ class TestRecipes(TestDebian):
         await_answer(self.first, "SELECT sync_state, backend_xmin IS NOT NULL FROM pg_stat_replication WHERE application_name = 'cm-4'", "async|t")
         until("three voters", lambda: self.first.status()["quorum"]["voters"] == 3)
 
+    def restore_a_backup_without_clustd(self, source):
+        """Follows "Test a backup" of POSTGRESQL.md on the machine outside the cluster."""
+        backup = self.folder / "backups" / source.id
+        source.run("runuser", "-u", "postgres", "--", "pg_basebackup", "-D", backup, "-c", "fast", "-N")
+        self.assertIn("synchronous_standby_names", (backup / "postgresql.auto.conf").read_text())
+        commands, = blocks_under("Test a backup", PAGE.with_name("POSTGRESQL.md"))
+        data = f"/var/lib/postgresql/{version()}/main"
+        run_block(self.remote, f"pg_ctlcluster {version()} main stop -m immediate; rm -r {data}; mv {backup} {data}; cd {data}\n"
+                               f"{commands}pg_ctlcluster {version()} main start")
+        self.assertEqual(self.remote.ask("INSERT INTO written VALUES (9)"), "INSERT 0 1")
+
     def set_up_unmanaged_standby(self):
         """Returns the command that promotes it."""
         role, rule, settings, copy, promotion = blocks_under("Keep an unmanaged standby")
@@ -100,6 +111,8 @@ class TestRecipes(TestDebian):
 
     def test_the_replicas_follow_a_failover(self):
         self.start_with_pgbackrest()
+        self.restore_a_backup_without_clustd(self.first)
+        self.restore_a_backup_without_clustd(self.second)
         promotion = self.set_up_unmanaged_standby()
         self.set_up_reporting_replica()
         for machine in self.machines:
