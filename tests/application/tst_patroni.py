@@ -2,8 +2,8 @@
 """Do the commands of docs/PATRONI.md move a database from Debian's Patroni to clustd and back, with all its rows?
 
 The layout `debian` comes from pg_createconfig_patroni and is asynchronous; `kept` is the same, and keeps its replicas. In the layout `initdb`,
-Patroni has no config_dir, replication is synchronous, and the commands get the replacements that the page lists. `debian-data` is the same in
-Debian's data directory, beside the unused files of Debian's cluster.
+Patroni has no config_dir and no `local` rule, replication is synchronous, and the commands get the replacements that the page lists. `debian-data`
+has that rule, and is in Debian's data directory, beside the unused files of Debian's cluster.
 """
 
 import contextlib
@@ -53,10 +53,11 @@ def initdb_config(host, site):
         "name": host.name,
         "restapi": dict.fromkeys(("listen", "connect_address"), f"{host.address}:8008"),
         "etcd3": {"host": "10.0.0.9:2379"},
-        "bootstrap": {"dcs": {"loop_wait": 2, "synchronous_mode": True}, "initdb": ["data-checksums"], "pg_hba": ["local all postgres peer", "host all,replication all 10.0.0.0/24 md5"]},
+        "bootstrap": {"dcs": {"loop_wait": 2, "synchronous_mode": True}, "initdb": ["data-checksums"]},
         "postgresql": {
             **dict.fromkeys(("listen", "connect_address"), f"{host.address}:5432"),
             "data_dir": site.data_dir,
+            "pg_hba": ["local all postgres peer"] * (site.layout != "initdb") + ["host all,replication all 10.0.0.0/24 md5"],
             "parameters": {"unix_socket_directories": "."},
             "bin_dir": f"/usr/lib/postgresql/{site.version}/bin",
             "authentication": {"superuser": {"username": "postgres", "password": "secret"}, "replication": {"username": "replicator", "password": "secret"}},
@@ -154,7 +155,7 @@ def start_with_kept_replicas(site, page):
     expect(first, "systemctl stop clustd")
     site.type(code_blocks("Keep the existing replicas")[2][0], *site.machines)
     await_master(site.machines)
-    site.type(page[7][1], first)
+    site.type(page[8][1], first)
     del page[7], page[8]
 
 
@@ -173,9 +174,9 @@ def migrates_to_clustd(site):
     else:
         site.type(page[7].pop(0), first)
         site.write(first.address)
-        site.type(page[7].pop(0), first)
-        check("Patroni's slots remain", site.query(first.address, "SELECT count(*) FROM pg_replication_slots").stdout == "0")
         joins = re.findall(r"clustd join ws.*", site.type(page[8].pop(0), first))
+        site.type(page[8].pop(0), first)
+        check("Patroni's slots remain", site.query(first.address, "SELECT count(*) FROM pg_replication_slots").stdout == "0")
     site.write(VIP)
     for host, join in zip(replicas, joins, strict=True):
         expect(host, f"{join} --replace-data --listen-on-all")
