@@ -5,6 +5,7 @@
 #include "guard/guard_process.h"
 #include "guard/plan_file.h"
 #include "plan_directory.h"
+#include "runner/admissions.h"
 #include "util/descriptor.h"
 #include "util/log_categories.h"
 #include "util/replace_file.h"
@@ -117,6 +118,8 @@ bool moveStateFiles(const QDir &from, const QDir &to)
     // use the outdated vote. The election assumes that a stored vote never rolls back (A2).
     QFile::remove(from.filePath(QLatin1StringView(config::kKeptName)));
     QFile::remove(from.filePath(QLatin1StringView(drivers::kRunRecordName)));
+    // `clustd leave` would not find this copy of the join key.
+    QFile::remove(from.filePath(QLatin1StringView(runner::kJoinKeyFileName)));
     return !hasVote || QFile::remove(from.filePath(kVoteFileName));
 }
 

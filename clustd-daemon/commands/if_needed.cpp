@@ -51,10 +51,10 @@ bool isMembershipUnfinished(const QString &file)
 
 QStringList membershipDifferences(const config::Loaded &loaded)
 {
+    if (!loaded.isOfOthers && hasLeftCluster(loaded.asFarAsRead))
+        return {u"this machine has left that cluster"_s};
     if (!loaded.config)
         return {u"the file has an error (%1)"_s.arg(loaded.faultText().section(u'\n', 0, 0))};
-    if (hasLeftCluster(*loaded.config))
-        return {u"this machine has left that cluster"_s};
     return {};
 }
 

@@ -11,6 +11,7 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/host_setup.h"
 #include "provisioning/membership.h"
+#include "provisioning/secret_removal.h"
 #include "util/manual_path.h"
 
 #include <QFile>
@@ -34,19 +35,21 @@ ExitCode printLeaveOutcome(
         return report(outcome.error(), arguments);
     if (!outcome->wasLastMachine)
         printNote(withManualPath(
-            u"this machine still has the secret, which controls the cluster. If the machine "
-            u"leaves your control, rotate the secret on the others "
+            u"backups and deleted files may still contain the secret, which controls the cluster. "
+            u"If the machine leaves your control, rotate the secret on the others "
             u"(/usr/share/doc/clustd/SECURITY.md)"_s));
+    for (const QString &warning : outcome->secretWarnings)
+        printNote(warning);
     const QString earlier = file + u".old"_s;
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, outcome->doServicesWorkWithoutClustd},
             {u"changed"_s, true}, {u"last"_s, outcome->wasLastMachine},
             {u"file"_s, outcome->renamedConfigPath}});
     else
-        printOut(
-            u"This machine has left. Its configuration, with the secret, is kept as %1%2\n"_s.arg(
-                outcome->renamedConfigPath,
-                QFile::exists(earlier) ? u", an earlier one as "_s + earlier : QString()));
+        printOut(u"This machine has left. Its configuration is kept as %1%2%3\n"_s.arg(
+            outcome->renamedConfigPath,
+            QFile::exists(earlier) ? u", an earlier one as "_s + earlier : QString(),
+            outcome->renamedConfigPath == file ? QString() : u", without the secret"_s));
     return outcome->doServicesWorkWithoutClustd ? ExitCode::Done : ExitCode::Failed;
 }
 
@@ -62,6 +65,14 @@ std::optional<ExitCode> leaveWithoutConfigFile(const QString &file, const Argume
         return report(wasAbandoned.error(), arguments);
     if (!*wasAbandoned)
         return std::nullopt;
+    const std::optional<config::Instance> instance = config::Instance::ofFile(file);
+    config::Config withoutFile;
+    withoutFile.stateDir = instance ? instance->stateFolder() : QString();
+    // A member that has lost only its configuration still needs its join key.
+    if (instance && storedVoters(withoutFile).isEmpty())
+        QFile::remove(withoutFile.stateDir + u'/' + QLatin1StringView(runner::kJoinKeyFileName));
+    for (const QString &warning : removeKeptSecrets(file, withoutFile.stateDir))
+        printNote(warning);
     printNote(u"the unfinished set-up was rolled back; the system starts the services again"_s);
     if (arguments.isJson())
         printJson({{u"schema"_s, control::kSchema}, {u"ok"_s, true}, {u"changed"_s, true},
@@ -77,8 +88,10 @@ bool hasLeftOrNeverJoined(const QString &file)
     // Treat the file as missing only on ENOENT. It may exist although this user cannot access it.
     struct stat info = {};
     if (::lstat(QFile::encodeName(file).constData(), &info) == 0 || errno != ENOENT) {
-        const std::optional<config::Config> existing = loadFile(file, Uses::State).config;
-        return existing && hasLeftCluster(*existing) && !OwnDaemonAccess(*existing).isRunning();
+        // The file may be a restored FILE.left, which is invalid because it lacks the secret.
+        const config::Loaded existing = loadFile(file, Uses::State);
+        return !existing.isOfOthers && hasLeftCluster(existing.asFarAsRead)
+            && !OwnDaemonAccess(existing.asFarAsRead).isRunning();
     }
     const std::optional<config::Instance> instance = config::Instance::ofFile(file);
     if (!instance)

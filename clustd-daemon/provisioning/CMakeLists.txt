@@ -32,6 +32,7 @@ add_library(clustd_provisioning STATIC
     programs.cpp
     rollout.cpp
     round_trips.cpp
+    secret_removal.cpp
     service_ports.cpp
     service_review.cpp
     service_takeover.cpp

@@ -234,9 +234,10 @@ Result<QJsonObject> RemoteLeaveHandler::handleRequest(const QJsonObject &questio
         return fail(ErrorCode::Refused, {},
             u"that machine considers itself the last member of the cluster"_s,
             u"see 'clustd status' there"_s);
-    if (const Result<Departure::Outcome> outcome = departure.run(*plan); !outcome)
+    const Result<Departure::Outcome> outcome = departure.run(*plan);
+    if (!outcome)
         return fail(outcome.error());
-    answer[u"notes"_s] = QJsonArray::fromStringList(notes);
+    answer[u"notes"_s] = QJsonArray::fromStringList(notes + outcome->secretWarnings);
     return answer;
 }
 

@@ -8,6 +8,7 @@
 #include "provisioning/keepalived_restart_policy.h"
 #include "provisioning/membership.h"
 #include "provisioning/new_config_file.h"
+#include "provisioning/secret_removal.h"
 #include "provisioning/start_gates.h"
 #include "provisioning/system_unit.h"
 
@@ -90,9 +91,12 @@ std::optional<Departure::Outcome> Departure::resumeLeaveIfConfigRenamed(const QS
     const Unfinished record(file, Unfinished::Kind::Leave);
     if (record.value(kLeaveStageKey) != kStageClustdStopped || QFile::exists(file))
         return std::nullopt;
+    const QString kept = file + u".left"_s;
+    Outcome outcome{.wasLastMachine = record.value(u"last"_s).toBool(),
+        .renamedConfigPath = kept,
+        .secretWarnings = removeKeptSecrets(file, config::loadConfig(kept).asFarAsRead.stateDir)};
     Unfinished::removeProgressFilesForConfig(file);
-    return Outcome{
-        .wasLastMachine = record.value(u"last"_s).toBool(), .renamedConfigPath = file + u".left"_s};
+    return outcome;
 }
 
 Result<Departure::Plan> Departure::createPlan()
@@ -594,6 +598,7 @@ Result<Departure::Outcome> Departure::cleanUp(bool isLast)
         if (!QFile::rename(m_config.file, outcome.renamedConfigPath))
             outcome.renamedConfigPath = m_config.file;
     }
+    outcome.secretWarnings = removeKeptSecrets(m_config.file, m_config.stateDir);
     Unfinished::removeProgressFilesForConfig(m_config.file);
     return outcome;
 }

@@ -58,6 +58,7 @@ public:
         /// service normally makes run() fail, so this can be false only with --force.
         bool doServicesWorkWithoutClustd = true;
         QString renamedConfigPath = {}; ///< The new path of the configuration file
+        QStringList secretWarnings = {}; ///< See removeKeptSecrets().
     };
 
     /// @p daemon outlives this object.

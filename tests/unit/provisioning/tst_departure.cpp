@@ -58,7 +58,8 @@ class TestDeparture : public QObject
     {
         return m_host->read(u"state/commitment"_s) == "left\n"
             && !QFile::exists(m_host->path(u"state/vote"_s)) && !QFile::exists(m_host->file())
-            && Unfinished::allOf(m_host->file()).isEmpty();
+            && Unfinished::allOf(m_host->file()).isEmpty()
+            && m_host->read(u"config.yml.left"_s).contains("secret: 'removed-by-leave'");
     }
 
     void addOther(const QString &id, const QString &role, const QString &link) const
