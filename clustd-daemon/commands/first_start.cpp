@@ -166,10 +166,16 @@ bool FirstStart::look(const config::Config &config, bool mayAsk, PortSource sour
             print(one);
         }
     }
-    m_dataWarnings.clear();
-    for (const Finding &one : review.localData)
-        m_dataWarnings += u"warning: %1; %2"_s.arg(one.what, one.remedy);
+    m_localData = review.localData;
     return isReady;
+}
+
+QStringList FirstStart::dataWarnings() const
+{
+    QStringList warnings;
+    for (const Finding &one : m_localData)
+        warnings += u"warning: %1; %2"_s.arg(one.what, one.remedy);
+    return warnings;
 }
 
 ExitCode FirstStart::reportNotReady() const
@@ -218,7 +224,7 @@ bool FirstStart::lookAtKeepalived(const config::Config &config, bool mayAsk)
 
 QStringList FirstStart::changes() const
 {
-    QStringList changes = m_dataWarnings;
+    QStringList changes = dataWarnings();
     if (!m_enabledUnits.isEmpty())
         changes += u"%1 will be started by clustd, no longer at boot ('systemctl disable')"_s.arg(
             m_enabledUnits.join(u", "_s));

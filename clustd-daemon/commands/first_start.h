@@ -55,7 +55,9 @@ public:
     /// Whether look() found an enabled unit that would start on a non-master too.
     [[nodiscard]] bool hasUngatedEnabledUnit() const { return m_hasUngatedEnabledUnit; }
     /// The part of changes() that also applies if this command does not start clustd.
-    [[nodiscard]] const QStringList &dataWarnings() const { return m_dataWarnings; }
+    [[nodiscard]] QStringList dataWarnings() const;
+    /// The data that look() has found, and that will not follow the service.
+    [[nodiscard]] const QList<drivers::Finding> &localData() const { return m_localData; }
     /// What clearTheWay() will do, and which data will not follow the service, for people.
     [[nodiscard]] QStringList changes() const;
 
@@ -76,7 +78,7 @@ private:
     const bool m_startsClustd;
     provisioning::HostSetup m_setup;
     QStringList m_warnings; ///< Those that look() has printed
-    QStringList m_dataWarnings;
+    QList<drivers::Finding> m_localData;
     QStringList m_enabledUnits;
     bool m_hasUngatedEnabledUnit = false;
     QString m_addressOfKeepalived; ///< Empty: none is in the way

@@ -456,7 +456,9 @@ ExitCode executeInit(const Arguments &arguments)
     if (const Result<void> inspected = inspectServices(*cluster, loaded.asFarAsRead, arguments);
         !inspected)
         return giveUp(report(inspected.error(), arguments));
-    if (const Result<void> checked = checkLocalData(*cluster, *loaded.config, arguments); !checked)
+    if (const Result<void> checked
+        = checkLocalData(*cluster, *loaded.config, start.localData(), arguments);
+        !checked)
         return giveUp(report(checked.error(), arguments));
     keepDatabaseAddresses(*cluster, *loaded.config, arguments);
     loaded = config::parseConfig(configTextOf(*cluster), file->path());
@@ -529,7 +531,8 @@ Command initCommand()
             u"e.g. 15s. Units need --everywhere."_s,
             u"TIME"_s},
         {u"accept-local-data"_s,
-            u"Accept that the data of a unit stay on their machine when the unit moves."_s},
+            u"Accept that the data of a unit or container stay on their machine when the service "
+            u"moves."_s},
         {u"last-resort"_s,
             u"What a master does if it cannot stop a service in time: reset (reboot) or alarm "
             u"(risk split brain). A unit without processes needs this option."_s,

@@ -59,11 +59,11 @@ QString describeUnkillableUnit(const NewCluster &cluster)
     return {};
 }
 
-/// Returns an empty string if no data of the master-only units would stay behind.
+/// Returns an empty string if no data of the units would stay behind.
 QString describeLocalData(const NewCluster &cluster, const config::Config &config)
 {
     QStringList units;
-    for (const QString &unit : masterOnlyUnits(cluster)) {
+    for (const QString &unit : cluster.services) {
         const QStringList paths = selectLocalData(readUnitStorage(unit), config);
         if (!paths.isEmpty())
             units += u"%1 writes to %2%3"_s.arg(unit, paths.mid(0, kListedPathsMax).join(u", "_s),
@@ -168,18 +168,25 @@ Result<void> checkLastResort(const NewCluster &cluster, const Arguments &argumen
     return {};
 }
 
-Result<void> checkLocalData(
-    const NewCluster &cluster, const config::Config &config, const Arguments &arguments)
+Result<void> checkLocalData(const NewCluster &cluster, const config::Config &config,
+    const QList<drivers::Finding> &ofDrivers, const Arguments &arguments)
 {
-    const QString data = describeLocalData(cluster, config);
+    const QString ofUnits = describeLocalData(cluster, config);
+    if (arguments.isSet(u"accept-local-data"_s)) {
+        if (!ofUnits.isEmpty())
+            printNote(ofUnits);
+        return {};
+    }
+    QStringList data{ofUnits};
+    for (const drivers::Finding &one : ofDrivers)
+        data += one.what;
+    data.removeAll(QString());
     if (data.isEmpty())
         return {};
-    if (!arguments.isSet(u"accept-local-data"_s))
-        return fail(ErrorCode::Refused, u"--service"_s, data,
-            u"keep the data on shared storage, or replicate them. If the service can do without "
-            u"them, add --accept-local-data"_s);
-    printNote(data);
-    return {};
+    return fail(ErrorCode::Refused, ofUnits.isEmpty() ? QString() : u"--service"_s,
+        data.join(u". "_s),
+        u"keep the data on shared storage, or replicate them. If the service can do without "
+        u"them, add --accept-local-data"_s);
 }
 
 Result<void> inspectServices(

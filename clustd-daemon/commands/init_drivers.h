@@ -31,9 +31,10 @@ void resolveServiceUnits(provisioning::NewCluster &cluster);
 [[nodiscard]] Result<void> checkLastResort(
     const provisioning::NewCluster &cluster, const Arguments &arguments);
 
-/// Fails if data of a unit that is to run only on the master would stay on this machine. With
-/// --accept-local-data, it only names them. Errors: Refused.
+/// Fails if data of the units, or those in @p ofDrivers, would stay on this machine. With
+/// --accept-local-data, it only names those of the units. Errors: Refused.
 [[nodiscard]] Result<void> checkLocalData(const provisioning::NewCluster &cluster,
-    const config::Config &config, const Arguments &arguments);
+    const config::Config &config, const QList<drivers::Finding> &ofDrivers,
+    const Arguments &arguments);
 
 } // namespace clustd::daemon

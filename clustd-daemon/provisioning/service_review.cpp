@@ -8,11 +8,13 @@
 #include "util/find_by.h"
 
 #include <QDeadlineTimer>
+#include <QDir>
 #include <QFileInfo>
 #include <QRegularExpression>
 #include <QTcpServer>
 
 #include <algorithm>
+#include <filesystem>
 #include <thread>
 
 namespace clustd::provisioning {
@@ -61,7 +63,45 @@ void addProvidedMount(std::vector<MountEntry> &mounts, const drivers::DriverConf
         mounts.push_back({"/", QFile::encodeName(path), "autofs"});
 }
 
+bool isDisposable(const QString &path)
+{
+    static const QRegularExpression logOrCache(uR"([/._-](logs?|caches?)(/|$)|\.log[.-][^/]*$)"_s,
+        QRegularExpression::CaseInsensitiveOption);
+    // These servers keep only buffers, their packages' records and trust anchors there.
+    static const QRegularExpression stateless(
+        u"^/var/lib/(apache2|haproxy|httpd|nginx|unbound)(/|$)"_s);
+    return path.contains(logOrCache) || path.contains(stateless);
+}
+
+/// Never enters a shared mount, which may hang. A directory that cannot be read counts as data.
+bool containsData(const QString &path, const std::vector<MountEntry> &shared)
+{
+    if (isDisposable(path) || !mayHoldLocalData(path, shared))
+        return false;
+    const QFileInfo file(path);
+    if (!file.isDir())
+        return file.size() > 0 && file.suffix() != u"pid" && file.suffix() != u"lock";
+    // Unlike QDir, this lists the names without accessing the entries.
+    std::error_code error;
+    for (std::filesystem::directory_iterator it(file.filesystemFilePath(), error), end;
+         !error && it != end; it.increment(error)) {
+        std::error_code vanished;
+        if (!it->is_symlink(vanished)
+            && containsData(QFile::decodeName(it->path().c_str()), shared))
+            return true;
+    }
+    return bool(error);
+}
+
 } // namespace
+
+bool isDataDirectory(const QString &path, const std::vector<MountEntry> &shared)
+{
+    if (!mayHoldLocalData(path, shared) || !QFileInfo(path).isDir())
+        return false;
+    // A service that owns an empty directory has not saved its data yet.
+    return containsData(path, shared) || (QFileInfo(path).ownerId() != 0 && QDir(path).isEmpty());
+}
 
 ServiceReview reviewServices(const config::Config &config, std::vector<MountEntry> mounts)
 {
@@ -99,8 +139,6 @@ QStringList selectLocalData(
     const UnitStorage &storage, const config::Config &config, std::vector<MountEntry> mounts)
 {
     static const QRegularExpression dataRoot(u"^/(var/lib|var/spool|srv)(/|$)"_s);
-    static const QRegularExpression logOrCache(uR"([/._-](logs?|caches?)(/|$)|\.log[.-][^/]*$)"_s,
-        QRegularExpression::CaseInsensitiveOption);
     removeLocalMounts(mounts);
     for (const drivers::DriverConfig &driver : config.drivers)
         addProvidedMount(mounts, driver);
@@ -109,7 +147,7 @@ QStringList selectLocalData(
         const auto covers = [&path](const QString &listed) {
             return path == listed || path.startsWith(listed + u'/');
         };
-        if (path.contains(dataRoot) && !path.contains(logOrCache)
+        if (path.contains(dataRoot) && !isDisposable(path)
             && std::ranges::none_of(std::as_const(local), covers) && mayHoldLocalData(path, mounts)
             && (!mustExist || QFileInfo::exists(path)))
             local += path;
@@ -118,6 +156,10 @@ QStringList selectLocalData(
         add(path, false);
     for (const QString &path : storage.writablePaths)
         add(path, true);
+    for (const QString &path : storage.namedDirectories) {
+        if (isDataDirectory(path, mounts))
+            add(path, false);
+    }
     for (const QString &path : storage.openFiles)
         add(path, false);
     return local;

@@ -28,6 +28,10 @@ struct ServiceReview
 [[nodiscard]] QStringList selectLocalData(const UnitStorage &storage, const config::Config &config,
     std::vector<MountEntry> mounts = readMountTable());
 
+/// Returns whether the directory @p path holds data outside the @p shared mounts, or is empty and
+/// belongs to a service's user.
+[[nodiscard]] bool isDataDirectory(const QString &path, const std::vector<MountEntry> &shared);
+
 /// Checks the health of the running services before `init` takes them over. While a service is
 /// starting, it calls @p report once and waits for up to @p timeout. The default is the time until
 /// Docker's first health check.

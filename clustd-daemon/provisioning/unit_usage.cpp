@@ -6,6 +6,7 @@
 
 #include <QFile>
 #include <QProcess>
+#include <QRegularExpression>
 
 #include <filesystem>
 #include <string>
@@ -50,6 +51,11 @@ UnitStorage readUnitStorage(const QString &unit)
         storage.writablePaths += path.mid(path.indexOf(u'/'));
     for (const pid_t pid : processesOfUnit(unit))
         storage.openFiles += filesOpenForWriting(pid);
+    static const QRegularExpression service(uR"(^([^@]+)(@.*)?\.service$)"_s);
+    for (const QString &name : pathsInProperty(unit, u"Names"_s)) {
+        if (const QRegularExpressionMatch match = service.match(name); match.hasMatch())
+            storage.namedDirectories += u"/var/lib/"_s + match.captured(1);
+    }
     return storage;
 }
 

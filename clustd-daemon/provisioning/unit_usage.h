@@ -19,6 +19,8 @@ struct UnitStorage
     QStringList stateDirectories = {}; ///< From StateDirectory=. systemd creates them at the start.
     QStringList writablePaths = {}; ///< From ReadWritePaths=. They need not exist.
     QStringList openFiles = {}; ///< See filesOpenForWriting().
+    /// /var/lib/NAME for each name of the unit, where services keep data by convention.
+    QStringList namedDirectories = {};
 };
 
 [[nodiscard]] UnitStorage readUnitStorage(const QString &unit);

@@ -81,7 +81,7 @@ ELSEWHERE = {
     "clustd stop": "tst_postgresql_debian",
     "clustd init --vip 10.0.0.100/24": "tst_services",
     **{f"clustd init --vip 10.0.0.100/24 --service {words}": "tst_services" for words in (
-        "haproxy", "haproxy --everywhere", "dnsmasq", "unbound", "unbound --everywhere", "mosquitto",
+        "haproxy", "haproxy --everywhere", "dnsmasq", "unbound", "unbound --everywhere", "mosquitto --accept-local-data",
         "postfix --accept-local-data", "redis-server --accept-local-data")},
     "ip address add 10.0.0.100/24 dev eth0": "tst_services",
     "systemctl disable --now redis-server": "tst_services",

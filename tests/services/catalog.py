@@ -66,7 +66,7 @@ POSTFIX = Service("postfix", "master", "25/tcp",
                   f"curl -sS -w %{{response_code}} smtp://{VIP} --mail-from client@example.test --mail-rcpt root@localhost --crlf -T /etc/hostname", "250",
                   f"postconf myhostname=mail.example.test mydestination=localhost mynetworks={NETWORK}.0/24 smtpd_peername_lookup=no", local_data="/var/spool/postfix")
 MOSQUITTO = Service("mosquitto", "mosquitto", "1883/tcp", f"mosquitto_pub -d -h {VIP} -q 1 -t news -m hello", "received PUBACK",
-                    mosquitto("allow_anonymous true"), subscribe=f"mosquitto_sub -h {VIP} -k 600 -t news")
+                    mosquitto("allow_anonymous true"), subscribe=f"mosquitto_sub -h {VIP} -k 600 -t news", local_data="/var/lib/mosquitto")
 REDIS_CLI = f"redis-cli -e --no-auth-warning -a PASSWORD -h {VIP}"
 REDIS = Service("redis-server", "redis-server", "6379/tcp", f"{REDIS_CLI} set greeting hello", "OK", redis("requirepass PASSWORD"), local_data="/var/lib/redis")
 

@@ -123,7 +123,10 @@ def set_up(first):
         good(box, "cp /exchange/compose.yml /srv/web/docker-compose.yml; cd /srv/web && docker-compose up --no-start")
     process = "docker inspect -f '{{.State.Pid}}' " + container_name("web", "app")
     before = good(first, f"cd /srv/web && docker-compose up -d >&2 && {process}")
-    made = good(first, f"clustd init --vip {NET}.100/24 --compose /srv/web")
+    init = f"clustd init --vip {NET}.100/24 --compose /srv/web"
+    refusal = run(first, f"{init} --yes")
+    check(f"init accepts local data: {refusal.stderr}", refusal.returncode == 1 and "bind mount /exchange" in refusal.stderr)
+    made = good(first, f"{init} --accept-local-data")
     check("what ran was restarted", good(first, process) == before)
     for box, line in zip(hosts[1:], [line.strip() for line in made.splitlines() if "clustd join" in line], strict=True):
         check("join does not list the local data", "follow the service: bind mount /exchange;" in good(box, f"exec 2>&1; {line}"))

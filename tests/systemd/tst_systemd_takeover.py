@@ -46,17 +46,19 @@ def a_unit_that_would_break_needs_an_option(lab):
     for name, text in {"declared.service": "[Service]\nStateDirectory=shop\nExecStart=/bin/sleep infinity",
                        "open.service": "[Service]\nType=forking\nRemainAfterExit=yes\nExecStart=/bin/sh -c 'sleep infinity 3>/var/lib/orders &'\nExecStop=/bin/true",
                        "share.service": f"[Service]\n{oneshot}", "srv-disk.mount": "[Mount]\nWhat=tmpfs\nWhere=/srv/disk\nType=tmpfs",
+                       "closed.service": "[Service]\nExecStart=/bin/sleep infinity",
                        "declared.timer": "[Timer]\nOnCalendar=daily"}.items():
         host.write(f"/etc/systemd/system/{name}", f"{NO_EARLY_UNITS}{text}\n")
-    expect(host, "systemctl daemon-reload; systemctl start open")
+    expect(host, "systemctl daemon-reload; systemctl start open; mkdir /var/lib/closed; echo 1 >/var/lib/closed/db")
     init = "clustd init --yes --no-check --service"
     for unit, reason in ("declared", "/var/lib/shop"), ("open", "/var/lib/orders"), ("share", "--last-resort"), ("srv-disk.mount", "--last-resort"):
         expect(host, f"{init} {unit}", 1, reason)
+    expect(host, f"{init} closed --everywhere", 1, "/var/lib/closed")
     expect(host, f"systemctl start share; {init} share", 1, "--last-resort")
     expect(host, f"{init} share --last-resort reset", 1, "cannot reset itself")
     expect(host, IS_UNDONE)
     trial = "rm -rf /tmp/trial; mkdir /tmp/trial; clustd init --yes --config /tmp/trial/config.yml --no-start --service"
-    for options in "declared --everywhere", "declared.timer", "open --accept-local-data", "share --last-resort alarm", "share --last-resort reset":
+    for options in "declared --everywhere --accept-local-data", "declared.timer", "open --accept-local-data", "share --last-resort alarm", "share --last-resort reset":
         expect(host, f"{trial} {options}")
     expect(host, "grep -x 'last_resort: reset' /tmp/trial/config.yml; systemctl stop open share")
 

@@ -110,6 +110,24 @@ private Q_SLOTS:
                 u"/srv/blog/posts.db"_s}));
     }
 
+    void closedFilesAreDataUnlessTheyAreEmptyDisposableOrShared()
+    {
+        const QString directory = m_directory.filePath(u"unit"_s);
+        QVERIFY(!isDataDirectory(directory, {}));
+        for (const QString &name : {u"cache"_s, u"nas"_s, u"store/2"_s})
+            QVERIFY(QDir(directory).mkpath(name));
+        for (const QString &name : {u"cache/page"_s, u"nas/db"_s, u"a.log"_s, u"a.pid"_s})
+            write(u"unit/"_s + name, "1");
+        QVERIFY(QFile(directory + u"/marker"_s).open(QIODevice::WriteOnly));
+        const std::vector<MountEntry> shared{{"/", QFile::encodeName(directory) + "/nas", "nfs4"}};
+        QVERIFY(!isDataDirectory(directory, shared));
+        write(u"unit/store/2/db"_s, "1");
+        QVERIFY(isDataDirectory(directory, shared));
+        const UnitStorage stateless{
+            .stateDirectories = {u"/var/lib/unbound"_s}, .openFiles = {u"/var/lib/nginx/body/1"_s}};
+        QCOMPARE(selectLocalData(stateless, m_config, {}), QStringList());
+    }
+
     void findsOnlyExistingFilesThatAreOpenForWriting()
     {
         QFile written(m_directory.filePath(u"written"_s));
