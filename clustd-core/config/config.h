@@ -145,6 +145,7 @@ struct Config
     Http http;
     Log log;
     QList<yaml::RenewedFile> renewed; ///< Where certificates, passwords and tokens come from
+    std::optional<LastResort> statedLastResort = {}; ///< Nothing if the file lacks the key.
 };
 
 /// Whose drivers they are: what tells their processes from all others of this host.

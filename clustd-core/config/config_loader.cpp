@@ -8,6 +8,7 @@
 #include "config/sections.h"
 #include "config/shared_targets.h"
 #include "config/stored_machine_id.h"
+#include "config/unstated_risks.h"
 #include "drivers/driver_types.h"
 #include "drivers/read_drivers.h"
 #include "util/trusted_file.h"
@@ -75,6 +76,7 @@ Config readAll(const YamlNode &root, const QString &file, const LoadOptions &opt
     readHttp(top, config, reading);
     config.renewed = reading.renewed;
     checkConfig(config, reading.lines, reading.findings);
+    warnOfUnstatedRisks(config, reading.lines, reading.findings);
     return config;
 }
 

@@ -57,9 +57,9 @@ void readLog(const Section &top, Config &config, Reading &reading)
 
 void readOperation(const Section &top, Config &config, Reading &reading)
 {
-    config.lastResort = top.choice<LastResort>(u"last_resort"_s,
-                               {{u"alarm"_s, LastResort::Alarm}, {u"reset"_s, LastResort::Reset}})
-                            .value_or(LastResort::Alarm);
+    config.statedLastResort = top.choice<LastResort>(
+        u"last_resort"_s, {{u"alarm"_s, LastResort::Alarm}, {u"reset"_s, LastResort::Reset}});
+    config.lastResort = config.statedLastResort.value_or(LastResort::Alarm);
     config.watchdog = top.filePath(u"watchdog"_s).value_or(QString());
     if (!config.watchdog.isEmpty() && !QFileInfo::exists(config.watchdog))
         top.warn(u"watchdog"_s,

@@ -468,6 +468,10 @@ QList<AlarmText> configurationAlarms()
             u"Run `clustd check` on {machine}, correct the errors that it lists, and run "
             u"`clustd reload`."_s,
             {.isMismatch = true}},
+        {u"first-start-refused"_s,
+            u"The cluster is new, and its configuration makes no choice about a known risk. The "
+            u"machine cannot become master."_s,
+            u"[[Add the line that `clustd check` names on every machine, and restart clustd.]]"_s},
         {u"restart-required"_s,
             u"The configuration has changes that take effect only when clustd restarts."_s,
             u"Restart clustd on {machine}. If several machines have the alarm, restart them "

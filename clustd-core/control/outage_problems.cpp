@@ -146,6 +146,10 @@ void ProblemFinder::addMissingMaster()
             tr("undo the change, or make sure that no machine runs clustd with the previous "
                "settings and run 'clustd adopt' on %1")
                 .arg(moved->node));
+    if (findOwnAlarm(m_status, u"first-start-refused"_s) != nullptr)
+        return add(Level::Critical, u"no-candidate"_s, {m_status.self},
+            tr("the configuration of this new cluster makes no choice about a known risk"),
+            tr("add the line that 'clustd check' names on every machine, and restart clustd"));
     if (findOwnAlarm(m_status, u"etcd-unreachable") != nullptr)
         return add(Level::Critical, u"election-failed"_s, {m_status.self},
             tr("%1 cannot write to etcd").arg(m_status.self),

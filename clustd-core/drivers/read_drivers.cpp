@@ -6,6 +6,7 @@
 #include "drivers/contract/virtual_ip_user.h"
 #include "drivers/processes/read_commands.h"
 #include "util/duration_text.h"
+#include "util/find_by.h"
 #include "util/manual_path.h"
 #include "util/words.h"
 
@@ -329,6 +330,13 @@ bool mentionsDrbd(const YamlNode &node)
     return node.text.contains(word) || std::ranges::any_of(node.children, mentionsDrbd);
 }
 
+bool isDrbdAgent(const YamlNode &entry)
+{
+    const YamlNode *agent = findBy(entry.children, &YamlNode::key, u"agent"_s);
+    return agent != nullptr
+        && (agent->text.endsWith(u":drbd") || agent->text.endsWith(u":drbd.sh"));
+}
+
 } // namespace
 
 const QList<KeyText> &commonKeys()
@@ -371,7 +379,8 @@ std::vector<DriverConfig> readDrivers(const Section &top, DriverTypes types, Rea
     std::vector<DriverConfig> drivers;
     const std::vector<YamlNode> elements = top.list(u"drivers"_s);
     QHash<QString, int> firstLines;
-    bool hasWarnedOfDrbd = false;
+    // The agent's type reports the risk itself, until a key accepts it.
+    bool hasWarnedOfDrbd = std::ranges::any_of(elements, isDrbdAgent);
     for (std::size_t i = 0; i < elements.size(); ++i) {
         const QString path = u"drivers[%1]"_s.arg(i);
         const std::optional<DriverConfig> driver = readDriver(elements[i], path, types, reading);

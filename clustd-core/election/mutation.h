@@ -178,6 +178,8 @@ enum class Mutation {
     FailbackAtOnce,
     FailbackToUnhealthy,
     SharedDiskFaultMovesRole, ///< R15
+    UnstatedRiskStarts, ///< R17
+    ExistingClusterRefused, ///< R17
     SilentGuardKeepsRole ///< G4
 };
 

@@ -44,6 +44,8 @@ Actions MastershipPolicy::step(const PolicyEvent &event, const Outlook &outlook,
     m_now = std::max(m_now, now);
     m_outlook = &outlook;
     std::visit([this](const auto &what) { on(what); }, event);
+    if (outlook.situation.term > Term{} && !mutated(election::Mutation::ExistingClusterRefused))
+        m_isExistingCluster = true;
     if (m_now >= m_refusedUntil)
         m_refusedUntil = kNever;
     if (m_now >= m_refusalShownUntil)
@@ -100,7 +102,22 @@ election::SelfChanged MastershipPolicy::self() const
         self.barred = "it is switching to a newly configured database";
     else if (m_settings.lacksDrivers)
         self.barred = "witness";
+    else if (refusesFirstStart())
+        self.barred = "its configuration makes no choice about a known risk";
     return self;
+}
+
+bool MastershipPolicy::refusesFirstStart() const
+{
+    return m_settings.hasUnstatedRisk && !m_isExistingCluster
+        && !mutated(election::Mutation::UnstatedRiskStarts);
+}
+
+/// R17: data that a master has written to outlive the loss of every state directory.
+void MastershipPolicy::on(const DataReported &event)
+{
+    if (event.read.position.token > Term{})
+        m_isExistingCluster = true;
 }
 
 bool MastershipPolicy::isLeading() const

@@ -39,6 +39,8 @@ public:
     [[nodiscard]] bool isUnconfirmed() const { return m_unconfirmedSince != kNever; }
     /// R12: a move would end a crash recovery, and could lose commits.
     [[nodiscard]] bool areCommitsAtRisk() const { return m_areCommitsAtRisk; }
+    /// R17: this machine may not become the first master of a new cluster.
+    [[nodiscard]] bool refusesFirstStart() const;
     [[nodiscard]] bool isSuspendable() const { return m_isSuspendable; }
     [[nodiscard]] bool isClean() const { return m_isClean; }
     [[nodiscard]] const ServiceWatch &service() const { return m_service; }
@@ -63,7 +65,8 @@ private:
     void on(const QuorumRegained &event);
     void on(const Leaving &) { m_isLeaving = true; }
     void on(const MachineExamined &event);
-    void on(const DataReported &) { }
+    void on(const DataReported &event);
+    void on(const EarlierClusterKnown &) { m_isExistingCluster = true; }
     void on(const CopiesReported &event) { m_crashRecovery.record(event); }
     void on(const CrashRecoveryReported &event) { m_crashRecovery.record(event, m_now); }
     void on(const drivers::SuspendableChanged &event) { m_isSuspendable = event.isSuspendable; }
@@ -125,6 +128,7 @@ private:
     /// End of the last stall, until a majority has answered what was sent after it.
     Instant m_unconfirmedSince = kNever;
     bool m_isLeaving = false;
+    bool m_isExistingCluster = false; ///< R17
     std::string m_refusal; ///< Why the role could not be handed over, the last time
     Instant m_askAgainAt = Instant::min(); ///< For guard, storage, checks and new data
     std::map<PolicyAlarm, AlarmChange> m_raised;

@@ -68,6 +68,12 @@ struct QuorumRegained
 {
 };
 
+/// R17: the cluster has existed before, although this machine may know no term of it. The machine
+/// has lost only its vote, or an operator has declared other machines lost.
+struct EarlierClusterKnown
+{
+};
+
 /// The daemon ends.
 struct Leaving
 {
@@ -95,6 +101,7 @@ struct RoleSettings
     std::string doubtRemedy = {};
     bool isUnchecked = false; ///< See election::ServiceRecord.
     std::vector<std::string> doubtedDrivers = {}; ///< The drivers that `doubt` names.
+    bool hasUnstatedRisk = false; ///< R17: the configuration makes no choice about a known risk.
 
     friend bool operator==(const RoleSettings &, const RoleSettings &) = default;
 };
@@ -130,7 +137,7 @@ struct CrashRecoveryReported
 
 using PolicyEvent = std::variant<TimePassed, ServiceReport, StorageChanged, Stalled, LeaseRenewed,
     QuorumRegained, Leaving, RoleSettings, HandOverAnswered, ChecksJudged, CrashRecoveryReported,
-    OtherVotersJudged>;
+    OtherVotersJudged, EarlierClusterKnown>;
 
 /// What the election says at the moment of a step.
 struct Outlook

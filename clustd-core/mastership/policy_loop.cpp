@@ -96,7 +96,9 @@ void PolicyLoop::onStepped()
     const election::Situation situation = m_election.situation();
     const bool isNewMaster
         = situation.master && std::exchange(m_lastMaster, *situation.master) != *situation.master;
-    if (std::exchange(m_lastPhase, situation.phase) != situation.phase || isNewMaster)
+    const bool endsRefusal = m_policy.refusesFirstStart() && situation.term > Term{};
+    if (std::exchange(m_lastPhase, situation.phase) != situation.phase || isNewMaster
+        || endsRefusal)
         tell(TimePassed{});
 }
 

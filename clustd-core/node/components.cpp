@@ -131,6 +131,7 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , reporter({clusterViewSources, election, sender, control, events, notifications})
 {
     self.isUpgradePending = setup.isUpgradePending;
+    self.unstatedRisks = config::unstatedRisks(self.config);
     events.setTermSource(election);
     // Update the mastership policy as soon as the persistent settings change, because they include
     // the service's recent failures on this machine. If the master learned of such a failure late,

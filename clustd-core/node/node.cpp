@@ -9,6 +9,7 @@
 #include "node/health/image_mismatch.h"
 #include "node/node_text.h"
 #include "node/state/cluster_plan.h"
+#include "storage/state_file.h"
 #include "util/log_categories.h"
 
 #include <QCoreApplication>
@@ -41,6 +42,33 @@ bool canOthersElect(const Components &p)
             tally.count(id);
     }
     return tally.isWon();
+}
+
+/// For a machine without a state file. A recovery from lost quorum deletes only that file.
+bool hasLostOnlyItsVote(storage::StateStore &store)
+{
+    const QByteArray commitment = store.loadFile(QLatin1StringView(storage::kCommitmentName));
+    return !commitment.isEmpty() && !storage::parseCommitment(commitment).hasLeft;
+}
+
+/// R17. The message is empty until the machine has had the chance to hear of an existing cluster.
+control::AlarmMessage describeRefusedFirstStart(const Components &p)
+{
+    if (!p.policy.policy().refusesFirstStart()
+        || p.self.clock.now() < p.self.startedAt + p.self.config.timing.failoverWithin)
+        return {};
+    const election::View view = p.election.view();
+    if (view.isRecovering || view.heardVoters.empty())
+        return {};
+    QStringList facts;
+    QStringList choices;
+    for (const config::DriverRisk &found : p.self.unstatedRisks) {
+        facts += found.driverName + u' ' + found.risk.what;
+        choices += found.risk.choice;
+    }
+    choices.removeDuplicates();
+    return {u"the new cluster does not start: "_s + facts.join(u"; "_s),
+        u"on every machine, %1. Then restart clustd there"_s.arg(choices.join(u"; "_s))};
 }
 
 } // namespace
@@ -123,6 +151,8 @@ Result<void> Node::start()
     if (m_setup.resumed && m_setup.resumed->master)
         p.preflightRound.cancel();
     p.policy.tell(p.suitability.now());
+    if (!*stored && hasLostOnlyItsVote(*p.store))
+        p.policy.tell(mastership::EarlierClusterKnown{});
     p.checks.update();
     updateMissedDeadlineAlarm();
     p.policy.tell(mastership::TimePassed{});
@@ -167,6 +197,8 @@ void Node::tick()
     const control::AlarmMessage outdated = p.portPreflight.warning();
     p.alarms.set(!outdated.isEmpty(), u"certificate-outdated"_s, p.self.id(), outdated);
     p.policy.tell(p.suitability.now());
+    const control::AlarmMessage refusal = describeRefusedFirstStart(p);
+    p.alarms.set(!refusal.isEmpty(), u"first-start-refused"_s, p.self.id(), refusal);
     p.topology.tell();
     p.connections.updateReceivers();
     updateCheckTolerance(p.self, p.peers, p.election, *p.services);
@@ -329,6 +361,9 @@ bool Node::takeFile(const config::Config &fresh, QStringList &lines)
     config::takeKeys(config::KeyRow::Live, c, fresh);
     if (!p.fleet || !p.fleet->renew(fresh.cluster.etcd))
         c.cluster.etcd = before.cluster.etcd;
+    c.statedLastResort = fresh.statedLastResort;
+    c.drivers = fresh.drivers;
+    p.self.unstatedRisks = config::unstatedRisks(c);
     c.drivers = before.drivers;
     if (before.cluster.role == election::MachineRole::Witness && !p.self.isWitness())
         needsRestart

@@ -371,8 +371,11 @@ void Node::onReport(const mastership::ServiceReport &report)
     }
     if (std::holds_alternative<GuardLost>(report))
         return onGuardLost();
-    if (const auto *data = std::get_if<DataReported>(&report))
+    if (const auto *data = std::get_if<DataReported>(&report)) {
+        if (p.policy.policy().refusesFirstStart())
+            p.policy.tell(report);
         return p.election.feed(data->read);
+    }
     if (const auto *copies = std::get_if<CopiesReported>(&report)) {
         p.policy.tell(report);
         return p.election.feed(

@@ -5,6 +5,7 @@
 #include "commands/questions.h"
 #include "commands/stall_tolerance.h"
 #include "config/config_text.h"
+#include "config/unstated_risks.h"
 #include "control/control_api.h"
 #include "output.h"
 #include "provisioning/added_drivers.h"
@@ -105,6 +106,15 @@ Result<void> checkRemovalsUnlessForced(
     return status ? checkRemovalsHaveMaster(proposed, *status) : fail(status.error());
 }
 
+/// Returns the ids of the unstated risks that the cluster already has. The daemon knows them even
+/// if the file was edited in place. A daemon of an earlier release does not, so the file counts.
+QStringList existingRisks(const config::Config &proposed)
+{
+    if (const Result<QCborMap> reply = OwnDaemonAccess(proposed).request(u"unstated_risks"_s))
+        return toStringListFromCbor(reply->value(u"risks"_s));
+    return config::idsOf(config::unstatedRisks(config::loadConfig(proposed.file).asFarAsRead));
+}
+
 /// Waits for the first results of the drivers @p added, and returns a sentence for each problem.
 QStringList awaitAddedDrivers(const QStringList &added, OwnDaemonAccess &daemon)
 {
@@ -140,9 +150,11 @@ ExitCode executeApply(const Arguments &arguments)
     const config::Loaded read = config::loadConfig(source.isEmpty() ? *file : source);
     // If the user named a new configuration file, parse its text again under the path of the
     // installed configuration. Relative paths in it then resolve as they will after `apply`.
-    const config::Loaded loaded = source.isEmpty() || read.yaml.isEmpty() || read.isOfOthers
+    config::Loaded loaded = source.isEmpty() || read.yaml.isEmpty() || read.isOfOthers
         ? read
         : config::parseConfig(read.yaml, *file);
+    if (loaded.config && !config::unstatedRisks(*loaded.config).empty())
+        config::refuseUnstatedRisks(loaded, existingRisks(*loaded.config));
     if (!loaded.config) {
         refuse(loaded, arguments);
         return ExitCode::Config;

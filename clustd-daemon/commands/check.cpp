@@ -9,6 +9,7 @@
 #include "config/config_differences.h"
 #include "config/config_text.h"
 #include "config/rejected_values.h"
+#include "config/unstated_risks.h"
 #include "control/control_api.h"
 #include "control/machine_health.h"
 #include "drivers/chain/machine_examination.h"
@@ -279,11 +280,15 @@ ExitCode executeCheck(const Arguments &arguments)
         config::refuseRejectedValues(loaded);
         warnAboutUnits(loaded);
     }
+    const bool isCompared = loaded.config && arguments.isSet(u"against"_s);
+    const config::Loaded previous
+        = isCompared ? loadFile(arguments.value(u"against"_s), Uses::File) : config::Loaded();
+    if (previous.config)
+        config::refuseUnstatedRisks(loaded, config::idsOf(config::unstatedRisks(*previous.config)));
     printFaults(loaded);
     printWarnings(loaded);
     QStringList changes;
-    if (loaded.config && arguments.isSet(u"against"_s)) {
-        const config::Loaded previous = loadFile(arguments.value(u"against"_s), Uses::File);
+    if (loaded.config && isCompared) {
         if (!previous.config)
             return report({ErrorCode::Config, u"--against"_s, previous.faultText(), {}}, arguments);
         const auto differences = config::configDifferences(*previous.config, *loaded.config);
@@ -344,7 +349,10 @@ Command checkCommand()
         = {{u"peers"_s,
                u"Also compare this file with the configuration of the other machines. The exit "
                u"code is 1 if they differ, and 4 if a machine could not be queried."_s},
-            {u"against"_s, u"Also list what changes if the file replaces this one."_s, u"FILE"_s},
+            {u"against"_s,
+                u"Also list what changes if the file replaces this one. As in 'clustd apply', a "
+                u"new risk without a stated choice is then an error."_s,
+                u"FILE"_s},
             {u"file-only"_s,
                 u"Do not let PostgreSQL validate its parameters, and do not check what this "
                 u"machine lacks to run the service. That check queries "

@@ -2,6 +2,7 @@
 #include "commands/load_config.h"
 #include "commands/own_gate.h"
 #include "config/config_text.h"
+#include "config/unstated_risks.h"
 #include "config_warnings.h"
 #include "daemon.h"
 #include "drivers/chain/former_run.h"
@@ -11,6 +12,7 @@
 #include "logging.h"
 #include "output.h"
 #include "plan_directory.h"
+#include "provisioning/membership.h"
 #include "runner/control_socket.h"
 #include "runner/instance_conflicts.h"
 #include "runner/packets.h"
@@ -182,6 +184,9 @@ ExitCode executeRun(const Arguments &arguments)
     }
     const bool isService = qEnvironmentVariableIsSet("NOTIFY_SOCKET");
     config::Loaded loaded = loadAtStart(*file, isService);
+    // R17. Without a state file, only the other machines can tell whether the cluster is new.
+    if (loaded.config && provisioning::awaitsFirstMaster(*loaded.config))
+        config::refuseUnstatedRisks(loaded);
     if (!loaded.config) {
         refuse(loaded, arguments);
         // The address may still come, so the service manager is to try again.

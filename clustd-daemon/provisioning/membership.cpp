@@ -110,6 +110,14 @@ Result<void> beginCluster(const config::Config &config)
         storage::formatState({config.cluster.name.toStdString(), id}, election::firstState(id)));
 }
 
+bool awaitsFirstMaster(const config::Config &config)
+{
+    const std::optional<election::DurableState> state = storedState(config);
+    const election::DurableState first = election::firstState(config.cluster.id);
+    return state && state->term == first.term && !state->votedFor && *state->set == *first.set
+        && state->commitment == first.commitment;
+}
+
 std::optional<NodeId> storedVoteOwner(const config::Config &config)
 {
     const auto owner = storage::ownerOf(runner::readStateFile(config.stateDir, kVoteName) + '\n');

@@ -12,6 +12,9 @@ namespace clustd::provisioning {
 /// must not be running.
 [[nodiscard]] Result<void> beginCluster(const config::Config &config);
 
+/// Returns whether the state is still that of beginCluster(), because nobody has been elected.
+[[nodiscard]] bool awaitsFirstMaster(const config::Config &config);
+
 /// Deletes this machine's membership, but keeps the journal. The daemon must not be running.
 [[nodiscard]] Result<void> removeClusterState(const config::Config &config);
 

@@ -185,6 +185,8 @@ def takes_drivers_and_settings(cluster):
     site.variables["clustd_settings"] = {"log": {"level": "nonsense"}}
     site.apply("invalid setting", fails_with="log.level", changes=False)
     site.variables["clustd_settings"] = {"http": {"bind": "127.0.0.1:3080"}}
+    site.variables["clustd_drivers"] = [{"name": "db", "type": "postgresql", "data_dir": "/srv/db"}]
+    site.apply("unstated risk", fails_with="has no 'connection'", changes=False)
     site.variables["clustd_drivers"] = [{"name": "nginx", "type": "systemd", "unit": "nginx", "run_on": "all"},
         {"name": "address", "type": "vip", "address": f"{VIP}/24", "interface": "eth0"}, STAMP]
     before = site.files(*site.hosts)

@@ -105,6 +105,7 @@ class Machine:
 
     def configure(self, machines: "list[Machine]", secret: str, extra: str = "") -> None:
         mode = "    synchronous: false\n" if self.is_asynchronous and "synchronous:" not in extra else ""
+        mode += "" if "connection:" in extra else "    connection: sslmode=prefer\n"
         others = "".join(f"    - {{uri: 'ws://{one.host}:3001', id: {one.id}, role: {one.role}}}\n" for one in machines)
         (self.folder / "config.yml").write_text(
             f"cluster:\n  name: pg-{os.getpid()}\n  id: {self.id}\n  secret: '{secret}'\n  machines:\n{others}state_dir: {self.folder}/state\n"

@@ -69,6 +69,9 @@ void runShutdownStory(SimCluster &cluster, std::uint64_t number);
 void runLayoutStory(SimCluster &cluster, std::uint64_t number);
 void runSingleCopyStory(SimCluster &cluster, std::uint64_t number);
 
+/// Starts a new cluster whose configuration has an unstated risk (R17).
+void runFirstStartStory(SimCluster &cluster);
+
 /// G8 at its worst moments, from a calm beginning under @p master: a part of the single family.
 void runGoingOnStory(SimCluster &cluster, std::size_t master);
 

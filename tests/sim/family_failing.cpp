@@ -149,6 +149,8 @@ Duration longestTry(const SimCluster &cluster)
 
 void runFailing(SimCluster &cluster)
 {
+    if (cluster.plan().isFirstStart && cluster.plan().seed % 7 == 3)
+        return runFirstStartStory(cluster);
     if (!electFirst(cluster))
         return;
     if (cluster.random().chance(1, 2))

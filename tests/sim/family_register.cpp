@@ -467,6 +467,9 @@ void runRegister(SimCluster &cluster)
 {
     if (cluster.plan().beginsWithVotes)
         return runChangeToRegister(cluster);
+    if (cluster.plan().isFirstStart && cluster.plan().seed % 16 == 3
+        && !cluster.plan().hasMixedTimes)
+        return runFirstStartStory(cluster);
     if (cluster.plan().seed % 8 == 6 && !cluster.plan().hasMixedTimes)
         return runRegisterMove(cluster);
     if (cluster.random().chance(2, 3) || cluster.plan().hasMixedTimes) {

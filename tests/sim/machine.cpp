@@ -544,7 +544,8 @@ void Machine::carryOut(election::Effects &effects)
         order(command);
     if (effects.isDataWanted)
         readData();
-    if (m_settings.isDataDue && !m_daemon->situation().master)
+    if ((m_settings.isDataDue && !m_daemon->situation().master)
+        || (m_policy->refusesFirstStart() && m_daemon->situation().term > Term{}))
         tellPolicy(mastership::TimePassed{});
     if (m_daemon && m_cluster.data())
         m_cleanStop = m_daemon->situation().cleanStop;

@@ -81,6 +81,7 @@ public:
     void setLacking(bool isLacking);
     void setDoubted(bool isDoubted); ///< R13
     void setUnchecked(bool isUnchecked); ///< R13
+    void setUnstatedRisk(bool hasRisk); ///< R17
     void switchOverIgnoringPreflight(const NodeId &to);
     /// R8: what the results of all machines' checks mean for this one.
     void setChecks(const mastership::ChecksJudged &judged);

@@ -291,6 +291,13 @@ void Machine::setLacking(bool isLacking)
         });
 }
 
+void Machine::setUnstatedRisk(bool hasRisk)
+{
+    m_settings.hasUnstatedRisk = hasRisk;
+    if (m_daemon)
+        callDaemon(0ns, [this] { tellPolicy(m_settings); });
+}
+
 void Machine::setDoubted(bool isDoubted)
 {
     m_settings.doubt = isDoubted ? "a preflight test fails" : "";

@@ -364,6 +364,10 @@ constexpr std::array kMutations = {
     MutationCase{Mutation::SharedDiskFaultMovesRole, "shared-disk-fault-moves-role",
         "a master hands over before the others have tested their disks (R15)", 5, Family::Failing,
         231},
+    MutationCase{Mutation::UnstatedRiskStarts, "unstated-risk-starts",
+        "a new cluster starts with an unstated risk (R17)", 5, Family::Failing},
+    MutationCase{Mutation::ExistingClusterRefused, "existing-cluster-refused",
+        "an unstated risk stops an existing cluster (R17)", 3, Family::Failing},
     MutationCase{Mutation::SilentGuardKeepsRole, "silent-guard-keeps-role",
         "a master whose guard does not answer keeps the role (G4)", 5, Family::Failing, 199},
 };

@@ -85,7 +85,9 @@ class Story:
 
     def the_recipe_encrypts_an_existing_cluster(self):
         required, preferred = re.findall(r"```yaml\n *(connection: .*)\n", (ROOT / "docs/SECURITY.md").read_text())
-        expect(self.first, f"sed -i '/connection:/d' {CONFIG}; clustd apply")
+        expect(self.first, f"sed -i '/connection:/d' {CONFIG}; clustd apply", 3, f"add '{required}'")
+        for host in self.hosts:
+            expect(host, f"sed -i '/connection:/d' {CONFIG}; clustd reload")
         self.await_replicas(self.master(), is_encrypted=False)
         expect(self.first, "clustd doctor | grep 'replication is unencrypted'")
         expect(self.first, f"sed -i '/type: postgresql/a\\    {preferred}' {CONFIG}; clustd apply")

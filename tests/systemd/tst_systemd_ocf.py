@@ -101,6 +101,8 @@ def runs_with_an_alarm_without_the_drop_in(site):
     first = site.servers[0]
     apply_drivers(first, WEB + ADDRESS)
     until("the alarm", lambda: ("agent-confined", first.name) in alarms(first))
+    apply_drivers(first, DISK + WEB + ADDRESS, 3, "add 'last_resort: reset'")
+    expect(first, f"echo 'last_resort: alarm' >>{hosts.CONFIG}")
     apply_drivers(first, DISK + WEB + ADDRESS, 1, "other units would not see a mount")
     expect(first, "systemctl restart clustd")
     site.expect_visit(first)

@@ -191,7 +191,7 @@ class Story:
     def a_database_without_a_virtual_ip_is_killed_soon(self):
         master = self.await_master()
         head = master.read(CONFIG).split("drivers:")[0]
-        master.write(CONFIG, f"{head}drivers:\n  - {{name: db, type: postgresql, cluster: {hosts.CLUSTER}}}\n")
+        master.write(CONFIG, f"{head}drivers:\n  - {{name: db, type: postgresql, connection: sslmode=prefer, cluster: {hosts.CLUSTER}}}\n")
         expect(master, "clustd apply --yes && clustd status --wait 100s && clustd check", text="suspended for up to 3s")
         until("the other drivers have stopped", lambda: unit_state(master, "job.timer") == "inactive" and status(master).get("suspends"))
         self.replace(master)

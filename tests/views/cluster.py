@@ -36,7 +36,7 @@ class Cluster(contextlib.ExitStack):
         probe = f"  - {{name: storage, type: check, check_interval: 1s, check: '{unless('storage')}'"
         preflight = f"  - {{name: web, type: exec, run: sleep infinity, preflight: '{unless(f'preflight-{machine.id}')}'}}\n"
         return {"web": web, "preflight": preflight, "check": web + probe + "}\n", "redundancy": web + probe + ", redundancy: true, on_failure: ignore}\n",
-                "postgresql": f"  - name: db\n    type: postgresql\n    synchronous: false\n    max_lag: 1MB\n{machine.place()}"}[service]
+                "postgresql": f"  - name: db\n    type: postgresql\n    synchronous: false\n    max_lag: 1MB\n    connection: sslmode=prefer\n{machine.place()}"}[service]
 
     def start(self, service="web", election=lambda machine: "election: quorum"):
         """Starts all machines with a new secret."""

@@ -150,6 +150,9 @@ OcfSettings readOcf(const Section &driver, Reading &reading)
     const Section parameters
         = Section::ofAnyKeys(driver.find(u"parameters"_s), driver.path(u"parameters"_s), reading);
     own.isPromotable = readPromotable(driver, own.agent);
+    own.acceptsStaleReplica
+        = driver.choice<bool>(u"accept_stale_replica"_s, {{u"true"_s, true}, {u"false"_s, false}})
+              .value_or(false);
     own.commands.env = own.agent.environment(driver.text(u"name"_s).value_or(own.agent.type));
     if (own.isPromotable) {
         const Environment added = promotableEnvironment();

@@ -14,6 +14,7 @@ struct OcfSettings
     Environment parameters; ///< As OCF_RESKEY_...; also in the commands' environment
     QString checkLevel; ///< OCF_CHECK_LEVEL for the recurring monitor; empty if it is not set.
     bool isPromotable = false;
+    bool acceptsStaleReplica = false;
     ExecSettings commands;
     Advice advice; ///< The agent's
 

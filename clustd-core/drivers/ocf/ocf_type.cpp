@@ -1,6 +1,7 @@
 #include "drivers/contract/builtin_types.h"
 #include "drivers/contract/mount_provider.h"
 #include "drivers/contract/service_validation.h"
+#include "drivers/contract/unstated_risk.h"
 #include "drivers/ocf/ocf_driver.h"
 #include "drivers/processes/fence_command.h"
 #include "util/manual_path.h"
@@ -23,15 +24,18 @@ struct AgentWarning
     QString remedy;
 };
 
+QString parameterOf(const OcfSettings &own, const QString &name)
+{
+    const auto found = std::ranges::find(
+        own.parameters, u"OCF_RESKEY_"_s + name, &Environment::value_type::first);
+    return found == own.parameters.end() ? QString() : found->second;
+}
+
 /// Returns how this use of the agent damages the machine, if it does.
 std::optional<AgentWarning> findHarm(const OcfSettings &own)
 {
     const QString agent = own.agent.name();
-    const auto has = [&own](const QString &parameter) {
-        return std::ranges::any_of(own.parameters, [&](const auto &entry) {
-            return entry.first == u"OCF_RESKEY_"_s + parameter && !entry.second.isEmpty();
-        });
-    };
+    const auto has = [&own](const QString &name) { return !parameterOf(own, name).isEmpty(); };
     if (agent == u"ocf:heartbeat:IPsrcaddr")
         return AgentWarning{
             u"can leave this machine without any route, and reachable only from its console: "
@@ -57,7 +61,10 @@ AgentWarning warningForUntested(const OcfSettings &own)
                        u"agents' in /usr/share/doc/clustd/drivers/ocf.md"_s)};
 }
 
-class OcfType final : public DriverType, public MountProvider, public ValidatedByService
+class OcfType final : public DriverType,
+                      public MountProvider,
+                      public ValidatedByService,
+                      public HasKnownRisks
 {
 public:
     [[nodiscard]] QString name() const override { return u"ocf"_s; }
@@ -74,7 +81,9 @@ public:
             {u"parameters"_s, u"names with values"_s, u"none"_s,
                 u"the agent's parameters. `clustd driver describe AGENT` lists them"_s},
             {u"promotable"_s, u"`true`, `false`"_s, u"false"_s,
-                u"whether the agent runs on every machine and is promoted on the master"_s}};
+                u"whether the agent runs on every machine and is promoted on the master"_s},
+            {u"accept_stale_replica"_s, u"`true`, `false`"_s, u"false"_s,
+                u"whether clustd may run a DRBD agent, which can promote a stale replica"_s}};
     }
 
     [[nodiscard]] Settings read(const yaml::Section &section, yaml::Reading &reading) const override
@@ -151,6 +160,34 @@ public:
         report.warn(u"agent"_s, own.agent.name() + u' ' + warning.what, warning.remedy);
     }
 
+    [[nodiscard]] QList<UnstatedRisk> unstatedRisks(
+        const DriverConfig &driver, const StatedChoices &stated) const override
+    {
+        const auto &own = driver.own.as<OcfSettings>();
+        if (own.agent.type == u"Filesystem" && driver.needsLease() && !stated.hasLastResort)
+            return {{.key = u"last_resort"_s,
+                .subject = parameterOf(own, u"device"_s),
+                .what = u"mounts a file system, and 'last_resort' is not set: if a master cannot "
+                        u"unmount a shared disk, two machines mount it and corrupt it"_s,
+                .choice = u"add 'last_resort: reset' at the top level of the file, which reboots "
+                          u"such a master, or 'last_resort: alarm' to accept the risk"_s,
+                .safeSteps = u"make sure that failover_within leaves the agents time to stop, "
+                             u"apply 'last_resort: reset', and restart clustd on one machine at a "
+                             u"time, the master last"_s}};
+        if ((own.agent.type == u"drbd" || own.agent.type == u"drbd.sh") && !own.acceptsStaleReplica)
+            return {{.key = u"accept_stale_replica"_s,
+                .subject = parameterOf(own, u"drbd_resource"_s),
+                .what = u"uses DRBD, and clustd does not know which replica is up to date: unless "
+                        u"DRBD's own quorum prevents it, a failover can promote a stale replica "
+                        u"and lose writes"_s,
+                .choice = u"add 'accept_stale_replica: true' to the driver"_s,
+                .safeSteps = withManualPath(
+                    u"enable DRBD's quorum, upgrade all machines, and then apply "
+                    u"'accept_stale_replica: true', which restarts nothing (see 'DRBD and shared "
+                    u"disks' in /usr/share/doc/clustd/drivers/ocf.md)"_s)}};
+        return {};
+    }
+
     /// check() only warns of these, so that a cluster that has them keeps running.
     [[nodiscard]] QList<Error> findRejectedValues(const DriverConfig &driver) const override
     {
@@ -172,6 +209,7 @@ public:
         OcfSettings own = running.as<OcfSettings>();
         own.advice = fresh.as<OcfSettings>().advice;
         own.checkLevel = fresh.as<OcfSettings>().checkLevel;
+        own.acceptsStaleReplica = fresh.as<OcfSettings>().acceptsStaleReplica;
         return Settings(own) == fresh;
     }
 

@@ -2,6 +2,7 @@
 #include "drivers/contract/service_files.h"
 #include "drivers/contract/service_validation.h"
 #include "drivers/contract/timer_limits.h"
+#include "drivers/contract/unstated_risk.h"
 #include "drivers/postgresql/config/installation_locator.h"
 #include "drivers/postgresql/config/server_config.h"
 #include "drivers/postgresql/config/untrusted_files.h"
@@ -110,7 +111,10 @@ ServerConfig readConfigForPaths(const PostgresqlSettings &settings)
     return config;
 }
 
-class PostgresqlType final : public DriverType, public ValidatedByService, public ReadsServiceFiles
+class PostgresqlType final : public DriverType,
+                             public ValidatedByService,
+                             public ReadsServiceFiles,
+                             public HasKnownRisks
 {
 public:
     [[nodiscard]] QString name() const override { return u"postgresql"_s; }
@@ -138,7 +142,7 @@ public:
                 u"whether a switchover, a drill or a failback may empty unlogged tables that have rows"_s},
             {u"parameters"_s, u"names with values"_s, u"none"_s,
                 u"PostgreSQL settings for all machines; they override `postgresql.conf`"_s},
-            {u"connection"_s, u"`name=value ...`"_s, u"none"_s,
+            {u"connection"_s, u"`name=value ...`"_s, u"required in a new cluster"_s,
                 u"additional libpq connection parameters for replication; `channel_binding` also turns TLS on"_s},
             {u"copy"_s, u"command"_s, u"`pg_basebackup`"_s,
                 u"creates a replica's data in `$CLUSTD_DATA_DIR`, for example from a backup"_s}};
@@ -316,6 +320,23 @@ public:
                     writeAccessRemedy(path));
         }
         return found;
+    }
+
+    [[nodiscard]] QList<UnstatedRisk> unstatedRisks(
+        const DriverConfig &driver, const StatedChoices & /*stated*/) const override
+    {
+        if (!driver.own.as<PostgresqlSettings>().extraConninfo.isEmpty())
+            return {};
+        return {{.key = u"connection"_s,
+            .subject = {},
+            .what = u"has no 'connection', so replication verifies no server, and is unencrypted "
+                    u"while ssl is off"_s,
+            .choice = u"add 'connection: sslmode=require channel_binding=require' to the driver, "
+                      u"or 'connection: sslmode=prefer' to accept the risk"_s,
+            .safeSteps = withManualPath(
+                u"upgrade all machines, apply 'connection: channel_binding=prefer', and require "
+                u"TLS only once 'clustd doctor' passes everywhere; each change restarts the "
+                u"servers (see 'Encrypt replication' in /usr/share/doc/clustd/SECURITY.md)"_s)}};
     }
 
     [[nodiscard]] QList<Error> findRejectedValues(const DriverConfig &driver) const override

@@ -46,6 +46,13 @@ void handleFileDigestsRequest(
     reply(QCborMap{{u"machines"_s, machines}});
 }
 
+void handleUnstatedRisksRequest(
+    const Collaborators &parts, const serving::Asker & /*asker*/, const serving::Reply &reply)
+{
+    reply(QCborMap{{u"risks"_s,
+        QCborArray::fromStringList(config::idsOf(parts.viewSources.self.unstatedRisks))}});
+}
+
 /// Returns the handlers of the requests that a machine carries out locally, by request name
 /// (docs/PROTOCOL.md).
 const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers()
@@ -53,7 +60,8 @@ const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers(
     static const QHash<QString, decltype(&handleResetFailedRequest)> handlers{
         {u"let_go"_s, &handleKeepServicesOnExitRequest},
         {u"reset_failed"_s, &handleResetFailedRequest},
-        {u"file_digests"_s, &handleFileDigestsRequest}};
+        {u"file_digests"_s, &handleFileDigestsRequest},
+        {u"unstated_risks"_s, &handleUnstatedRisksRequest}};
     return handlers;
 }
 

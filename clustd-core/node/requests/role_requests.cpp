@@ -540,6 +540,8 @@ void RoleRequests::handleDeclareMachinesLost(
     m_collaborators.events.record(EventKind::Alarm,
         {{u"code"_s, u"adopted"_s}, {u"by"_s, asker}, {u"gone"_s, adopted},
             {u"text"_s, u"an operator declared these machines permanently lost"_s}});
+    if (adopted != QCborArray{self})
+        m_collaborators.policy.tell(mastership::EarlierClusterKnown{});
     m_collaborators.election.feed(election::Adopted{lostMachines});
     reply(QCborMap{{u"gone"_s, adopted}});
 }

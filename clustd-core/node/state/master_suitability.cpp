@@ -25,6 +25,7 @@ mastership::RoleSettings MasterSuitability::now() const
     result.doubtRemedy = failedTest.remedy.toStdString();
     result.doubtedDrivers = failedTest.driversAsStd();
     result.isUnchecked = isUnchecked();
+    result.hasUnstatedRisk = !m_self.unstatedRisks.empty();
     result.isDeparting = result.maintenance && stored.maintenance.isDeparture;
     result.isRestartDue = m_isDatabaseRestartPending;
     result.lacksDrivers = m_self.config.cluster.role != election::MachineRole::Voter

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "config/config.h"
+#include "config/unstated_risks.h"
 #include "files/digest_row.h"
 #include "node/state/missed_apply.h"
 #include "util/clock.h"
@@ -42,6 +43,8 @@ struct OwnMachine
     Instant revisedAt{}; ///< The time at which the configuration last changed.
     bool isUpgradePending = false; ///< See Setup.
     std::vector<files::DigestRow> fileDigests = {};
+    /// Those of the last accepted configuration, whose drivers may not be in effect yet.
+    std::vector<config::DriverRisk> unstatedRisks = {};
 
     [[nodiscard]] std::optional<Revision> currentConfigRevision() const
     {

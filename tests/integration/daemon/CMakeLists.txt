@@ -40,7 +40,7 @@ clustd_test(NAME tst_daemon_commands LABEL integration TIMEOUT 900 SOURCES tst_d
 clustd_test(NAME tst_daemon_scripts LABEL integration TIMEOUT 900 SOURCES tst_daemon_scripts.cpp LIBS clustd_daemon_cluster)
 clustd_test(NAME tst_daemon_start LABEL integration TIMEOUT 900 SOURCES tst_daemon_start.cpp LIBS clustd_daemon_cluster)
 set_tests_properties(tst_daemon_start PROPERTIES PROCESSORS 3) # Who is first depends on who is slow
-foreach(name tst_daemon_checks tst_daemon_one_file tst_daemon_join tst_daemon_growing tst_daemon_unattended tst_daemon_renamed tst_daemon_changed_files)
+foreach(name tst_daemon_checks tst_daemon_one_file tst_daemon_join tst_daemon_growing tst_daemon_unattended tst_daemon_risks tst_daemon_renamed tst_daemon_changed_files)
     clustd_test(NAME ${name} LABEL integration TIMEOUT 900 SOURCES ${name}.cpp LIBS clustd_daemon_cluster)
 endforeach()
 clustd_test(NAME tst_daemon_hostile LABEL integration TIMEOUT 900 SOURCES tst_daemon_hostile.cpp LIBS clustd_daemon_cluster)

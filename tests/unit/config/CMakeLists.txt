@@ -16,3 +16,4 @@ clustd_test(NAME tst_command_line LABEL unit SOURCES tst_command_line.cpp LIBS c
 clustd_test(NAME tst_log_lines LABEL unit SOURCES tst_log_lines.cpp LIBS clustd_daemon)
 clustd_test(NAME tst_offline_commands LABEL unit SOURCES tst_offline_commands.cpp LIBS clustd_config Qt6::Network DEPENDS clustd)
 clustd_test(NAME tst_shared_targets LABEL unit SOURCES tst_shared_targets.cpp LIBS clustd_config)
+clustd_test(NAME tst_unstated_risks LABEL unit SOURCES tst_unstated_risks.cpp LIBS clustd_config)

@@ -9,7 +9,7 @@
     owner: root
     group: root
     mode: "0400"
-    validate: sh -c {{ ('exec <"$1"; ' ~ clustd_check_script) | quote }} sh %s
+    validate: sh -c {{ ('exec <"$1"; ' ~ clustd_check_script ~ ' ' ~ clustd_comparison) | quote }} sh %s
   diff: false # The file contains the secret.
   register: clustd_written
 

@@ -8,3 +8,6 @@ clustd_is_member: "{{ clustd_file | basename in clustd_found.stdout_lines | defa
 # temporary directory belongs to the login user, so the script checks a copy beside the real file.
 clustd_check_script: >-
   copy=$(mktemp {{ clustd_file | dirname }}/.candidate.XXXXXX) && trap 'rm -f "$copy"' EXIT && cat >"$copy" && clustd check --file-only "$copy"
+# With --against, the check refuses a known risk that the new file introduces. An invalid present file must stay replaceable.
+clustd_comparison: >-
+  $(clustd check --file-only {{ clustd_file }} >/dev/null 2>&1 && echo --against {{ clustd_file }})
