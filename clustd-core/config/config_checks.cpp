@@ -444,7 +444,8 @@ drivers::ProcessScope scopeOf(const Config &config)
         .salt = readTrustedFile(
             config.stateDir + u'/' + QLatin1StringView(drivers::ProcessScope::kSaltName), kSaltMax)
                     .value_or(QByteArray()),
-        .port = config.server.bindPort};
+        .port = config.server.bindPort,
+        .host = config.server.remoteAddress.host()};
 }
 
 Duration watchdogTimeout(const election::Timing &timing)

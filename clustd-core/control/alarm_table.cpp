@@ -262,7 +262,7 @@ QList<AlarmText> databaseAlarms()
             u"[POSTGRESQL.md](POSTGRESQL.md).]]"_s},
         {u"slot-lost"_s,
             u"Another program's replication slot did not survive the change of primary, or "
-            u"has fallen behind by more than `max_slot_wal_keep_size`. That program has lost "
+            u"PostgreSQL has invalidated it. That program has lost "
             u"its position in the WAL."_s,
             u"[[On the current primary, drop the slot if it still exists, and create it "
             u"again. Then resynchronize the program that reads it. If the slot is gone and "
@@ -303,11 +303,11 @@ QList<AlarmText> databaseAlarms()
             u"[[Add the rules from the alarm's message at the top of `pg_hba.conf`.]] If "
             u"configuration management writes the file, add the rules to its template."_s},
         {u"unsafe-commits"_s,
-            u"Replication is synchronous, but a PostgreSQL setting was changed so that "
-            u"commits do not wait for a replica. A failover can lose such transactions even "
-            u"though they were acknowledged."_s,
+            u"Replication is synchronous, but a setting keeps commits from waiting for a "
+            u"replica, or another server confirms them under a replica's name. A failover can "
+            u"lose such commits."_s,
             u"[[Reset `synchronous_commit` for the role, database or file that overrides "
-            u"it.]] Do not set `synchronous_standby_names`, because clustd manages it."_s},
+            u"it, or change that server's `application_name`.]] Do not set `synchronous_standby_names`, because clustd manages it."_s},
         {u"replay-delay-overridden"_s,
             u"A server has `recovery_min_apply_delay`, but clustd overrides it, because a delay "
             u"would block synchronous commits after a failover. The replica therefore keeps no "

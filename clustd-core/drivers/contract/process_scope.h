@@ -33,6 +33,8 @@ struct ProcessScope
     QByteArray salt = {};
     /// On which the daemon listens, also while it does not run: no service can have it.
     quint16 port = 0;
+    /// The name or address at which the other machines reach this one. May be empty.
+    QString host = {};
     /// An examination must create nothing, as for `doctor` or a dry run.
     bool isReadOnly = false;
     /// An examination runs in the runner, which must not hang on the mount of a check (G11).

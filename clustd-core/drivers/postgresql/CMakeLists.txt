@@ -27,6 +27,7 @@ add_library(clustd_driver_postgresql STATIC
     sql/monitoring_queries.cpp
     sql/psql_session.cpp
     sql/query.cpp
+    sql/replica_slot_queries.cpp
     sql/replication_queries.cpp
     sql/sql_session.h
     server/action_queue.cpp

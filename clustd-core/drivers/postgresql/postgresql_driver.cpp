@@ -63,7 +63,10 @@ PostgresqlDriver::PostgresqlDriver(
           m_server, [this] { return servicePid(); }, this)
     , m_connectionProbe(this)
     , m_databaseRoleMaintainer(m_server.slowSession(), this->config().name, this)
-    , m_standbySlotsUpdater(m_server.session(), this)
+    , m_standbySlotsUpdater(
+          m_server.session(),
+          [this] { return m_standbys.isCommittingAlone() ? CommitRule() : m_standbys.rule(); },
+          this)
     , m_unloggedTableScan(m_server, this)
     , m_failoverSlotMonitor(m_server.session(), this)
     , m_standbys(m_server.session(), m_server.slowSession(), this->config().name, this)
@@ -117,6 +120,9 @@ PostgresqlDriver::PostgresqlDriver(
             report.ruleAcks = replicas.enforcedCommitRule.requiredAckCount;
             Q_EMIT said(ServiceReport(report));
         });
+    // Subscribers must wait again before such a report lets a replica be elected.
+    connect(&m_standbys, &SynchronousStandbys::caughtUpReplicasReported, &m_standbySlotsUpdater,
+        &StandbySlotsUpdater::poll);
     connect(&m_standbys, &SynchronousStandbys::standbyNamesSettingRestored, &m_serverHealthMonitor,
         &ServerHealthMonitor::recordStandbyNamesEditReverted);
     connect(&m_standbys, &SynchronousStandbys::standbyNamesWriteFailed, this,

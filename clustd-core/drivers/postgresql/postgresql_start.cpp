@@ -203,7 +203,6 @@ void PostgresqlDriver::launchServer(ServerStartMode as)
     m_areLimitsRaisedToMatchPrimary = as == ServerStartMode::Replica
         && !describeSettingsLowerThanPrimary(m_server.loadConfig(), *m_database.controlData())
                 .isEmpty();
-    m_follower.chooseSlotName();
     m_follower.lag().clearLagAndAlarms();
     ExecDriver::start(
         m_activation, m_actions.beginBlockingOperation([this, as](const Outcome &outcome) {
@@ -236,7 +235,6 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
     DataDirectory::AutoConfSettings changes
         = autoConfChangesForParameters(m_server.settingsMonitor().usableSettings());
     changes[u"primary_conninfo"_s] = from;
-    changes.insert(slotSettingsToReset(isReplica, m_server.loadConfig()));
     const QString standbys = m_server.loadConfig().value(u"synchronous_standby_names"_s);
     if (m_standbys.rule().isSynchronous())
         changes[u"synchronous_standby_names"_s]
@@ -249,6 +247,11 @@ Result<void> PostgresqlDriver::writeConfigFilesForLaunch(ServerStartMode as)
         : m_server.directory().setStandbySignal(isReplica);
     if (done)
         done = m_server.directory().updateAutoConf(changes);
+    m_follower.chooseSlotName(); // Those changes may affect wal_level.
+    if (done)
+        done = m_server.directory().updateAutoConf(
+            slotSettingsForLaunch(m_follower.usesSlot(), m_server.loadConfig(),
+                ServerConfig(settings().postgresqlConfPath(), settings().ownerAccount)));
     m_server.directory().removeLegacyPasswordFile();
     m_server.locateHbaFile();
     if (done && isReplica)

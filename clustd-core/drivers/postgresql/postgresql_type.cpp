@@ -12,6 +12,7 @@
 #include "drivers/postgresql/postgresql_driver.h"
 #include "drivers/postgresql/server/server_units.h"
 #include "drivers/postgresql/server/settings_validator.h"
+#include "drivers/postgresql/setup/network_exposure.h"
 #include "drivers/postgresql/setup/postgresql_provisioning.h"
 #include "drivers/postgresql/sql/psql_session.h"
 #include "drivers/processes/fence_command.h"
@@ -284,6 +285,13 @@ public:
             return {finding(Health::Fault, what,
                 withManualPath(u"under systemd, add the drop-in postgresql.conf to clustd's unit "
                                u"(/usr/share/doc/clustd/SYSTEMD.md)"_s))};
+        }
+        // The commands report the certificate with the server's exposure.
+        if (scope.isInRunner && directory.hasData()
+            && describeUnreadableConfig(pgSettings).isEmpty()) {
+            if (const std::optional<Finding> obstacle
+                = findTlsObstacle(pgSettings, readConfigWithParameters(pgSettings), scope.host))
+                return {finding(Health::Fault, obstacle->what, obstacle->remedy)};
         }
         QList<Finding> found{
             finding(Health::Ok, u"PostgreSQL is installed in "_s + pgSettings.binDirectory)};

@@ -1,7 +1,10 @@
 #include "drivers/postgresql/config/server_certificate.h"
 
+#include <QHostAddress>
+
+#include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/x509.h>
+#include <openssl/x509v3.h>
 
 #include <memory>
 
@@ -13,6 +16,27 @@ namespace {
 
 using BioPointer = std::unique_ptr<BIO, decltype(&BIO_free)>;
 using CertificatePointer = std::unique_ptr<X509, decltype(&X509_free)>;
+
+struct ChainDeleter
+{
+    void operator()(STACK_OF(X509) * chain) const { sk_X509_pop_free(chain, X509_free); }
+};
+using ChainPointer = std::unique_ptr<STACK_OF(X509), ChainDeleter>;
+
+ChainPointer readCertificates(const QByteArray &pem)
+{
+    const BioPointer input(BIO_new_mem_buf(pem.constData(), int(pem.size())), BIO_free);
+    // Without a callback, OpenSSL would prompt for the passphrase of an encrypted block.
+    const auto refusePassphrase = [](char *, int, int, void *) { return -1; };
+    ChainPointer chain(sk_X509_new_null());
+    while (X509 *next
+        = input ? PEM_read_bio_X509(input.get(), nullptr, refusePassphrase, nullptr) : nullptr) {
+        if (sk_X509_push(chain.get(), next) <= 0)
+            X509_free(next);
+    }
+    ERR_clear_error(); // The end of the text counts as an error.
+    return chain;
+}
 
 } // namespace
 
@@ -46,21 +70,47 @@ Result<QByteArray> createSelfSignedCertificate()
 
 ChannelBindingSupport channelBindingSupportOf(const QByteArray &pem)
 {
-    const BioPointer input(BIO_new_mem_buf(pem.constData(), int(pem.size())), BIO_free);
-    // Without a callback, OpenSSL would prompt for the passphrase of an encrypted block.
-    const auto refusePassphrase = [](char *, int, int, void *) { return -1; };
-    const CertificatePointer certificate(
-        input ? PEM_read_bio_X509(input.get(), nullptr, refusePassphrase, nullptr) : nullptr,
-        X509_free);
-    if (!certificate)
+    const ChainPointer chain = readCertificates(pem);
+    X509 *certificate = sk_X509_value(chain.get(), 0);
+    if (certificate == nullptr)
         return ChannelBindingSupport::Always;
     int digest = NID_undef;
-    X509_get_signature_info(certificate.get(), &digest, nullptr, nullptr, nullptr);
+    X509_get_signature_info(certificate, &digest, nullptr, nullptr, nullptr);
     if (digest == NID_undef)
         return ChannelBindingSupport::Never;
-    return X509_get_signature_nid(certificate.get()) == NID_rsassaPss
+    return X509_get_signature_nid(certificate) == NID_rsassaPss
         ? ChannelBindingSupport::SinceFebruary2023
         : ChannelBindingSupport::Always;
+}
+
+QString findVerificationFailure(const QByteArray &pem, const CertificateTrust &trust)
+{
+    const ChainPointer chain = readCertificates(pem);
+    X509 *certificate = sk_X509_value(chain.get(), 0);
+    if (certificate == nullptr)
+        return {};
+    const std::unique_ptr<X509_STORE, decltype(&X509_STORE_free)> store(
+        X509_STORE_new(), X509_STORE_free);
+    const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> context(
+        X509_STORE_CTX_new(), X509_STORE_CTX_free);
+    if (!store || !context
+        || X509_STORE_CTX_init(context.get(), store.get(), certificate, chain.get()) != 1
+        || X509_STORE_CTX_set_default(context.get(), "ssl_server") != 1
+        || (!trust.authorities && X509_STORE_set_default_paths(store.get()) != 1))
+        return u"OpenSSL cannot verify certificates"_s;
+    const ChainPointer authorities = readCertificates(trust.authorities.value_or(QByteArray()));
+    for (int i = 0; i < sk_X509_num(authorities.get()); ++i)
+        X509_STORE_add_cert(store.get(), sk_X509_value(authorities.get(), i));
+    if (X509_verify_cert(context.get()) != 1)
+        return QString::fromLatin1(
+            X509_verify_cert_error_string(X509_STORE_CTX_get_error(context.get())));
+    // Like libpq, this also accepts an address that is written as a DNS name or as the common name.
+    const QByteArray host = trust.host.toUtf8();
+    const unsigned flags
+        = QHostAddress(trust.host).isNull() ? 0 : X509_CHECK_FLAG_ALWAYS_CHECK_SUBJECT;
+    const bool hasHost = host.isEmpty() || X509_check_ip_asc(certificate, host.constData(), 0) == 1
+        || X509_check_host(certificate, host.constData(), 0, flags, nullptr) == 1;
+    return hasHost ? QString() : u"it was not issued for "_s + trust.host;
 }
 
 } // namespace clustd::drivers

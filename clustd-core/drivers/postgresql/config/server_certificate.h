@@ -4,7 +4,9 @@
 
 #include <QByteArray>
 
-/// Creates and inspects the TLS certificate of a PostgreSQL server. Thread: any; no I/O.
+#include <optional>
+
+/// Creates and inspects the TLS certificate of a PostgreSQL server. Thread: any.
 namespace clustd::drivers {
 
 /// Returns a new private key and its self-signed certificate, as one PEM file. Errors: System.
@@ -19,5 +21,16 @@ enum class ChannelBindingSupport {
 /// Judges the signature of the first certificate in @p pem. A text without a certificate counts as
 /// Always, because the server reports that fault itself.
 [[nodiscard]] ChannelBindingSupport channelBindingSupportOf(const QByteArray &pem);
+
+/// What a client demands of a server's certificate.
+struct CertificateTrust
+{
+    std::optional<QByteArray> authorities; ///< As PEM. Without them, those of the system count.
+    QString host; ///< The name or address that the certificate must have; empty if any will do.
+};
+
+/// Returns why a client with @p trust would reject the chain of certificates in @p pem now. The
+/// result is empty if it would not, and for a text without a certificate.
+[[nodiscard]] QString findVerificationFailure(const QByteArray &pem, const CertificateTrust &trust);
 
 } // namespace clustd::drivers

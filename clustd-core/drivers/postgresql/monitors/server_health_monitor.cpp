@@ -2,7 +2,9 @@
 
 #include "drivers/postgresql/files/data_directory.h"
 #include "drivers/postgresql/files/disk_probe.h"
+#include "drivers/postgresql/monitors/failover_slot_monitor.h"
 #include "drivers/postgresql/monitors/replaced_files.h"
+#include "drivers/postgresql/sql/replica_slot_queries.h"
 
 #include <QStorageInfo>
 
@@ -22,11 +24,6 @@ constexpr Duration kArchiveAlarmDelay = 10min;
 constexpr Duration kUnsafeCommitsAlarmDuration = 1min;
 constexpr Duration kReplicaRestartWaitMax = 1min;
 
-/// Drops the slots of replicas that have been away so long that they need a base backup anyway.
-constexpr auto kDropStaleSlotsSql
-    = "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name LIKE "
-      "'clustd\\_%' AND NOT active AND pg_current_wal_lsn() - restart_lsn > pg_size_bytes("
-      "current_setting('wal_keep_size'));";
 /// The first PostgreSQL major version that records the collation version of each database.
 constexpr int kFirstVersionWithCollationTracking = 15;
 
@@ -100,6 +97,9 @@ void ServerHealthMonitor::poll()
         return;
     checkDiskSpace();
     checkCollations();
+    if (DataDirectory(m_dataDirectoryPath, m_serverAccount).majorVersion()
+        >= FailoverSlotMonitor::kServerVersionMin)
+        m_localSession.runQuery(queries::maintainReplicaSlotsSql(), 5s, [](const auto &) {});
     Q_EMIT pollStarted();
     m_localSession.runQuery(queries::pendingRestartInfo(), 5s,
         [this](const Result<queries::PendingRestartInfo> &pending) {
@@ -108,7 +108,6 @@ void ServerHealthMonitor::poll()
         });
     if (!m_isPrimary)
         return;
-    m_localSession.runQuery(QString::fromLatin1(kDropStaleSlotsSql), 5s, [](const auto &) {});
     m_localSession.runQuery(
         queries::primaryHealth(), 5s, [this](const Result<queries::PrimaryHealth> &health) {
             if (!health || !m_pollTimer.isActive())
@@ -273,6 +272,11 @@ void ServerHealthMonitor::checkSynchronousCommit(const queries::PrimaryHealth &h
         && clusterNow() - *m_standbyNamesEditRevertedAt < kUnsafeCommitsAlarmDuration)
         problems += u"synchronous_standby_names was changed, so that commits did not wait for "
                     u"replicas; clustd has set it again. Do not change this setting"_s;
+    if (!health.foreignStandbys.isEmpty())
+        problems += control::AlarmMessage{
+            u"%1 is not a replica of this cluster, but confirms commits under a machine's name, so "
+            u"a failover may lose them"_s.arg(health.foreignStandbys),
+            u"give that connection another application_name"_s};
     for (const QString &scope : health.scopesWithWeakSyncCommit)
         problems += control::AlarmMessage{
             u"sessions of %1 do not wait for replicas, so that what they commit may be "

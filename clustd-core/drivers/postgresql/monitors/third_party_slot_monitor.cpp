@@ -19,23 +19,26 @@ QString fromClauseForInactiveSlot(const QString &name)
 }
 
 /// Returns SQL that creates or advances a mirror slot, which is a replica's copy of a slot on the
-/// primary. The SQL drops and recreates the mirror in two cases:
+/// primary. The SQL drops and recreates the mirror in three cases:
 /// - The mirror retains WAL but the primary's slot does not, or the reverse. PostgreSQL has no
 ///   command that changes this for an existing slot.
 /// - A previous client has left an xmin in the mirror, which would hold back vacuum.
+/// - The server has invalidated the mirror.
+///
+/// It advances the mirror even by nothing, because that restarts idle_replication_slot_timeout.
 /// @param position the restart_lsn of the primary's slot; empty if that slot retains no WAL
 QString syncMirrorSlotSql(const QString &name, const QString &position)
 {
     const QString keeps = position.isEmpty() ? u"false"_s : u"true"_s;
     QString sql
         = u"SELECT pg_drop_replication_slot(slot_name) %1 AND ((restart_lsn IS NOT NULL) <> %3 OR "
-          u"xmin IS NOT NULL OR catalog_xmin IS NOT NULL); SELECT "
+          u"xmin IS NOT NULL OR catalog_xmin IS NOT NULL OR wal_status = 'lost'); SELECT "
           u"pg_create_physical_replication_slot(%2, %3) WHERE NOT EXISTS (SELECT FROM "
           u"pg_replication_slots WHERE slot_name = %2); "_s.arg(
               fromClauseForInactiveSlot(name), sqlLiteral(name), keeps);
     if (!position.isEmpty())
-        sql += u"SELECT pg_replication_slot_advance(slot_name, %2) %1 AND restart_lsn < least(%2, "
-               u"pg_last_wal_replay_lsn()); "_s.arg(
+        sql += u"SELECT pg_replication_slot_advance(slot_name, greatest(restart_lsn, %2)) %1 AND "
+               u"restart_lsn <= pg_last_wal_replay_lsn(); "_s.arg(
                    fromClauseForInactiveSlot(name), sqlLiteral(position));
     return sql;
 }
@@ -104,13 +107,14 @@ void ThirdPartySlotMonitor::mirrorSlotsAndUpdateAlarms(
     for (const queries::ReplicationSlot &slot : rows) {
         names += slot.name;
         if (isLocalPrimary && slot.hasLostWal)
-            texts
-                += control::AlarmMessage{u"the replication slot %1 has fallen behind by more than "
-                                         u"max_slot_wal_keep_size"_s.arg(slot.name),
-                    u"drop it and create it again; the slot's client has lost its position in the "
-                    u"WAL"_s};
+            texts += control::AlarmMessage{
+                u"the replication slot %1 %2"_s.arg(slot.name,
+                    slot.hasTimedOut ? u"was unused for longer than idle_replication_slot_timeout"_s
+                                     : u"has fallen behind by more than max_slot_wal_keep_size"_s),
+                u"drop it and create it again; the slot's client has lost its position in the "
+                u"WAL"_s};
         if (!isLocalPrimary && slot.isPhysical)
-            sql += syncMirrorSlotSql(slot.name, slot.restartLsn);
+            sql += syncMirrorSlotSql(slot.name, slot.hasLostWal ? QString() : slot.restartLsn);
     }
     const QSet<QString> missingSlots = m_primarySlotNames - names;
     for (const QString &missingSlot : missingSlots) {

@@ -15,9 +15,10 @@ Query<CommitAcknowledgements> CommitAcknowledgements::query()
         = u"SELECT pg_current_wal_flush_lsn() - '0/0', current_setting('wal_block_size'), "
           u"coalesce(substring(n FROM '^ANY ([0-9]+) '), '0'), %1, array_to_string(ARRAY(SELECT "
           u"max(flush_lsn - '0/0') || ':' || coalesce(max(replay_lsn - '0/0'), 0) FROM "
-          u"pg_stat_replication WHERE state = 'streaming' AND strpos(n, '\"' || application_name "
+          u"pg_stat_replication WHERE %2 AND strpos(n, '\"' || application_name "
           u"|| '\"') > 0 GROUP BY application_name), ' '), md5(txid_current_snapshot()::text) FROM "
-          u"current_setting('synchronous_standby_names') n;"_s.arg(kStoredWriteHistorySql);
+          u"current_setting('synchronous_standby_names') n;"_s.arg(
+              kStoredWriteHistorySql, kIsStreamingReplicaSql);
     const auto parse = [](const QStringList &rows) -> std::optional<CommitAcknowledgements> {
         RowReader row = RowReader::fromSingleRow(rows);
         CommitAcknowledgements result{.standbys = {},

@@ -21,6 +21,13 @@ constexpr QStringView kFunctionsGrantedToRole
       u"pg_read_binary_file(text, bigint, bigint, boolean), pg_control_system(), "
       u"pg_control_checkpoint(), pg_hba_file_rules()";
 
+/// Ends the streams of a role `clustd` that was dropped or renamed. They count as replicas again
+/// when they have reconnected. A renamed role still has the write history.
+constexpr QStringView kEndStreamsOfFormerRoleSql
+    = u"SELECT pg_terminate_backend(pid) FROM pg_stat_replication WHERE usename IS NULL OR usename "
+      u"<> 'clustd' AND usesysid IN (SELECT setrole FROM pg_db_role_setting, unnest(setconfig) c "
+      u"WHERE c LIKE 'clustd.history=%'); ";
+
 } // namespace
 
 DatabaseRoleMaintainer::DatabaseRoleMaintainer(SqlSession &server, QString driver, QObject *parent)
@@ -70,7 +77,8 @@ void DatabaseRoleMaintainer::createOrRestoreRole()
           u"EXECUTE ON FUNCTION %3 TO clustd; GRANT SELECT ON pg_roles, pg_db_role_setting, "
           u"pg_settings TO clustd; "_s.arg(storeWriteHistorySql(m_writeHistory),
               sqlLiteral(QString::fromLatin1(m_password)), kFunctionsGrantedToRole);
-    const Query<QString> query = prependStatements(sql, queries::clustdDatabaseUserDigest());
+    const Query<QString> query = prependStatements(
+        sql + kEndStreamsOfFormerRoleSql.toString(), queries::clustdDatabaseUserDigest());
     m_localSession.runQuery(query, 1min, [this, password = m_password](const Result<QString> &digest) {
         if (digest && password == m_password)
             m_expectedRoleDefinitionHash = *digest;

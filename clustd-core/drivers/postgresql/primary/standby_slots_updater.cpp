@@ -1,6 +1,9 @@
 #include "drivers/postgresql/primary/standby_slots_updater.h"
 
-#include "drivers/postgresql/sql/monitoring_queries.h"
+#include "drivers/postgresql/sql/shared_sql.h"
+
+#include <algorithm>
+#include <utility>
 
 namespace clustd::drivers {
 
@@ -13,27 +16,51 @@ constexpr std::chrono::milliseconds kStandbySlotsPollInterval = 500ms;
 
 } // namespace
 
-StandbySlotsUpdater::StandbySlotsUpdater(SqlSession &server, QObject *parent)
+QString chooseStandbySlots(
+    const QList<queries::ReplicaSlotUse::Stream> &streams, const CommitRule &rule)
+{
+    QStringList slotNames;
+    QStringList applicationNames;
+    for (const queries::ReplicaSlotUse::Stream &stream : streams) {
+        slotNames += stream.slotName;
+        applicationNames += stream.applicationName;
+    }
+    const auto streamingMembers = std::ranges::count_if(rule.members, [&](const QString &member) {
+        return applicationNames.contains(truncateToIdentifierLength(member));
+    });
+    return std::cmp_less(streamingMembers, rule.requiredAckCount)
+        ? queries::kAwaitingReplicasSlot.toString()
+        : slotNames.join(u", "_s);
+}
+
+StandbySlotsUpdater::StandbySlotsUpdater(
+    SqlSession &server, std::function<CommitRule()> ruleInForce, QObject *parent)
     : QObject(parent)
     , m_localSession(server)
+    , m_ruleInForce(std::move(ruleInForce))
     , m_pollTimer(this)
 {
-    connect(
-        &m_pollTimer, &QTimer::timeout, this, &StandbySlotsUpdater::updateSynchronizedStandbySlots);
+    connect(&m_pollTimer, &QTimer::timeout, this, &StandbySlotsUpdater::poll);
 }
 
 void StandbySlotsUpdater::startPolling()
 {
     m_pollTimer.start(kStandbySlotsPollInterval);
+    poll();
 }
 
-void StandbySlotsUpdater::updateSynchronizedStandbySlots()
+void StandbySlotsUpdater::poll()
 {
-    m_localSession.runQuery(queries::computeSynchronizedStandbySlots(), 5s,
-        [this](const Result<queries::SynchronizedStandbySlotsUpdate> &change) {
-            if (!change || !change->isNeeded || !m_pollTimer.isActive())
+    if (!m_pollTimer.isActive())
+        return;
+    m_localSession.runQuery(
+        queries::replicaSlotUse(), 5s, [this](const Result<queries::ReplicaSlotUse> &use) {
+            if (!use || !m_pollTimer.isActive()
+                || !queries::namesOnlyReplicaSlots(use->synchronizedStandbySlots))
                 return;
-            const QString &names = change->slotNames;
+            const QString names = chooseStandbySlots(use->streams, m_ruleInForce());
+            if (names == use->synchronizedStandbySlots)
+                return;
             m_localSession.runQuery(names.isEmpty()
                     ? u"ALTER SYSTEM RESET synchronized_standby_slots;"_s
                     : u"ALTER SYSTEM SET synchronized_standby_slots = %1;"_s.arg(names),

@@ -1,5 +1,7 @@
 #include "drivers/postgresql/replica/follower.h"
 
+#include "drivers/postgresql/config/tls_settings.h"
+
 namespace clustd::drivers {
 
 using namespace Qt::Literals::StringLiterals;
@@ -199,7 +201,7 @@ QString Follower::masterConninfo() const
 {
     return u"host=%1 port=%2 user=clustd %3"_s.arg(m_topology.host)
         .arg(m_masterPort)
-        .arg(m_server.settings().extraConninfo)
+        .arg(effectiveConnectionOptions(m_server.settings()))
         .trimmed();
 }
 

@@ -4,6 +4,7 @@
 #include "drivers/postgresql/monitors/failover_slot_monitor.h"
 #include "drivers/postgresql/replica/follower.h"
 #include "drivers/postgresql/sql/monitoring_queries.h"
+#include "drivers/postgresql/sql/replica_slot_queries.h"
 #include "drivers/postgresql/sql/shared_sql.h"
 #include "util/log_categories.h"
 
@@ -38,8 +39,7 @@ void Follower::chooseSlotName()
 }
 
 /// Creates this replica's slot on the master. Also drops the local slots that remain from this
-/// server's time as primary. PostgreSQL cannot synchronize a failover slot from the master while an
-/// unsynchronized local slot has the same name.
+/// server's time as primary.
 void Follower::prepareReplicationSlots()
 {
     const Query<QStringList> query = queries::createSlotAndListFailoverSlots(m_replicationSlotName);
@@ -50,14 +50,9 @@ void Follower::prepareReplicationSlots()
                 return;
             if (!failoverSlots)
                 return retryBecause(failoverSlots.error().text());
-            QStringList names{sqlLiteral({})};
-            for (const QString &name : *failoverSlots)
-                names += sqlLiteral(name);
-            configureReplication(
-                u"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT "
-                u"active AND NOT synced AND (slot_name LIKE 'clustd\\_%' OR slot_name IN (%1)); "
-                u"ALTER SYSTEM SET hot_standby_feedback = on; "
-                u"ALTER SYSTEM SET sync_replication_slots = on; "_s.arg(names.join(u", "_s)));
+            configureReplication(queries::dropFormerPrimarySlotsSql(*failoverSlots)
+                + u"ALTER SYSTEM SET hot_standby_feedback = on; "
+                  u"ALTER SYSTEM SET sync_replication_slots = on; "_s);
         }));
 }
 
@@ -196,7 +191,7 @@ void Follower::reconfigureStalledReplica()
 {
     m_replicaLagMonitor.setNotStreamingReason({}); // The master has accepted a connection.
     // A slot may have to be created again, because the master drops the slot of a replica that
-    // stays disconnected for a long time.
+    // stays disconnected.
     if (usesSlot())
         m_followedMasterConninfo.clear();
     else

@@ -105,8 +105,20 @@ ServerConfig LocalServer::loadConfig() const
     return config;
 }
 
+QString LocalServer::readCertificateStamp(const ServerConfig &config) const
+{
+    if (!isSslEnabled(config))
+        return {};
+    QString stamp;
+    for (const QString &path :
+        {certificatePath(settings(), config), privateKeyPath(settings(), config)})
+        stamp += path + QFileInfo(path).metadataChangeTime().toUTC().toString(Qt::ISODateWithMs);
+    return stamp;
+}
+
 Result<QStringList> LocalServer::prepareTlsOptions()
 {
+    m_loadedCertificateStamp = readCertificateStamp(loadConfig());
     if (!usesChannelBinding(settings()))
         return QStringList();
     const QStringList options{u"-c"_s, u"ssl=on"_s};
@@ -158,6 +170,10 @@ void LocalServer::checkConfigFiles(bool isSynchronous)
                     settings().postgresqlConfPath(), other, m_dataDirectory.path()),
                 withManualPath(u"undo that change, or follow 'Move the data to another disk' in "
                                u"/usr/share/doc/clustd/POSTGRESQL.md"_s)});
+    // The preflight check reads the files, so a replica must not keep an earlier certificate.
+    if (const QString stamp = readCertificateStamp(config);
+        !m_activation.isOfMaster() && std::exchange(m_loadedCertificateStamp, stamp) != stamp)
+        execute(u"SELECT pg_reload_conf();"_s);
     restoreParametersIfReset(isSynchronous);
 }
 

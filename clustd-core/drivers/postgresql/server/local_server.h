@@ -82,6 +82,7 @@ public:
 
 private:
     void restoreParametersIfReset(bool isSynchronous);
+    [[nodiscard]] QString readCertificateStamp(const ServerConfig &config) const;
 
     const Driver &m_driver;
     const Activation &m_activation;
@@ -90,6 +91,7 @@ private:
     const DataLocation m_dataLocation;
     PasswordFile m_passwordFile;
     PrivateFile m_certificateFile;
+    QString m_loadedCertificateStamp; ///< Identifies the files that the server has loaded.
     QString m_hbaFile;
     mutable std::optional<ServerConfig> m_lastReadableConfig;
     bool m_areParametersDeferred = false;

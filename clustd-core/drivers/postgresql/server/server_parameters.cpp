@@ -1,6 +1,7 @@
 #include "drivers/postgresql/server/server_parameters.h"
 
 #include "drivers/postgresql/config/server_config.h"
+#include "drivers/postgresql/sql/replica_slot_queries.h"
 
 #include <QDir>
 #include <QStorageInfo>
@@ -84,18 +85,19 @@ bool lacksManagedParameters(const ServerConfig &autoConf)
         names, [&](const QString &name) { return autoConf.contains(name); });
 }
 
-DataDirectory::AutoConfSettings slotSettingsToReset(bool isReplica, const ServerConfig &config)
+DataDirectory::AutoConfSettings slotSettingsForLaunch(
+    bool usesSlots, const ServerConfig &config, const ServerConfig &userConfig)
 {
     DataDirectory::AutoConfSettings lines;
     lines[u"primary_slot_name"_s] = u""_s; // A previous replication manager may have set it.
     // Reset sync_replication_slots. clustd enables it again once the replica has a slot on the
     // primary.
     lines[u"sync_replication_slots"_s] = QString();
-    // Reset synchronized_standby_slots when a former primary starts as a replica. The setting still
-    // names clustd's slots, which are dropped on a replica, and PostgreSQL 17.5 fails if a named
-    // slot is missing.
-    if (isReplica && config.value(u"synchronized_standby_slots"_s).startsWith(u"clustd_"))
-        lines[u"synchronized_standby_slots"_s] = QString();
+    const QString name = u"synchronized_standby_slots"_s;
+    if (queries::namesOnlyReplicaSlots(config.value(name)))
+        lines[name] = usesSlots && userConfig.value(name).isEmpty()
+            ? queries::kAwaitingReplicasSlot.toString()
+            : QString();
     return lines;
 }
 

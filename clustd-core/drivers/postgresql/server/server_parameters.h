@@ -17,10 +17,16 @@ namespace clustd::drivers {
 /// Whether ALTER SYSTEM RESET has removed a setting of autoConfChangesForParameters().
 [[nodiscard]] bool lacksManagedParameters(const ServerConfig &autoConf);
 
-/// Returns the changes to postgresql.auto.conf that clear `primary_slot_name` and
-/// `sync_replication_slots`. On a replica, they also clear `synchronized_standby_slots` if it names
-/// clustd's slots. Apply them before the server starts, because the slots may no longer exist.
-[[nodiscard]] DataDirectory::AutoConfSettings slotSettingsToReset(
-    bool isReplica, const ServerConfig &config);
+/// Returns the changes to postgresql.auto.conf that a launch needs, because the slots that it names
+/// may no longer exist. They clear `primary_slot_name` and `sync_replication_slots`.
+///
+/// Unless the user has set `synchronized_standby_slots`, they also make subscribers wait. A replica
+/// ignores that setting, so it holds from the first moment as primary until clustd has seen which
+/// replicas stream.
+/// @param usesSlots whether replicas use slots with this server's version and `wal_level`
+/// @param config the settings from all sources
+/// @param userConfig the settings of postgresql.conf alone
+[[nodiscard]] DataDirectory::AutoConfSettings slotSettingsForLaunch(
+    bool usesSlots, const ServerConfig &config, const ServerConfig &userConfig);
 
 } // namespace clustd::drivers

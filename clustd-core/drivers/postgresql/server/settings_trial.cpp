@@ -106,7 +106,7 @@ QStringList SettingsTrial::prepareStart(const PostgresqlSettings &settings)
     const DataDirectory data(settings.dataDirectory, m_owner);
     const ServerConfig config = readConfigWithParameters(settings);
     DataDirectory::AutoConfSettings changes = autoConfChangesForParameters(settings);
-    changes.insert(slotSettingsToReset(true, config));
+    changes.insert(slotSettingsForLaunch(false, config, config));
     writeFile(u"postgresql.auto.conf"_s, withAutoConfSettings(data.autoConfText(), changes));
 
     m_missingResource = describeMissingResource(config, data);

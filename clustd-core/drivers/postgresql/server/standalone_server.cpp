@@ -9,6 +9,7 @@
 #include "drivers/postgresql/server/server_units.h"
 #include "drivers/postgresql/server/socket_directories.h"
 #include "drivers/postgresql/sql/psql_session.h"
+#include "drivers/postgresql/sql/replica_slot_queries.h"
 #include "drivers/processes/scoped_file_system_user.h"
 #include "util/read_file.h"
 #include "util/replace_file.h"
@@ -117,6 +118,10 @@ Result<void> StandaloneServer::startAsPrimary() const
         if (files.value(it.key()) != it.value())
             autoConf[it.key()] = it.value();
     }
+    // Subscribers would wait for ever for the slots that are deleted below.
+    if (const QString name = u"synchronized_standby_slots"_s;
+        queries::namesOnlyReplicaSlots(files.value(name)))
+        autoConf[name] = QString();
     // Clients may have come to require TLS, so the server gets a lasting certificate.
     if (needsSelfSignedCertificate(m_settings, files)) {
         const QString name = u"clustd.pem"_s;

@@ -152,7 +152,8 @@ QList<Finding> LocalDatabase::examineExposure(const ExposureContext &context) co
     return QList<Finding>{rules}
     + examineListenAddresses(m_settings, files, readLastServerOptions())
         + examineListenCoverage(m_settings, context)
-        + examineServerCertificate(m_settings, readConfigWithParameters(m_settings))
+        + examineServerCertificate(
+            m_settings, readConfigWithParameters(m_settings), context.ownHost)
         + examineReplicationEncryption(
             m_settings, files, probeTlsSupport(context.peers, m_settings.port));
 }

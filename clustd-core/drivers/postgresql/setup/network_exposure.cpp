@@ -17,6 +17,28 @@ namespace {
 
 constexpr int kTlsProbeTimeoutMs = 1500;
 
+/// Returns what the other machines demand of this server's certificate, if they verify it. This
+/// machine's file of authorities stands in for theirs.
+std::optional<CertificateTrust> readTrust(
+    const PostgresqlSettings &settings, const QString &ownHost)
+{
+    QString path = connectionOption(settings, u"sslrootcert"_s);
+    if (path == u"system") // This implies verify-full.
+        return CertificateTrust{std::nullopt, ownHost};
+    if (path.isEmpty() && asksForVerification(settings))
+        path = (settings.ownerAccount ? QFile::decodeName(settings.ownerAccount->home)
+                                      : QDir::homePath())
+            + u"/.postgresql/root.crt"_s;
+    if (path.isEmpty() || !requiresTls(settings))
+        return std::nullopt;
+    const QByteArray authorities = readUntrustedFile(path, settings.ownerAccount).value_or("");
+    // If the file exists, libpq treats sslmode=require as verify-ca.
+    if (authorities.isEmpty() && !asksForVerification(settings))
+        return std::nullopt;
+    const bool checksHost = connectionOption(settings, u"sslmode"_s) == u"verify-full";
+    return CertificateTrust{authorities, checksHost ? ownHost : QString()};
+}
+
 } // namespace
 
 QList<Finding> examineListenAddresses(
@@ -57,44 +79,60 @@ QMap<QString, bool> probeTlsSupport(const QStringList &hosts, quint16 port)
 }
 
 QList<Finding> examineServerCertificate(
-    const PostgresqlSettings &settings, const ServerConfig &config)
+    const PostgresqlSettings &settings, const ServerConfig &config, const QString &ownHost)
 {
-    if (!usesChannelBinding(settings))
+    if (needsSelfSignedCertificate(settings, config))
+        return {{u"access"_s, Health::Ok,
+            u"ssl is off, so clustd turns it on with a self-signed certificate"_s, {}}};
+    const QString mode = connectionOption(settings, u"sslmode"_s);
+    if (!isSslEnabled(config) || mode == u"disable" || mode == u"allow"
+        || connectionOption(settings, u"gssencmode"_s) == u"require")
         return {};
-    QList<Finding> findings;
-    const bool isSelfSigned = !isSslEnabled(config);
-    // If this file exists, libpq treats sslmode=require as verify-ca.
-    const QString authority
-        = (settings.ownerAccount ? QFile::decodeName(settings.ownerAccount->home)
-                                 : QDir::homePath())
-        + u"/.postgresql/root.crt"_s;
-    if (connectionOption(settings, u"sslrootcert"_s).isEmpty() && QFileInfo::exists(authority))
-        findings += Finding{u"access"_s, isSelfSigned ? Health::Fault : Health::Warning,
-            u"this machine replicates only from a server whose certificate matches "_s + authority,
-            isSelfSigned
-                ? u"move that file away, or give every server such a certificate and set ssl = on"_s
-                : u"move that file away. If it verifies every server, name it as sslrootcert in the driver's connection"_s};
-    if (isSelfSigned)
-        return findings << Finding{u"access"_s, Health::Ok,
-                   u"ssl is off, so clustd turns it on with a self-signed certificate"_s, {}};
-    const QString path = QDir(settings.dataDirectory)
-                             .absoluteFilePath(config.contains(u"ssl_cert_file"_s)
-                                     ? config.value(u"ssl_cert_file"_s)
-                                     : u"server.crt"_s);
+    const QString path = certificatePath(settings, config);
+    QByteArray chain = readUntrustedFile(path, settings.ownerAccount).value_or("");
+    // libpq uses channel binding by default, and does not try again without it.
     const ChannelBindingSupport support
-        = channelBindingSupportOf(readUntrustedFile(path, settings.ownerAccount).value_or(""));
+        = connectionOption(settings, u"channel_binding"_s) == u"disable"
+        ? ChannelBindingSupport::Always
+        : channelBindingSupportOf(chain);
     if (support == ChannelBindingSupport::Never)
-        findings += Finding{u"access"_s, Health::Fault,
+        return {{u"access"_s, Health::Fault,
             u"replicas cannot authenticate this server, because the signature of %1, such as "
             u"Ed25519, allows no channel binding"_s.arg(path),
-            u"install a certificate that is signed with RSA or ECDSA"_s};
-    else if (support == ChannelBindingSupport::SinceFebruary2023)
-        findings += Finding{u"access"_s, Health::Ok,
+            u"install a certificate that is signed with RSA or ECDSA"_s}};
+    if (const std::optional<CertificateTrust> trust = readTrust(settings, ownHost)) {
+        // The server completes its chain from this file.
+        if (const QString more = config.value(u"ssl_ca_file"_s);
+            !more.isEmpty() && !chain.isEmpty())
+            chain += '\n'
+                + readUntrustedFile(
+                    QDir(settings.dataDirectory).absoluteFilePath(more), settings.ownerAccount)
+                      .value_or("");
+        if (const QString failure = findVerificationFailure(chain, *trust); !failure.isEmpty())
+            return {{u"access"_s, Health::Fault,
+                u"replicas would reject this server's certificate %1: %2"_s.arg(path, failure),
+                u"install a certificate that passes the verification in the driver's connection, "
+                u"and check the authority's file here"_s}};
+    }
+    if (support == ChannelBindingSupport::SinceFebruary2023)
+        return {{u"access"_s, Health::Ok,
             u"%1 is signed with RSA-PSS, so replication needs PostgreSQL 13.10, 14.7, 15.2 or "
-            u"later "
-            u"for channel binding"_s.arg(path),
-            {}};
-    return findings;
+            u"later for channel binding"_s.arg(path),
+            {}}};
+    return {};
+}
+
+std::optional<Finding> findTlsObstacle(
+    const PostgresqlSettings &settings, const ServerConfig &config, const QString &ownHost)
+{
+    if (!isSslEnabled(config) && requiresTls(settings)
+        && (!usesChannelBinding(settings) || readTrust(settings, ownHost)))
+        return Finding{u"access"_s, Health::Fault,
+            u"replicas would reject this server, because ssl is off and the driver's connection "
+            u"needs a certificate of your own"_s,
+            u"install a certificate, set ssl = on, and restart clustd here"_s};
+    const Finding finding = examineServerCertificate(settings, config, ownHost).value(0);
+    return finding.health == Health::Fault ? std::optional(finding) : std::nullopt;
 }
 
 QList<Finding> examineReplicationEncryption(

@@ -7,8 +7,10 @@
 #include <QList>
 #include <QMap>
 
+#include <optional>
+
 /// Describes how running under clustd exposes a PostgreSQL server to the network.
-/// Thread: the main thread of a command.
+/// Thread: any that may block.
 namespace clustd::drivers {
 
 /// Returns a warning if clustd overrides a listen_addresses that the administrator has set.
@@ -23,8 +25,15 @@ namespace clustd::drivers {
 /// Returns what keeps replicas from authenticating this machine's server, or else a note about the
 /// certificate that it gets. It reads the server's certificate.
 /// @param config the server's files with the driver's `parameters`
+/// @param ownHost the name or address at which the other machines reach this one
 [[nodiscard]] QList<Finding> examineServerCertificate(
-    const PostgresqlSettings &settings, const ServerConfig &config);
+    const PostgresqlSettings &settings, const ServerConfig &config, const QString &ownHost);
+
+/// Returns the fault for which no replica could connect if this machine became master. It also
+/// covers `ssl = off`, which examineServerCertificate() accepts because the base backup of a
+/// joining machine may replace that setting.
+[[nodiscard]] std::optional<Finding> findTlsObstacle(
+    const PostgresqlSettings &settings, const ServerConfig &config, const QString &ownHost);
 
 /// Returns a warning if replication from this machine or from one of its peers is unencrypted, or
 /// impossible for lack of TLS.

@@ -8,7 +8,9 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-constexpr QStringView kSlotColumns = u"slot_name, slot_type, restart_lsn, wal_status";
+constexpr QStringView kSlotColumns
+    = u"slot_name, slot_type, restart_lsn, CASE to_jsonb(s) ->> 'invalidation_reason' WHEN "
+      u"'idle_timeout' THEN 'idle' ELSE wal_status END";
 /// The SQL clause that selects other programs' permanent replication slots. It excludes names that
 /// begin with pg_, because PostgreSQL creates such slots during a base backup.
 constexpr QStringView kThirdPartySlotsFromClause
@@ -26,7 +28,8 @@ std::optional<QList<ReplicationSlot>> parseSlots(const QStringList &rows)
         result += ReplicationSlot{.name = match.captured(1),
             .isPhysical = match.captured(2) == u"physical",
             .restartLsn = match.captured(3),
-            .hasLostWal = match.captured(4) == u"lost"};
+            .hasLostWal = match.captured(4) == u"lost" || match.captured(4) == u"idle",
+            .hasTimedOut = match.captured(4) == u"idle"};
     }
     return result;
 }
@@ -71,7 +74,11 @@ Query<PrimaryHealth> primaryHealth()
           u"WHEN current_setting('archive_command') = '' THEN 'archive_command is empty' ELSE "
           u"'archive_command fails' END END "
           u"FROM pg_stat_archiver; SELECT coalesce(sum(checksum_failures), 0) FROM "
-          u"pg_stat_database; SELECT CASE WHEN setdatabase = 0 THEN 'all roles' ELSE 'database ' "
+          u"pg_stat_database; SELECT string_agg(DISTINCT format('%s (role %s, from %s)', "
+          u"application_name, translate(usename, chr(10), ' '), coalesce(host(client_addr), 'this "
+          u"machine')), ', ') FROM pg_stat_replication WHERE sync_priority > 0 AND usename IS "
+          u"DISTINCT FROM 'clustd'; "
+          u"SELECT CASE WHEN setdatabase = 0 THEN 'all roles' ELSE 'database ' "
           u"|| (SELECT datname FROM pg_database d WHERE d.oid = setdatabase) END FROM "
           u"pg_db_role_setting, unnest(setconfig) c WHERE setrole = 0 AND c ~* "
           u"'^synchronous_commit=(off|local|remote_write|false|no|0)$'; SELECT sourcefile FROM "
@@ -82,8 +89,9 @@ Query<PrimaryHealth> primaryHealth()
         result.archivingProblem = rows.value(0);
         RowReader failures(rows.value(1));
         result.checksumFailures = failures.readInteger();
-        result.scopesWithWeakSyncCommit = rows.mid(2);
-        if (rows.size() > 2 && rows.constLast().startsWith(u'/'))
+        result.foreignStandbys = rows.value(2);
+        result.scopesWithWeakSyncCommit = rows.mid(3);
+        if (rows.size() > 3 && rows.constLast().startsWith(u'/'))
             result.configFileWeakeningSyncCommit = result.scopesWithWeakSyncCommit.takeLast();
         return failures.valueIfFullyParsed(result);
     };
@@ -171,7 +179,7 @@ Query<QList<ReplicationSlot>> inactiveThirdPartySlots()
     const QString sql
         = u"SELECT %1 FROM (SELECT *, CASE WHEN pg_is_in_recovery() THEN pg_last_wal_replay_lsn() "
           u"ELSE pg_current_wal_lsn() END - restart_lsn AS kept %2 AND NOT active AND (to_jsonb(s) "
-          u"->> 'synced' IS DISTINCT FROM 'true' OR NOT pg_is_in_recovery())) u WHERE slot_type = "
+          u"->> 'synced' IS DISTINCT FROM 'true' OR NOT pg_is_in_recovery())) s WHERE slot_type = "
           u"'logical' AND pg_is_in_recovery() OR kept > "
           u"greatest(pg_size_bytes(current_setting('wal_keep_size')), "
           u"pg_size_bytes(current_setting('max_wal_size'))) ORDER BY slot_name;"_s.arg(
@@ -195,24 +203,6 @@ Query<QStringList> createSlotAndListFailoverSlots(const QString &name)
             names += rows.at(i).mid(4);
         }
         return names;
-    };
-    return {sql, parse};
-}
-
-Query<SynchronizedStandbySlotsUpdate> computeSynchronizedStandbySlots()
-{
-    const QString sql
-        = u"SELECT wanted FROM (SELECT coalesce(string_agg(slot_name, ', ' ORDER BY slot_name), "
-          u"'') AS wanted, current_setting('synchronized_standby_slots') AS present FROM "
-          u"pg_replication_slots JOIN pg_stat_replication ON pid = active_pid WHERE slot_name LIKE "
-          u"'clustd\\_%' AND state = 'streaming') s WHERE wanted <> present AND present ~ "
-          u"'^(clustd_\\w+(, )?)*$';"_s;
-    const auto parse
-        = [](const QStringList &rows) -> std::optional<SynchronizedStandbySlotsUpdate> {
-        static const QRegularExpression form(u"^(clustd_\\w*(, clustd_\\w*)*)?$"_s);
-        if (rows.size() > 1 || !form.match(rows.value(0)).hasMatch())
-            return std::nullopt;
-        return SynchronizedStandbySlotsUpdate{!rows.isEmpty(), rows.value(0)};
     };
     return {sql, parse};
 }

@@ -28,6 +28,9 @@ struct PrimaryHealth
     /// Empty if archiving works or is off. It never quotes the command, which may hold a password.
     QString archivingProblem;
     qint64 checksumFailures = 0;
+    /// Describes the connections of other roles than `clustd` whose acknowledgements the server
+    /// counts, as in "cm-2 (role site2, from 10.1.0.5)"; empty if there is none.
+    QString foreignStandbys;
     /// Lists where synchronous_commit is set to a level weaker than `on`: "database NAME" for ALTER
     /// DATABASE, and "all roles" for ALTER ROLE ALL. A value for a single role or session is not
     /// listed.
@@ -64,7 +67,8 @@ struct ReplicationSlot
     bool isPhysical = false;
     /// The slot's restart_lsn, such as "0/3000060"; empty if the slot retains no WAL.
     QString restartLsn;
-    bool hasLostWal = false; ///< The server has removed WAL that the slot needs.
+    bool hasLostWal = false; ///< The server has invalidated the slot.
+    bool hasTimedOut = false; ///< The cause was idle_replication_slot_timeout (PostgreSQL 18).
 };
 /// The permanent replication slots that belong neither to clustd nor to PostgreSQL itself.
 [[nodiscard]] Query<QList<ReplicationSlot>> thirdPartySlots();
@@ -78,17 +82,5 @@ struct ReplicationSlot
 [[nodiscard]] Query<QList<ReplicationSlot>> inactiveThirdPartySlots();
 /// Creates the physical slot @p name if it is missing, and returns the names of the failover slots.
 [[nodiscard]] Query<QStringList> createSlotAndListFailoverSlots(const QString &name);
-
-struct SynchronizedStandbySlotsUpdate
-{
-    bool isNeeded = false;
-    /// The new value of synchronized_standby_slots: a comma-separated list, which may be empty.
-    /// The names are validated, so they need no escaping in SQL.
-    QString slotNames;
-};
-/// Checks whether synchronized_standby_slots needs an update. The setting should list the slots of
-/// the replicas that are streaming now. If the setting lists a slot that does not belong to clustd,
-/// the user has edited it, and isNeeded is false.
-[[nodiscard]] Query<SynchronizedStandbySlotsUpdate> computeSynchronizedStandbySlots();
 
 } // namespace clustd::drivers::queries

@@ -109,7 +109,7 @@ Query<StreamingStatus> streamingStatus()
     const QString sql = u"SELECT pg_current_wal_flush_lsn() - '0/0', "
                         u"translate(current_setting('synchronous_standby_names'), chr(10), ' '); "
                         u"SELECT flush_lsn - '0/0', application_name FROM pg_stat_replication "
-                        u"WHERE state = 'streaming' AND flush_lsn IS NOT NULL;"_s;
+                        u"WHERE %1;"_s.arg(kIsStreamingReplicaSql);
     const auto parse = [](const QStringList &rows) -> std::optional<StreamingStatus> {
         RowReader first(rows.value(0));
         StreamingStatus result{.primaryFlushedPosition = first.readWalPosition(),
@@ -313,9 +313,8 @@ Query<bool> areAllReplicasStreaming(const QStringList &machines)
     return booleanQuery(
         u"SELECT CASE WHEN NOT pg_try_advisory_xact_lock(x'636c75737464'::bigint) THEN false "
         u"WHEN pg_sleep(1) IS NULL THEN false ELSE (SELECT count(DISTINCT application_name) >= %1 "
-        u"FROM pg_stat_replication WHERE state = 'streaming' AND application_name IN (%2)) END;"_s
-            .arg(names.size() - 1)
-            .arg(names.join(u", "_s)));
+        u"FROM pg_stat_replication WHERE %2 AND application_name IN (%3)) END;"_s.arg(
+            QString::number(names.size() - 1), kIsStreamingReplicaSql, names.join(u", "_s)));
 }
 
 Query<bool> unblockReplayUnlessStreamingFrom(const QString &host)

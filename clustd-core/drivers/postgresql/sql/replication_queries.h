@@ -77,7 +77,7 @@ struct StreamingStatus
     /// The WAL position that the primary itself has flushed.
     quint64 primaryFlushedPosition = 0;
     QString synchronousStandbyNames; ///< The value of synchronous_standby_names that is in force.
-    QList<Replica> streamingReplicas;
+    QList<Replica> streamingReplicas; ///< Only those with the role `clustd`.
 };
 [[nodiscard]] Query<StreamingStatus> streamingStatus();
 

@@ -31,6 +31,11 @@ inline constexpr QStringView kIsStreamingSql
     = u"(status = 'streaming' AND (last_msg_receipt_time > clock_timestamp() - interval '4s' OR "
       u"current_setting('wal_receiver_status_interval') IN ('1s', '2s')))";
 
+/// An SQL condition that is true if a row of pg_stat_replication shows a streaming replica of this
+/// cluster. The application_name alone proves nothing, because any client can choose it.
+inline constexpr QStringView kIsStreamingReplicaSql
+    = u"(state = 'streaming' AND flush_lsn IS NOT NULL AND usename = 'clustd')";
+
 /// SQL that terminates the active client sessions if replay is blocked. It has no final ';', so
 /// that the caller can append conditions.
 [[nodiscard]] inline QString terminateBlockingQueriesSql()

@@ -73,15 +73,21 @@ private Q_SLOTS:
         QCOMPARE(autoConfChangesToApply(none, now, none).keys(), QStringList{u"jit"_s});
     }
 
-    void aPreviousPrimaryForgetsTheSlotsOfItsReplicas()
+    void subscribersWaitFromTheLaunchUnlessTheUserDecides()
     {
         const QString name = u"synchronized_standby_slots"_s;
-        const auto ours = ServerConfig::fromText("synchronized_standby_slots = 'clustd_cm_2'\n");
-        const DataDirectory::AutoConfSettings lines = slotSettingsToReset(true, ours);
-        QVERIFY(lines.contains(name) && lines.value(name).isNull());
-        QVERIFY(!slotSettingsToReset(false, ours).contains(name));
-        const auto users = ServerConfig::fromText("synchronized_standby_slots = 'barman'\n");
-        QVERIFY(!slotSettingsToReset(true, users).contains(name));
+        const auto none = ServerConfig::fromText("");
+        const auto ours = ServerConfig::fromText("synchronized_standby_slots = 'clustd_cm_2'");
+        const auto users = ServerConfig::fromText("synchronized_standby_slots = 'clustd_a, b'");
+        const auto isRemoved = [&name](const DataDirectory::AutoConfSettings &lines) {
+            return lines.contains(name) && lines.value(name).isNull();
+        };
+        for (const ServerConfig &config : {none, ours})
+            QCOMPARE(slotSettingsForLaunch(true, config, none).value(name),
+                u"clustd_awaiting_replicas"_s);
+        QVERIFY(isRemoved(slotSettingsForLaunch(false, ours, none)));
+        QVERIFY(isRemoved(slotSettingsForLaunch(true, ours, users)));
+        QVERIFY(!slotSettingsForLaunch(true, users, none).contains(name));
     }
 
     void onlyARemedyAsksTheOperatorToAct()

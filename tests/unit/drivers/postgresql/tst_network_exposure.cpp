@@ -1,6 +1,7 @@
 // Does clustd warn exactly when it widens the access to a database, and does it close its own rule?
 
 #include "drivers/postgresql/config/server_certificate.h"
+#include "drivers/postgresql/config/tls_settings.h"
 #include "drivers/postgresql/files/access_rules.h"
 #include "drivers/postgresql/files/data_directory.h"
 #include "drivers/postgresql/setup/listen_addresses.h"
@@ -9,7 +10,6 @@
 #include "util/replace_file.h"
 
 #include <QProcess>
-#include <QScopeGuard>
 #include <QTemporaryDir>
 #include <QTest>
 
@@ -107,21 +107,93 @@ private Q_SLOTS:
                 u"hostssl c @f all md5"_s, u"hostnossl d d all reject"_s, u"include_dir f"_s}));
     }
 
-    void namesAnAuthorityThatWouldRejectTheServers()
+    void libpqUsesOnlyTheCertificatesThatTheConnectionAsksFor()
     {
-        const QTemporaryDir home;
-        QVERIFY(QDir(home.path()).mkdir(u".postgresql"_s));
-        QVERIFY(replaceFile(home.filePath(u".postgresql/root.crt"_s), "unrelated"));
-        const auto restoreHome
-            = qScopeGuard([before = qgetenv("HOME")] { qputenv("HOME", before); });
-        qputenv("HOME", QFile::encodeName(home.path()));
-        PostgresqlSettings settings;
-        settings.extraConninfo = u"channel_binding=require"_s;
-        const auto healthWith = [&settings](const QByteArray &line) {
-            return examineServerCertificate(settings, ServerConfig::fromText(line)).value(0).health;
+        const auto added = [](const QString &connection) {
+            PostgresqlSettings settings;
+            settings.extraConninfo = connection;
+            return effectiveConnectionOptions(settings).mid(connection.size()).trimmed();
         };
-        QCOMPARE(healthWith("ssl = off"), Health::Fault);
-        QCOMPARE(healthWith("ssl = on"), Health::Warning);
+        const QString noAuthority = u"sslrootcert=/dev/null/none"_s;
+        const QString noClientCertificate = u"sslcert=/dev/null/none"_s;
+        QCOMPARE(added({}), noAuthority + u' ' + noClientCertificate);
+        QCOMPARE(added(u"sslmode=require sslkey=/a"_s), noAuthority);
+        QCOMPARE(added(u"sslmode = 'verify-ca'"_s), noClientCertificate);
+        QCOMPARE(added(u"sslmode=require sslrootcert=/a"_s), noClientCertificate);
+        QCOMPARE(added(u"service=a"_s), QString());
+    }
+
+    void namesACertificateThatFailsVerification_data()
+    {
+        QTest::addColumn<QString>("connection");
+        QTest::addColumn<QString>("certificate");
+        QTest::addColumn<QString>("expected");
+        const QString full = u"sslmode=verify-full sslrootcert=@/ca.crt"_s;
+        QTest::newRow("valid") << full << "good"
+                               << "";
+        QTest::newRow("the address is the common name") << full << "named"
+                                                        << "";
+        QTest::newRow("expired") << full << "expired"
+                                 << "has expired";
+        QTest::newRow("another address") << full << "other"
+                                         << "not issued for 10.0.0.1";
+        QTest::newRow("verify-ca accepts any address") << "sslmode=verify-ca sslrootcert=@/ca.crt"
+                                                       << "other"
+                                                       << "";
+        QTest::newRow("another authority") << "sslmode=require sslrootcert=@/other.crt"
+                                           << "good"
+                                           << "issuer";
+        QTest::newRow("the authority is missing") << "sslmode=verify-ca sslrootcert=@/none"
+                                                  << "good"
+                                                  << "issuer";
+        QTest::newRow("the system's authorities") << "sslrootcert=system"
+                                                  << "good"
+                                                  << "issuer";
+        QTest::newRow("require ignores a missing authority") << "sslmode=require sslrootcert=@/none"
+                                                             << "expired"
+                                                             << "";
+        QTest::newRow("nothing is verified") << "channel_binding=require"
+                                             << "expired"
+                                             << "";
+        QTest::newRow("ssl is off") << "sslmode=require"
+                                    << ""
+                                    << "ssl is off";
+        QTest::newRow("clustd turns ssl on") << "channel_binding=require"
+                                             << ""
+                                             << "";
+        QTest::newRow("no authority has signed clustd's certificate")
+            << full + u" channel_binding=require"_s << ""
+            << "ssl is off";
+    }
+
+    void namesACertificateThatFailsVerification()
+    {
+        QFETCH(QString, connection);
+        QFETCH(QString, certificate);
+        QFETCH(QString, expected);
+        static const QTemporaryDir directory;
+        static const int status = QProcess::execute(u"sh"_s,
+            {u"-ec"_s, uR"(
+            cd "$0"; exec 2>/dev/null
+            openssl genpkey -algorithm ec -pkeyopt ec_paramgen_curve:P-256 -out key
+            openssl req -x509 -key key -subj /CN=ca -out ca.crt
+            sign() {
+                echo "subjectAltName=$3" >extensions
+                openssl req -new -key key -subj "/CN=$2" |
+                    openssl x509 -req -CA ca.crt -CAkey key -days "$4" -extfile extensions -out "$1.crt"
+            }
+            sign good db IP:10.0.0.1 1; sign named 10.0.0.1 DNS:db 1
+            sign other db IP:10.0.0.2 1; sign expired db IP:10.0.0.1 -1)"_s,
+                directory.path()});
+        QCOMPARE(status, 0);
+        PostgresqlSettings settings;
+        settings.dataDirectory = directory.path();
+        settings.extraConninfo = connection.replace(u'@', directory.path());
+        ServerConfig config = ServerConfig::fromText(certificate.isEmpty() ? "" : "ssl = on");
+        config.set(u"ssl_cert_file"_s, certificate + u".crt"_s);
+        const QString what
+            = findTlsObstacle(settings, config, u"10.0.0.1"_s).value_or(Finding()).what;
+        QVERIFY2(expected.isEmpty() ? what.isEmpty() : what.contains(expected), qPrintable(what));
     }
 
     void namesACertificateThatCannotBind()
@@ -131,7 +203,7 @@ private Q_SLOTS:
         settings.dataDirectory = directory.path();
         settings.extraConninfo = u"channel_binding=require sslrootcert=none"_s;
         const auto examine = [&] {
-            return examineServerCertificate(settings, ServerConfig::fromText("ssl = on"));
+            return examineServerCertificate(settings, ServerConfig::fromText("ssl = on"), {});
         };
         const QString path = directory.filePath(u"server.crt"_s);
         const auto create = [&](const QString &keyType) {
@@ -151,7 +223,9 @@ private Q_SLOTS:
         QVERIFY(create(u"ed25519"_s));
         QVERIFY(examine().value(0).what.contains(path));
         QCOMPARE(examine().value(0).health, Health::Fault);
-        settings.extraConninfo = u"sslmode=require"_s;
+        settings.extraConninfo.clear();
+        QCOMPARE(examine().value(0).health, Health::Fault);
+        settings.extraConninfo = u"channel_binding=disable"_s;
         QVERIFY(examine().isEmpty());
     }
 

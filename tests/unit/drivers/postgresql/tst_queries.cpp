@@ -1,6 +1,7 @@
 // Does each query read its columns into the right fields, and refuse a result of another form?
 
 #include "drivers/postgresql/sql/monitoring_queries.h"
+#include "drivers/postgresql/sql/replica_slot_queries.h"
 #include "drivers/postgresql/sql/replication_queries.h"
 
 #include <QTest>
@@ -66,9 +67,12 @@ QString shown(const queries::DatabaseInspection &row)
 {
     return joined(row.hasUserData, row.writeHistory.toText());
 }
-QString shown(const queries::SynchronizedStandbySlotsUpdate &row)
+QString shown(const queries::ReplicaSlotUse &row)
 {
-    return joined(row.isNeeded, row.slotNames);
+    QString text = row.synchronizedStandbySlots;
+    for (const queries::ReplicaSlotUse::Stream &stream : row.streams)
+        text += u'+' + joined(stream.slotName, stream.applicationName);
+    return text;
 }
 
 QString shown(const queries::StreamingStatus &row)
@@ -101,8 +105,8 @@ QString shown(const queries::PendingRestartInfo &row)
 
 QString shown(const queries::PrimaryHealth &row)
 {
-    return joined(row.archivingProblem, row.checksumFailures, shown(row.scopesWithWeakSyncCommit),
-        row.configFileWeakeningSyncCommit);
+    return joined(row.archivingProblem, row.checksumFailures, row.foreignStandbys,
+        shown(row.scopesWithWeakSyncCommit), row.configFileWeakeningSyncCommit);
 }
 
 QString shown(const queries::FailoverRelevantSettings &row)
@@ -194,8 +198,8 @@ private Q_SLOTS:
                 {"15.18\n|\n", kMalformed}, {"15.18\na\n\n", kMalformed},
                 {"15.18\n|\nx\n", kMalformed}});
         addRows("health", queries::primaryHealth(),
-            {{"\n0\n", ";0;;"}, {"/bin/a | b\n2\n", "/bin/a | b;2;;"},
-                {"\n0\nall roles\ndatabase a\n/etc/p\n", ";0;all roles+database a;/etc/p"},
+            {{"\n0\n\n", ";0;;;"}, {"/bin/a | b\n2\n/a (role b)\n", "/bin/a | b;2;/a (role b);;"},
+                {"\n0\n\nall roles\ndatabase a\n/etc/p\n", ";0;;all roles+database a;/etc/p"},
                 {"", kMalformed}, {"\n\n", kMalformed}});
         addRows("collations", queries::databasesWithCollationMismatch(),
             {{"", ""}, {"shop (1.0, here 2.36)\n", "shop (1.0, here 2.36)"}});
@@ -212,9 +216,9 @@ private Q_SLOTS:
                 {"a|physical\n", kMalformed}, {"a|other||\n", kMalformed}});
         addRows("failover slots", queries::createSlotAndListFailoverSlots(u"clustd_a"_s),
             {{"", ""}, {"(clustd_a,0/3A)\nhas b\nhas c\n", "b+c"}, {"has b\n", "b"}});
-        addRows("standby slots", queries::computeSynchronizedStandbySlots(),
-            {{"", "false;"}, {"\n", "true;"}, {"clustd_a, clustd_b\n", "true;clustd_a, clustd_b"},
-                {"clustd_a; x\n", kMalformed}, {"\n\n", kMalformed}});
+        addRows("standby slots", queries::replicaSlotUse(),
+            {{"=\n", ""}, {"=barman\nclustd_a|a|b\n", "barman+clustd_a;a|b"}, {"", kMalformed},
+                {"=\nclustd_a; x|a\n", kMalformed}});
     }
 
     void parses()

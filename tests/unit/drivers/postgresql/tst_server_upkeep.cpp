@@ -80,6 +80,10 @@ private Q_SLOTS:
         watch.syncFromPrimary(u"cm-1"_s, session);
         QTRY_VERIFY(alarms.value(u"slot-lost"_s).contains(u"debezium has fallen behind"));
 
+        session.setPsqlCommand(psqlWithSlot(u"debezium|logical|0/3A|idle"_s));
+        watch.syncFromPrimary(u"cm-1"_s, session);
+        QTRY_VERIFY(alarms.value(u"slot-lost"_s).contains(u"idle_replication_slot_timeout"));
+
         session.setPsqlCommand(psqlWithSlot(u"debezium|logical|0/3A|reserved"_s));
         watch.syncFromPrimary(u"cm-1"_s, session);
         QTRY_COMPARE(alarms.value(u"slot-lost"_s), QString());
