@@ -5,7 +5,7 @@ set(election_sources
     engine_invariants.cpp engine_master.cpp engine_members.cpp engine_memory.cpp engine_moves.cpp
     engine_recovery.cpp engine_sets.cpp engine_suspension.cpp engine_view.cpp engine_voter.cpp hand_over.cpp
     incarnation_memory.cpp join_name_reservations.cpp kept_set.cpp known_master.cpp lag_tracker.cpp last_machine.cpp
-    lease.cpp local_machine.cpp move_checker.cpp naive_election.cpp naive_rules.cpp nominee.cpp outbox.cpp
+    lease.cpp local_machine.cpp move_checker.cpp move_losses.cpp naive_election.cpp naive_rules.cpp nominee.cpp outbox.cpp
     peer_table.cpp pre_voter.cpp promise.cpp recovery.cpp register_access.cpp register_election.cpp
     register_master.cpp register_rules.cpp register_transition.cpp released_incarnations.cpp replica_tracker.cpp restart_turns.cpp
     set_change.cpp status_pace.cpp step_clock.cpp succession.cpp texts.cpp timing.cpp transition.cpp vote_record.cpp

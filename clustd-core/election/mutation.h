@@ -175,6 +175,9 @@ enum class Mutation {
     LostTermUnpublished, ///< E9: a follower keeps silent when the register's term is lower
     ReleaseKeepsOldTerm, ///< E9: a restored value is released with the term of the backup
     NewcomerAwaitsNoTerms, ///< E9: a machine without state does not wait for the others' terms
+    MoveDespiteLoss, ///< M10
+    UncheckedLossPasses, ///< M10
+    LossDelaysFailover, ///< M10
     FailbackAtOnce,
     FailbackToUnhealthy,
     SharedDiskFaultMovesRole, ///< R15

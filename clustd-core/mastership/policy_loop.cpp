@@ -23,6 +23,12 @@ bool isPostponedFailback(
     return asked.reason == HandOverReason::Failback && asked.to && !mayFailBackTo(*asked.to);
 }
 
+void runLossCheck(
+    const PolicyLoop::LossCheck &check, const std::function<void(const QString &refusal)> &then)
+{
+    check ? check(then) : then({});
+}
+
 } // namespace
 
 QString codeOf(PolicyAlarm alarm)
@@ -159,23 +165,24 @@ void PolicyLoop::ask(const HandOverWanted &wanted)
         return m_election.feed(m_handOvers.ask(asked, then));
     if (isPostponedFailback(asked, m_mayFailBackTo) || (isVoluntary(wanted.reason) && !m_mayMove()))
         return;
-    const auto proceed = [this, asked, then] {
-        if (std::exchange(m_isAutomaticMovePending, true))
-            return; // The policy asks again.
-        prepareAndOrder(
-            asked, election::kSuccessorTimeout, [this, then](const election::Answer &answer) {
-                m_isAutomaticMovePending = false;
-                then(answer);
-            });
+    if (!m_pendingAutomaticMoves.insert(wanted.reason).second)
+        return; // The policy asks again.
+    const auto finish = [this, wanted, then](const election::Answer &answer) {
+        m_pendingAutomaticMoves.erase(wanted.reason);
+        then(answer);
     };
-    if (wanted.reason == HandOverReason::Failback && wanted.to && m_checkFailback)
-        m_checkFailback(*wanted.to, proceed);
-    else
-        proceed();
+    // The first check spares the database a checkpoint for each move that is postponed.
+    const LossCheck checkLosses = m_lossCheckOf(wanted);
+    runLossCheck(checkLosses, [this, asked, finish, checkLosses](const QString &refusal) {
+        if (refusal.isEmpty())
+            prepareAndOrder(asked, election::kSuccessorTimeout, finish, {}, checkLosses);
+        else
+            finish({0, false, refusal.toStdString()});
+    });
 }
 
 void PolicyLoop::askHandOver(election::HandOverAsked asked, const HandOvers::Then &then,
-    Duration timeout, const std::function<bool()> &isCancelled)
+    Duration timeout, const std::function<bool()> &isCancelled, const LossCheck &checkLosses)
 {
     if (isCancelled && isCancelled())
         return then({0, false, kMoveCancelled});
@@ -184,43 +191,52 @@ void PolicyLoop::askHandOver(election::HandOverAsked asked, const HandOvers::The
     if (asked.isTrial || m_election.situation().phase == election::Phase::Suspended)
         order(asked, timeout, then);
     else
-        prepareAndOrder(asked, timeout, then, isCancelled);
+        prepareAndOrder(asked, timeout, then, isCancelled, checkLosses);
 }
 
 void PolicyLoop::askHandOverOnceChecked(const election::HandOverAsked &asked,
     const HandOvers::Then &then, Duration timeout, Duration patience,
-    const std::function<bool()> &isCancelled)
+    const std::function<bool()> &isCancelled, const LossCheck &checkLosses)
 {
     const Instant until = m_clock.now() + patience;
-    const auto askAgainIfPending = [this, asked, then, until, isCancelled](
+    const auto askAgainIfPending = [this, asked, then, until, isCancelled, checkLosses](
                                        const election::Answer &answer) {
         const Duration left = until - m_clock.now() - kPreflightPollInterval;
         if (answer.preflight != election::PreflightObstacle::Pending || left <= Duration::zero())
             return then(answer);
-        QTimer::singleShot(kPreflightPollInterval, this, [this, asked, then, left, isCancelled] {
-            askHandOverOnceChecked(asked, then, election::kSuccessorTimeout, left, isCancelled);
-        });
+        QTimer::singleShot(
+            kPreflightPollInterval, this, [this, asked, then, left, isCancelled, checkLosses] {
+                askHandOverOnceChecked(
+                    asked, then, election::kSuccessorTimeout, left, isCancelled, checkLosses);
+            });
     };
-    askHandOver(asked, askAgainIfPending, timeout, isCancelled);
+    askHandOver(asked, askAgainIfPending, timeout, isCancelled, checkLosses);
 }
 
 /// Lets the drivers prepare their stop, but only if the election would accept the handover.
 void PolicyLoop::prepareAndOrder(const election::HandOverAsked &asked, Duration timeout,
-    const HandOvers::Then &then, const std::function<bool()> &isCancelled)
+    const HandOvers::Then &then, const std::function<bool()> &isCancelled,
+    const LossCheck &checkLosses)
 {
+    const auto orderUnlessRefused
+        = [this, asked, timeout, then, isCancelled](const QString &refusal) {
+              if (isCancelled && isCancelled())
+                  return then({0, false, kMoveCancelled});
+              if (!refusal.isEmpty())
+                  return then({0, false, refusal.toStdString()});
+              // The drivers have only now looked at their mounts.
+              if (isPostponedFailback(asked, m_mayFailBackTo))
+                  return then({0, false, "the failback is postponed"});
+              order(asked, timeout, then);
+          };
     election::HandOverAsked trial = asked;
     trial.isTrial = true;
-    order(
-        trial, timeout, [this, asked, timeout, then, isCancelled](const election::Answer &answer) {
+    order(trial, timeout,
+        [this, then, checkLosses, orderUnlessRefused](const election::Answer &answer) {
             if (!answer.accepted)
                 return then(answer);
-            whenReadyToStop([this, asked, timeout, then, isCancelled] {
-                if (isCancelled && isCancelled())
-                    return then({0, false, kMoveCancelled});
-                // The drivers have only now looked at their mounts.
-                if (isPostponedFailback(asked, m_mayFailBackTo))
-                    return then({0, false, "the failback is postponed"});
-                order(asked, timeout, then);
+            whenReadyToStop([checkLosses, orderUnlessRefused] {
+                runLossCheck(checkLosses, orderUnlessRefused);
             });
         });
 }

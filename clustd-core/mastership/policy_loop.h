@@ -11,6 +11,7 @@
 
 #include <deque>
 #include <functional>
+#include <set>
 #include <vector>
 
 namespace clustd::mastership {
@@ -31,18 +32,23 @@ public:
     PolicyLoop(MastershipPolicy::Options options, ElectionLoop &election, Services &services,
         const Clock &clock, QObject *parent = nullptr);
 
+    /// M10: a check that takes time. It passes on its refusal, or an empty string.
+    using LossCheck = std::function<void(const std::function<void(const QString &refusal)> &)>;
+
     /// In order; what is told while another event is under way comes after it.
     void tell(PolicyEvent event);
     /// A person's word. @p then is called once.
     /// @param timeout how long the election may wait for a successor to become ready (M7)
     /// @param isCancelled refuses the hand-over if it returns true before the service is stopped
+    /// @param checkLosses runs after the drivers' preparations, as the last step before the stop
     void askHandOver(election::HandOverAsked asked, const HandOvers::Then &then,
         Duration timeout = election::kSuccessorTimeout,
-        const std::function<bool()> &isCancelled = {});
+        const std::function<bool()> &isCancelled = {}, const LossCheck &checkLosses = {});
     /// Like askHandOver(), but first waits up to @p patience while the successor's preflight checks
     /// are pending (R13). Only the built-in election can wait, so this function asks repeatedly.
     void askHandOverOnceChecked(const election::HandOverAsked &asked, const HandOvers::Then &then,
-        Duration timeout, Duration patience, const std::function<bool()> &isCancelled);
+        Duration timeout, Duration patience, const std::function<bool()> &isCancelled,
+        const LossCheck &checkLosses = {});
     /// A failback begins only if @p isMet returns true for its target. Otherwise the policy asks
     /// again later.
     void setFailbackCondition(const std::function<bool(const NodeId &)> &isMet)
@@ -51,10 +57,11 @@ public:
     }
     /// The policy's voluntary moves begin only while @p isMet returns true. It asks again later.
     void setMoveCondition(const std::function<bool()> &isMet) { m_mayMove = isMet; }
-    using FailbackCheck
-        = std::function<void(const NodeId &to, const std::function<void()> &proceed)>;
-    /// Sets a further condition that takes time to test. @p check calls `proceed` if it is met.
-    void setFailbackCheck(const FailbackCheck &check) { m_checkFailback = check; }
+    /// Sets the source of the check for each planned move of the policy.
+    void setLossCheck(const std::function<LossCheck(const HandOverWanted &)> &checkOf)
+    {
+        m_lossCheckOf = checkOf;
+    }
 
     [[nodiscard]] const MastershipPolicy &policy() const { return m_policy; }
 
@@ -75,7 +82,8 @@ private:
     void carryOut(const Actions &actions);
     void ask(const HandOverWanted &wanted);
     void prepareAndOrder(const election::HandOverAsked &asked, Duration timeout,
-        const HandOvers::Then &then, const std::function<bool()> &isCancelled = {});
+        const HandOvers::Then &then, const std::function<bool()> &isCancelled,
+        const LossCheck &checkLosses);
     void order(election::HandOverAsked asked, Duration timeout, const HandOvers::Then &then);
     void whenReadyToStop(const std::function<void()> &next);
     void onReadyToStop();
@@ -87,9 +95,11 @@ private:
     HandOvers m_handOvers;
     std::function<bool(const NodeId &)> m_mayFailBackTo = [](const NodeId &) { return true; };
     std::function<bool()> m_mayMove = [] { return true; };
-    FailbackCheck m_checkFailback;
+    std::function<LossCheck(const HandOverWanted &)> m_lossCheckOf
+        = [](const HandOverWanted &) { return LossCheck(); };
     std::deque<PolicyEvent> m_queue;
-    bool m_isAutomaticMovePending = false;
+    /// By reason, so that the check of a failback does not delay R8.
+    std::set<election::HandOverReason> m_pendingAutomaticMoves;
     bool m_isStepping = false;
     election::Phase m_lastPhase = election::Phase::None;
     NodeId m_lastMaster;

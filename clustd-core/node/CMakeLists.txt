@@ -43,8 +43,8 @@ add_library(clustd_node STATIC
     health/slow_links.cpp
     changes/config_reloader.cpp
     changes/driver_rollout.cpp
-    changes/failover_slot_wait.cpp
-    changes/unlogged_table_check.cpp
+    changes/move_guard.cpp
+    changes/move_loss_text.cpp
     changes/join_coordinator.cpp
     changes/membership_approvals.cpp
     changes/pause_orders.cpp

@@ -115,7 +115,8 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
     , disk(*store, alarms, self.id(), self.config.timing, clock)
     , nearMiss(self.config.timing)
     , pause(self, persistentSettings, peers, election, policy, events, fleet.get())
-    , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig))
+    , file(self, rollout, *services, events, alarms, setup.reread, std::move(applyConfig),
+          [this](const auto &config, const auto &then) { role.guardReload(config, then); })
     , role({self, peers, explanations, persistentSettings, failures, change, events, election,
           policy, *services, drains})
     , membershipChangeApprovals(self, election, control)

@@ -3,7 +3,6 @@
 #include "control/row_codec.h"
 #include "drivers/contract/crash_recovery_alarm.h"
 #include "drivers/contract/driver.h"
-#include "drivers/contract/unlogged_tables_report.h"
 #include "node/components.h"
 #include "node/node.h"
 #include "node/node_text.h"
@@ -339,7 +338,7 @@ void Node::onNews(const drivers::News &news)
         if (event->name == files::kDigestsEvent) {
             p.self.fileDigests = control::fromCbor<files::MachineDigests>(event->detail).rows;
             p.reporter.noteFact();
-        } else if (event->name != drivers::UnloggedTablesReport::kEventName) {
+        } else {
             p.events.record(event->name, event->detail);
         }
     } else if (const auto *alarm = drivers::newsOf<drivers::AlarmChanged>(news)) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/control_api.h"
+#include "election/move_losses.h"
 #include "wire/messages.h"
 
 #include <QCborMap>
@@ -37,7 +38,7 @@ struct SwitchoverRequest
     bool dryRun = false;
     bool acceptsLoss = false; ///< D6: `to` may become master without the newest data
     Asker asker;
-    bool acceptsSlotLoss = false; ///< The successor need not have the failover slots.
+    election::LossKinds acceptedLosses = {}; ///< M10. `acceptsLoss` implies all kinds.
     bool ignoresPreflight = false; ///< The successor need not pass its preflight checks.
     IsCancelled isCancelled = [] { return false; };
 };
@@ -51,6 +52,7 @@ struct MaintenanceRequest
     Asker asker;
     bool isDeparture = false; ///< The maintenance is the first step of `clustd leave`.
     QString to = {}; ///< The successor of a master; empty for the next candidate.
+    election::LossKinds acceptedLosses = {}; ///< M10: for this hand-over only; it is not stored.
     IsCancelled isCancelled = [] { return false; };
 };
 

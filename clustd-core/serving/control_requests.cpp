@@ -69,6 +69,12 @@ std::optional<bool> readWitness(MapReader &reader, const wire::Request &request)
 /// In the order of ApprovalRequest::Command.
 const QStringList kApprovedCommands{u"maintenance"_s, u"leave"_s, u"join"_s, u"rebuild"_s};
 
+election::LossKinds readAcceptedLosses(MapReader &reader)
+{
+    const bool acceptsSlotLoss = reader.boolean(u"accept_slot_loss"_s);
+    return {reader.boolean(u"accept_unlogged_loss"_s), acceptsSlotLoss, acceptsSlotLoss};
+}
+
 } // namespace
 
 const ControlServer::Method *ControlServer::findMethod(const QString &name) const
@@ -295,7 +301,7 @@ void ControlServer::whatIf(const Call &call)
 void ControlServer::switchover(const Call &call)
 {
     MapReader reader = call.parameters({u"to"_s, u"reason"_s, u"wait_ms"_s, u"dry_run"_s,
-        u"accept_loss"_s, u"accept_slot_loss"_s, u"ignore_preflight"_s});
+        u"accept_loss"_s, u"accept_slot_loss"_s, u"accept_unlogged_loss"_s, u"ignore_preflight"_s});
     SwitchoverRequest asked;
     asked.to = readName(reader, u"to"_s);
     if (asked.to.isEmpty() && call.request.params[u"to"_s].isString())
@@ -304,7 +310,7 @@ void ControlServer::switchover(const Call &call)
     asked.waitMs = reader.integer(u"wait_ms"_s, 0, 0, kWaitMsMax);
     asked.dryRun = reader.boolean(u"dry_run"_s);
     asked.acceptsLoss = reader.boolean(u"accept_loss"_s);
-    asked.acceptsSlotLoss = reader.boolean(u"accept_slot_loss"_s);
+    asked.acceptedLosses = readAcceptedLosses(reader);
     asked.ignoresPreflight = reader.boolean(u"ignore_preflight"_s);
     if (asked.acceptsLoss && asked.to.isEmpty())
         reader.fail(u"to"_s, u"is required with accept_loss"_s);
@@ -316,8 +322,8 @@ void ControlServer::switchover(const Call &call)
 
 void ControlServer::maintenance(const Call &call)
 {
-    MapReader reader = call.parameters(
-        {u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s, u"ignore_redundancy"_s, u"to"_s});
+    MapReader reader = call.parameters({u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s,
+        u"ignore_redundancy"_s, u"to"_s, u"accept_slot_loss"_s, u"accept_unlogged_loss"_s});
     MaintenanceRequest asked;
     if (!reader.has(u"on"_s))
         reader.fail(u"on"_s, u"is required"_s);
@@ -325,6 +331,7 @@ void ControlServer::maintenance(const Call &call)
     const bool needsRedundancy = !reader.boolean(u"ignore_redundancy"_s) && asked.on;
     asked.id = readName(reader, u"id"_s);
     asked.to = readName(reader, u"to"_s);
+    asked.acceptedLosses = readAcceptedLosses(reader);
     asked.forMs = readForMs(reader);
     asked.reason = reader.text(u"reason"_s, control::kReasonLengthMax);
     asked.asker = call.asker();

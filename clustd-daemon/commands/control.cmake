@@ -36,6 +36,7 @@ target_sources(clustd_daemon PRIVATE
     commands/join.cpp
     commands/leave.cpp
     commands/links.cpp
+    commands/loss_options.cpp
     commands/maintenance.cpp
     commands/maintenance_of_host.cpp
     commands/measured_switchover.cpp

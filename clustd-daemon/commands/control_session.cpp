@@ -4,6 +4,7 @@
 #include "config/config_text.h"
 #include "control/access.h"
 #include "control/majority_finder.h"
+#include "control/move_consent.h"
 #include "crypto/cluster_secret.h"
 #include "output.h"
 #include "own_software.h"
@@ -291,6 +292,8 @@ ExitCode reportRefusal(
     if (arguments.isJson()) {
         QJsonObject object{{u"schema"_s, control::kSchema}, {u"ok"_s, false},
             {u"code"_s, error.code}, {u"error"_s, forSelectedInstance(error.message)}};
+        if (control::needsConsent(error))
+            object.insert(control::kNeedsConsentKey, true);
         printJson(object);
     }
     return report(control::toError(error, where));

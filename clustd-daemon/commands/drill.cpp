@@ -7,6 +7,7 @@
 #include "commands/measured_switchover.h"
 #include "commands/text_table.h"
 #include "control/failover_slot_alarm.h"
+#include "control/move_consent.h"
 #include "control/port_status.h"
 #include "control/request_limits.h"
 #include "control/verdict.h"
@@ -94,18 +95,17 @@ bool runsReplica(ControlSession &session, const QString &id)
 }
 
 /// Waits until @p id may be master again and has the failover slots. Returns whether it may be
-/// master, because the switchover itself waits for the slots once more.
-bool waitEligible(ControlSession &session, const QString &id, QCborMap request, bool needsReplica,
-    std::chrono::milliseconds atMost)
+/// master, because the switchover itself waits for the slots once more, or names the loss.
+bool waitEligible(ControlSession &session, const QString &id, const QCborMap &request,
+    bool needsReplica, std::chrono::milliseconds atMost)
 {
     const QDeadlineTimer deadline(atMost);
-    request[u"dry_run"_s] = true;
     bool isEligible = false;
     do {
         if (!needsReplica || runsReplica(session, id)) {
-            const ControlSession::Answer trial = session.request(u"switchover"_s, request);
-            isEligible = trial.has_value();
-            if (trial && !trial->contains(u"waits_because"_s))
+            const ControlSession::Answer trial = trySwitchover(session, request);
+            isEligible = trial || control::needsConsent(trial.error());
+            if (trial ? !trial->contains(u"waits_because"_s) : isEligible)
                 break;
         }
         processEventsFor(kLookEvery);

@@ -1,5 +1,6 @@
 #include "commands/drill_ports.h"
 
+#include "commands/measured_switchover.h"
 #include "drivers/contract/interface_address.h"
 
 #include <QCborArray>
@@ -37,10 +38,9 @@ std::optional<DrillPorts::Sample> DrillPorts::probeFrom(const QString &machine)
         endpointsIn(answer->value(u"closed"_s).toArray())};
 }
 
-void DrillPorts::begin(const control::ClusterStatus &status, QCborMap switchover)
+void DrillPorts::begin(const control::ClusterStatus &status, const QCborMap &switchover)
 {
-    switchover[u"dry_run"_s] = true;
-    const ControlSession::Answer planned = m_session.request(u"switchover"_s, switchover);
+    const ControlSession::Answer planned = trySwitchover(m_session, switchover);
     const QString successor = (planned ? *planned : switchover).value(u"to"_s).toString();
     const QString master = status.master.value_or(QString());
     // A firewall may admit only some of the machines, so prefer one that gets the most answers.

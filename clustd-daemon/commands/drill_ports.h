@@ -24,7 +24,7 @@ public:
 
     /// Chooses the third machine, and probes under the present master.
     /// @param switchover the parameters of the drill's first move
-    void begin(const control::ClusterStatus &status, QCborMap switchover);
+    void begin(const control::ClusterStatus &status, const QCborMap &switchover);
     /// Probes after a move to @p master. Ports that have answered before get some time to open.
     void probeUnder(const QString &master);
 

@@ -2,7 +2,10 @@
 #include "commands/host_instances.h"
 #include "commands/ignore_redundancy.h"
 #include "commands/load_config.h"
+#include "commands/loss_options.h"
+#include "commands/measured_switchover.h"
 #include "control/host_readiness.h"
+#include "control/move_consent.h"
 #include "control/successors.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/postgresql/monitors/replaced_files.h"
@@ -36,6 +39,30 @@ QStringList obstaclesToBoot(const Instances &instances)
             why = u"%1 is disabled; run 'systemctl enable %1'"_s.arg(instance.unit);
         if (!why.isEmpty())
             obstacles << instance.label(u"clustd could not start after a reboot: "_s + why);
+    }
+    return obstacles;
+}
+
+/// Returns what the masters here would lose by handing over (M10). The status explains the other
+/// refusals of a move.
+QStringList obstaclesToHandOver(const Instances &instances, const Arguments &arguments)
+{
+    const auto couldTakeOver = [](const control::NodeRow &node) { return node.role != u"witness"; };
+    QStringList obstacles;
+    for (const HostInstance &instance : instances) {
+        const Result<control::ClusterStatus> status = instance.status();
+        if (status
+            && (!status->keepsData || status->master != status->self
+                || std::ranges::count_if(status->nodes, couldTakeOver) < 2))
+            continue;
+        const auto session = instance.connect();
+        if (!session) {
+            obstacles << instance.label(session.error().text());
+            continue;
+        }
+        const auto trial = trySwitchover(**session, withAcceptedLosses({}, arguments));
+        if (!trial && (trial.error().code != u"refused" || control::needsConsent(trial.error())))
+            obstacles << instance.label(printable(trial.error().message));
     }
     return obstacles;
 }
@@ -152,11 +179,13 @@ ExitCode executeHost(const Arguments &arguments)
         .acceptsDowntime = arguments.isSet(u"accept-downtime"_s)};
     const auto rule = [&](const control::ClusterStatus &status) {
         return arguments.positional(0) == u"may-stop"
-            ? control::obstaclesToStop(status, waivers)
+            ? control::obstaclesToStop(withoutAcceptedAlarms(status, arguments), waivers)
             : control::obstaclesToBeingBack(status, arguments.isSet(u"ignore-maintenance"_s));
     };
     QStringList obstacles = awaitNoObstacle(*instances, rule,
         std::chrono::duration_cast<std::chrono::milliseconds>(wait->value_or(Duration())));
+    if (obstacles.isEmpty() && arguments.positional(0) == u"may-stop")
+        obstacles = obstaclesToHandOver(*instances, arguments);
     if (arguments.isSet(u"reboot"_s))
         obstacles += obstaclesToBoot(*instances);
     return reportObstacles(obstacles, *wait ? ExitCode::TimedOut : ExitCode::NoMaster, arguments);
@@ -188,7 +217,7 @@ Command hostCommand()
             {u"reboot"_s, u"Also check that clustd would start after a reboot."_s},
             {u"accept-downtime"_s,
                 u"With fewer than three machines, accept that the service stops with this host."_s},
-            ignoreRedundancyOption(),
+            acceptUnloggedLossOption(), acceptSlotLossOption(), ignoreRedundancyOption(),
             {u"ignore-maintenance"_s, u"Count this host as back although it is in maintenance."_s}},
         .isLocal = true,
         .run = executeHost};

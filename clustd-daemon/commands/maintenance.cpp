@@ -3,6 +3,8 @@
 #include "commands/command_table.h"
 #include "commands/drain_wait.h"
 #include "commands/ignore_redundancy.h"
+#include "commands/loss_options.h"
+#include "commands/measured_switchover.h"
 #include "commands/provisioning_support.h"
 #include "control/host_readiness.h"
 #include "control/successors.h"
@@ -157,11 +159,12 @@ ExitCode executeMaintenance(const Arguments &arguments)
     const Result<std::optional<Duration>> span = arguments.durationAboveZero(u"for"_s);
     if (!span)
         return report(span.error());
-    for (const QString &option : {u"for"_s, u"prefer"_s}) {
+    for (const QString &option :
+        {u"for"_s, u"prefer"_s, QString(kAcceptUnloggedLoss), QString(kAcceptSlotLoss)}) {
         if (!isOn && arguments.isSet(option))
             return report({ErrorCode::Usage, u"--"_s + option, u"is valid only with 'on'"_s, {}});
     }
-    QCborMap params{{u"on"_s, isOn}};
+    QCborMap params = withAcceptedLosses({{u"on"_s, isOn}}, arguments);
     if (const QString id = arguments.positional(1); !id.isEmpty())
         params[u"id"_s] = id;
     if (*span)
@@ -208,7 +211,7 @@ QString findPreferredSuccessor(
         const control::NodeRow *node = status.find(id);
         if (node == nullptr || !control::isReadySuccessor(*node, status))
             continue;
-        const auto trial = session.request(u"switchover"_s, {{u"dry_run"_s, true}, {u"to"_s, id}});
+        const auto trial = trySwitchover(session, withAcceptedLosses({{u"to"_s, id}}, arguments));
         if (trial && !trial->contains(u"waits_because"_s))
             return id;
     }
@@ -267,7 +270,8 @@ Command maintenanceCommand()
         .summary = u"Keep a machine from being master, or allow it again"_s,
         .details
         = u"Without ID, the command applies to this machine. If the machine is master, it "
-          u"switches over first; the command is refused if no other machine can take over. "
+          u"switches over first; the command is refused if no other machine can take over, "
+          u"or if PostgreSQL would lose unlogged data or a logical slot. "
           u"It succeeds once the successor has served for 5 s. If the service fails on every "
           u"successor, it ends the maintenance, so that the service returns, and exits with 7. "
           u"Ctrl-C cancels a move that has not begun. "
@@ -285,7 +289,7 @@ Command maintenanceCommand()
                 u"that 'clustd host may-stop' passes, and is undone if one instance fails."_s},
             {u"prefer"_s, u"Move the service to the first of these machines that can take over."_s,
                 u"ID,..."_s},
-            ignoreRedundancyOption()},
+            acceptUnloggedLossOption(), acceptSlotLossOption(), ignoreRedundancyOption()},
         .run = executeMaintenance};
 }
 

@@ -1,5 +1,6 @@
 #include "commands/host_instances.h"
 #include "commands/ignore_redundancy.h"
+#include "commands/loss_options.h"
 #include "commands/maintenance.h"
 #include "commands/measured_switchover.h"
 #include "control/host_readiness.h"
@@ -58,7 +59,7 @@ Result<Step> readStep(const HostInstance &instance)
 
 /// Ends the maintenance that this command has begun, and moves the service back, unless the user
 /// has interrupted the command. Returns the resulting state, with %1 for the machine.
-QString restore(const Step &before)
+QString restore(const Step &before, const Arguments &arguments)
 {
     const QCborValue reason = u"the host's maintenance has failed"_s;
     const Result<Step> now = readStep(before.instance);
@@ -70,8 +71,9 @@ QString restore(const Step &before)
     if (!before.isMaster() || now->isMaster())
         return u"%1 is now out of maintenance"_s;
     if (!DeferredSignals::isInterrupted()
-        && moveMeasured(
-            **session, {{u"to"_s, before.self.id}, {u"reason"_s, reason}}, kWaitDefault))
+        && moveMeasured(**session,
+            withAcceptedLosses({{u"to"_s, before.self.id}, {u"reason"_s, reason}}, arguments),
+            kWaitDefault))
         return u"%1 is now out of maintenance, and is master again"_s;
     return u"%1 is now out of maintenance, but it is no longer master"_s;
 }
@@ -143,7 +145,9 @@ Result<void> HostMaintenance::askRule() const
         .ignoresRedundancy = m_arguments.isSet(kIgnoreRedundancy), .acceptsDowntime = true};
     const QStringList obstacles = awaitNoObstacle(
         entering,
-        [waivers](const auto &status) { return control::obstaclesToStop(status, waivers); },
+        [&](const auto &status) {
+            return control::obstaclesToStop(withoutAcceptedAlarms(status, m_arguments), waivers);
+        },
         kObstacleTimeout);
     if (obstacles.isEmpty())
         return {};
@@ -157,7 +161,7 @@ Result<void> HostMaintenance::tryMove(const Step &step) const
         return fail(labelled(session.error(), step.instance));
     if (!findPreferredSuccessor(**session, step.status, m_arguments).isEmpty())
         return {};
-    const auto trial = (*session)->request(u"switchover"_s, {{u"dry_run"_s, true}});
+    const auto trial = trySwitchover(**session, withAcceptedLosses({}, m_arguments));
     if (!trial)
         return fail(labelled(control::toError(trial.error(), (*session)->where()), step.instance));
     return {};
@@ -226,7 +230,7 @@ void HostMaintenance::undo() const
 {
     for (const Step &before : m_steps) {
         if (before.isRequested && !before.self.maintenance)
-            printNote(before.instance.label(restore(before).arg(before.self.id)));
+            printNote(before.instance.label(restore(before, m_arguments).arg(before.self.id)));
     }
 }
 

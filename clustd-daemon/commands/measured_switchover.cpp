@@ -2,6 +2,7 @@
 
 #include "commands/drain_wait.h"
 #include "control/event_names.h"
+#include "control/move_consent.h"
 
 #include <QCborArray>
 #include <QDeadlineTimer>
@@ -88,6 +89,13 @@ tl::expected<Moved, wire::ResponseError> moveMeasured(
     if (isMeasured && !moved.to.isEmpty())
         moved.gapMs = gapMs(session, since, moved.to);
     return moved;
+}
+
+ControlSession::Answer trySwitchover(ControlSession &session, QCborMap params)
+{
+    params[u"dry_run"_s] = true;
+    params[u"wait_ms"_s] = qint64(control::kMoveCheckWait.count());
+    return session.request(u"switchover"_s, params, control::kMoveCheckWait + 5s);
 }
 
 } // namespace clustd::daemon

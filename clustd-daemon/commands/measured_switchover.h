@@ -28,4 +28,7 @@ struct Moved
 [[nodiscard]] tl::expected<Moved, wire::ResponseError> moveMeasured(
     ControlSession &session, QCborMap params, std::chrono::milliseconds wait);
 
+/// Asks for a dry run of a switchover with @p params, and leaves the master time for its checks.
+[[nodiscard]] ControlSession::Answer trySwitchover(ControlSession &session, QCborMap params);
+
 } // namespace clustd::daemon

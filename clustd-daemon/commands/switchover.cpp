@@ -1,6 +1,7 @@
 #include "commands/command_table.h"
 #include "commands/control_session.h"
 #include "commands/if_needed.h"
+#include "commands/loss_options.h"
 #include "commands/measured_switchover.h"
 #include "control/request_limits.h"
 #include "output.h"
@@ -132,13 +133,11 @@ ExitCode executeSwitchover(const Arguments &arguments)
     const auto waits
         = std::chrono::duration_cast<std::chrono::milliseconds>(wait->value_or(kWaitDefault));
     const bool isDryRun = arguments.isSet(u"dry-run"_s);
-    QCborMap params{{u"dry_run"_s, isDryRun}};
+    QCborMap params = withAcceptedLosses({{u"dry_run"_s, isDryRun}}, arguments);
     if (arguments.isSet(u"to"_s))
         params[u"to"_s] = arguments.value(u"to"_s);
     if (arguments.isSet(u"accept-loss"_s))
         params[u"accept_loss"_s] = true;
-    if (arguments.isSet(u"accept-slot-loss"_s))
-        params[u"accept_slot_loss"_s] = true;
     if (arguments.isSet(u"ignore-preflight"_s))
         params[u"ignore_preflight"_s] = true;
     const Result<std::optional<QString>> reason = arguments.reason();
@@ -181,8 +180,7 @@ Command switchoverCommand()
                 u"Promote the --to machine even though it is behind, whether or not there is a "
                 u"master. Transactions that the machine lacks "
                 u"are lost."_s},
-            {u"accept-slot-loss"_s,
-                u"Do not wait until the new master has PostgreSQL's failover slots. Slots that it lacks are lost."_s},
+            acceptUnloggedLossOption(), acceptSlotLossOption(),
             {u"ignore-preflight"_s,
                 u"Switch over even though the new master has failed or not finished its preflight checks."_s},
             {u"dry-run"_s, u"Show what would happen without switching over."_s}, ifNeededOption()},

@@ -1,6 +1,7 @@
 #include "window/action_dialog.h"
 
 #include "common/theme.h"
+#include "control/move_consent.h"
 
 #include <QComboBox>
 #include <QDialogButtonBox>
@@ -22,6 +23,14 @@ namespace {
 
 constexpr auto kSwitchoverWait = 30s;
 constexpr int kReasonMax = 1000;
+constexpr auto kDryRunTimeout = control::kMoveCheckWait + 5s;
+
+QCborMap asDryRun(QCborMap params)
+{
+    params[u"dry_run"_s] = true;
+    params[u"wait_ms"_s] = qint64(control::kMoveCheckWait.count());
+    return params;
+}
 
 } // namespace
 
@@ -174,10 +183,7 @@ void ActionDialog::askForecast()
     switch (m_action) {
     case Action::Switchover: {
         m_forecast->setText(tr("Asking what will happen …"));
-        QCborMap params = order().params;
-        params[u"dry_run"_s] = true;
-        params.remove(u"wait_ms"_s);
-        connection.requestAs(m_admin, u"switchover"_s, params, ClusterConnection::kUsual,
+        connection.requestAs(m_admin, u"switchover"_s, asDryRun(order().params), kDryRunTimeout,
             [guard = QPointer<ActionDialog>(this), this, isOld, note](
                 const ControlClient::Answer &answer) {
                 if (!guard || isOld())
@@ -226,12 +232,15 @@ void ActionDialog::askForecast()
             return;
         }
         m_forecast->setText(tr("Asking what will happen …"));
-        connection.requestAs(m_admin, u"switchover"_s, {{u"dry_run"_s, true}},
-            ClusterConnection::kUsual,
+        connection.requestAs(m_admin, u"switchover"_s, asDryRun({}), kDryRunTimeout,
             [guard = QPointer<ActionDialog>(this), this, isOld, note, id](
                 const ControlClient::Answer &answer) {
                 if (!guard || isOld())
                     return;
+                if (!answer && control::needsConsent(answer.error())) {
+                    setForecast(tr("Not possible: %1").arg(answer.error().message), false);
+                    return;
+                }
                 if (!answer) {
                     setForecast(tr("Not possible: %1 is master and no other machine can take over: "
                                    "%2")
@@ -329,10 +338,10 @@ void ActionDialog::act()
     };
     if (m_plan.to.isEmpty())
         return goOn(m_plan == currentPlan());
-    QCborMap params{{u"dry_run"_s, true}};
+    QCborMap params = asDryRun({});
     if (m_action == Action::Switchover && !m_machine->currentData().toString().isEmpty())
         params[u"to"_s] = m_plan.to;
-    m_cluster->connection()->requestAs(m_admin, u"switchover"_s, params, ClusterConnection::kUsual,
+    m_cluster->connection()->requestAs(m_admin, u"switchover"_s, params, kDryRunTimeout,
         [guard = QPointer<ActionDialog>(this), this, question, goOn](
             const ControlClient::Answer &answer) {
             if (!guard || question != m_question)

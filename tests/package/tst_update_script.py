@@ -174,6 +174,22 @@ def the_hosts_are_compared_with_the_cluster(site):
     site.expect([])
 
 
+def a_move_that_needs_consent_changes_no_host(site):
+    master, first, _ = site.roles()
+    program = site.directory / "clustd"
+    program.unlink()
+    program.write_text(f"""#!/bin/bash
+[[ $1 != switchover || $* == *--accept-slot-loss* ]] && exec {OPTIONS.program} "$@"
+echo '{{"needs_consent":true}}'; echo 'clustd: a slot is lost' >&2; exit 1
+""")
+    program.chmod(0o755)
+    site.update(COMMAND, first, master, code=1, text=f"{master}: a slot is lost")
+    site.update("--dry-run", "--accept-slot-loss", COMMAND, first, master)
+    program.unlink()
+    program.symlink_to(OPTIONS.program)
+    site.expect([])
+
+
 def a_cancelled_run_begins_nothing(site):
     master, _, second = site.roles()
     site.cluster.power_off(HOSTS.index(second))
@@ -337,8 +353,8 @@ def the_update_repairs_the_successors(site):
 
 
 STORY = [three_voters_have_a_reporting_replica, the_master_is_last_and_moves_once, the_hosts_are_compared_with_the_cluster, a_cancelled_run_begins_nothing,
-         a_failed_test_returns_the_service, a_test_that_failed_before_counts_from_the_move, a_test_that_fails_after_a_host_stops_the_script,
-         a_new_master_is_postponed, a_second_run_completes_a_killed_one, a_reboot_may_kill_its_own_step,
+         a_move_that_needs_consent_changes_no_host, a_failed_test_returns_the_service, a_test_that_failed_before_counts_from_the_move,
+         a_test_that_fails_after_a_host_stops_the_script, a_new_master_is_postponed, a_second_run_completes_a_killed_one, a_reboot_may_kill_its_own_step,
          two_runs_take_one_machine_down, simultaneous_claims_are_withdrawn, a_failed_command_is_repeated_first, a_host_does_not_return,
          no_reboot_after_the_loss_of_another_machine, other_maintenance_and_a_pause_are_respected, a_failed_successor_ends_the_maintenance,
          the_update_repairs_the_successors]

@@ -15,15 +15,18 @@ from rig.postgresql import until
 class TestFirstStart(TestDebian):
     def assert_unlogged_rows_need_consent(self, primary):
         """Ends with that consent on all machines."""
-        until("a successor, and only a warning for a rolling update",
-              lambda: "warning: a change of master empties" in primary.command("switchover", "--dry-run", "--reason", "rolling-update").stderr)
-        for words in (["switchover"], ["switchover", "--dry-run"]):
+        until("a successor", lambda: primary.command("switchover", "--dry-run", "--accept-unlogged-loss").returncode == 0)
+        for words in (["switchover", "--reason", "rolling-update"], ["switchover", "--dry-run"], ["maintenance", "on"], ["leave", "--yes"], ["host", "may-stop"]):
             refused = primary.command(*words)
             self.assertNotEqual(refused.returncode, 0)
-            self.assertIn("public.kept in database postgres", refused.stderr)
+            self.assertRegex(refused.stdout + refused.stderr, "public.kept in database postgres.*accept_unlogged_loss")
         self.assertEqual(primary.ask("DELETE FROM kept"), "DELETE 1")
+        primary.ask("CREATE UNLOGGED SEQUENCE numbers")  # This fails before PostgreSQL 15.
         allowed = primary.command("switchover", "--dry-run")
         self.assertEqual(allowed.returncode, 0, allowed.stderr)
+        if int(primary.version) >= 15:
+            primary.ask("SELECT nextval('numbers')")
+            self.assertIn("public.numbers in database postgres", primary.command("switchover").stderr)
         primary.ask("INSERT INTO kept VALUES (2)")
         started = primary.ask("SELECT pg_postmaster_start_time()")
         for machine in self.machines:

@@ -89,8 +89,9 @@ class TestNeighbours(TestPostgresql):
         replica = self.replicas()[0]
         self.assertIn("shop (1.0, here", until("the sort order", lambda: replica.alarm("collation-differs")))
         old.ask("SELECT pg_create_logical_replication_slot('debezium', 'pgoutput')")
-        until("the warning", lambda: "loses the logical slot debezium" in replica.command("switchover", "--dry-run").stderr)
-        self.switch_over()
+        self.assertRegex(replica.command("maintenance", "on", old.id).stderr, "loses the logical slot debezium.*accept_slot_loss")
+        until("the move", lambda: replica.command("switchover", "--dry-run", "--accept-slot-loss").returncode == 0)
+        self.assertEqual(replica.command("switchover", "--accept-slot-loss").returncode, 0)
         for code in ("slot-lost", "slot-unused"):
             self.assertIn("slot debezium,", until(code, lambda: old.alarm(code)))  # pylint: disable=cell-var-from-loop
 

@@ -44,6 +44,8 @@ void runServiceStory(SimCluster &cluster);
 void runCheckStory(SimCluster &cluster, std::size_t master);
 /// R13: all followers fail a preflight test.
 void runDoubtStory(SimCluster &cluster, std::size_t master);
+/// M10: a change of master would lose data that @p master does not replicate.
+void runLossStory(SimCluster &cluster, std::size_t master);
 
 /// The number of stories that runMembershipStory() has.
 [[nodiscard]] std::size_t membershipStoryCount();

@@ -115,7 +115,7 @@ void Machine::shutDown()
     m_cluster.say(m_index, "clean shutdown");
     callDaemon(0ns, [this] {
         tellPolicy(mastership::Leaving{});
-        step(election::HandOverAsked{++m_requests, election::HandOverReason::Shutdown, {}, true});
+        askHandOver({++m_requests, election::HandOverReason::Shutdown, {}, true});
         powerOffWhenInactive();
     });
 }
@@ -665,7 +665,7 @@ void Machine::handOver(std::optional<NodeId> to, election::HandOverReason reason
     if (!m_daemon)
         return;
     callDaemon(0ns, [this, to = std::move(to), reason, acceptsLoss] {
-        step(election::HandOverAsked{++m_requests, reason, to, true, false, acceptsLoss,
+        askHandOver({++m_requests, reason, to, true, false, acceptsLoss,
             localNow() + election::kSuccessorTimeout});
     });
 }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "election/election.h"
+#include "election/move_losses.h"
 #include "election/planned_move.h"
 #include "guard/guard_rules.h"
 #include "mastership/mastership_policy.h"
@@ -82,6 +83,8 @@ public:
     void setDoubted(bool isDoubted); ///< R13
     void setUnchecked(bool isUnchecked); ///< R13
     void setUnstatedRisk(bool hasRisk); ///< R17
+    /// M10: what a scan of its database finds, and what its file accepts.
+    void setLosses(election::LossFindings findings, election::LossKinds accepted);
     void switchOverIgnoringPreflight(const NodeId &to);
     /// R8: what the results of all machines' checks mean for this one.
     void setChecks(const mastership::ChecksJudged &judged);
@@ -209,6 +212,8 @@ private:
     void callGuard(Duration after, std::function<void()> call);
 
     // The policy of the role
+    /// Passes @p asked to the election, unless M10 refuses it.
+    void askHandOver(const election::HandOverAsked &asked);
     void tellPolicy(mastership::PolicyEvent event);
     void carryOut(const mastership::Actions &actions);
     void schedulePolicy(Instant wakeAt);
@@ -269,6 +274,8 @@ private:
     std::string m_namesFile; ///< See storage::kNamesName.
     election::Timing m_timingOfFile;
     election::Timing m_timing; ///< In force
+    election::LossFindings m_lossFindings;
+    election::LossKinds m_acceptedLosses = election::LossKinds::all();
     mastership::RoleSettings m_settings;
     Fitness m_fitness = Fitness::Works;
     drivers::CheckResult m_checkResult;

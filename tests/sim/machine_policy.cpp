@@ -80,7 +80,7 @@ void Machine::carryOut(const mastership::Actions &actions)
         const std::uint64_t request = ++m_requests;
         m_wantedHandOvers[request] = wanted;
         callDaemon(0ns, [this, request, wanted] {
-            step(election::HandOverAsked{request, wanted.reason, wanted.to, false, false, false,
+            askHandOver({request, wanted.reason, wanted.to, false, false, false,
                 localNow() + election::kSuccessorTimeout});
         });
     }
@@ -310,6 +310,20 @@ void Machine::setUnchecked(bool isUnchecked)
     m_settings.isUnchecked = isUnchecked;
     if (m_daemon)
         callDaemon(0ns, [this] { tellPolicy(m_settings); });
+}
+
+void Machine::setLosses(election::LossFindings findings, election::LossKinds accepted)
+{
+    m_lossFindings = std::move(findings);
+    m_acceptedLosses = accepted;
+}
+
+void Machine::askHandOver(const election::HandOverAsked &asked)
+{
+    if (election::judgeLosses({asked.reason, m_acceptedLosses}, m_lossFindings).allowsMove())
+        return step(asked);
+    m_cluster.say(m_index, "the move would lose data -> refuse");
+    m_wantedHandOvers.erase(asked.request);
 }
 
 void Machine::switchOverIgnoringPreflight(const NodeId &to)

@@ -231,6 +231,8 @@ private:
         // It is looked at once a second, and the machine must be past V3 first.
         expectSoon([&] { return m_cluster.master() == preferred; },
             2s + 5 * m_cluster.plan().timing.failoverWithin, "the preferred machine has no role");
+        if (!m_cluster.isBroken())
+            runLossStory(m_cluster, preferred);
     }
 
     /// The role does not go back to where the service has just failed.

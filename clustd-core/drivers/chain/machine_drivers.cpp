@@ -533,7 +533,6 @@ void MachineDrivers::handle(const AwaitElection &election)
 void MachineDrivers::handle(const AwaitPreflight &request)
 {
     m_preflightAskedAt = request.askedAt;
-    sendToDrivers(request);
     for (const std::unique_ptr<ManagedDriver> &managed : m_list.all()) {
         if (request.isRepeat) {
             managed->preflightCommand().repeat();

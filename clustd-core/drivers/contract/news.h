@@ -4,6 +4,7 @@
 #include "drivers/contract/check_state.h"
 #include "drivers/contract/drain_message.h"
 #include "drivers/contract/service_report.h"
+#include "election/move_losses.h"
 
 #include <QCborMap>
 #include <QString>
@@ -86,8 +87,22 @@ struct PreflightFinished
     [[nodiscard]] auto fields() { return std::tie(askedAt); }
 };
 
+/// A reply to FindLosses.
+struct LossesFound
+{
+    Instant askedAt;
+    election::LossFindings findings = {};
+    bool isFinal = false; ///< If false, a more complete report follows.
+    QString obstacle = {}; ///< Why a check has no result.
+    [[nodiscard]] auto fields()
+    {
+        return std::tie(askedAt, findings.unloggedData, findings.logicalSlots,
+            findings.failoverSlots, isFinal, obstacle);
+    }
+};
+
 using News = std::variant<ServiceReport, DriverEvent, Rows, ReadyToStop, FreshExamined,
-    AlarmChanged, CheckRan, ConnectionsChanged, PreflightFinished, DrainMessage>;
+    AlarmChanged, CheckRan, ConnectionsChanged, PreflightFinished, DrainMessage, LossesFound>;
 
 namespace detail {
 template <typename T, typename Variant> inline constexpr bool kIsVariantAlternative = false;

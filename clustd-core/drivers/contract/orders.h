@@ -14,8 +14,7 @@
 ///
 /// MachineDrivers itself executes Pause, ReadData, PrepareStop, AwaitElection, LetGo,
 /// AwaitPreflight and TolerateRejection. It forwards the other commands to every driver's take()
-/// function, and also AwaitElection and AwaitPreflight. A driver ignores the commands that do not
-/// apply to it.
+/// function, and also AwaitElection. A driver ignores the commands that do not apply to it.
 namespace clustd::drivers {
 
 /// Tells the drivers whether an operator has paused the cluster (rule C4). While it is paused,
@@ -98,7 +97,6 @@ struct AnnounceMove
 };
 
 /// Asks for one PreflightFinished, as soon as all preflight checks have a result (rule R13).
-/// A primary also answers with an UnloggedTablesReport.
 struct AwaitPreflight
 {
     Instant askedAt;
@@ -106,8 +104,17 @@ struct AwaitPreflight
     [[nodiscard]] auto fields() { return std::tie(askedAt, isRepeat); }
 };
 
+/// Asks the database what a change of master would lose (rule M10). The replies are LossesFound.
+struct FindLosses
+{
+    Instant askedAt;
+    Duration timeout = {};
+    bool includesUnloggedData = false;
+    [[nodiscard]] auto fields() { return std::tie(askedAt, timeout, includesUnloggedData); }
+};
+
 using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
     LetGo, CommitRule, TolerateRejection, ReadConnections, WakeClients, AnnounceMove,
-    AwaitPreflight, DrainMessage>;
+    AwaitPreflight, DrainMessage, FindLosses>;
 
 } // namespace clustd::drivers

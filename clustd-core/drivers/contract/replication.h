@@ -1,6 +1,7 @@
 #pragma once
 
 #include "election/data_position.h"
+#include "election/move_losses.h"
 #include "util/strong_id.h"
 
 #include <QByteArray>
@@ -118,6 +119,9 @@ struct DataKept
     bool saysLag = false;
     bool canRebuildReplica = false; ///< True if the driver supports the command RebuildCopy.
     bool isModeImplied = false; ///< True if `isSynchronous` is only the default.
+    /// What a planned move may lose (rule M10). Unless that is everything, the driver must answer
+    /// the command FindLosses.
+    election::LossKinds acceptedLosses = election::LossKinds::all();
 
     friend bool operator==(const DataKept &, const DataKept &) = default;
 };

@@ -60,7 +60,7 @@ add_library(clustd_driver_postgresql STATIC
     primary/database_role_maintainer.cpp
     primary/primary_settings_sync.cpp
     primary/standby_slots_updater.cpp
-    primary/unlogged_table_scan.cpp
+    primary/move_loss_scan.cpp
     primary/synchronous_standbys.cpp
     replica/base_backup_job.cpp
     replica/follower.cpp

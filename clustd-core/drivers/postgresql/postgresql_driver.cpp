@@ -67,7 +67,7 @@ PostgresqlDriver::PostgresqlDriver(
           m_server.session(),
           [this] { return m_standbys.isCommittingAlone() ? CommitRule() : m_standbys.rule(); },
           this)
-    , m_unloggedTableScan(m_server, this)
+    , m_moveLossScan(m_server, this)
     , m_failoverSlotMonitor(m_server.session(), this)
     , m_standbys(m_server.session(), m_server.slowSession(), this->config().name, this)
     , m_commitProtection(m_server.session(), this->scope(), this->config().name, this)
@@ -95,11 +95,8 @@ PostgresqlDriver::PostgresqlDriver(
     });
     connect(&m_shutdownStallMonitor, &ShutdownStallMonitor::crashDetected, this,
         &PostgresqlDriver::killNow);
-    connect(&m_unloggedTableScan, &UnloggedTableScan::reported, this,
-        [this](const UnloggedTablesReport &report) {
-            Q_EMIT said(report.toEvent());
-            Q_EMIT rowChanged();
-        });
+    connect(&m_moveLossScan, &MoveLossScan::reported, this,
+        [this](const LossesFound &report) { Q_EMIT said(report); });
     connect(&m_failoverSlotMonitor, &FailoverSlotMonitor::usableSlotsChanged, this,
         &Driver::rowChanged);
     connect(&m_serverHealthMonitor, &ServerHealthMonitor::pollStarted, &m_follower,
@@ -147,8 +144,8 @@ void PostgresqlDriver::take(const DriverOrder &command)
         m_follower.requestReplicaRebuild();
     else if (const auto *election = std::get_if<AwaitElection>(&command))
         setElectionAwaited(election->isOn);
-    else if (std::holds_alternative<AwaitPreflight>(command))
-        reportUnloggedTables();
+    else if (const auto *search = std::get_if<FindLosses>(&command))
+        findLosses(*search);
 }
 
 /// A machine that shuts down keeps voting with its position at the shutdown, because it cannot wait
@@ -160,16 +157,12 @@ void PostgresqlDriver::setElectionAwaited(bool isAwaited)
         m_database.forgetPositionAtShutdown();
 }
 
-/// Answers the daemon, which asks before a planned move whether that would lose unlogged rows.
-void PostgresqlDriver::reportUnloggedTables()
+void PostgresqlDriver::findLosses(const FindLosses &command)
 {
-    if (m_actions.step() != Step::RunningAsPrimary)
-        return;
-    // A crash has emptied the tables anyway.
-    if (settings().acceptsUnloggedLoss || isRecoveringFromCrash())
-        Q_EMIT said(UnloggedTablesReport{{}, true}.toEvent());
+    if (m_actions.step() == Step::RunningAsPrimary)
+        m_moveLossScan.start(command);
     else
-        m_unloggedTableScan.start();
+        Q_EMIT said(LossesFound{command.askedAt, {}, true, u"the primary is not running"_s});
 }
 
 void PostgresqlDriver::setTopology(const Topology &topology)
@@ -233,9 +226,6 @@ void PostgresqlDriver::shutDownIfAutoConfIsUnreadable()
 
 void PostgresqlDriver::readData(const DataRead &then)
 {
-    // A switchover reads the position first, and so learns of a slot that was just created.
-    if (m_actions.step() == Step::RunningAsPrimary)
-        m_failoverSlotMonitor.poll();
     // The configuration covers the time before the first commit rule arrives.
     const bool isSynchronous = m_standbys.rule().isSynchronous() || settings().isSynchronous;
     m_database.readPosition(isSynchronous, [this, then](DataCopy position) {
@@ -463,7 +453,7 @@ void PostgresqlDriver::stopMonitorsAndCloseSessions()
     m_connectionProbe.stop();
     m_databaseRoleMaintainer.stopMaintainingLoginRole();
     m_standbySlotsUpdater.stopPolling();
-    m_unloggedTableScan.cancel();
+    m_moveLossScan.cancel();
     if (m_actions.step() == Step::RunningAsPrimary && !m_server.disk().isDiskHung())
         m_follower.thirdPartySlots().recordLocalPrimarySlots(m_server.directory().slotNames());
     m_server.session().close(u"the server has stopped"_s);

@@ -8,8 +8,8 @@
 #include "drivers/postgresql/monitors/server_health_monitor.h"
 #include "drivers/postgresql/monitors/shutdown_stall_monitor.h"
 #include "drivers/postgresql/primary/database_role_maintainer.h"
+#include "drivers/postgresql/primary/move_loss_scan.h"
 #include "drivers/postgresql/primary/standby_slots_updater.h"
-#include "drivers/postgresql/primary/unlogged_table_scan.h"
 #include "drivers/postgresql/replica/follower.h"
 #include "drivers/postgresql/server/connection_probe.h"
 
@@ -51,10 +51,6 @@ public:
     void readData(const DataRead &then) override;
     void describe(control::DriverRow &row) const override;
     void prepareStop(const std::function<void()> &then) override;
-    [[nodiscard]] bool isPreflightPending() const override
-    {
-        return m_unloggedTableScan.isRunning();
-    }
     void resume() override { m_standbys.restartAlarmDelay(); }
     [[nodiscard]] bool isRecoveringFromCrash() const override;
     void detectCrash() override;
@@ -83,7 +79,7 @@ private:
 
     // Actions: postgresql_driver.cpp
     void setElectionAwaited(bool isAwaited);
-    void reportUnloggedTables();
+    void findLosses(const FindLosses &command);
     void onStepChanged(Step previous) override;
     [[nodiscard]] bool isRepairRunning() const override { return m_follower.repair().isRunning(); }
     void abortBlockingWork() override;
@@ -185,7 +181,7 @@ private:
 
     DatabaseRoleMaintainer m_databaseRoleMaintainer;
     StandbySlotsUpdater m_standbySlotsUpdater;
-    UnloggedTableScan m_unloggedTableScan;
+    MoveLossScan m_moveLossScan;
     FailoverSlotMonitor m_failoverSlotMonitor;
     int m_majorVersion = 0; ///< The version of the data at the last start or launch.
     SynchronousStandbys m_standbys;

@@ -44,7 +44,7 @@ void PostgresqlDriver::pointSessionsAtServer(const DataDirectory::PostmasterInfo
         server.socketDirectory, QString::number(server.port), m_server.userName()));
     m_server.session().setPsqlCommand(spec);
     m_server.slowSession().setPsqlCommand(spec);
-    m_unloggedTableScan.setPsqlCommand(spec);
+    m_moveLossScan.setPsqlCommand(spec);
     m_connectionProbe.setTarget({spec, servicePid(),
         u"%1/.s.PGSQL.%2"_s.arg(server.socketDirectory, QString::number(server.port))});
 }

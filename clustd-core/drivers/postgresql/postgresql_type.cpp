@@ -140,7 +140,9 @@ public:
             {u"max_lag"_s, u"size"_s, u"16MB"_s,
                 u"with `synchronous: false`: the maximum replication lag at which a replica is still promoted automatically"_s},
             {u"accept_unlogged_loss"_s, u"`true`, `false`"_s, u"false"_s,
-                u"whether a switchover, a drill or a failback may empty unlogged tables that have rows"_s},
+                u"whether a planned move may empty unlogged tables and reset unlogged sequences"_s},
+            {u"accept_slot_loss"_s, u"`true`, `false`"_s, u"false"_s,
+                u"whether a planned move may lose logical slots that lack the failover option"_s},
             {u"parameters"_s, u"names with values"_s, u"none"_s,
                 u"PostgreSQL settings for all machines; they override `postgresql.conf`"_s},
             {u"connection"_s, u"`name=value ...`"_s, u"required in a new cluster"_s,
@@ -170,10 +172,12 @@ public:
         pgSettings.isSynchronous = isSynchronous.value_or(true);
         pgSettings.isModeImplied = !isSynchronous;
         pgSettings.maxLagBytes = readByteSize(section, u"max_lag"_s).value_or(kDefaultMaxLagBytes);
-        pgSettings.acceptsUnloggedLoss
-            = section
-                  .choice<bool>(u"accept_unlogged_loss"_s, {{u"true"_s, true}, {u"false"_s, false}})
-                  .value_or(false);
+        const auto isAccepted = [&section](const QString &key) {
+            return section.choice<bool>(key, {{u"true"_s, true}, {u"false"_s, false}})
+                .value_or(false);
+        };
+        pgSettings.acceptedLosses = {.unloggedData = isAccepted(u"accept_unlogged_loss"_s),
+            .logicalSlots = isAccepted(u"accept_slot_loss"_s)};
         const yaml::Section parameters = yaml::Section::ofAnyKeys(
             section.find(u"parameters"_s), section.path(u"parameters"_s), reading);
         const QStringList keys = parameters.keys();
@@ -212,7 +216,7 @@ public:
     }
 
     /// Compares two configurations while ignoring `parameters`, which are applied to the running
-    /// server, and `copy` and `accept_unlogged_loss`, which are read when they are needed.
+    /// server, and `copy` and the accepted losses, which are read when they are needed.
     [[nodiscard]] bool isSameService(
         const Settings &running, const Settings &reloaded) const override
     {
@@ -221,7 +225,7 @@ public:
         old.isModeImplied = now.isModeImplied;
         old.serverParameters = now.serverParameters;
         old.customCloneCommand = now.customCloneCommand;
-        old.acceptsUnloggedLoss = now.acceptsUnloggedLoss;
+        old.acceptedLosses = now.acceptedLosses;
         return old == now;
     }
 
@@ -229,8 +233,8 @@ public:
     [[nodiscard]] std::optional<DataKept> data(const Settings &pgSettings) const override
     {
         const auto &settings = pgSettings.as<PostgresqlSettings>();
-        return DataKept{
-            settings.isSynchronous, settings.maxLagBytes, true, true, settings.isModeImplied};
+        return DataKept{settings.isSynchronous, settings.maxLagBytes, true, true,
+            settings.isModeImplied, settings.acceptedLosses};
     }
 
     [[nodiscard]] QString suspensionObstacle(const Settings & /*own*/) const override { return {}; }

@@ -21,7 +21,7 @@ constexpr std::chrono::seconds kPreflightTimeout{3};
 
 ConfigReloader::ConfigReloader(const OwnMachine &self, const DriverRollout &rollout,
     mastership::Services &services, EventLog &events, Alarms &alarms, ReadConfigFunction reread,
-    ApplyConfigFunction apply)
+    ApplyConfigFunction apply, MoveCheck checkMove)
     : m_self(self)
     , m_rollout(rollout)
     , m_services(services)
@@ -29,6 +29,7 @@ ConfigReloader::ConfigReloader(const OwnMachine &self, const DriverRollout &roll
     , m_alarms(alarms)
     , m_configReader(std::move(reread))
     , m_applyConfig(std::move(apply))
+    , m_checkMove(std::move(checkMove))
 {
     connect(&services, &mastership::Services::said, this, [this](const drivers::News &report) {
         const auto *preflight = drivers::newsOf<drivers::FreshExamined>(report);
@@ -69,10 +70,20 @@ void ConfigReloader::handleConfigRead(const Result<FreshConfig> &newConfig)
 {
     if (!newConfig)
         return finishReload(fail(newConfig.error()));
+    m_checkMove(newConfig->config, [this, fresh = *newConfig](const QString &refusal) {
+        if (refusal.isEmpty())
+            return checkDrivers(fresh);
+        finishReload(fail(ErrorCode::Refused, u"cluster.role"_s,
+            u"this machine is master, and would hand over in its new role, but "_s + refusal));
+    });
+}
+
+void ConfigReloader::checkDrivers(const FreshConfig &newConfig)
+{
     if (!m_services.isActive() || m_self.advise
-        || newConfig->config.drivers == m_self.config.drivers)
-        return finishReload(acceptConfig(*newConfig));
-    m_configAwaitingPreflight = *newConfig;
+        || newConfig.config.drivers == m_self.config.drivers)
+        return finishReload(acceptConfig(newConfig));
+    m_configAwaitingPreflight = newConfig;
     startPreflight();
 }
 

@@ -30,10 +30,14 @@ public:
     /// reload has the error code ErrorCode::Config or ErrorCode::Refused.
     using ReloadResultHandler = std::function<void(const Result<QStringList> &)>;
 
+    /// Passes on why the handover that a configuration causes is refused (M10), or an empty string.
+    using MoveCheck
+        = std::function<void(const config::Config &, const std::function<void(const QString &)> &)>;
+
     /// All references must outlive this object.
     ConfigReloader(const OwnMachine &self, const DriverRollout &rollout,
         mastership::Services &services, EventLog &events, Alarms &alarms, ReadConfigFunction reread,
-        ApplyConfigFunction apply);
+        ApplyConfigFunction apply, MoveCheck checkMove);
 
     /// Reloads the configuration without blocking. Reloads run one at a time.
     /// @param onFinished is called once, possibly before this function returns
@@ -49,6 +53,7 @@ public:
 private:
     void readConfig();
     void handleConfigRead(const Result<FreshConfig> &newConfig);
+    void checkDrivers(const FreshConfig &newConfig);
     void startPreflight();
     void handlePreflightResult(const QString &problems);
     [[nodiscard]] QStringList acceptConfig(const FreshConfig &newConfig);
@@ -68,6 +73,7 @@ private:
     Alarms &m_alarms;
     const ReadConfigFunction m_configReader;
     const ApplyConfigFunction m_applyConfig;
+    const MoveCheck m_checkMove;
     /// The queue of reload requests. The first one is in progress.
     std::deque<PendingReload> m_pendingReloads;
     /// The reloaded configuration whose drivers are undergoing the preflight check. Empty if no

@@ -117,21 +117,31 @@ void MembershipRequests::handleLeaveRequest(
         return refuse(reply, u"unsupported"_s, u"this cluster does not use election: quorum"_s);
     if (canLeaveAsLastMachine(request.isForced))
         return reply(buildLeaveReply({}, true));
-    const ApprovalRequest approvalRequest{
-        ApprovalRequest::Command::Leave, self.id(), request.isDryRun};
     if (isLeavingCluster()) {
         // This machine is already leaving, so only report the progress. Ask the master again to
         // approve the departure, as a dry run (the `true` below). Its answer says what the
         // departure is still waiting for.
         m_collaborators.approvals.requestApprovalWithoutRetry(
-            {approvalRequest.command, approvalRequest.id, true}, [this, reply](const auto &answer) {
+            {ApprovalRequest::Command::Leave, self.id(), true}, [this, reply](const auto &answer) {
                 reply(buildLeaveReply(
                     answer ? *answer : QCborMap{{u"waits_for"_s, answer.error().message}}, false));
             });
         return;
     }
+    // The guard may take long, so it precedes the approval, which expires (J4).
+    m_collaborators.roleRequests.guardDeparture(
+        request, reply, [this, request, reply](const serving::SwitchoverRequest &move) {
+            beginDeparture(request, move, reply);
+        });
+}
+
+/// @param move how this machine hands over, if it is master
+void MembershipRequests::beginDeparture(const serving::LeaveRequest &request,
+    const serving::SwitchoverRequest &move, const serving::Reply &reply)
+{
     m_collaborators.approvals.requestApprovalWithRetries(
-        approvalRequest, [this, request, reply](const auto &answer) {
+        {ApprovalRequest::Command::Leave, m_collaborators.viewSources.self.id(), request.isDryRun},
+        [this, request, move, reply](const auto &answer) {
             if (!answer && answer.error().code == u"unsupported")
                 return refuse(
                     reply, u"refused"_s, answer.error().message + u"; upgrade it first"_s);
@@ -140,7 +150,8 @@ void MembershipRequests::handleLeaveRequest(
             if (request.isDryRun)
                 return reply(buildLeaveReply(*answer, false));
             m_collaborators.roleRequests.handleMaintenance(
-                {true, {}, std::nullopt, u"leaving"_s, request.asker, true},
+                {true, {}, std::nullopt, u"leaving"_s, request.asker, true, move.to,
+                    move.acceptedLosses},
                 [this, approval = *answer, reply](const auto &begun) {
                     updateAlarms();
                     if (begun)

@@ -44,6 +44,8 @@ public:
     void updateAlarms();
 
 private:
+    void beginDeparture(const serving::LeaveRequest &request,
+        const serving::SwitchoverRequest &move, const serving::Reply &reply);
     void cancelDeparture(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     [[nodiscard]] bool isLeavingCluster() const;
     [[nodiscard]] bool canLeaveAsLastMachine(bool isForced) const;

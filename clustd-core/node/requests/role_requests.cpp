@@ -1,9 +1,9 @@
 #include "node/requests/role_requests.h"
 
 #include "control/event_names.h"
+#include "control/move_consent.h"
 #include "control/request_limits.h"
 #include "drivers/contract/driver_type.h"
-#include "drivers/contract/failover_slot_report.h"
 #include "drivers/contract/mount_provider.h"
 #include "mastership/services.h"
 #include "node/node_text.h"
@@ -23,12 +23,20 @@ using election::Phase;
 
 namespace {
 
-/// The script `rolling-update` gives this reason. Its switchover is the first step of a
-/// maintenance.
-constexpr QStringView kRollingUpdateReason = u"rolling-update";
+/// How long the database may take to say what a failback would lose.
+constexpr Duration kFailbackScanTimeout = std::chrono::minutes(1);
 
-/// How long `maintenance on` waits for failover slots, within control::kStepDownWaitMax.
-constexpr std::int64_t kMaintenanceSlotWaitMs = 20'000;
+/// Returns the move with which a master enters a maintenance.
+serving::SwitchoverRequest moveInto(const serving::MaintenanceRequest &request)
+{
+    serving::SwitchoverRequest move;
+    move.to = request.to;
+    // A departure has spent a part of its time in guardDeparture().
+    move.waitMs = control::kMoveCheckWait.count() / (request.isDeparture ? 2 : 1);
+    move.acceptedLosses = request.acceptedLosses;
+    move.isCancelled = request.isCancelled;
+    return move;
+}
 
 std::optional<NodeId> requestedSuccessor(const serving::SwitchoverRequest &request)
 {
@@ -55,16 +63,6 @@ serving::Reply withDnsTtl(serving::Reply reply, const config::Config &config)
     };
 }
 
-/// Adds @p value to a successful reply, unless it is empty.
-serving::Reply withText(serving::Reply reply, const QString &key, const QString &value)
-{
-    return [reply = std::move(reply), key, value](auto result) {
-        if (result && !value.isEmpty())
-            result->insert(key, value);
-        reply(result);
-    };
-}
-
 /// R6: the row of a working mount has a detail only while other programs use the mount.
 QString describeBusyMount(const config::Config &config, const std::vector<control::DriverRow> &rows)
 {
@@ -81,8 +79,7 @@ QString describeBusyMount(const config::Config &config, const std::vector<contro
 
 RoleRequests::RoleRequests(const Collaborators &parts)
     : m_collaborators(parts)
-    , m_failoverSlotWait(parts.self.nodeId(), parts.self.clock, slotWaitSources())
-    , m_unloggedTableCheck(parts.services, parts.self.clock)
+    , m_moveGuard(parts.self.nodeId(), parts.services, parts.self.clock, guardSources())
     , m_wasInMaintenance(parts.settings.isInMaintenance())
 {
     connect(&parts.peers, &Peers::changed, this, [this](const NodeId &machine) {
@@ -94,19 +91,15 @@ RoleRequests::RoleRequests(const Collaborators &parts)
         &RoleRequests::recordAnySuccessorFailure);
     connect(&parts.election, &mastership::ElectionLoop::moveCancelled, this,
         &RoleRequests::handleCancelledMove);
-    parts.policy.setFailbackCondition([this](const NodeId &to) {
-        const QStringList missing = m_failoverSlotWait.missingOn(to);
-        if (!missing.isEmpty())
-            qCInfo(lcElection).noquote()
-                << u"%1 has no usable copy of the failover slot %2 yet -> postpone the failback"_s
-                       .arg(text(to), missing.join(u", "_s));
+    parts.policy.setFailbackCondition([this](const NodeId &) {
         const QString busy
             = describeBusyMount(m_collaborators.self.config, m_collaborators.services.drivers());
         if (!busy.isEmpty())
             qCInfo(lcElection).noquote() << busy + u" -> postpone the failback"_s;
-        return missing.isEmpty() && busy.isEmpty();
+        return busy.isEmpty();
     });
-    parts.policy.setFailbackCheck(std::bind_front(&RoleRequests::checkFailback, this));
+    parts.policy.setLossCheck(
+        [this](const mastership::HandOverWanted &wanted) { return lossCheckOf(wanted); });
     parts.policy.setMoveCondition([this] { return !m_collaborators.drains.holdsMoves(); });
 }
 
@@ -128,26 +121,80 @@ bool RoleRequests::waitsForDrain(
     return true;
 }
 
-void RoleRequests::checkFailback(const NodeId &to, const std::function<void()> &proceed)
+// ---- what a move would lose (M10)
+
+election::MoveCircumstances RoleRequests::circumstancesOfMove(const std::optional<NodeId> &to) const
 {
-    m_unloggedTableCheck.run([to, proceed](const QString &loss) {
-        if (loss.isEmpty())
-            return proceed();
-        qCWarning(lcElection).noquote() << u"the failback to %1 is postponed, because %2"_s.arg(
-            text(to), UnloggedTableCheck::describeRefusal(loss));
-    });
+    const drivers::DriverConfig *driver = m_collaborators.self.dataDriver();
+    if (driver == nullptr || m_collaborators.self.advise)
+        return {.accepted = election::LossKinds::all()};
+    const std::vector<control::DriverRow> rows = m_collaborators.services.drivers();
+    const control::DriverRow *row = findBy(rows, &control::DriverRow::name, driver->name);
+    // The row of a failed driver is healthy again as soon as its restart begins.
+    const bool isRestarting
+        = row != nullptr && !row->isUp() && m_collaborators.policy.policy().service().isFailing();
+    election::MoveCircumstances circumstances{
+        .accepted = driver->type->data(driver->own)->acceptedLosses,
+        .isDatabaseFailing = isRestarting || (row != nullptr && !row->healthy),
+        .isPaused = m_collaborators.election.view().isPaused};
+    if (const HeardPeer *peer = to ? m_collaborators.peers.find(*to) : nullptr) {
+        for (const QString &slot : peer->detail.failoverSlots.value_or(QStringList()))
+            circumstances.successorSlots.push_back(slot.toStdString());
+    }
+    return circumstances;
 }
 
-// ---- switchover
-
-FailoverSlotWait::Sources RoleRequests::slotWaitSources() const
+mastership::PolicyLoop::LossCheck RoleRequests::lossCheckOf(
+    const serving::SwitchoverRequest &request)
 {
-    const auto slotsOf = [this](const NodeId &machine) -> std::optional<QStringList> {
-        if (machine == m_collaborators.self.nodeId())
-            return drivers::failoverSlotsOf(m_collaborators.services.drivers());
-        const HeardPeer *peer = m_collaborators.peers.find(machine);
-        return peer != nullptr ? peer->detail.failoverSlots : std::nullopt;
+    MoveGuard::Move move = MoveGuard::moveOf(request);
+    move.timeout = std::chrono::milliseconds(request.waitMs); // This is the last step that waits.
+    return std::bind_front(&MoveGuard::check, &m_moveGuard, move);
+}
+
+mastership::PolicyLoop::LossCheck RoleRequests::lossCheckOf(
+    const mastership::HandOverWanted &wanted)
+{
+    return [this, wanted](const MoveGuard::Then &then) {
+        m_moveGuard.check(
+            {wanted.reason, {}, wanted.to, kFailbackScanTimeout}, [then](const QString &refusal) {
+                if (!refusal.isEmpty())
+                    qCWarning(lcElection).noquote()
+                        << u"the failback is postponed, because "_s + refusal;
+                then(refusal);
+            });
     };
+}
+
+void RoleRequests::guardDeparture(const serving::LeaveRequest &request, const serving::Reply &reply,
+    const MoveGuard::Proceed &proceed)
+{
+    serving::SwitchoverRequest move = moveInto({});
+    move.dryRun = request.isDryRun;
+    move.acceptedLosses.failoverSlots = request.isDryRun; // The real request waits for them.
+    if (request.isForced)
+        move.acceptedLosses = election::LossKinds::all();
+    if (m_collaborators.election.situation().role == election::Role::Master)
+        m_moveGuard.await(move, reply, proceed);
+    else
+        proceed(move);
+}
+
+void RoleRequests::guardReload(const config::Config &config, const MoveGuard::Then &then)
+{
+    const drivers::DriverConfig *driver = findReplicatedDataDriver(config.drivers);
+    if (m_collaborators.election.situation().role != election::Role::Master
+        || config.cluster.role == m_collaborators.self.config.cluster.role
+        || config.cluster.role == election::MachineRole::Voter)
+        return then({});
+    m_moveGuard.check({HandOverReason::SetChange,
+                          driver != nullptr ? driver->type->data(driver->own)->acceptedLosses
+                                            : election::LossKinds()},
+        then);
+}
+
+MoveGuard::Sources RoleRequests::guardSources() const
+{
     const auto candidates = [this] {
         std::vector<NodeId> machines;
         for (const election::Successor &successor : m_collaborators.election.succession()) {
@@ -169,8 +216,10 @@ FailoverSlotWait::Sources RoleRequests::slotWaitSources() const
         m_collaborators.policy.askHandOverOnceChecked(trial, explain, successorTimeout(request),
             preflightPatience(request), request.isCancelled);
     };
-    return {slotsOf, candidates, askElection};
+    return {std::bind_front(&RoleRequests::circumstancesOfMove, this), candidates, askElection};
 }
+
+// ---- switchover
 
 /// A patient client lets the master wait out the quiet start (V3) of a restarted successor.
 Duration RoleRequests::successorTimeout(const serving::SwitchoverRequest &request) const
@@ -198,9 +247,12 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
             && waitsForDrain(std::chrono::milliseconds(request.waitMs) * 3 / 4, reply, retry))
             return;
         reply = withDnsTtl(std::move(reply), m_collaborators.self.config);
-        if (!refuseIfSwitchoverImpossible(request, reply))
-            checkUnloggedTables(request, reply);
-        return;
+        if (refuseIfSwitchoverImpossible(request, reply))
+            return;
+        return m_moveGuard.await(
+            request, reply, [this, reply](const serving::SwitchoverRequest &ready) {
+                startSwitchoverAsMaster(ready, reply, m_collaborators.election.situation().token);
+            });
     }
     const std::optional<NodeId> master = m_collaborators.peers.displayedMaster(view);
     if (!master && request.acceptsLoss)
@@ -210,30 +262,6 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
     wire::ResponseError error{u"not-master"_s, u"the master is %1"_s.arg(text(*master)), {}};
     error.detail[u"master"_s] = text(*master);
     reply(tl::unexpected(error));
-}
-
-void RoleRequests::checkUnloggedTables(
-    const serving::SwitchoverRequest &request, const serving::Reply &reply)
-{
-    m_unloggedTableCheck.run([this, request, reply](const QString &loss) {
-        const QString refusal = UnloggedTableCheck::describeRefusal(loss);
-        if (loss.isEmpty() || request.acceptsLoss || request.reason == kRollingUpdateReason)
-            awaitFailoverSlots(request, withText(reply, u"warning"_s, loss));
-        else if (request
-                     .dryRun) // Clients also use a dry run to find the successor for maintenance.
-            awaitFailoverSlots(request, withText(reply, u"refused_because"_s, refusal));
-        else
-            refuse(reply, u"refused"_s, refusal);
-    });
-}
-
-void RoleRequests::awaitFailoverSlots(
-    const serving::SwitchoverRequest &request, const serving::Reply &reply)
-{
-    m_failoverSlotWait.begin(
-        request, reply, [this, reply](const serving::SwitchoverRequest &ready) {
-            startSwitchoverAsMaster(ready, reply, m_collaborators.election.situation().token);
-        });
 }
 
 bool RoleRequests::refuseIfSwitchoverImpossible(
@@ -294,7 +322,8 @@ void RoleRequests::startSwitchoverAsMaster(
             if (request.waitMs <= 0)
                 m_pendingSwitchover.finishUnseen();
         },
-        successorTimeout(request), preflightPatience(request), request.isCancelled);
+        successorTimeout(request), preflightPatience(request), request.isCancelled,
+        lossCheckOf(request));
 }
 
 void RoleRequests::recordSwitchoverRequest(const serving::SwitchoverRequest &request)
@@ -435,24 +464,19 @@ void RoleRequests::handleMaintenance(
             [this, request, reply] { handleMaintenance(request, reply); })
         || refuseIfNoSuccessorReachable(std::nullopt, reply))
         return;
-    m_unloggedTableCheck.run([this, request, reply](const QString &loss) {
-        const serving::Reply warned = withText(reply, u"warning"_s, loss);
-        serving::SwitchoverRequest move;
-        move.to = request.to;
-        move.waitMs = kMaintenanceSlotWaitMs;
-        move.acceptsSlotLoss = request.isDeparture; // `clustd leave` has waited already.
-        move.isCancelled = request.isCancelled;
-        m_failoverSlotWait.begin(
-            move, warned, [this, request, warned](const serving::SwitchoverRequest &ready) {
-                handOverForMaintenance(request, requestedSuccessor(ready), warned);
-            });
-    });
+    if (request.isDeparture)
+        return handOverForMaintenance(request, moveInto(request), reply);
+    m_moveGuard.await(
+        moveInto(request), reply, [this, request, reply](const serving::SwitchoverRequest &ready) {
+            handOverForMaintenance(request, ready, reply);
+        });
 }
 
 /// Hands over first, so that the status never shows a master that is in maintenance.
 void RoleRequests::handOverForMaintenance(const serving::MaintenanceRequest &request,
-    const std::optional<NodeId> &to, const serving::Reply &reply)
+    const serving::SwitchoverRequest &move, const serving::Reply &reply)
 {
+    const std::optional<NodeId> to = requestedSuccessor(move);
     m_collaborators.policy.askHandOverOnceChecked(
         {0, HandOverReason::Maintenance, to},
         [this, request, to, reply](const election::Answer &answer) {
@@ -462,7 +486,8 @@ void RoleRequests::handOverForMaintenance(const serving::MaintenanceRequest &req
             m_collaborators.masterChangeTracker.noteOrder(request.asker, request.reason);
             setMaintenance(request, reply);
         },
-        election::kSuccessorTimeout, election::kPreflightResultTimeout, request.isCancelled);
+        election::kSuccessorTimeout, election::kPreflightResultTimeout, request.isCancelled,
+        lossCheckOf(move));
 }
 
 void RoleRequests::setMaintenance(
@@ -494,7 +519,7 @@ void RoleRequests::look()
             isInMaintenance ? EventKind::MaintenanceOn : EventKind::MaintenanceOff,
             {{u"reason"_s, u"time is over"_s}});
     }
-    m_failoverSlotWait.poll();
+    m_moveGuard.poll();
     m_pendingSwitchover.giveUpIfDue(m_collaborators.self.clock.now());
 }
 

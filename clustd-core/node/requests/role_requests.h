@@ -1,8 +1,7 @@
 #pragma once
 
 #include "mastership/switchover_order.h"
-#include "node/changes/failover_slot_wait.h"
-#include "node/changes/unlogged_table_check.h"
+#include "node/changes/move_guard.h"
 #include "node/health/service_failure_tracker.h"
 #include "node/state/drain_relay.h"
 #include "node/state/event_log.h"
@@ -40,6 +39,12 @@ public:
     /// Returns @p request, which a later `maintenance off` or `pause` then cancels too.
     [[nodiscard]] serving::MaintenanceRequest cancellable(
         serving::MaintenanceRequest request) const;
+    /// M10: calls @p proceed with the successor, if any, once this machine may begin to leave.
+    /// Otherwise it answers through @p reply.
+    void guardDeparture(const serving::LeaveRequest &request, const serving::Reply &reply,
+        const MoveGuard::Proceed &proceed);
+    /// M10: a master that reloads @p config hands over if that takes its role of voter away.
+    void guardReload(const config::Config &config, const MoveGuard::Then &then);
     void handleDeclareMachinesLost(
         const QStringList &ids, const serving::Asker &asker, const serving::Reply &reply);
 
@@ -51,23 +56,25 @@ public:
     void look();
 
 private:
-    [[nodiscard]] FailoverSlotWait::Sources slotWaitSources() const;
+    [[nodiscard]] MoveGuard::Sources guardSources() const;
+    [[nodiscard]] election::MoveCircumstances circumstancesOfMove(
+        const std::optional<NodeId> &to) const;
+    [[nodiscard]] mastership::PolicyLoop::LossCheck lossCheckOf(
+        const serving::SwitchoverRequest &request);
+    [[nodiscard]] mastership::PolicyLoop::LossCheck lossCheckOf(
+        const mastership::HandOverWanted &wanted);
     [[nodiscard]] Duration successorTimeout(const serving::SwitchoverRequest &request) const;
     [[nodiscard]] bool refuseIfSwitchoverImpossible(
         const serving::SwitchoverRequest &request, const serving::Reply &reply) const;
     [[nodiscard]] bool waitsForDrain(
         Duration patience, const serving::Reply &reply, const std::function<void()> &retry) const;
-    void checkFailback(const NodeId &to, const std::function<void()> &proceed);
-    void checkUnloggedTables(
-        const serving::SwitchoverRequest &request, const serving::Reply &reply);
-    void awaitFailoverSlots(const serving::SwitchoverRequest &request, const serving::Reply &reply);
     void startSwitchoverAsMaster(
         const serving::SwitchoverRequest &request, serving::Reply reply, Term token);
     [[nodiscard]] bool refuseIfNoSuccessorReachable(
         const std::optional<NodeId> &to, const serving::Reply &reply) const;
     void campaignAcceptingDataLoss(const serving::SwitchoverRequest &request, serving::Reply reply);
     void handOverForMaintenance(const serving::MaintenanceRequest &request,
-        const std::optional<NodeId> &to, const serving::Reply &reply);
+        const serving::SwitchoverRequest &move, const serving::Reply &reply);
     void setMaintenance(const serving::MaintenanceRequest &request, const serving::Reply &reply);
     void recordSwitchoverRequest(const serving::SwitchoverRequest &request);
     void handleCancelledMove(const QString &why);
@@ -75,8 +82,7 @@ private:
 
     Collaborators m_collaborators;
     mastership::SwitchoverOrder m_pendingSwitchover;
-    FailoverSlotWait m_failoverSlotWait;
-    UnloggedTableCheck m_unloggedTableCheck;
+    MoveGuard m_moveGuard;
     /// Whether this machine was in maintenance at the last check. It is used to detect changes.
     bool m_wasInMaintenance;
     quint64 m_maintenanceOffCount = 0; ///< How many `maintenance off` requests have arrived.

@@ -2,6 +2,7 @@
 
 #include "drivers/exec/exec_settings.h"
 #include "drivers/postgresql/config/untrusted_files.h"
+#include "election/move_losses.h"
 #include "util/shell_quoted.h"
 
 #include <QFileInfo>
@@ -33,7 +34,7 @@ struct PostgresqlSettings
     bool isModeImplied = false; ///< The configuration lacks the key `synchronous`.
     /// The maximum amount of WAL that a failover may lose, in bytes.
     quint64 maxLagBytes = 0;
-    bool acceptsUnloggedLoss = false; ///< A planned move may empty unlogged tables.
+    election::LossKinds acceptedLosses; ///< What a planned move may lose.
     /// Extra libpq options for connections to other machines, such as "sslmode=verify-full".
     QString extraConninfo;
     Environment serverParameters; ///< Server settings that override postgresql.conf.
