@@ -56,11 +56,13 @@ class TestSlots(Slots):
     def test_absent_replicas_hold_back_subscribers_but_not_vacuum(self):
         self.subscribe()
         self.await_copies()
+        self.first.ask("SELECT pg_create_logical_replication_slot('clustd_cdc', 'test_decoding')")
         backups = [(one.folder / "log").read_text().count("base backup") for one in self.replicas]
         self.block_replication()
         until("the setting", lambda: self.first.ask(SETTING) == AWAITING)
         self.assertFalse(self.receives(self.first, "early"))
-        until("the end of the slots", lambda: self.first.ask(f"SELECT count(*) {REPLICA_SLOTS}") == "0")
+        until("empty slots", lambda: self.first.ask(f"SELECT count(*), count(restart_lsn) {REPLICA_SLOTS}") == "2|0")
+        self.assertEqual(self.first.ask("SELECT slot_type FROM pg_replication_slots WHERE slot_name = 'clustd_cdc'"), "logical")
         self.assertFalse(self.receives(self.first, "still early"))
         self.first.ask("SET synchronous_commit = local; DELETE FROM told")
         self.first.ask("VACUUM (TRUNCATE false) told")  # A truncation would wait for the replicas.

@@ -23,11 +23,15 @@ struct ChainDeleter
 };
 using ChainPointer = std::unique_ptr<STACK_OF(X509), ChainDeleter>;
 
+/// Without this callback, OpenSSL would prompt for the passphrase of an encrypted block.
+int refusePassphrase(char * /*buffer*/, int /*size*/, int /*isWriting*/, void * /*context*/)
+{
+    return -1;
+}
+
 ChainPointer readCertificates(const QByteArray &pem)
 {
     const BioPointer input(BIO_new_mem_buf(pem.constData(), int(pem.size())), BIO_free);
-    // Without a callback, OpenSSL would prompt for the passphrase of an encrypted block.
-    const auto refusePassphrase = [](char *, int, int, void *) { return -1; };
     ChainPointer chain(sk_X509_new_null());
     while (X509 *next
         = input ? PEM_read_bio_X509(input.get(), nullptr, refusePassphrase, nullptr) : nullptr) {
@@ -81,6 +85,21 @@ ChannelBindingSupport channelBindingSupportOf(const QByteArray &pem)
     return X509_get_signature_nid(certificate) == NID_rsassaPss
         ? ChannelBindingSupport::SinceFebruary2023
         : ChannelBindingSupport::Always;
+}
+
+bool isKeyOfCertificate(const QByteArray &keyPem, const QByteArray &certificatePem)
+{
+    const ChainPointer chain = readCertificates(certificatePem);
+    X509 *certificate = sk_X509_value(chain.get(), 0);
+    const BioPointer input(BIO_new_mem_buf(keyPem.constData(), int(keyPem.size())), BIO_free);
+    const std::unique_ptr<EVP_PKEY, decltype(&EVP_PKEY_free)> key(
+        input ? PEM_read_bio_PrivateKey(input.get(), nullptr, refusePassphrase, nullptr) : nullptr,
+        EVP_PKEY_free);
+    const bool matches = certificate != nullptr
+        && (key ? X509_check_private_key(certificate, key.get()) == 1
+                : keyPem.contains("ENCRYPTED"));
+    ERR_clear_error();
+    return matches;
 }
 
 QString findVerificationFailure(const QByteArray &pem, const CertificateTrust &trust)

@@ -22,6 +22,9 @@ enum class ChannelBindingSupport {
 /// Always, because the server reports that fault itself.
 [[nodiscard]] ChannelBindingSupport channelBindingSupportOf(const QByteArray &pem);
 
+/// An encrypted key passes, because only the server has its passphrase.
+[[nodiscard]] bool isKeyOfCertificate(const QByteArray &keyPem, const QByteArray &certificatePem);
+
 /// What a client demands of a server's certificate.
 struct CertificateTrust
 {

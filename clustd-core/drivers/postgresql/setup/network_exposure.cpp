@@ -39,6 +39,29 @@ std::optional<CertificateTrust> readTrust(
     return CertificateTrust{authorities, checksHost ? ownHost : QString()};
 }
 
+/// Returns why the server would not load its certificate. A running server then keeps an earlier
+/// one, about which the files say nothing.
+QString describeUnloadableCertificate(
+    const PostgresqlSettings &settings, const ServerConfig &config)
+{
+    const QString certificateFile = certificatePath(settings, config);
+    const QString keyFile = privateKeyPath(settings, config);
+    const Result<QByteArray> certificate
+        = readUntrustedFile(certificateFile, settings.ownerAccount);
+    const Result<QByteArray> key = readUntrustedFile(keyFile, settings.ownerAccount);
+    if (!certificate || !key)
+        return (certificate ? key : certificate).error().text();
+    if (!isKeyOfCertificate(*key, *certificate))
+        return u"%1 does not contain the key of a certificate in %2"_s.arg(
+            keyFile, certificateFile);
+    const QFileInfo info(keyFile);
+    const QFile::Permissions forbidden = QFile::ReadOther | QFile::WriteOther | QFile::ExeOther
+        | QFile::WriteGroup | QFile::ExeGroup
+        | (info.ownerId() == 0 ? QFile::Permissions() : QFile::ReadGroup);
+    return info.permissions().testAnyFlags(forbidden) ? u"other users have access to "_s + keyFile
+                                                      : QString();
+}
+
 } // namespace
 
 QList<Finding> examineListenAddresses(
@@ -132,7 +155,15 @@ std::optional<Finding> findTlsObstacle(
             u"needs a certificate of your own"_s,
             u"install a certificate, set ssl = on, and restart clustd here"_s};
     const Finding finding = examineServerCertificate(settings, config, ownHost).value(0);
-    return finding.health == Health::Fault ? std::optional(finding) : std::nullopt;
+    if (finding.health == Health::Fault)
+        return finding;
+    const QString failure
+        = isSslEnabled(config) ? describeUnloadableCertificate(settings, config) : QString();
+    if (failure.isEmpty())
+        return std::nullopt;
+    return Finding{u"access"_s, Health::Fault,
+        u"PostgreSQL cannot load its certificate: "_s + failure,
+        u"install the certificate's key with mode 0600, and make the database's user its owner"_s};
 }
 
 QList<Finding> examineReplicationEncryption(

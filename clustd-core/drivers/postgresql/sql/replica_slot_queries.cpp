@@ -20,8 +20,8 @@ constexpr QStringView kNeedsAwaitingSlotSql
 /// Returns an SQL condition that selects clustd's slots, except a needed kAwaitingReplicasSlot.
 QString isReplicaSlotSql()
 {
-    return u"(slot_name ~ '^clustd_' AND NOT (slot_name = '%1' AND %2))"_s.arg(
-        kAwaitingReplicasSlot, kNeedsAwaitingSlotSql);
+    return u"(slot_name ~ '^clustd_' AND slot_type = 'physical' AND NOT (slot_name = '%1' AND %2))"_s
+        .arg(kAwaitingReplicasSlot, kNeedsAwaitingSlotSql);
 }
 
 } // namespace
@@ -58,18 +58,25 @@ Query<ReplicaSlotUse> replicaSlotUse()
 
 QString maintainReplicaSlotsSql()
 {
-    // The xmin of an absent replica's slot holds back VACUUM. Without the slot, wal_keep_size still
-    // retains the replica's WAL, and the replica creates the slot again when it returns. The delay
-    // spares a server that only restarts, whose copies of failover slots need that xmin.
-    const QString dropUnused
+    const QString dropAbandoned
         = u"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE %1 AND NOT "
-          u"active AND inactive_since < now() - interval '30s'; "_s.arg(isReplicaSlotSql());
-    // PostgreSQL 18 refuses to stream through an invalidated slot. Version 17 allows it, but
-    // subscribers then wait for that slot for ever. A replica reconnects within milliseconds, so
-    // the loop cannot use the coarse timeout of pg_terminate_backend().
-    const QString replaceInvalidated
+          u"active AND inactive_since < now() - interval '1 day'; "_s.arg(isReplicaSlotSql());
+    // Two kinds of slots are replaced with empty ones, which keep their place among the slots:
+    // - An invalidated slot. PostgreSQL 18 refuses to stream through it. Version 17 allows that,
+    // but
+    //   subscribers then wait for the slot for ever.
+    // - The slot of an absent replica, whose xmin holds back VACUUM. wal_keep_size still retains
+    // the
+    //   WAL. The delay spares a server that only restarts, whose copies of failover slots need that
+    //   xmin.
+    //
+    // A replica reconnects within milliseconds, so the loop cannot use the coarse timeout of
+    // pg_terminate_backend().
+    const QString replace
         = u"DO $$DECLARE s record; BEGIN FOR s IN SELECT slot_name, active_pid FROM "
-          u"pg_replication_slots WHERE %1 AND invalidation_reason IS NOT NULL LOOP PERFORM "
+          u"pg_replication_slots WHERE %1 AND (invalidation_reason IS NOT NULL OR NOT active AND "
+          u"inactive_since < now() - interval '30s' AND num_nonnulls(restart_lsn, xmin, "
+          u"catalog_xmin) > 0) LOOP PERFORM "
           u"pg_terminate_backend(s.active_pid); FOR i IN 1..500 LOOP EXIT WHEN NOT EXISTS (SELECT "
           u"FROM pg_replication_slots WHERE active_pid = s.active_pid); PERFORM pg_sleep(0.001); "
           u"END LOOP; PERFORM pg_drop_replication_slot(s.slot_name); PERFORM "
@@ -79,7 +86,7 @@ QString maintainReplicaSlotsSql()
         = u"SELECT pg_create_physical_replication_slot('%1') WHERE %2 AND NOT EXISTS (SELECT FROM "
           u"pg_replication_slots WHERE slot_name = '%1');"_s.arg(
               kAwaitingReplicasSlot, kNeedsAwaitingSlotSql);
-    return dropUnused + replaceInvalidated + createAwaiting;
+    return dropAbandoned + replace + createAwaiting;
 }
 
 QString dropFormerPrimarySlotsSql(const QStringList &failoverSlots)

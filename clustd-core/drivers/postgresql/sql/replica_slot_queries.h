@@ -28,8 +28,8 @@ struct ReplicaSlotUse
 };
 [[nodiscard]] Query<ReplicaSlotUse> replicaSlotUse();
 
-/// Returns SQL, for a primary or a replica, that replaces clustd's invalidated slots and drops its
-/// unused ones.
+/// Returns SQL, for a primary or a replica, that resets clustd's invalidated and unused slots,
+/// and drops those that stay unused.
 [[nodiscard]] QString maintainReplicaSlotsSql();
 
 /// Returns SQL that drops what remains on a replica from its time as primary: clustd's slots, and

@@ -191,9 +191,33 @@ private Q_SLOTS:
         settings.extraConninfo = connection.replace(u'@', directory.path());
         ServerConfig config = ServerConfig::fromText(certificate.isEmpty() ? "" : "ssl = on");
         config.set(u"ssl_cert_file"_s, certificate + u".crt"_s);
+        config.set(u"ssl_key_file"_s, u"key"_s);
         const QString what
             = findTlsObstacle(settings, config, u"10.0.0.1"_s).value_or(Finding()).what;
         QVERIFY2(expected.isEmpty() ? what.isEmpty() : what.contains(expected), qPrintable(what));
+    }
+
+    void namesACertificateThatTheServerCannotLoad()
+    {
+        const QTemporaryDir directory;
+        PostgresqlSettings settings;
+        settings.dataDirectory = directory.path();
+        const auto obstacle = [&] {
+            return findTlsObstacle(settings, ServerConfig::fromText("ssl = on"), {})
+                .value_or(Finding())
+                .what;
+        };
+        const QString key = directory.filePath(u"server.key"_s);
+        const QByteArray pair = createSelfSignedCertificate().value_or("");
+        QVERIFY(obstacle().contains(u"does not contain the key"));
+        QVERIFY(replaceFile(directory.filePath(u"server.crt"_s), pair));
+        QVERIFY(replaceFile(key, createSelfSignedCertificate().value_or("")));
+        QVERIFY(obstacle().contains(u"does not contain the key"));
+        QVERIFY(replaceFile(key, pair));
+        QVERIFY(QFile::setPermissions(key, QFile::ReadOwner | QFile::ReadOther));
+        QVERIFY(obstacle().contains(u"other users have access"));
+        QVERIFY(QFile::setPermissions(key, QFile::ReadOwner));
+        QCOMPARE(obstacle(), QString());
     }
 
     void namesACertificateThatCannotBind()
