@@ -11,9 +11,11 @@ LossVerdict judgeLosses(const MoveCircumstances &move, const LossFindings &findi
     const bool isGuarded = isPlanned(move.reason) && isVoluntary(move.reason)
         ? !mutated(Mutation::MoveDespiteLoss)
         : mutated(Mutation::LossDelaysFailover);
-    // A failing database cannot be asked, and is about to lose the same in a failover. During a
-    // pause there is no failover, and somebody may have stopped the database cleanly.
-    if (!isGuarded || (move.isDatabaseFailing && !move.isPaused))
+    // A failed database cannot be asked, and the next failover loses the same. During a pause there
+    // is no failover, and somebody may have stopped the database cleanly.
+    const bool isExempt
+        = move.hasDatabaseFailed && !move.isPaused && move.reason != HandOverReason::Failback;
+    if (!isGuarded || isExempt)
         return {};
 
     LossVerdict verdict;

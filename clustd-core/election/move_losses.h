@@ -39,7 +39,7 @@ struct MoveCircumstances
 {
     HandOverReason reason = HandOverReason::Switchover;
     LossKinds accepted = {}; ///< By the driver's keys, or by the request.
-    bool isDatabaseFailing = false;
+    bool hasDatabaseFailed = false; ///< It is down, and its restarts in place are used up (R4).
     bool isPaused = false;
     LossFindings::Names successorSlots = {}; ///< The failover slots that it is known to have.
 };

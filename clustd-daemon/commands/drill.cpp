@@ -290,6 +290,8 @@ ExitCode executeDrill(const Arguments &arguments)
                 {}},
             where);
     const auto back = moveMeasured(**session, wayBack, wait);
+    if (!back && control::needsConsent(back.error()))
+        report.addNotes({gone->to + u" stays master"_s});
     if (!back)
         return report.failed(back.error(), where);
     awaitDrains(**session);

@@ -115,6 +115,10 @@ void MoveGuard::attempt(const Waiting &waiting)
     move.to.reset(); // The election has not confirmed a successor yet.
     scan(move, [this, move, waiting = waiting](const drivers::LossesFound &report) mutable {
         waiting.report = report;
+        // A second slow scan would use up the client's time, and be outdated when it ends.
+        if (report.findings.unloggedData == election::LossFindings::Names()
+            && m_clock.now() - report.askedAt > kScanTimeoutMin)
+            waiting.request.acceptedLosses.unloggedData = true;
         const serving::SwitchoverRequest request = remainderOf(waiting, moveOf(waiting.request).to);
         const election::LossVerdict verdict = judge(move, report.findings);
         if (verdict.allowsMove())
@@ -160,7 +164,7 @@ void MoveGuard::retryOrRefuse(Waiting waiting)
     const election::LossVerdict verdict = judge(waiting.move, waiting.report.findings);
     const bool isDue = m_clock.now() - waiting.begunAt >= waiting.move.timeout;
     if (verdict.allowsMove() || (!verdict.isFinal() && !waiting.request.dryRun && !isDue)) {
-        // The slow scan is repeated only once, just before the stop.
+        // The scan of unlogged data is repeated at most once, just before the stop.
         waiting.move.accepted.unloggedData |= waiting.report.findings.unloggedData.has_value();
         m_retries.push_back(std::move(waiting));
         return;

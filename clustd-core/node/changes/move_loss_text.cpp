@@ -28,8 +28,8 @@ QString describeConsent(election::LossKinds kinds)
         keys << u"'accept_slot_loss: true'"_s;
     if (kinds.logicalSlots || kinds.failoverSlots)
         options << u"--accept-slot-loss"_s;
-    const QString once = u"To accept the loss once, use %1 with 'clustd switchover' or "
-                         u"'clustd maintenance on'"_s.arg(options.join(u' '));
+    QString once = u"To accept the loss once, use %1 with 'clustd switchover' or "
+                   u"'clustd maintenance on'"_s.arg(options.join(u' '));
     if (keys.isEmpty())
         return once;
     return u"%1. To accept it always, add %2 to the postgresql driver, and run 'clustd apply'"_s
@@ -54,9 +54,10 @@ QString describeLosses(const election::LossVerdict &verdict, const drivers::Loss
             describeConsent({verdict.lost.unloggedData, verdict.lost.logicalSlots}));
     }
     if (verdict.unchecked != election::LossKinds{})
-        return u"it is unknown whether a change of master loses %1: %2. Try again, or "
-               u"allow more time with 'clustd switchover --wait 5m'. %3"_s.arg(
-                   !verdict.unchecked.unloggedData    ? u"logical slots"_s
+        return u"it is unknown whether a change of master loses %1: %2. Remove that "
+               u"obstacle. If the check needs more time, first move the service with "
+               u"'clustd switchover --wait 5m'. %3"_s.arg(!verdict.unchecked.unloggedData
+                       ? u"logical slots"_s
                        : report.findings.logicalSlots ? u"unlogged data"_s
                                                       : u"unlogged data or logical slots"_s,
                    report.isFinal ? report.obstacle : u"the check did not finish in time"_s,

@@ -130,12 +130,10 @@ election::MoveCircumstances RoleRequests::circumstancesOfMove(const std::optiona
         return {.accepted = election::LossKinds::all()};
     const std::vector<control::DriverRow> rows = m_collaborators.services.drivers();
     const control::DriverRow *row = findBy(rows, &control::DriverRow::name, driver->name);
-    // The row of a failed driver is healthy again as soon as its restart begins.
-    const bool isRestarting
-        = row != nullptr && !row->isUp() && m_collaborators.policy.policy().service().isFailing();
+    const bool isDown = row != nullptr && (!row->isUp() || !row->healthy);
     election::MoveCircumstances circumstances{
         .accepted = driver->type->data(driver->own)->acceptedLosses,
-        .isDatabaseFailing = isRestarting || (row != nullptr && !row->healthy),
+        .hasDatabaseFailed = isDown && m_collaborators.policy.policy().service().isStranded(),
         .isPaused = m_collaborators.election.view().isPaused};
     if (const HeardPeer *peer = to ? m_collaborators.peers.find(*to) : nullptr) {
         for (const QString &slot : peer->detail.failoverSlots.value_or(QStringList()))

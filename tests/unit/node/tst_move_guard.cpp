@@ -55,6 +55,7 @@ struct GuardedCluster
             },
             [this](const serving::SwitchoverRequest &ready) {
                 results += u"to '%1' within %2"_s.arg(ready.to).arg(ready.waitMs);
+                approved = ready;
             });
     }
     void check(const MoveGuard::Move &move)
@@ -72,6 +73,7 @@ struct GuardedCluster
     std::map<std::string, Names> copies;
     std::string ineligible;
     serving::SwitchoverRequest request{{}, {}, 30'000, false, false, u"admin/a"_s};
+    serving::SwitchoverRequest approved;
     QStringList results;
     test::HandClock clock;
     MoveGuard guard{NodeId{"n1"}, database, clock,
@@ -137,6 +139,19 @@ private Q_SLOTS:
         QCOMPARE(c.results, QStringList{u"to '' within 6000"_s});
     }
 
+    void onlyAQuickScanIsRepeatedBeforeTheStop()
+    {
+        for (const Duration scanTime : {Duration(2s), Duration(12s)}) {
+            GuardedCluster c;
+            c.database.isSlow = true;
+            c.switchOver();
+            c.advance(scanTime);
+            c.database.answer(c.database.scans.at(0));
+            c.check(MoveGuard::moveOf(c.approved));
+            QCOMPARE(c.database.scans.at(1).includesUnloggedData, scanTime == 2s);
+        }
+    }
+
     void aScanWithoutAResultDoesNotPass()
     {
         GuardedCluster c;
@@ -182,16 +197,25 @@ private Q_SLOTS:
         c.check({.accepted = election::LossKinds::all()});
         c.check({.reason = HandOverReason::FailedCheck});
         QCOMPARE(c.results, QStringList(2, QString()));
-        c.circumstances.isDatabaseFailing = true;
+        c.circumstances.hasDatabaseFailed = true;
         c.advance(1s);
         QCOMPARE(c.results.value(2), u"to '' within 29000"_s);
+    }
+
+    void aFailbackWaitsForAFailedDatabase()
+    {
+        GuardedCluster c;
+        c.database.findings = {};
+        c.circumstances.hasDatabaseFailed = true;
+        c.check({.reason = HandOverReason::Failback});
+        QVERIFY(c.results.at(0).startsWith(u"it is unknown"));
     }
 
     void aDatabaseThatWasStoppedDuringAPauseDoesNotPass()
     {
         GuardedCluster c;
         c.database.findings = {};
-        c.circumstances = {.isDatabaseFailing = true, .isPaused = true};
+        c.circumstances = {.hasDatabaseFailed = true, .isPaused = true};
         c.check({});
         QVERIFY(c.results.at(0).startsWith(u"it is unknown"));
     }

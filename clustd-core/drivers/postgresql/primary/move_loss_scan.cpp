@@ -27,9 +27,10 @@ for d in pg_tblspc/*/PG_*/; do [ ! -d "$d" ] || set -- "$@" "$d"; done
 /// them and quits.
 /// - A COPY to /dev/full fails as soon as it has written a row. A SELECT would be unsafe, because
 ///   its planning runs the functions in the table's index expressions as a superuser.
+/// - A database's own settings could make the session assume a role that sees fewer rows.
 /// - The inner block always ends with an exception, which releases the relation's lock.
 constexpr QStringView kScanDatabaseSql = uR"(\connect -reuse-previous=on postgresql:///%1
-SET lock_timeout = '500ms'; SET statement_timeout = %2;
+SET role = none; SET row_security = off; SET lock_timeout = '500ms'; SET statement_timeout = %2;
 DO $$DECLARE r record; is_used bool; names text[] := '{}'; BEGIN
     FOR r IN SELECT oid::regclass AS id, relkind, relname FROM pg_class
             WHERE relpersistence = 'u' AND relkind IN ('r', 'S') ORDER BY oid LOOP
