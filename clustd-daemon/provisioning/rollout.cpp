@@ -44,7 +44,7 @@ Result<void> checkRemovalsHaveMaster(
     const control::NodeRow *master = status.master ? status.find(*status.master) : nullptr;
     const bool hasMaster
         = master != nullptr && (master->id == status.self || master->link == u"up");
-    if (hasMaster || !status.keepsData || proposed.cluster.election != config::ElectionMode::Quorum)
+    if (!status.keepsData || proposed.cluster.election != config::ElectionMode::Quorum)
         return {};
     QStringList removed;
     for (const control::NodeRow &row : status.nodes) {
@@ -56,7 +56,12 @@ Result<void> checkRemovalsHaveMaster(
         if (!isListed && row.id != status.self && row.role != u"witness")
             removed += row.id.isEmpty() ? host : row.id;
     }
-    if (removed.isEmpty())
+    if (hasMaster && removed.contains(master->id))
+        return fail(ErrorCode::Refused, {},
+            u"%1 cannot be removed while it is master, because the replicas would stop following it"_s
+                .arg(master->id),
+            u"run 'clustd switchover' first"_s);
+    if (hasMaster || removed.isEmpty())
         return {};
     return fail(ErrorCode::Refused, {},
         u"%1 cannot be removed while there is no master, because the newest data may be there"_s

@@ -32,8 +32,9 @@ struct RolloutTarget
 [[nodiscard]] std::vector<RolloutTarget> listRolloutTargets(const config::Config &proposed,
     const control::ClusterStatus &status, const QStringList &excluded);
 
-/// Refuses to remove a machine with replicated data while there is no master (J7). That machine
-/// stays a voter and may have the newest data, but no replica would follow it. Errors: Refused.
+/// Refuses to remove a database's master, and any machine with data while there is no master (J7).
+/// That machine stays a voter and may have the newest data, but no replica would follow it. Errors:
+/// Refused.
 [[nodiscard]] Result<void> checkRemovalsHaveMaster(
     const config::Config &proposed, const control::ClusterStatus &status);
 

@@ -136,6 +136,10 @@ private Q_SLOTS:
                                           << "d"
                                           << "old"
                                           << "voter" << true;
+        QTest::newRow("the master") << "d"
+                                    << "d"
+                                    << "old"
+                                    << "voter" << false;
         QTest::newRow("a witness") << ""
                                    << "d"
                                    << "old"
@@ -165,7 +169,9 @@ private Q_SLOTS:
             status.master = master;
         status.nodes.emplace_back().id = u"b"_s;
         status.nodes.back().link = u"up"_s;
+        status.nodes.back().uri = u"ws://listed:3001"_s;
         status.nodes.emplace_back().id = id;
+        status.nodes.back().link = master == u"d" ? u"up"_s : QString();
         status.nodes.back().uri = u"ws://%1:3001"_s.arg(address);
         status.nodes.back().role = role;
         QVERIFY(checkRemovalsHaveMaster(proposed, status));
