@@ -104,10 +104,15 @@ void ProblemFinder::addSlowLinks()
 void ProblemFinder::addVersionMismatch()
 {
     std::map<int, QStringList> machines;
+    QString choice = tr("the same version");
     for (const NodeRow &node : m_status.nodes) {
         for (const DriverRow &row : node.drivers) {
-            if (row.majorVersion != 0 && node.isReachable())
-                machines[row.majorVersion] << node.id;
+            if (row.majorVersion == 0 || !node.isReachable())
+                continue;
+            machines[row.majorVersion] << node.id;
+            // Data of any other version lack the master's commits (D18).
+            if (node.id == m_status.master)
+                choice = tr("the master's version %1").arg(row.majorVersion);
         }
     }
     if (machines.size() < 2)
@@ -121,8 +126,9 @@ void ProblemFinder::addVersionMismatch()
     const QString cause
         = tr("the databases have different major versions: %1").arg(facts.join(u"; "_s));
     const QString remedy = withManualPath(
-        tr("name the same version in each machine's configuration. During an upgrade, first read "
-           "'Upgrade to a new major version' in /usr/share/doc/clustd/POSTGRESQL.md"));
+        tr("name %1 in each machine's configuration. During an upgrade, first read "
+           "'Upgrade to a new major version' in /usr/share/doc/clustd/POSTGRESQL.md")
+            .arg(choice));
     // Different versions keep the machines from electing a master, so no data need to be given up.
     for (Problem &problem : m_problems) {
         if (problem.code == u"election-failed" || problem.code == u"no-candidate") {

@@ -241,8 +241,10 @@ QString ProblemFinder::electionRemedy() const
         return tr("repair the service on %1; 'clustd events' shows how it failed")
             .arg(unhealthy.join(u", "_s));
     if (findBy(m_status.nodes, &NodeRow::isDatabaseOutdated, true) && mayGiveUpData)
-        return tr("to keep those commits, name the previous data directory on each machine again, "
-                  "restart clustd, and read the status. To lose them, run %1")
+        return tr("to keep those commits, name the data directory of the last master on each "
+                  "machine again, "
+                  "restart clustd, and follow the status, which then names the machine that has "
+                  "them. To lose them, run %1")
             .arg(choice);
     if (mayLackWrites && std::ranges::all_of(m_status.nodes, [](const NodeRow &node) {
             return node.hasNoData || node.role == u"witness";

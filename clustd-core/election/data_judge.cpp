@@ -172,8 +172,11 @@ std::vector<NodeId> DataJudge::machinesWithOlderData() const
         add(peer.id, peer.service);
     std::vector<NodeId> machines;
     for (const auto &one : copies) {
+        // A changed data directory publishes no token, however new its data are.
         if (std::ranges::any_of(copies, [&one](const auto &other) {
                 return other.second.position > one.second.position
+                    && (one.second.position.token != Term{}
+                        || other.second.position.token == Term{})
                     && !one.second.isUnrelatedDatabase(other.second);
             }))
             machines.push_back(one.first);

@@ -240,6 +240,11 @@ bool ReplicaTracker::hasEnoughReplicas() const
         >= std::max<std::size_t>(m_replication.rule.requiredAckCount, 1);
 }
 
+bool ReplicaTracker::isReportSettled() const
+{
+    return m_clock.now() >= m_replicationAt + m_clock.timing().failoverWithin;
+}
+
 const Member *ReplicaTracker::findOnlyReplica() const
 {
     const VoterSet &set = *m_cluster.set();
@@ -258,7 +263,7 @@ const Member *ReplicaTracker::findOnlyReplica() const
 
 bool ReplicaTracker::mustCommitAlone() const
 {
-    const bool isLate = m_clock.now() >= m_replicationAt + m_clock.timing().failoverWithin;
+    const bool isLate = isReportSettled();
     if (const Member *replica = findOnlyReplica();
         replica && !hasEveryCommit(replica->id) && (isLate || !m_cluster.hears(replica->id)))
         return true;
@@ -278,6 +283,9 @@ Approval ReplicaTracker::decideRebuild(const NodeId &id) const
     if (!isCommitRuleConfirmed())
         return {Approval::Verdict::Pending,
             "the primary has not reported yet which replicas commits need"};
+    // A slow disk or a reconnection takes a replica off the report for a moment.
+    if (!hasEnoughReplicas() && !isReportSettled())
+        return {Approval::Verdict::Pending, "commits have only just stalled, and may continue"};
     const auto stays = [&](const NodeId &other) {
         const auto rebuild = m_rebuilds.find(other);
         return other != id && m_cluster.hears(other)

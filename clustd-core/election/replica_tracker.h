@@ -123,6 +123,8 @@ private:
     /// report decides, so no report both lets the primary commit alone and makes a replica
     /// electable.
     [[nodiscard]] bool hasEnoughReplicas() const;
+    /// Whether the last report has stood for `failover_within`.
+    [[nodiscard]] bool isReportSettled() const;
     /// Returns the only other electable member, if the master may commit alone without it (D4).
     [[nodiscard]] const Member *findOnlyReplica() const;
     [[nodiscard]] bool mustCommitAlone() const;

@@ -1,5 +1,5 @@
 // Does the primary commit alone exactly when it should (D4, D16, D17), and does an outdated copy
-// lose after a change of data directory (D18)?
+// lose during a rewind (D5) and after a change of data directory (D18)?
 
 #include "sim/families.h"
 #include "sim/layout_cluster.h"
@@ -145,6 +145,35 @@ void allReplicasAskForARebuild(SimCluster &cluster)
     if (approvals == 0)
         cluster.judge().report(3, cluster.now(), "every rebuild was refused");
     grown.expectCommits("the approved rebuilds");
+    if (layout != "vvv")
+        return;
+    cluster.data()->setBlocked(2, true);
+    cluster.runFor(cluster.plan().timing.failoverWithin / 2);
+    const auto answer
+        = grown[0].approve({election::ApprovalAsked::Command::Rebuild, grown[2].id()});
+    if (answer && answer->verdict == election::Approval::Verdict::Approved)
+        cluster.judge().report(3, cluster.now(), "a short stall allows the last replica's rebuild");
+}
+
+/// D5: the only whole copy fails while the previous primary is being rewound. The third machine
+/// lacks commits.
+void primaryFailsDuringARewind(SimCluster &cluster)
+{
+    LayoutCluster grown(cluster, "vvv");
+    cluster.data()->setBlocked(2, true);
+    grown.expectCommits("the loss of a replica");
+    cluster.data()->setBlocked(1, true);
+    grown.wait(1);
+    grown.powerOff({0});
+    cluster.data()->setBlocked(1, false);
+    grown.expect([&] { return cluster.master() == 1U; }, "the failover");
+    grown.powerOn({0});
+    grown.expect([&] { return !cluster.data()->read(0).isWhole; }, "the rewind");
+    grown.powerOff({1});
+    grown.wait(8);
+    grown.powerOn({1});
+    cluster.data()->setBlocked(2, false);
+    grown.expectCommits("the primary's return");
 }
 
 /// Lets n2 commit in a tenure that n1 misses, and stops all machines.
@@ -194,7 +223,8 @@ void currentCopyFailsAfterTheVotes(SimCluster &cluster)
 
 constexpr std::array kSingleCopyStories{replicaFailsBesideANewcomer, replicaStaysOffWithoutIds,
     upgradedPrimaryCommitsAlone, chosenPrimaryCommitsAlone, singleCopyEnds,
-    allReplicasAskForARebuild, outdatedCopyNeedsConsent, currentCopyFailsAfterTheVotes};
+    allReplicasAskForARebuild, primaryFailsDuringARewind, outdatedCopyNeedsConsent,
+    currentCopyFailsAfterTheVotes};
 
 } // namespace
 

@@ -98,8 +98,8 @@ void RequestRouter::rebuild(
             return refuse(reply, u"refused"_s, u"there is no master to copy the data from"_s);
         if (!objection.isEmpty())
             return refuse(reply, u"refused"_s,
-                u"%1; try again when 'clustd status' is OK, or add --accept-downtime"_s.arg(
-                    objection));
+                u"%1; try again when 'clustd status' is OK and the master is upgraded, or add --accept-downtime"_s
+                    .arg(objection));
         m_collaborators.services.tell(drivers::RebuildCopy{});
         reply(QCborMap{{u"id"_s, id}, {u"from"_s, *master}, {u"by"_s, asker}});
     };

@@ -343,7 +343,7 @@ private Q_SLOTS:
         status.nodes[1].hasNoData = status.nodes[2].hasNoData = true;
         const Problem problem = diagnose(status).problems.front();
         QVERIFY(problem.cause.contains(u"the database on cm-1 lacks commits"));
-        QVERIFY(problem.remedy.startsWith(u"To keep those commits, name the previous"));
+        QVERIFY(problem.remedy.startsWith(u"To keep those commits, name the data directory"));
     }
 
     void differentMajorVersionsExplainAFailedElection()
@@ -357,6 +357,19 @@ private Q_SLOTS:
         const Problem problem = diagnose(status).problems.front();
         QVERIFY(problem.cause.endsWith(u"15 on cm-3; 18 on cm-1, cm-2"));
         QVERIFY(!problem.remedy.contains(u"--accept-loss"));
+    }
+
+    void theRemedyForDifferentVersionsKeepsTheMaster()
+    {
+        ClusterStatus status = learnersWithoutMaster();
+        status.master = status.nodes[1].id;
+        status.nodes[0].drivers[0].majorVersion = 18;
+        status.nodes[1].drivers[0].majorVersion = 15;
+        const auto problems = diagnose(status).problems;
+        const auto found
+            = std::ranges::find(problems, u"database-versions-differ"_s, &Problem::code);
+        QVERIFY(found != problems.end());
+        QVERIFY(found->remedy.startsWith(u"Name the master's version 15"));
     }
 
     void aMachineThatCannotVoteYetIsNotMissing()

@@ -28,6 +28,17 @@ private Q_SLOTS:
         QVERIFY(refusal(999, false) == Refusal::OlderData);
     }
 
+    void aChangedDirectoryIsNotOlderThanAnUnchangedOne()
+    {
+        EngineComponents rig;
+        const DataJudge judge(rig.clock, rig.votes, rig.cluster, rig.local, rig.replicas);
+        rig.hear(rig.n2).service.data = DataPosition{Term{}, 1000};
+        rig.hear(rig.n3).service.data = rig.position(900);
+        QVERIFY(judge.machinesWithOlderData().empty());
+        rig.hear(rig.n3).service.data = DataPosition{Term{}, 900};
+        QVERIFY(judge.machinesWithOlderData() == std::vector{rig.n3});
+    }
+
     void consentToLossEndsWithALaterTermOrTheTimeout()
     {
         EngineComponents rig;

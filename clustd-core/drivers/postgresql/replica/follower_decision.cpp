@@ -151,7 +151,7 @@ void Follower::decideHowToFollowMaster(const queries::MasterServerState &master)
             {u"%1 holds data of PostgreSQL %2, but the primary on %3 runs version %4"_s.arg(
                  m_server.directory().path(), QString::number(majorVersion), m_topology.master,
                  QString::number(master.majorVersion)),
-                u"name the same version in each machine's configuration"_s});
+                u"name version %1 in this machine's configuration"_s.arg(master.majorVersion)});
     case FollowStep::AwaitOperator:
         return reportRepairProblem(
             {u"%1 holds a database in use that is unrelated to the database on %2"_s.arg(
