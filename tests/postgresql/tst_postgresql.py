@@ -402,7 +402,7 @@ class TestSynchronousWithWitness(TestPostgresql):
         self.assert_nothing_is_lost()
         self.assertEqual([self.generation(first), self.generation(second)], [0, 2])
 
-    def test_a_third_voter_without_data_is_no_spare(self):
+    def test_a_third_voter_without_data_blocks_no_commits(self):
         primary, third = self.primary(), self.machines[2]
         primary.refuse(third)
         for machine in self.machines:
@@ -410,9 +410,14 @@ class TestSynchronousWithWitness(TestPostgresql):
             file.write_text(file.read_text().replace("role: witness", "role: voter"))
             self.assertEqual(machine.command("reload").returncode, 0)
         until("three voters", lambda: [node["role"] for node in primary.status()["nodes"]] == 3 * ["voter"])
-        self.assertEqual(primary.status()["can_lose"], 0)
-        primary.refuse(None)
-        until("a spare", lambda: primary.status()["can_lose"] == 1)
+        until("the promise of a failover", lambda: primary.status()["can_lose"] == 1)
+        replica = next(machine for machine in self.machines[:2] if machine is not primary)
+        replica.refuse(third)
+        primary.cut_power()
+        until("the failover", lambda: self.primary() is replica)
+        self.writer.goes_on()
+        primary.start()
+        self.assert_nothing_is_lost()
 
     def test_a_person_may_accept_the_loss(self):
         _, second = self.lose_the_newest_data()

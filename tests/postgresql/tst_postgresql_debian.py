@@ -9,7 +9,7 @@ import unittest
 
 from fixtures import TestDebian, main
 from rig.network import Network
-from rig.postgresql import until
+from rig.postgresql import is_pgbackrest_too_old, until
 
 
 class TestFirstStart(TestDebian):
@@ -22,8 +22,12 @@ class TestFirstStart(TestDebian):
             self.assertRegex(refused.stdout + refused.stderr, "public.kept in database postgres.*accept_unlogged_loss")
         self.assertEqual(primary.ask("DELETE FROM kept"), "DELETE 1")
         primary.ask("CREATE UNLOGGED SEQUENCE numbers")  # This fails before PostgreSQL 15.
+        # A check that assumed this role could not read the emptied table.
+        for sql in ("CREATE ROLE owner", "ALTER DATABASE postgres SET role = owner"):
+            self.assertIsNotNone(primary.ask(sql))
         allowed = primary.command("switchover", "--dry-run")
         self.assertEqual(allowed.returncode, 0, allowed.stderr)
+        primary.ask("SET role = none; ALTER DATABASE postgres RESET role")
         if int(primary.version) >= 15:
             primary.ask("SELECT nextval('numbers')")
             self.assertIn("public.numbers in database postgres", primary.command("switchover").stderr)
@@ -185,7 +189,7 @@ class TestCopies(TestDebian):
         replica = next(machine for machine in self.machines if machine is not primary)
         for wal in ("stream", "none"):  # Without any, its server does not even take connections.
             shutil.rmtree(backup / "data", ignore_errors=True)
-            subprocess.run(primary.enter(primary.programs / "pg_basebackup", "-D", backup / "data", "-c", "fast", "-X", wal, user="postgres"),
+            subprocess.run(primary.enter(primary.programs / "pg_basebackup", "-h", "/run/postgresql", "-D", backup / "data", "-c", "fast", "-X", wal, user="postgres"),
                            check=True, capture_output=True)
             self.drop_wal(primary, 7)
             until("its lag", lambda: any("lag_bytes" in driver for node in replica.status()["nodes"] if node["id"] == replica.id for driver in node["drivers"]))
@@ -210,7 +214,7 @@ class TestCopies(TestDebian):
 
         def log(text):
             return (copied.folder / "log").read_text(errors="replace").count(text)
-        subprocess.run(old.enter(old.programs / "pg_basebackup", "-D", backup / "data", "-c", "fast", user="postgres"), check=True, capture_output=True)
+        subprocess.run(old.enter(old.programs / "pg_basebackup", "-h", "/run/postgresql", "-D", backup / "data", "-c", "fast", user="postgres"), check=True, capture_output=True)
         mended = log("-> repair the replica")
 
         def begin_copy(primary):
@@ -269,7 +273,7 @@ class TestUpkeep(TestDebian):
         until("the end of the alarm", lambda: "is installed" not in primary.command("status").stdout)
 
     @unittest.skipUnless(shutil.which("pgbackrest"), "needs pgBackRest")
-
+    @unittest.skipIf(is_pgbackrest_too_old(), "needs a later pgBackRest")
     def test_a_restore_to_a_moment_counts_for_all(self):
         repository = self.machines[0].folder.parent / "backups"
         repository.mkdir()

@@ -28,7 +28,7 @@ class TestNewDirectories(TestPostgresql):
     @staticmethod
     def upgrade(machine, target):
         run(*machine.enter(machine.programs / "initdb", "-D", target, "-N", user="postgres"))
-        run(*machine.enter("env", "-C", machine.own, machine.programs / "pg_upgrade", "-b", machine.programs, "-d", machine.data, "-D", target, "-N", user="postgres"))
+        run(*machine.enter("env", "-C", machine.own, machine.programs / "pg_upgrade", "-b", machine.programs, "-d", machine.data, "-D", target, user="postgres"))
         run("cp", machine.data / "pg_hba.conf", target)
 
     def test_an_outdated_copy_needs_consent_and_then_commits_alone(self):

@@ -48,6 +48,10 @@ class TestLater(TestDebian):
         for machine in (shop, holder, self.machines[1]):
             self.write(machine, before="/main", after="/next")
             self.reload(machine)
+        # It lacks the commits of the previous one.
+        until("the remedy", lambda: f"--to {holder.id} --accept-loss" in shop.command("status").stdout)
+        chosen = shop.command("switchover", "--to", holder.id, "--accept-loss")
+        self.assertEqual(chosen.returncode, 0, chosen.stderr)
         until("the next database", lambda: [machine.ask("SELECT number FROM next") for machine in self.machines] == ["2"] * 3)
         self.assertIs(self.primary(), holder)
 

@@ -26,14 +26,14 @@ class TestPeers(TestDebian):
         first, renewed, other = self.machines
         first.create()
         first.ask("CREATE ROLE site2 LOGIN REPLICATION")
-        first.run("sh", "-c", f"echo 'host replication site2 all trust' >>/etc/postgresql/{first.version}/main/pg_hba.conf")
         for machine in self.machines:
+            machine.run("sh", "-c", f"echo 'host replication site2 all trust' >>/etc/postgresql/{machine.version}/main/pg_hba.conf")
             unrelated = self.issue(machine, "rsa:2048")
             # No other server has the certificate that is trusted here, and the client certificate lacks its key.
             machine.run("install", "-D", "-m", "644", unrelated, "/var/lib/postgresql/.postgresql/root.crt")
             machine.run("install", "-m", "644", unrelated, "/var/lib/postgresql/.postgresql/postgresql.crt")
         self.start("    connection: sslmode=require channel_binding=require\n")
-        until("OK", lambda: (status := first.status()).get("verdict") == "OK" and status["synchronous"])
+        until("OK", lambda: (status := first.status()).get("verdict") == "OK" and status.get("synchronous"))
 
         loaded = renewed.ask("SELECT pg_conf_load_time()")
         self.issue(renewed, "ed25519")

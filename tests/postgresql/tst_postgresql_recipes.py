@@ -10,10 +10,11 @@ import pathlib
 import re
 import shutil
 import textwrap
+import unittest
 
 from fixtures import TestDebian, main
 from rig import checks
-from rig.postgresql import until, version
+from rig.postgresql import is_pgbackrest_too_old, until, version
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs/POSTGRESQL-REPLICAS.md"
 VIRTUAL_IP = "  - {name: address, type: vip, address: 10.99.77.100/24, interface: eth0}\n"
@@ -35,6 +36,7 @@ def await_answer(machine, sql, expected):
     until(f"'{expected}' from '{sql}' on {machine.id}", lambda: machine.ask(sql) == expected)
 
 
+@unittest.skipIf(is_pgbackrest_too_old(), "needs a later pgBackRest")
 class TestRecipes(TestDebian):
     machine_count = 5
 
@@ -58,7 +60,7 @@ class TestRecipes(TestDebian):
 
     def await_ok(self):
         def is_ok(status):
-            return status.get("verdict") == "OK" and status["synchronous"] and self.first.follower_count() == 3
+            return status.get("verdict") == "OK" and status.get("synchronous") and self.first.follower_count() == 3
         until("OK", lambda: is_ok(self.first.status()))
 
     def start_with_pgbackrest(self):

@@ -46,6 +46,14 @@ def version():
     return int(bin_dir().parts[4]) if bin_dir() else 0
 
 
+def is_pgbackrest_too_old():
+    """pgBackRest refuses the versions of PostgreSQL that were released after it."""
+    if not shutil.which("pgbackrest"):
+        return False
+    installed = subprocess.check_output(["pgbackrest", "version"], text=True).split()[1].split(".")
+    return [int(part) for part in installed[:2]] < {16: [2, 48], 17: [2, 54], 18: [2, 57]}.get(version(), [])
+
+
 def give_disk_in_file(place, image, megabytes):
     """One that can be frozen, and larger than the memory of most machines."""
     place.mkdir(exist_ok=True)
