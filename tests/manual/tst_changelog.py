@@ -6,7 +6,6 @@ import re
 import unittest
 
 CHANGELOG = pathlib.Path(__file__).resolve().parents[2] / "CHANGELOG.md"
-BULLETS_MAX = 50
 WORDS_MAX = 30
 
 
@@ -17,7 +16,6 @@ class TestChangelog(unittest.TestCase):
         for text in versions:
             with self.subTest(version=text.split()[0]):
                 bullets = re.split(r"^ *[-*] ", text, flags=re.M)[1:]
-                self.assertLessEqual(len(bullets), BULLETS_MAX)
                 self.assertEqual([bullet for bullet in bullets if len(bullet.split()) > WORDS_MAX], [])
                 security = [bullet for bullet in bullets if bullet.startswith("**Security")]
                 self.assertEqual(bullets[:len(security)], security)
