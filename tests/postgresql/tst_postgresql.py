@@ -112,6 +112,8 @@ class TestAsynchronous(TestPostgresql):
 
     def test_the_former_primary_follows_after_a_switchover(self):
         old = self.primary()
+        old.ask("ALTER SYSTEM SET log_checkpoints = on")
+        old.ask("SELECT pg_reload_conf()")
         old.ask("CREATE TABLE large AS SELECT 1 AS number")
         old.ask("INSERT INTO large SELECT generate_series(1, 300000)")  # More than a thousand pages
         moved = old.command("switchover", "--wait", "30s")

@@ -3,11 +3,14 @@
 
 Usage: tst_postgresql_directories.py CLUSTD [unittest's arguments]"""
 
+import unittest
+
 from fixtures import TestPostgresql, main
 from rig.checks import run
-from rig.postgresql import until
+from rig.postgresql import until, version
 
 
+@unittest.skipIf(version() < 14, "before PostgreSQL 14, pg_upgrade cannot restore a table from single-user mode")
 class TestNewDirectories(TestPostgresql):
     keys = "    synchronous: true\n"
 

@@ -10,7 +10,7 @@ import subprocess
 
 from fixtures import TestPostgresql, main
 from rig.network import Network
-from rig.postgresql import PATIENCE, until
+from rig.postgresql import PATIENCE, until, version
 
 ADDRESS = Network.address(99)
 
@@ -53,8 +53,10 @@ class TestShutdowns(TestPostgresql):
 
         crash_with_endless_recovery(old)
         until("another primary", lambda: self.primary() not in (None, old))
-        self.writer.goes_on()
+        if version() >= 14:  # An earlier libpq tries no other host while a server is starting.
+            self.writer.goes_on()
         old.cut_power()
+        self.writer.goes_on()
         (old.data / pipe.relative_to(replica.data)).unlink()
         old.start()
         self.await_replicas(2)
