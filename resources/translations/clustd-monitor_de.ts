@@ -593,6 +593,50 @@
         <source>repair the service on %1, then run &apos;clustd reset-failed %2&apos;; &apos;clustd events&apos; shows how it failed</source>
         <translation>den Dienst auf %1 reparieren, dann &apos;clustd reset-failed %2&apos; ausführen; &apos;clustd events&apos; zeigt den Fehler</translation>
     </message>
+    <message>
+        <source>the same version</source>
+        <translation>dieselbe Version</translation>
+    </message>
+    <message>
+        <source>the master&apos;s version %1</source>
+        <translation>die Version %1 des Masters</translation>
+    </message>
+    <message>
+        <source>%1 on %2</source>
+        <translation>%1 auf %2</translation>
+    </message>
+    <message>
+        <source>the databases have different major versions: %1</source>
+        <translation>die Datenbanken haben verschiedene Hauptversionen: %1</translation>
+    </message>
+    <message>
+        <source>name %1 in each machine&apos;s configuration. During an upgrade, first read &apos;Upgrade to a new major version&apos; in /usr/share/doc/clustd/POSTGRESQL.md</source>
+        <translation>in der Konfiguration jeder Maschine %1 angeben. Während eines Upgrades zuerst &apos;Upgrade to a new major version&apos; in /usr/share/doc/clustd/POSTGRESQL.md lesen</translation>
+    </message>
+    <message>
+        <source>the database on %1 lacks commits that were made after it was copied or upgraded</source>
+        <translation>der Datenbank auf %1 fehlen Commits aus der Zeit nach ihrer Kopie oder ihrem Upgrade</translation>
+    </message>
+    <message>
+        <source>commits have only one copy, on %1</source>
+        <translation>Commits haben nur eine Kopie, auf %1</translation>
+    </message>
+    <message>
+        <source>the configuration of this new cluster makes no choice about a known risk</source>
+        <translation>die Konfiguration dieses neuen Clusters trifft keine Wahl zu einem bekannten Risiko</translation>
+    </message>
+    <message>
+        <source>add the line that &apos;clustd check&apos; names on every machine, and restart clustd</source>
+        <translation>auf jeder Maschine die Zeile hinzufügen, die &apos;clustd check&apos; nennt, und clustd neu starten</translation>
+    </message>
+    <message>
+        <source>to keep those commits, name the data directory of the last master on each machine again, restart clustd, and follow the status, which then names the machine that has them. To lose them, run %1</source>
+        <translation>um diese Commits zu behalten, auf jeder Maschine wieder das Datenverzeichnis des letzten Masters angeben, clustd neu starten und dem Status folgen, der dann die Maschine mit diesen Commits nennt. Um sie zu verwerfen, %1 ausführen</translation>
+    </message>
+    <message>
+        <source>no machine reports a database with content; check that the configuration names the right data directory</source>
+        <translation>keine Maschine meldet eine Datenbank mit Inhalt; prüfen, ob die Konfiguration das richtige Datenverzeichnis nennt</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::ActionDialog</name>

@@ -593,6 +593,50 @@
         <source>repair the service on %1, then run &apos;clustd reset-failed %2&apos;; &apos;clustd events&apos; shows how it failed</source>
         <translation>修复 %1 上的服务，然后运行 &apos;clustd reset-failed %2&apos;；&apos;clustd events&apos; 会显示失败详情</translation>
     </message>
+    <message>
+        <source>the same version</source>
+        <translation>相同的版本</translation>
+    </message>
+    <message>
+        <source>the master&apos;s version %1</source>
+        <translation>主机的版本 %1</translation>
+    </message>
+    <message>
+        <source>%1 on %2</source>
+        <translation>%2 上为 %1</translation>
+    </message>
+    <message>
+        <source>the databases have different major versions: %1</source>
+        <translation>各数据库的主版本不同：%1</translation>
+    </message>
+    <message>
+        <source>name %1 in each machine&apos;s configuration. During an upgrade, first read &apos;Upgrade to a new major version&apos; in /usr/share/doc/clustd/POSTGRESQL.md</source>
+        <translation>在每台机器的配置中指定%1。升级期间，请先阅读 /usr/share/doc/clustd/POSTGRESQL.md 中的 &apos;Upgrade to a new major version&apos;</translation>
+    </message>
+    <message>
+        <source>the database on %1 lacks commits that were made after it was copied or upgraded</source>
+        <translation>%1 上的数据库缺少其复制或升级之后的提交</translation>
+    </message>
+    <message>
+        <source>commits have only one copy, on %1</source>
+        <translation>提交只有一份副本，位于 %1</translation>
+    </message>
+    <message>
+        <source>the configuration of this new cluster makes no choice about a known risk</source>
+        <translation>此新集群的配置未对一项已知风险作出选择</translation>
+    </message>
+    <message>
+        <source>add the line that &apos;clustd check&apos; names on every machine, and restart clustd</source>
+        <translation>在每台机器上添加 &apos;clustd check&apos; 给出的那一行，然后重启 clustd</translation>
+    </message>
+    <message>
+        <source>to keep those commits, name the data directory of the last master on each machine again, restart clustd, and follow the status, which then names the machine that has them. To lose them, run %1</source>
+        <translation>若要保留这些提交，请在每台机器上重新指定上一个主机所用的数据目录，重启 clustd，再按状态的提示操作；状态会指出拥有这些提交的机器。若要丢弃它们，请运行 %1</translation>
+    </message>
+    <message>
+        <source>no machine reports a database with content; check that the configuration names the right data directory</source>
+        <translation>没有机器报告含有内容的数据库；请检查配置是否指定了正确的数据目录</translation>
+    </message>
 </context>
 <context>
     <name>clustd::monitor::ActionDialog</name>
