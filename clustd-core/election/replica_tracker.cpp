@@ -31,6 +31,7 @@ ReplicaTracker::ReplicaTracker(const StepClock &clock, Outbox &outbox, ClusterMe
 
 void ReplicaTracker::beginTenure(Win win)
 {
+    m_membersBeforeAlone.clear();
     m_win = isSynchronous() ? win : Win::Ordinary;
     m_rebuilds.clear();
     m_replication = {};
@@ -212,15 +213,20 @@ std::optional<std::vector<Member>> ReplicaTracker::membersWithDueRoles(Mandate &
         return std::nullopt;
     std::vector<Member> members = m_cluster.set()->members();
     if (mustCommitAlone()) {
+        if (countElectable(members) > 1)
+            m_membersBeforeAlone = members;
         for (Member &member : members)
             member.isWitness = member.id != m_cluster.self();
     } else if (isAlone(mandate) && (hasEnoughReplicas() || mutated(Mutation::AloneEndsEarly))) {
-        // A replica that is still behind returns too. The others refuse it their votes (D1).
+        // A replica that is still behind returns too. The others refuse it their votes (D1). A
+        // newcomer that is still copying does not, because D4 would then no longer apply.
         const WantedMembers &wanted = m_cluster.configured().wanted;
         for (Member &member : members) {
             const bool isAbsentVoter = !m_cluster.hears(member.id) && wanted
                 && std::ranges::count(*wanted, Member{member.id}) > 0;
-            member.isWitness = !hasData(member) && !isAbsentVoter;
+            const bool isNewcomer = !m_membersBeforeAlone.empty() && !hasEveryCommit(member.id)
+                && std::ranges::count(m_membersBeforeAlone, Member{member.id}) == 0;
+            member.isWitness = isNewcomer || (!hasData(member) && !isAbsentVoter);
         }
         if (!mutated(Mutation::AloneEndsEarly)
             && !dataRefusalOfSet(mandate, VoterSet(Epoch{}, members)).empty())

@@ -142,6 +142,8 @@ private:
     ReplicationSeen m_replication; ///< The last report of this tenure.
     Instant m_replicationAt; ///< When that report arrived.
     Win m_win = Win::Ordinary; ///< It becomes ordinary once enough replicas have followed.
+    /// The set before the master last began to commit alone; empty if that was in another tenure.
+    std::vector<Member> m_membersBeforeAlone;
     /// The replicas whose rebuild was approved, and the time until which a report may list them.
     std::map<NodeId, Instant> m_rebuilds;
 };

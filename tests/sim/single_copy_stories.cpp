@@ -39,6 +39,10 @@ void replicaFailsBesideANewcomer(SimCluster &cluster)
         grown.powerOff({newcomer});
     grown.powerOff({1});
     grown.expectCommits("the loss of the replica");
+    grown.powerOn({1});
+    grown.wait(6);
+    grown.powerOff({1});
+    grown.expectCommits("the second loss of the replica");
     cluster.data()->setBlocked(newcomer, false);
     grown.powerOn({1, newcomer});
     grown.settle("the replica's return");
