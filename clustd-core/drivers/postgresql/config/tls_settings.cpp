@@ -33,7 +33,7 @@ QString effectiveConnectionOptions(const PostgresqlSettings &settings)
             [&](const QString &name) { return !connectionOption(settings, name).isEmpty(); });
     };
     QString options = settings.extraConninfo;
-    if (namesAny({u"service"_s})) // Its file may ask for them.
+    if (namesAny({u"service"_s})) // The service file may ask for certificates.
         return options;
     // libpq ignores a missing file, and none can exist below /dev/null.
     if (!asksForVerification(settings) && !namesAny({u"sslrootcert"_s, u"sslcrl"_s}))
