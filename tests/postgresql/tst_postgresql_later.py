@@ -39,6 +39,9 @@ class TestLater(TestDebian):
         self.assertIs(self.primary(), shop)
         self.assertEqual(shop.ask("SELECT count(*) FROM kept"), "1")
 
+        # D18 protects only a tenure that a commit mark has recorded, which takes asynchronous commits some seconds.
+        until("a commit mark", lambda: f" {shop.status()['token']}@" in (shop.folder / "state/db.mark").read_text())
+
         # The next one is on a follower, and the master is reloaded first.
         holder = self.machines[0]
         for machine in self.machines:
