@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(clustd VERSION 0.11.0 LANGUAGES CXX DESCRIPTION "Keeps a service running on exactly one of several machines")
 
 find_package(Threads REQUIRED)
@@ -24,9 +24,10 @@ if(NOT DEFINED CMAKE_UNITY_BUILD AND NOT BUILD_TESTING)
 endif()
 option(CMAKE_INSTALL_RPATH_USE_LINK_PATH "Let the installed programs find libraries outside the system's directories" ON)
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF) # There are none, and scanned sources cannot be compiled as one.
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)

@@ -4,7 +4,7 @@
 foreach(layer util drivers)
     add_library(clustd_${layer}_pch STATIC util/precompiled.cpp)
     target_include_directories(clustd_${layer}_pch PRIVATE ${CMAKE_CURRENT_SOURCE_DIR})
-    target_link_libraries(clustd_${layer}_pch PRIVATE Qt6::Core tl::expected clustd_warnings clustd_qt_rules)
+    target_link_libraries(clustd_${layer}_pch PRIVATE Qt6::Core clustd_warnings clustd_qt_rules)
     if(CLUSTD_PCH)
         target_compile_options(clustd_${layer}_pch PRIVATE ${clustd_pch_options})
         target_precompile_headers(clustd_${layer}_pch PRIVATE ${layer}/precompiled.h)

@@ -4,7 +4,7 @@
 configure_file(${CMAKE_SOURCE_DIR}/clustd-daemon/version.h.in ${CMAKE_CURRENT_BINARY_DIR}/version.h @ONLY)
 
 add_library(clustd_monitor_pch STATIC precompiled.cpp)
-target_link_libraries(clustd_monitor_pch PUBLIC Qt6::Widgets Qt6::Svg PRIVATE tl::expected clustd_warnings clustd_qt_rules)
+target_link_libraries(clustd_monitor_pch PUBLIC Qt6::Widgets Qt6::Svg PRIVATE clustd_warnings clustd_qt_rules)
 target_include_directories(clustd_monitor_pch PRIVATE ${CMAKE_SOURCE_DIR}/clustd-core)
 if(CLUSTD_PCH)
     target_compile_options(clustd_monitor_pch PRIVATE ${clustd_pch_options} -Winvalid-pch)

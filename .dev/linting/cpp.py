@@ -5,10 +5,12 @@ many sources as one *unit*. Only the check for missing includes compiles each so
 
 import collections
 import concurrent.futures
+import functools
 import hashlib
 import os
 import pathlib
 import re
+import shutil
 import subprocess
 
 from .changes import ROOT, Lines
@@ -16,8 +18,11 @@ from .sources import BUILD, Source, sources_covering
 
 UNIT_SOURCES_MAX = 80
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "clustd-lint"
+# Clang must read the C++ library of the g++ that builds the project, not the newest one of the distribution.
+GCC_LIBRARY = "--gcc-install-dir=" + os.path.dirname(subprocess.check_output(["g++", "-print-libgcc-file-name"], text=True))
+CLANG = ["clang++-22", GCC_LIBRARY]
 CLANG_FLAGS = ["-Wno-unknown-warning-option", "-Wno-error"]
-CLANG_TIDY = ["clang-tidy", "--quiet", "--header-filter=.*", "--warnings-as-errors=-*"]
+CLANG_TIDY = ["clang-tidy-22", f"--extra-arg={GCC_LIBRARY}", "--quiet", "--header-filter=.*", "--warnings-as-errors=-*"]
 DIAGNOSTIC = re.compile(r"^(\S.*?):(\d+):\d+: (warning: .*)$", re.M)
 
 
@@ -26,10 +31,11 @@ def run(*command: str) -> tuple[int, str]:
     return done.returncode, done.stdout
 
 
-def clazy_checks() -> str:
-    """Versions after that of Debian 12 also report each loop over a returned container and each index into one, which cost a copy at worst."""
-    checks = (ROOT / ".clazy").read_text().strip()
-    return checks if "clazy version 1.11" in run("clazy-standalone", "--version")[1] else f"{checks},no-range-loop-detach,no-detaching-temporary"
+@functools.cache
+def clazy_version() -> str:
+    """Returns an empty text for the clazy of Debian 12, which cannot parse C++23."""
+    version = run("clazy-standalone", "--version")[1] if shutil.which("clazy-standalone") else ""
+    return "" if "clazy version 1.11" in version else version
 
 
 def group_into_units(sources: list[Source]) -> list[list[Source]]:
@@ -58,7 +64,7 @@ def precompiled_header_for(source: Source) -> str | None:
 
 def precompile(layer: str, source: Source) -> None:
     flags = [flag for flag in source.flags if not flag.startswith("-D") or flag.startswith(("-DQT_NO_", "-DQT_DISABLE_", "-DQT_WARN_"))]
-    subprocess.run(["clang++", *flags, "-fPIC", "-w", f"-I{ROOT}/clustd-core", "-fpch-instantiate-templates", "-xc++-header",
+    subprocess.run([*CLANG, *flags, "-fPIC", "-w", f"-I{ROOT}/clustd-core", "-fpch-instantiate-templates", "-xc++-header",
                     f"{ROOT}/clustd-core/{layer}/precompiled.h", "-o", f"{BUILD}/{layer}.pch"], check=True)
 
 
@@ -68,7 +74,7 @@ class CppLinter:
         self.findings: set[str] = set()
         self.failed_files: set[str] = set()
         settings = [ROOT / ".clang-tidy", ROOT / ".clazy", pathlib.Path(__file__)]
-        self.setup = [path.read_text() for path in settings] + [run(tool, "--version")[1] for tool in ("g++", "clang-tidy", "clazy-standalone", "qmake6")]
+        self.setup = [path.read_text() for path in settings] + [run(tool, "--version")[1] for tool in ("g++", CLANG_TIDY[0], "qmake6")] + [clazy_version()]
 
     def cache_entry(self, source: Source) -> pathlib.Path:
         """Returns the file whose existence says that the source has passed with the same headers, flags and tools."""
@@ -95,7 +101,7 @@ class CppLinter:
     def check_alone(self, source: Source) -> None:
         layer = precompiled_header_for(source)
         header = ["-fPIC", "-include-pch", f"{BUILD}/{layer}.pch"] if layer else []
-        self.check([source], "clang++", *source.flags, *CLANG_FLAGS, *header, "-fsyntax-only", source.path)
+        self.check([source], *CLANG, *source.flags, *CLANG_FLAGS, *header, "-fsyntax-only", source.path)
         # This check ignores included files, so it sees nothing in a unit.
         if re.search(r"^using \w+::", source.text, re.M):
             self.check([source], *CLANG_TIDY, "--checks=-*,misc-unused-using-decls", source.path, "--", *source.flags, *header, "-w")
@@ -119,8 +125,9 @@ class CppLinter:
             self.report(files, output)
             return []
         self.check(unit, *CLANG_TIDY, "--checks=-misc-unused-using-decls", str(path), "--", *flags, "-w")
-        if "-DQT_CORE_LIB" in flags:
-            self.check(unit, "clazy-standalone", f"--checks={clazy_checks()}", str(path), "--", *(flag for flag in flags if not flag.startswith("-W")))
+        if "-DQT_CORE_LIB" in flags and clazy_version():
+            checks = (ROOT / ".clazy").read_text().strip()
+            self.check(unit, "clazy-standalone", f"--checks={checks}", str(path), "--", *(flag for flag in flags if not flag.startswith("-W")))
         return []
 
     def lint(self) -> bool:

@@ -17,4 +17,11 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      # Ubuntu's compiler and CMake are too old.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: |
+          sudo ln -s "$(.dev/toolchain)" /toolchain
+          echo /toolchain/bin >>"$GITHUB_PATH"
       - run: ./dev test

@@ -299,7 +299,7 @@ void ControlClient::onReceived(const wire::Content &content)
 {
     if (const auto *response = std::get_if<wire::Response>(&content)) {
         if (response->error)
-            finish(response->id, tl::unexpected(*response->error));
+            finish(response->id, std::unexpected(*response->error));
         else
             finish(response->id, response->data);
     } else if (const auto *progress = std::get_if<wire::Progress>(&content)) {
@@ -377,7 +377,7 @@ void ControlClient::failLater(quint64 id, const QString &why)
         this,
         [this, id, why] {
             finish(id,
-                tl::unexpected(wire::ResponseError{QString::fromLatin1(kUnreachable), why, {}}));
+                std::unexpected(wire::ResponseError{QString::fromLatin1(kUnreachable), why, {}}));
         },
         Qt::QueuedConnection);
 }
@@ -404,7 +404,7 @@ void ControlClient::onTimeout()
             overdue.push_back(id);
     }
     for (const quint64 id : overdue)
-        finish(id, tl::unexpected(wire::ResponseError{u"timeout"_s, u"request timed out"_s, {}}));
+        finish(id, std::unexpected(wire::ResponseError{u"timeout"_s, u"request timed out"_s, {}}));
     armTimeout();
 }
 

@@ -77,7 +77,7 @@ public:
     /// The machine at the other end; empty while there is none.
     [[nodiscard]] const QString &server() const { return m_server; }
 
-    using Answer = tl::expected<QCborMap, wire::ResponseError>;
+    using Answer = std::expected<QCborMap, wire::ResponseError>;
     using Handler = std::function<void(const Answer &)>;
     using ProgressHandler = std::function<void(const QString &)>;
     /// Asks; before the link is up it waits for that. @p timeout counts from now; its code is

@@ -22,7 +22,7 @@ void MapReader::absorb(const MapReader &inner)
         m_fault = inner.m_fault;
 }
 
-tl::unexpected<Error> MapReader::malformed() const
+std::unexpected<Error> MapReader::malformed() const
 {
     return clustd::fail(ErrorCode::Malformed, {}, m_fault.value_or(QString()),
         u"the other program may be a different release"_s);

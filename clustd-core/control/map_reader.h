@@ -51,7 +51,7 @@ public:
     /// "waits_ms: not a parameter here"; nothing when all was well.
     [[nodiscard]] const std::optional<QString> &fault() const { return m_fault; }
     /// fault() as the answer to whoever sent it.
-    [[nodiscard]] tl::unexpected<Error> malformed() const;
+    [[nodiscard]] std::unexpected<Error> malformed() const;
 
     /// Longest text that a person or a machine has a reason to send.
     static constexpr qsizetype kTextMax = 4096;

@@ -2,9 +2,8 @@
 
 #include <QString>
 
-#include <tl/expected.hpp>
-
 #include <cstdint>
+#include <expected>
 
 namespace clustd::crypto {
 
@@ -36,6 +35,6 @@ enum class CloseReason : std::uint16_t {
 [[nodiscard]] QString toText(CloseReason reason);
 
 /// A value, or why the link must be closed.
-template <typename T> using Outcome = tl::expected<T, CloseReason>;
+template <typename T> using Outcome = std::expected<T, CloseReason>;
 
 } // namespace clustd::crypto

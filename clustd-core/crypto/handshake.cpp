@@ -169,9 +169,9 @@ constexpr std::initializer_list<Kind> kHelloShape{Kind::Number, Kind::Number, Ki
 constexpr std::initializer_list<Kind> kWelcomeShape{
     Kind::Number, Kind::Text, Kind::Number, Kind::Bytes, Kind::Bytes};
 
-tl::unexpected<CloseReason> close(CloseReason reason)
+std::unexpected<CloseReason> close(CloseReason reason)
 {
-    return tl::unexpected<CloseReason>(reason);
+    return std::unexpected<CloseReason>(reason);
 }
 
 } // namespace

@@ -152,8 +152,9 @@ View NaiveElection::view(Instant now) const
     view.token = m_token;
     view.master = m_master;
     view.votedFor = m_votedFor;
-    view.set = std::make_shared<const VoterSet>(
-        Epoch{}, m_wanted.wanted ? *m_wanted.wanted : std::vector<Member>{{m_self.machine}});
+    const std::vector<Member> alone{{m_self.machine}};
+    view.set
+        = std::make_shared<const VoterSet>(Epoch{}, m_wanted.wanted ? *m_wanted.wanted : alone);
     view.whyNotEligible = standingRefusal();
     view.isEligible = view.whyNotEligible.empty();
     view.heardVoters.push_back(m_self.machine);

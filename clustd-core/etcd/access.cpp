@@ -12,7 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 namespace clustd::etcd {
 namespace {
 
-tl::unexpected<Error> wrong(const QString &key, const QString &what)
+std::unexpected<Error> wrong(const QString &key, const QString &what)
 {
     return fail(ErrorCode::Config, u"cluster.etcd."_s + key, what, u"use a file in PEM format"_s);
 }

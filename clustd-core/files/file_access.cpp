@@ -135,7 +135,7 @@ QByteArray hashAndCopy(int file, int copy)
     return {};
 }
 
-tl::unexpected<Error> fileFailure(const QByteArray &path, const char *what)
+std::unexpected<Error> fileFailure(const QByteArray &path, const char *what)
 {
     const int number = errno;
     return fail(ErrorCode::System, shownPath(path), errnoText(QString::fromLatin1(what), number),

@@ -35,6 +35,6 @@ struct Location
 [[nodiscard]] QByteArray hashAndCopy(int file, int copy = -1);
 
 /// Describes errno. @p what is, for example, "cannot be read".
-[[nodiscard]] tl::unexpected<Error> fileFailure(const QByteArray &path, const char *what);
+[[nodiscard]] std::unexpected<Error> fileFailure(const QByteArray &path, const char *what);
 
 } // namespace clustd::files

@@ -35,7 +35,7 @@ constexpr std::array kUncopiedAttributes{
     kAclAttribute, kDefaultAclAttribute, "security.capability"};
 constexpr QLatin1StringView kChangeListSuffix("/changes.json");
 
-tl::unexpected<Error> changedMeanwhile(const QByteArray &path)
+std::unexpected<Error> changedMeanwhile(const QByteArray &path)
 {
     return fail(ErrorCode::Refused, shownPath(path), u"has changed in the meantime"_s,
         u"run the command again"_s);

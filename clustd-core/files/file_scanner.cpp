@@ -25,7 +25,7 @@ namespace {
 
 constexpr int kScanDepthMax = 64;
 
-tl::unexpected<Error> refuseEntry(const QByteArray &path, const QString &what)
+std::unexpected<Error> refuseEntry(const QByteArray &path, const QString &what)
 {
     return fail(ErrorCode::Refused, shownPath(path), what,
         u"remove it from 'files', or add an exception"_s);

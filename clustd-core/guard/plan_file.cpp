@@ -44,13 +44,13 @@ void logRefusal(const char *thing, const PathFault &fault)
 }
 
 /// Nothing where the file is missing or names no process that still lives.
-tl::expected<std::optional<GuardProcess>, PathFault> guardOf(const TrustedFolder &directory)
+std::expected<std::optional<GuardProcess>, PathFault> guardOf(const TrustedFolder &directory)
 {
     const auto file = directory.openFile(kGuardFile, O_RDONLY);
     if (!file && file.error().error == ENOENT)
         return std::nullopt;
     if (!file)
-        return tl::unexpected(file.error());
+        return std::unexpected(file.error());
     std::array<char, 64> text{};
     if (read(file->get(), text.data(), text.size() - 1) <= 0)
         return std::nullopt;
@@ -149,12 +149,12 @@ void PlanFile::nameGuard() const
             static_cast<unsigned long long>(self ? self->start : 0));
 }
 
-tl::expected<std::optional<GuardProcess>, PathFault> runningGuard(const std::string &directory)
+std::expected<std::optional<GuardProcess>, PathFault> runningGuard(const std::string &directory)
 {
     const auto folder = TrustedFolder::open(directory);
     if (!folder && folder.error().error == ENOENT)
         return std::nullopt;
-    return folder ? guardOf(*folder) : tl::unexpected(folder.error());
+    return folder ? guardOf(*folder) : std::unexpected(folder.error());
 }
 
 std::optional<Trouble> troubleOn(const std::string &directory)

@@ -35,7 +35,7 @@ struct GuardProcess
 
 /// The guard that runs on @p directory now, nothing if none does. A fault where others could have
 /// named any process.
-[[nodiscard]] tl::expected<std::optional<GuardProcess>, PathFault> runningGuard(
+[[nodiscard]] std::expected<std::optional<GuardProcess>, PathFault> runningGuard(
     const std::string &directory);
 
 /// Why no runner runs on a plan directory.

@@ -108,7 +108,7 @@ void SwitchoverOrder::failWithReason(const QString &code, const QString &what)
 void SwitchoverOrder::fail(const QString &code, const QString &why)
 {
     if (const auto failed = std::exchange(m_order, std::nullopt))
-        failed->reply(tl::unexpected(wire::ResponseError{code, why, {}}));
+        failed->reply(std::unexpected(wire::ResponseError{code, why, {}}));
 }
 
 } // namespace clustd::mastership

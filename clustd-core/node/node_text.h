@@ -30,7 +30,7 @@ namespace clustd::node {
 
 inline void refuse(const serving::Reply &reply, const QString &code, const QString &why)
 {
-    reply(tl::unexpected(wire::ResponseError{code, why, {}}));
+    reply(std::unexpected(wire::ResponseError{code, why, {}}));
 }
 
 } // namespace clustd::node

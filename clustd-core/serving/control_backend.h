@@ -8,8 +8,7 @@
 #include <QString>
 #include <QStringList>
 
-#include <tl/expected.hpp>
-
+#include <expected>
 #include <functional>
 #include <optional>
 #include <vector>
@@ -24,7 +23,7 @@ namespace clustd::serving {
 using Asker = QString;
 
 /// Called exactly once with the data of the response or why there is none, at once or later.
-using Reply = std::function<void(tl::expected<QCborMap, wire::ResponseError>)>;
+using Reply = std::function<void(std::expected<QCborMap, wire::ResponseError>)>;
 
 /// Returns true once the client has cancelled its request, or has disconnected.
 using IsCancelled = std::function<bool()>;

@@ -124,7 +124,7 @@ void ControlServer::removeMachine(const election::NodeIncarnation &machine)
         }
     }
     for (const Reply &reply : unanswered) {
-        reply(tl::unexpected(wire::ResponseError{u"failed"_s,
+        reply(std::unexpected(wire::ResponseError{u"failed"_s,
             u"the link to %1 was lost before it answered; it may have carried out the request "
             u"anyway"_s.arg(requester->name),
             {}}));
@@ -264,7 +264,7 @@ void ControlServer::answer(const Call &call, const Answer &answer)
 
 void ControlServer::refuse(const Call &call, const QString &code, const QString &message)
 {
-    answer(call, tl::unexpected(wire::ResponseError{code, message, {}}));
+    answer(call, std::unexpected(wire::ResponseError{code, message, {}}));
 }
 
 /// The backend's way to answer @p request. A `not-master` of a client's request is passed on to
@@ -372,7 +372,7 @@ void ControlServer::handleResponse(
     const Reply reply = std::move(it->second.reply);
     m_passedOn.erase(it);
     if (response.error)
-        reply(tl::unexpected(*response.error));
+        reply(std::unexpected(*response.error));
     else
         reply(response.data);
 }
@@ -390,7 +390,7 @@ void ControlServer::giveUpOverdue()
         }
     }
     for (const Reply &reply : overdue)
-        reply(tl::unexpected(
+        reply(std::unexpected(
             wire::ResponseError{u"timeout"_s, u"the other machine did not answer in time"_s, {}}));
 }
 

@@ -114,7 +114,7 @@ private:
     struct PassedOn;
     using Handler = void (ControlServer::*)(const Call &);
     struct Method;
-    using Answer = tl::expected<QCborMap, wire::ResponseError>;
+    using Answer = std::expected<QCborMap, wire::ResponseError>;
 
     [[nodiscard]] const Method *findMethod(const QString &name) const;
     [[nodiscard]] wire::Request withKnownNames(wire::Request request) const;

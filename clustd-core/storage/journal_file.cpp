@@ -23,7 +23,7 @@ namespace {
 
 constexpr qsizetype kPieceBytes = 64 * 1024;
 
-tl::expected<TrustedFolder, PathFault> folderOf(
+std::expected<TrustedFolder, PathFault> folderOf(
     const QString &path, TrustedFolder::Missing missing = TrustedFolder::Missing::Refused)
 {
     return TrustedFolder::open(QFile::encodeName(QFileInfo(path).path()).toStdString(), missing);
@@ -35,10 +35,11 @@ std::string nameOf(const QString &path)
 }
 
 /// With O_APPEND always, so that a device such as /dev/null will do.
-tl::expected<Descriptor, PathFault> openJournal(
-    const tl::expected<TrustedFolder, PathFault> &folder, const std::string &name, int flags)
+std::expected<Descriptor, PathFault> openJournal(
+    const std::expected<TrustedFolder, PathFault> &folder, const std::string &name, int flags)
 {
-    return folder ? folder->openFile(name, flags | O_APPEND, 0640) : tl::unexpected(folder.error());
+    return folder ? folder->openFile(name, flags | O_APPEND, 0640)
+                  : std::unexpected(folder.error());
 }
 
 } // namespace

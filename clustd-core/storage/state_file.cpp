@@ -25,7 +25,7 @@ QByteArray checksum(const QByteArray &lines)
     return QCryptographicHash::hash(lines, QCryptographicHash::Sha256).toHex();
 }
 
-tl::unexpected<Error> damaged(int line, const QString &what)
+std::unexpected<Error> damaged(int line, const QString &what)
 {
     return fail(ErrorCode::Storage, u"line %1"_s.arg(line), what,
         withManualPath(

@@ -198,7 +198,7 @@ Result<std::optional<election::DurableState>> VoteStore::readState(
     const auto file = folder.openFile(kStateName, O_RDONLY);
     if (!file && file.error().error == ENOENT)
         return std::optional<election::DurableState>();
-    const auto bytes = file ? readAll(*file, path, kFileBytesMax) : tl::unexpected(file.error());
+    const auto bytes = file ? readAll(*file, path, kFileBytesMax) : std::unexpected(file.error());
     if (!bytes) {
         Error error = toError(bytes.error(), path, ErrorCode::Storage);
         if (error.remedy.isEmpty())

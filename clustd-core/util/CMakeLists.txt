@@ -1,7 +1,7 @@
 # Std and POSIX only: what the guard and the election may see.
 add_library(clustd_std STATIC capability.cpp clock.cpp assert.cpp event_kind.cpp interfaces.cpp ip_prefix.cpp journal_stream.cpp control_characters.cpp priority.cpp process_start.cpp route_socket.cpp release_startup_memory.cpp trusted_path.cpp)
 target_include_directories(clustd_std PUBLIC ${CMAKE_SOURCE_DIR}/clustd-core)
-target_link_libraries(clustd_std PUBLIC tl::expected PRIVATE clustd_warnings)
+target_link_libraries(clustd_std PRIVATE clustd_warnings)
 
 # With Qt Core: errors and logging for people.
 add_library(clustd_util STATIC ipv6_brackets.cpp error.cpp expiry.cpp log_categories.cpp secret_form.cpp trusted_file.cpp escaped_text.cpp duration_text.cpp words.cpp

@@ -2,28 +2,29 @@
 
 #include "util/error.h"
 
-#include <tl/expected.hpp>
+#include <expected>
 
 namespace clustd {
 
 /// A value, or why there is none.
-template <typename T> class [[nodiscard]] Result : public tl::expected<T, Error>
+template <typename T> class [[nodiscard]] Result : public std::expected<T, Error>
 {
 public:
-    using tl::expected<T, Error>::expected;
+    using std::expected<T, Error>::expected;
 };
 
 /// `return fail(ErrorCode::Config, u"server.bind_port"_s, u"70000 is no port"_s, u"use 1 ...
 /// 65535"_s);`
-[[nodiscard]] inline tl::unexpected<Error> fail(
+[[nodiscard]] inline std::unexpected<Error> fail(
     ErrorCode code, QString where, QString what, QString remedy = {})
 {
-    return tl::unexpected<Error>(Error{code, std::move(where), std::move(what), std::move(remedy)});
+    return std::unexpected<Error>(
+        Error{code, std::move(where), std::move(what), std::move(remedy)});
 }
 
-[[nodiscard]] inline tl::unexpected<Error> fail(Error error)
+[[nodiscard]] inline std::unexpected<Error> fail(Error error)
 {
-    return tl::unexpected<Error>(std::move(error));
+    return std::unexpected<Error>(std::move(error));
 }
 
 } // namespace clustd

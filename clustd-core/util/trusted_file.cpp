@@ -20,13 +20,13 @@ Error toError(const PathFault &fault, const QString &asked, ErrorCode code)
         QString::fromStdString(fault.remedy())};
 }
 
-tl::expected<QByteArray, PathFault> readTrustedFile(const QString &path, qsizetype bytesMax)
+std::expected<QByteArray, PathFault> readTrustedFile(const QString &path, qsizetype bytesMax)
 {
     const auto file = openTrustedFile(QFile::encodeName(path).toStdString());
-    return file ? readAll(*file, path, bytesMax) : tl::unexpected(file.error());
+    return file ? readAll(*file, path, bytesMax) : std::unexpected(file.error());
 }
 
-tl::expected<QByteArray, PathFault> readAll(
+std::expected<QByteArray, PathFault> readAll(
     const Descriptor &file, const QString &path, qsizetype bytesMax)
 {
     constexpr qsizetype kPiece = 16384;
@@ -42,7 +42,7 @@ tl::expected<QByteArray, PathFault> readAll(
         if (got == 0)
             break;
         if (got < 0 && error != EINTR)
-            return tl::unexpected(
+            return std::unexpected(
                 PathFault{.path = QFile::encodeName(path).toStdString(), .error = error});
     }
     return bytes;

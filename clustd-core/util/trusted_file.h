@@ -12,7 +12,7 @@ namespace clustd {
 
 /// Whole contents of a file that passes the gate (util/trusted_path.h), at most @p bytesMax bytes
 /// of it. Thread: any; waits for the disk.
-[[nodiscard]] tl::expected<QByteArray, PathFault> readTrustedFile(
+[[nodiscard]] std::expected<QByteArray, PathFault> readTrustedFile(
     const QString &path, qsizetype bytesMax);
 
 /// Puts a file with @p bytes in the place of the one that @p path leads to, with its owner and
@@ -20,7 +20,7 @@ namespace clustd {
 [[nodiscard]] Result<void> replaceTrustedFile(const QString &path, const QByteArray &bytes);
 
 /// All bytes from an open file.
-[[nodiscard]] tl::expected<QByteArray, PathFault> readAll(
+[[nodiscard]] std::expected<QByteArray, PathFault> readAll(
     const Descriptor &file, const QString &path, qsizetype bytesMax);
 
 } // namespace clustd

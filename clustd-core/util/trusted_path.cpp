@@ -63,7 +63,7 @@ public:
         push(path);
     }
 
-    using Step = tl::expected<void, PathFault>;
+    using Step = std::expected<void, PathFault>;
 
     /// To the folder that the path names, or that holds the file which it names.
     [[nodiscard]] Step run(Missing missing)
@@ -119,12 +119,12 @@ private:
     {
         struct stat info = {};
         if (!folder.isOpen() || fstat(folder.get(), &info) != 0)
-            return tl::unexpected(systemFault(folderText(at), errno));
+            return std::unexpected(systemFault(folderText(at), errno));
         const bool isSafe = !isWritableByOthers(info) || (info.st_mode & S_ISVTX) != 0;
         if (!isOwnerTrusted(info) || !isSafe) {
             PathFault fault = faultOf(isSafe ? Kind::Owner : Kind::Writable, folderText(at), info);
             fault.isOnTheWay = m_isForFile || !m_ahead.empty();
-            return tl::unexpected(std::move(fault));
+            return std::unexpected(std::move(fault));
         }
         m_folder = std::move(folder);
         m_at = std::move(at);
@@ -134,11 +134,11 @@ private:
     [[nodiscard]] Step follow(const std::string &link, const struct stat &info)
     {
         if (!isOwnerTrusted(info))
-            return tl::unexpected(faultOf(Kind::Owner, at(link), info));
+            return std::unexpected(faultOf(Kind::Owner, at(link), info));
         std::array<char, PATH_MAX> target{};
         const ssize_t size = readlinkat(m_folder.get(), link.c_str(), target.data(), target.size());
         if (size <= 0 || ++m_links > kLinksMax)
-            return tl::unexpected(systemFault(at(link), size < 0 ? errno : ELOOP));
+            return std::unexpected(systemFault(at(link), size < 0 ? errno : ELOOP));
         push({target.data(), static_cast<std::size_t>(size)});
         return target[0] == '/' ? begin() : Step();
     }
@@ -172,11 +172,11 @@ private:
         };
         struct stat info = {};
         if (!look(info) && (errno != ENOENT || !make(name, missing) || !look(info)))
-            return tl::unexpected(systemFault(at(name), errno));
+            return std::unexpected(systemFault(at(name), errno));
         if (S_ISLNK(info.st_mode))
             return follow(name, info);
         if (!S_ISDIR(info.st_mode))
-            return tl::unexpected(faultOf(Kind::NotAFolder, at(name), info));
+            return std::unexpected(faultOf(Kind::NotAFolder, at(name), info));
         return enter(Descriptor(openat(m_folder.get(), name.c_str(), kPassThrough)), at(name));
     }
 
@@ -196,26 +196,26 @@ private:
 };
 
 /// Why the open @p file may not be used with @p flags.
-tl::expected<void, PathFault> judgeFile(const Descriptor &file, const std::string &path, int flags)
+std::expected<void, PathFault> judgeFile(const Descriptor &file, const std::string &path, int flags)
 {
     struct stat info = {};
     if (fstat(file.get(), &info) != 0)
-        return tl::unexpected(systemFault(path, errno));
+        return std::unexpected(systemFault(path, errno));
     if (!S_ISREG(info.st_mode))
-        return tl::unexpected(
+        return std::unexpected(
             faultOf(S_ISDIR(info.st_mode) ? Kind::Folder : Kind::NotAFile, path, info));
     if (!isOwnerTrusted(info))
-        return tl::unexpected(faultOf(Kind::Owner, path, info));
+        return std::unexpected(faultOf(Kind::Owner, path, info));
     if (isWritableByOthers(info))
-        return tl::unexpected(faultOf(Kind::Writable, path, info));
+        return std::unexpected(faultOf(Kind::Writable, path, info));
     // What is only added to may have a second name: backups are made by links.
     const bool isReplaced = (flags & O_ACCMODE) != O_RDONLY && (flags & O_APPEND) == 0;
     if (isReplaced && info.st_nlink > 1)
-        return tl::unexpected(faultOf(Kind::Link, path, info));
+        return std::unexpected(faultOf(Kind::Link, path, info));
     return {};
 }
 
-tl::expected<Descriptor, PathFault> openFileIn(
+std::expected<Descriptor, PathFault> openFileIn(
     const Descriptor &folder, const char *name, const std::string &path, int flags, mode_t mode)
 {
     // To open a device or a pipe may do something already. A log may go to one (/dev/null).
@@ -224,15 +224,15 @@ tl::expected<Descriptor, PathFault> openFileIn(
     if (fstatat(folder.get(), name, &info, AT_SYMLINK_NOFOLLOW) == 0) {
         isDevice = S_ISCHR(info.st_mode) && (flags & O_APPEND) != 0;
         if (S_ISLNK(info.st_mode))
-            return tl::unexpected(faultOf(Kind::Link, path, info));
+            return std::unexpected(faultOf(Kind::Link, path, info));
         if (!S_ISREG(info.st_mode) && !S_ISDIR(info.st_mode) && !isDevice)
-            return tl::unexpected(faultOf(Kind::NotAFile, path, info));
+            return std::unexpected(faultOf(Kind::NotAFile, path, info));
     }
     Descriptor file(openat(folder.get(), name, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, mode));
     if (!file.isOpen())
-        return tl::unexpected(systemFault(path, errno));
-    if (tl::expected<void, PathFault> fine = judgeFile(file, path, flags); !fine && !isDevice)
-        return tl::unexpected(std::move(fine.error()));
+        return std::unexpected(systemFault(path, errno));
+    if (std::expected<void, PathFault> fine = judgeFile(file, path, flags); !fine && !isDevice)
+        return std::unexpected(std::move(fine.error()));
     return file;
 }
 
@@ -322,37 +322,38 @@ std::string PathFault::remedy() const
     return {};
 }
 
-tl::expected<Descriptor, PathFault> openTrustedFile(const std::string &path)
+std::expected<Descriptor, PathFault> openTrustedFile(const std::string &path)
 {
     const std::string whole = absolute(path);
     if (whole.empty())
-        return tl::unexpected(systemFault(path, errno));
+        return std::unexpected(systemFault(path, errno));
     Walk walk(whole, Walk::Wanted::File);
     if (auto walked = walk.run(Missing::Refused); !walked)
-        return tl::unexpected(std::move(walked.error()));
+        return std::unexpected(std::move(walked.error()));
     return openFileIn(walk.folder(), walk.name().c_str(),
         walk.name() == "." ? walk.at() : walk.at(walk.name()), O_RDONLY, 0);
 }
 
-tl::expected<TrustedFolder, PathFault> TrustedFolder::open(const std::string &path, Missing missing)
+std::expected<TrustedFolder, PathFault> TrustedFolder::open(
+    const std::string &path, Missing missing)
 {
     const std::string whole = absolute(path);
     if (whole.empty())
-        return tl::unexpected(systemFault(path, errno));
+        return std::unexpected(systemFault(path, errno));
     Walk walk(whole, Walk::Wanted::Folder);
     if (auto walked = walk.run(missing); !walked)
-        return tl::unexpected(std::move(walked.error()));
+        return std::unexpected(std::move(walked.error()));
     // Others may make files even in a sticky one.
     Descriptor folder(openat(walk.folder().get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
     struct stat info = {};
     if (!folder.isOpen() || fstat(folder.get(), &info) != 0)
-        return tl::unexpected(systemFault(walk.at(), errno));
+        return std::unexpected(systemFault(walk.at(), errno));
     if (isWritableByOthers(info))
-        return tl::unexpected(faultOf(Kind::Writable, walk.at(), info));
+        return std::unexpected(faultOf(Kind::Writable, walk.at(), info));
     return TrustedFolder(std::move(folder), path);
 }
 
-tl::expected<Descriptor, PathFault> TrustedFolder::openFile(
+std::expected<Descriptor, PathFault> TrustedFolder::openFile(
     const std::string &name, int flags, mode_t mode) const
 {
     return openFileIn(m_folder, name.c_str(), m_path + '/' + name, flags, mode);

@@ -2,8 +2,7 @@
 
 #include "util/descriptor.h"
 
-#include <tl/expected.hpp>
-
+#include <expected>
 #include <string>
 
 #include <sys/types.h>
@@ -50,7 +49,7 @@ struct PathFault
 };
 
 /// Opens a regular file for reading. A pipe, a socket or a device is not even opened.
-[[nodiscard]] tl::expected<Descriptor, PathFault> openTrustedFile(const std::string &path);
+[[nodiscard]] std::expected<Descriptor, PathFault> openTrustedFile(const std::string &path);
 
 /// A folder in which nobody but root and this process's user can make, rename or remove anything.
 /// What is opened in it is found by its descriptor, so it stays the same folder when its path
@@ -63,14 +62,14 @@ public:
         Made, ///< For this user alone, where the folder above it exists
         MadeWithParents ///< Readable by all, each name on disk
     };
-    [[nodiscard]] static tl::expected<TrustedFolder, PathFault> open(
+    [[nodiscard]] static std::expected<TrustedFolder, PathFault> open(
         const std::string &path, Missing missing = Missing::Refused);
 
     /// Opens a regular file of this folder that passes the gate too, since it may have been there
     /// before the folder was safe. Never through a symbolic link; one whose contents are to be
     /// replaced must have no second name either. What is appended may also go to a device.
     /// @param flags of open(2); files that O_CREAT makes have @p mode
-    [[nodiscard]] tl::expected<Descriptor, PathFault> openFile(
+    [[nodiscard]] std::expected<Descriptor, PathFault> openFile(
         const std::string &name, int flags, mode_t mode = 0600) const;
 
     /// An empty file for writing under @p name. One that was there is left as it is and only loses

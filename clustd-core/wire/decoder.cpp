@@ -173,7 +173,7 @@ std::optional<Content> readResponse(const CborItem &map, FieldReader &f)
 
 crypto::Outcome<Content> decode(const QByteArray &plaintext, PeerRole sender, bool isFirst)
 {
-    const auto malformed = tl::unexpected<CloseReason>(CloseReason::Malformed);
+    const auto malformed = std::unexpected<CloseReason>(CloseReason::Malformed);
     const auto document = CborDocument::read(plaintext);
     if (!document || !document->root().isMap())
         return malformed;

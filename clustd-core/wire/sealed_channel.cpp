@@ -81,9 +81,9 @@ crypto::Outcome<QByteArray> SealedChannel::seal(const QByteArray &plaintext)
 {
     Direction &out = m_state->out;
     if (out.n >= m_state->framesMax)
-        return tl::unexpected<CloseReason>(CloseReason::Counter);
+        return std::unexpected<CloseReason>(CloseReason::Counter);
     if (out.isBroken)
-        return tl::unexpected<CloseReason>(CloseReason::Unsealed);
+        return std::unexpected<CloseReason>(CloseReason::Unsealed);
     QByteArray frame(kIv + kTag + plaintext.size(), Qt::Uninitialized);
     std::uint8_t *iv = raw(frame);
     const auto data = out.additionalData();
@@ -92,7 +92,7 @@ crypto::Outcome<QByteArray> SealedChannel::seal(const QByteArray &plaintext)
         || !m_state->sealer.seal(keyOf(key), {iv, crypto::kAeadIvSize}, data,
             crypto::bytes(plaintext), iv + kIv + kTag, iv + kIv)) {
         out.isBroken = true; // The chain has moved on without a frame.
-        return tl::unexpected<CloseReason>(CloseReason::Unsealed);
+        return std::unexpected<CloseReason>(CloseReason::Unsealed);
     }
     ++out.n;
     return frame;
@@ -103,7 +103,7 @@ crypto::Outcome<QByteArray> SealedChannel::open(const QByteArray &frame)
     Direction &in = m_state->in;
     if (in.isBroken || frame.size() < kIv + kTag + 1 || in.n >= m_state->framesMax) {
         in.isBroken = true;
-        return tl::unexpected<CloseReason>(CloseReason::Unsealed);
+        return std::unexpected<CloseReason>(CloseReason::Unsealed);
     }
     const crypto::Bytes all = crypto::bytes(frame);
     QByteArray plaintext(frame.size() - kIv - kTag, Qt::Uninitialized);
@@ -112,7 +112,7 @@ crypto::Outcome<QByteArray> SealedChannel::open(const QByteArray &frame)
     if (!m_state->opener.open(keyOf(key), all.first(kIv), data, all.subspan(kIv + kTag),
             all.subspan(kIv, kTag), raw(plaintext))) {
         in.isBroken = true;
-        return tl::unexpected<CloseReason>(CloseReason::Unsealed);
+        return std::unexpected<CloseReason>(CloseReason::Unsealed);
     }
     ++in.n;
     return plaintext;

@@ -233,18 +233,18 @@ private:
     std::vector<PeerDifference> m_found;
 };
 
-tl::expected<ClusterStatus, wire::ResponseError> statusOf(const Config &file, const Listed &one)
+std::expected<ClusterStatus, wire::ResponseError> statusOf(const Config &file, const Listed &one)
 {
     const auto session
         = one.isSelf ? ControlSession::toOwn(file) : ControlSession::makeFor(file, QUrl(one.uri));
     if (!session)
-        return tl::unexpected(wire::ResponseError{u"failed"_s, session.error().text(), {}});
+        return std::unexpected(wire::ResponseError{u"failed"_s, session.error().text(), {}});
     const ControlSession::Answer answer = (*session)->request(u"get_cluster"_s, {}, kAnswerWithin);
     if (!answer)
-        return tl::unexpected(answer.error());
+        return std::unexpected(answer.error());
     Result<ClusterStatus> status = control::statusFromCbor(*answer);
     if (!status)
-        return tl::unexpected(wire::ResponseError{u"failed"_s, status.error().text(), {}});
+        return std::unexpected(wire::ResponseError{u"failed"_s, status.error().text(), {}});
     return std::move(*status);
 }
 

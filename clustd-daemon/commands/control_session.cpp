@@ -135,7 +135,7 @@ std::unique_ptr<ControlSession> ControlSession::makeWith(Credentials token, cons
     return to(uri, std::move(who));
 }
 
-tl::expected<std::unique_ptr<ControlSession>, ExitCode> ControlSession::make(
+std::expected<std::unique_ptr<ControlSession>, ExitCode> ControlSession::make(
     const Arguments &arguments, Reach reach)
 {
     control::ControlClient::Setup setup;
@@ -147,25 +147,25 @@ tl::expected<std::unique_ptr<ControlSession>, ExitCode> ControlSession::make(
     if (hasUri) {
         const Result<QUrl> uri = control::readUri(arguments.connectUri());
         if (!uri)
-            return tl::unexpected(
+            return std::unexpected(
                 report({uri.error().code, u"--connect"_s, uri.error().what, uri.error().remedy}));
         setup.uris.push_back(*uri);
     }
     if (hasToken) {
         Result<Credentials> token = control::readTokenFile(arguments.tokenFile());
         if (!token)
-            return tl::unexpected(report(token.error(), arguments));
+            return std::unexpected(report(token.error(), arguments));
         session->m_token = token->clone();
         setup.credentials.push_back(std::move(*token));
     }
     if (!hasUri || !hasToken) {
         if (const std::optional<Error> refusal
             = hasToken ? std::nullopt : whyUserMayNotAsk(arguments))
-            return tl::unexpected(report(*refusal, arguments));
+            return std::unexpected(report(*refusal, arguments));
         if (hasUri && arguments.config().isEmpty()) {
             if (const Result<QString> file = config::findConfigFile({});
                 !file && file.error().where.isEmpty())
-                return tl::unexpected(report(
+                return std::unexpected(report(
                     {ErrorCode::Config, u"--connect"_s,
                         u"needs a token, because this machine has no configuration"_s,
                         u"create one with 'clustd token' on a member of the cluster, and pass it "
@@ -174,7 +174,7 @@ tl::expected<std::unique_ptr<ControlSession>, ExitCode> ControlSession::make(
         }
         const std::optional<OwnDaemon> own = findOwnDaemon(arguments);
         if (!own)
-            return tl::unexpected(ExitCode::Config);
+            return std::unexpected(ExitCode::Config);
         const config::Cluster &cluster = own->config.cluster;
         for (const config::Machine &machine : cluster.machines)
             session->m_others.push_back(machine.uri);
@@ -192,11 +192,11 @@ tl::expected<std::unique_ptr<ControlSession>, ExitCode> ControlSession::make(
         }
         if (!hasToken && setup.uris.back().scheme() != u"unix") {
             if (!hasSecret)
-                return tl::unexpected(report({ErrorCode::Forbidden, own->config.file,
+                return std::unexpected(report({ErrorCode::Forbidden, own->config.file,
                     u"this user cannot read the secret"_s, u"give a token with --token-file"_s}));
             Result<std::vector<Credentials>> credentials = credentialsOf(cluster);
             if (!credentials)
-                return tl::unexpected(report(credentials.error(), arguments));
+                return std::unexpected(report(credentials.error(), arguments));
             setup.credentials = std::move(*credentials);
         }
     }
@@ -281,7 +281,7 @@ ControlSession::Answer ControlSession::request(
         const QString text = !m_trouble.isEmpty() ? m_trouble
             : m_lost->remedy.isEmpty()            ? m_lost->what
                                                   : m_lost->what + u"; "_s + m_lost->remedy;
-        return tl::unexpected(wire::ResponseError{code, text, {}});
+        return std::unexpected(wire::ResponseError{code, text, {}});
     }
     return *answer;
 }
@@ -299,15 +299,15 @@ ExitCode reportRefusal(
     return report(control::toError(error, where));
 }
 
-tl::expected<QCborMap, ExitCode> askOnce(const Arguments &arguments, const QString &method,
+std::expected<QCborMap, ExitCode> askOnce(const Arguments &arguments, const QString &method,
     const QCborMap &params, std::chrono::milliseconds timeout)
 {
     const auto session = ControlSession::make(arguments);
     if (!session)
-        return tl::unexpected(session.error());
+        return std::unexpected(session.error());
     const ControlSession::Answer answer = (*session)->request(method, params, timeout);
     if (!answer)
-        return tl::unexpected(reportRefusal(arguments, answer.error(), (*session)->where()));
+        return std::unexpected(reportRefusal(arguments, answer.error(), (*session)->where()));
     return *answer;
 }
 

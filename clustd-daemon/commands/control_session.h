@@ -22,7 +22,7 @@ public:
         AnyMachine ///< Goes on with the other machines of the configuration, and connects again
     };
     /// Prints what is wrong with the configuration or the token; the exit code then says which.
-    [[nodiscard]] static tl::expected<std::unique_ptr<ControlSession>, ExitCode> make(
+    [[nodiscard]] static std::expected<std::unique_ptr<ControlSession>, ExitCode> make(
         const Arguments &arguments, Reach reach = Reach::OneMachine);
 
     /// To the daemon of this machine.
@@ -93,7 +93,7 @@ private:
 
 /// Opens a session, asks once and reports a failure; with --json as {schema, ok: false, code,
 /// error} on standard output too. A failure returns the command's exit code.
-[[nodiscard]] tl::expected<QCborMap, ExitCode> askOnce(const Arguments &arguments,
+[[nodiscard]] std::expected<QCborMap, ExitCode> askOnce(const Arguments &arguments,
     const QString &method, const QCborMap &params,
     std::chrono::milliseconds timeout = ControlSession::kUsual);
 [[nodiscard]] ExitCode reportRefusal(

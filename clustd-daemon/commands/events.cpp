@@ -50,7 +50,7 @@ bool hasOlderEvents(ControlSession &session, const control::EventFilter &filter)
 }
 
 /// All events that @p choice means; the newest where it says neither since when nor how many.
-tl::expected<Pages, wire::ResponseError> fetch(ControlSession &session, const EventChoice &choice)
+std::expected<Pages, wire::ResponseError> fetch(ControlSession &session, const EventChoice &choice)
 {
     Pages pages;
     std::optional<quint64> since = choice.after;
@@ -67,7 +67,7 @@ tl::expected<Pages, wire::ResponseError> fetch(ControlSession &session, const Ev
         control::addFilter(params, choice.filter);
         const ControlSession::Answer answer = session.request(u"events"_s, params);
         if (!answer)
-            return tl::unexpected(answer.error());
+            return std::unexpected(answer.error());
         // Without `since`, "lost" only means that the page is full.
         const bool isLost = answer->value(u"lost"_s).toBool();
         if (since ? isLost : !isLost && hasOlderEvents(session, choice.filter))

@@ -23,12 +23,12 @@ using namespace provisioning;
 
 namespace {
 
-tl::unexpected<Error> failWithDefaultLocation(const QString &where, const Error &error)
+std::unexpected<Error> failWithDefaultLocation(const QString &where, const Error &error)
 {
     return fail(error.code, error.where.isEmpty() ? where : error.where, error.what, error.remedy);
 }
 
-tl::unexpected<Error> failMissingOption(const QString &option, const QString &remedy)
+std::unexpected<Error> failMissingOption(const QString &option, const QString &remedy)
 {
     return fail(ErrorCode::Usage, u"init"_s, u"--%1 is missing"_s.arg(option), remedy);
 }

@@ -24,7 +24,7 @@ using namespace std::chrono_literals;
 /// A daemon that hangs longer is not master for long either.
 constexpr auto kAnswersWithin = 2s;
 
-using Session = tl::expected<std::unique_ptr<ControlSession>, ExitCode>;
+using Session = std::expected<std::unique_ptr<ControlSession>, ExitCode>;
 
 /// With the daemon of this machine. Where no file says how to reach it, none can be running for it,
 /// which is an answer and no error; but whoever may not read the file would never hear anything
@@ -32,16 +32,16 @@ using Session = tl::expected<std::unique_ptr<ControlSession>, ExitCode>;
 Session ownSession(const Arguments &arguments)
 {
     if (const std::optional<Error> refusal = whyUserMayNotAsk(arguments))
-        return tl::unexpected(report(*refusal, arguments));
+        return std::unexpected(report(*refusal, arguments));
     const Result<QString> file = config::findConfigFile(arguments.config());
     const config::Loaded loaded = file ? config::loadConfig(*file) : config::Loaded();
     if (!loaded.config && !ControlSocket::find(loaded.asFarAsRead))
-        return tl::unexpected(ExitCode::Failed);
+        return std::unexpected(ExitCode::Failed);
     auto session = ControlSession::toOwn(loaded.asFarAsRead);
     if (session)
         return std::move(*session);
     printNote(session.error().text());
-    return tl::unexpected(ExitCode::Failed);
+    return std::unexpected(ExitCode::Failed);
 }
 
 /// Answers for a user who may not use the control socket. Returns nothing if the daemon must be

@@ -136,7 +136,7 @@ Result<QString> awaitSuccessor(
 ControlSession::Answer requestUnlessInterrupted(ControlSession &session, const QCborMap &params)
 {
     if (DeferredSignals::isInterrupted() && params.value(u"on"_s).toBool())
-        return tl::unexpected(wire::ResponseError{u"refused"_s, u"interrupted"_s, {}});
+        return std::unexpected(wire::ResponseError{u"refused"_s, u"interrupted"_s, {}});
     QTimer poll;
     QObject::connect(&poll, &QTimer::timeout, &poll, [&] {
         if (!DeferredSignals::isInterrupted())
@@ -218,7 +218,7 @@ QString findPreferredSuccessor(
     return {};
 }
 
-tl::expected<QCborMap, ExitCode> requestMaintenance(
+std::expected<QCborMap, ExitCode> requestMaintenance(
     ControlSession &session, const Arguments &arguments, QCborMap params)
 {
     const bool isOn = params.value(u"on"_s).toBool();
@@ -237,7 +237,7 @@ tl::expected<QCborMap, ExitCode> requestMaintenance(
     if (!reply) {
         if (isOn && reply.error().code == u"refused" && DeferredSignals::isInterrupted())
             reply.error().message += u"; no maintenance has begun, and the service has not moved"_s;
-        return tl::unexpected(reportRefusal(arguments, reply.error(), session.where()));
+        return std::unexpected(reportRefusal(arguments, reply.error(), session.where()));
     }
     if (!isOn)
         return *reply;
@@ -252,11 +252,11 @@ tl::expected<QCborMap, ExitCode> requestMaintenance(
         const Result<QString> successor = awaitSuccessor(
             session, id, newest->value(u"next"_s).toInteger(), params.contains(u"for_ms"_s));
         if (!successor)
-            return tl::unexpected(report(successor.error(), arguments));
+            return std::unexpected(report(successor.error(), arguments));
         reply->insert(u"to"_s, *successor);
     }
     if (!awaitDrainsFrom(session, id))
-        return tl::unexpected(
+        return std::unexpected(
             report({ErrorCode::Timeout, {},
                        u"%1 is in maintenance, but it still drains its connections"_s.arg(id),
                        u"see 'clustd status' before you stop %1"_s.arg(id)},

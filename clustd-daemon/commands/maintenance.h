@@ -13,7 +13,7 @@ namespace clustd::daemon {
 /// serving, and adds that machine to the reply as `to`. A deferred signal cancels a move that has
 /// not begun. It also waits for drains. Prints any failure with the state that it leaves, and
 /// returns its exit code.
-[[nodiscard]] tl::expected<QCborMap, ExitCode> requestMaintenance(
+[[nodiscard]] std::expected<QCborMap, ExitCode> requestMaintenance(
     ControlSession &session, const Arguments &arguments, QCborMap params);
 
 /// Carries out `clustd maintenance --all`, with @p params for each instance.

@@ -21,11 +21,11 @@ constexpr auto kEventsWait = 2s;
 constexpr qint64 kEventsAtOnce = 1000;
 
 /// The number of the newest event.
-tl::expected<quint64, wire::ResponseError> newestSeq(ControlSession &session)
+std::expected<quint64, wire::ResponseError> newestSeq(ControlSession &session)
 {
     const ControlSession::Answer answer = session.request(u"events"_s, {{u"limit"_s, 1}});
     if (!answer)
-        return tl::unexpected(answer.error());
+        return std::unexpected(answer.error());
     return static_cast<quint64>(std::max<qint64>(0, answer->value(u"next"_s).toInteger()));
 }
 
@@ -65,7 +65,7 @@ QString Moved::dnsCacheNote() const
         : QString();
 }
 
-tl::expected<Moved, wire::ResponseError> moveMeasured(
+std::expected<Moved, wire::ResponseError> moveMeasured(
     ControlSession &session, QCborMap params, std::chrono::milliseconds wait)
 {
     const bool isDryRun = params.value(u"dry_run"_s).toBool();
@@ -76,14 +76,14 @@ tl::expected<Moved, wire::ResponseError> moveMeasured(
         const auto newest = newestSeq(session);
         // Whoever is not let in, or reaches nobody, need not wait for that once more.
         if (!newest)
-            return tl::unexpected(newest.error());
+            return std::unexpected(newest.error());
         since = *newest;
     }
     if (!isDryRun)
         awaitDrains(session);
     const ControlSession::Answer answer = session.request(u"switchover"_s, params, wait + 5s);
     if (!answer)
-        return tl::unexpected(answer.error());
+        return std::unexpected(answer.error());
     Moved moved{
         answer->value(u"from"_s).toString(), answer->value(u"to"_s).toString(), {}, *answer};
     if (isMeasured && !moved.to.isEmpty())

@@ -25,7 +25,7 @@ struct Moved
 
 /// Asks for a switchover with @p params, waits for it up to @p wait, and finds out how long nobody
 /// was active. Thread: main; blocks in an event loop of its own.
-[[nodiscard]] tl::expected<Moved, wire::ResponseError> moveMeasured(
+[[nodiscard]] std::expected<Moved, wire::ResponseError> moveMeasured(
     ControlSession &session, QCborMap params, std::chrono::milliseconds wait);
 
 /// Asks for a dry run of a switchover with @p params, and leaves the master time for its checks.

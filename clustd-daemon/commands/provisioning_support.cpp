@@ -49,7 +49,7 @@ OwnDaemonAccess::Answer OwnDaemonAccess::sendRequest(const QUrl &machine, const 
     const auto session = machine.isEmpty() ? ControlSession::toOwn(m_config)
                                            : ControlSession::makeFor(m_config, machine);
     if (!session)
-        return tl::unexpected(wire::ResponseError{u"internal"_s, session.error().text(), {}});
+        return std::unexpected(wire::ResponseError{u"internal"_s, session.error().text(), {}});
     return (*session)->request(method, params, timeout);
 }
 

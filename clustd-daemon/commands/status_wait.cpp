@@ -45,7 +45,7 @@ Result<std::optional<StatusWait>> readStatusWait(const Arguments &arguments)
             std::chrono::duration_cast<std::chrono::milliseconds>(**timeout)});
 }
 
-tl::expected<StatusWaitResult, ExitCode> awaitStatus(
+std::expected<StatusWaitResult, ExitCode> awaitStatus(
     const StatusWait &wait, const Arguments &arguments)
 {
     const QDeadlineTimer end(wait.timeout);
@@ -77,7 +77,7 @@ tl::expected<StatusWaitResult, ExitCode> awaitStatus(
     if (!provisioning::waitUntil(isFinished, wait.timeout) && !last.session)
         static_cast<void>(isFinished());
     if (failure)
-        return tl::unexpected(*failure);
+        return std::unexpected(*failure);
     return last;
 }
 

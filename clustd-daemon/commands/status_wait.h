@@ -24,7 +24,7 @@ struct StatusWaitResult
 
 /// Polls the daemon until the cluster reaches the requested state, the timeout expires or access is
 /// denied. Polling continues while the daemon does not answer. Errors: as ControlSession::make().
-[[nodiscard]] tl::expected<StatusWaitResult, ExitCode> awaitStatus(
+[[nodiscard]] std::expected<StatusWaitResult, ExitCode> awaitStatus(
     const StatusWait &wait, const Arguments &arguments);
 
 } // namespace clustd::daemon

@@ -68,7 +68,7 @@ std::optional<ExitCode> reportIfMaster(
         {{u"from"_s, to}, {u"to"_s, to}, {u"gap_ms"_s, QJsonValue()}});
 }
 
-ExitCode reportMove(const tl::expected<Moved, wire::ResponseError> &moved,
+ExitCode reportMove(const std::expected<Moved, wire::ResponseError> &moved,
     const ControlSession &session, const Arguments &arguments)
 {
     if (!moved)
@@ -100,7 +100,7 @@ ExitCode moveIfNeeded(ControlSession &session, const QCborMap &params,
     std::chrono::milliseconds wait, const Arguments &arguments)
 {
     std::optional<ExitCode> code;
-    tl::expected<Moved, wire::ResponseError> moved;
+    std::expected<Moved, wire::ResponseError> moved;
     const auto isDecided = [&] {
         Result<control::ClusterStatus> status = session.status();
         if (status && status->master && !status->active)

@@ -130,7 +130,7 @@ void ClusterWatch::ask(int i, const QString &method, const QCborMap &params,
         machine.client->request(method, params, timeout, std::move(handler));
         return;
     }
-    handler(tl::unexpected(wire::ResponseError{
+    handler(std::unexpected(wire::ResponseError{
         QString::fromLatin1(control::kUnreachable), u"this machine is off"_s, {}}));
 }
 

@@ -72,14 +72,14 @@ Result<void> JoinRequest::writeProgressFile(bool isDone) const
         m_progressFilePath, m_joinTokenName + ' ' + m_nonce + (isDone ? " done\n" : "\n"));
 }
 
-tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
+std::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     const QString &name, const QList<quint16> &ports, std::optional<bool> isWitness) const
 {
     const config::Host host = config::Host::ofThisMachine();
     QCborMap params{{u"id"_s, host.id}, {u"host"_s, host.name},
         {u"addresses"_s, QCborArray::fromStringList(host.addresses)}};
     if (const Result<void> recorded = writeProgressFile(false); !recorded)
-        return tl::unexpected(wire::ResponseError{u"failed"_s, recorded.error().text(), {}});
+        return std::unexpected(wire::ResponseError{u"failed"_s, recorded.error().text(), {}});
     QCborArray numbers;
     for (const quint16 port : ports)
         numbers += QString::number(port);
@@ -91,7 +91,7 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     const DaemonAccess::Answer data
         = m_sendRequest(*crypto::parseToken(m_joinToken), m_inviterUri, params);
     if (!data)
-        return tl::unexpected(data.error());
+        return std::unexpected(data.error());
     Answer answer;
     answer.yaml = data->value(u"config"_s).toString().toUtf8();
     answer.isOpen = data->value(u"open"_s).toBool();
@@ -109,13 +109,13 @@ tl::expected<JoinRequest::Answer, wire::ResponseError> JoinRequest::ask(
     // network and could have been compromised.
     if (m_joinKey->signJoinConfig(answer.yaml, lines)
         != data->value(u"seal"_s).toString().toLatin1())
-        return tl::unexpected(wire::ResponseError{u"refused"_s,
+        return std::unexpected(wire::ResponseError{u"refused"_s,
             u"the received configuration could not be verified with this token; copy the whole "
             u"join command again. If it was complete, check that the file there is in UTF-8, or "
             u"copy the file yourself"_s,
             {}});
     if (!lines.contains(runner::formatNonceForJoinReply(QString::fromLatin1(m_nonce))))
-        return tl::unexpected(wire::ResponseError{
+        return std::unexpected(wire::ResponseError{
             u"refused"_s, u"the reply does not match this request; use a new join command"_s, {}});
     answer.notes = JoinNotes::fromJoinReplyLines(lines);
     answer.admissions = runner::Admissions(*m_joinKey, lines);

@@ -66,7 +66,7 @@ public:
     /// @param isWitness Whether this machine joins as a witness. A master with version 0.10.0
     /// then checks that it supports synchronous replication with that layout. Give a value only in
     /// the last call before writing the configuration.
-    [[nodiscard]] tl::expected<Answer, wire::ResponseError> ask(const QString &name,
+    [[nodiscard]] std::expected<Answer, wire::ResponseError> ask(const QString &name,
         const QList<quint16> &ports = {}, std::optional<bool> isWitness = {}) const;
 
 private:

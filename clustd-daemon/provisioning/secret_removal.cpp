@@ -78,7 +78,7 @@ std::optional<QByteArray> withoutSecrets(const QByteArray &text, const QStringLi
     const yaml::YamlDocument original = yaml::parseYaml(text);
     if (!original.faults.empty())
         return std::nullopt;
-    const QByteArray edited = withPlaceholders(QString::fromUtf8(text), secrets).toUtf8();
+    QByteArray edited = withPlaceholders(QString::fromUtf8(text), secrets).toUtf8();
     if (const yaml::YamlDocument reread = yaml::parseYaml(edited);
         reread.faults.empty() && secretsIn(reread.root).isEmpty())
         return edited;

@@ -22,10 +22,17 @@ if(CLUSTD_COVERAGE)
     target_link_options(clustd_warnings INTERFACE --coverage LINKER:--wrap=_exit)
     target_link_libraries(clustd_warnings INTERFACE $<LINK_ONLY:$<TARGET_OBJECTS:clustd_coverage_exit>>)
 endif()
+if(NOT CLUSTD_SANITIZER)
+    # Debian's C++ library is older than the compiler's, so each program contains its own copy. That copy stays private,
+    # because Qt must not get a mixture of both.
+    target_link_options(clustd_warnings INTERFACE -static-libstdc++ LINKER:--exclude-libs,libstdc++.a)
+endif()
 # ld.mold and ld.lld link these programs several times faster than ld.bfd. A g++ for another architecture does not find them.
 find_program(CLUSTD_MOLD mold)
 if(CLUSTD_MOLD AND NOT CLUSTD_FUZZ AND NOT CMAKE_CROSSCOMPILING)
     target_link_options(clustd_warnings INTERFACE -fuse-ld=mold)
+    # The mold of Debian 13 cannot read the script with which g++ adds libatomic, and nothing needs that library.
+    target_link_options(clustd_warnings INTERFACE $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 endif()
 
 add_library(clustd_qt_rules INTERFACE)

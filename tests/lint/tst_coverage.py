@@ -31,7 +31,7 @@ class TestCoverage(unittest.TestCase):
         (self.top / "code/program.cpp").write_text(PROGRAM)
         for arguments in (["-c", TOP / "resources/cmake/coverage_exit.cpp"],
                           ["--coverage", "-Wl,--wrap=_exit", "../code/program.cpp", "coverage_exit.o", "-o", "program"]):
-            subprocess.run(["g++", "-std=c++20", *arguments], cwd=self.top / "build", check=True)
+            subprocess.run(["g++", "-std=c++23", *arguments], cwd=self.top / "build", check=True)
 
     def run_program(self, *arguments, **options):
         return subprocess.run(["build/program", *arguments], cwd=self.top, capture_output=True, **options).returncode

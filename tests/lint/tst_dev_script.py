@@ -60,9 +60,9 @@ class TestDevScript(unittest.TestCase):
         self.assertIn("a.cpp:1: error: wrong", self.demo(1))
 
     def test_all_missing_tools_are_named_with_the_libraries(self):
-        self.stand_in("cmake", "echo cmake version 3.22.1")
+        self.stand_in("cmake", "echo cmake version 4.3.1")
         (self.top / "bin/g++").unlink()
-        self.assertRegex(self.demo(1), r"(?s)CMake 3\.25.*g\+\+ 12.*Qt 6\.4.*yaml-cpp 0\.7")
+        self.assertRegex(self.demo(1), r"(?s)CMake 4\.4.*g\+\+ 16.*Qt 6\.4.*yaml-cpp 0\.7")
 
     def test_sudo_asks_at_a_terminal_and_unavailable_optional_packages_are_left_out(self):
         self.add_apt_and_sudo_with_password()
@@ -78,11 +78,10 @@ class TestDevScript(unittest.TestCase):
         self.assertRegex(self.demo(), r"(?s)sudo apt-get install .*the demo")
         self.assertNotIn("apt-get", self.calls())
 
-    def test_neither_a_failing_apt_nor_a_broken_clang_ends_the_build(self):
+    def test_a_failing_apt_does_not_end_the_build(self):
         self.add_apt_and_sudo_with_password()
         self.stand_in("id", "echo 0")
         self.stand_in("apt-get", "echo no network; exit 100")
-        self.stand_in("clang++", "exit 1")
         self.assertRegex(self.demo(), r"(?s)no network.*the demo")
         self.assertIn("COMPILER=g++", self.calls())
 
@@ -104,7 +103,7 @@ class TestDevScript(unittest.TestCase):
     def test_cmake_names_all_missing_libraries(self):
         hidden = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON" for name in ("Qt6", "OpenSSL", "yaml-cpp", "PkgConfig")]
         (self.top / "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(test NONE)\ninclude(resources/cmake/ClustdDependencies.cmake)\n")
+            "cmake_minimum_required(VERSION 4.4)\nproject(test NONE)\ninclude(resources/cmake/ClustdDependencies.cmake)\n")
         for metrics, is_required in (("AUTO", False), ("ON", True)):
             done = subprocess.run(["cmake", "-B", "build", f"-DCLUSTD_METRICS={metrics}", "-DCMAKE_MAKE_PROGRAM=true", *hidden],
                                   cwd=self.top, capture_output=True, text=True)

@@ -11,8 +11,9 @@ import unittest
 import unittest.mock
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(sample CXX)
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 file(GLOB sources clustd-core/*.cpp)
 add_library(sample ${sources})
@@ -89,6 +90,6 @@ class TestLint(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not all(map(shutil.which, ("clang-format", "clang-tidy", "clazy-standalone", "shellcheck"))):
+    if not all(map(shutil.which, ("clang-format", "clang++-22", "clang-tidy-22", "shellcheck"))):
         sys.exit(77)
     unittest.main()

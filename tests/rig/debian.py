@@ -46,7 +46,8 @@ def add_examples(root):
 
 def add_libraries(program, root):
     """Copies the shared libraries that the program needs and the root lacks. A root of a later release must have its own Qt."""
-    for library in re.findall(r"=> (/\S+)", run("ldd", program)):
+    # This machine may prefer the libraries of its compiler, in a directory that the root does not search.
+    for library in re.findall(r"=> (/\S+)", run("env", f"LD_LIBRARY_PATH=/usr/lib/{platform.machine()}-linux-gnu", "ldd", program)):
         copy = root / os.path.realpath(os.path.dirname(library))[1:] / os.path.basename(library)
         if not os.path.lexists(copy):
             copy.parent.mkdir(parents=True, exist_ok=True)

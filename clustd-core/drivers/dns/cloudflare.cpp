@@ -43,7 +43,7 @@ void Cloudflare::call(NetworkTask &task, const QByteArray &method, const QString
 {
     const Result<QByteArray> token = m_token.token();
     if (!token) {
-        then(tl::unexpected(DnsTrouble{.why = token.error().text()}));
+        then(std::unexpected(DnsTrouble{.why = token.error().text()}));
         return;
     }
     HttpRequest request{method, (m_settings.baseUrl + path).toUtf8(),
@@ -64,7 +64,7 @@ Cloudflare::Answer Cloudflare::judge(const HttpAnswer &answer) const
     trouble.pause = answer.pause;
     if (answer.status == 0) {
         trouble.why = m_token.hide(u"no answer from %1: %2"_s.arg(server, answer.trouble));
-        return tl::unexpected(trouble);
+        return std::unexpected(trouble);
     }
     const QJsonObject said = QJsonDocument::fromJson(answer.body).object();
     if (said[u"success"_s].toBool())
@@ -87,7 +87,7 @@ Cloudflare::Answer Cloudflare::judge(const HttpAnswer &answer) const
                u"for this zone"_s.arg(m_token.path());
     else if (said.isEmpty() && !trouble.isPassing)
         trouble.why += u", which is not how Cloudflare's API responds; check base_url"_s;
-    return tl::unexpected(trouble);
+    return std::unexpected(trouble);
 }
 
 /// Tries @p name, then what is above it: a token for one zone may be refused for any other name.
@@ -99,7 +99,7 @@ void Cloudflare::findZone(
             const QString above = name.section(u'.', 1);
             const bool isLast = !m_settings.zone.isEmpty() || !above.contains(u'.');
             if (!answer && (answer.error().isPassing || isLast)) {
-                then(tl::unexpected(answer.error()));
+                then(std::unexpected(answer.error()));
                 return;
             }
             const QJsonArray zones = answer ? (*answer)[u"result"_s].toArray() : QJsonArray();
@@ -109,7 +109,7 @@ void Cloudflare::findZone(
             else if (!isLast)
                 findZone(task, above, then);
             else
-                then(tl::unexpected(DnsTrouble{.why
+                then(std::unexpected(DnsTrouble{.why
                     = u"the token in %1 has no access to a zone for %2; check that the token has "
                       u"the permission 'Zone: DNS: Edit', and that the zone belongs to the "
                       u"account"_s.arg(m_token.path(), m_settings.name)}));
@@ -133,7 +133,7 @@ void Cloudflare::readPage(NetworkTask &task, int page, std::function<void(const 
     call(task, "GET", path, {}, [this, &task, page, then = std::move(then)](const Answer &answer) {
         if (!answer) {
             m_zone.clear(); // It may have moved to another account.
-            then(tl::unexpected(answer.error()));
+            then(std::unexpected(answer.error()));
             return;
         }
         const QJsonArray records = (*answer)[u"result"_s].toArray();

@@ -20,7 +20,7 @@ public:
         Written then) override;
 
 private:
-    using Answer = tl::expected<QJsonObject, DnsTrouble>;
+    using Answer = std::expected<QJsonObject, DnsTrouble>;
     struct Known
     {
         DnsRecord record;

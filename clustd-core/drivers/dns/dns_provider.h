@@ -4,8 +4,7 @@
 #include "drivers/network/network_task.h"
 #include "util/instant.h"
 
-#include <tl/expected.hpp>
-
+#include <expected>
 #include <functional>
 #include <optional>
 
@@ -24,7 +23,7 @@ struct DnsTrouble
 class DnsProvider
 {
 public:
-    using Found = tl::expected<DnsRecords, DnsTrouble>;
+    using Found = std::expected<DnsRecords, DnsTrouble>;
     using Written = std::function<void(const std::optional<DnsTrouble> &)>;
 
     DnsProvider() = default;

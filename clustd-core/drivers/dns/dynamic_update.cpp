@@ -41,7 +41,7 @@ void DynamicUpdate::read(NetworkTask &task, std::function<void(const Found &)> t
 {
     const Result<TsigKey> key = this->key();
     if (!key) {
-        then(tl::unexpected(DnsTrouble{.why = key.error().text()}));
+        then(std::unexpected(DnsTrouble{.why = key.error().text()}));
         return;
     }
     // A CNAME answers a question for an address too.
@@ -86,7 +86,7 @@ DnsProvider::Found DynamicUpdate::judgeAnswers(const NetworkTask::Reply &reply) 
         if (const auto status = header.match(line); status.hasMatch()) {
             ++answers;
             if (status.captured(1) != u"NOERROR" && status.captured(1) != u"NXDOMAIN")
-                return tl::unexpected(refusal(status.captured(1)));
+                return std::unexpected(refusal(status.captured(1)));
         } else if (line.startsWith(u";; flags:")) {
             isAuthority = isAuthority && line.section(u';', 2, 2).split(u' ').contains(u"aa"_s);
         } else if (line.startsWith(u";; ") && answers == 0 && trouble.isEmpty()) {
@@ -101,11 +101,11 @@ DnsProvider::Found DynamicUpdate::judgeAnswers(const NetworkTask::Reply &reply) 
     }
     if (answers < 2) {
         const QString why = trouble.isEmpty() ? reply.outcome.why : m_secret.hide(trouble);
-        return tl::unexpected(DnsTrouble{
+        return std::unexpected(DnsTrouble{
             .why = u"no answer from %1: %2"_s.arg(m_settings.server, why), .isPassing = true});
     }
     if (!isAuthority)
-        return tl::unexpected(DnsTrouble{
+        return std::unexpected(DnsTrouble{
             .why = u"%1 is not authoritative for %2; set server to the primary server of its "
                    u"zone"_s.arg(m_settings.server, m_settings.name)});
     std::sort(found.begin(), found.end());

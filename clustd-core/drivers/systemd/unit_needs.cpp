@@ -121,7 +121,7 @@ void addCommandNeeds(const UnitState &unit, StartNeeds &needs)
         if (!command.value(2).toStringList().contains(u"ignore-failure")) {
             if (!earlierArguments.contains(program))
                 needs.needProgram(program, searchPath);
-            needs.needScript(QStringList(program) + arguments, unit.text(u"WorkingDirectory"_s));
+            needs.needScript(QStringList{program} + arguments, unit.text(u"WorkingDirectory"_s));
             addProcessNeeds(unit, needs);
         }
         // A prefix may lift the sandbox. An optional path begins with "-", so it is not absolute.

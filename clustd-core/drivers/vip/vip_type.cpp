@@ -58,9 +58,9 @@ std::vector<InterfaceAddress> readAddresses(
         return {};
     }
     if (node->kind != YamlNode::Kind::List) {
-        const std::optional<QString> one = readServiceAddress(section, key);
-        return one ? std::vector<InterfaceAddress>{{*one, interface}}
-                   : std::vector<InterfaceAddress>();
+        if (const std::optional<QString> one = readServiceAddress(section, key))
+            return {{*one, interface}};
+        return {};
     }
     std::vector<InterfaceAddress> result;
     for (std::size_t i = 0; i < node->children.size(); ++i) {

@@ -76,7 +76,7 @@ void MembershipApprovals::requestApprovalWithoutRetry(
     if (master == m_self.nodeId())
         return decideAsMaster(request, reply);
     const auto translate = [this, master, command = request.command, reply](
-                               const tl::expected<QCborMap, wire::ResponseError> &answer) {
+                               const std::expected<QCborMap, wire::ResponseError> &answer) {
         const QString code = answer ? QString() : answer.error().code;
         if (answer || code == u"refused" || code == u"busy")
             reply(answer);

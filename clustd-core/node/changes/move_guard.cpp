@@ -175,7 +175,7 @@ void MoveGuard::retryOrRefuse(Waiting waiting)
         return waiting.reply(
             QCborMap{{u"from"_s, text(m_self)}, {u"to"_s, text(waiting.move.to.value_or(NodeId{}))},
                 {u"dry_run"_s, true}, {u"waits_because"_s, why}});
-    waiting.reply(tl::unexpected(
+    waiting.reply(std::unexpected(
         wire::ResponseError{u"refused"_s, why, {{control::kNeedsConsentKey, true}}}));
 }
 

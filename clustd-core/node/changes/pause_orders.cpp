@@ -66,7 +66,7 @@ void PauseOrders::refuseAsNotMaster(
     wire::ResponseError error{master ? u"not-master"_s : u"no-master"_s, why, {}};
     if (master)
         error.detail[u"master"_s] = text(*master);
-    reply(tl::unexpected(error));
+    reply(std::unexpected(error));
 }
 
 void PauseOrders::pause(const serving::PauseRequest &request, serving::Reply reply)

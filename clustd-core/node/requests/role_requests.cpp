@@ -259,7 +259,7 @@ void RoleRequests::handleSwitchover(const serving::SwitchoverRequest &request, s
         return refuse(reply, u"no-master"_s, u"there is no master to hand over"_s);
     wire::ResponseError error{u"not-master"_s, u"the master is %1"_s.arg(text(*master)), {}};
     error.detail[u"master"_s] = text(*master);
-    reply(tl::unexpected(error));
+    reply(std::unexpected(error));
 }
 
 bool RoleRequests::refuseIfSwitchoverImpossible(
@@ -383,7 +383,7 @@ void RoleRequests::campaignAcceptingDataLoss(
         // names the target as master. The control server forwards the request to that machine.
         wire::ResponseError error{u"not-master"_s, u"there is no master"_s, {}};
         error.detail[u"master"_s] = request.to;
-        reply(tl::unexpected(error));
+        reply(std::unexpected(error));
         return;
     }
     if (request.dryRun) {

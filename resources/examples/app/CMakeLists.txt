@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.24)
+cmake_minimum_required(VERSION 4.4)
 project(stamp LANGUAGES CXX)
 
 # The installed package (libclustd-app-dev); where there is none, the class is built from the sources.

@@ -14,7 +14,7 @@ class TestSwitchoverOrder : public QObject
     Q_OBJECT
 
 private:
-    using Answer = tl::expected<QCborMap, wire::ResponseError>;
+    using Answer = std::expected<QCborMap, wire::ResponseError>;
 
     /// From n1, which is master with token 7; gives up at 10 s.
     SwitchoverOrder::Order orderTo(const QString &to)

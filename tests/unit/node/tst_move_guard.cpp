@@ -47,7 +47,7 @@ struct GuardedCluster
     {
         guard.await(
             request,
-            [this](const tl::expected<QCborMap, wire::ResponseError> &answer) {
+            [this](const std::expected<QCborMap, wire::ResponseError> &answer) {
                 results += answer ? u"would wait: "_s + answer->value(u"waits_because"_s).toString()
                     : control::needsConsent(answer.error())
                     ? u"needs consent: "_s + answer.error().message

@@ -90,7 +90,7 @@ private Q_SLOTS:
         node::PartsByHand machine;
         machine.hear("cm-2", "active"); // Without a link, that is no master.
         QString code;
-        const auto note = [&](const tl::expected<QCborMap, wire::ResponseError> &answer) {
+        const auto note = [&](const std::expected<QCborMap, wire::ResponseError> &answer) {
             code = answer ? u"done"_s : answer.error().code;
         };
         machine.parts.requests.pause({{}, u"work"_s, u"admin/a"_s}, note);

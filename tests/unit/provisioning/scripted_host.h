@@ -42,7 +42,7 @@ public:
 
     [[nodiscard]] static Answer error(const QString &code)
     {
-        return tl::unexpected(wire::ResponseError{code, u"scripted "_s + code, {}});
+        return std::unexpected(wire::ResponseError{code, u"scripted "_s + code, {}});
     }
 
     bool runs = true;

@@ -185,7 +185,7 @@ private:
         if (isHolding) {
             held.push_back(std::move(reply));
         } else if (!masterElsewhere.isEmpty()) {
-            reply(tl::unexpected(wire::ResponseError{
+            reply(std::unexpected(wire::ResponseError{
                 u"not-master"_s, u"elsewhere"_s, {{u"master"_s, masterElsewhere}}}));
         } else {
             reply(QCborMap{{u"done"_s, true}});

@@ -165,7 +165,7 @@ private:
         QVERIFY(file.open(QIODevice::WriteOnly));
         QCOMPARE(file.write(bytes), bytes.size());
     }
-    tl::expected<TrustedFolder, PathFault> folder(
+    std::expected<TrustedFolder, PathFault> folder(
         const QString &name, TrustedFolder::Missing missing = TrustedFolder::Missing::Refused) const
     {
         return TrustedFolder::open(raw(name).toStdString(), missing);

@@ -32,7 +32,8 @@ constexpr auto kTablespaceLinksPath = "/pg_tblspc"_L1;
 /// size.
 constexpr qint64 kBackupWalReserveBytes = qint64{3} * 16 * 1024 * 1024;
 
-tl::unexpected<Error> pathError(const QString &path, const QString &why, const QString &remedy = {})
+std::unexpected<Error> pathError(
+    const QString &path, const QString &why, const QString &remedy = {})
 {
     return fail(ErrorCode::System, {}, u"%1: %2"_s.arg(path, why), remedy);
 }

@@ -28,7 +28,7 @@ QByteArray stampPath(const DataDirectory &data)
     return QFile::encodeName(data.path()) + "/clustd.stamp";
 }
 
-tl::unexpected<Error> stampError(const QByteArray &path)
+std::unexpected<Error> stampError(const QByteArray &path)
 {
     const QString reason = qt_error_string(errno);
     return fail(ErrorCode::Storage, QFile::decodeName(path), reason,

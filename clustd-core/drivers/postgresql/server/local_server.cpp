@@ -121,7 +121,7 @@ Result<QStringList> LocalServer::prepareTlsOptions()
     m_loadedCertificateStamp = readCertificateStamp(loadConfig());
     if (!usesChannelBinding(settings()))
         return QStringList();
-    const QStringList options{u"-c"_s, u"ssl=on"_s};
+    QStringList options{u"-c"_s, u"ssl=on"_s};
     if (isSslEnabled(loadConfig()))
         return options;
     const Result<QByteArray> pem = createSelfSignedCertificate();

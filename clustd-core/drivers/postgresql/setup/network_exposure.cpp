@@ -154,7 +154,7 @@ std::optional<Finding> findTlsObstacle(
             u"replicas would reject this server, because ssl is off and the driver's connection "
             u"needs a certificate of your own"_s,
             u"install a certificate, set ssl = on, and restart clustd here"_s};
-    const Finding finding = examineServerCertificate(settings, config, ownHost).value(0);
+    Finding finding = examineServerCertificate(settings, config, ownHost).value(0);
     if (finding.health == Health::Fault)
         return finding;
     const QString failure

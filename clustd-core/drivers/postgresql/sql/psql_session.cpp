@@ -118,7 +118,7 @@ void PsqlSession::runQuery(const QString &sql, Duration timeout, RowsCallback th
     if (isFirst) {
         if (const Result<void> opened = open(); !opened) {
             QMetaObject::invokeMethod(
-                this, [then = std::move(then), opened] { then(tl::unexpected(opened.error())); },
+                this, [then = std::move(then), opened] { then(std::unexpected(opened.error())); },
                 Qt::QueuedConnection);
             return;
         }
