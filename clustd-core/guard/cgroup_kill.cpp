@@ -3,6 +3,7 @@
 #include "guard/directory_entries.h"
 #include "guard/memory_release.h"
 #include "guard/process_scan.h"
+#include "util/clock.h"
 #include "util/descriptor.h"
 
 #include <algorithm>
@@ -14,12 +15,20 @@
 #include <string_view>
 
 #include <fcntl.h>
+#include <sched.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 namespace clustd::guard {
 namespace {
 
-/// A frozen cgroup blocks systemd, so only a service that outruns these passes is frozen.
+/// G15: a few killed processes soon get a CPU and exit, so their cgroup need not be frozen first.
+constexpr int kCrowdMin = 8;
+constexpr Duration kFreezeTimeoutPerProcess = std::chrono::microseconds(25);
+constexpr useconds_t kFreezePollMicroseconds = 500;
+/// With more killed processes than this for each CPU, the fence would get less than half of one.
+constexpr int kExitsPerCpuMax = 64;
+/// A frozen cgroup blocks systemd, so a small service is frozen only if it outruns these passes.
 constexpr int kPassesBeforeFreezing = 3;
 constexpr int kCgroupPassesMax = 8;
 /// The limit protects the stack.
@@ -121,11 +130,86 @@ struct CgroupKillPass
     }
 };
 
-UnitKillResult killAndThaw(const Descriptor &cgroup, SparedCleanUp spared)
+/// Returns the number of members if the first of them show a crowd that is still to be killed, or
+/// 0.
+int countLiveCrowd(const Descriptor &cgroup, SparedCleanUp spared)
+{
+    int count = 0;
+    int liveCount = 0;
+    bool hasSelf = false;
+    const auto inspect = [&](pid_t pid) {
+        hasSelf = hasSelf || pid == getpid();
+        const std::optional<ProcessStat> process
+            = ++count <= 4 * kCrowdMin ? readProcessStat(pid) : std::nullopt;
+        if (process && !process->isEnding && !belongsToCleanUp(*process, spared))
+            ++liveCount;
+    };
+    return forEachMember(cgroup, inspect) && !hasSelf && liveCount > kCrowdMin ? count : 0;
+}
+
+/// Returns the CPUs on which @p count killed processes may exit, unless they may use all.
+std::optional<cpu_set_t> findCpusForExits(int count)
+{
+    cpu_set_t cpus;
+    if (sched_getaffinity(0, sizeof cpus, &cpus) != 0 || CPU_COUNT(&cpus) < 2
+        || count <= kExitsPerCpuMax * CPU_COUNT(&cpus))
+        return std::nullopt;
+    CPU_CLR(std::size_t(sched_getcpu()), &cpus);
+    return cpus;
+}
+
+/// G15: waits briefly for the kernel to report the @p count members as frozen, and kills them.
+/// Returns true, and records it, if all of them were killed in that state.
+bool killCrowdOnceFrozen(
+    const Descriptor &cgroup, int count, SparedCleanUp spared, Duration timeout)
+{
+    const Instant end = clusterNow() + timeout + count * kFreezeTimeoutPerProcess;
+    const auto isFrozen
+        = [&cgroup] { return cgroupFileContains(cgroup, "cgroup.events", "frozen 1"); };
+    while (!isFrozen() && clusterNow() < end)
+        usleep(kFreezePollMicroseconds);
+    const bool wasFrozen = isFrozen();
+    const std::optional<cpu_set_t> cpus = findCpusForExits(count);
+    bool areAllKilled = true;
+    const auto killMember = [&](pid_t pid) {
+        const std::optional<ProcessStat> process
+            = spared.since != 0 ? readProcessStat(pid) : std::nullopt;
+        if (pid == 0 || (process && belongsToCleanUp(*process, spared))) {
+            areAllKilled = false;
+            return;
+        }
+        if (cpus) {
+            // One that is preempted with the lock of a shared mapping makes all others sleep.
+            const sched_param batch{};
+            sched_setscheduler(pid, SCHED_BATCH, &batch);
+            sched_setaffinity(pid, sizeof *cpus, &*cpus);
+        }
+        areAllKilled = (kill(pid, SIGKILL) == 0 || errno == ESRCH) && areAllKilled;
+    };
+    const std::uint64_t now = clockTicksNow();
+    return forEachMember(cgroup, killMember) && areAllKilled && wasFrozen
+        && cgroupFileContains(cgroup, "cgroup.freeze", "1")
+        && fsetxattr(cgroup.get(), kKilledFrozenAttribute, &now, sizeof now, 0) == 0;
+}
+
+UnitKillResult killAndThaw(
+    const Descriptor &cgroup, SparedCleanUp spared, Duration freezeTimeout = kGuardFreezeTimeout)
 {
     bool hadMembers = false;
-    bool isFrozenHere = false;
     CgroupKillPass pass{spared};
+    bool isFrozenHere = false;
+    // The kernel may report a cgroup that has children as frozen while its processes still run.
+    if (const int crowd = cgroupFileContains(cgroup, "cgroup.stat", "nr_descendants 0\n")
+            ? countLiveCrowd(cgroup, spared)
+            : 0) {
+        hadMembers = pass.hadLiveProcess = true;
+        isFrozenHere = cgroupFileContains(cgroup, "cgroup.freeze", "0")
+            && setCgroupFlag(cgroup, "cgroup.freeze", true);
+        if (killCrowdOnceFrozen(cgroup, crowd, spared, freezeTimeout)) {
+            setCgroupFlag(cgroup, "cgroup.freeze", false);
+            return {false, true, false, true};
+        }
+    }
     for (int count = 0; count < kCgroupPassesMax; ++count) {
         if (count == kPassesBeforeFreezing && cgroupFileContains(cgroup, "cgroup.freeze", "0"))
             isFrozenHere = setCgroupFlag(cgroup, "cgroup.freeze", true);
@@ -151,10 +235,10 @@ UnitKillResult killAndThaw(const Descriptor &cgroup, SparedCleanUp spared)
 
 } // namespace
 
-bool killCgroupOnce(const char *directory, SparedCleanUp spared)
+bool killCgroupOnce(const char *directory, SparedCleanUp spared, Duration freezeTimeout)
 {
     const Descriptor cgroup = openCgroup(AT_FDCWD, directory);
-    return cgroup.isOpen() ? killAndThaw(cgroup, spared).isEmpty : errno == ENOENT;
+    return cgroup.isOpen() ? killAndThaw(cgroup, spared, freezeTimeout).isEmpty : errno == ENOENT;
 }
 
 UnitKillResult killUnitOnce(const char *directory, SparedCleanUp spared, bool sparesFrozen)
@@ -173,13 +257,20 @@ UnitKillResult killUnitOnce(const char *directory, SparedCleanUp spared, bool sp
         false, beside.hadLiveProcess};
 }
 
-bool isCgroupOnlyReleasingMemory(const char *directory)
+bool isCgroupOnlyReleasingMemory(const char *directory, const std::function<bool(pid_t)> &isExcused)
 {
+    // Only a cgroup without children has the attribute.
+    const std::uint64_t killedFrozenAt = readKilledFrozenTime(directory);
+    std::array<pid_t, 4096> inspected{};
+    const auto isInspected
+        = [&inspected](pid_t pid) { return inspected[std::size_t(pid) % inspected.size()] == pid; };
     bool isAnyFound = false;
     bool mayWork = false;
     const auto inspect = [&](pid_t pid) {
         isAnyFound = true;
-        mayWork = mayWork || pid == 0 || !isOnlyReleasingMemory(pid);
+        mayWork = mayWork || pid == 0
+            || !(isExcused(pid) || isOnlyReleasingMemory(pid, killedFrozenAt));
+        inspected[std::size_t(pid) % inspected.size()] = pid;
     };
     const auto isPopulated = [directory] {
         return cgroupFileContains(openCgroup(AT_FDCWD, directory), "cgroup.events", "populated 1");
@@ -189,7 +280,7 @@ bool isCgroupOnlyReleasingMemory(const char *directory)
     if (!isPopulated())
         return true;
     // With std::cref(), std::function does not allocate.
-    return forEachExitingMember(directory, std::cref(inspect)) && !mayWork
+    return forEachExitingMember(directory, std::cref(isInspected), std::cref(inspect)) && !mayWork
         && (isAnyFound || !isPopulated());
 }
 

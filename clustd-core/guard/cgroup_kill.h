@@ -1,6 +1,9 @@
 #pragma once
 
+#include "util/instant.h"
+
 #include <cstdint>
+#include <functional>
 
 #include <sys/types.h>
 
@@ -20,6 +23,11 @@ struct SparedCleanUp
     pid_t controlProcess = 0;
 };
 
+/// G15: how long a kill waits for a cgroup to freeze, which delays the kill of the next one. The
+/// runner can wait longer on a busy host, because the guard takes over if it is late.
+inline constexpr Duration kGuardFreezeTimeout = std::chrono::milliseconds(20);
+inline constexpr Duration kRunnerFreezeTimeout = std::chrono::milliseconds(80);
+
 /// G13: sends SIGKILL to each process in a cgroup and in the cgroups below it, and then thaws it.
 ///
 /// The file cgroup.kill is used only for processes that the caller may not signal. Since Linux
@@ -27,7 +35,8 @@ struct SparedCleanUp
 /// every process that is later started in the cgroup.
 ///
 /// @return true if the cgroup is empty or does not exist
-bool killCgroupOnce(const char *directory, SparedCleanUp spared = {});
+bool killCgroupOnce(
+    const char *directory, SparedCleanUp spared = {}, Duration freezeTimeout = kGuardFreezeTimeout);
 
 struct UnitKillResult
 {
@@ -42,7 +51,10 @@ struct UnitKillResult
 UnitKillResult killUnitOnce(const char *directory, SparedCleanUp spared, bool sparesFrozen);
 
 /// G15: whether isOnlyReleasingMemory() holds for every process in and below the cgroup.
-[[nodiscard]] bool isCgroupOnlyReleasingMemory(const char *directory);
+/// @param isExcused is asked about each of them first, until the result is known to be false
+[[nodiscard]] bool isCgroupOnlyReleasingMemory(
+    const char *directory,
+    const std::function<bool(pid_t)> &isExcused = [](pid_t) { return false; });
 
 /// Whether the kernel reports all processes of the cgroup as frozen.
 [[nodiscard]] bool isCgroupFrozen(const char *directory);

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstring>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include <dirent.h>
@@ -30,15 +31,22 @@ namespace clustd::guard {
     return !isGone(error) && error != EACCES && error != EPERM;
 }
 
-/// Calls @p visit with the name and the type (DT_DIR and so on) of each entry of an open directory.
-/// Unlike readdir(), it does not allocate. Returns false if an entry may have been missed.
+/// Calls @p visit with the name and the type (DT_DIR and so on) of each entry of an open directory,
+/// and with its inode number if it takes that. Unlike readdir(), it does not allocate. Returns
+/// false if an entry may have been missed.
 template <typename Visit> bool forEachEntry(int directory, Visit visit)
 {
     alignas(dirent64) std::array<char, 4096> buffer{};
     long size = 0;
     while ((size = syscall(SYS_getdents64, directory, buffer.data(), buffer.size())) > 0) {
         for (const char *entry = buffer.data(); entry < buffer.data() + size;) {
-            visit(entry + offsetof(dirent64, d_name), entry[offsetof(dirent64, d_type)]);
+            const char *name = entry + offsetof(dirent64, d_name);
+            ino64_t inode = 0;
+            std::memcpy(&inode, entry + offsetof(dirent64, d_ino), sizeof inode);
+            if constexpr (std::is_invocable_v<Visit, const char *, int, ino64_t>)
+                visit(name, entry[offsetof(dirent64, d_type)], inode);
+            else
+                visit(name, entry[offsetof(dirent64, d_type)]);
             decltype(dirent64::d_reclen) length = 0;
             std::memcpy(&length, entry + offsetof(dirent64, d_reclen), sizeof length);
             entry += length;
@@ -47,17 +55,22 @@ template <typename Visit> bool forEachEntry(int directory, Visit visit)
     return size == 0;
 }
 
-/// Calls @p visit with each process or thread ID in a directory of /proc. Returns false if one may
-/// have been missed.
+/// Calls @p visit with each process or thread ID in a directory of /proc, and with its inode number
+/// if it takes that. Returns false if one may have been missed.
 template <typename Visit> bool forEachNumberedEntry(const char *path, Visit visit)
 {
     const Descriptor proc(::open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    return proc.isOpen() && forEachEntry(proc.get(), [&visit](const char *name, int) {
-        pid_t pid = 0;
-        const auto [end, error] = std::from_chars(name, name + std::strlen(name), pid);
-        if (error == std::errc{} && *end == '\0' && pid > 0)
-            visit(pid);
-    });
+    return proc.isOpen()
+        && forEachEntry(proc.get(), [&visit](const char *name, int, ino64_t inode) {
+               pid_t pid = 0;
+               const auto [end, error] = std::from_chars(name, name + std::strlen(name), pid);
+               if (error != std::errc{} || *end != '\0' || pid <= 0)
+                   return;
+               if constexpr (std::is_invocable_v<Visit, pid_t, ino64_t>)
+                   visit(pid, inode);
+               else
+                   visit(pid);
+           });
 }
 
 /// Calls @p visit with each process ID in an open file, in which one character follows each ID.

@@ -25,8 +25,7 @@ struct FenceCommand
     std::string_view name; ///< Of the driver, for the log
     std::span<const std::string> argv; ///< argv[0] is looked up in PATH unless it has a slash
     std::span<const std::string> env; ///< "CLUSTD_ACTION=fence", "CLUSTD_TERM=7", ...
-    Duration
-        timeout{}; ///< After it, or when the lease ends sooner, SIGKILL; a timeout is a failure
+    Duration timeout{}; ///< After it, the command is killed, which is a failure (G18).
     bool isRequired
         = true; ///< The command's failure (any exit but 0) fails the fence, which is then repeated
 };
@@ -50,8 +49,8 @@ struct FenceUnits
 /// that the runner started needs no entry for that. Entries are for what outlives the guard as well
 /// (killed with the runner) or was started by someone else.
 ///
-/// Order: groups, processes, cgroups and units are killed first, then the commands run one by
-/// one in the order in which they were added: the reverse of the start order. Drivers that are
+/// Order: groups, processes, cgroups and units are killed first, then the commands begin
+/// in the order in which they were added: the reverse of the start order. Drivers that are
 /// already stopped must bear their command once more.
 ///
 /// Errors: an add that does not fit, or text with a NUL, changes nothing and answers false.

@@ -219,6 +219,19 @@ std::string_view FenceRun::obstacle() const
 
 bool FenceRun::killOnce(bool isChildless, Awaited awaited) const
 {
+    // G15: the cgroups come first, because one with a killed process can no longer be frozen.
+    bool areCgroupsDone = true;
+    for (const FencePlan::Step &step : m_plan->steps()) {
+        if (step.kind != FencePlan::StepKind::KillCgroup)
+            continue;
+        std::array<const char *, 1> directory{};
+        m_plan->words(step, directory);
+        areCgroupsDone = (awaited == Awaited::Exit ? killCgroupOnce(directory[0])
+                                                   : isCgroupOnlyReleasingMemory(directory[0]))
+            && areCgroupsDone;
+    }
+    if (!areCgroupsDone && awaited == Awaited::EndOfWork)
+        return false;
     const std::array own{
         m_units[0].command(), m_units[1].command(), m_earlyRemoval, m_marked.child()};
     bool isDone = isChildless
@@ -234,15 +247,9 @@ bool FenceRun::killOnce(bool isChildless, Awaited awaited) const
             isDone = killGroupOnce(step.pid, step.number, awaited) && isDone;
         } else if (step.kind == FencePlan::StepKind::KillProcess) {
             isDone = killProcessOnce(step.pid, step.number, awaited) && isDone;
-        } else if (step.kind == FencePlan::StepKind::KillCgroup) {
-            std::array<const char *, 1> directory{};
-            m_plan->words(step, directory);
-            isDone = (awaited == Awaited::Exit ? killCgroupOnce(directory[0])
-                                               : isCgroupOnlyReleasingMemory(directory[0]))
-                && isDone;
         }
     }
-    return isDone;
+    return isDone && areCgroupsDone;
 }
 
 void FenceRun::startRemoval(Instant now)
@@ -390,7 +397,7 @@ void FenceRun::goOn(Instant now)
         if (m_commands.hasStartedAny()) {
             m_isQuiet = false;
             m_release = {};
-            m_marked.repeat();
+            m_marked.repeatForNewProcesses();
         }
         m_phase = Phase::Addresses;
         if (hasStepOfKind(*m_plan, FencePlan::StepKind::RemoveAddress))

@@ -26,6 +26,8 @@ namespace clustd::guard {
 namespace {
 
 constexpr int kMarkPassesMax = 8;
+/// A process with one of the latest IDs may still be about to start a program with the mark.
+constexpr pid_t kRecentIdCount = 256;
 constexpr Duration kBlockedSearchMin = std::chrono::milliseconds(2);
 
 /// Searches the first 64 KiB of the environment. Returns nothing if it cannot be read at present.
@@ -62,6 +64,8 @@ struct MarkScan::Record
     std::atomic<pid_t> inspected;
     std::atomic<std::size_t> foundCount;
     std::array<Found, 4096> found;
+    /// The inode numbers in /proc of foreign processes, by ID. A reused ID has another number.
+    std::array<std::uint32_t, 16384> foreign;
     /// The parent writes these while there is no child.
     std::size_t skippedCount;
     std::array<pid_t, 256> skipped;
@@ -94,6 +98,13 @@ void MarkScan::begin(std::string_view mark, std::uint64_t since)
 }
 
 void MarkScan::repeat()
+{
+    repeatForNewProcesses();
+    if (!m_mark.empty())
+        m_record->foreign = {};
+}
+
+void MarkScan::repeatForNewProcesses()
 {
     abandon();
     m_record->skippedCount = 0;
@@ -166,8 +177,9 @@ bool MarkScan::search(pid_t owner) const
     for (int pass = 0; pass < kMarkPassesMax; ++pass) {
         const std::size_t known = m_record->foundCount;
         bool isComplete = true;
-        const bool isListed = forEachNumberedEntry(
-            "/proc", [&](pid_t pid) { isComplete = inspect(pid, owner) && isComplete; });
+        const bool isListed = forEachNumberedEntry("/proc", [&](pid_t pid, ino64_t inode) {
+            isComplete = inspect(pid, inode, owner) && isComplete;
+        });
         m_record->inspected = 0;
         // The kills come last, because a dead parent no longer identifies its children.
         for (const Record::Found &found : m_record->all())
@@ -178,17 +190,39 @@ bool MarkScan::search(pid_t owner) const
     return false;
 }
 
+/// Whether the process certainly has neither mark. This takes half of the time of inspect().
+bool MarkScan::isUnmarked(pid_t pid) const
+{
+    rlimit limit{};
+    return prlimit(pid, RLIMIT_RSS, nullptr, &limit) == 0 && limit.rlim_cur != limitMarkFor(m_mark)
+        && !isCheckTag(limit.rlim_cur) && hasEnvironmentEntry(pid, m_mark) == false;
+}
+
 /// Records the process if it is to be killed. Returns false if that cannot be determined.
-bool MarkScan::inspect(pid_t pid, pid_t owner) const
+bool MarkScan::inspect(pid_t pid, ino64_t inode, pid_t owner) const
 {
     Record &record = *m_record;
-    if (pid == owner || pid == getpid()
+    const pid_t self = getpid();
+    if (pid == owner || pid == self
         || std::ranges::count(std::span(record.skipped).first(record.skippedCount), pid) > 0)
         return true;
     record.inspected = pid;
+    // The kernel lists an entry that it could not create with the number 1.
+    std::uint32_t &foreign = record.foreign[std::size_t(pid) % record.foreign.size()];
+    const auto number = inode > 1 ? std::uint32_t(inode) : 0U;
+    // Until a process is found, none can be recognised by its parent. A lower ID than the owner's
+    // usually means an old process, whose environment need not be read back from swap.
+    if (record.foundCount == 0
+        && ((number != 0 && foreign == number) || (pid > owner && isUnmarked(pid)))) {
+        if (pid < self - kRecentIdCount)
+            foreign = number;
+        return true;
+    }
     const std::optional<ProcessStat> process = readProcessStat(pid);
     if (!process)
         return !isUnknown(errno);
+    if (process->start < m_since)
+        foreign = number;
     const auto isKnown = [&](const Record::Found &found) {
         return found.pid == pid && found.start == process->start;
     };

@@ -32,6 +32,8 @@ public:
     void begin(std::string_view mark, std::uint64_t since);
     /// Makes the next advance() search again. The processes found so far are still watched.
     void repeat();
+    /// Like repeat(), but may skip the processes that the previous search has found to be foreign.
+    void repeatForNewProcesses();
     /// Starts or supervises the search. A process that blocks it for a quarter of the time until
     /// @p finishBy is skipped, like one whose environment is unreadable.
     void advance(Instant finishBy, Instant now);
@@ -50,7 +52,8 @@ private:
 
     void start(Instant now);
     [[nodiscard]] bool search(pid_t owner) const;
-    [[nodiscard]] bool inspect(pid_t pid, pid_t owner) const;
+    [[nodiscard]] bool inspect(pid_t pid, ino64_t inode, pid_t owner) const;
+    [[nodiscard]] bool isUnmarked(pid_t pid) const;
 
     Record *m_record; ///< Shared with the child, unless the kernel gave no shared memory.
     bool m_isShared;

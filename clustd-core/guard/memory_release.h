@@ -2,6 +2,7 @@
 
 #include "util/instant.h"
 
+#include <cstdint>
 #include <functional>
 #include <string_view>
 
@@ -11,15 +12,32 @@
 /// process does no more work, but still holds its files, locks and ports. Nothing here allocates.
 namespace clustd::guard {
 
-/// Whether the process is gone, or all of its threads have exited and none of them waits for I/O.
-/// A process that can still write to a network, cluster or FUSE mount counts as running. Runner,
-/// guard and fencer all rely on this one rule.
-[[nodiscard]] bool isOnlyReleasingMemory(pid_t pid);
+struct ProcessStat;
+
+/// An extended attribute of a cgroup, with a time in clock ticks. Each member that started before
+/// that time was frozen, and received SIGKILL before the thaw. The kernel's own report of the
+/// frozen state ends as soon as one of them runs to its exit.
+inline constexpr const char *kKilledFrozenAttribute = "user.clustd.killed_frozen";
+/// Returns that time, or 0.
+[[nodiscard]] std::uint64_t readKilledFrozenTime(const char *directory);
+
+/// Whether the process, this process or PID 1 sees a writable network, cluster or FUSE mount.
+[[nodiscard]] bool mayWriteToSharedMount(pid_t pid);
+
+/// Whether the process is gone, or each of its threads has exited or was killed while frozen, and
+/// none of them waits for I/O. A process that can still write to a network, cluster or FUSE mount
+/// counts as running. Runner, guard and fencer all rely on this one rule.
+/// @param killedFrozenAt readKilledFrozenTime() of the process's cgroup, or 0 to look that up
+[[nodiscard]] bool isOnlyReleasingMemory(pid_t pid, std::uint64_t killedFrozenAt = 0);
+[[nodiscard]] bool isOnlyReleasingMemory(
+    const ProcessStat &process, std::uint64_t killedFrozenAt = 0);
 
 /// Calls @p visit with each process in or below a cgroup whose main thread has detached its
 /// memory. Most kernels omit exiting processes from cgroup.procs. Returns false if one may have
 /// been missed.
-bool forEachExitingMember(std::string_view directory, const std::function<void(pid_t)> &visit);
+/// @param isKnown selects processes that are skipped
+bool forEachExitingMember(std::string_view directory, const std::function<bool(pid_t)> &isKnown,
+    const std::function<void(pid_t)> &visit);
 
 /// Decides from repeated samples whether the processes of a fence only return their memory.
 ///

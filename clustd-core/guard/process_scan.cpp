@@ -66,8 +66,8 @@ template <typename Visit> bool forEachPossibleDescendant(pid_t root, Visit visit
 bool isExcused(const ProcessStat &stat, Awaited awaited)
 {
     return stat.isHungCheck()
-        || (awaited == Awaited::EndOfWork && stat.isExiting && !stat.isDead()
-            && isOnlyReleasingMemory(stat.pid));
+        || (awaited == Awaited::EndOfWork && (stat.isExiting || stat.isKilled) && !stat.isDead()
+            && isOnlyReleasingMemory(stat));
 }
 
 bool isInGroups(const ProcessStat &stat, SparedGroups groups)
@@ -164,7 +164,8 @@ std::optional<ProcessStat> readThreadStat(pid_t pid, pid_t thread)
     unsigned long long memory = 0;
     unsigned long long pending = 0;
     unsigned flags = 0;
-    const int fields = std::sscanf(at, // NOLINT(cert-err34-c): the kernel writes these numbers
+    // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): the kernel writes these
+    const int fields = std::sscanf(at,
         ") %c %d %d %d %*d %*d %u %*u %*u %*u %*u %*u %*u %*d %*d %*d %*d %d %*d %llu "
         "%llu %*s %llu %*s %*s %*s %*s %*s %llu",
         &stat.state, &stat.parent, &stat.group, &stat.session, &flags, &stat.threads, &start,
@@ -214,7 +215,8 @@ std::size_t killDescendantsOnce(pid_t root, SparedGroups spared, Awaited awaited
             found[count++] = pid;
         if (!isExcused(*stat, awaited))
             ++alive;
-        killExactly(*stat);
+        if (!stat->isExiting || stat->threads > 1)
+            killExactly(*stat);
     });
     return alive + unknown + (areAllNamed ? 0 : 1);
 }

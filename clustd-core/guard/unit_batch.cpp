@@ -157,7 +157,9 @@ void UnitBatch::killProcesses(Entry &entry, bool isOverdue, Instant now) const
     }
     if (entry.wasRunning && entry.release.isSampleDue(now))
         entry.release.recordSample(
-            std::ranges::all_of(entry.cgroups, isCgroupOnlyReleasingMemory), now);
+            std::ranges::all_of(entry.cgroups,
+                [](const char *cgroup) { return isCgroupOnlyReleasingMemory(cgroup); }),
+            now);
     entry.wasRunning = entry.wasRunning && !entry.release.isReleasing();
 }
 

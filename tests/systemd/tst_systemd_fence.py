@@ -43,6 +43,18 @@ while not os.fork():
     pass
 os._exit(0)
 """
+# Each of these processes needs some time to exit, and they sleep on each other's locks meanwhile.
+CROWD = """\
+import mmap, os, signal
+signal.signal(signal.SIGTERM, signal.SIG_IGN)
+memory = mmap.mmap(-1, 200 << 20)
+for _ in range(140):
+    if not os.fork():
+        break
+memory[::4096]
+open("/run/crowd", "a").write(".")
+signal.pause()
+"""
 
 
 @contextlib.contextmanager
@@ -114,6 +126,7 @@ class Story:
         for host in self.hosts:
             shutil.copy(self.options.service, host.box.path("programs/stamp_service"))
             host.box.write("programs/evasive.py", EVASIVE)
+            host.box.write("programs/crowd.py", CROWD)
             host.boot()
             for part in PARTS:
                 change_unit(host, f"ExecStart={WRITER}", part)
@@ -132,6 +145,14 @@ class Story:
                 for _ in range(self.options.partitions):
                     with self.lost_master():
                         self.check_no_deadline_was_missed()
+
+    def a_crowd_is_frozen_before_systemd_kills_it(self):
+        self.configure("ExecStartPre=rm -f /run/crowd\nExecStart=python3 /programs/crowd.py")
+        for _ in range(self.options.partitions):
+            master = self.await_master()
+            until("the crowd", lambda: run(master, "cat /run/crowd").stdout.count(".") == 141)
+            with self.lost_master() as old:
+                check("the runner has not finished its fence", "has not renewed" not in log(old))
 
     def a_slow_systemd_is_no_missed_deadline(self):
         self.configure()
@@ -184,13 +205,15 @@ class Story:
 
 def main():
     parser = steps.parser(__doc__, Story.STEPS)
+    parser.add_argument("--crowd", action="store_true", help="fence a unit with 141 processes instead, which needs an idle host")
     parser.add_argument("--program", required=True)
     parser.add_argument("--service", required=True)
     parser.add_argument("--failover-within", default="6s", help="the default leaves time for ExecStopPost= beside other tests")
     parser.add_argument("--partitions", type=int, default=1, help="so many with suspension, and so many without")
     parser.add_argument("--load", type=int, default=0, help="busy processes per core during those partitions")
     options = parser.parse_args()
-    return hosts.play(Story.STEPS, options, lambda lab: Story(lab, options))
+    chosen = [Story.set_up, Story.a_crowd_is_frozen_before_systemd_kills_it] if options.crowd else Story.STEPS
+    return hosts.play(chosen, options, lambda lab: Story(lab, options))
 
 
 if __name__ == "__main__":

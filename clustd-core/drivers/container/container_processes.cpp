@@ -116,11 +116,11 @@ void ContainerProcesses::sendStopSignal() const
 
 void ContainerProcesses::kill() const
 {
-    for (const InitProcess &init : m_initProcesses)
-        sendSignal(init, SIGKILL);
     for (const InitProcess &init : m_initProcesses) {
+        // G15: the cgroup can be frozen only before any other signal.
         if (!init.cgroupPath.isEmpty())
             killControlGroup(init.cgroupPath);
+        sendSignal(init, SIGKILL);
     }
 }
 

@@ -258,10 +258,11 @@ void ExecDriver::cutShort()
 
 void ExecDriver::killNow()
 {
-    if (m_service)
-        m_service->signalGroup(SIGKILL);
     if (isSupervisor()) {
-        m_processes.kill(DriverProcesses::Reach::Descendants);
+        m_processes.cgroup().kill(); // G15: it can be frozen only before any other signal.
+        if (m_service)
+            m_service->signalGroup(SIGKILL);
+        DriverProcesses::signal(m_processes.findOutsideCgroup(), SIGKILL);
     } else {
         const pid_t command = m_job && m_isFenceJob ? m_job->sessionId() : 0;
         if (const QByteArray cgroup = m_processes.cgroup().path(); !cgroup.isEmpty())

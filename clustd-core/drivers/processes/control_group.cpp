@@ -1,6 +1,7 @@
 #include "drivers/processes/control_group.h"
 
-#include "guard/cgroup_kill.h"
+#include "drivers/processes/exiting_processes.h"
+#include "guard/memory_release.h"
 #include "util/mount_table.h"
 #include "util/read_file.h"
 
@@ -32,9 +33,15 @@ QByteArray controlGroupDirectory(const QString &controlGroup)
     return tree + QFile::encodeName(controlGroup);
 }
 
-void killControlGroup(const QByteArray &directory)
+void killControlGroup(const QByteArray &directory, guard::SparedCleanUp spared)
 {
-    guard::killCgroupOnce(directory.constData());
+    const QList<pid_t> members = controlGroupMembers(directory);
+    if (areKilledWhileFrozen(members))
+        return;
+    const std::uint64_t before = guard::readKilledFrozenTime(directory.constData());
+    guard::killCgroupOnce(directory.constData(), spared, guard::kRunnerFreezeTimeout);
+    if (guard::readKilledFrozenTime(directory.constData()) != before)
+        recordKilledWhileFrozen(members);
 }
 
 void signalControlGroup(const QByteArray &directory, int signal)

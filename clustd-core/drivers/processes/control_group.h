@@ -1,5 +1,7 @@
 #pragma once
 
+#include "guard/cgroup_kill.h"
+
 #include <QByteArray>
 #include <QList>
 #include <QString>
@@ -13,7 +15,7 @@ namespace clustd::drivers {
 [[nodiscard]] QByteArray controlGroupDirectory(const QString &controlGroup);
 
 /// SIGKILL to all of its processes, and of those below it. Does not wait.
-void killControlGroup(const QByteArray &directory);
+void killControlGroup(const QByteArray &directory, guard::SparedCleanUp spared = {});
 
 /// To each of its processes, and of those below it, that lives now.
 void signalControlGroup(const QByteArray &directory, int signal);

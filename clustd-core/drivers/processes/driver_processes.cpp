@@ -1,6 +1,7 @@
 #include "drivers/processes/driver_processes.h"
 
 #include "drivers/processes/check_processes.h"
+#include "drivers/processes/exiting_processes.h"
 #include "drivers/processes/process_table.h"
 #include "drivers/processes/strays.h"
 #include "guard/limit_mark.h"
@@ -106,6 +107,18 @@ DriverProcesses::Snapshot DriverProcesses::readOwnTrees(bool omitsMembers) const
     };
     const QList<pid_t> list = m_cgroup.members();
     const QSet<pid_t> members(list.begin(), list.end());
+    // Beside a crowd of members, reading all other processes is faster than reading their children.
+    const auto all
+        = omitsMembers && members.size() > kCrowdMin ? allProcessIds() : std::vector<pid_t>();
+    if (!all.empty() && std::ssize(all) < 2 * members.size()) {
+        Snapshot others{{}, members};
+        for (const pid_t pid : all) {
+            if (const auto process = members.contains(pid) ? std::nullopt : readProcess(pid))
+                others.all.insert(pid, *process);
+        }
+        others.isComplete = others.all.contains(others.self);
+        return others;
+    }
     const ProcessTrees trees = readProcessTrees(
         {isOfOtherDriver, list + m_seen.keys(), omitsMembers ? members : QSet<pid_t>()});
     return {trees.all, members, trees.isComplete};
@@ -252,7 +265,7 @@ void DriverProcesses::signal(const QList<FoundProcess> &processes, int signal)
 void DriverProcesses::kill(Reach reach)
 {
     m_cgroup.kill();
-    signal(find(reach), SIGKILL);
+    signal(reach == Reach::Descendants ? findOutsideCgroup() : find(reach), SIGKILL);
 }
 
 } // namespace clustd::drivers

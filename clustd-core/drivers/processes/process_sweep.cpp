@@ -60,7 +60,16 @@ void ProcessSweep::cutShort(const QString &why)
 void ProcessSweep::look()
 {
     const Instant now = clusterNow();
-    const QList<FoundProcess> found = m_processes.find(m_limits.reach);
+    if (!m_isKilling && now - m_startedAt >= m_limits.terminateFor) {
+        if (const qsizetype count = m_processes.cgroup().members().size(); count > kCrowdMin) {
+            beginKilling(u"%1 processes"_s.arg(count));
+            m_processes.cgroup().kill();
+        }
+    }
+    const QList<FoundProcess> found
+        = m_isKilling && m_limits.reach == DriverProcesses::Reach::Descendants
+        ? m_processes.findOutsideCgroup()
+        : m_processes.find(m_limits.reach);
     if (found.isEmpty() && !m_processes.cgroup().isPopulated()) {
         m_action.answer(Outcome::ok());
         return;
@@ -84,25 +93,35 @@ void ProcessSweep::look()
         lookAfter(std::min(pause, left));
         return;
     }
-    if (!std::exchange(m_isKilling, true)) {
-        m_killingSince = now;
-        m_pause = kPauseMin;
-        qCWarning(lcDrivers).noquote() << u"%1: still up %2 after stop: %3 -> SIGKILL"_s.arg(
-            m_name, durationText(timerSpan(now - m_startedAt)), toText(found));
-    } else if (m_limits.killWithin < kKillWithin
-        && now - m_killingSince >= std::min<Duration>(kDismissalDelay, m_limits.killWithin)
+    // G15: only a fence has too little time to wait for the memory.
+    const Duration patience = m_limits.killWithin < kKillWithin
+        ? std::min<Duration>(kDismissalDelay, m_limits.killWithin)
+        : m_limits.killWithin;
+    if (!m_isKilling) {
+        beginKilling(toText(found));
+    } else if (clusterNow() - m_killingSince >= patience
         && dismissIfOnlyReleasingMemory(processIdsOf(found), {m_processes.cgroup().path()})) {
-        // G15: only a fence has too little time to wait for the memory.
         m_action.answer(Outcome::ok());
         return;
     } else if (now - m_killingSince >= m_limits.killWithin) {
-        m_action.answer(Outcome::failed(u"%1 survived SIGKILL"_s.arg(toText(found))));
+        const QString left = toText(m_processes.find(m_limits.reach));
+        m_action.answer(Outcome::failed(
+            u"%1 survived SIGKILL"_s.arg(left.isEmpty() ? u"a process in its cgroup"_s : left)));
         return;
     }
     m_processes.cgroup().kill();
     DriverProcesses::signal(found, SIGKILL);
     m_pause = std::min(m_pause * 2, kKillPauseMax);
     lookAfter(m_pause);
+}
+
+void ProcessSweep::beginKilling(const QString &processes)
+{
+    m_isKilling = true;
+    m_killingSince = clusterNow();
+    m_pause = kPauseMin;
+    qCWarning(lcDrivers).noquote() << u"%1: still up %2 after stop: %3 -> SIGKILL"_s.arg(
+        m_name, durationText(timerSpan(m_killingSince - m_startedAt)), processes);
 }
 
 void ProcessSweep::lookAfter(Duration pause)

@@ -39,6 +39,7 @@ public:
 
 private:
     void look();
+    void beginKilling(const QString &processes);
     void lookAfter(Duration pause);
 
     DriverProcesses &m_processes;

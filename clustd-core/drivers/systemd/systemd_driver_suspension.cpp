@@ -128,7 +128,8 @@ Outcome SystemdDriver::stopTimerAndJob()
             const QString phase = unit->text(u"SubState"_s);
             if (isJob && clusterNow() >= begin + kJobKillDelay && phase != u"stop"
                 && (phase != u"stop-post" || m_control.units().cleanUpSince == 0))
-                std::ranges::for_each(m_control.units().groups, killControlGroup);
+                std::ranges::for_each(m_control.units().groups,
+                    [](const QByteArray &group) { killControlGroup(group); });
         }
     }
     return Outcome::ok();

@@ -212,16 +212,16 @@ void UnitControl::terminateProcesses() const
 
 void UnitControl::stopAndKill(KillScope scope)
 {
+    const QStringList units = m_bus.isReady() ? m_units.units : QStringList();
     // The stop comes first, because Restart= does not apply to a unit that has a stop job.
-    for (const QString &unit : std::as_const(m_units.units)) {
-        if (!m_bus.isReady())
-            break;
+    for (const QString &unit : units)
         m_bus.callManager(u"StopUnit"_s, {unit, u"replace"_s}, kReplyTimeout);
-        if (m_units.endsBy != EndsBy::ItsStop
-            && (scope == KillScope::Everything || !sparesCleanUp()))
-            m_bus.callManager(u"KillUnit"_s, {unit, u"all"_s, SIGKILL}, kReplyTimeout);
-    }
+    // G15: a cgroup can no longer be frozen once systemd has begun to kill it.
     killProcesses(scope);
+    if (m_units.endsBy == EndsBy::ItsStop || (scope != KillScope::Everything && sparesCleanUp()))
+        return;
+    for (const QString &unit : units)
+        m_bus.callManager(u"KillUnit"_s, {unit, u"all"_s, SIGKILL}, kReplyTimeout);
 }
 
 void UnitControl::killProcesses(KillScope scope) const
@@ -232,7 +232,7 @@ void UnitControl::killProcesses(KillScope scope) const
         ? std::max(m_units.cleanUpSince, m_cleanUpsAskedAt)
         : 0;
     for (const QByteArray &group : m_units.groups)
-        guard::killCgroupOnce(group.constData(), {sparedSince, m_cleanUps.value(group)});
+        killControlGroup(group, {sparedSince, m_cleanUps.value(group)});
 }
 
 /// Whether SIGKILL must not reach the unit's ExecStopPost=, which may remove what the next master

@@ -1,9 +1,11 @@
 // Does a daemon find what a run before it has left, and nothing of a namesake in a container?
 
 #include "drivers/processes/driver_processes.h"
+#include "drivers/processes/exiting_processes.h"
 #include "drivers/processes/orphans.h"
 #include "drivers/processes/process_table.h"
 #include "drivers/processes/tool_run.h"
+#include "guard/memory_release.h"
 
 #include <QDir>
 #include <QFile>
@@ -96,6 +98,19 @@ class TestDriverProcesses : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    /// G15
+    void theFrozenStateReplacesASampleOnlyForTheMembersOfACrowd()
+    {
+        const pid_t member = ::getppid();
+        recordKilledWhileFrozen(QList<pid_t>(kCrowdMin, member));
+        QVERIFY(!dismissIfOnlyReleasingMemory({member}, {}));
+        recordKilledWhileFrozen(QList<pid_t>(kCrowdMin + 1, member));
+        QVERIFY(!dismissIfOnlyReleasingMemory({member, ::getpid()}, {}));
+        QCOMPARE(dismissIfOnlyReleasingMemory({member}, {}),
+            !clustd::guard::mayWriteToSharedMount(member));
+        QTRY_VERIFY(!areKilledWhileFrozen({member}));
+    }
+
     void aWarningIsNotTheReason()
     {
         const QString warning = u"WARNING: Error loading config file: permission denied"_s;

@@ -7,6 +7,9 @@
 #include "guard_fixtures.h"
 #include "util/file_system_types.h"
 
+#include <QDir>
+#include <QScopeGuard>
+
 #include <csignal>
 
 #include <fcntl.h>
@@ -20,6 +23,7 @@
 using namespace clustd;
 using namespace clustd::guard;
 using namespace clustd::test;
+using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 
 class TestMemoryRelease : public QObject
@@ -27,6 +31,15 @@ class TestMemoryRelease : public QObject
     Q_OBJECT
 
     static constexpr Instant kBegin{100s};
+
+    static bool isHostShared()
+    {
+        bool isShared = false;
+        forEachMountLine(getpid(), [&](const MountLine &mount) {
+            isShared = isShared || (mount.isWritable && isSharedType(mount.type));
+        });
+        return isShared;
+    }
 
     /// Mounts a FUSE file system privately, becomes as slow to exit as a large process, and stops.
     [[noreturn]] static void becomeLargeProcess(const std::string &directory, bool isReadOnly)
@@ -61,10 +74,6 @@ private Q_SLOTS:
     void aProcessThatCanWriteToASharedMountIsRunning()
     {
         QFETCH(bool, isReadOnly);
-        bool isHostShared = false;
-        forEachMountLine(getpid(), [&](const MountLine &mount) {
-            isHostShared = isHostShared || (mount.isWritable && isSharedType(mount.type));
-        });
         const ScratchDirectory directory;
         const pid_t pid = fork();
         if (pid == 0)
@@ -81,7 +90,78 @@ private Q_SLOTS:
                 || (isOnlyReleasingMemory(pid) && forEachMountLine(pid, [](const MountLine &) {}));
             poll(nullptr, 0, 1);
         }
-        QCOMPARE(wasExcused, isReadOnly && !isHostShared);
+        QCOMPARE(wasExcused, isReadOnly && !isHostShared());
+    }
+
+    void onlyAThreadThatWasKilledWhileFrozenMayKeepItsMemory_data()
+    {
+        QTest::addColumn<char>("state");
+        QTest::addColumn<bool>("isKilled");
+        QTest::addColumn<quint64>("killedFrozenAt");
+        QTest::addColumn<bool>("isExcused");
+        QTest::newRow("it waits for a CPU") << 'R' << true << 6ULL << true;
+        QTest::newRow("it sleeps uninterruptibly") << 'D' << true << 6ULL << false;
+        QTest::newRow("it was not killed") << 'R' << false << 6ULL << false;
+        QTest::newRow("it has started since") << 'R' << true << 5ULL << false;
+        QTest::newRow("it was not frozen") << 'R' << true << 0ULL << false;
+    }
+    void onlyAThreadThatWasKilledWhileFrozenMayKeepItsMemory()
+    {
+        QFETCH(char, state);
+        QFETCH(bool, isKilled);
+        QFETCH(quint64, killedFrozenAt);
+        QFETCH(bool, isExcused);
+        const ProcessStat process{
+            .pid = getpid(), .state = state, .threads = 1, .start = 5, .isKilled = isKilled};
+        QCOMPARE(isOnlyReleasingMemory(process, killedFrozenAt), isExcused && !isHostShared());
+    }
+
+    void aKillRecordsOnlyATrustworthyReport_data()
+    {
+        QTest::addColumn<bool>("hasChild");
+        QTest::addColumn<bool>("sparesOne");
+        QTest::newRow("all are killed") << false << false;
+        QTest::newRow("the cgroup has a child") << true << false;
+        QTest::newRow("a clean-up is spared") << false << true;
+    }
+    void aKillRecordsOnlyATrustworthyReport()
+    {
+        QFETCH(bool, hasChild);
+        QFETCH(bool, sparesOne);
+        QString cgroup;
+        forEachMountLine(getpid(), [&cgroup](const MountLine &mount) {
+            if (mount.type == "cgroup2")
+                cgroup = QString::fromUtf8(mount.mountPoint) + u"/clustd-test-"_s
+                    + QString::number(getpid());
+        });
+        if (cgroup.isEmpty() || !QDir().mkpath(cgroup + (hasChild ? u"/child"_s : QString())))
+            QSKIP("this user cannot create a cgroup");
+        const QByteArray directory = QFile::encodeName(cgroup);
+        const auto cleanUp = qScopeGuard([&] {
+            killCgroupOnce(directory.constData());
+            while (wait(nullptr) > 0) { }
+            QDir().rmdir(cgroup + u"/child"_s);
+            QDir().rmdir(cgroup);
+        });
+        pid_t last = 0;
+        for (int i = 0; i < 12; ++i) {
+            last = fork();
+            if (last == 0)
+                _exit(pause());
+            QFile members(cgroup + u"/cgroup.procs"_s);
+            QVERIFY(
+                members.open(QIODevice::WriteOnly) && members.write(QByteArray::number(last)) > 0);
+        }
+        // As in a suspension, so that the report does not depend on the load of the host.
+        QFile freezer(cgroup + u"/cgroup.freeze"_s);
+        QVERIFY(
+            freezer.open(QIODevice::WriteOnly | QIODevice::Unbuffered) && freezer.write("1") == 1);
+        QTRY_VERIFY(isCgroupFrozen(directory.constData()));
+        killCgroupOnce(directory.constData(), sparesOne ? SparedCleanUp{1, last} : SparedCleanUp{});
+        QCOMPARE(readKilledFrozenTime(directory.constData()) != 0, !hasChild && !sparesOne);
+        QFile thawed(freezer.fileName());
+        QVERIFY(thawed.open(QIODevice::ReadOnly) && thawed.read(1) == "0");
+        QCOMPARE(readProcessStat(last).value_or(ProcessStat{}).isEnding, !sparesOne);
     }
 
     void aThreadThatWaitsOrHasItsMemoryIsNotFinished()

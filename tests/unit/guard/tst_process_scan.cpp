@@ -34,11 +34,9 @@ using namespace clustd::guard;
 
 namespace {
 
-/// Runs a MarkScan until the marked processes are gone. Returns false if the search fails.
-bool runMarkScan(std::string_view mark, std::uint64_t since)
+/// Advances @p scan until the marked processes are gone. Returns false if the search fails.
+bool finishMarkScan(MarkScan &scan)
 {
-    MarkScan scan;
-    scan.begin(mark, since);
     const clustd::Instant finishBy = clustd::clusterNow() + std::chrono::milliseconds(400);
     int status = 0;
     do {
@@ -48,6 +46,13 @@ bool runMarkScan(std::string_view mark, std::uint64_t since)
             scan.childReaped(child, status);
     } while (status == 0 && !scan.killOnce(Awaited::Exit));
     return scan.killOnce(Awaited::Exit);
+}
+
+bool runMarkScan(std::string_view mark, std::uint64_t since)
+{
+    MarkScan scan;
+    scan.begin(mark, since);
+    return finishMarkScan(scan);
 }
 
 /// The scan leaves its own descendants alone, so it runs beside the test's other children.
@@ -248,6 +253,27 @@ private Q_SLOTS:
         QCOMPARE(status, 0);
         QVERIFY(!marked.isAlive());
         QVERIFY(blocker.isAlive());
+    }
+
+    void aRepeatedSearchFindsAProcessThatHasStartedSince()
+    {
+        const Sleeper foreign;
+        const pid_t judge = fork();
+        if (judge == 0) {
+            MarkScan scan;
+            scan.begin("CLUSTD_GUARD=f00d", foreign.start());
+            const bool isClean = finishMarkScan(scan);
+            raise(SIGSTOP);
+            scan.repeatForNewProcesses();
+            _exit(isClean && finishMarkScan(scan) ? 0 : 1);
+        }
+        int status = -1;
+        QCOMPARE(waitpid(judge, &status, WUNTRACED), judge);
+        const Sleeper marked("CLUSTD_GUARD=f00d");
+        kill(judge, SIGCONT);
+        QCOMPARE(waitpid(judge, &status, 0), judge);
+        QCOMPARE(status, 0);
+        QVERIFY(!marked.isAlive() && foreign.isAlive());
     }
 
     /// Root in clustd's unit may neither trace others nor read their files.
