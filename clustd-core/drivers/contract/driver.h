@@ -164,6 +164,12 @@ public:
 
     /// DriverType::addFence() with what only this object knows of what it starts.
     [[nodiscard]] virtual bool addFence(guard::FencePlan &plan, const Activation &activation) const;
+    /// Like addFence(), but needs no more steps than DriverType::addFence(), if that is possible.
+    [[nodiscard]] virtual bool addCompactFence(
+        guard::FencePlan &plan, const Activation &activation) const
+    {
+        return addFence(plan, activation);
+    }
     /// Adds those processes that run now and that only this object knows, as far as there is room:
     /// the guard finds processes by other ways too.
     virtual void addRunning(guard::FencePlan &plan) const;

@@ -7,7 +7,9 @@
 #include <QtEndian>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
+#include <map>
 #include <net/if.h>
 
 namespace clustd::drivers {
@@ -54,9 +56,11 @@ InterfaceChoice chooseInterface(const VipSettings &own)
         return {own.interface};
     RouteSocket routes;
     QMap<int, QString> names;
-    eachInterface(routes, [&names](const NetworkInterface &one) {
+    QMap<int, unsigned> flags;
+    eachInterface(routes, [&](const NetworkInterface &one) {
         if ((one.flags & IFF_LOOPBACK) == 0)
             names[one.index] = QString::fromLocal8Bit(one.name.data());
+        flags[one.index] = one.flags;
     });
     const std::vector<IpPrefix> vips = prefixesOf(own);
     QString holder = kUnknownInterface;
@@ -69,18 +73,19 @@ InterfaceChoice chooseInterface(const VipSettings &own)
         else if (entry.origin != VipInterface::kOrigin)
             fixed.push_back(entry);
     }
-    QStringList candidates;
+    // Docker's macvlan and kube-proxy put single addresses of the subnet on other interfaces.
+    std::map<std::array<bool, 3>, QStringList> ranked{{{false, false, false}, {}}};
     for (const IpPrefix &vip : vips) {
-        QStringList inSubnet;
-        QStringList around; // A virtual IP with /32 has no subnet of its own.
         for (const AddressEntry &entry : fixed) {
-            if (isInSubnet(entry.prefix, vip))
-                inSubnet += names[entry.interface];
-            else if (vip.length == (vip.isV6 ? 128 : 32) && isInSubnet(vip, entry.prefix))
-                around += names[entry.interface];
+            const bool isAround = isInSubnet(vip, entry.prefix);
+            // A virtual IP with /32 has no subnet of its own.
+            if (vip.length == (vip.isV6 ? 128 : 32) ? isAround : isInSubnet(entry.prefix, vip))
+                ranked[{isAround, (flags[entry.interface] & IFF_NOARP) == 0,
+                    (flags[entry.interface] & IFF_UP) != 0}]
+                    += names[entry.interface];
         }
-        candidates += inSubnet.isEmpty() ? around : inSubnet;
     }
+    QStringList candidates = ranked.rbegin()->second;
     candidates.removeDuplicates();
     if (candidates.size() == 1)
         return {candidates.first()};

@@ -17,7 +17,9 @@ struct InterfaceChoice
 };
 
 /// Returns the configured interface. Without one, asks the kernel for the one interface that has an
-/// address of its own in the subnet of a virtual IP. That is never the loopback.
+/// address of its own in the subnet of a virtual IP. That is never the loopback. Of several, it
+/// prefers those whose own prefix contains the virtual IP, then those that use ARP, and then those
+/// that are up.
 [[nodiscard]] InterfaceChoice chooseInterface(const VipSettings &own);
 
 /// Returns @p own as if its `interface` were @p name.

@@ -347,12 +347,23 @@ void VipDriver::answer(Done done, const QString &why)
 
 // ---- reload
 
-/// G1: the guard knows an address until it is removed, even if the file no longer has it.
 bool VipDriver::addFence(guard::FencePlan &plan, const Activation &activation) const
 {
     updateChoice(activation.token);
-    const QString name = m_choice.problem.isEmpty() ? m_choice.name : kUnknownInterface;
-    return addRemoval(plan, withInterface(configured(), name).addresses)
+    return addRemovalFrom(m_choice.problem.isEmpty() ? m_choice.name : kUnknownInterface, plan);
+}
+
+/// Each interface takes one step, so drivers without `interface` share the step for any interface.
+bool VipDriver::addCompactFence(guard::FencePlan &plan, const Activation & /*activation*/) const
+{
+    const QString &written = config().own.as<VipSettings>().interface;
+    return addRemovalFrom(written.isEmpty() ? kUnknownInterface : written, plan);
+}
+
+/// G1: the guard knows an address until it is removed, even if the file no longer has it.
+bool VipDriver::addRemovalFrom(const QString &interface, guard::FencePlan &plan) const
+{
+    return addRemoval(plan, withInterface(configured(), interface).addresses)
         && addRemoval(plan, m_interface.addressesNotIn(VipInterface(configured())));
 }
 

@@ -59,6 +59,8 @@ public:
     void leaveRunning() override { m_isLeft = true; }
     [[nodiscard]] bool addFence(
         guard::FencePlan &plan, const Activation &activation) const override;
+    [[nodiscard]] bool addCompactFence(
+        guard::FencePlan &plan, const Activation &activation) const override;
     void take(const DriverOrder &order) override;
     void describe(control::DriverRow &row) const override;
     void setServiceRunning(bool isRunning) override;
@@ -92,6 +94,7 @@ private:
     void look();
     [[nodiscard]] bool putBack(const QStringList &missing, const QString &why);
     void answer(Done done, const QString &why);
+    [[nodiscard]] bool addRemovalFrom(const QString &interface, guard::FencePlan &plan) const;
 
     mutable InterfaceChoice m_choice; ///< addFence() makes the choice for a tenure.
     mutable Term m_choiceToken;

@@ -157,8 +157,16 @@ bool VipInterface::isMeant(const AddressEntry &entry) const
     return m_hosts.contains({entry.prefix.isV6, entry.prefix.bytes});
 }
 
-/// An IPv4 address of the scope 'host' is never chosen as a source, and still answers; its
-/// neighbours in the subnet have another scope, so it must have a subnet of its own.
+/// The scope 'host' keeps an address of the loopback from becoming the source of other interfaces.
+/// Elsewhere it would make the address the first one of its interface.
+std::uint8_t VipInterface::scopeOfV4() const
+{
+    return !m_own.isSource && (m_found.flags & IFF_LOOPBACK) != 0 ? RT_SCOPE_HOST
+                                                                  : RT_SCOPE_UNIVERSE;
+}
+
+/// An IPv4 address without a subnet is not chosen as a source while another precedes it, which
+/// giveWay() ensures.
 bool VipInterface::isAsMeant(const AddressEntry &entry, const IpPrefix &address) const
 {
     if (!entry.isSameHost(address))
@@ -167,7 +175,7 @@ bool VipInterface::isAsMeant(const AddressEntry &entry, const IpPrefix &address)
         return entry.prefix.length == address.length
             && ((entry.flags & IFA_F_DEPRECATED) == 0) == m_own.isSource;
     return entry.prefix.length == (m_own.isSource ? address.length : kWholeV4)
-        && entry.scope == (m_own.isSource ? RT_SCOPE_UNIVERSE : RT_SCOPE_HOST)
+        && entry.scope == scopeOfV4()
         && (m_own.label.isEmpty() || m_own.label == QString::fromLocal8Bit(entry.label.data()));
 }
 
@@ -376,12 +384,11 @@ QString VipInterface::add(const std::vector<InterfaceAddress> &addresses)
         return stuck;
     for (const InterfaceAddress &one : addresses) {
         const IpPrefix prefix = prefixOf(one.address);
-        const bool isHidden = !m_own.isSource && !prefix.isV6;
         ifaddrmsg body{};
         body.ifa_family = prefix.isV6 ? AF_INET6 : AF_INET;
         body.ifa_index = static_cast<unsigned>(m_found.index);
-        body.ifa_prefixlen = isHidden ? kWholeV4 : prefix.length;
-        body.ifa_scope = isHidden ? RT_SCOPE_HOST : RT_SCOPE_UNIVERSE;
+        body.ifa_prefixlen = m_own.isSource || prefix.isV6 ? prefix.length : kWholeV4;
+        body.ifa_scope = prefix.isV6 ? std::uint8_t{RT_SCOPE_UNIVERSE} : scopeOfV4();
         RouteRequest request(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, body);
         request.add(IFA_LOCAL, bytesOf(prefix));
         request.add(IFA_ADDRESS, bytesOf(prefix));

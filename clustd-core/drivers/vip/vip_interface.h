@@ -76,6 +76,7 @@ private:
     [[nodiscard]] QString troubleOf(const QString &name, NetworkInterface &found);
     [[nodiscard]] std::vector<AddressEntry> entries();
     [[nodiscard]] bool isMeant(const AddressEntry &entry) const;
+    [[nodiscard]] std::uint8_t scopeOfV4() const;
     [[nodiscard]] bool isAsMeant(const AddressEntry &entry, const IpPrefix &address) const;
     [[nodiscard]] std::vector<InterfaceAddress> missingAddresses();
     [[nodiscard]] QString add(const std::vector<InterfaceAddress> &addresses);

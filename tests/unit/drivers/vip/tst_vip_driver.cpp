@@ -1,6 +1,7 @@
 // Do addresses move between two machines so that a third one finds them at once, and is everything
 // noticed that can happen to them? In network namespaces; needs root, ip and nft.
 
+#include "drivers/chain/fence_plan_of.h"
 #include "drivers/contract/builtin_types.h"
 #include "drivers/vip/vip_driver.h"
 #include "guard/fence_run.h"
@@ -781,13 +782,50 @@ private Q_SLOTS:
         QVERIFY(m_network->ip(0, u"addr add 10.98.9.1/16 dev spare0"_s));
         QVERIFY(elsewhere.start().startsWith(u"no interface has an address"));
         QCOMPARE(elsewhere.stop(), QString());
-        QVERIFY(m_network->ip(0, u"addr add 10.99.1.77/24 dev spare0"_s));
+        // Docker's macvlan adds a single address, and kube-proxy's interface has no ARP.
+        for (const auto &[address, arp] :
+            {std::pair(u"10.99.1.77/32"_s, u"on"_s), {u"10.99.1.78/24"_s, u"off"_s}}) {
+            QVERIFY(m_network->ip(0, u"addr add %1 dev spare0"_s.arg(address)));
+            QVERIFY(m_network->ip(0, u"link set spare0 up arp "_s + arp));
+            Machine machine(m_network->name(0), settings({kV4 + u"/24"_s}, {}));
+            QCOMPARE(machine.start(), QString());
+            QVERIFY(m_network->hasAddress(0, kV4));
+            QCOMPARE(machine.stop(), QString());
+        }
+        QVERIFY(m_network->ip(0, u"link set spare0 down arp on"_s));
+        Machine besideAnUnusedOne(m_network->name(0), settings({kV4 + u"/24"_s}, {}));
+        QCOMPARE(besideAnUnusedOne.start(), QString());
+        QCOMPARE(besideAnUnusedOne.stop(), QString());
+        QVERIFY(m_network->ip(0, u"link set spare0 up"_s));
         Machine undecided(m_network->name(0), settings({kV4 + u"/24"_s}, {}));
         QVERIFY(undecided.start().endsWith(u"eth0, spare0"));
         QVERIFY(m_network->ip(0, u"link del spare0"_s));
         QCOMPARE(undecided.start(), QString());
         QCOMPARE(undecided.stop(), QString());
         QVERIFY(!m_network->hasAddress(0, kV4));
+    }
+
+    void thePlanHoldsMoreChosenInterfacesThanItHasSteps()
+    {
+        std::vector<DriverConfig> configs;
+        for (std::size_t i = 0; i <= guard::FencePlan::kMaxSteps; ++i) {
+            QVERIFY(m_network->ip(0, u"link add many%1 group 7 type bridge"_s.arg(i)));
+            QVERIFY(m_network->ip(0, u"addr add 10.90.%1.1/24 dev many%1"_s.arg(i)));
+            DriverConfig &config = configs.emplace_back();
+            config.name = u"vip%1"_s.arg(i);
+            config.type = vipType();
+            config.own = Settings(settings({u"10.90.%1.100/24"_s.arg(i)}, {}));
+        }
+        Machine machine(m_network->name(0), settings({kV4 + u"/24"_s}));
+        bool fits = false;
+        machine.run([&] {
+            std::vector<std::unique_ptr<Driver>> drivers;
+            fits = fencePlanOf(configs, {}, {}, [&drivers](const DriverConfig &config) {
+                return drivers.emplace_back(config.type->make(config, {})).get();
+            }).has_value();
+        });
+        QVERIFY(m_network->ip(0, u"link del group 7"_s));
+        QVERIFY(fits);
     }
 
     void aStrayAddressIsRemovedFromASubnetThatAppearsLate()
@@ -841,13 +879,32 @@ private Q_SLOTS:
         QCOMPARE(machine.start(), QString());
         QCOMPARE(sourceTo(u"10.99.1.3"_s), m_network->address(0));
         QCOMPARE(sourceTo(u"fd00:99::3"_s), u"fd00:99::1"_s);
+        const auto isOwnAddressFirst = [this] {
+            const QByteArray listed = addresses(0);
+            return listed.indexOf(kV4.toLatin1()) > listed.indexOf("10.99.1.1/24");
+        };
+        QVERIFY(isOwnAddressFirst());
         // Even when the machine's own address came after it.
         QVERIFY(m_network->ip(0, u"addr del 10.99.1.1/24 dev eth0"_s));
         QVERIFY(m_network->ip(0, u"addr add 10.99.1.1/24 dev eth0"_s));
         QCOMPARE(sourceTo(u"10.99.1.3"_s), m_network->address(0));
+        QTRY_VERIFY_WITH_TIMEOUT(isOwnAddressFirst(), kWait);
         QVERIFY(m_network->ip(2, u"neigh flush all"_s));
         QVERIFY(m_network->speak(2, kV4));
         QTRY_COMPARE_WITH_TIMEOUT(m_network->neighbour(2, kV4), m_network->mac(0), kWait);
+    }
+
+    void anAddressOfTheLoopbackIsNoSourceForOtherInterfaces()
+    {
+        VipSettings own = settings({u"10.66.0.1/32"_s}, u"lo"_s);
+        own.isSource = false;
+        Machine machine(m_network->name(0), own);
+        QCOMPARE(machine.start(), QString());
+        QVERIFY(m_network->ip(0, u"link add bare0 up type bridge"_s));
+        QVERIFY(m_network->ip(0, u"route add 10.67.0.0/16 dev bare0"_s));
+        const QString source = sourceTo(u"10.67.0.1"_s);
+        QVERIFY(m_network->ip(0, u"link del bare0"_s));
+        QCOMPARE(source, m_network->address(0));
     }
 
     void failuresSayWhy()
