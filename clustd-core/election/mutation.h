@@ -181,6 +181,9 @@ enum class Mutation {
     FailbackAtOnce,
     FailbackToUnhealthy,
     SharedDiskFaultMovesRole, ///< R15
+    NewDriverMovesService, ///< R16
+    TrialNeverEnds, ///< R16
+    StoppedServiceProtected, ///< R16
     UnstatedRiskStarts, ///< R17
     ExistingClusterRefused, ///< R17
     SilentGuardKeepsRole ///< G4

@@ -1,6 +1,6 @@
 # The simulator: the election with the deviations of mutation.h switchable, in virtual time.
 add_library(clustd_sim STATIC administrator.cpp drifting_clock.h faults.cpp family_membership.cpp machine_membership.cpp membership_stories.cpp
-    check_story.cpp doubt_story.cpp loss_story.cpp first_start_story.cpp crash_story.cpp data_safety_stories.cpp machine_storage.cpp family_sites.cpp family_suspension.cpp machine_suspension.cpp
+    check_story.cpp doubt_story.cpp loss_story.cpp new_driver_story.cpp first_start_story.cpp crash_story.cpp data_safety_stories.cpp machine_storage.cpp family_sites.cpp family_suspension.cpp machine_suspension.cpp
     families.cpp family_sets.cpp family_failing.cpp family_register.cpp register_moves.cpp family_single.cpp going_on_stories.cpp judge.cpp lag_stories.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
     absent_data_stories.cpp broken_replica_stories.cpp network.cpp plan.cpp replicated_data.cpp runner.cpp scheduler.cpp service_stories.cpp shutdown_stories.cpp sim_cluster.cpp sim_register.cpp stranger.cpp
     layout_stories.cpp single_copy_stories.cpp)

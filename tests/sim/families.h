@@ -46,6 +46,8 @@ void runCheckStory(SimCluster &cluster, std::size_t master);
 void runDoubtStory(SimCluster &cluster, std::size_t master);
 /// M10: a change of master would lose data that @p master does not replicate.
 void runLossStory(SimCluster &cluster, std::size_t master);
+/// R16: a reload adds a driver, which fails on @p master.
+void runNewDriverStory(SimCluster &cluster, std::size_t master);
 
 /// The number of stories that runMembershipStory() has.
 [[nodiscard]] std::size_t membershipStoryCount();

@@ -3,6 +3,7 @@
 #include "election/election.h"
 #include "election/move_losses.h"
 #include "election/planned_move.h"
+#include "election/probation.h"
 #include "guard/guard_rules.h"
 #include "mastership/mastership_policy.h"
 #include "mastership/rejected_check.h"
@@ -95,6 +96,10 @@ public:
     /// again.
     void breakHelper(bool isAble);
     void repairHelper() { m_isHelperAble = true; }
+    /// R16: a reload replaces that driver with a new one that has `on_failure: handover`.
+    void addVitalHelper(bool keepsService, bool isStopBroken);
+    /// Restarts it as the failure of an earlier driver does. Unless @p isAble, it does not start.
+    void restartHelperWithService(bool isAble);
     /// R12: the primary stays down until finishRecovery(), even if it is restarted.
     void crashDatabase(bool hasExited, Duration timeout);
     void reportRecovery(mastership::CrashRecovery state);
@@ -341,6 +346,8 @@ private:
     bool m_isUp = false; ///< It was started and works
     std::optional<mastership::CrashRecoveryReported> m_recovery;
     bool m_isHelperUp = false;
+    bool m_isHelperVital = false;
+    election::Probation m_probation;
     enum class Ordered { Run, Suspend, Resume, Kill };
     Ordered m_ordered = Ordered::Run; ///< The last order that concerns a suspension.
     bool m_isServiceFrozen = false;

@@ -200,6 +200,7 @@ void Machine::endService()
     m_service.reset();
     m_isUp = false;
     m_isHelperUp = false;
+    m_probation.endTrial();
     m_isServiceFrozen = false;
     m_ordered = Ordered::Run;
     m_plansUnconfirmed = 0;

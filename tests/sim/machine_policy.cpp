@@ -400,11 +400,15 @@ void Machine::setFitness(Fitness fitness)
 
 void Machine::endHelperStart(bool isRestart)
 {
-    if (!m_isHelperAble) {
+    if (m_probation.isHeldBack() && m_probation.isExcused(false))
+        return;
+    if (!m_isHelperAble || m_probation.isHeldBack()) {
         failHelper("it does not start", false);
         return;
     }
     m_isHelperUp = true;
+    m_probation.recordStart();
+    m_probation.setWorking(true, localNow());
     if (isRestart)
         tellPolicy(mastership::DriverRecovered{kHelper});
 }
@@ -427,8 +431,30 @@ void Machine::failHelper(const char *why, bool hadStarted)
     failure.driver = kHelper;
     failure.why = why;
     failure.hadStarted = hadStarted;
-    failure.movesRole = false;
+    m_probation.setWorking(false, localNow());
+    failure.movesRole = m_isHelperVital && !m_probation.isExcused(true);
     tellPolicy(failure);
+}
+
+void Machine::addVitalHelper(bool keepsService, bool isStopBroken)
+{
+    m_isHelperVital = true;
+    m_isHelperUp = false;
+    m_probation = {keepsService, m_service.has_value()};
+    if (isStopBroken)
+        m_probation.holdBack();
+    else
+        m_probation.recordStopped(false);
+    if (m_service)
+        callDaemon(0ns, [this] { endHelperStart(false); });
+}
+
+void Machine::restartHelperWithService(bool isAble)
+{
+    m_isHelperAble = isAble;
+    m_isHelperUp = false;
+    m_probation.setWorking(false, localNow());
+    restartHelper();
 }
 
 void Machine::breakHelper(bool isAble)

@@ -209,6 +209,8 @@ private:
         expectSoon([this] { return master().isHelping(); },
             mastership::GrowingPause::kLongest * 102 / 100 + restartTime(),
             "an ignored driver is left lying");
+        if (!m_cluster.isBroken() && hasOther())
+            runNewDriverStory(m_cluster, m_master);
     }
 
     /// `failback`: a preferred machine has the role once it was there for so long, and not before.

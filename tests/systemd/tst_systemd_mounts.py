@@ -135,6 +135,24 @@ class Story:
             check("the service has not started once, on the new mount", until("the service runs", lambda: starts(master)) == ["1"])
             check("a driver has failed", "clustd.drivers: warning" not in log)
 
+    def only_new_drivers_wait_for_a_new_mount(self):
+        master = self.configure(WEB)
+        log = Log(master)
+        expect(master, "touch /exchange/broken")
+        for host in self.hosts:
+            write_drivers(host, MOUNT + ", run_on: all", IDLE, WEB)
+            expect(host, "clustd reload")
+        log.expect("restarted without a failover")
+        expect(master, ": >/exchange/starts; systemctl kill -s KILL web")
+        until("the service runs as before the reload", lambda: starts(master) == ["0"])
+        check("a new driver has started without its mount", "idle: start" not in log)
+        expect(master, "rm /exchange/broken")
+        log.expect("idle: start succeeded")
+        check("the new mount has moved the service", self.await_master() is master)
+        # The mount is in use now, so its failure counts at once.
+        expect(master, "touch /exchange/broken; umount -l /srv/files")
+        until("a failover", lambda: self.await_master() is not master)
+
     def the_service_follows_an_indirect_restart(self):
         master = self.configure("name: server, type: exec, run: [sleep, '999'], run_on: all", MOUNT + ", run_on: all", WEB)
         log = Log(master)
@@ -231,8 +249,8 @@ class Story:
         expect(master, "systemctl stop --no-block clustd srv-files.mount")
         log.expect("files: stop succeeded")
 
-    STEPS = [set_up, the_service_follows_a_shared_mount, the_service_follows_a_reloaded_mount, the_service_follows_an_indirect_restart,
-             a_file_on_a_hung_mount_blocks_nothing, the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
+    STEPS = [set_up, the_service_follows_a_shared_mount, the_service_follows_a_reloaded_mount, only_new_drivers_wait_for_a_new_mount,
+             the_service_follows_an_indirect_restart, a_file_on_a_hung_mount_blocks_nothing, the_fence_kills_the_client_of_a_mount_unit, the_fence_kills_a_frozen_client,
              the_guard_kills_a_frozen_client_if_the_runner_is_late, hung_checks_delay_nothing, a_driver_needs_the_mount_that_it_waits_for,
              a_shutdown_does_not_deadlock]
 

@@ -82,11 +82,11 @@ void DriverChain::advance()
 void DriverChain::advanceUp()
 {
     std::vector<ManagedDriver *> all = drivers();
-    for (ManagedDriver *driver : all)
-        driver->probation.isWaiting = m_list.awaitsFailedAddition(*driver);
-    // R16: the service continues without a new driver that must not start.
+    m_list.updateProbations(m_place);
+    // R16: the service continues without a new driver that must not start, unless that is vital.
     std::erase_if(all, [](const ManagedDriver *driver) {
-        return driver->probation.isHeldBack || (driver->probation.isWaiting && !driver->isVital());
+        return driver->probation.isWaiting()
+            || (driver->probation.isHeldBack() && !driver->isVital());
     });
     if (std::ranges::any_of(all, [](const ManagedDriver *driver) {
             return driver->isVital() && driver->isTried() && driver->isCheckOverdue();
@@ -100,13 +100,11 @@ void DriverChain::advanceUp()
     if (next == all.end())
         next = std::find_if(
             all.begin(), all.end(), [](const ManagedDriver *driver) { return !driver->isTried(); });
-    // A driver that the same reload has changed may need the new one, which therefore goes first.
-    if (next != all.end() && (*next)->probation.isWaiting) {
-        const auto waiting = next;
-        next = std::find_if(
-            all.begin(), waiting, [](const ManagedDriver *driver) { return !driver->isTried(); });
-        if (next == waiting)
-            return;
+    if (next != all.end() && (*next)->probation.isHeldBack()) {
+        m_isHalted = !(*next)->isLeaving(); // Otherwise its stop is about to be tested again.
+        if (m_isHalted)
+            Q_EMIT startFailed(m_up->token, (*next)->name(), (*next)->refuseStart());
+        return;
     }
     // A service that failed only its check is restarted only if it stays here (R4). Its clients
     // then need the addresses, even if those come later in the file.
@@ -130,6 +128,9 @@ void DriverChain::advanceUp()
     // Nobody waits for what nothing rests on.
     if (isServing && !std::exchange(m_isUpTold, true)) {
         m_last = *m_up;
+        // The plan of this tenure may date from a retest that its start has aborted.
+        if (std::ranges::any_of(drivers(), [](auto *one) { return one->probation.isHeldBack(); }))
+            Q_EMIT planDue();
         Q_EMIT started(m_up->token);
     }
     if (isServing)
@@ -253,6 +254,7 @@ bool DriverChain::isAnyActive() const
 void DriverChain::noteFile()
 {
     m_isStuck = false;
+    m_isHalted = m_isHalted || isAnyStartFailed(); // R16: the file may have ended an excuse.
 }
 
 /// Follows the file. True: nothing else may be begun now.

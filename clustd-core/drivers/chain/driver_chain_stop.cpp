@@ -230,11 +230,13 @@ void DriverChain::endRestart()
 void DriverChain::abortRetests()
 {
     for (ManagedDriver *driver : drivers()) {
-        if (!driver->isStopUnderTest() || driver->probation.stopFailure.isEmpty())
+        if (!driver->isStopUnderTest() || !driver->probation.hasBrokenStop()
+            || !driver->probation.mayBeHeldBack())
             continue;
-        driver->holdBack(driver->probation.stopFailure);
+        driver->holdBack(driver->stopTestFailure);
         if (driver == m_busy)
             driver->abortAction();
+        Q_EMIT planDue();
     }
 }
 
@@ -345,7 +347,7 @@ QString DriverChain::brokenStops() const
 {
     QStringList broken;
     for (const ManagedDriver *driver : drivers()) {
-        if (!driver->lastStopAttemptError().isEmpty() && driver->probation.stopFailure.isEmpty())
+        if (!driver->lastStopAttemptError().isEmpty() && !driver->probation.hasBrokenStop())
             broken += driver->name() + u": "_s + driver->lastStopAttemptError();
     }
     return broken.join(u"; "_s);
@@ -359,7 +361,7 @@ std::vector<ManagedDriver *> DriverChain::pendingStops() const
     std::copy_if(
         all.rbegin(), all.rend(), std::back_inserter(pending), [this](const ManagedDriver *driver) {
             const bool isCleanUp = m_descent->kind == DescentKind::CleanUp;
-            return driver->part == Part::ToStop && !driver->probation.isHeldBack
+            return driver->part == Part::ToStop && !driver->probation.isHeldBack()
                 && (driver->shouldAdoptRunningService()
                         ? !isCleanUp
                         : driver->isActive() || driver->isNew() || isCleanUp);
@@ -369,7 +371,7 @@ std::vector<ManagedDriver *> DriverChain::pendingStops() const
 
 void DriverChain::onDescended(ManagedDriver &driver, Action action, const Outcome &outcome)
 {
-    if (driver.probation.isHeldBack)
+    if (driver.probation.isHeldBack())
         return;
     const bool toleratesStopFailure
         = (m_descent->kind == DescentKind::CleanUp && !driver.isActive())
@@ -428,11 +430,9 @@ void DriverChain::settle(ManagedDriver &driver, QString failure, const QString &
         m_descent->freeings.erase(&driver);
     driver.part = Part::StopFinished;
     m_descent->unreported.erase(&driver);
-    // R16: a driver that was never started cannot have started anything that must be stopped. The
-    // election depends on the position of replicated data, so such a driver is never held back.
+    // R16: a driver that was never started cannot have started anything that must be stopped.
     const QString stopFailure = failure.isEmpty() ? driver.lastStopAttemptError() : failure;
-    if (!stopFailure.isEmpty() && driver.isStopUnderTest() && !driver.probation.isStartedElsewhere
-        && driver.config().runOn != RunOn::Promotable) {
+    if (!stopFailure.isEmpty() && driver.isStopUnderTest() && driver.probation.mayBeHeldBack()) {
         driver.holdBack(stopFailure);
         Q_EMIT planDue();
     } else if (failure.isEmpty()) {
@@ -454,6 +454,7 @@ void DriverChain::finishDescent()
     m_stopCommandTimer.stop();
     const Descent ended = *std::exchange(m_descent, std::nullopt);
     const bool isDown = ended.failures.isEmpty();
+    m_list.updateProbations(m_place);
     m_isStuck = !isDown;
     m_mayFreeMounts = m_mayFreeMounts && !isDown && !m_up;
     if (isDown && !m_up)

@@ -5,6 +5,7 @@
 #include "drivers/chain/former_run.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/mount_provider.h"
+#include "util/find_by.h"
 
 #include <algorithm>
 #include <utility>
@@ -114,7 +115,9 @@ bool DriverList::areMountsUsableFor(const ManagedDriver &driver) const
     return !awaitsRemount(driver)
         && std::ranges::all_of(mountsBefore(driver), [this](const QString &name) {
                const ManagedDriver *mount = find(name);
-               return mount != nullptr && !mount->isLeaving() && mount->isMountUsable();
+               // R16: only an older driver gets here while a new mount is excused.
+               return mount != nullptr
+                   && (mount->isExcused() || (!mount->isLeaving() && mount->isMountUsable()));
            });
 }
 
@@ -129,37 +132,34 @@ bool DriverList::isMountUserStopping(const ManagedDriver &mount) const
            });
 }
 
-bool DriverList::awaitsFailedAddition(const ManagedDriver &driver) const
+void DriverList::updateProbations(RunOn placement) const
 {
-    return std::ranges::any_of(driver.probation.awaitedDrivers, [this](const QString &name) {
-        const ManagedDriver *awaited = find(name);
-        return awaited != nullptr && awaited->config().onFailure == OnFailure::Handover
-            && awaited->hasFailedProbation();
-    });
+    const auto isUnproven = [this](const QString &name) {
+        const ManagedDriver *mount = find(name);
+        return mount == nullptr || mount->probation.isUnstarted() || mount->isExcused();
+    };
+    bool isBlocked = false;
+    for (ManagedDriver *driver : at(placement)) {
+        if (driver->probation.isUnstarted() && !driver->probation.isHeldBack() && !driver->isNew())
+            driver->probation.recordStopped(isBlocked
+                || (placement != RunOn::All
+                    && std::ranges::any_of(mountsBefore(*driver), isUnproven)));
+        isBlocked = isBlocked
+            || (driver->isExcused() && driver->config().onFailure == OnFailure::Handover);
+    }
 }
 
-/// R16: call this before the drivers that the reload removes are deleted.
-Probation DriverList::probationFor(const DriverConfig &created) const
+election::Probation DriverList::probationFor(const DriverConfig &created) const
 {
-    const auto isAddition = [this](const QString &name) {
-        const ManagedDriver *existing = find(name);
-        return existing == nullptr || existing->probation.isUnstarted
-            || existing->hasFailedProbation();
-    };
-    const auto isEstablished = [&](const auto &driver) { return !isAddition(driver->name()); };
-    // A driver that takes the place of another is a part of the service from the beginning.
-    const bool replacesAny = std::ranges::any_of(m_drivers,
-        [&](const auto &driver) { return driver->isLeaving() && isEstablished(driver); });
-    Probation probation;
-    probation.isUnstarted = isAddition(created.name);
-    probation.isOnTrial = probation.isUnstarted && m_isMaster && !replacesAny
-        && created.runOn != RunOn::Promotable && std::ranges::any_of(m_drivers, isEstablished);
-    for (const DriverConfig &earlier : driversConfiguredFor(placeOf(created))) {
-        if (earlier.name == created.name)
-            break;
-        if (isAddition(earlier.name))
-            probation.awaitedDrivers += earlier.name;
-    }
+    const ManagedDriver *existing = find(created.name);
+    // A changed driver that the service can do without waits for new ones like a new driver.
+    if (existing != nullptr && !existing->probation.isUnstarted() && existing->isVital())
+        return {};
+    if (existing != nullptr && existing->config() == created)
+        return existing->probation;
+    election::Probation probation(m_keepsService, m_isMaster);
+    if (created.runOn == RunOn::Promotable)
+        probation.release();
     return probation;
 }
 
@@ -167,13 +167,36 @@ bool DriverList::setFile(std::vector<DriverConfig> drivers, const ProcessScope &
 {
     m_configuredDrivers = std::move(drivers);
     m_processScope = scope;
+    // R16: a driver that is held back is created again, which repeats the test of its stop.
     for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
-        driver->setRemovedByReload(std::none_of(m_configuredDrivers.begin(),
-            m_configuredDrivers.end(), [&driver](const DriverConfig &configured) {
-                return goesOn(driver->config(), configured);
-            }));
-    for (const std::unique_ptr<ManagedDriver> &driver : m_drivers)
-        driver->probation.isRetestDue = driver->probation.isHeldBack;
+        driver->setRemovedByReload(driver->probation.isHeldBack()
+            || std::ranges::none_of(m_configuredDrivers, [&driver](const DriverConfig &configured) {
+                   return goesOn(driver->config(), configured);
+               }));
+    const auto isStopped
+        = [](const auto &driver) { return driver->isVital() && driver->isLeaving(); };
+    const auto serves = [this](const auto &driver) {
+        return !driver->isExcused() && (driver->isActive() || !m_isMaster);
+    };
+    const auto addsData = [this](const DriverConfig &configured) {
+        return configured.runOn == RunOn::Promotable && find(configured.name) == nullptr;
+    };
+    m_keepsService = std::ranges::none_of(m_drivers, isStopped)
+        && std::ranges::any_of(m_drivers, serves)
+        && std::ranges::none_of(m_configuredDrivers, addsData);
+    // A driver that the service must start may need the new ones before it, and any of them may
+    // replace a removed one.
+    bool isNeeded = std::ranges::any_of(m_drivers, [this](const auto &driver) {
+        return driver->isVital()
+            && !findBy(m_configuredDrivers, &DriverConfig::name, driver->name());
+    });
+    for (auto later = m_configuredDrivers.rbegin(); later != m_configuredDrivers.rend(); ++later) {
+        ManagedDriver *driver = find(later->name);
+        if (driver != nullptr && isNeeded)
+            driver->require();
+        isNeeded = isNeeded
+            || (!m_keepsService && (driver == nullptr || !goesOn(driver->config(), *later)));
+    }
     // A start may be waiting for the very check that this reload corrects.
     for (const DriverConfig &configured : m_configuredDrivers) {
         ManagedDriver *driver = find(configured.name);
@@ -206,7 +229,8 @@ std::vector<DriverConfig> DriverList::driversConfiguredFor(RunOn placement) cons
 bool DriverList::isChangeDue(RunOn placement) const
 {
     const auto isUpToDate = [](const auto &driver, const DriverConfig &configured) {
-        return driver->config() == configured && !driver->probation.isRetestDue;
+        return driver->config() == configured
+            && !(driver->probation.isHeldBack() && driver->isLeaving());
     };
     // Each step of a chain asks, so the usual answer must not need a search for each driver.
     return !std::ranges::equal(m_drivers, m_configuredDrivers, isUpToDate)
@@ -220,21 +244,16 @@ bool DriverList::change(RunOn placement)
     // - The driver replaces a stopped driver of the same name.
     // - Only clustd can start the service. That is not true of a systemd unit, for example.
     std::vector<bool> isKnownStopped;
-    std::vector<Probation> probations;
-    bool isAnyRetested = false;
+    std::vector<std::pair<election::Probation, QString>> probations;
     for (const DriverConfig &configured : driversConfiguredFor(placement)) {
         ManagedDriver *existing = find(configured.name);
         if (existing != nullptr && !existing->isLeaving()) {
             existing->applyConfigWithoutRestart(configured);
-            if (std::exchange(existing->probation.isRetestDue, false)) {
-                existing->probation.isHeldBack = false;
-                existing->markAddedByReload(false);
-                isAnyRetested = true;
-            }
             continue;
         }
         added.push_back(configured);
-        probations.push_back(probationFor(configured));
+        probations.emplace_back(
+            probationFor(configured), existing ? existing->stopTestFailure : QString());
         isKnownStopped.push_back(existing != nullptr && !existing->isServiceStateUnknown()
             && !configured.type->isAlsoStartedByOthers());
     }
@@ -252,12 +271,12 @@ bool DriverList::change(RunOn placement)
     for (std::size_t i = 0; i < added.size(); ++i) {
         ManagedDriver &driver = add(added[i].type->make(added[i], m_processScope));
         driver.markAddedByReload(isKnownStopped[i]);
-        driver.probation = probations[i];
+        std::tie(driver.probation, driver.stopTestFailure) = probations[i];
+        driver.probation.beginRetest();
         Q_EMIT this->added(&driver);
     }
     sortInConfigOrder();
-    return isAnyRetested
-        || std::find(isKnownStopped.begin(), isKnownStopped.end(), false) != isKnownStopped.end();
+    return std::find(isKnownStopped.begin(), isKnownStopped.end(), false) != isKnownStopped.end();
 }
 
 void DriverList::sortInConfigOrder()
@@ -284,7 +303,7 @@ Result<guard::FencePlan> DriverList::fencePlan(
         const ManagedDriver *existing = find(driver.name);
         return omitted.contains(driver.name)
             || (existing != nullptr && existing->config() == driver
-                && existing->probation.isHeldBack && !existing->probation.isRetestDue);
+                && existing->probation.isHeldBack() && !existing->isLeaving());
     });
     Result<guard::FencePlan> result = fencePlanOf(
         drivers, m_processScope, activation, [this](const DriverConfig &driver) -> const Driver * {

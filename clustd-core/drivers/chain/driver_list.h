@@ -48,8 +48,9 @@ public:
     /// Returns true if another chain is still stopping a driver that depends on @p mount.
     [[nodiscard]] bool isMountUserStopping(const ManagedDriver &mount) const;
 
-    /// R16: returns true if @p driver must wait for a new driver that has failed.
-    [[nodiscard]] bool awaitsFailedAddition(const ManagedDriver &driver) const;
+    /// R16: lets each new driver of a group that is stopped wait for an earlier one that has
+    /// failed.
+    void updateProbations(RunOn placement) const;
 
     [[nodiscard]] const std::vector<DriverConfig> &file() const { return m_configuredDrivers; }
     /// Stores a reloaded driver configuration, which change() applies later.
@@ -81,13 +82,14 @@ private:
         const ManagedDriver &mount, const ManagedDriver &user) const;
     ManagedDriver &add(std::unique_ptr<Driver> driver);
     void sortInConfigOrder();
-    [[nodiscard]] Probation probationFor(const DriverConfig &created) const;
+    [[nodiscard]] election::Probation probationFor(const DriverConfig &created) const;
 
     const Clock &m_clock;
     std::vector<DriverConfig> m_configuredDrivers;
     ProcessScope m_processScope;
     std::vector<std::unique_ptr<ManagedDriver>> m_drivers;
     bool m_isMaster = false;
+    bool m_keepsService = false; ///< See election::Probation; it holds for the latest file.
 };
 
 } // namespace clustd::drivers

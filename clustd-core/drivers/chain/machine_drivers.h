@@ -97,6 +97,8 @@ private:
     void connectDriver(ManagedDriver &driver);
     void tellPlan();
     void retestHeldBackDrivers();
+    void reportRows();
+    void updateServiceObservers() const;
     void updateKnownMaster(ManagedDriver &driver) const;
     [[nodiscard]] std::vector<ManagedDriver *> activeDrivers() const;
     [[nodiscard]] Result<QList<QByteArray>> cgroupsOfService() const;
@@ -112,6 +114,7 @@ private:
     void checkMountUse(const std::function<void()> &done);
     void recordServiceCgroups(const guard::FencePlan &plan);
     void handle(const TolerateRejection &tolerate);
+    void handle(const ReleaseDriver &release);
     // Commands for each driver that are stored for drivers that a reload adds.
     void handle(const Topology &topology);
     void handle(const CommitRule &rule);
@@ -174,7 +177,7 @@ private:
     QList<QByteArray> m_serviceCgroups; ///< Those of the latest fence plan.
     QTimer m_mountUseTimer; ///< Repeats checkMountUse() while a mount is busy.
     QTimer m_rowsTimer; ///< Several changes, Rows once
-    QTimer m_retestTimer; ///< Runs while a driver is held back (R16).
+    QTimer m_retestTimer; ///< Calls retestHeldBackDrivers().
 };
 
 } // namespace clustd::drivers

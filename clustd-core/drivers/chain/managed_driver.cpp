@@ -3,7 +3,6 @@
 #include "drivers/contract/checked_start.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/mount_provider.h"
-#include "drivers/contract/stop_broken_alarm.h"
 #include "drivers/contract/timer_limits.h"
 #include "guard/process_scan.h"
 #include "util/log_categories.h"
@@ -38,6 +37,14 @@ ManagedDriver::ManagedDriver(std::unique_ptr<Driver> driver, const Clock &clock,
           *m_driver, [this] { return m_phase; }, this)
 {
     m_driver->setParent(this); // The driver must follow this object in moveToThread().
+    const auto updateTrial = [this] {
+        probation.setWorking(isWorking(), m_clock.now());
+        // R16: other drivers may use a mount as soon as it exists.
+        if (m_phase == Phase::Started && m_isHealthy && !providedMount(config()).isEmpty())
+            probation.endTrial();
+    };
+    connect(this, &ManagedDriver::changed, this, updateTrial);
+    connect(this, &ManagedDriver::passed, this, updateTrial);
     // A mount that recovers must not revive a service that has ended meanwhile.
     connect(m_driver.get(), &Driver::ended, &m_mountWatch, &MountWatch::end);
     connect(m_driver.get(), &Driver::ended, this, &ManagedDriver::ended);
@@ -108,7 +115,7 @@ void ManagedDriver::createOrRemoveHealthCheck()
         const bool isLate = std::exchange(m_isCheckOverdue, false);
         if (isLate)
             reportEvent(u"driver-started"_s, Action::Check, {});
-        const bool wasAwaited = hasFailedProbation();
+        const bool wasAwaited = isExcused();
         if (!m_isHealthy)
             setHealth(true);
         if (isLate || wasAwaited)
@@ -135,7 +142,7 @@ control::DriverRow ManagedDriver::row() const
     control::DriverRow row{name(), m_driver->typeName(),
         toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_statusDetail,
         m_failureOutput};
-    row.isPending = config().runOn == RunOn::All && !isWorking() && !hasFailedProbation();
+    row.isPending = config().runOn == RunOn::All && !isWorking() && !isExcused();
     row.alarms = m_alarms;
     row.keys = config().written;
     const CheckResult &check = m_checkHistory.result();
@@ -147,28 +154,16 @@ control::DriverRow ManagedDriver::row() const
             = {u"the check gets HTTP status %1 on every machine that could run the service, "
                u"so clustd keeps the service running"_s.arg(check.rejection),
                 u"correct 'check' or the service, and run 'clustd apply'"_s};
-    if (!probation.stopFailure.isEmpty())
+    if (probation.hasBrokenStop())
         row.alarms[kStopBrokenAlarm.toString()]
             = {u"this new driver is not started, because its stop command fails (%1)"_s.arg(
-                   probation.stopFailure),
+                   stopTestFailure),
                 u"correct the command or remove the driver, and run 'clustd apply'"_s};
-    if (probation.isWaiting && row.detail.isEmpty())
-        row.detail = u"waits for an earlier driver that is new and has failed"_s;
+    if (probation.isWaiting() && row.detail.isEmpty())
+        row.detail = u"waits for an earlier driver that is new and does not work yet"_s;
     m_preflight.describe(row);
     m_driver->describe(row);
     return row;
-}
-
-bool ManagedDriver::isVital() const
-{
-    return config().onFailure == OnFailure::Handover && !hasFailedProbation()
-        && !(probation.isWaiting && probation.isUnstarted);
-}
-
-bool ManagedDriver::hasFailedProbation() const
-{
-    return !probation.stopFailure.isEmpty() || probation.isHeldBack
-        || (probation.isOnTrial && m_isFailureReported);
 }
 
 bool ManagedDriver::isWorking() const
@@ -192,9 +187,6 @@ void ManagedDriver::setPhase(Phase phase, const QString &detail, const QString &
 
 void ManagedDriver::setHealth(bool isHealthy, const QString &why, const QString &output)
 {
-    if (!isHealthy && m_isHealthy && (m_hasPassedCheckSinceStart || !hasHealthCheck())
-        && m_runningSince <= m_clock.now() - Probation::kProofTime)
-        probation.isOnTrial = false;
     m_isHealthy = isHealthy;
     if (!isHealthy)
         m_checkHistory.recordFailure();
@@ -286,8 +278,7 @@ void ManagedDriver::carryOut(
         m_startPeriod.first = guard::clockTicksNow();
         m_wasStartAttempted = true;
         m_isActive = true;
-        m_runningSince = kNever;
-        probation = {.isOnTrial = probation.isOnTrial};
+        probation.recordStart();
         m_hasPassedCheckSinceStart = false;
         m_checkHistory.recordNoAnswer();
         setPhase(Phase::Starting);
@@ -326,7 +317,8 @@ void ManagedDriver::setDuty(const Duty &duty)
 {
     if (std::exchange(m_duty, duty) == duty)
         return;
-    probation.isOnTrial = probation.isOnTrial && duty.role == Duty::Role::Master;
+    if (duty.role != Duty::Role::Master)
+        probation.endTrial();
     m_preflight.update(duty);
     m_driver->setDuty(duty);
 }
@@ -441,7 +433,6 @@ void ManagedDriver::adoptAfterReload()
 {
     m_isAddedByReload = false;
     m_isActive = true;
-    probation.stopFailure.clear();
 }
 
 void ManagedDriver::letGo()
@@ -474,7 +465,6 @@ void ManagedDriver::noteStarted()
 {
     m_startPeriod.second = guard::clockTicksNow();
     m_isCheckOverdue = false;
-    m_runningSince = m_clock.now();
     m_hasPassedCheckSinceStart = m_driver->isCheckedByStart();
     setPhase(Phase::Started);
     reportEvent(u"driver-started"_s, Action::Start, {});
@@ -534,8 +524,6 @@ void ManagedDriver::recordStopped(bool isRestart)
 {
     m_isAddedByReload = false;
     const bool wasActive = std::exchange(m_isActive, false);
-    if (!std::exchange(probation.stopFailure, {}).isEmpty())
-        isRestart = false; // The status must no longer show that failure.
     // If the stop command fails but no process of the service is left, the driver still counts as
     // stopped. Mark the service's state as unknown in that case, so that DriverChain::cleanUp()
     // runs the command again.
@@ -556,6 +544,7 @@ void ManagedDriver::recordStopFailed(const QString &why, const QString &output)
 {
     m_isAddedByReload = false;
     // The service may still be running, so the driver counts as active.
+    probation.recordStart();
     m_isActive = true;
     setPhase(Phase::Failed, why, output);
     reportEvent(u"driver-failed"_s, m_lastAction, why, output);
@@ -564,11 +553,26 @@ void ManagedDriver::recordStopFailed(const QString &why, const QString &output)
 void ManagedDriver::holdBack(const QString &why)
 {
     m_isAddedByReload = false;
-    probation.isHeldBack = true;
-    if (std::exchange(probation.stopFailure, why) == why)
-        return;
+    probation.holdBack();
     setPhase(Phase::Stopped, u"not started: "_s + why, m_lastStopAttemptOutput);
-    reportEvent(u"driver-failed"_s, Action::Stop, why, m_lastStopAttemptOutput);
+    if (stopTestFailure != why)
+        reportEvent(u"driver-failed"_s, Action::Stop, why, m_lastStopAttemptOutput);
+    stopTestFailure = why;
+}
+
+void ManagedDriver::require()
+{
+    const bool wasVital = isVital();
+    probation.require();
+    if (!wasVital && isVital() && m_isFailureReported && !isLeaving())
+        Q_EMIT unhealthy(name(), m_statusDetail, false);
+}
+
+QString ManagedDriver::refuseStart()
+{
+    m_isFailureReported = true; // DriverChain::startFailed() reports this failure.
+    setHealth(false);
+    return u"its stop command fails (%1)"_s.arg(stopTestFailure);
 }
 
 void ManagedDriver::noteEnded(const QString &why, const QString &output)

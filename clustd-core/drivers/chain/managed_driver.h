@@ -4,9 +4,9 @@
 #include "drivers/chain/health_check.h"
 #include "drivers/chain/mount_watch.h"
 #include "drivers/chain/preflight_command.h"
-#include "drivers/chain/probation.h"
 #include "drivers/chain/readiness.h"
 #include "drivers/contract/driver.h"
+#include "election/probation.h"
 #include "util/clock.h"
 
 #include <QObject>
@@ -49,15 +49,16 @@ public:
     [[nodiscard]] QString name() const { return config().name; }
     [[nodiscard]] Driver &driver() const { return *m_driver; }
     /// Returns true if a failure of this driver moves the service to another machine (`on_failure:
-    /// handover`). The drivers after it in the configuration depend on it. A new driver that
-    /// has failed, or that waits for such a driver, is not vital (R16).
-    [[nodiscard]] bool isVital() const;
-    /// R16: returns true if the driver is held back, or has failed while it is on trial.
-    [[nodiscard]] bool hasFailedProbation() const;
+    /// handover`, and R16). The drivers after it in the configuration depend on it.
+    [[nodiscard]] bool isVital() const
+    {
+        return config().onFailure == OnFailure::Handover && !isExcused();
+    }
+    [[nodiscard]] bool isExcused() const { return probation.isExcused(m_isFailureReported); }
     /// R16: returns true while the chain runs the stop command of a driver that was never started.
     [[nodiscard]] bool isStopUnderTest() const
     {
-        return probation.isUnstarted && m_isAddedByReload && !m_isActive;
+        return probation.isUnstarted() && m_isAddedByReload && !m_isActive;
     }
     [[nodiscard]] control::DriverRow row() const;
     [[nodiscard]] Phase phase() const { return m_phase; }
@@ -164,6 +165,10 @@ public:
     void recordStopFailed(const QString &why, const QString &output);
     /// R16: records that the driver must not start, because its stop command fails.
     void holdBack(const QString &why);
+    /// R16: ends the excuse of a new driver, and reports its failure again.
+    void require();
+    /// R16: fails the start of a driver that is held back, without running a command.
+    QString refuseStart();
     /// Records that the service has exited unexpectedly.
     void noteEnded(const QString &why, const QString &output);
     /// Records that something other than clustd has started the service again.
@@ -182,8 +187,8 @@ public:
     /// This driver's part in the current stop sequence: not included, to be stopped, or finished.
     /// Only DriverChain sets it.
     Part part = Part::None;
-    /// DriverList, DriverChain and MachineDrivers each set a part of it.
-    Probation probation;
+    election::Probation probation;
+    QString stopTestFailure; ///< Why the driver was last held back.
 
 Q_SIGNALS:
     /// Emitted when the driver's line in `clustd status`, which row() returns, may have changed.
@@ -196,7 +201,7 @@ Q_SIGNALS:
     void revived();
     /// Emitted when the driver's health check has passed.
     void passed();
-    /// Emitted when a pass has ended isCheckOverdue() or hasFailedProbation(), so that later
+    /// Emitted when a pass has ended isCheckOverdue() or isExcused(), so that later
     /// drivers may start.
     void passedLate();
     /// Emitted when a started service fails: its process exited, or its check failed more often in
@@ -235,7 +240,6 @@ private:
     /// The time from which reportEvent() measures the duration of an action.
     Instant m_actionStartedAt{};
     std::pair<quint64, quint64> m_startPeriod;
-    Instant m_runningSince = kNever; ///< When the most recent start succeeded.
     QString m_knownMaster;
     Phase m_phase = Phase::Stopped;
     QString m_statusDetail;

@@ -3,6 +3,7 @@
 #include "drivers/checks/mount_probe.h"
 #include "drivers/contract/timer_limits.h"
 #include "util/duration_text.h"
+#include "util/host_lookup.h"
 #include "util/mount_table.h"
 #include "util/words.h"
 
@@ -93,7 +94,16 @@ void Readiness::look()
         m_socket = new QTcpSocket(this);
         m_socket->setProxy(QNetworkProxy::NoProxy);
         connect(m_socket, &QTcpSocket::stateChanged, this, &Readiness::onSocket);
-        m_socket->connectToHost(first.what, first.port);
+        lookUpHost(first.what, LastAddresses::WithoutThread, m_socket,
+            [this, socket = m_socket, port = first.port](const QHostInfo &host) {
+                if (socket != m_socket)
+                    return;
+                if (const QList<QHostAddress> found = host.addresses(); !found.isEmpty())
+                    return socket->connectToHost(found[m_attemptCount++ % found.size()], port);
+                m_why = host.errorString();
+                std::exchange(m_socket, nullptr)->deleteLater();
+                m_look.start(kLookInterval);
+            });
         return;
     }
     if (first.kind == Needed::Kind::Mount && isMountPoint(QFile::encodeName(first.what)))

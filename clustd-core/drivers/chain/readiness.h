@@ -42,6 +42,7 @@ private:
     PendingAction m_action;
     QString m_why;
     QTcpSocket *m_socket = nullptr;
+    qsizetype m_attemptCount = 0; ///< The addresses of a name take turns.
     QTimer m_look;
     ServiceProbe m_mountProbe;
     PendingAction m_mountAnswer;

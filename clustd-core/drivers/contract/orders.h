@@ -13,8 +13,9 @@
 /// The commands that the daemon sends to the drivers, except for start and stop.
 ///
 /// MachineDrivers itself executes Pause, ReadData, PrepareStop, AwaitElection, LetGo,
-/// AwaitPreflight and TolerateRejection. It forwards the other commands to every driver's take()
-/// function, and also AwaitElection. A driver ignores the commands that do not apply to it.
+/// AwaitPreflight, TolerateRejection and ReleaseDriver. It forwards the other commands to every
+/// driver's take() function, and also AwaitElection. A driver ignores the commands that do not
+/// apply to it.
 namespace clustd::drivers {
 
 /// Tells the drivers whether an operator has paused the cluster (rule C4). While it is paused,
@@ -71,6 +72,16 @@ struct TolerateRejection
     [[nodiscard]] auto fields() { return std::tie(driver, status); }
 };
 
+/// The row of a driver that is held back has this alarm (rule R16).
+inline constexpr QStringView kStopBrokenAlarm = u"stop-broken";
+
+/// Tells that another machine has started a driver that is held back here.
+struct ReleaseDriver
+{
+    QString driver;
+    [[nodiscard]] auto fields() { return std::tie(driver); }
+};
+
 /// Asks for one ConnectionsChanged, as soon as there is a change. The daemon repeats the command
 /// after each reply, so that the replies cannot pile up in front of other reports.
 struct ReadConnections
@@ -115,6 +126,6 @@ struct FindLosses
 
 using DriverOrder = std::variant<Pause, Topology, ReadData, PrepareStop, RebuildCopy, AwaitElection,
     LetGo, CommitRule, TolerateRejection, ReadConnections, WakeClients, AnnounceMove,
-    AwaitPreflight, DrainMessage, FindLosses>;
+    AwaitPreflight, DrainMessage, FindLosses, ReleaseDriver>;
 
 } // namespace clustd::drivers

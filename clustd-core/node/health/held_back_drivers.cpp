@@ -1,7 +1,5 @@
 #include "node/health/held_back_drivers.h"
 
-#include "drivers/contract/stop_broken_alarm.h"
-
 #include <algorithm>
 
 namespace clustd::node {
@@ -16,7 +14,7 @@ void releaseDriversStartedElsewhere(const Peers &peers, mastership::Services &se
         };
         if (own.alarms.contains(drivers::kStopBrokenAlarm.toString())
             && std::ranges::any_of(peers.all(), hasStartedIt))
-            services.restart({own.name.toStdString()});
+            services.tell(drivers::ReleaseDriver{own.name});
     }
 }
 

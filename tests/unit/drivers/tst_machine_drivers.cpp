@@ -25,10 +25,17 @@ class TestMachineDrivers : public QObject
 private:
     using Kind = DriverChange::Kind;
 
+    struct SkippingClock : Clock
+    {
+        [[nodiscard]] Instant now() const override { return clusterNow() + skipped; }
+        Duration skipped{};
+    };
+
     /// Real processes, and a guard that holds every plan unless it is told to wait.
     struct Machine
     {
         ExecFixture f;
+        SkippingClock clock;
         std::unique_ptr<MachineDrivers> drivers;
         bool isGuardQuick = true;
         QList<quint64> asked;
@@ -43,8 +50,7 @@ private:
         }
         void make()
         {
-            drivers
-                = std::make_unique<MachineDrivers>(makeDrivers(f.configs(), f.scope()), f.clock);
+            drivers = std::make_unique<MachineDrivers>(makeDrivers(f.configs(), f.scope()), clock);
             connect(drivers.get(), &MachineDrivers::fencePlanChanged, drivers.get(),
                 [this](Term, const guard::FencePlan &, quint64 number) {
                     asked += number;
@@ -427,6 +433,7 @@ private Q_SLOTS:
     void aHangingRetestDelaysNoTakeover()
     {
         Machine m;
+        m.add(u"web"_s);
         m.make();
         m.f.add(u"hook"_s, u"say hook up"_s,
                u"[ -e $DIR/hang ] && say hanging && sleep 1000; false"_s)
@@ -437,7 +444,14 @@ private Q_SLOTS:
         QVERIFY(QFile(m.f.folder.filePath(u"hang"_s)).open(QIODevice::WriteOnly));
         m.reload();
         QVERIFY(m.f.logs(u"hanging"_s));
+        const std::size_t stepsWithIt
+            = m.drivers->fencePlan(ExecFixture::activation(1))->steps().size();
+        std::optional<guard::FencePlan> plan;
+        connect(m.drivers.get(), &MachineDrivers::fencePlanChanged, m.drivers.get(),
+            [&plan](Term, const guard::FencePlan &told) { plan = told; });
         m.activate(1);
+        QVERIFY(plan && plan->steps().size() < stepsWithIt);
+        QVERIFY(m.drivers->rows().back().alarms.at(u"stop-broken"_s).fact.contains(u"exited"));
         m.stop(1);
         QVERIFY(!m.said().contains(u"hook up"_s));
         m.shutdown();
@@ -451,11 +465,21 @@ private Q_SLOTS:
         m.reload();
         QTRY_VERIFY(m.isHeldBack(u"web"_s));
         test::Heard<CleanUpEnded> cleaned(m.drivers.get());
-        m.drivers->restart({u"web"_s}, u"another machine has started it"_s);
+        m.drivers->tell(ReleaseDriver{u"web"_s});
         QTRY_VERIFY(!cleaned.isEmpty());
         m.activate(1);
         QCOMPARE(m.phaseOf(u"web"_s), u"started"_s);
         m.shutdown();
+    }
+
+    void aReleasedDriverIsNeededDuringItsRetest()
+    {
+        election::Probation probation(false, false);
+        probation.holdBack();
+        probation.release();
+        QVERIFY(!probation.isExcused(false));
+        probation.beginRetest();
+        QVERIFY(!probation.isExcused(false));
     }
 
     void aNewDriverThatDoesNotStartMovesNothing()
@@ -475,6 +499,167 @@ private Q_SLOTS:
         m.drivers->activate(ExecFixture::activation(2));
         QTRY_COMPARE(failed.size(), 2);
         QVERIFY(failed[1].movesRole);
+        m.shutdown();
+    }
+
+    void aReloadThatStopsTheServiceNeedsItsNewDriver_data()
+    {
+        QTest::addColumn<bool>("isMaster");
+        QTest::newRow("on the master") << true;
+        QTest::newRow("on its successor") << false;
+    }
+    void aReloadThatStopsTheServiceNeedsItsNewDriver()
+    {
+        QFETCH(bool, isMaster);
+        Machine m;
+        m.add(u"address"_s);
+        ExecFixture::Added &web = m.add(u"web"_s);
+        m.make();
+        if (isMaster)
+            m.activate(1);
+        test::Heard<DriverFailed> failed(m.drivers.get());
+        web.name = u"shop"_s;
+        web.exec.stop.argv.last() = u"[ -e %1 ]"_s.arg(m.f.folder.filePath(u"mended"_s));
+        m.reload();
+        QTRY_VERIFY(m.isHeldBack(u"shop"_s));
+        m.drivers->activate(ExecFixture::activation(1));
+        QTRY_COMPARE(failed.size(), 1);
+        QVERIFY(failed[0].movesRole && !failed[0].hadStarted);
+        // Neither a restart nor a retest makes the service do without it.
+        m.drivers->restart({u"shop"_s}, u"once more"_s);
+        QTRY_COMPARE(failed.size(), 2);
+        m.reload();
+        QTRY_COMPARE(failed.size(), 3);
+        QVERIFY(failed[1].movesRole && failed[2].movesRole);
+        m.stop(1);
+        QVERIFY(QFile(m.f.folder.filePath(u"mended"_s)).open(QIODevice::WriteOnly));
+        m.reload();
+        QTRY_VERIFY(!m.isHeldBack(u"shop"_s));
+        m.activate(2);
+        QCOMPARE(m.phaseOf(u"shop"_s), u"started"_s);
+        m.shutdown();
+    }
+
+    void aNewDriverIsNeededOnceAnotherIsRemoved()
+    {
+        Machine m;
+        m.add(u"web"_s);
+        m.add(u"address"_s);
+        m.make();
+        m.activate(1);
+        test::Heard<DriverFailed> failed(m.drivers.get());
+        m.f.add(u"shop"_s, u"true"_s, u"false"_s);
+        m.reload();
+        QTRY_VERIFY(m.isHeldBack(u"shop"_s));
+        m.f.added.erase(m.f.added.begin());
+        m.reload();
+        QTRY_COMPARE(failed.size(), 1);
+        QVERIFY(failed[0].movesRole);
+        m.shutdown();
+    }
+
+    void aRestartedDriverNeedsOnlyTheNewDriversBeforeIt()
+    {
+        Machine m;
+        m.add(u"first"_s);
+        m.add(u"last"_s);
+        m.make();
+        m.activate(1);
+        test::Heard<DriverFailed> failed(m.drivers.get());
+        m.f.add(u"disk"_s, u"false"_s, u"true"_s);
+        m.add(u"writer"_s);
+        std::rotate(m.f.added.begin() + 1, m.f.added.begin() + 2, m.f.added.end());
+        m.reload();
+        QTRY_COMPARE(failed.size(), 1);
+        (void)m.said();
+        m.f.added[0].exec.start.argv.last() += u"; say changed"_s;
+        m.reload();
+        QVERIFY(m.f.logs(u"changed"_s));
+        QVERIFY(failed.size() == 1 && !failed[0].movesRole);
+        m.f.added[3].exec.start.argv.last() += u"; say without disk"_s;
+        m.isGuardQuick = false;
+        m.reload();
+        QCOMPARE(m.phaseOf(u"writer"_s), u"stopped"_s);
+        m.isGuardQuick = true;
+        m.drivers->notePlanHeld(m.asked.last());
+        QTRY_COMPARE(failed.size(), 2);
+        QVERIFY(failed[1].movesRole);
+        QTRY_COMPARE(m.phaseOf(u"last"_s), u"stopped"_s);
+        m.shutdown();
+        QVERIFY(!m.said().contains(u"without disk"_s));
+    }
+
+    void aChangedDriverDoesNotStartWithoutANewOneBeforeIt_data()
+    {
+        QTest::addColumn<bool>("isIgnored");
+        QTest::newRow("it has on_failure: ignore") << true;
+        QTest::newRow("it is waiting, and changes with the service") << false;
+    }
+    void aChangedDriverDoesNotStartWithoutANewOneBeforeIt()
+    {
+        QFETCH(bool, isIgnored);
+        Machine m;
+        m.add(u"web"_s);
+        if (isIgnored)
+            m.add(u"writer"_s).onFailure = OnFailure::Ignore;
+        m.make();
+        m.activate(1);
+        test::Heard<DriverFailed> failed(m.drivers.get());
+        if (!isIgnored)
+            m.add(u"writer"_s);
+        m.f.add(u"disk"_s, u"false"_s, u"true"_s);
+        std::swap(m.f.added[1], m.f.added[2]);
+        if (!isIgnored) {
+            m.reload();
+            QTRY_COMPARE(failed.size(), 1);
+            m.f.added[0].exec.start.argv.last() += u"; say changed"_s;
+        }
+        m.f.added[2].exec.start.argv.last() += u"; say without disk"_s;
+        m.reload();
+        QTRY_COMPARE(failed.size(), isIgnored ? 1 : 2);
+        QCOMPARE(failed.last().movesRole, !isIgnored);
+        QTRY_COMPARE(m.phaseOf(u"writer"_s), u"stopped"_s);
+        m.shutdown();
+        QVERIFY(!m.said().contains(u"without disk"_s));
+    }
+
+    void aCorrectedStopIsTestedBeforeItCountsAsAFailure()
+    {
+        Machine m;
+        m.add(u"web"_s);
+        m.make();
+        m.activate(1);
+        test::Heard<DriverFailed> failed(m.drivers.get());
+        m.f.add(u"cache"_s, u"true"_s, u"false"_s);
+        std::swap(m.f.added[0], m.f.added[1]);
+        m.reload();
+        QTRY_VERIFY(m.isHeldBack(u"cache"_s));
+        m.f.added[0].exec.stop.argv.last() = u"true"_s;
+        m.f.added[1].exec.start.argv.last() += u"; say changed"_s;
+        m.isGuardQuick = false;
+        m.reload();
+        m.isGuardQuick = true;
+        m.drivers->notePlanHeld(m.asked.last());
+        QVERIFY(m.f.logs(u"changed"_s));
+        QVERIFY(failed.isEmpty());
+        m.shutdown();
+    }
+
+    void aNewDriverThatHasWorkedIsLikeAnyOther()
+    {
+        Machine m;
+        m.add(u"cache"_s);
+        m.make();
+        m.activate(1);
+        m.f.add(u"web"_s, u"[ ! -e $DIR/broken ]"_s, u"true"_s);
+        m.reload();
+        QTRY_COMPARE(m.phaseOf(u"web"_s), u"started"_s);
+        m.clock.skipped += election::Probation::kProofTime;
+        QVERIFY(QFile(m.f.folder.filePath(u"broken"_s)).open(QIODevice::WriteOnly));
+        test::Heard<DriverFailed> failed(m.drivers.get());
+        m.drivers->restart({u"cache"_s}, u"it has crashed"_s);
+        QTRY_COMPARE(failed.size(), 1);
+        QVERIFY(failed[0].movesRole);
         m.shutdown();
     }
 
