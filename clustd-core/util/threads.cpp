@@ -1,12 +1,15 @@
 #include "util/threads.h"
 
 #include <QCoreApplication>
+#include <QMutex>
 #include <QThread>
 #include <QTimer>
+#include <QWaitCondition>
 
-#include <algorithm>
 #include <deque>
 #include <mutex>
+#include <system_error>
+#include <thread>
 #include <utility>
 
 namespace clustd {
@@ -23,38 +26,39 @@ void startThread(QThread &thread)
         QTimer::singleShot(kThreadRetryDelay, &thread, [&thread] { startThread(thread); });
 }
 
+/// A QThread needs a descriptor for its event dispatcher, and aborts the process without one.
 struct ThreadPool::State : std::enable_shared_from_this<State>
 {
-    struct Thread : QThread
+    void work()
     {
-        State *pool = nullptr;
-        bool isBusy = false;
-
-        void run() override
-        {
-            std::unique_lock lock(pool->mutex);
-            while (!pool->jobs.empty()) {
-                std::function<void()> job = std::move(pool->jobs.front());
-                pool->jobs.pop_front();
-                lock.unlock();
-                std::exchange(job, {})();
-                lock.lock();
-            }
-            isBusy = false;
+        std::unique_lock lock(mutex);
+        while (!jobs.empty()) {
+            std::function<void()> job = std::move(jobs.front());
+            jobs.pop_front();
+            lock.unlock();
+            std::exchange(job, {})();
+            lock.lock();
         }
-    };
+        --threadCount;
+        threadEnded.wakeAll();
+    }
 
     /// The caller holds the mutex.
     void dispatch()
     {
-        const auto idle = std::ranges::find(threads, false, &Thread::isBusy);
-        if (jobs.empty() || idle == threads.end())
+        if (jobs.empty() || threadCount == threadsMax)
             return;
-        idle->wait();
-        idle->pool = this;
-        idle->start();
-        idle->isBusy = idle->isRunning();
-        if (idle->isBusy || std::exchange(isRetryPending, true))
+        try {
+            std::thread(&State::work, shared_from_this()).detach();
+            ++threadCount;
+        } catch (const std::system_error &) {
+            retryLater();
+        }
+    }
+
+    void retryLater()
+    {
+        if (std::exchange(isRetryPending, true))
             return;
         QTimer::singleShot(
             kThreadRetryDelay, QCoreApplication::instance(), [weak = weak_from_this()] {
@@ -66,16 +70,18 @@ struct ThreadPool::State : std::enable_shared_from_this<State>
             });
     }
 
-    std::mutex mutex;
+    QMutex mutex;
     std::deque<std::function<void()>> jobs;
-    std::deque<Thread> threads;
+    QWaitCondition threadEnded;
+    int threadCount = 0;
+    int threadsMax = 1;
     bool isRetryPending = false;
 };
 
 ThreadPool::ThreadPool(int threadsMax)
     : m_state(std::make_shared<State>())
 {
-    m_state->threads.resize(std::size_t(threadsMax));
+    m_state->threadsMax = threadsMax;
 }
 
 ThreadPool::~ThreadPool()
@@ -109,7 +115,9 @@ void ThreadPool::clear()
 
 bool ThreadPool::waitForDone(QDeadlineTimer deadline)
 {
-    return std::ranges::all_of(m_state->threads, [&](QThread &one) { return one.wait(deadline); });
+    QMutexLocker lock(&m_state->mutex);
+    while (m_state->threadCount > 0 && m_state->threadEnded.wait(&m_state->mutex, deadline)) { }
+    return m_state->threadCount == 0;
 }
 
 } // namespace clustd

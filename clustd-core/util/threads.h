@@ -14,7 +14,8 @@ namespace clustd {
 void startThread(QThread &thread);
 
 /// Runs blocking jobs in order, on threads that end when idle. A job waits until a thread can be
-/// started. QThreadPool instead counts a thread that failed to start as busy for ever.
+/// started. QThreadPool instead counts a thread that failed to start as busy for ever. The
+/// threads have no event loop, and need no file descriptor.
 ///
 /// Thread: any.
 class ThreadPool

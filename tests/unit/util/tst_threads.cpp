@@ -9,6 +9,8 @@
 
 #include <atomic>
 
+#include <sys/resource.h>
+
 namespace clustd {
 
 using namespace Qt::Literals::StringLiterals;
@@ -48,6 +50,18 @@ private Q_SLOTS:
         QVERIFY(thread->wait());
         pool.start([&digits] { digits = 0; });
         QVERIFY(pool.waitForDone() && digits == 0);
+    }
+
+    void aJobNeedsNoDescriptor()
+    {
+        rlimit limit{};
+        QCOMPARE(getrlimit(RLIMIT_NOFILE, &limit), 0);
+        const rlimit none{0, limit.rlim_max};
+        QCOMPARE(setrlimit(RLIMIT_NOFILE, &none), 0);
+        std::atomic<bool> hasRun = false;
+        ThreadPool().start([&hasRun] { hasRun = true; });
+        QCOMPARE(setrlimit(RLIMIT_NOFILE, &limit), 0);
+        QVERIFY(hasRun);
     }
 
     void aLookupWithoutAThreadUsesTheLastAddresses()
