@@ -108,7 +108,9 @@ void ProblemFinder::addLostQuorum()
     if (m_status.election == u"etcd") {
         add(Level::Critical, u"no-quorum"_s, {m_status.self},
             withMinorityDoubt(tr("etcd does not answer"), m_status),
-            tr("restore etcd's quorum, or the connection from %1 to etcd").arg(m_status.self));
+            tr("run 'clustd doctor' on %1, which shows whether etcd is unreachable, has no quorum "
+               "or is full")
+                .arg(m_status.self));
         return;
     }
     const Quorum &quorum = m_status.quorum;

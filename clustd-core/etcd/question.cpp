@@ -1,5 +1,6 @@
 #include "etcd/question.h"
 
+#include "etcd/server_address.h"
 #include "etcd/trouble.h"
 
 #include <QJsonDocument>
@@ -75,7 +76,8 @@ void Servers::Question::beginAt(qsizetype server)
 
 void Servers::Question::hurry()
 {
-    const std::chrono::milliseconds soon = rounded(m_servers.m_patience.slowAfter);
+    // An earlier second login would double the load when all masters log in together.
+    const std::chrono::milliseconds soon = rounded(m_servers.m_patience.giveUpAfter / 2);
     if (m_slow.intervalAsDuration() > soon)
         m_slow.setInterval(soon);
 }
@@ -98,14 +100,24 @@ void Servers::Question::askNext()
         m_servers.m_preferred = (m_first + 1) % m_servers.count();
     const qsizetype server = (m_first + m_asked++) % m_servers.count();
     m_silent.append(m_servers.nameOf(server));
-    QNetworkReply *reply = m_servers.stream(*m_servers.m_manager, server, m_path, m_body, m_token);
+    send(server, 0);
+    if (m_asked < m_askedMax)
+        m_slow.start();
+}
+
+void Servers::Question::send(qsizetype server, qsizetype address)
+{
+    QNetworkReply *reply
+        = m_servers.stream(*m_servers.m_manager, server, m_path, m_body, m_token, address);
     reply->setParent(this);
-    connect(reply, &QNetworkReply::finished, this, [this, reply, server] {
+    connect(reply, &QNetworkReply::finished, this, [this, reply, server, address] {
+        if (m_done && address + 1 < m_servers.m_addresses[server]->count()
+            && (reply->error() == QNetworkReply::ConnectionRefusedError
+                || reply->error() == QNetworkReply::UnknownNetworkError))
+            return send(server, address + 1);
         m_silent.removeOne(m_servers.nameOf(server));
         take(*reply, server);
     });
-    if (m_asked < m_askedMax)
-        m_slow.start();
 }
 
 void Servers::Question::take(QNetworkReply &reply, qsizetype server)

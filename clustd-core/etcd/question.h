@@ -32,6 +32,7 @@ public:
 private:
     void giveUp();
     void askNext();
+    void send(qsizetype server, qsizetype address);
     void take(QNetworkReply &reply, qsizetype server);
     void endWithFailure(const QString &why = {});
     void end(const Result<QJsonObject> &result);

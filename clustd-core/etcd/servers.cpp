@@ -2,6 +2,7 @@
 
 #include "etcd/gateway.h"
 #include "etcd/question.h"
+#include "etcd/server_address.h"
 #include "etcd/trouble.h"
 
 #include <QJsonDocument>
@@ -35,6 +36,10 @@ Servers::Servers(Credentials credentials, Patience patience, QObject *parent)
     , m_patience(patience)
     , m_manager(std::make_unique<QNetworkAccessManager>())
 {
+    m_loginDelay.setSingleShot(true);
+    connect(&m_loginDelay, &QTimer::timeout, this, &Servers::beginLogin);
+    for (const QUrl &endpoint : std::as_const(m_credentials.endpoints))
+        m_addresses += new ServerAddress(endpoint.host(), this);
 }
 
 /// Questions have replies of the manager, so they go first.
@@ -112,11 +117,11 @@ void Servers::testToken()
     });
 }
 
-QNetworkRequest Servers::requestTo(qsizetype server, const QString &path) const
+QNetworkRequest Servers::requestTo(qsizetype server, const QString &path, qsizetype address) const
 {
     QUrl url = m_credentials.endpoints[server];
     url.setPath(path);
-    QNetworkRequest request(url);
+    QNetworkRequest request = m_addresses[server]->direct(QNetworkRequest(url), address);
     // With HTTP/2 all would share one connection, and wait together when it hangs.
     request.setAttribute(QNetworkRequest::Http2AllowedAttribute, false);
     request.setAttribute(
@@ -127,18 +132,19 @@ QNetworkRequest Servers::requestTo(qsizetype server, const QString &path) const
 }
 
 QNetworkReply *Servers::stream(QNetworkAccessManager &manager, qsizetype server,
-    const QString &path, const QJsonObject &body, const QByteArray &token) const
+    const QString &path, const QJsonObject &body, const QByteArray &token, qsizetype address) const
 {
-    QNetworkRequest request = requestTo(server, path);
+    QNetworkRequest request = requestTo(server, path, address);
     request.setHeader(QNetworkRequest::ContentTypeHeader, u"application/json"_s);
     if (!token.isEmpty())
         request.setRawHeader("Authorization", token);
-    return manager.post(request, QJsonDocument(body).toJson(QJsonDocument::Compact));
+    return m_addresses[server]->watch(
+        manager.post(request, QJsonDocument(body).toJson(QJsonDocument::Compact)), address);
 }
 
 QNetworkReply *Servers::read(qsizetype server, const QString &path)
 {
-    QNetworkRequest request = requestTo(server, path);
+    QNetworkRequest request = requestTo(server, path, 0);
     request.setTransferTimeout(int(std::max<Duration>(m_patience.giveUpAfter, 1s) / 1ms));
     return m_manager->get(request);
 }
@@ -159,6 +165,9 @@ void Servers::logIn(LoggedIn then, Urgency urgency)
     m_isLoginUrgent = m_isLoginUrgent || urgency == Urgency::Lease;
     if (m_isLoginUrgent && m_login)
         m_login->hurry();
+    const bool canWait = urgency == Urgency::CanWait || urgency == Urgency::OneServer;
+    if (!canWait && m_loginDelay.isActive())
+        m_loginDelay.start(0);
     if (m_waiting.size() > 1)
         return;
     if (!m_refusedUntil.hasExpired() && (m_wasPasswordRefused || !m_isLoginUrgent)) {
@@ -166,6 +175,17 @@ void Servers::logIn(LoggedIn then, Urgency urgency)
             this, [this] { endLogin(fail(m_refusal)); }, Qt::QueuedConnection);
         return;
     }
+    // A change of etcd's users voids the JWT of every machine, and each login costs etcd about a
+    // tenth of a second. The masters must get theirs before their leases end.
+    const int delayMs = int(m_patience.giveUpAfter / 1ms);
+    if (canWait && m_hasHadToken)
+        m_loginDelay.start(delayMs + QRandomGenerator::global()->bounded(delayMs + 1));
+    else
+        beginLogin();
+}
+
+void Servers::beginLogin()
+{
     // A login waits long for one server, so a cheap request chooses that server.
     findWorkingServer([this](const Result<QJsonObject> &answer) {
         if (answer)
@@ -177,31 +197,31 @@ void Servers::logIn(LoggedIn then, Urgency urgency)
 
 void Servers::tryLogin(const Login &login)
 {
-    const auto done = [this, login, renewals = m_renewals](
-                          const Result<QJsonObject> &answer, int code) {
-        const bool isRefused = !answer && code == kInvalidArgument;
-        if (isRefused && renewals != m_renewals) {
-            tryLogin(present());
-            return;
-        }
-        if (isRefused && login == present() && !m_former.user.isEmpty()) {
-            tryLogin(m_former);
-            return;
-        }
-        m_token = answer ? (*answer)[u"token"].toString().toLatin1() : QByteArray();
-        m_needsNoLogin = !answer && code == kFailedPrecondition;
-        if (!m_token.isEmpty() || m_needsNoLogin) {
-            m_refusals = 0;
-            endLogin({});
-            return;
-        }
-        Error error = answer
-            ? Error{ErrorCode::Unreachable, {}, u"etcd returned no auth token"_s, {}}
-            : answer.error();
-        error.what = u"login as "_s + login.user + u": "_s + error.what;
-        backOff(error, isRefused);
-        endLogin(fail(error));
-    };
+    const auto done
+        = [this, login, renewals = m_renewals](const Result<QJsonObject> &answer, int code) {
+              const bool isRefused = !answer && code == kInvalidArgument;
+              if (isRefused && renewals != m_renewals) {
+                  tryLogin(present());
+                  return;
+              }
+              if (isRefused && login == present() && !m_former.user.isEmpty()) {
+                  tryLogin(m_former);
+                  return;
+              }
+              m_token = answer ? (*answer)[u"token"].toString().toLatin1() : QByteArray();
+              m_needsNoLogin = !answer && code == kFailedPrecondition;
+              if (!m_token.isEmpty() || m_needsNoLogin) {
+                  m_refusals = 0;
+                  endLogin({});
+                  return;
+              }
+              Error error = answer
+                  ? Error{ErrorCode::Unreachable, {}, u"etcd returned no auth token"_s, {}}
+                  : answer.error();
+              error.what = u"login as "_s + login.user + u": "_s + error.what;
+              backOff(error, isRefused);
+              endLogin(fail(error));
+          };
     const QJsonObject body{{u"name"_s, login.user}, {u"password"_s, login.password}};
     m_login = new Question(
         *this, Question::Kind::Login, u"/v3/auth/authenticate"_s, body, Urgency::Now, done);
@@ -223,6 +243,7 @@ void Servers::backOff(const Error &error, bool isRefused)
 void Servers::endLogin(const Result<void> &result)
 {
     m_isLoginUrgent = false;
+    m_hasHadToken = !m_token.isEmpty();
     for (const LoggedIn &waiting : std::exchange(m_waiting, {}))
         waiting(result);
 }

@@ -8,6 +8,7 @@
 #include <QNetworkAccessManager>
 #include <QObject>
 #include <QPointer>
+#include <QTimer>
 
 #include <functional>
 #include <memory>
@@ -16,6 +17,8 @@
 class QNetworkReply;
 
 namespace clustd::etcd {
+
+class ServerAddress;
 
 /// How long is waited for etcd; everything follows from the election's timing.
 struct Patience
@@ -63,7 +66,8 @@ public:
     /// A request that streams its answer, for who reads it itself, after logIn(). @p manager is the
     /// reader's own: one manager opens only six connections to a server.
     [[nodiscard]] QNetworkReply *stream(QNetworkAccessManager &manager, qsizetype server,
-        const QString &path, const QJsonObject &body, const QByteArray &token) const;
+        const QString &path, const QJsonObject &body, const QByteArray &token,
+        qsizetype address = 0) const;
     /// What a server answers to a GET. Ends after Patience::giveUpAfter, or a second.
     [[nodiscard]] QNetworkReply *read(qsizetype server, const QString &path);
     [[nodiscard]] qsizetype count() const { return m_credentials.endpoints.size(); }
@@ -74,7 +78,8 @@ public:
     void forgetToken();
 
 private:
-    [[nodiscard]] QNetworkRequest requestTo(qsizetype server, const QString &path) const;
+    [[nodiscard]] QNetworkRequest requestTo(
+        qsizetype server, const QString &path, qsizetype address) const;
 
     class Question;
     friend class Question;
@@ -89,6 +94,7 @@ private:
     [[nodiscard]] Login present() const { return {m_credentials.user, m_credentials.password}; }
     void findWorkingServer(Done done);
     void testToken();
+    void beginLogin();
     void tryLogin(const Login &login);
     void backOff(const Error &error, bool isRefused);
     void endLogin(const Result<void> &result);
@@ -100,12 +106,15 @@ private:
     std::unique_ptr<QNetworkAccessManager> m_manager;
     /// The connections of before renew(): what was asked then is still answered.
     std::unique_ptr<QNetworkAccessManager> m_formerManager;
+    QList<ServerAddress *> m_addresses; ///< These children follow the order of the endpoints.
     qsizetype m_preferred = 0;
     QByteArray m_token;
     bool m_needsNoLogin = false; ///< etcd has no users
     std::vector<LoggedIn> m_waiting; ///< For the token
     QPointer<Question> m_login; ///< Null unless a password is being checked.
     bool m_isLoginUrgent = false; ///< A request of Urgency::Lease waits for the token.
+    bool m_hasHadToken = false; ///< The last login has succeeded.
+    QTimer m_loginDelay; ///< Runs while a login lets those of the masters go first.
     bool m_isTestingToken = false;
     bool m_wasPasswordRefused = false; ///< By the last login, as opposed to a failure of etcd.
     Error m_refusal; ///< Of the last login, until m_refusedUntil

@@ -434,8 +434,8 @@
         <translation>etcd antwortet nicht</translation>
     </message>
     <message>
-        <source>restore etcd&apos;s quorum, or the connection from %1 to etcd</source>
-        <translation>das Quorum von etcd oder die Verbindung von %1 zu etcd wiederherstellen</translation>
+        <source>run &apos;clustd doctor&apos; on %1, which shows whether etcd is unreachable, has no quorum or is full</source>
+        <translation>auf %1 &apos;clustd doctor&apos; ausführen; es zeigt, ob etcd unerreichbar, ohne Quorum oder voll ist</translation>
     </message>
     <message>
         <source>restore or reconnect the other voters</source>

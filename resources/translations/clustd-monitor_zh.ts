@@ -434,8 +434,8 @@
         <translation>etcd 没有响应</translation>
     </message>
     <message>
-        <source>restore etcd&apos;s quorum, or the connection from %1 to etcd</source>
-        <translation>恢复 etcd 的法定多数，或 %1 到 etcd 的连接</translation>
+        <source>run &apos;clustd doctor&apos; on %1, which shows whether etcd is unreachable, has no quorum or is full</source>
+        <translation>在 %1 上运行 &apos;clustd doctor&apos;，查看 etcd 是无法访问、缺少法定多数还是已满</translation>
     </message>
     <message>
         <source>restore or reconnect the other voters</source>

@@ -89,13 +89,15 @@ std::vector<mesh::PeerView> Peers::machinesRegisteredInEtcd() const
 /// Returns the master that the election knows. If there is none, returns a peer whose status says
 /// "active", because a new master's status can arrive before its first heartbeat.
 /// A machine that is recovering from a lost state file follows no master (rule V4), so it skips
-/// this fallback.
+/// this fallback. So does a machine with etcd: a master that cannot renew its lease cannot correct
+/// its entry either.
 std::optional<NodeId> Peers::displayedMaster(const election::View &view) const
 {
     if (view.master)
         return view.master->machine;
-    for (auto it = m_statusByMachine.begin(); !view.isRecovering && it != m_statusByMachine.end();
-         ++it) {
+    if (view.isRecovering || m_usesEtcd)
+        return std::nullopt;
+    for (auto it = m_statusByMachine.begin(); it != m_statusByMachine.end(); ++it) {
         const bool isMaster = it->second.status.state == "active" && isUp(it->first)
             && it->second.status.term >= view.term;
         if (isMaster && counts({it->first, it->second.incarnation}))

@@ -144,7 +144,7 @@ void addLastFailures(control::ClusterStatus &status, const storage::Journal &jou
             || control::kindOf(*event) != EventKind::DriverFailed)
             continue;
         for (control::DriverRow &driver : node->drivers) {
-            if (driver.name != event->detail[u"driver"_s] || !driver.healthy
+            if (driver.name != event->detail[u"driver"_s].toString() || !driver.healthy
                 || driver.state != u"stopped")
                 continue;
             driver.healthy = false;
@@ -376,6 +376,15 @@ void ClusterView::fillMasterFields(control::ClusterStatus &status, const electio
 {
     const std::optional<NodeId> master = m_sources.peers.displayedMaster(view);
     status.since = m_sources.masterHistory.masterChangedAt().toString(Qt::ISODateWithMs);
+    for (control::NodeRow &node : status.nodes) {
+        if (master && node.id == text(*master))
+            status.active = node.state == u"active";
+        // Another row that still says "active" is stale. A master is elected only after the
+        // previous one has stopped, and an entry in etcd outlasts the lease.
+        else if (node.state == u"active" && (master || m_sources.fleet)
+            && status.election != u"naive")
+            node.state = u"follower"_s;
+    }
     if (!master)
         return;
     status.master = text(*master);
@@ -397,14 +406,6 @@ void ClusterView::fillMasterFields(control::ClusterStatus &status, const electio
     if (const HeardPeer *known = m_sources.peers.find(*master);
         known != nullptr && known->detail.masterSince.isValid())
         status.since = known->detail.masterSince.toString(Qt::ISODateWithMs);
-    for (control::NodeRow &node : status.nodes) {
-        if (node.id == status.master)
-            status.active = node.state == u"active";
-        // If another machine's row still says "active", that row is stale: a master is elected only
-        // after the previous master has stopped.
-        else if (node.state == u"active" && status.election != u"naive")
-            node.state = u"follower"_s;
-    }
 }
 
 /// Returns true if the connection to the machine is down. The election may still treat the machine

@@ -150,6 +150,17 @@ private Q_SLOTS:
         QTRY_VERIFY_WITH_TIMEOUT(!entryOf(1).isEmpty(), kWait);
     }
 
+    void aMasterWhoseLeaseHasExpiredIsNotShown()
+    {
+        QVERIFY(start(2, 1, true));
+        QVERIFY(m_etcd->ctl({u"role"_s, u"grant-permission"_s, u"clustd"_s, u"--prefix=true"_s,
+            u"read"_s, u"/clustd/"_s}));
+        QTRY_VERIFY_WITH_TIMEOUT(m_fleet->status(1).value(u"master").toString().isEmpty(), kWait);
+        QCOMPARE(countInState(1, u"active"_s), 0);
+        // The master could not correct its entry, which outlasts the lease.
+        QVERIFY(entryOf(0).contains("\"active\""));
+    }
+
     void deadMembersCountAndPeersAreUnknownWithoutEtcd()
     {
         QVERIFY(start(3, 3));

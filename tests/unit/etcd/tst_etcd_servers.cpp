@@ -4,6 +4,8 @@
 #include "etcd/etcd_register.h"
 #include "etcd/servers.h"
 #include "etcd/watch.h"
+#include "support/refused_threads.h"
+#include "util/host_lookup.h"
 
 #include <QJsonDocument>
 #include <QTcpServer>
@@ -115,6 +117,26 @@ class TestEtcdServers : public QObject
     Q_OBJECT
 
 private Q_SLOTS:
+    void aNameIsReachedWithoutAThreadForItsLookup()
+    {
+        const Gateway gateway;
+        Credentials credentials = credentialsFor(gateway);
+        // Only its last addresses are known, and nothing listens at the first.
+        const QString name = u"etcd.invalid"_s;
+        restoreLastAddresses(name, u"127.0.0.9 127.0.0.1"_s);
+        credentials.endpoints.front().setHost(name);
+        std::optional<test::RefusedThreads> refused(std::in_place);
+        Servers servers(credentials, {1s, 5s, 1s});
+        QObject waiter;
+        bool isLookedUp = false;
+        lookUpHost(name, LastAddresses::WithoutThread, &waiter,
+            [&](const QHostInfo &) { isLookedUp = true; });
+        QTRY_VERIFY(isLookedUp);
+        refused.reset();
+        const Result<QJsonObject> answer = answerOf(servers);
+        QVERIFY2(answer, answer ? "" : qPrintable(answer.error().text()));
+    }
+
     void aTokenThatIsRefusedIsRenewed_data()
     {
         QTest::addColumn<QByteArray>("refusal");
@@ -164,6 +186,28 @@ private Q_SLOTS:
         busy.holdsLogins = false;
         servers.logIn([](const Result<void> &) {}, Urgency::Lease);
         QTRY_COMPARE(servers.token(), busy.token);
+    }
+
+    void aRequestThatCanWaitLetsTheMastersLogInFirst()
+    {
+        Gateway gateway;
+        gateway.refusal = R"({"message":"etcdserver: invalid auth token","code":16})";
+        Servers servers(credentialsFor(gateway), {1s, 1h, 1s});
+        QVERIFY(answerOf(servers, Urgency::CanWait));
+        gateway.token = "second";
+        servers.forgetToken();
+        bool isLoggedIn = false;
+        servers.logIn(
+            [&isLoggedIn](const Result<void> &result) { isLoggedIn = result.has_value(); });
+        // Three probes take longer than the login would.
+        for (int round = 0; round < 3; ++round) {
+            QEventLoop loop;
+            servers.probe(0, [&loop](const Result<QJsonObject> &) { loop.quit(); });
+            loop.exec();
+        }
+        QCOMPARE(gateway.logins, 1);
+        QVERIFY(answerOf(servers, Urgency::Lease));
+        QVERIFY(isLoggedIn);
     }
 
     void aLoginAvoidsAServerThatHangs()
