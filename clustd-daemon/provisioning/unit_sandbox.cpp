@@ -27,8 +27,6 @@ using drivers::Health;
 
 namespace {
 
-constexpr qint64 kScriptBytesMax = qint64{64} * 1024;
-
 bool isBelowAny(const QString &path, const QStringList &directories)
 {
     return std::ranges::any_of(directories, [&path](const QString &directory) {
@@ -50,12 +48,12 @@ UnitProperties queryUnit(const config::Config &config)
     const std::optional<config::Instance> instance = config::Instance::ofFile(config.file);
     if (!instance || !QFileInfo(u"/run/systemd/system"_s).isDir())
         return {};
-    const UnitProperties unit = parseProperties(systemctl(
-        {u"show"_s,
-            u"--property=Id,LoadState,ProtectHome,ProtectSystem,PrivateTmp,ReadWritePaths,"
-            u"BindPaths,BindReadOnlyPaths,CapabilityBoundingSet"_s,
-            instance->systemdUnitName()})
-                                                    .value_or(QString()));
+    const UnitProperties unit
+        = parseProperties(systemctl({u"show"_s,
+                                        u"--property=Id,LoadState,ProtectHome,PrivateTmp,"
+                                        u"BindPaths,BindReadOnlyPaths,CapabilityBoundingSet"_s,
+                                        instance->systemdUnitName()})
+                              .value_or(QString()));
     return unit.value(u"LoadState"_s) == u"loaded" ? unit : UnitProperties();
 }
 
@@ -97,46 +95,6 @@ QStringList filesRunBy(const Command &command, const QString &directory)
     return files;
 }
 
-/// The scripts of packages are skipped, because most of their text never runs.
-QString readOwnScript(const QString &path)
-{
-    QFile file(path);
-    if (isBelowAny(path, {u"/bin"_s, u"/sbin"_s, u"/usr/bin"_s, u"/usr/sbin"_s, u"/etc/init.d"_s})
-        || !file.open(QIODevice::ReadOnly))
-        return {};
-    const QByteArray text = file.read(kScriptBytesMax);
-    return text.contains('\0') ? QString() : QString::fromUtf8(text);
-}
-
-/// Finds the absolute paths that a shell text writes to, also through a plainly assigned variable.
-QStringList pathsWrittenBy(QString text)
-{
-    static const QRegularExpression comment(uR"((?m)(^|\s)#.*$)"_s);
-    static const QRegularExpression assignment(uR"((\w+)=["']?(/[\w./-]+))"_s);
-    static const QRegularExpression write(
-        uR"((?:(?<!-)>>?|\b(?:touch|tee|mkdir|rm)(?: +-\S+)* ) *["']?(/[\w./-]+))"_s);
-    text.remove(comment);
-    for (const QRegularExpressionMatch &match : assignment.globalMatch(QString(text)))
-        text.replace(
-            QRegularExpression(uR"(\$(%1\b|\{%1\}))"_s.arg(match.captured(1))), match.captured(2));
-    QStringList paths;
-    for (const QRegularExpressionMatch &match : write.globalMatch(text))
-        paths += QDir::cleanPath(match.captured(1));
-    return paths;
-}
-
-bool isWritable(const QString &path, const UnitProperties &unit)
-{
-    const QFileInfo file(path);
-    const QString resolved = QDir(file.path()).canonicalPath() + u'/' + file.fileName();
-    const QStringList allowed = pathsIn(unit.value(u"ReadWritePaths"_s))
-        + pathsIn(unit.value(u"BindPaths"_s))
-        + QStringList{u"/dev"_s, u"/proc"_s, u"/tmp"_s, u"/var/tmp"_s};
-    return unit.value(u"ProtectSystem"_s) != u"strict" || isBelowAny(path, allowed)
-        || isBelowAny(resolved, allowed) || path.startsWith(u"/var/lib/clustd")
-        || path.startsWith(u"/run/clustd");
-}
-
 QString howToAdd(const QString &setting, const UnitProperties &unit)
 {
     return u"add %1 under [Service] with 'systemctl edit %2', and restart clustd"_s.arg(
@@ -174,17 +132,6 @@ QList<Finding> examineCommandInSandbox(const QString &owner, const Command &comm
     const QString &directory, const UnitProperties &unit)
 {
     QList<Finding> findings;
-    const auto examineWrites = [&](const QString &writer, const QString &text) {
-        for (const QString &path : pathsWrittenBy(text)) {
-            if (!isWritable(path, unit))
-                findings += Finding{u"driver"_s, Health::Warning,
-                    u"%1: %2 writes to %3, which is read-only in the sandbox of clustd's unit"_s
-                        .arg(owner, writer, path),
-                    howToAdd(u"ReadWritePaths=-"_s + QFileInfo(path).path(), unit)};
-        }
-    };
-    if (command.argv.value(1) == u"-c")
-        examineWrites(u"a command"_s, command.argv.last());
     for (const QString &file : filesRunBy(command, directory)) {
         QString setting = settingThatReveals(file, unit);
         if (setting.isEmpty())
@@ -195,7 +142,6 @@ QList<Finding> examineCommandInSandbox(const QString &owner, const Command &comm
                 u"%1: the sandbox of clustd's unit hides %2"_s.arg(owner, file),
                 u"copy it to /usr/local/bin and use that path, or "_s + howToAdd(setting, unit),
                 true};
-        examineWrites(file, readOwnScript(file));
     }
     return findings;
 }
@@ -210,7 +156,7 @@ QList<Finding> examineSandbox(const config::Config &config)
         const auto dropIn = driver.type->provisioning().systemdDropIn();
         const UnitProperties added
             = dropIn ? parseProperties(QString::fromUtf8(dropIn->content)) : UnitProperties();
-        for (const QString &name : {u"ProtectHome"_s, u"ProtectSystem"_s, u"PrivateTmp"_s})
+        for (const QString &name : {u"ProtectHome"_s, u"PrivateTmp"_s})
             unit[name] = added.value(name, unit.value(name));
     }
     const QString directory = QFileInfo(config.file).absolutePath();

@@ -5,15 +5,14 @@
 
 #include <QMap>
 
-/// Predicts from outside clustd's unit what its sandbox keeps the configured commands from doing.
+/// Predicts from outside clustd's unit which of the configured programs its sandbox hides.
 /// Thread: main; the functions block while systemctl runs.
 namespace clustd::provisioning {
 
 /// The properties of a unit by name, as `systemctl show` prints them.
 using UnitProperties = QMap<QString, QString>;
 
-/// Returns a fault for each program of @p command that @p unit cannot see, and a warning for each
-/// write that it forbids, as far as the text of the command and of its scripts tells.
+/// Returns a fault for each program of @p command that @p unit cannot see.
 /// @param owner the driver or key that has the command
 [[nodiscard]] QList<drivers::Finding> examineCommandInSandbox(const QString &owner,
     const drivers::Command &command, const QString &directory, const UnitProperties &unit);

@@ -116,7 +116,6 @@ def a_broken_new_driver_blocks_no_move(site):
     for host in site.servers:
         expect(host, "printf '#!/bin/sh\\necho x >/run/state\\n' >/etc/keepalived/announce; chmod +x /etc/keepalived/announce")
     expect(first, f"echo '{BROKEN_DRIVER}' >>{CONFIG}")
-    expect(first, "clustd check", text="writes to /run/state")
     master = await_master(site.servers)
     expect(first, "clustd apply", text="the new driver announce has failed on")
     check("the master has changed", await_master(site.servers) is master)

@@ -1,4 +1,4 @@
-// Are the scripts named that the sandbox of clustd's unit hides or restricts, and only those?
+// Are the scripts named that the sandbox of clustd's unit hides, and only those?
 
 #include "provisioning/unit_sandbox.h"
 
@@ -28,30 +28,6 @@ private Q_SLOTS:
             QVERIFY(findings[0].what.endsWith(u"hides "_s + directory.filePath(u"hook"_s)));
             QVERIFY(examine(argv, u"no"_s).isEmpty());
         }
-    }
-
-    void namesAForbiddenWrite_data()
-    {
-        QTest::addColumn<QByteArray>("script");
-        QTest::addColumn<QString>("path");
-        QTest::newRow("a redirection") << "echo $1>>/run/state"_ba << u"/run/state"_s;
-        QTest::newRow("a variable") << "F=/var/log/a\necho >\"${F}\""_ba << u"/var/log/a"_s;
-        QTest::newRow("a program") << "date | tee -a /etc/motd"_ba << u"/etc/motd"_s;
-        QTest::newRow("a permitted path") << "touch /srv/data/a 2>/dev/null"_ba << QString();
-        QTest::newRow("a comment and a read") << "cat </run/a # >/run/b"_ba << QString();
-    }
-    void namesAForbiddenWrite()
-    {
-        QFETCH(QByteArray, script);
-        QFETCH(QString, path);
-        const QTemporaryDir directory;
-        QFile file(directory.filePath(u"hook"_s));
-        QVERIFY(file.open(QIODevice::WriteOnly) && file.write(script) > 0 && file.flush());
-        const QList<drivers::Finding> findings
-            = examineCommandInSandbox(u"a"_s, {{file.fileName()}}, directory.path(),
-                {{u"ProtectSystem"_s, u"strict"_s}, {u"ReadWritePaths"_s, u"-/srv/data"_s}});
-        QCOMPARE(findings.size(), path.isEmpty() ? 0 : 1);
-        QVERIFY(path.isEmpty() || findings[0].what.contains(u"writes to "_s + path + u','));
     }
 };
 
