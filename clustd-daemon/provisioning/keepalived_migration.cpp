@@ -48,7 +48,8 @@ QString remedyForKeyword(const QString &keyword)
             withManualPath(
                 u"for a message, set notify.command. Otherwise add an exec driver with \"run: "
                 u"'SCRIPT; exec sleep infinity'\", 'on_failure: ignore' and 'timeouts: {stop: "
-                u"1s}', and with 'run_on: others' for a backup. clustd's sandbox hides /root and "
+                u"1s}'. Add 'suspend: true' for the master, and 'run_on: others' for a backup. "
+                u"clustd's sandbox hides /root and "
                 u"/home from the script, and forbids most writes (see 'Notify scripts' in "
                 u"/usr/share/doc/clustd/KEEPALIVED.md)"_s)},
         {u"smtp_alert.*|notification_email"_s, u"set notify.mail"_s},
