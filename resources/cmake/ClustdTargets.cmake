@@ -51,6 +51,10 @@ if(CLUSTD_CCACHE)
     set(CMAKE_CXX_COMPILER_LAUNCHER env GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864:glibc.malloc.tcache_count=4000
         CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1 CCACHE_DEPEND=1
         CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${CLUSTD_CCACHE})
+    if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+        # ccache does not recognise g++ behind a script, and would then compile the headers again in each clone.
+        list(INSERT CMAKE_CXX_COMPILER_LAUNCHER 1 CCACHE_COMPILERTYPE=gcc)
+    endif()
 endif()
 
 # moc for the classes in the headers of a target's sources, as one source more. AUTOMOC has it read the headers of Qt and of the standard library each
