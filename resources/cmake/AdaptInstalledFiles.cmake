@@ -1,6 +1,6 @@
 # Part of `cmake --install`: adapts the installed text files to the prefix, and adds the addresses from project.conf.
 # The sources name the paths below /usr instead of placeholders, so that they can be read and used as they are.
-cmake_policy(VERSION 4.4)
+cmake_policy(VERSION 3.25) # 'sudo cmake --install' may find the distribution's CMake.
 
 function(clustd_read_addresses)
     foreach(name CLUSTD_HOMEPAGE CLUSTD_REPOSITORY_URL CLUSTD_CONTACT CLUSTD_SECURITY_CONTACT)

@@ -1,5 +1,5 @@
 # Part of `cmake --install`: the steps that reach outside the prefix. They do so only for the prefixes that systemd searches.
-cmake_policy(VERSION 4.4)
+cmake_policy(VERSION 3.25) # 'sudo cmake --install' may find the distribution's CMake.
 
 get_filename_component(clustd_prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)
 execute_process(COMMAND id -u OUTPUT_VARIABLE clustd_uid OUTPUT_STRIP_TRAILING_WHITESPACE)
