@@ -50,6 +50,8 @@ def set_up(cluster):
     for machine in SERVERS:
         file = cluster.path(machine, "yml")
         file.write_text(re.sub(r".*name: worker.*\n", "", file.read_text()).replace("cluster:\n", "cluster:\n  failover_within: 6s\n"))
+        # A later change of the routes would make clustd open new links, and the offer of a drain can be lost between two links.
+        topology.ip(cluster.network, machine, f"route add default via {Network.address(ROUTER)}", f"route add default via {topology.address6(ROUTER)}")
     cluster.start(*SERVERS)
     cluster.await_redundancy()
 
@@ -164,11 +166,10 @@ def nginx_and_curl(cluster):
 
 
 def strict_firewall_and_routed_clients(cluster):
-    """The router stops translating addresses, so the servers need a route to its clients."""
+    """The router stops translating addresses, so the servers use their route to its clients."""
     network = cluster.network
     run(*network.enter(ROUTER), "nft", "flush chain inet router outgoing")
     for machine in SERVERS:
-        topology.ip(network, machine, f"route add default via {Network.address(ROUTER)}", f"route add default via {topology.address6(ROUTER)}")
         run(*network.enter(machine), "nft", "-f", "-", text=FIREWALL)
         run(*network.enter(machine), "sysctl", "net.ipv4.conf.all.rp_filter=1", "net.netfilter.nf_conntrack_tcp_loose=0")
     check_move(cluster)
