@@ -401,7 +401,7 @@ private Q_SLOTS:
         test::Heard<DriverFailed> failed(m.drivers.get());
         const auto steps
             = [&m] { return m.drivers->fencePlan(ExecFixture::activation(1))->steps().size(); };
-        m.f.add(u"hook"_s, u"say hook up"_s, u"[ -e $DIR/mended ]"_s);
+        m.f.add(u"hook"_s, u"say hook up"_s, u"[ -e $DIR/repaired ]"_s);
         m.add(u"later"_s);
         m.reload();
         QTRY_VERIFY(m.isHeldBack(u"hook"_s));
@@ -412,7 +412,7 @@ private Q_SLOTS:
         const auto stepsWithoutIt = steps();
 
         // G1: it starts only once the guard knows it again.
-        QVERIFY(QFile(m.f.folder.filePath(u"mended"_s)).open(QIODevice::WriteOnly));
+        QVERIFY(QFile(m.f.folder.filePath(u"repaired"_s)).open(QIODevice::WriteOnly));
         m.isGuardQuick = false;
         m.reload();
         test::finishDueWork();
@@ -424,7 +424,7 @@ private Q_SLOTS:
         QVERIFY(!m.isHeldBack(u"hook"_s) && failed.isEmpty());
 
         // From its start on, its failed stop blocks like any other.
-        QVERIFY(QFile::remove(m.f.folder.filePath(u"mended"_s)));
+        QVERIFY(QFile::remove(m.f.folder.filePath(u"repaired"_s)));
         test::Heard<ServiceNotStopped> blocked(m.drivers.get());
         m.drivers->stop(Term{2}, u"enough"_s);
         QTRY_VERIFY(!blocked.isEmpty());
@@ -519,7 +519,7 @@ private Q_SLOTS:
             m.activate(1);
         test::Heard<DriverFailed> failed(m.drivers.get());
         web.name = u"shop"_s;
-        web.exec.stop.argv.last() = u"[ -e %1 ]"_s.arg(m.f.folder.filePath(u"mended"_s));
+        web.exec.stop.argv.last() = u"[ -e %1 ]"_s.arg(m.f.folder.filePath(u"repaired"_s));
         m.reload();
         QTRY_VERIFY(m.isHeldBack(u"shop"_s));
         m.drivers->activate(ExecFixture::activation(1));
@@ -532,7 +532,7 @@ private Q_SLOTS:
         QTRY_COMPARE(failed.size(), 3);
         QVERIFY(failed[1].movesRole && failed[2].movesRole);
         m.stop(1);
-        QVERIFY(QFile(m.f.folder.filePath(u"mended"_s)).open(QIODevice::WriteOnly));
+        QVERIFY(QFile(m.f.folder.filePath(u"repaired"_s)).open(QIODevice::WriteOnly));
         m.reload();
         QTRY_VERIFY(!m.isHeldBack(u"shop"_s));
         m.activate(2);
