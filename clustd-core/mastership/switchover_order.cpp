@@ -29,7 +29,7 @@ void SwitchoverOrder::finishUnseen()
 
 void SwitchoverOrder::noteActive(const QString &machine, Term term)
 {
-    if (!m_order || machine == m_order->from)
+    if (!m_order || machine == m_order->from || term <= m_order->token)
         return;
     if (!m_order->to.isEmpty() && machine != m_order->to) {
         failWithReason(u"failed"_s, u"%1 became master instead of %2"_s.arg(machine, m_order->to));

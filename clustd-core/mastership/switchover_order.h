@@ -30,7 +30,8 @@ public:
 
     /// The hand-over is under way, and nobody waits for more.
     void finishUnseen();
-    /// @p machine says that it is active, in @p term.
+    /// @p machine says that it is active, in @p term. A status of an earlier tenure is ignored,
+    /// because a link that has recovered from a partition delivers its backlog late.
     void noteActive(const QString &machine, Term term);
     /// The service did not work on @p machine, which is another one.
     void noteFailure(const QString &machine, const QString &why);

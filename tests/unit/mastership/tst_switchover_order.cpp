@@ -65,6 +65,18 @@ private Q_SLOTS:
         QVERIFY(m_answers[0].error().message.contains(u"n3 became master instead of n2"_s));
     }
 
+    void aLateStatusOfAnEarlierMasterDecidesNothing()
+    {
+        SwitchoverOrder order;
+        order.begin(orderTo(u"n2"_s));
+        order.noteActive(u"n3"_s, Term{6});
+        order.noteActive(u"n2"_s, Term{5});
+        QVERIFY(m_answers.empty());
+        order.noteActive(u"n2"_s, Term{8});
+        QCOMPARE(m_answers.size(), std::size_t(1));
+        QCOMPARE((*m_answers[0])[u"term"_s].toInteger(), 8);
+    }
+
     void failsWhenTheOldMasterIsActiveAnew()
     {
         SwitchoverOrder order;
