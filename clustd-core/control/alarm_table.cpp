@@ -7,6 +7,7 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
+using election::Impairment;
 
 QList<AlarmText> serviceAlarms()
 {
@@ -33,7 +34,8 @@ QList<AlarmText> serviceAlarms()
             u"example, it lacks a unit or a program, its certificate has expired, or the DNS "
             u"provider refuses its token."_s,
             u"[[Run `clustd doctor` on {machine} to list what is missing, and install or "
-            u"repair it.]] The alarm ends when the check passes again."_s},
+            u"repair it.]] The alarm ends when the check passes again."_s,
+            {.impairment = Impairment::CannotServe}},
         {u"preflight-failed"_s,
             u"A driver's `preflight` command fails on the master. The service keeps running, but "
             u"its next restart will probably fail."_s,
@@ -118,7 +120,8 @@ QList<AlarmText> serviceAlarms()
             u"A mount that a driver provides or waits for does not answer. clustd restarts "
             u"nothing, because the other machines probably depend on the same file server."_s,
             u"Check the file server and the network. If only {machine} is affected, switch "
-            u"over. The alarm clears when the mount answers."_s},
+            u"over. The alarm clears when the mount answers."_s,
+            {.impairment = Impairment::CannotServe}},
         {u"container-down"_s,
             u"A container on the master keeps exiting, or has not worked for 15 s. During an "
             u"update, clustd waits before it restarts the project or fails over."_s,
@@ -203,7 +206,8 @@ QList<AlarmText> databaseAlarms()
             u"or the data directory holds a different database than the "
             u"primary's. The machine cannot become master in this state."_s,
             u"[[Wait for clustd to finish repairing the replica on {machine}. If the alarm's "
-            u"message names an obstacle, remove it as the message says.]]"_s},
+            u"message names an obstacle, remove it as the message says.]]"_s,
+            {.impairment = Impairment::NoCopy}},
         {u"commits-missing"_s,
             u"The machine's database has acknowledged commits that the primary lacks, or its "
             u"data are from another cluster or too old to compare. clustd leaves the data "
@@ -212,7 +216,7 @@ QList<AlarmText> databaseAlarms()
             u"are lost.** To keep the database of {machine}, run `clustd switchover --to {id} "
             u"--accept-loss`. To keep the primary's, run `clustd rebuild {id}`. The "
             u"troubleshooting guide has the steps, under 'The primary lacks commits'."_s,
-            {.rank = AlarmRank::Urgent}},
+            {.rank = AlarmRank::Urgent, .impairment = Impairment::ReplicaRefuses}},
         {u"commit-mark-unsaved"_s,
             u"The machine cannot record in `state_dir` which commits were acknowledged. The "
             u"database keeps working. After a restart of clustd, the machine would not notice if "
@@ -222,12 +226,14 @@ QList<AlarmText> databaseAlarms()
         {u"replica-not-streaming"_s,
             u"The machine's replica has received nothing from the primary for 10 s."_s,
             u"Check that {machine} can reach the primary's PostgreSQL port. If the alarm's "
-            u"message shows no connection error, read PostgreSQL's log on the primary."_s},
+            u"message shows no connection error, read PostgreSQL's log on the primary."_s,
+            {.impairment = Impairment::NotStreaming}},
         {u"replay-held-up"_s,
             u"The replica receives WAL, but its replay is blocked by a long-running query or "
             u"has been paused. A failover to the machine would be slow."_s,
             u"Terminate the blocking query on {machine}. If replay has been paused, run "
-            u"`SELECT pg_wal_replay_resume()` there."_s},
+            u"`SELECT pg_wal_replay_resume()` there."_s,
+            {.impairment = Impairment::ReplayBlocked}},
         {u"settings-differ"_s,
             u"A limit such as `max_connections` is lower on the replica than on the primary. "
             u"The replica runs with the primary's value until it is promoted."_s,
@@ -391,7 +397,8 @@ QList<AlarmText> machineAlarms()
             u"Free disk space on {machine}, or repair the file system and its permissions; "
             u"`clustd doctor` shows what is wrong. If you can do without the older events, "
             u"delete `events.jsonl.1`, but never delete `vote`. The alarm clears within "
-            u"seconds."_s},
+            u"seconds."_s,
+            {.impairment = Impairment::StateDisk}},
         {u"settings-lost"_s,
             u"clustd could not read or store the maintenance and pause settings in "
             u"`state_dir`, so they may not survive a restart."_s,
@@ -534,7 +541,8 @@ QList<AlarmText> configurationAlarms()
         {u"unlisted-master"_s,
             u"The master is not listed in `cluster.machines` on the machine, so the machine's "
             u"replica does not replicate from it."_s,
-            u"Add the master to `cluster.machines` on {machine}, and run `clustd reload`."_s},
+            u"Add the master to `cluster.machines` on {machine}, and run `clustd reload`."_s,
+            {.impairment = Impairment::ReplicaRefuses}},
         {u"access-mismatch"_s,
             u"`access.revoked` differs between the machines, so a revoked token still works on "
             u"some of them."_s,
@@ -666,7 +674,8 @@ QList<AlarmText> electionAlarms()
             u"take over. If it is master, it stops the service when its lease expires."_s,
             u"Run `clustd doctor` on {machine}, which queries each etcd member. Restore "
             u"etcd's quorum or the machine's connection to etcd, or correct the endpoints and "
-            u"credentials under `cluster.etcd`."_s},
+            u"credentials under `cluster.etcd`."_s,
+            {.impairment = Impairment::CannotServe}},
         {u"etcd-changed"_s,
             u"The machine was last used with another etcd, prefix or cluster name. Another machine "
             u"may still be master there, so this one cannot become master."_s,

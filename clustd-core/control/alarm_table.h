@@ -1,5 +1,7 @@
 #pragma once
 
+#include "election/survival.h"
+
 #include <QList>
 #include <QString>
 
@@ -26,6 +28,8 @@ struct AlarmTraits
     std::optional<std::chrono::seconds> notificationDelay = {};
     /// Files, secrets or releases do not fit together, so `clustd check --peers` reports the alarm.
     bool isMismatch = false;
+    /// What the alarm says about its machine's ability to vote, to take over or to replicate.
+    std::optional<election::Impairment> impairment = {};
 };
 
 /// One alarm. Its texts appear in docs/ALARMS.md and clustd-alarms(7), and are complete sentences

@@ -365,6 +365,42 @@ struct HearsayRow
     friend bool operator==(const HearsayRow &, const HearsayRow &) = default;
 };
 
+/// A machine that the election considers eligible; see election::Successor.
+struct SuccessorRow
+{
+    QString id;
+    bool hasFailed = false; ///< R3: the service has failed there since it last worked anywhere.
+    bool lacksPrerequisite = false;
+    bool isDoubted = false;
+    bool isUnlisted = false;
+    bool isDriverPending = false; ///< A driver that a master needs is still starting there.
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        return fieldList(Field("id", &SuccessorRow::id),
+            Field("failed", &SuccessorRow::hasFailed, Shown::IfSet),
+            Field("lacks_prerequisite", &SuccessorRow::lacksPrerequisite, Shown::IfSet),
+            Field("doubted", &SuccessorRow::isDoubted, Shown::IfSet),
+            Field("unlisted", &SuccessorRow::isUnlisted, Shown::IfSet),
+            Field("driver_pending", &SuccessorRow::isDriverPending, Shown::IfSet));
+    }
+    friend bool operator==(const SuccessorRow &, const SuccessorRow &) = default;
+};
+
+struct EtcdMemberRow
+{
+    QString name;
+    QString machine; ///< The machine on whose host it runs; empty if there is none.
+    bool isDown = false;
+
+    [[nodiscard]] static constexpr auto fields()
+    {
+        return fieldList(Field("name", &EtcdMemberRow::name),
+            Field("machine", &EtcdMemberRow::machine), Field("down", &EtcdMemberRow::isDown));
+    }
+    friend bool operator==(const EtcdMemberRow &, const EtcdMemberRow &) = default;
+};
+
 /// `clustd status`: the cluster as one machine sees it.
 struct ClusterStatus
 {
@@ -419,6 +455,11 @@ struct ClusterStatus
     /// The machine that `redundancyGap` names; empty if an earlier release has reported the gap.
     QString redundancyGapMachine = {};
     QString masterChangeCause = {}; ///< Why the active master was elected; empty if unknown.
+    /// The eligible machines in election order; absent in the status of an earlier release.
+    std::optional<std::vector<SuccessorRow>> successors = {};
+    std::vector<LinkRow> slowLinks = {}; ///< `to` answers `from` too late for an election.
+    std::vector<EtcdMemberRow> etcdMembers = {};
+    bool areEtcdMembersGuessed = false; ///< They are the endpoints, because etcd was not asked.
 
     [[nodiscard]] const NodeRow *find(const QString &id) const;
 
@@ -458,7 +499,12 @@ struct ClusterStatus
             Field("can_lose_if_repaired", &ClusterStatus::canLoseIfRepaired, Shown::IfSet),
             Field(
                 "redundancy_gap_machine", &ClusterStatus::redundancyGapMachine, Shown::ToMachines),
-            Field("master_change_cause", &ClusterStatus::masterChangeCause, Shown::Here));
+            Field("master_change_cause", &ClusterStatus::masterChangeCause, Shown::Here),
+            Field("successors", &ClusterStatus::successors, Shown::ToMachines),
+            Field("slow_links", &ClusterStatus::slowLinks, Shown::ToMachines),
+            Field("etcd_members", &ClusterStatus::etcdMembers, Shown::ToMachines),
+            Field(
+                "etcd_members_guessed", &ClusterStatus::areEtcdMembersGuessed, Shown::ToMachines));
     }
     friend bool operator==(const ClusterStatus &, const ClusterStatus &) = default;
 };

@@ -23,7 +23,4 @@ struct StopWaivers
 [[nodiscard]] QStringList obstaclesToBeingBack(
     const ClusterStatus &status, bool ignoresMaintenance = false);
 
-/// Returns whether the master could hand over to @p node now. Failed starts are ignored.
-[[nodiscard]] bool isReadySuccessor(const NodeRow &node, const ClusterStatus &status);
-
 } // namespace clustd::control

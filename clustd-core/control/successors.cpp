@@ -1,7 +1,7 @@
 #include "control/successors.h"
 
+#include "control/cluster_facts.h"
 #include "control/request_limits.h"
-#include "control/stopped_replica.h"
 #include "control/verdict.h"
 
 #include <algorithm>
@@ -25,12 +25,11 @@ bool hasAlarmAbout(const QString &id, QStringView code, const ClusterStatus &sta
         [&](const AlarmRow &alarm) { return alarm.code == code && alarm.node == id; });
 }
 
-/// Returns whether @p node could take over if it were not in maintenance.
-bool isFitToTakeOver(const NodeRow &node, const ClusterStatus &status)
+/// Returns whether @p node could take over, now or in a moment, if it were not in maintenance.
+bool isAlternative(const NodeRow &node, const ClusterStatus &status)
 {
-    return node.id != status.master && node.role != u"witness" && node.isReachable()
-        && !node.lagging && !node.learner && !hasStoppedReplica(node)
-        && !reportsServiceFault(node, status);
+    return node.id != status.master
+        && canTakeOver(node, status, {.ignoresMaintenance = true, .ignoresTransients = true});
 }
 
 } // namespace
@@ -54,7 +53,7 @@ QString markAsWholeHost(const QString &reason)
     return u"%1 %2"_s.arg(kept, kWholeHostMark).trimmed();
 }
 
-bool isInHostMaintenance(const NodeRow &node)
+bool holdsTurn(const NodeRow &node)
 {
     return node.maintenance && node.maintenanceOrder
         && isOfWholeHost(node.maintenanceOrder->reason);
@@ -63,7 +62,7 @@ bool isInHostMaintenance(const NodeRow &node)
 bool isReportingReplica(const NodeRow &node, const ClusterStatus &status)
 {
     const OrderRow order = node.maintenanceOrder.value_or(OrderRow());
-    return node.maintenance && order.until.isEmpty() && !isInHostMaintenance(node)
+    return node.maintenance && order.until.isEmpty() && !holdsTurn(node)
         && (order.reason == u"reporting" || (status.keepsData && node.role == u"standby"));
 }
 
@@ -75,7 +74,7 @@ bool mayAdviseMaintenanceOff(const NodeRow &node, const ClusterStatus &status)
 
 bool isSuccessorInMaintenance(const NodeRow &node, const ClusterStatus &status)
 {
-    return !status.paused && mayAdviseMaintenanceOff(node, status) && isFitToTakeOver(node, status);
+    return !status.paused && mayAdviseMaintenanceOff(node, status) && isAlternative(node, status);
 }
 
 const NodeRow *findSuccessorInMaintenance(const ClusterStatus &status)
@@ -88,7 +87,7 @@ const NodeRow *findSuccessorInMaintenance(const ClusterStatus &status)
 bool hasUntriedSuccessor(const ClusterStatus &status)
 {
     return !status.paused && std::ranges::any_of(status.nodes, [&status](const NodeRow &node) {
-        return !node.maintenance && isFitToTakeOver(node, status);
+        return !node.maintenance && isAlternative(node, status);
     });
 }
 
@@ -102,9 +101,9 @@ bool isServiceStranded(const ClusterStatus &status)
 
 bool reportsServiceFault(const NodeRow &node, const ClusterStatus &status)
 {
-    return !node.healthy || !node.failedStarts.isEmpty()
-        || (status.outage && status.outage->failedOn == node.id)
-        || hasAlarmAbout(node.id, u"cannot-serve", status);
+    const election::MachineFacts facts = factsOf(node, status);
+    return facts.has(election::Impairment::FailedStart)
+        || facts.has(election::Impairment::CannotServe);
 }
 
 } // namespace clustd::control

@@ -14,7 +14,7 @@ namespace clustd::control {
 [[nodiscard]] QString markAsWholeHost(const QString &reason);
 /// Returns whether the reason of the maintenance has that mark, or is that of a rolling update. The
 /// machine is then expected to go down, and it is no reporting replica.
-[[nodiscard]] bool isInHostMaintenance(const NodeRow &node);
+[[nodiscard]] bool holdsTurn(const NodeRow &node);
 
 /// Returns whether @p node is in maintenance so that it is never promoted, as
 /// docs/POSTGRESQL-REPLICAS.md describes. Its reason identifies it until it has the role standby.

@@ -181,6 +181,10 @@ enum class Mutation {
     FailbackAtOnce,
     FailbackToUnhealthy,
     SharedDiskFaultMovesRole, ///< R15
+    BrokenLinkCounts, ///< H1: a forecast counts a vote that cannot arrive
+    BlockingVoterCounts, ///< H1: it counts the vote of a replica in maintenance
+    CopiesOverlooked, ///< H1: it does not ask whether commits would wait
+    TurnHolderCounts, ///< H2: it counts on a host that has its turn
     NewDriverMovesService, ///< R16
     TrialNeverEnds, ///< R16
     StoppedServiceProtected, ///< R16

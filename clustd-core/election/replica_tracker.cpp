@@ -112,13 +112,9 @@ std::size_t ReplicaTracker::requiredCopies(const Mandate *mandate) const
     // a majority has stored this one, or one with the same members, under the master's term.
     const bool isOnlySet = mandate && m_cluster.isSetOfOwnTerm(*mandate)
         && (!oldSet || (oldSet->epoch().term >= mandate->token && oldSet->size() == set.size()));
-    const std::size_t dataMembers = countDataMembers();
-    if (!set.isSynchronous() || dataMembers == set.size()
-        || (!isOnlySet && !mutated(Mutation::FewerCopiesAtOnce)))
-        return set.majority();
-    // A commit that every electable member has is safe, however many witnesses there are. A commit
-    // without a replica needs the approval of D4.
-    return std::min(set.copiesNeeded(), std::max<std::size_t>(dataMembers, 2));
+    return set.isSynchronous() && (isOnlySet || mutated(Mutation::FewerCopiesAtOnce))
+        ? set.copiesPerCommit(countDataMembers())
+        : set.majority();
 }
 
 bool ReplicaTracker::prepareCommitRule(const Mandate &mandate, const VoterSet &next)

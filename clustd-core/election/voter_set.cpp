@@ -35,6 +35,14 @@ std::size_t VoterSet::copiesNeeded() const
     return size() - majority() + (mutated(Mutation::TooFewCopies) ? 0 : 1);
 }
 
+/// A commit that every electable member has is safe, however many witnesses there are. A commit
+/// without a replica needs the approval of D4.
+std::size_t VoterSet::copiesPerCommit(std::size_t dataMembers) const
+{
+    return dataMembers == size() ? majority()
+                                 : std::min(copiesNeeded(), std::max<std::size_t>(dataMembers, 2));
+}
+
 bool VoterSet::barsStandbys() const
 {
     return isSynchronous() && countElectable(m_members) <= copiesNeeded()

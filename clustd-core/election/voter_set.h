@@ -129,6 +129,9 @@ public:
     /// D3: the fewest members that must have a synchronous commit. Every majority includes one of
     /// them. A witness holds no copy, so a set with a witness needs no more than that takes.
     [[nodiscard]] std::size_t copiesNeeded() const;
+    /// D3: the copies that a commit waits for while this is the only set, if @p dataMembers of its
+    /// members have data.
+    [[nodiscard]] std::size_t copiesPerCommit(std::size_t dataMembers) const;
     /// D4: whether no standby may be elected. Its commits would wait for every electable member,
     /// and those may have committed without a majority.
     [[nodiscard]] bool barsStandbys() const;

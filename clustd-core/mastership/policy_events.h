@@ -43,7 +43,7 @@ struct StorageChanged
     std::string trouble; ///< Why it does not; empty: it does
 };
 
-/// R15: whether the other voters could elect a master without this machine's vote.
+/// R15: whether the cluster would serve and commit without this machine (H1).
 struct OtherVotersJudged
 {
     bool canElect = true;

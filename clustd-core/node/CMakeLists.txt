@@ -38,7 +38,6 @@ add_library(clustd_node STATIC
     health/port_probe.cpp
     health/port_survey.cpp
     health/probe_schedule.cpp
-    health/reach.cpp
     health/service_failure_tracker.cpp
     health/slow_links.cpp
     changes/config_reloader.cpp
@@ -57,7 +56,6 @@ add_library(clustd_node STATIC
     status/master_change_tracker.cpp
     status/report_schedule.cpp
     status/reporter.cpp
-    status/takeover.cpp
     status/verdict_recorder.cpp
     requests/membership_requests.cpp
     requests/request_router.cpp

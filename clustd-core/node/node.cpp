@@ -2,7 +2,7 @@
 
 #include "config/config_keys.h"
 #include "config/instance.h"
-#include "election/vote_tally.h"
+#include "control/cluster_facts.h"
 #include "node/components.h"
 #include "node/health/check_tolerance.h"
 #include "node/health/held_back_drivers.h"
@@ -26,22 +26,11 @@ using election::Phase;
 
 namespace {
 
-/// R15: whether the other voters that are connected and have a working disk are a majority.
-bool canOthersElect(const Components &p)
+/// R15: whether the cluster would serve and commit without this machine.
+bool isDispensable(const Components &p)
 {
-    const election::SharedVoterSet set = p.election.view().set;
-    if (!set || p.self.config.cluster.election != config::ElectionMode::Quorum)
-        return true;
-    election::VoteTally tally(set);
-    for (const auto &[id, peer] : p.peers.all()) {
-        const bool hasDiskProblem
-            = std::ranges::any_of(peer.detail.alarms, [&id = id](const control::AlarmRow &alarm) {
-                  return alarm.code == u"state-disk" && alarm.node == text(id);
-              });
-        if (p.peers.isUp(id) && !hasDiskProblem)
-            tally.count(id);
-    }
-    return tally.isWon();
+    const election::ClusterFacts facts = control::factsOf(p.clusterView.status());
+    return survivalWithout(facts, {p.self.nodeId()}, election::kDiskFailure).obstacle().empty();
 }
 
 /// For a machine without a state file. A recovery from lost quorum deletes only that file.
@@ -207,7 +196,7 @@ void Node::tick()
     p.checks.update();
     p.disk.look();
     if (p.disk.hasProblem())
-        p.policy.tell(mastership::OtherVotersJudged{canOthersElect(p)});
+        p.policy.tell(mastership::OtherVotersJudged{isDispensable(p)});
     p.persistentSettings.storeAddressesOf(p.self.config.cluster.machines);
     p.probe.updateTargets();
     if (p.lookout.updateClientOutage(

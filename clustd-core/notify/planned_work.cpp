@@ -1,8 +1,8 @@
 #include "notify/planned_work.h"
 
 #include "control/alarm_table.h"
+#include "control/cluster_facts.h"
 #include "control/failover_slot_alarm.h"
-#include "control/stopped_replica.h"
 #include "control/successors.h"
 
 #include <algorithm>
@@ -95,16 +95,17 @@ bool isExpected(const control::AlarmRow &alarm, const QStringList &planned)
 
 bool isOnlyPlannedWork(const ClusterStatus &status, const QStringList &planned)
 {
-    const auto isWell = [&](const NodeRow &node) {
+    const auto isExplained = [&](const NodeRow &node) {
         return planned.contains(node.id)
-            || (node.isReachable() && !node.lagging && !node.learner
-                && !control::hasStoppedReplica(node) && !control::reportsServiceFault(node, status)
-                && (!node.maintenance || control::isReportingReplica(node, status)));
+            || control::canTakeOver(node, status,
+                {.ignoresMaintenance = control::isReportingReplica(node, status),
+                    .ignoresRole = true,
+                    .ignoresTransients = true});
     };
     const auto isOfPlanned = [&planned](const control::LinkRow &link) {
         return planned.contains(link.from) || planned.contains(link.to);
     };
-    return !planned.isEmpty() && std::ranges::all_of(status.nodes, isWell)
+    return !planned.isEmpty() && std::ranges::all_of(status.nodes, isExplained)
         && std::ranges::all_of(status.brokenLinks, isOfPlanned);
 }
 

@@ -6,7 +6,7 @@
 #include "commands/loss_options.h"
 #include "commands/measured_switchover.h"
 #include "commands/provisioning_support.h"
-#include "control/host_readiness.h"
+#include "control/cluster_facts.h"
 #include "control/successors.h"
 #include "control/verdict.h"
 #include "output.h"
@@ -209,7 +209,8 @@ QString findPreferredSuccessor(
     const QStringList preferred = arguments.value(u"prefer"_s).split(u',', Qt::SkipEmptyParts);
     for (const QString &id : preferred) {
         const control::NodeRow *node = status.find(id);
-        if (node == nullptr || !control::isReadySuccessor(*node, status))
+        if (node == nullptr || id == status.master
+            || !control::canTakeOver(*node, status, election::kPlannedStop))
             continue;
         const auto trial = trySwitchover(session, withAcceptedLosses({{u"to"_s, id}}, arguments));
         if (trial && !trial->contains(u"waits_because"_s))

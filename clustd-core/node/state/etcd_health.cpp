@@ -18,14 +18,6 @@ constexpr Duration kMetricsInterval = 1h; ///< The database fills up in days at 
 /// A member that only restarts misses one probe, which raises no alarm.
 constexpr int kFailedProbesForAlarm = 2;
 
-bool runsOn(const QUrl &endpoint, const control::NodeRow &machine)
-{
-    const QString host = endpoint.host();
-    return !QHostAddress(host).isLoopback()
-        && (host == QUrl(machine.uri).host()
-            || QString(host + u'.').startsWith(machine.id + u'.', Qt::CaseInsensitive));
-}
-
 } // namespace
 
 void EtcdHealth::update(etcd::Servers &servers, bool isMaster)
@@ -83,25 +75,27 @@ void EtcdHealth::noteServers(const std::vector<etcd::ServerState> &servers)
         ending.join(u", "_s) + u": renew it, or no machine can connect to etcd"_s);
 }
 
-std::optional<int> spareEtcdMembers(
-    const config::Etcd &etcd, const control::ClusterStatus &status, const QStringList &down)
+bool isHostOf(const QString &host, const control::NodeRow &machine)
 {
-    QSet<QString> lost;
-    for (const control::AlarmRow &alarm : status.alarms) {
-        if (alarm.code == kMemberDownAlarm)
-            lost << alarm.node;
+    return !QHostAddress(host).isLoopback()
+        && (host == QUrl(machine.uri).host()
+            || QString(host + u'.').startsWith(machine.id + u'.', Qt::CaseInsensitive));
+}
+
+std::vector<control::EtcdMemberRow> guessEtcdMembers(
+    const config::Etcd &etcd, const control::ClusterStatus &status)
+{
+    std::vector<control::EtcdMemberRow> members;
+    for (const QUrl &endpoint : etcd.endpoints) {
+        const auto machine = std::ranges::find_if(status.nodes,
+            [host = endpoint.host()](const auto &node) { return isHostOf(host, node); });
+        const QString name = endpoint.toString();
+        members.push_back({name, machine == status.nodes.end() ? QString() : machine->id,
+            std::ranges::any_of(status.alarms, [&name](const control::AlarmRow &alarm) {
+                return alarm.code == kMemberDownAlarm && alarm.node == name;
+            })});
     }
-    for (const QString &id : down) {
-        const control::NodeRow *machine = status.find(id);
-        for (const QUrl &endpoint : etcd.endpoints) {
-            if (machine != nullptr && runsOn(endpoint, *machine))
-                lost << endpoint.toString();
-        }
-    }
-    const int members = int(etcd.endpoints.size());
-    if (members < 3)
-        return lost.isEmpty() ? std::nullopt : std::optional(members - 1 - int(lost.size()));
-    return (members - 1) / 2 - int(lost.size());
+    return members;
 }
 
 } // namespace clustd::node

@@ -34,10 +34,11 @@ private:
     std::map<QString, int> m_failedProbes; ///< In a row, by endpoint.
 };
 
-/// Returns how many more of etcd's members may fail once the machines @p down have failed, or a
-/// negative number if etcd then has no quorum. Returns nothing for one or two endpoints that
-/// keep working, because they may be proxies for any number of members.
-[[nodiscard]] std::optional<int> spareEtcdMembers(
-    const config::Etcd &etcd, const control::ClusterStatus &status, const QStringList &down = {});
+/// Returns whether @p host, the address or name of an etcd member, belongs to @p machine.
+[[nodiscard]] bool isHostOf(const QString &host, const control::NodeRow &machine);
+
+/// Takes each endpoint for a member, which is down if the master's polls say so.
+[[nodiscard]] std::vector<control::EtcdMemberRow> guessEtcdMembers(
+    const config::Etcd &etcd, const control::ClusterStatus &status);
 
 } // namespace clustd::node

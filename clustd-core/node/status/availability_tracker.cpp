@@ -345,13 +345,8 @@ std::vector<control::LinkRow> AvailabilityTracker::slowLinksOfCluster() const
     return links;
 }
 
-Reach AvailabilityTracker::reach(const election::View &view) const
+std::vector<control::LinkRow> AvailabilityTracker::brokenLinks(const election::View &view) const
 {
-    Reach reach;
-    reach.quorumSize = int(view.set->majority());
-    for (const election::Member &member : view.set->members())
-        reach.allVoterIds.insert(text(member.id));
-
     // Collect the voters that this machine does not hear, and those that each reachable peer does
     // not hear.
     const QStringList unreachableLocally = buildConnectivityReport(view).unreachableVoters;
@@ -374,16 +369,18 @@ Reach AvailabilityTracker::reach(const election::View &view) const
                 missed.append(link.to);
         }
     }
-    for (const auto &entry : unheard)
-        reach.liveMachines.append(entry.first);
-    reach.liveMachines += heardIndirectly;
+    std::set<std::pair<QString, QString>> pairs;
     for (const auto &[machine, missed] : unheard) {
-        for (const QString &other : missed)
-            reach.markLinkBroken(machine, other);
+        for (const QString &other : missed) {
+            if (other != machine && (unheard.contains(other) || heardIndirectly.contains(other)))
+                pairs.insert(std::minmax(machine, other));
+        }
     }
-    for (const control::LinkRow &link : slowLinksOfCluster())
-        reach.slow.emplace(link.from, link.to);
-    return reach;
+    std::vector<control::LinkRow> rows;
+    rows.reserve(pairs.size());
+    for (const auto &[one, other] : pairs)
+        rows.push_back({one, other, u"down"_s});
+    return rows;
 }
 
 void AvailabilityTracker::fillAvailabilityFields(

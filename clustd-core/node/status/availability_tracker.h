@@ -2,7 +2,6 @@
 
 #include "mastership/policy_loop.h"
 #include "node/health/heartbeat_delay_statistics.h"
-#include "node/health/reach.h"
 #include "node/health/slow_links.h"
 #include "node/state/peers.h"
 #include "node/status/master_change_tracker.h"
@@ -60,9 +59,10 @@ public:
     }
     /// Returns the peers that know of the master only from a steady flow of others' reports.
     [[nodiscard]] std::vector<NodeId> peersRelyingOnHearsay() const;
-    /// Returns which machines can reach each other. Call it only if the election method is `quorum`
-    /// and @p view has a voter set.
-    [[nodiscard]] Reach reach(const election::View &view) const;
+    /// Returns the pairs of running machines that cannot reach each other. A machine runs if any
+    /// other hears it. Call it only if the election method is `quorum`.
+    [[nodiscard]] std::vector<control::LinkRow> brokenLinks(const election::View &view) const;
+    [[nodiscard]] std::vector<control::LinkRow> slowLinksOfCluster() const;
     /// Whether the machines elect the master by majority vote among themselves (the quorum election
     /// mode).
     [[nodiscard]] bool isOfQuorum() const;
@@ -82,7 +82,6 @@ private:
     void recordMasterChangeAsOutage();
     void updateOutageFromOwnTenure(election::Phase phase);
     void updateOutageFromPeerReport(const HeardPeer &peer, bool isActive);
-    [[nodiscard]] std::vector<control::LinkRow> slowLinksOfCluster() const;
     [[nodiscard]] bool updateConnectivityReport();
     [[nodiscard]] ConnectivityReport buildConnectivityReport(const election::View &view) const;
     [[nodiscard]] election::Pace heartbeatTimingOf(const HeardPeer &peer) const;

@@ -1,6 +1,7 @@
 #include "node/status/cluster_view.h"
 
 #include "config/config_text.h"
+#include "control/cluster_facts.h"
 #include "control/diagnosis.h"
 #include "control/event_names.h"
 #include "control/remedy.h"
@@ -13,9 +14,9 @@
 #include "mesh/roster.h"
 #include "node/health/failover_slot_readiness.h"
 #include "node/node_text.h"
-#include "node/status/takeover.h"
 #include "util/build_commit.h"
 #include "util/escaped_text.h"
+#include "util/find_by.h"
 #include "util/words.h"
 
 #include <QDateTime>
@@ -167,6 +168,15 @@ void selectInstanceInCommands(control::ClusterStatus &status)
     }
     if (!status.active) // Otherwise the text may quote the reason that a user gave.
         status.why = control::forInstance(status.why, status.instance);
+}
+
+/// Returns whether @p node is still starting a driver that a master cannot do without.
+bool isVitalDriverPending(const control::NodeRow &node, const config::Config &config)
+{
+    return std::ranges::any_of(node.drivers, [&config](const control::DriverRow &row) {
+        const auto *driver = findBy(config.drivers, &drivers::DriverConfig::name, row.name);
+        return row.isPending && (!driver || driver->onFailure == drivers::OnFailure::Handover);
+    });
 }
 
 /// With `naive` and etcd, a machine that is too old is not refused, so it reports its version.
@@ -433,30 +443,39 @@ void ClusterView::fillOutageFields(control::ClusterStatus &status) const
         status.outage = m_sources.lookout.clientOutage();
 }
 
-/// Fills in how many more machines the cluster can lose without an outage. A majority of the voters
-/// must remain, and so must one machine that can run the service.
+/// Fills in what H1 needs to know, and how many more machines the cluster can lose.
 void ClusterView::fillFailureTolerance(
     control::ClusterStatus &status, const election::View &view) const
 {
-    if (m_sources.lookout.isOfQuorum())
-        status.brokenLinks = m_sources.lookout.reach(view).brokenLinks();
+    using election::LastRun;
+    status.successors.emplace();
+    for (const election::Successor &one : m_sources.election.succession()) {
+        if (const control::NodeRow *node = status.find(text(one.id)))
+            status.successors->push_back(
+                {node->id, one.lastRun == LastRun::Died || one.lastRun == LastRun::DidNotStart,
+                    one.lastRun == LastRun::CannotStart, one.isDoubted, one.isUnlisted,
+                    isVitalDriverPending(*node, m_sources.self.config)});
+    }
+    if (m_sources.lookout.isOfQuorum()) {
+        status.brokenLinks = m_sources.lookout.brokenLinks(view);
+        for (const control::LinkRow &link : m_sources.lookout.slowLinksOfCluster())
+            status.slowLinks.push_back({link.from, link.to, link.state});
+    } else if (m_sources.fleet) {
+        status.etcdMembers = guessEtcdMembers(m_sources.self.config.cluster.etcd, status);
+        status.areEtcdMembersGuessed = true;
+    }
     if (!status.redundancyGap.isEmpty())
         return;
-    const Takeover takeover(m_sources, view, status);
-    status.canLose = takeover.toleratedFailures();
-    if (const std::optional<int> spare = takeover.spareReplicas({})) {
-        status.needsCopies = std::max(*spare, 0) < status.canLose || takeover.hasUnlistedVoter();
-        status.canLose = std::clamp(*spare, 0, status.canLose);
-    }
+    const election::ClusterFacts facts = control::factsOf(status);
+    const election::Tolerance tolerance = toleranceOf(facts, {});
+    status.canLose = tolerance.failures;
+    status.needsCopies = tolerance.needsCopies;
     if (std::ranges::all_of(status.nodes, &QStringList::isEmpty, &control::NodeRow::failedStarts))
         return;
-    control::ClusterStatus repaired = status;
-    for (control::NodeRow &node : repaired.nodes)
-        node.failedStarts.clear();
-    fillFailureTolerance(repaired, view);
-    status.needsCopies = repaired.needsCopies && repaired.canLose == status.canLose;
-    if (repaired.canLose > status.canLose)
-        status.canLoseIfRepaired = repaired.canLose;
+    const election::Tolerance repaired = toleranceOf(facts, {.ignoresFailedStarts = true});
+    status.needsCopies = repaired.needsCopies && repaired.failures == status.canLose;
+    if (repaired.failures > status.canLose)
+        status.canLoseIfRepaired = repaired.failures;
 }
 
 control::ClusterStatus ClusterView::status() const

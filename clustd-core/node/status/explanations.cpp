@@ -1,6 +1,7 @@
 #include "node/status/explanations.h"
 
 #include "control/causes.h"
+#include "control/cluster_facts.h"
 #include "control/election_text.h"
 #include "control/event_filter.h"
 #include "control/event_names.h"
@@ -11,7 +12,6 @@
 #include "control/successors.h"
 #include "control/verdict.h"
 #include "node/node_text.h"
-#include "node/status/takeover.h"
 #include "storage/journal.h"
 
 #include <QDateTime>
@@ -257,62 +257,58 @@ QStringList Explanations::explain(
 Explanations::WhatIf Explanations::whatIf(
     const QStringList &down, const control::ClusterStatus &status) const
 {
-    const election::View view = m_facts.election.view();
-    if (!view.set)
+    if (!m_facts.election.view().set)
         return {{}, u"this machine does not know yet which machines vote"_s};
-    const std::optional<Reach> reach
-        = m_facts.lookout.isOfQuorum() ? std::optional(m_facts.lookout.reach(view)) : std::nullopt;
-    if (reach && reach->votersLeft(down) < reach->quorumSize)
-        return {{},
-            u"%1 of %2 voters would be left, %3 %4 needed"_s.arg(reach->votersLeft(down))
-                .arg(view.set->size())
-                .arg(reach->quorumSize)
-                .arg(reach->quorumSize == 1 ? u"is"_s : u"are"_s)};
-    if (m_facts.fleet && !control::hasQuorum(status))
-        return {{}, u"etcd does not answer"_s};
-    if (m_facts.fleet && !down.isEmpty()
-        && spareEtcdMembers(m_facts.self.config.cluster.etcd, status, down).value_or(0) < 0)
-        return {{}, u"etcd would lose its quorum"_s};
-    const Takeover takeover(m_facts, view, status);
-    const QString caveat = takeover.spareReplicas(down).value_or(0) < 0
-        ? u"; but commits would wait for a missing replica"_s
-        : QString();
-    const std::optional<QString> master = status.hearsay ? status.hearsay->master : status.master;
-    if (master && !control::isMasterLost(status)
-        && (reach ? reach->hasMajority(*master, down) : !down.contains(*master)))
-        return {master,
-            (reach ? u"it is master now and still reaches a majority"_s : u"it is master now"_s)
+    election::ClusterFacts facts = control::factsOf(status);
+    if (status.hearsay)
+        facts.master = NodeId{status.hearsay->master.toStdString()};
+    std::set<NodeId> lost;
+    for (const QString &id : down)
+        lost.emplace(id.toStdString());
+    const election::Survival survival = survivalWithout(facts, lost, {.needsElection = false});
+    if (!survival.whyNoQuorum.empty())
+        return {{}, text(survival.whyNoQuorum)};
+    const QString caveat = survival.whyCommitsWait.empty()
+        ? QString()
+        : u"; but commits would wait for a missing replica"_s;
+    if (survival.keepsMaster && !control::isMasterLost(status))
+        return {text(*facts.master),
+            (m_facts.lookout.isOfQuorum() ? u"it is master now and still reaches a majority"_s
+                                          : u"it is master now"_s)
                 + caveat};
     if (status.paused)
         return {{}, u"the cluster is paused, so nobody takes over until 'clustd resume' is run"_s};
-    if (WhatIf failover = predictFailover(takeover, down, status.keepsData); failover.master) {
+    if (WhatIf failover = predictFailover(survival, down, status.keepsData); failover.master) {
         failover.why += caveat;
         return failover;
     }
-    if (reach) {
-        for (const auto &[candidate, voter] : reach->slow) {
-            if ((candidate == master || takeover.candidates().contains(candidate))
-                && !down.contains(candidate) && !down.contains(voter))
-                return {{},
-                    u"the link between %1 and %2 is too slow to elect and keep a master"_s.arg(
-                        candidate, voter)};
-        }
+    QStringList candidates;
+    for (const election::MachineFacts &machine : facts.machines) {
+        if (machine.id != facts.master && election::whyNoSuccessor(machine, {}).empty())
+            candidates << text(machine.id);
     }
-    return {{}, whyNoSuccessor(down, takeover.candidates(), status)};
+    for (const auto &[candidate, voter] : facts.slowLinks) {
+        if ((candidate == facts.master || candidates.contains(text(candidate)))
+            && !lost.contains(candidate) && !lost.contains(voter))
+            return {{},
+                u"the link between %1 and %2 is too slow to elect and keep a master"_s.arg(
+                    text(candidate), text(voter))};
+    }
+    return {{}, whyNoSuccessor(down, candidates, status)};
 }
 
 Explanations::WhatIf Explanations::predictFailover(
-    const Takeover &takeover, const QStringList &down, bool keepsData) const
+    const election::Survival &survival, const QStringList &down, bool keepsData) const
 {
     QStringList sound;
     QStringList doubtful;
     QStringList obstacles;
-    for (const Takeover::Contender &one : takeover.electable(down)) {
-        if (one.obstacle.isEmpty()) {
-            sound << one.id;
+    for (const election::Survival::Contender &one : survival.contenders) {
+        if (one.obstacle.empty()) {
+            sound << text(one.id);
         } else if (sound.isEmpty() || keepsData) { // Newer data outrank the order (D1).
-            doubtful << one.id;
-            obstacles << one.obstacle;
+            doubtful << text(one.id);
+            obstacles << text(one.obstacle);
         }
     }
     // A master on which the service fails hands over, unless no machine is better (R2, R4).

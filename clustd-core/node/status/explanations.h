@@ -1,11 +1,10 @@
 #pragma once
 
+#include "election/survival.h"
 #include "node/status/view_sources.h"
 #include "serving/control_backend.h"
 
 namespace clustd::node {
-
-class Takeover;
 
 /// Produces explanations for users: why a machine is master, what led to an event, and which
 /// machine would be master if others failed.
@@ -41,7 +40,7 @@ public:
 private:
     /// Predicts the election after the loss of the master. `master` is absent if nobody would win.
     [[nodiscard]] WhatIf predictFailover(
-        const Takeover &takeover, const QStringList &down, bool keepsData) const;
+        const election::Survival &survival, const QStringList &down, bool keepsData) const;
     /// Explains why no machine would be elected although a majority of the voters remains.
     [[nodiscard]] QString whyNoSuccessor(const QStringList &down, const QStringList &candidates,
         const control::ClusterStatus &status) const;
