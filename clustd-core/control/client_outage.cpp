@@ -36,9 +36,11 @@ void ProblemFinder::addClientOutage(const OutageRow &outage)
     }
     const NodeRow *successor = findSuccessorInMaintenance(m_status);
     if (successor != nullptr && !hasUntriedSuccessor(m_status))
-        prependCure(tr("run 'clustd maintenance off %1' and 'clustd switchover --to %1' if that "
-                       "machine is ready for use")
-                        .arg(successor->id));
+        prependCure(isTurn(successor->maintenanceKind)
+                ? maintenanceRemedy(*successor, true)
+                : tr("run 'clustd maintenance off %1' and 'clustd switchover --to %1' if that "
+                     "machine is ready for use")
+                      .arg(successor->id));
 }
 
 } // namespace clustd::control

@@ -63,7 +63,11 @@ private:
             [this](const LinkRow &link) { return link.from == m_node.id || link.to == m_node.id; });
         add(!m_node.isReachable(), isHeardByOthers ? Impairment::OutOfSight : Impairment::Absent,
             u"%1 is unreachable");
-        add(holdsTurn(m_node), Impairment::Away, u"%1 has its turn to go down");
+        add(holdsTurn(m_node), Impairment::Away,
+            m_node.maintenance ? u"%1 is in maintenance with its whole host"_s
+                               : u"%1 has its turn to go down"_s);
+        add(m_node.maintenance && m_node.maintenanceKind == election::MaintenanceKind::Leaving,
+            Impairment::Away, u"%1 is leaving the cluster");
         add(isReportingReplica(m_node, m_status), Impairment::Reporting,
             u"%1 is a reporting replica, which needs no turn to go down");
         add(m_node.role == u"witness", Impairment::Role, u"%1 is a witness");
@@ -161,9 +165,13 @@ election::ClusterFacts factsOf(const ClusterStatus &status)
         facts.brokenLinks.emplace(toNodeId(link.from), toNodeId(link.to));
     for (const LinkRow &link : status.slowLinks)
         facts.slowLinks.emplace(toNodeId(link.from), toNodeId(link.to));
-    for (const EtcdMemberRow &member : status.etcdMembers)
-        facts.etcdMembers.push_back(
-            {member.name.toStdString(), toNodeId(member.machine), member.isDown});
+    for (const EtcdMemberRow &member : status.etcdMembers) {
+        const NodeRow *host = member.machine.isEmpty() ? nullptr : status.find(member.machine);
+        const bool mayGoDown
+            = host != nullptr && (holdsTurn(*host) || isReportingReplica(*host, status));
+        facts.etcdMembers.push_back({member.name.toStdString(), toNodeId(member.machine),
+            member.isDown, (mayGoDown ? member.machine : member.holder).toStdString()});
+    }
     return facts;
 }
 

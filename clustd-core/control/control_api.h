@@ -3,6 +3,7 @@
 #include "control/alarm_message.h"
 #include "control/output.h"
 #include "control/row_fields.h"
+#include "election/maintenance_kind.h"
 #include "util/result.h"
 
 #include <QCborMap>
@@ -104,6 +105,7 @@ struct DriverRow
     /// During a drain: the connections that this machine, the old master, still serves.
     std::optional<qint64> drainingConnections = {};
     int majorVersion = 0; ///< The major version of the local database; 0 if there is none.
+    bool isMountBusy = false; ///< R6: programs other than the service use this driver's mount.
 
     [[nodiscard]] bool isUp() const { return state == u"started" || state == u"promoted"; }
 
@@ -123,7 +125,8 @@ struct DriverRow
             Field("pending", &DriverRow::isPending, Shown::IfSet),
             Field("reports", &DriverRow::reports, Shown::Here),
             Field("draining_connections", &DriverRow::drainingConnections, Shown::IfSet),
-            Field("major_version", &DriverRow::majorVersion, Shown::IfSet));
+            Field("major_version", &DriverRow::majorVersion, Shown::IfSet),
+            Field("mount_busy", &DriverRow::isMountBusy, Shown::Here));
     }
     friend bool operator==(const DriverRow &, const DriverRow &) = default;
 };
@@ -260,6 +263,10 @@ struct NodeRow
     bool hasNoData = false; ///< There is no master, and its database is empty or absent.
     bool hasOlderData = false; ///< There is no master, and a reachable machine has newer data.
     bool isDatabaseOutdated = false; ///< D18: its new data directory lacks committed writes.
+    election::MaintenanceKind maintenanceKind = {}; ///< It is Plain outside a maintenance.
+    /// H3: the kind of the turn that it has claimed, or Plain. Only a survey fills it in.
+    election::MaintenanceKind claimedKind = {};
+    bool isClaimPending = false; ///< That claim has not been granted yet.
 
     [[nodiscard]] const QString &name() const { return id.isEmpty() ? uri : id; }
     [[nodiscard]] bool isReachable() const
@@ -293,7 +300,10 @@ struct NodeRow
             Field("preflight_pending", &NodeRow::isUnchecked, Shown::IfSet),
             Field("no_data", &NodeRow::hasNoData, Shown::IfSet),
             Field("older_data", &NodeRow::hasOlderData, Shown::IfSet),
-            Field("database_outdated", &NodeRow::isDatabaseOutdated, Shown::IfSet));
+            Field("database_outdated", &NodeRow::isDatabaseOutdated, Shown::IfSet),
+            Field("maintenance_kind", &NodeRow::maintenanceKind, Shown::IfSet),
+            Field("claimed_kind", &NodeRow::claimedKind, Shown::ToMachines),
+            Field("claim_pending", &NodeRow::isClaimPending, Shown::ToMachines));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };
@@ -392,11 +402,13 @@ struct EtcdMemberRow
     QString name;
     QString machine; ///< The machine on whose host it runs; empty if there is none.
     bool isDown = false;
+    QString holder = {}; ///< The machine in whose turn it may go down; empty if there is none.
 
     [[nodiscard]] static constexpr auto fields()
     {
         return fieldList(Field("name", &EtcdMemberRow::name),
-            Field("machine", &EtcdMemberRow::machine), Field("down", &EtcdMemberRow::isDown));
+            Field("machine", &EtcdMemberRow::machine), Field("down", &EtcdMemberRow::isDown),
+            Field("holder", &EtcdMemberRow::holder));
     }
     friend bool operator==(const EtcdMemberRow &, const EtcdMemberRow &) = default;
 };

@@ -43,6 +43,12 @@ bool isOutageIndependentOf(const NodeRow &self, const ClusterStatus &status)
 
 } // namespace
 
+QString whyIndispensable(const ClusterStatus &status, bool acceptsDowntime)
+{
+    return QString::fromStdString(election::obstacleToStop(
+        factsOf(status), NodeId{status.self.toStdString()}, acceptsDowntime));
+}
+
 QStringList obstaclesToStop(const ClusterStatus &status, StopWaivers waivers)
 {
     const NodeRow *self = status.find(status.self);
@@ -64,11 +70,18 @@ QStringList obstaclesToStop(const ClusterStatus &status, StopWaivers waivers)
             continue;
         if (isInRollingUpdate(node))
             obstacles << u"%1 is in the maintenance of a rolling update"_s.arg(node.id);
-        obstacles << describeAlarm(node, status, {kSlotNotReadyCode});
+        if (!waivers.acceptsSlotLoss)
+            obstacles << describeAlarm(node, status, {kSlotNotReadyCode});
     }
-    obstacles << QString::fromStdString(election::obstacleToStop(
-        factsOf(status), NodeId{status.self.toStdString()}, waivers.acceptsDowntime));
+    obstacles << whyIndispensable(status, waivers.acceptsDowntime);
     obstacles.removeAll(QString());
+    for (const NodeRow &node : status.nodes) {
+        // With `quorum`, an absent machine counts as lost even without a turn.
+        if (!obstacles.isEmpty() && !node.isReachable() && holdsTurn(node)
+            && (isInRollingUpdate(node) || status.election == u"etcd"))
+            obstacles << u"if %1 will not return, free its turn with 'clustd maintenance off %1'"_s
+                             .arg(node.id);
+    }
     return obstacles;
 }
 
@@ -86,6 +99,10 @@ QStringList obstaclesToBeingBack(const ClusterStatus &status, bool ignoresMainte
                 .ignoresMaintenance = isReporting || ignoresMaintenance,
                 .ignoresRole = true}))};
     obstacles << describeAlarm(*self, status, {kSlotNotReadyCode, u"check-failed"_s});
+    for (const EtcdMemberRow &member : status.etcdMembers) {
+        if (member.machine == self->id && member.isDown)
+            obstacles << u"the etcd member %1 on this host is down"_s.arg(member.name);
+    }
     for (const DriverRow &driver : self->drivers) {
         if (!driver.healthy || driver.isPending)
             obstacles << u"%1 does not work on %2"_s.arg(driver.name, self->id);

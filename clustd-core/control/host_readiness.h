@@ -3,7 +3,7 @@
 #include "control/control_api.h"
 
 /// Decides whether the machine that reports a status may go down, and whether it is back. The
-/// result advises operators and their tools, and never affects an election. Thread: any.
+/// status should be that of a survey (H3). Thread: any.
 namespace clustd::control {
 
 struct StopWaivers
@@ -11,12 +11,16 @@ struct StopWaivers
     bool ignoresRedundancy = false; ///< A redundancy check (R9) need not pass.
     /// With fewer than three machines, the service may be down for as long as this machine is.
     bool acceptsDowntime = false;
+    bool acceptsSlotLoss = false; ///< Failover slots need not be ready.
 };
 
 /// Returns why the cluster would not survive the loss of `status.self`; empty if it would. A master
 /// is assumed to hand over first. The machine's own faults and maintenance are no obstacles, nor
 /// are the failed starts of others, because the work on the machine may be their cure.
 [[nodiscard]] QStringList obstaclesToStop(const ClusterStatus &status, StopWaivers waivers = {});
+
+/// Returns the part of those obstacles that H1 finds, or an empty string.
+[[nodiscard]] QString whyIndispensable(const ClusterStatus &status, bool acceptsDowntime);
 
 /// Returns why `status.self` is not fully back in service; empty if it is. A failed start is no
 /// obstacle, because only the next start can prove a repair.

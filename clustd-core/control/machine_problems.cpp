@@ -254,16 +254,29 @@ void ProblemFinder::addLostRedundancy()
     }
 }
 
+QString ProblemFinder::maintenanceRemedy(const NodeRow &node, bool isNeeded)
+{
+    using election::MaintenanceKind;
+    if (node.maintenanceKind == MaintenanceKind::Update)
+        return tr("wait for the update of %1; if it is no longer running, start it again")
+            .arg(node.id);
+    if (node.maintenanceKind == MaintenanceKind::StoppedUpdate && !isNeeded)
+        return tr("correct the fault on %1, and run the update again").arg(node.id);
+    return (isTurn(node.maintenanceKind)
+            ? tr("if no work is in progress on %1, run 'clustd maintenance off --all' there")
+            : tr("run 'clustd maintenance off %1'"))
+        .arg(node.id);
+}
+
 void ProblemFinder::addBlockingMaintenance(const NodeRow &node)
 {
-    const QString remedy = mayAdviseMaintenanceOff(node, m_status)
-        ? tr("run 'clustd maintenance off %1'")
+    const QString remedy = mayAdviseMaintenanceOff(node, m_status) ? maintenanceRemedy(node, false)
         : isReportingReplica(node, m_status)
-        ? tr("give %1 the role standby, so that it does not vote")
-        : tr("wait until %1 has left the cluster");
+        ? tr("give %1 the role standby, so that it does not vote").arg(node.id)
+        : tr("wait until %1 has left the cluster").arg(node.id);
     add(Level::Warning, u"failover-blocked"_s, {node.id},
         tr("%1 is in maintenance, and blocks a failover if it has the newest data").arg(node.id),
-        remedy.arg(node.id));
+        remedy);
 }
 
 void ProblemFinder::addMissingSuccessor()
@@ -294,8 +307,10 @@ void ProblemFinder::addMissingSuccessor()
             continue;
         if (!node.isReachable())
             remedies << tr("start or reconnect %1").arg(node.name());
+        else if (isOfUpdate(node.maintenanceKind))
+            remedies << maintenanceRemedy(node, false);
         else if (node.maintenance) // This is the quickest remedy.
-            remedies.prepend(tr("run 'clustd maintenance off %1'").arg(node.id));
+            remedies.prepend(maintenanceRemedy(node, false));
         else if (hasMissedTenure(node))
             remedies << tr("wait, or read the log of clustd on %1").arg(node.id);
         else if (node.lagging && !isBeingRepaired(node, m_status))

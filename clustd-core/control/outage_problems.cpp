@@ -189,7 +189,7 @@ void ProblemFinder::addWaitAfterShutdown(const NodeRow &waiting)
         if (node == nullptr || !node->isReachable())
             missing << id;
         else if (mayAdviseMaintenanceOff(*node, m_status))
-            action = tr("run 'clustd maintenance off %1'").arg(id);
+            action = maintenanceRemedy(*node, true);
     }
     if (!missing.isEmpty())
         action = tr("start %1").arg(missing.join(u", "_s));
@@ -204,7 +204,7 @@ void ProblemFinder::addWaitAfterShutdown(const NodeRow &waiting)
 QString ProblemFinder::electionRemedy() const
 {
     if (const NodeRow *successor = findSuccessorInMaintenance(m_status))
-        return tr("run 'clustd maintenance off %1'").arg(successor->id);
+        return maintenanceRemedy(*successor, true);
     QStringList missing;
     QStringList unhealthy;
     QStringList commands;
@@ -224,7 +224,7 @@ QString ProblemFinder::electionRemedy() const
         if (!node.isReachable())
             missing << node.name();
         else if (mayAdviseMaintenanceOff(node, m_status) && !node.lagging) // It may block others.
-            return tr("run 'clustd maintenance off %1'").arg(node.id);
+            return maintenanceRemedy(node, true);
         else if (!node.healthy || node.id == failedMachine(m_status))
             unhealthy << node.id;
     }
@@ -289,8 +289,10 @@ void ProblemFinder::addFailedService()
     const bool hasMovedOn = !isMasterLost(m_status) && !knownMaster(m_status).isEmpty()
         && knownMaster(m_status) != machine;
     if (const NodeRow *successor = findSuccessorInMaintenance(m_status); successor && !hasMovedOn)
-        prependCure(tr("run 'clustd maintenance off %1' if that machine is ready for use")
-                        .arg(successor->id));
+        prependCure(isTurn(successor->maintenanceKind)
+                ? maintenanceRemedy(*successor, true)
+                : tr("run 'clustd maintenance off %1' if that machine is ready for use")
+                      .arg(successor->id));
     for (const AlarmRow &alarm : m_status.alarms) {
         if (alarm.code != u"crash-recovery" || alarm.node != machine || isHeld)
             continue;

@@ -49,6 +49,9 @@ private:
     /// Returns true if the primary may commit alone (D4, D16).
     [[nodiscard]] bool addSingleCopy();
     void addLostRedundancy();
+    /// Returns what to do about the temporary maintenance of @p node.
+    /// @param isNeeded the service is down, and the machine might restore it
+    [[nodiscard]] static QString maintenanceRemedy(const NodeRow &node, bool isNeeded);
     void addBlockingMaintenance(const NodeRow &node);
     void addMissingSuccessor();
     void addRemainingWeaknesses(bool isServed);

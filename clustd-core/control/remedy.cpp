@@ -14,7 +14,7 @@ QString forInstance(QString text, const QString &instance)
     if (instance.isEmpty() || !isName(instance))
         return text;
     static const QRegularExpression command(
-        uR"(((?:'|&& )(?:sudo )?clustd)(?= [a-z])(?![^'\n]* (?:-i|--instance|--config|--connect)[ =']))"_s);
+        uR"(((?:'|&& )(?:sudo )?clustd)(?= [a-z])(?! maintenance o\w+ --all)(?![^'\n]* (?:-i|--instance|--config|--connect)[ =']))"_s);
     static const QRegularExpression unit(
         uR"(((?:journalctl -u|systemctl [a-z-]+(?: --now)?) clustd)(?![\w@-]))"_s);
     return text.replace(command, u"\\1 -i "_s + instance).replace(unit, u"\\1@"_s + instance);

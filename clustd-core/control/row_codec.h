@@ -2,6 +2,7 @@
 
 #include "control/map_reader.h"
 #include "control/row_fields.h"
+#include "util/enum_names.h"
 
 #include <QCborArray>
 #include <QCborMap>
@@ -66,6 +67,8 @@ template <typename Format, typename T> typename Format::Value encodeValue(const 
         return Format::Array::fromStringList(value);
     } else if constexpr (kIsNumber<T>) {
         return qint64(value);
+    } else if constexpr (std::is_enum_v<T>) {
+        return nameOfValue(value);
     } else {
         return value;
     }
@@ -141,6 +144,8 @@ template <typename T> void readValue(MapReader &reader, const QString &key, T &v
         value = reader.texts(key);
     } else if constexpr (std::is_same_v<T, bool>) {
         value = reader.boolean(key, value);
+    } else if constexpr (std::is_enum_v<T>) { // A later release may have more values.
+        value = valueNamed<T>(reader.text(key)).value_or(value);
     } else if constexpr (std::is_same_v<T, int>) {
         value = static_cast<int>(reader.integer(key, value, 0, 1'000'000));
     } else if constexpr (std::is_unsigned_v<T>) {

@@ -12,6 +12,7 @@ using namespace Qt::Literals::StringLiterals;
 static_assert(
     kFieldsCoverAllMembers<CopyRow> && kFieldsCoverAllMembers<DriverRow> && kFieldsCoverAllMembers<AlarmRow> && kFieldsCoverAllMembers<LinkRow> && kFieldsCoverAllMembers<OrderRow> && kFieldsCoverAllMembers<NodeRow> && kFieldsCoverAllMembers<Quorum> && kFieldsCoverAllMembers<SetRow> && kFieldsCoverAllMembers<DelayRow> && kFieldsCoverAllMembers<OutageRow> && kFieldsCoverAllMembers<HearsayRow> && kFieldsCoverAllMembers<ClusterStatus>, "a member is missing in fields(): nobody would be told of it");
 static_assert(kFieldsCoverAllMembers<DriverReports>);
+static_assert(kFieldsCoverAllMembers<SuccessorRow> && kFieldsCoverAllMembers<EtcdMemberRow>);
 
 namespace {
 

@@ -1,7 +1,6 @@
 #include "control/successors.h"
 
 #include "control/cluster_facts.h"
-#include "control/request_limits.h"
 #include "control/verdict.h"
 
 #include <algorithm>
@@ -9,15 +8,9 @@
 namespace clustd::control {
 
 using namespace Qt::Literals::StringLiterals;
+using election::MaintenanceKind;
 
 namespace {
-
-constexpr QStringView kWholeHostMark = u"(whole host)";
-
-bool isOfWholeHost(const QString &reason)
-{
-    return isRollingUpdateReason(reason) || reason.endsWith(kWholeHostMark);
-}
 
 bool hasAlarmAbout(const QString &id, QStringView code, const ClusterStatus &status)
 {
@@ -34,36 +27,23 @@ bool isAlternative(const NodeRow &node, const ClusterStatus &status)
 
 } // namespace
 
-bool isRollingUpdateReason(const QString &reason)
+bool holdsTurn(const NodeRow &node)
 {
-    return reason.startsWith(u"rolling-update (");
+    return isTurn(node.maintenanceKind) || (isTurn(node.claimedKind) && !node.isClaimPending);
 }
 
 bool isInRollingUpdate(const NodeRow &node)
 {
-    return node.maintenance && node.maintenanceOrder
-        && isRollingUpdateReason(node.maintenanceOrder->reason);
-}
-
-QString markAsWholeHost(const QString &reason)
-{
-    if (isOfWholeHost(reason))
-        return reason;
-    const QString kept = reason.left(kReasonLengthMax - kWholeHostMark.size() - 1);
-    return u"%1 %2"_s.arg(kept, kWholeHostMark).trimmed();
-}
-
-bool holdsTurn(const NodeRow &node)
-{
-    return node.maintenance && node.maintenanceOrder
-        && isOfWholeHost(node.maintenanceOrder->reason);
+    return isOfUpdate(node.maintenanceKind)
+        || (isOfUpdate(node.claimedKind) && !node.isClaimPending);
 }
 
 bool isReportingReplica(const NodeRow &node, const ClusterStatus &status)
 {
-    const OrderRow order = node.maintenanceOrder.value_or(OrderRow());
-    return node.maintenance && order.until.isEmpty() && !holdsTurn(node)
-        && (order.reason == u"reporting" || (status.keepsData && node.role == u"standby"));
+    return node.maintenance && node.maintenanceOrder.value_or(OrderRow()).until.isEmpty()
+        && (node.maintenanceKind == MaintenanceKind::Reporting
+            || (node.maintenanceKind == MaintenanceKind::Plain && status.keepsData
+                && node.role == u"standby"));
 }
 
 bool mayAdviseMaintenanceOff(const NodeRow &node, const ClusterStatus &status)
@@ -79,9 +59,13 @@ bool isSuccessorInMaintenance(const NodeRow &node, const ClusterStatus &status)
 
 const NodeRow *findSuccessorInMaintenance(const ClusterStatus &status)
 {
-    const auto found = std::ranges::find_if(status.nodes,
-        [&status](const NodeRow &node) { return isSuccessorInMaintenance(node, status); });
-    return found == status.nodes.end() ? nullptr : &*found;
+    const NodeRow *found = nullptr;
+    for (const NodeRow &node : status.nodes) {
+        if ((found == nullptr || found->maintenanceKind == MaintenanceKind::Update)
+            && isSuccessorInMaintenance(node, status))
+            found = &node;
+    }
+    return found;
 }
 
 bool hasUntriedSuccessor(const ClusterStatus &status)

@@ -2,33 +2,27 @@
 
 #include "control/control_api.h"
 
-/// Finds the machines that could end an outage, and decides when a remedy may name `clustd
-/// maintenance off`. Thread: any.
+/// Tells the kinds of maintenance apart, and finds the machines that could end an outage.
+/// Thread: any.
 namespace clustd::control {
 
-/// Returns whether @p reason is that of a maintenance which the script `rolling-update` has begun.
-[[nodiscard]] bool isRollingUpdateReason(const QString &reason);
+/// H2: whether the host of @p node may go down, because it has a turn or a granted claim.
+[[nodiscard]] bool holdsTurn(const NodeRow &node);
 [[nodiscard]] bool isInRollingUpdate(const NodeRow &node);
 
-/// Returns @p reason with the mark of `clustd maintenance on --all`.
-[[nodiscard]] QString markAsWholeHost(const QString &reason);
-/// Returns whether the reason of the maintenance has that mark, or is that of a rolling update. The
-/// machine is then expected to go down, and it is no reporting replica.
-[[nodiscard]] bool holdsTurn(const NodeRow &node);
-
 /// Returns whether @p node is in maintenance so that it is never promoted, as
-/// docs/POSTGRESQL-REPLICAS.md describes. Its reason identifies it until it has the role standby.
-/// The role identifies it afterwards, because a repeated `maintenance on` replaces the reason.
+/// docs/POSTGRESQL-REPLICAS.md describes. Its kind identifies it until it has the role standby.
+/// The role identifies it afterwards, because a repeated `maintenance on` replaces the kind.
 [[nodiscard]] bool isReportingReplica(const NodeRow &node, const ClusterStatus &status);
 
-/// Returns whether @p node is in a maintenance that a remedy may advise to end. That excludes a
-/// reporting replica, and a departing machine, whose `clustd leave` would be cancelled.
+/// Returns whether @p node is expected to return from its maintenance. That excludes a reporting
+/// replica, and a departing machine, whose `clustd leave` would be cancelled.
 [[nodiscard]] bool mayAdviseMaintenanceOff(const NodeRow &node, const ClusterStatus &status);
 
 /// Returns whether @p node is healthy, and only such a maintenance keeps it from taking over. That
 /// is never so during a pause.
 [[nodiscard]] bool isSuccessorInMaintenance(const NodeRow &node, const ClusterStatus &status);
-/// Returns the first such machine, or null.
+/// Returns the first such machine, or null. One that is being updated is the last choice.
 [[nodiscard]] const NodeRow *findSuccessorInMaintenance(const ClusterStatus &status);
 
 /// Returns whether a machine other than the master may still take over. A machine on which the

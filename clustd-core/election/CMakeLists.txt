@@ -8,7 +8,7 @@ set(election_sources
     lease.cpp local_machine.cpp move_checker.cpp move_losses.cpp naive_election.cpp naive_rules.cpp nominee.cpp outbox.cpp
     peer_table.cpp pre_voter.cpp promise.cpp recovery.cpp register_access.cpp register_election.cpp
     register_master.cpp register_rules.cpp register_transition.cpp released_incarnations.cpp replica_tracker.cpp restart_turns.cpp
-    set_change.cpp status_pace.cpp step_clock.cpp succession.cpp survival.cpp texts.cpp timing.cpp transition.cpp vote_record.cpp
+    set_change.cpp status_pace.cpp step_clock.cpp succession.cpp survival.cpp texts.cpp timing.cpp transition.cpp turn_claim.cpp vote_record.cpp
     vote_tally.cpp voter_set.cpp voter_set_changer.cpp)
 add_library(clustd_election STATIC ${election_sources})
 target_link_libraries(clustd_election PUBLIC clustd_std PRIVATE clustd_warnings)

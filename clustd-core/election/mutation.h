@@ -185,6 +185,9 @@ enum class Mutation {
     BlockingVoterCounts, ///< H1: it counts the vote of a replica in maintenance
     CopiesOverlooked, ///< H1: it does not ask whether commits would wait
     TurnHolderCounts, ///< H2: it counts on a host that has its turn
+    RivalClaimOverlooked, ///< H3: a claim ignores the pending claims of others
+    NoClaimYields, ///< H3: all rivals keep their claims
+    CancelledClaimStays, ///< H3: a granted claim outlasts its command
     NewDriverMovesService, ///< R16
     TrialNeverEnds, ///< R16
     StoppedServiceProtected, ///< R16

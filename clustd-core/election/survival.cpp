@@ -13,6 +13,7 @@ namespace {
 
 using Machines = std::set<NodeId>;
 using Method = ClusterFacts::Method;
+using Reasons = std::vector<std::string>;
 
 constexpr int kUnlimited = std::numeric_limits<int>::max();
 
@@ -25,7 +26,8 @@ unsigned costOf(Impairment impairment, const Assumptions &assume)
     // clang-format off
     switch (impairment) {
     case Absent: return kAll;
-    case OutOfSight: return kCampaigns | kReplicates;
+    case OutOfSight: // It may have a turn, of which this machine would not know.
+        return assume.isPlanned ? kAll : kCampaigns | kReplicates;
     case Away: case Reporting:
         return unless(!assume.isPlanned || mutated(Mutation::TurnHolderCounts), kAll);
     case JustStarted: return unless(assume.ignoresTransients, kVotes | kCampaigns);
@@ -49,7 +51,7 @@ unsigned costOf(Impairment impairment, const Assumptions &assume)
     return kAll;
 }
 
-std::string because(const std::string &consequence, const std::vector<std::string> &reasons)
+std::string because(const std::string &consequence, const Reasons &reasons)
 {
     std::string text = consequence;
     for (const std::string &reason : reasons)
@@ -88,7 +90,12 @@ public:
         }
         if (!result.keepsMaster && !std::ranges::any_of(result.contenders, isSound))
             result.whyNoMaster = whyNoMaster();
-        if (std::vector<std::string> reasons; spareCopies(reasons) < 0)
+        std::vector<NodeId> masters;
+        for (const Survival::Contender &one : result.contenders)
+            masters.push_back(one.id);
+        if (result.keepsMaster)
+            masters = {*m_facts.master};
+        if (Reasons reasons; spareCopies(masters, reasons) < 0)
             result.whyCommitsWait = because("commits would wait for a replica", reasons);
         return result;
     }
@@ -109,8 +116,8 @@ public:
         int failures = std::max(std::min(spareVotes, int(masters.size()) - 1), 0);
         if (!m_facts.brokenLinks.empty() || !m_facts.slowLinks.empty())
             failures = failuresDespiteLinks(masters, failures);
-        std::vector<std::string> reasons;
-        const int copies = std::max(spareCopies(reasons), 0);
+        Reasons reasons;
+        const int copies = std::max(spareCopies(masters, reasons), 0);
         return {std::min(failures, copies), copies < failures || findUnlisted() != nullptr};
     }
 
@@ -125,12 +132,16 @@ private:
         return m_facts.master && m_present.contains(*m_facts.master);
     }
 
+    [[nodiscard]] bool isBroken(const NodeId &one, const NodeId &other) const
+    {
+        return !mutated(Mutation::BrokenLinkCounts)
+            && (m_facts.brokenLinks.contains({one, other})
+                || m_facts.brokenLinks.contains({other, one}));
+    }
+
     [[nodiscard]] bool isLinkUsable(const NodeId &candidate, const NodeId &voter) const
     {
-        return mutated(Mutation::BrokenLinkCounts)
-            || (!m_facts.brokenLinks.contains({candidate, voter})
-                && !m_facts.brokenLinks.contains({voter, candidate})
-                && !m_facts.slowLinks.contains({candidate, voter}));
+        return !isBroken(candidate, voter) && !m_facts.slowLinks.contains({candidate, voter});
     }
 
     [[nodiscard]] bool reachesMajority(const NodeId &candidate, const Machines &voters) const
@@ -150,10 +161,8 @@ private:
     /// A member is lost with its host. It may outlast a clustd that is merely absent.
     [[nodiscard]] bool isLost(const EtcdMemberFacts &member) const
     {
-        const auto host = std::ranges::find(m_facts.machines, member.machine, &MachineFacts::id);
         return member.isDown || m_lost.contains(member.machine)
-            || (host != m_facts.machines.end() && m_assume.isPlanned
-                && (host->has(Impairment::Away) || host->has(Impairment::Reporting)));
+            || (m_assume.isPlanned && !member.holder.empty());
     }
 
     [[nodiscard]] int spareEtcdMembers() const
@@ -179,13 +188,13 @@ private:
             return "etcd does not answer";
         if (m_lost.empty() || spareEtcdMembers() >= 0)
             return {};
-        std::vector<std::string> reasons;
+        Reasons reasons;
         for (const EtcdMemberFacts &member : m_facts.etcdMembers) {
             if (member.isDown)
                 reasons.push_back("its member " + member.name + " is down");
             else if (isLost(member) && !m_lost.contains(member.machine))
                 reasons.push_back(
-                    "its member " + member.name + " may go down with " + member.machine.value());
+                    "its member " + member.name + " may go down with " + member.holder);
         }
         return because("etcd would lose its quorum", m_assume.isPlanned ? reasons : Reasons());
     }
@@ -248,34 +257,40 @@ private:
         return because("no machine would reach a majority", reasons);
     }
 
+    /// During an outage, only a planned loss is judged by its commits.
+    [[nodiscard]] bool doCommitsWait() const
+    {
+        return m_facts.isSynchronous && (m_facts.master || m_assume.isPlanned);
+    }
+
     /// An unlisted voter wins a failover if it has the newest data, and commits then wait (J1).
     [[nodiscard]] const MachineFacts *findUnlisted() const
     {
         const auto found = std::ranges::find_if(m_facts.machines, [this](const MachineFacts &one) {
             return one.has(Impairment::Unlisted) && !m_lost.contains(one.id);
         });
-        const bool doCommitsWait = m_facts.isSynchronous && m_facts.master;
-        return doCommitsWait && found != m_facts.machines.end() ? &*found : nullptr;
+        return doCommitsWait() && found != m_facts.machines.end() ? &*found : nullptr;
     }
 
     /// Returns how many more replicas may fail before commits wait (D3). If only two voters are
     /// electable, the survivor may commit alone (D4).
+    /// @param masters the machines that may be master then; the worst of them counts
     /// @param reasons receives what each useless replica lacks
-    [[nodiscard]] int spareCopies(std::vector<std::string> &reasons) const
+    [[nodiscard]] int spareCopies(const std::vector<NodeId> &masters, Reasons &reasons) const
     {
         if (const MachineFacts *unlisted = findUnlisted()) {
             reasons.push_back(whyUnable(*unlisted, kServes, m_assume));
             return -int(m_lost.size());
         }
         const VoterSet &set = m_facts.set;
-        if (!m_facts.isSynchronous || !m_facts.master || mutated(Mutation::CopiesOverlooked)
+        if (!doCommitsWait() || mutated(Mutation::CopiesOverlooked)
             || (countElectable(set.members()) <= 2
-                && (set.contains(*m_facts.master) || !isMasterPresent())))
+                && (!isMasterPresent() || set.contains(*m_facts.master))))
             return kUnlimited;
         // Any session may use `remote_apply`, and then waits for the replay.
         const unsigned needed = kReplicates | (isMasterPresent() ? kReplays : 0U);
         std::size_t dataMembers = 0;
-        int usable = 0;
+        std::vector<NodeId> usable;
         for (const MachineFacts &machine : m_facts.machines) {
             const Member *member = set.find(machine.id);
             // A voter that is still catching up is listed as a witness.
@@ -283,11 +298,22 @@ private:
             if (!member || member->isWitness || m_lost.contains(machine.id))
                 continue;
             if (std::string why = whyUnable(machine, needed, m_assume); why.empty())
-                ++usable;
+                usable.push_back(machine.id);
             else
                 reasons.push_back(std::move(why));
         }
-        return usable - int(set.copiesPerCommit(dataMembers));
+        Reasons cutOff;
+        for (const NodeId &master : masters) {
+            Reasons found;
+            for (const NodeId &replica : usable) {
+                if (isBroken(master, replica))
+                    found.push_back(replica.value() + " cannot reach " + master.value());
+            }
+            if (found.size() > cutOff.size())
+                cutOff = std::move(found);
+        }
+        reasons.insert(reasons.end(), cutOff.begin(), cutOff.end());
+        return int(usable.size() - cutOff.size()) - int(set.copiesPerCommit(dataMembers));
     }
 
     /// Returns the largest number, up to @p limit, of arbitrary failures that one of @p masters
@@ -328,8 +354,6 @@ private:
             ++failures;
         return failures;
     }
-
-    using Reasons = std::vector<std::string>;
 
     const ClusterFacts &m_facts;
     const Machines m_lost;

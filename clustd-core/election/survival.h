@@ -68,6 +68,7 @@ struct EtcdMemberFacts
     std::string name;
     NodeId machine; ///< The machine on whose host it runs; empty if there is none.
     bool isDown = false;
+    std::string holder = {}; ///< H4: the machine in whose turn it may go down, of any cluster.
 };
 
 struct ClusterFacts

@@ -84,6 +84,17 @@ void Servers::probe(qsizetype server, Done done)
         ->beginAt(server);
 }
 
+void Servers::probe(const QUrl &server, Done done)
+{
+    if (const qsizetype index = endpoints().indexOf(server); index >= 0)
+        return probe(index, std::move(done));
+    auto *other = new Servers({{server}, m_credentials.tls, {}, {}}, m_patience, this);
+    other->probe(0, [other, done = std::move(done)](const Result<QJsonObject> &answer) {
+        other->deleteLater();
+        done(answer);
+    });
+}
+
 void Servers::findWorkingServer(Done done)
 {
     (new Question(*this, Question::Kind::Probe, u"/v3/kv/range"_s, rangeOf(kProbedKey),

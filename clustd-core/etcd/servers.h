@@ -58,6 +58,8 @@ public:
 
     /// Tests whether @p server is part of etcd's quorum. This needs no login.
     void probe(qsizetype server, Done done);
+    /// The same for any server, with this object's certificates.
+    void probe(const QUrl &server, Done done);
 
     using LoggedIn = std::function<void(const Result<void> &)>;
     /// @p then is called once, at once where there is a token or none is needed; never after this
@@ -71,6 +73,7 @@ public:
     /// What a server answers to a GET. Ends after Patience::giveUpAfter, or a second.
     [[nodiscard]] QNetworkReply *read(qsizetype server, const QString &path);
     [[nodiscard]] qsizetype count() const { return m_credentials.endpoints.size(); }
+    [[nodiscard]] const QList<QUrl> &endpoints() const { return m_credentials.endpoints; }
     [[nodiscard]] QString nameOf(qsizetype server) const;
     [[nodiscard]] const Patience &patience() const { return m_patience; }
     [[nodiscard]] const QByteArray &token() const { return m_token; }

@@ -42,6 +42,8 @@ add_library(clustd_node STATIC
     health/slow_links.cpp
     changes/config_reloader.cpp
     changes/driver_rollout.cpp
+    changes/etcd_turns.cpp
+    changes/host_survey.cpp
     changes/move_guard.cpp
     changes/move_loss_text.cpp
     changes/join_coordinator.cpp
@@ -60,6 +62,7 @@ add_library(clustd_node STATIC
     requests/membership_requests.cpp
     requests/request_router.cpp
     requests/role_requests.cpp
+    requests/turn_requests.cpp
     components.cpp
     node.cpp
     node_wiring.cpp)

@@ -121,9 +121,11 @@ Components::Components(Setup &setup, std::optional<election::DurableState> store
           policy, *services, drains})
     , membershipChangeApprovals(self, election, control)
     , membership({clusterViewSources, explanations, alarms, membershipChangeApprovals, role})
+    , turns({clusterViewSources, clusterView, persistentSettings, peers, membershipChangeApprovals,
+          membership, control})
     , joining(self, mesh, events, membershipChangeApprovals, setup)
     , requests({clusterViewSources, clusterView, explanations, events, role, pause, file, joining,
-          notifications, *services, membershipChangeApprovals, membership, failedStarts})
+          notifications, *services, membershipChangeApprovals, membership, turns, failedStarts})
     , localClients(setup.localSocket.isOpen()
               ? std::make_unique<serving::LocalClients>(std::move(setup.localSocket), self.id())
               : nullptr)

@@ -77,6 +77,7 @@ struct Components
     RoleRequests role;
     MembershipApprovals membershipChangeApprovals;
     MembershipRequests membership;
+    TurnRequests turns;
     JoinCoordinator joining;
     RequestRouter requests;
     /// Serves local clients on the Unix socket. Null if there is no Unix socket; local clients then

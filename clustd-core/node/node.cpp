@@ -220,6 +220,7 @@ void Node::tick()
     p.file.look();
     p.joining.tell(p.election.view(), p.alarms);
     p.membership.updateAlarms();
+    p.turns.poll();
     p.membershipChangeApprovals.updateReservations();
     p.reporter.refresh();
 }

@@ -74,7 +74,7 @@ void PlannedWork::observe(const ClusterStatus &status, Instant now, const QDateT
             ? now - maintenance.begunAt > kMaintenanceMax
                 || now - maintenance.reachableAt > kDowntimeMax
             : QDateTime::fromString(order.until, Qt::ISODateWithMs) < utc;
-        if (!isOverdue && order.reason != u"rolling-update (stopped)") {
+        if (!isOverdue && node.maintenanceKind != election::MaintenanceKind::StoppedUpdate) {
             maintenance.plannedAt = now;
             m_planned += node.id;
         } else if (control::isInRollingUpdate(node)) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/control_api.h"
+#include "control/host_readiness.h"
 #include "election/move_losses.h"
 #include "wire/messages.h"
 
@@ -53,6 +54,15 @@ struct MaintenanceRequest
     QString to = {}; ///< The successor of a master; empty for the next candidate.
     election::LossKinds acceptedLosses = {}; ///< M10: for this hand-over only; it is not stored.
     IsCancelled isCancelled = [] { return false; };
+    election::MaintenanceKind kind = {};
+};
+
+/// H3: a client asks for this machine's turn.
+struct TurnRequest
+{
+    election::MaintenanceKind kind = election::MaintenanceKind::Host;
+    control::StopWaivers waivers;
+    IsCancelled isCancelled; ///< The claim ends with it, also after the reply.
 };
 
 struct LeaveRequest
@@ -145,6 +155,10 @@ public:
 
     virtual void switchover(const SwitchoverRequest &request, Reply reply) = 0;
     virtual void maintenance(const MaintenanceRequest &request, Reply reply) = 0;
+    virtual void claimTurn(const TurnRequest &request, const Reply &reply) = 0;
+    /// Frees the turn of an absent @p machine. Returns false, and never calls @p reply, if it is
+    /// present or is known to have none.
+    [[nodiscard]] virtual bool freeTurn(const QString &machine, const Reply &reply) = 0;
     virtual void leave(const LeaveRequest &request, const Reply &reply) = 0;
     /// Errors: `refused`; `busy` or `no-master` if asking again may succeed.
     virtual void approve(const ApprovalRequest &request, const Reply &reply) = 0;

@@ -8,6 +8,7 @@
 #include "serving/control_server.h"
 #include "serving/requester.h"
 #include "storage/journal.h"
+#include "util/enum_names.h"
 #include "wire/codec.h"
 
 #include <QCborArray>
@@ -19,6 +20,7 @@ namespace clustd::serving {
 using namespace Qt::Literals::StringLiterals;
 using control::EventEntry;
 using control::MapReader;
+using election::MaintenanceKind;
 
 namespace {
 
@@ -69,6 +71,15 @@ std::optional<bool> readWitness(MapReader &reader, const wire::Request &request)
 /// In the order of ApprovalRequest::Command.
 const QStringList kApprovedCommands{u"maintenance"_s, u"leave"_s, u"join"_s, u"rebuild"_s};
 
+MaintenanceKind readKind(MapReader &reader, MaintenanceKind usual)
+{
+    const std::optional<QString> name = reader.textOrNull(u"kind"_s);
+    const std::optional<MaintenanceKind> kind = name ? valueNamed<MaintenanceKind>(*name) : usual;
+    if (!kind)
+        reader.fail(u"kind"_s, u"is not a kind of maintenance"_s);
+    return kind.value_or(usual);
+}
+
 election::LossKinds readAcceptedLosses(MapReader &reader)
 {
     const bool acceptsSlotLoss = reader.boolean(u"accept_slot_loss"_s);
@@ -90,6 +101,7 @@ const ControlServer::Method *ControlServer::findMethod(const QString &name) cons
         {u"whatif"_s, Audience::Look, &ControlServer::whatIf},
         {u"switchover"_s, Audience::Act, &ControlServer::switchover},
         {u"maintenance"_s, Audience::Act, &ControlServer::maintenance},
+        {u"turn"_s, Audience::Act, &ControlServer::turn},
         {u"cancel"_s, Audience::Act, &ControlServer::cancel},
         {u"leave"_s, Audience::Act, &ControlServer::leave},
         {u"approve"_s, Audience::Act, &ControlServer::approve},
@@ -322,8 +334,9 @@ void ControlServer::switchover(const Call &call)
 
 void ControlServer::maintenance(const Call &call)
 {
-    MapReader reader = call.parameters({u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s,
-        u"ignore_redundancy"_s, u"to"_s, u"accept_slot_loss"_s, u"accept_unlogged_loss"_s});
+    MapReader reader
+        = call.parameters({u"on"_s, u"id"_s, u"for_ms"_s, u"reason"_s, u"ignore_redundancy"_s,
+            u"to"_s, u"accept_slot_loss"_s, u"accept_unlogged_loss"_s, u"kind"_s});
     MaintenanceRequest asked;
     if (!reader.has(u"on"_s))
         reader.fail(u"on"_s, u"is required"_s);
@@ -336,7 +349,10 @@ void ControlServer::maintenance(const Call &call)
     asked.reason = reader.text(u"reason"_s, control::kReasonLengthMax);
     asked.asker = call.asker();
     asked.isCancelled = call.cancellation();
-    if (!isWellFormed(call, reader))
+    if (asked.on) // `--reason reporting` is a documented spelling of that kind.
+        asked.kind = readKind(reader,
+            asked.reason == u"reporting" ? MaintenanceKind::Reporting : MaintenanceKind::Plain);
+    if (!isWellFormed(call, reader) || (!asked.on && freesTurn(call, asked.id)))
         return;
     const qint64 waitMs = asked.on ? kStepDownWaitMs : kUsualWaitMs;
     if (isMeantForUs(call, asked.id, waitMs)) {
@@ -346,6 +362,42 @@ void ControlServer::maintenance(const Call &call)
         asked.id = m_backend.journal().node();
         m_backend.maintenance(asked, replyTo(call, waitMs));
     }
+}
+
+/// Each machine remembers the turn of an absent one, so all are told.
+bool ControlServer::freesTurn(const Call &call, const QString &id)
+{
+    if (id.isEmpty() || !m_backend.freeTurn(id, replyTo(call, kUsualWaitMs)))
+        return false;
+    if (call.requester->isMachine())
+        return true;
+    for (const auto &[other, machine] : auto(m_machines))
+        ask(
+            machine, call.request.method, call.request.params, call.requester->text(),
+            std::chrono::milliseconds(kUsualWaitMs), [](const Answer &) {}, [](const QString &) {});
+    return true;
+}
+
+void ControlServer::turn(const Call &call)
+{
+    MapReader reader = call.parameters({u"kind"_s, u"ignore_redundancy"_s, u"accept_slot_loss"_s});
+    const TurnRequest asked{readKind(reader, MaintenanceKind::Host),
+        {.ignoresRedundancy = reader.boolean(u"ignore_redundancy"_s),
+            .acceptsDowntime = true,
+            .acceptsSlotLoss = reader.boolean(u"accept_slot_loss"_s)},
+        call.cancellation()};
+    if (!election::isTurn(asked.kind))
+        reader.fail(u"kind"_s, u"is not a kind of turn"_s);
+    if (isWellFormed(call, reader))
+        m_backend.claimTurn(asked, replyTo(call, kStepDownWaitMs));
+}
+
+bool ControlServer::askStatus(const NodeId &machine, const Reply &reply)
+{
+    const auto to = m_machines.find(machine);
+    return to != m_machines.end()
+        && ask(to->second, u"get_cluster"_s, {}, {}, std::chrono::milliseconds(kUsualWaitMs), reply,
+            [](const QString &) {});
 }
 
 void ControlServer::cancel(const Call &call)

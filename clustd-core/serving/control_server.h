@@ -77,6 +77,8 @@ public:
     /// is no usable link to it.
     [[nodiscard]] bool askApproval(
         const NodeId &master, const ApprovalRequest &request, const Reply &reply);
+    /// The same for the request `get_cluster`.
+    [[nodiscard]] bool askStatus(const NodeId &machine, const Reply &reply);
 
     [[nodiscard]] bool hasSubscribedClients() const;
     /// Sends @p status to the subscribed clients. It replaces one that a client has not got yet.
@@ -146,6 +148,8 @@ private:
     void whatIf(const Call &call);
     void switchover(const Call &call);
     void maintenance(const Call &call);
+    void turn(const Call &call);
+    [[nodiscard]] bool freesTurn(const Call &call, const QString &id);
     void cancel(const Call &call);
     void leave(const Call &call);
     void approve(const Call &call);

@@ -1,5 +1,8 @@
 #include "storage/settings.h"
 
+#include "control/maintenance_reasons.h"
+#include "util/enum_names.h"
+
 #include <QJsonDocument>
 #include <QJsonObject>
 
@@ -61,6 +64,8 @@ QByteArray Settings::toJson() const
 {
     QJsonObject maintained{{u"on"_s, maintenance.on}, {u"until"_s, toValue(maintenance.until)},
         {u"reason"_s, maintenance.reason}, {u"by"_s, maintenance.by}};
+    if (maintenance.on)
+        maintained[u"kind"_s] = nameOfValue(maintenance.kind);
     if (maintenance.isDeparture)
         maintained[u"leaving"_s] = true;
     QJsonObject object{{u"schema"_s, 1}, {u"maintenance"_s, maintained},
@@ -107,6 +112,9 @@ Result<Settings> Settings::fromJson(const QByteArray &json)
     settings.maintenance = {maintenance[u"on"_s].toBool(), toTime(maintenance[u"until"_s]),
         maintenance[u"reason"_s].toString(), maintenance[u"by"_s].toString(),
         maintenance[u"leaving"_s].toBool()};
+    if (storage::Maintenance &read = settings.maintenance; read.on)
+        read.kind = valueNamed<election::MaintenanceKind>(maintenance[u"kind"_s].toString())
+                        .value_or(control::kindOfReason(read.reason));
     const QJsonValue pause = document[u"pause"_s];
     settings.pause = {pause[u"on"_s].toBool(), toTime(pause[u"until"_s]),
         Term{pause[u"term"_s].toString().toULongLong()}, pause[u"n"_s].toString().toULongLong(),

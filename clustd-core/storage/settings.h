@@ -1,6 +1,7 @@
 #pragma once
 
 #include "election/clean_stop.h"
+#include "election/maintenance_kind.h"
 #include "storage/failure_span.h"
 #include "util/instant.h"
 #include "util/result.h"
@@ -31,6 +32,7 @@ struct Maintenance
     QString reason;
     QString by = QString(); ///< Whose order it is
     bool isDeparture = false; ///< J4: the machine is leaving the cluster.
+    election::MaintenanceKind kind = {};
 
     [[nodiscard]] bool holds(const QDateTime &now) const
     {

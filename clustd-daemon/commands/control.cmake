@@ -39,6 +39,7 @@ target_sources(clustd_daemon PRIVATE
     commands/loss_options.cpp
     commands/maintenance.cpp
     commands/maintenance_of_host.cpp
+    commands/successor_watch.cpp
     commands/measured_switchover.cpp
     commands/notify.cpp
     commands/pause.cpp

@@ -176,10 +176,11 @@ ExitCode executeHost(const Arguments &arguments)
         return listInstances(*instances, arguments);
 
     const control::StopWaivers waivers{.ignoresRedundancy = arguments.isSet(kIgnoreRedundancy),
-        .acceptsDowntime = arguments.isSet(u"accept-downtime"_s)};
+        .acceptsDowntime = arguments.isSet(u"accept-downtime"_s),
+        .acceptsSlotLoss = arguments.isSet(kAcceptSlotLoss)};
     const auto rule = [&](const control::ClusterStatus &status) {
         return arguments.positional(0) == u"may-stop"
-            ? control::obstaclesToStop(withoutAcceptedAlarms(status, arguments), waivers)
+            ? control::obstaclesToStop(status, waivers)
             : control::obstaclesToBeingBack(status, arguments.isSet(u"ignore-maintenance"_s));
     };
     QStringList obstacles = awaitNoObstacle(*instances, rule,

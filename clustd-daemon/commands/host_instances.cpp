@@ -5,6 +5,7 @@
 #include "config/config_text.h"
 #include "config/instance.h"
 #include "control/remedy.h"
+#include "control/request_limits.h"
 #include "output.h"
 #include "provisioning/programs.h"
 #include "util/escaped_text.h"
@@ -55,6 +56,20 @@ Result<control::ClusterStatus> HostInstance::status() const
 {
     const auto session = connect();
     return session ? (*session)->status() : fail(session.error());
+}
+
+Result<control::ClusterStatus> HostInstance::survey() const
+{
+    const auto session = connect();
+    if (!session)
+        return fail(session.error());
+    const ControlSession::Answer answer
+        = (*session)->request(u"survey"_s, {}, control::kStepDownWaitMax);
+    if (!answer && answer.error().code == u"unknown-method")
+        return fail(ErrorCode::Refused, {}, u"the running clustd is older than this program"_s,
+            u"restart it, or run 'clustd upgrade'"_s);
+    return answer ? control::statusFromCbor(*answer)
+                  : fail(control::toError(answer.error(), (*session)->where()));
 }
 
 QString HostInstance::label(const QString &text) const
@@ -108,7 +123,7 @@ QStringList awaitNoObstacle(const std::vector<HostInstance> &instances, const Ho
     const auto isClear = [&] {
         obstacles.clear();
         for (const HostInstance &instance : instances) {
-            const Result<control::ClusterStatus> status = instance.status();
+            const Result<control::ClusterStatus> status = instance.survey();
             const QStringList found = status ? rule(*status) : QStringList{status.error().text()};
             for (const QString &obstacle : found)
                 obstacles << instance.label(printable(obstacle));

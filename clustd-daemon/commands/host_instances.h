@@ -16,6 +16,8 @@ struct HostInstance
     /// Errors: Unreachable, Forbidden.
     [[nodiscard]] Result<std::unique_ptr<ControlSession>> connect() const;
     [[nodiscard]] Result<control::ClusterStatus> status() const;
+    /// Returns the status after the daemon has asked the other machines, or etcd (H3, H4).
+    [[nodiscard]] Result<control::ClusterStatus> survey() const;
     /// Prefixes @p text with the instance's name, and makes its commands act on the instance.
     [[nodiscard]] QString label(const QString &text) const;
     /// Returns whether systemd knows the unit, and would not start it at boot.
@@ -28,8 +30,9 @@ struct HostInstance
 
 using HostRule = std::function<QStringList(const control::ClusterStatus &)>;
 
-/// Polls until @p rule finds no obstacle in any of @p instances, @p timeout expires or a deferred
-/// signal arrives. Returns the last obstacles, with labels. A daemon that does not answer is one.
+/// Polls until @p rule finds no obstacle in the survey of any of @p instances, @p timeout expires
+/// or a deferred signal arrives. Returns the last obstacles, with labels. A daemon that does not
+/// answer is one.
 [[nodiscard]] QStringList awaitNoObstacle(const std::vector<HostInstance> &instances,
     const HostRule &rule, std::chrono::milliseconds timeout);
 

@@ -1,7 +1,5 @@
 #include "commands/loss_options.h"
 
-#include "control/failover_slot_alarm.h"
-
 namespace clustd::daemon {
 
 using namespace Qt::Literals::StringLiterals;
@@ -25,12 +23,6 @@ QCborMap withAcceptedLosses(QCborMap params, const Arguments &arguments)
     if (arguments.isSet(kAcceptSlotLoss))
         params[u"accept_slot_loss"_s] = true;
     return params;
-}
-
-control::ClusterStatus withoutAcceptedAlarms(
-    const control::ClusterStatus &status, const Arguments &arguments)
-{
-    return arguments.isSet(kAcceptSlotLoss) ? control::withoutSlotNotReadyAlarms(status) : status;
 }
 
 } // namespace clustd::daemon

@@ -14,8 +14,5 @@ inline constexpr QLatin1StringView kAcceptSlotLoss{"accept-slot-loss"};
 [[nodiscard]] QCommandLineOption acceptSlotLossOption();
 /// Returns the request @p params with the consent that those options give.
 [[nodiscard]] QCborMap withAcceptedLosses(QCborMap params, const Arguments &arguments);
-/// Returns @p status without the alarms about losses that those options accept.
-[[nodiscard]] control::ClusterStatus withoutAcceptedAlarms(
-    const control::ClusterStatus &status, const Arguments &arguments);
 
 } // namespace clustd::daemon

@@ -7,17 +7,16 @@
 #include "commands/measured_switchover.h"
 #include "commands/provisioning_support.h"
 #include "control/cluster_facts.h"
-#include "control/successors.h"
-#include "control/verdict.h"
+#include "control/maintenance_reasons.h"
 #include "output.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/departure.h"
 #include "selected_instance.h"
 #include "util/duration_text.h"
+#include "util/enum_names.h"
 #include "util/escaped_text.h"
 #include "util/words.h"
 
-#include <QDeadlineTimer>
 #include <QTimer>
 
 namespace clustd::daemon {
@@ -25,12 +24,13 @@ namespace {
 
 using namespace std::chrono_literals;
 using namespace Qt::Literals::StringLiterals;
+using election::MaintenanceKind;
 using provisioning::DeferredSignals;
 
-/// A successor must serve for this time without a failure, like a service that works (R5).
-constexpr auto kSuccessorWatchTime = 5s;
-constexpr auto kSuccessorTimeout = 90s;
-constexpr auto kReturnTimeout = 60s;
+/// A machine that has its turn waits so long for the moves of other hosts that have one.
+constexpr auto kBusyTimeout = 30s;
+/// Successors that keep replacing each other are watched for no longer than this.
+constexpr auto kWatchTimeout = 95s;
 
 /// The end of a maintenance cancels a departure that has not taken effect yet.
 void forgetCancelledDeparture(const QString &file)
@@ -45,108 +45,22 @@ void forgetCancelledDeparture(const QString &file)
         Unfinished(file, Unfinished::Kind::LeaveAll).remove();
 }
 
-bool isServed(const control::ClusterStatus &status)
+/// Returns the kind that --kind or --all asks for, if any.
+Result<std::optional<MaintenanceKind>> readKind(const Arguments &arguments)
 {
-    return status.master && control::verdictOf(status) <= control::Verdict::Paused;
-}
-
-/// Ends the maintenance of @p id, because the service has failed on @p successor, and waits for the
-/// service to return. The result is the error of the whole command.
-Error takeServiceBack(ControlSession &session, const QString &id, const QString &successor)
-{
-    const QString failure = u"the service has failed on the successor %1"_s.arg(successor);
-    if (!session.request(
-            u"maintenance"_s, {{u"on"_s, false}, {u"id"_s, id}, {u"reason"_s, failure}}))
-        return {ErrorCode::Timeout, {}, u"%1, and %2 is still in maintenance"_s.arg(failure, id),
-            u"run 'clustd maintenance off %1' to move the service back"_s.arg(id)};
-    bool hasReturned = false;
-    const auto isDecided = [&] {
-        const Result<control::ClusterStatus> status = session.status();
-        const control::NodeRow *previous = status ? status->find(id) : nullptr;
-        hasReturned = status && status->master == id && isServed(*status);
-        return hasReturned || previous == nullptr
-            || (control::isServiceStranded(*status)
-                && control::reportsServiceFault(*previous, *status));
-    };
-    static_cast<void>(provisioning::waitUnlessInterrupted(isDecided, kReturnTimeout));
-    return {ErrorCode::Timeout, {},
-        (hasReturned ? u"%1, so %2 has left maintenance and serves again"_s
-                     : u"%1, so %2 has left maintenance, but it does not serve yet"_s)
-            .arg(failure, id),
-        u"do not stop %1; see 'clustd status'"_s.arg(id)};
-}
-
-/// Waits until the master @p id, which has accepted maintenance, has a successor that keeps
-/// serving, and returns it.
-/// @param since the number of the last event before the request
-/// @param isTimed whether the maintenance ends by itself, which it may do after the move
-Result<QString> awaitSuccessor(
-    ControlSession &session, const QString &id, qint64 since, bool isTimed)
-{
-    Result<control::ClusterStatus> status = control::ClusterStatus();
-    std::optional<QString> endReason;
-    QDeadlineTimer watch(QDeadlineTimer::Forever);
-    std::uint64_t watchedTerm = 0;
-    const QDeadlineTimer timeout(kSuccessorTimeout);
-    const auto isStranded
-        = [&] { return status->master != id && control::isServiceStranded(*status); };
-    const auto isDecided = [&] {
-        status = session.status();
-        if (!status)
-            return true;
-        if (status->master == id || !isServed(*status))
-            watch = QDeadlineTimer(QDeadlineTimer::Forever);
-        else if (std::exchange(watchedTerm, status->term) != status->term || watch.isForever())
-            watch.setRemainingTime(kSuccessorWatchTime);
-        const QCborMap events
-            = session.request(u"events"_s, {{u"since"_s, since}}).value_or(QCborMap());
-        since = events.value(u"next"_s).toInteger(since);
-        if (!isTimed || watchedTerm == 0)
-            endReason = provisioning::maintenanceEndReason(events, id);
-        return endReason || isStranded() || watch.hasExpired()
-            || (watch.isForever() && timeout.hasExpired());
-    };
-    const bool isOver
-        = provisioning::waitUnlessInterrupted(isDecided, kSuccessorTimeout + kSuccessorWatchTime);
-    const QString remedy = u"see 'clustd status' before you stop %1"_s.arg(id);
-    if (!status)
-        return fail(ErrorCode::Timeout, {},
-            u"%1 is in maintenance, but the result of its switchover is unknown: %2"_s.arg(
-                id, status.error().what),
-            remedy);
-    if (endReason)
-        return fail(ErrorCode::Refused, {},
-            u"the maintenance of %1 was cancelled: %2"_s.arg(id, *endReason), remedy);
-    if (watch.hasExpired())
-        return status->master.value_or(QString());
-    if (!isOver && DeferredSignals::isInterrupted())
-        return fail(ErrorCode::Timeout, {},
-            u"interrupted after the move had begun: %1 is in maintenance, and its successor has "
-            u"not proved that it keeps serving"_s.arg(id),
-            remedy);
-    if (isStranded() || (status->outage && !status->outage->failedOn.isEmpty()))
-        return fail(takeServiceBack(session, id,
-            isStranded() ? status->master.value_or(QString()) : status->outage->failedOn));
-    return fail(ErrorCode::Timeout, {},
-        u"%1 is in maintenance, but no other machine serves yet"_s.arg(id), remedy);
-}
-
-/// After a signal, asks the daemon to cancel the request. Its reply then tells whether that was in
-/// time.
-ControlSession::Answer requestUnlessInterrupted(ControlSession &session, const QCborMap &params)
-{
-    if (DeferredSignals::isInterrupted() && params.value(u"on"_s).toBool())
-        return std::unexpected(wire::ResponseError{u"refused"_s, u"interrupted"_s, {}});
-    QTimer poll;
-    QObject::connect(&poll, &QTimer::timeout, &poll, [&] {
-        if (!DeferredSignals::isInterrupted())
-            return;
-        poll.stop();
-        session.client().request(u"cancel"_s, {}, ControlSession::kUsual, [](const auto &) {});
-    });
-    poll.start(20ms);
-    return session.request(
-        u"maintenance"_s, params, provisioning::DaemonAccess::kStepDownRequestTimeout);
+    const bool isOfHost = arguments.isSet(u"all"_s);
+    if (!arguments.isSet(u"kind"_s))
+        return isOfHost ? std::optional(control::turnKindOfReason(arguments.value(u"reason"_s)))
+                        : std::nullopt;
+    const QString name = arguments.value(u"kind"_s);
+    const std::optional<MaintenanceKind> kind = valueNamed<MaintenanceKind>(name);
+    if (!kind || !(isOfUpdate(*kind) || kind == MaintenanceKind::Reporting))
+        return fail(ErrorCode::Usage, u"--kind"_s, quoted(name) + u" is unknown"_s,
+            u"use reporting, update or stopped-update"_s);
+    if (isOfHost && !isTurn(*kind))
+        return fail(ErrorCode::Usage, u"--kind"_s, u"reporting is not valid with --all"_s,
+            u"name the instance with -i"_s);
+    return kind;
 }
 
 ExitCode executeMaintenance(const Arguments &arguments)
@@ -159,8 +73,8 @@ ExitCode executeMaintenance(const Arguments &arguments)
     const Result<std::optional<Duration>> span = arguments.durationAboveZero(u"for"_s);
     if (!span)
         return report(span.error());
-    for (const QString &option :
-        {u"for"_s, u"prefer"_s, QString(kAcceptUnloggedLoss), QString(kAcceptSlotLoss)}) {
+    for (const QString &option : {u"for"_s, u"kind"_s, u"prefer"_s, QString(kAcceptUnloggedLoss),
+             QString(kAcceptSlotLoss)}) {
         if (!isOn && arguments.isSet(option))
             return report({ErrorCode::Usage, u"--"_s + option, u"is valid only with 'on'"_s, {}});
     }
@@ -176,15 +90,25 @@ ExitCode executeMaintenance(const Arguments &arguments)
         params[u"reason"_s] = **reason;
     if (arguments.isSet(kIgnoreRedundancy))
         params[u"ignore_redundancy"_s] = true;
+    const Result<std::optional<MaintenanceKind>> kind = readKind(arguments);
+    if (!kind)
+        return report(kind.error());
+    if (isOn && *kind)
+        params[u"kind"_s] = nameOfValue(**kind);
     const DeferredSignals deferredSignals;
-    if (arguments.isSet(u"all"_s))
+    if (arguments.isSet(u"all"_s) || *kind == MaintenanceKind::Update)
         return setMaintenanceOfHost(arguments, params);
     const auto session = ControlSession::make(arguments);
     if (!session)
         return session.error();
-    const auto data = requestMaintenance(**session, arguments, params);
-    if (!data)
-        return data.error();
+    auto begun = beginMaintenance(**session, arguments, params);
+    if (!begun)
+        return begun.error();
+    const auto fail
+        = [&arguments](std::size_t, const Error &error) { return report(error, arguments); };
+    if (const ExitCode code = awaitMaintenances({&*begun}, fail); code != ExitCode::Done)
+        return code;
+    const QCborMap *data = &begun->reply;
     const QString id = data->value(u"id"_s).toString();
     if (!isOn && arguments.positional(1).isEmpty() && arguments.connectUri().isEmpty())
         forgetCancelledDeparture(meantConfigFile(arguments));
@@ -192,6 +116,10 @@ ExitCode executeMaintenance(const Arguments &arguments)
         printNote(u"%1 has taken over from %2"_s.arg(data->value(u"to"_s).toString(), id));
     if (arguments.isJson())
         printJson(doneJson(*data));
+    else if (data->value(u"absent"_s).toBool())
+        printOut(
+            u"%1 is absent, and its turn is freed; it stays in maintenance if it returns\n"_s.arg(
+                id));
     else if (!isOn)
         printOut(u"%1 may be master again\n"_s.arg(id));
     else
@@ -219,7 +147,23 @@ QString findPreferredSuccessor(
     return {};
 }
 
-std::expected<QCborMap, ExitCode> requestMaintenance(
+ControlSession::Answer requestUnlessInterrupted(
+    ControlSession &session, const QString &method, const QCborMap &params)
+{
+    if (DeferredSignals::isInterrupted() && params.value(u"on"_s).toBool(true))
+        return std::unexpected(wire::ResponseError{u"refused"_s, u"interrupted"_s, {}});
+    QTimer poll;
+    QObject::connect(&poll, &QTimer::timeout, &poll, [&] {
+        if (!DeferredSignals::isInterrupted())
+            return;
+        poll.stop();
+        session.client().request(u"cancel"_s, {}, ControlSession::kUsual, [](const auto &) {});
+    });
+    poll.start(20ms);
+    return session.request(method, params, provisioning::DaemonAccess::kStepDownRequestTimeout);
+}
+
+std::expected<BegunMaintenance, ExitCode> beginMaintenance(
     ControlSession &session, const Arguments &arguments, QCborMap params)
 {
     const bool isOn = params.value(u"on"_s).toBool();
@@ -234,14 +178,22 @@ std::expected<QCborMap, ExitCode> requestMaintenance(
     }
     const ControlSession::Answer newest = session.request(u"events"_s, {{u"limit"_s, 1}});
     const ControlSession::Answer before = newest ? session.request(u"get_master"_s) : newest;
-    ControlSession::Answer reply = before ? requestUnlessInterrupted(session, params) : before;
+    ControlSession::Answer reply = before;
+    const auto isAnswered = [&] {
+        reply = requestUnlessInterrupted(session, u"maintenance"_s, params);
+        return reply || reply.error().code != u"busy";
+    };
+    if (before)
+        static_cast<void>(provisioning::waitUnlessInterrupted(
+            isAnswered, isOn && arguments.isSet(u"all"_s) ? kBusyTimeout : 0s));
     if (!reply) {
         if (isOn && reply.error().code == u"refused" && DeferredSignals::isInterrupted())
             reply.error().message += u"; no maintenance has begun, and the service has not moved"_s;
         return std::unexpected(reportRefusal(arguments, reply.error(), session.where()));
     }
+    BegunMaintenance begun{&session, *reply};
     if (!isOn)
-        return *reply;
+        return begun;
     if (reply->contains(u"warning"_s) && !arguments.isJson())
         printNote(u"warning: "_s + printable(reply->value(u"warning"_s).toString()));
     const QString id = reply->value(u"id"_s).toString();
@@ -249,20 +201,38 @@ std::expected<QCborMap, ExitCode> requestMaintenance(
         return answer && answer->value(u"master"_s) == id;
     };
     // The machine may have become master while the request waited for its approval.
-    if (namesAsMaster(before) || namesAsMaster(session.request(u"get_master"_s))) {
-        const Result<QString> successor = awaitSuccessor(
+    if (namesAsMaster(before) || namesAsMaster(session.request(u"get_master"_s)))
+        begun.watch = std::make_unique<SuccessorWatch>(
             session, id, newest->value(u"next"_s).toInteger(), params.contains(u"for_ms"_s));
-        if (!successor)
-            return std::unexpected(report(successor.error(), arguments));
-        reply->insert(u"to"_s, *successor);
+    return begun;
+}
+
+ExitCode awaitMaintenances(const std::vector<BegunMaintenance *> &all, const ReportFailure &fail)
+{
+    ExitCode code = ExitCode::Done;
+    const auto concludeWatches = [&](bool isForced) {
+        for (std::size_t i = 0; i < all.size() && code == ExitCode::Done; ++i) {
+            if (!all[i]->watch || !(isForced || all[i]->watch->poll()))
+                continue;
+            if (const Result<QString> successor = std::exchange(all[i]->watch, {})->conclude())
+                all[i]->reply.insert(u"to"_s, *successor);
+            else
+                code = fail(i, successor.error());
+        }
+        return code != ExitCode::Done
+            || std::ranges::none_of(all, [](const auto *one) { return one->watch != nullptr; });
+    };
+    if (!provisioning::waitUnlessInterrupted([&] { return concludeWatches(false); }, kWatchTimeout))
+        concludeWatches(true);
+    for (std::size_t i = 0; i < all.size() && code == ExitCode::Done; ++i) {
+        const QString id = all[i]->reply.value(u"id"_s).toString();
+        if (all[i]->reply.value(u"on"_s).toBool() && !awaitDrainsFrom(*all[i]->session, id))
+            code = fail(i,
+                {ErrorCode::Timeout, {},
+                    u"%1 is in maintenance, but it still drains its connections"_s.arg(id),
+                    u"see 'clustd status' before you stop %1"_s.arg(id)});
     }
-    if (!awaitDrainsFrom(session, id))
-        return std::unexpected(
-            report({ErrorCode::Timeout, {},
-                       u"%1 is in maintenance, but it still drains its connections"_s.arg(id),
-                       u"see 'clustd status' before you stop %1"_s.arg(id)},
-                arguments));
-    return *reply;
+    return code;
 }
 
 Command maintenanceCommand()
@@ -277,7 +247,8 @@ Command maintenanceCommand()
           u"successor, it ends the maintenance, so that the service returns, and exits with 7. "
           u"Ctrl-C cancels a move that has not begun. "
           u"A machine in maintenance still votes, and it stays in maintenance after a "
-          u"restart. To suspend failover for the whole cluster, use 'clustd pause' "
+          u"restart. If a machine is absent, 'off ID' frees its turn. To suspend failover for the "
+          u"whole cluster, use 'clustd pause' "
           u"instead."_s,
         .argumentsSyntax = u"on|off [ID]"_s,
         .argumentsMin = 1,
@@ -286,8 +257,13 @@ Command maintenanceCommand()
         = {{u"for"_s, u"End the maintenance automatically after this time, e.g. 2h."_s, u"TIME"_s},
             {u"reason"_s, u"Record this reason in the event log."_s, u"TEXT"_s},
             {u"all"_s,
-                u"Cover every instance on this machine, except a reporting replica. 'on' requires "
-                u"that 'clustd host may-stop' passes, and is undone if one instance fails."_s},
+                u"Cover every instance on this machine, except a reporting replica. 'on' takes "
+                u"this host's turn: it succeeds only if each cluster survives without this host "
+                u"and all others that have a turn. It is undone if one instance fails."_s},
+            {u"kind"_s,
+                u"Say what the maintenance is for: reporting for a replica that is never promoted, "
+                u"or update or stopped-update for a turn of a rolling update."_s,
+                u"KIND"_s},
             {u"prefer"_s, u"Move the service to the first of these machines that can take over."_s,
                 u"ID,..."_s},
             acceptUnloggedLossOption(), acceptSlotLossOption(), ignoreRedundancyOption()},

@@ -1,6 +1,11 @@
 #pragma once
 
 #include "commands/control_session.h"
+#include "commands/successor_watch.h"
+
+#include <functional>
+#include <memory>
+#include <vector>
 
 /// The steps of `clustd maintenance`. Thread: main; the functions block.
 namespace clustd::daemon {
@@ -9,14 +14,34 @@ namespace clustd::daemon {
 [[nodiscard]] QString findPreferredSuccessor(
     ControlSession &session, const control::ClusterStatus &status, const Arguments &arguments);
 
-/// Sends the request `maintenance`. If that makes a master step down, waits until a successor keeps
-/// serving, and adds that machine to the reply as `to`. A deferred signal cancels a move that has
-/// not begun. It also waits for drains. Prints any failure with the state that it leaves, and
-/// returns its exit code.
-[[nodiscard]] std::expected<QCborMap, ExitCode> requestMaintenance(
+/// After a deferred signal, asks the daemon to cancel the request. Its reply then tells whether
+/// that was in time.
+[[nodiscard]] ControlSession::Answer requestUnlessInterrupted(
+    ControlSession &session, const QString &method, const QCborMap &params);
+
+/// A request `maintenance` that the daemon has accepted.
+struct BegunMaintenance
+{
+    ControlSession *session = nullptr;
+    QCborMap reply;
+    std::unique_ptr<SuccessorWatch> watch = {}; ///< Null unless a master is handing over.
+};
+
+/// Sends the request `maintenance`. A deferred signal cancels a move that has not begun. Prints any
+/// failure with the state that it leaves, and returns its exit code.
+[[nodiscard]] std::expected<BegunMaintenance, ExitCode> beginMaintenance(
     ControlSession &session, const Arguments &arguments, QCborMap params);
 
-/// Carries out `clustd maintenance --all`, with @p params for each instance.
+/// Prints the failure of the maintenance with the given index, and returns its exit code.
+using ReportFailure = std::function<ExitCode(std::size_t, const Error &)>;
+
+/// Watches all successors together, adds each to its reply as `to`, and then waits for drains. It
+/// stops at the first failure.
+[[nodiscard]] ExitCode awaitMaintenances(
+    const std::vector<BegunMaintenance *> &all, const ReportFailure &fail);
+
+/// Carries out `clustd maintenance` with --all or `--kind update`, with @p params for each
+/// instance.
 [[nodiscard]] ExitCode setMaintenanceOfHost(const Arguments &arguments, const QCborMap &params);
 
 } // namespace clustd::daemon

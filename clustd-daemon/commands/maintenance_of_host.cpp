@@ -5,13 +5,16 @@
 #include "commands/measured_switchover.h"
 #include "control/host_readiness.h"
 #include "control/successors.h"
+#include "control/verdict.h"
 #include "output.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/programs.h"
 #include "selected_instance.h"
+#include "util/enum_names.h"
 #include "util/escaped_text.h"
 
 #include <QCborArray>
+#include <QDeadlineTimer>
 
 #include <algorithm>
 
@@ -24,8 +27,8 @@ using provisioning::DeferredSignals;
 
 /// How long a passing obstacle, such as a pending preflight check, is waited for.
 constexpr auto kObstacleTimeout = 10s;
-/// After this time, this host has heard of a maintenance that another host began at the same time.
-constexpr auto kAnnouncementTime = 2s;
+/// How long a cluster may take to recover from the command's own move.
+constexpr auto kRecoveryTimeout = 30s;
 
 /// One instance, as it was before the command changed anything.
 struct Step
@@ -33,12 +36,20 @@ struct Step
     HostInstance instance;
     control::ClusterStatus status;
     control::NodeRow self;
+    std::unique_ptr<ControlSession> session = {}; ///< The claim lasts as long as this.
     bool isRequested = false;
+    std::optional<BegunMaintenance> begun = {};
 
     /// A reporting replica and a departing machine keep their maintenance.
     [[nodiscard]] bool isSpared() const
     {
         return self.maintenance && !control::mayAdviseMaintenanceOff(self, status);
+    }
+    /// A reporting replica holds no turn, but its host must be dispensable too.
+    [[nodiscard]] bool needsClaim() const
+    {
+        return !control::holdsTurn(self)
+            && (!isSpared() || control::isReportingReplica(self, status));
     }
     [[nodiscard]] bool isMaster() const { return status.master == self.id; }
 };
@@ -57,22 +68,46 @@ Result<Step> readStep(const HostInstance &instance)
     return Step{instance, *status, self != nullptr ? *self : control::NodeRow()};
 }
 
-/// Ends the maintenance that this command has begun, and moves the service back, unless the user
-/// has interrupted the command. Returns the resulting state, with %1 for the machine.
-QString restore(const Step &before, const Arguments &arguments)
+Error neededError(const QStringList &obstacles)
 {
-    const QCborValue reason = u"the host's maintenance has failed"_s;
+    return {ErrorCode::NoMaster, {}, u"this host is needed: "_s + obstacles.join(u"; "_s), {}};
+}
+
+QCborValue undoReason()
+{
+    return u"the host's maintenance has failed"_s;
+}
+
+/// Ends the maintenance that this command has begun, and returns whether that has worked.
+bool endMaintenance(const Step &before)
+{
     const Result<Step> now = readStep(before.instance);
     const auto session = before.instance.connect();
-    if (!now || !session
-        || (now->self.maintenance
-            && !(*session)->request(u"maintenance"_s, {{u"on"_s, false}, {u"reason"_s, reason}})))
-        return u"%1 may still be in maintenance; run 'clustd maintenance off %1'"_s;
-    if (!before.isMaster() || now->isMaster())
+    return now && session
+        && (!now->self.maintenance
+            || (*session)->request(
+                u"maintenance"_s, {{u"on"_s, false}, {u"reason"_s, undoReason()}}));
+}
+
+/// Moves the service back, unless the user has interrupted the command. Returns the resulting
+/// state, with %1 for the machine.
+QString moveBack(const Step &before, const Arguments &arguments)
+{
+    if (!before.isMaster())
         return u"%1 is now out of maintenance"_s;
-    if (!DeferredSignals::isInterrupted()
+    Result<control::ClusterStatus> now = before.status;
+    const auto hasMoved = [&] {
+        now = before.instance.status();
+        return !now || (now->active && !control::isStopping(*now))
+            || control::isServiceStranded(*now);
+    };
+    static_cast<void>(provisioning::waitUnlessInterrupted(hasMoved, kRecoveryTimeout));
+    if (now && now->master == before.self.id && !control::isStopping(*now))
+        return u"%1 is now out of maintenance"_s;
+    const auto session = before.instance.connect();
+    if (session && !DeferredSignals::isInterrupted()
         && moveMeasured(**session,
-            withAcceptedLosses({{u"to"_s, before.self.id}, {u"reason"_s, reason}}, arguments),
+            withAcceptedLosses({{u"to"_s, before.self.id}, {u"reason"_s, undoReason()}}, arguments),
             kWaitDefault))
         return u"%1 is now out of maintenance, and is master again"_s;
     return u"%1 is now out of maintenance, but it is no longer master"_s;
@@ -92,66 +127,105 @@ public:
 
 private:
     [[nodiscard]] Result<void> prepare(const std::vector<HostInstance> &instances);
-    [[nodiscard]] Result<void> askRule() const;
+    [[nodiscard]] Result<void> obtainTurn();
+    [[nodiscard]] Result<void> checkObstacles(std::chrono::milliseconds timeout) const;
     [[nodiscard]] Result<void> tryMove(const Step &step) const;
+    [[nodiscard]] Result<void> claimAll();
     [[nodiscard]] ExitCode beginAll();
+    [[nodiscard]] ExitCode requestAll(bool ofExisting);
     [[nodiscard]] ExitCode request(Step &step);
+    [[nodiscard]] Result<void> confirmTurn() const;
     void undo() const;
+    [[nodiscard]] QStringList describeResults() const;
     [[nodiscard]] ExitCode printResults() const;
 
     const Arguments &m_arguments;
     const QCborMap m_params;
     std::vector<Step> m_steps;
-    QStringList m_lines;
-    QCborArray m_results;
 };
 
 Result<void> HostMaintenance::prepare(const std::vector<HostInstance> &instances)
 {
-    const bool isOfScript = control::isRollingUpdateReason(m_params.value(u"reason"_s).toString());
+    const bool isOfScript
+        = isOfUpdate(*valueNamed<election::MaintenanceKind>(m_params.value(u"kind"_s).toString()));
     for (const HostInstance &instance : instances) {
-        const Result<Step> step = readStep(instance);
+        Result<Step> step = readStep(instance);
         if (!step)
             return fail(step.error());
         if (isOfScript && step->self.maintenance && !control::isInRollingUpdate(step->self)
             && !control::isReportingReplica(step->self, step->status))
             return fail(ErrorCode::Refused, {},
                 instance.label(u"%1 is in somebody else's maintenance"_s.arg(step->self.id)), {});
-        m_steps.push_back(*step);
+        m_steps.push_back(std::move(*step));
     }
     // Followers come first, because they are undone without downtime, and a database is the last
-    // master. An existing maintenance only changes its reason and its end, which happens last and
-    // so needs no undoing.
-    std::ranges::stable_sort(m_steps, {}, [](const Step &step) {
-        return std::tuple(step.self.maintenance, step.isMaster(), step.status.keepsData);
-    });
-    Result<void> result = askRule();
-    for (const Step &step : m_steps) {
-        if (result && step.isMaster())
-            result = tryMove(step);
+    // master.
+    std::ranges::stable_sort(m_steps, {},
+        [](const Step &step) { return std::pair(step.isMaster(), step.status.keepsData); });
+    return obtainTurn();
+}
+
+/// A host that has an obstacle claims nothing, so that it keeps no other host from its turn.
+Result<void> HostMaintenance::obtainTurn()
+{
+    const QDeadlineTimer deadline(kObstacleTimeout);
+    while (true) {
+        Result<void> result = checkObstacles(
+            std::chrono::ceil<std::chrono::milliseconds>(deadline.remainingTimeAsDuration()));
+        for (const Step &step : m_steps) {
+            if (result && step.isMaster())
+                result = tryMove(step);
+        }
+        if (!result)
+            return result;
+        result = claimAll();
+        if (result || deadline.hasExpired() || DeferredSignals::isInterrupted())
+            return result;
+        for (Step &step : m_steps)
+            step.session.reset();
+        processEventsFor(100ms);
     }
-    return result;
 }
 
 /// Maintenance itself causes no outage, so small clusters may use it too.
-Result<void> HostMaintenance::askRule() const
+Result<void> HostMaintenance::checkObstacles(std::chrono::milliseconds timeout) const
 {
-    std::vector<HostInstance> entering;
+    std::vector<HostInstance> claiming;
     for (const Step &step : m_steps) {
-        if (!step.self.maintenance)
-            entering.push_back(step.instance);
+        if (step.needsClaim())
+            claiming.push_back(step.instance);
     }
-    const control::StopWaivers waivers{
-        .ignoresRedundancy = m_arguments.isSet(kIgnoreRedundancy), .acceptsDowntime = true};
+    const control::StopWaivers waivers{.ignoresRedundancy = m_arguments.isSet(kIgnoreRedundancy),
+        .acceptsDowntime = true,
+        .acceptsSlotLoss = m_arguments.isSet(kAcceptSlotLoss)};
     const QStringList obstacles = awaitNoObstacle(
-        entering,
-        [&](const auto &status) {
-            return control::obstaclesToStop(withoutAcceptedAlarms(status, m_arguments), waivers);
-        },
-        kObstacleTimeout);
-    if (obstacles.isEmpty())
-        return {};
-    return fail(ErrorCode::NoMaster, {}, u"this host is needed: "_s + obstacles.join(u"; "_s), {});
+        claiming, [&](const auto &status) { return control::obstaclesToStop(status, waivers); },
+        timeout);
+    return obstacles.isEmpty() ? Result<void>() : fail(neededError(obstacles));
+}
+
+/// H3: all hosts claim their instances in the same order, so one of them gets all that it needs.
+Result<void> HostMaintenance::claimAll()
+{
+    std::vector<Step *> ordered;
+    for (Step &step : m_steps)
+        ordered.push_back(&step);
+    std::ranges::sort(ordered, {},
+        [](const Step *step) { return std::pair(step->status.cluster, step->status.clusterId); });
+    const QCborMap params{{u"kind"_s, m_params.value(u"kind"_s)},
+        {u"ignore_redundancy"_s, m_arguments.isSet(kIgnoreRedundancy)},
+        {u"accept_slot_loss"_s, m_arguments.isSet(kAcceptSlotLoss)}};
+    for (Step *step : ordered) {
+        auto session = step->instance.connect();
+        if (!session)
+            return fail(labelled(session.error(), step->instance));
+        step->session = std::move(*session);
+        if (!step->needsClaim())
+            continue;
+        if (const auto reply = requestUnlessInterrupted(*step->session, u"turn"_s, params); !reply)
+            return fail(neededError({step->instance.label(printable(reply.error().message))}));
+    }
+    return {};
 }
 
 Result<void> HostMaintenance::tryMove(const Step &step) const
@@ -170,76 +244,131 @@ Result<void> HostMaintenance::tryMove(const Step &step) const
 ExitCode HostMaintenance::request(Step &step)
 {
     const bool isOn = m_params.value(u"on"_s).toBool();
-    QCborMap result{{u"id"_s, step.self.id}, {u"on"_s, true}, {u"spared"_s, true}};
-    QString line = u"%1 stays in maintenance, because it is %2"_s.arg(step.self.id,
-        control::isReportingReplica(step.self, step.status) ? u"a reporting replica"_s
-                                                            : u"leaving"_s);
-    if (!isOn && !step.self.maintenance && !step.isMaster()) {
-        // The request would only reset the back-off that delays a failback (R6).
-        result = {{u"id"_s, step.self.id}, {u"on"_s, false}};
-        line = u"%1 is not in maintenance"_s.arg(step.self.id);
-    } else if (!step.isSpared()) {
-        QCborMap params = m_params;
-        if (isOn && step.self.maintenance)
-            params[u"ignore_redundancy"_s] = true;
-        if (isOn)
-            params[u"reason"_s] = control::markAsWholeHost(m_params.value(u"reason"_s).toString());
-        const auto session = step.instance.connect();
-        if (!session)
-            return report(labelled(session.error(), step.instance), m_arguments);
-        selectInstanceOf(step.instance.config.file);
-        step.isRequested = true;
-        const auto reply = requestMaintenance(**session, m_arguments, params);
-        if (!reply) {
-            printNote(step.instance.label(u"the command has failed for this instance"_s));
-            return reply.error();
-        }
-        result = *reply;
-        line = (isOn ? u"%1 is in maintenance"_s : u"%1 may be master again"_s).arg(step.self.id);
-        if (reply->contains(u"to"_s))
-            line += u", and %1 has taken over"_s.arg(reply->value(u"to"_s).toString());
+    // For a follower that is not in maintenance, the request `off` would only reset the back-off
+    // that delays a failback (R6).
+    if (step.isSpared() || (!isOn && !step.self.maintenance && !step.isMaster()))
+        return ExitCode::Done;
+    QCborMap params = m_params;
+    if (isOn && step.self.maintenance)
+        params[u"ignore_redundancy"_s] = true;
+    selectInstanceOf(step.instance.config.file);
+    step.isRequested = true;
+    auto begun = beginMaintenance(*step.session, m_arguments, params);
+    if (!begun) {
+        printNote(step.instance.label(u"the command has failed for this instance"_s));
+        return begun.error();
     }
-    result[u"instance"_s] = step.instance.name;
-    m_results += result;
-    m_lines << step.instance.label(printable(line));
+    step.begun = std::move(*begun);
     return ExitCode::Done;
 }
 
-ExitCode HostMaintenance::beginAll()
+/// Begins all moves, and then watches them together.
+ExitCode HostMaintenance::requestAll(bool ofExisting)
 {
-    const auto isFollower
-        = [](const Step &step) { return !step.self.maintenance && !step.isMaster(); };
-    const auto followers = std::ranges::count_if(m_steps, isFollower);
-    for (qsizetype done = 0; Step & step : m_steps) {
+    std::vector<BegunMaintenance *> begun;
+    std::vector<const HostInstance *> instances;
+    for (Step &step : m_steps) {
+        if (step.self.maintenance != ofExisting)
+            continue;
         if (DeferredSignals::isInterrupted())
             return report({ErrorCode::Timeout, {}, u"interrupted"_s, {}}, m_arguments);
         if (const ExitCode code = request(step); code != ExitCode::Done)
             return code;
-        if (++done != followers)
-            continue;
-        // If two hosts have begun at once, at least one of them withdraws here.
-        static_cast<void>(
-            provisioning::waitUnlessInterrupted([] { return false; }, kAnnouncementTime));
-        if (const Result<void> stillFree = askRule(); !stillFree)
-            return report(stillFree.error(), m_arguments);
+        if (step.begun) {
+            begun.push_back(&*step.begun);
+            instances.push_back(&step.instance);
+        }
     }
-    return ExitCode::Done;
+    return awaitMaintenances(begun, [&](std::size_t index, const Error &error) {
+        selectInstanceOf(instances[index]->config.file);
+        const ExitCode code = report(error, m_arguments);
+        printNote(instances[index]->label(u"the command has failed for this instance"_s));
+        return code;
+    });
+}
+
+/// The moves may have taken long, and a machine may have failed meanwhile.
+Result<void> HostMaintenance::confirmTurn() const
+{
+    std::vector<HostInstance> instances;
+    for (const Step &step : m_steps) {
+        if (!step.isSpared())
+            instances.push_back(step.instance);
+    }
+    const auto rule = [](const control::ClusterStatus &status) {
+        const control::NodeRow *self = status.find(status.self);
+        const QString why = self != nullptr && self->maintenance
+            ? control::whyIndispensable(status, true)
+            : u"the maintenance of %1 has ended"_s.arg(status.self);
+        return why.isEmpty() ? QStringList() : QStringList{why};
+    };
+    const QStringList obstacles = awaitNoObstacle(instances, rule, kRecoveryTimeout);
+    return obstacles.isEmpty() ? Result<void>() : fail(neededError(obstacles));
+}
+
+/// An existing maintenance only changes its kind, its reason and its end. That happens last, and so
+/// needs no undoing.
+ExitCode HostMaintenance::beginAll()
+{
+    if (const ExitCode code = requestAll(false); code != ExitCode::Done)
+        return code;
+    if (const Result<void> confirmed = confirmTurn(); !confirmed)
+        return report(confirmed.error(), m_arguments);
+    return requestAll(true);
 }
 
 void HostMaintenance::undo() const
 {
+    std::vector<const Step *> ended;
     for (const Step &before : m_steps) {
-        if (before.isRequested && !before.self.maintenance)
-            printNote(before.instance.label(restore(before, m_arguments).arg(before.self.id)));
+        if (!before.isRequested || before.self.maintenance)
+            continue;
+        if (endMaintenance(before))
+            ended.push_back(&before);
+        else
+            printNote(before.instance.label(
+                u"%1 may still be in maintenance; run 'clustd maintenance off %1'"_s.arg(
+                    before.self.id)));
     }
+    for (const Step *before : ended)
+        printNote(before->instance.label(moveBack(*before, m_arguments).arg(before->self.id)));
+}
+
+QStringList HostMaintenance::describeResults() const
+{
+    QStringList lines;
+    for (const Step &step : m_steps) {
+        const QCborMap reply = step.begun ? step.begun->reply : QCborMap();
+        QString line = control::isReportingReplica(step.self, step.status)
+            ? u"%1 stays in maintenance, because it is a reporting replica"_s
+            : step.isSpared()               ? u"%1 stays in maintenance, because it is leaving"_s
+            : !step.begun                   ? u"%1 is not in maintenance"_s
+            : reply.value(u"on"_s).toBool() ? u"%1 is in maintenance"_s
+                                            : u"%1 may be master again"_s;
+        line = line.arg(step.self.id);
+        if (reply.contains(u"to"_s))
+            line += u", and %1 has taken over"_s.arg(reply.value(u"to"_s).toString());
+        lines << step.instance.label(printable(line));
+    }
+    return lines;
 }
 
 ExitCode HostMaintenance::printResults() const
 {
+    QCborArray results;
+    for (const Step &step : m_steps) {
+        QCborMap result = step.begun
+            ? step.begun->reply
+            : QCborMap{{u"id"_s, step.self.id}, {u"on"_s, step.isSpared()}};
+        if (step.isSpared())
+            result[u"spared"_s] = true;
+        result[u"instance"_s] = step.instance.name;
+        results += result;
+    }
     if (m_arguments.isJson())
-        printJson(doneJson({{u"instances"_s, m_results}}));
+        printJson(doneJson({{u"instances"_s, results}}));
     else
-        printOut(m_lines.join(u'\n') + u'\n');
+        printOut(describeResults().join(u'\n') + u'\n');
     return ExitCode::Done;
 }
 
@@ -262,12 +391,21 @@ ExitCode HostMaintenance::end(const std::vector<HostInstance> &instances)
     ExitCode failure = ExitCode::Done;
     for (const HostInstance &instance : instances) {
         Result<Step> step = readStep(instance);
-        const ExitCode code = step ? request(*step) : report(step.error(), m_arguments);
+        auto session = instance.connect();
+        ExitCode code = ExitCode::Done;
+        if (step && session) {
+            step->session = std::move(*session);
+            code = request(*step);
+        } else {
+            code = report(step ? labelled(session.error(), instance) : step.error(), m_arguments);
+        }
+        if (code == ExitCode::Done)
+            m_steps.push_back(std::move(*step));
         failure = failure == ExitCode::Done ? code : failure;
     }
     if (failure == ExitCode::Done)
         return printResults();
-    for (const QString &line : std::as_const(m_lines))
+    for (const QString &line : describeResults())
         printNote(line);
     return failure;
 }
@@ -276,10 +414,14 @@ ExitCode HostMaintenance::end(const std::vector<HostInstance> &instances)
 
 ExitCode setMaintenanceOfHost(const Arguments &arguments, const QCborMap &params)
 {
-    if (!arguments.positional(1).isEmpty() || !arguments.config().isEmpty()
-        || !arguments.connectUri().isEmpty() || !arguments.tokenFile().isEmpty())
+    const bool isElsewhere = !arguments.positional(1).isEmpty() || !arguments.connectUri().isEmpty()
+        || !arguments.tokenFile().isEmpty();
+    if (arguments.isSet(u"all"_s) && (isElsewhere || !arguments.config().isEmpty()))
         return report({ErrorCode::Usage, u"--all"_s, u"selects all instances of this machine"_s,
             u"remove ID, --instance, --config, --connect and --token-file"_s});
+    if (!arguments.isSet(u"all"_s) && (isElsewhere || arguments.config().isEmpty()))
+        return report({ErrorCode::Usage, u"--kind"_s, u"update takes the turn of this host"_s,
+            u"run it on that host, with --all or --instance"_s});
     const Result<std::vector<HostInstance>> instances = findHostInstances(arguments);
     if (!instances)
         return report(instances.error(), arguments);

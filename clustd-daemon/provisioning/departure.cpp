@@ -448,8 +448,8 @@ Result<void> Departure::handOverIfMaster()
     }
     // Turn on maintenance mode, so that the service cannot move back here before clustd stops.
     // The command has already decided about the redundancy.
-    const QCborMap params{
-        {u"on"_s, true}, {u"reason"_s, u"leaving"_s}, {u"ignore_redundancy"_s, true}};
+    const QCborMap params{{u"on"_s, true}, {u"kind"_s, u"leaving"_s}, {u"reason"_s, u"leaving"_s},
+        {u"ignore_redundancy"_s, true}};
     static_cast<void>(m_daemon.request(u"maintenance"_s, params));
     return {};
 }

@@ -342,6 +342,18 @@
         <translation>%1 ist in Wartung und verhindert ein Failover, falls dort die neuesten Daten liegen</translation>
     </message>
     <message>
+        <source>wait for the update of %1; if it is no longer running, start it again</source>
+        <translation>auf das Update von %1 warten; falls es nicht mehr läuft, es erneut starten</translation>
+    </message>
+    <message>
+        <source>correct the fault on %1, and run the update again</source>
+        <translation>den Fehler auf %1 beheben und das Update erneut ausführen</translation>
+    </message>
+    <message>
+        <source>if no work is in progress on %1, run &apos;clustd maintenance off --all&apos; there</source>
+        <translation>falls auf %1 keine Arbeit läuft, dort &apos;clustd maintenance off --all&apos; ausführen</translation>
+    </message>
+    <message>
         <source>run &apos;clustd maintenance off %1&apos;</source>
         <translation>&apos;clustd maintenance off %1&apos; ausführen</translation>
     </message>

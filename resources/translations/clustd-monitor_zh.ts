@@ -342,6 +342,18 @@
         <translation>%1 正在维护，若其数据最新则会阻止故障转移</translation>
     </message>
     <message>
+        <source>wait for the update of %1; if it is no longer running, start it again</source>
+        <translation>等待 %1 的更新完成；如果更新已不再运行，请重新启动更新</translation>
+    </message>
+    <message>
+        <source>correct the fault on %1, and run the update again</source>
+        <translation>排除 %1 上的故障，然后重新运行更新</translation>
+    </message>
+    <message>
+        <source>if no work is in progress on %1, run &apos;clustd maintenance off --all&apos; there</source>
+        <translation>如果 %1 上没有正在进行的工作，请在该机器上运行 &apos;clustd maintenance off --all&apos;</translation>
+    </message>
+    <message>
         <source>run &apos;clustd maintenance off %1&apos;</source>
         <translation>运行 &apos;clustd maintenance off %1&apos;</translation>
     </message>

@@ -272,15 +272,16 @@ def two_runs_take_one_machine_down(site):
     site.expect([f"{first} update"])
 
 
-def simultaneous_claims_are_withdrawn(site):
+def a_claimed_host_keeps_others_from_their_turn(site):
     _, first, second = site.roles()
-    run = site.start("--timeout", "5", COMMAND, first, hold="before-update")
-    site.clustd(second, "maintenance", "on", "--reason", "rolling-update (other)")
-    until("the claim is seen", lambda: "(other)" in str(site.cluster.status(HOSTS.index(first))))
+    run = site.start(COMMAND, first, hold="before-update")
+    refused = site.cluster.command(HOSTS.index(second), "host", "may-stop")
+    check(f"a second host may stop: {refused}", refused.returncode == 6 and "rolling update" in refused.stdout)
+    site.clustd(second, "maintenance", "on", "--reason", "rolling-update (a reason is only text)")
     site.proceed()
-    site.finish(run, 1, f"{first} is left as follower, not in maintenance")
-    site.expect([], {second: "rolling-update (other)"})
+    site.finish(run)
     site.clustd(second, "maintenance", "off")
+    site.expect(both_actions(first))
 
 
 def a_failed_command_is_repeated_first(site):
@@ -355,7 +356,7 @@ def the_update_repairs_the_successors(site):
 STORY = [three_voters_have_a_reporting_replica, the_master_is_last_and_moves_once, the_hosts_are_compared_with_the_cluster, a_cancelled_run_begins_nothing,
          a_move_that_needs_consent_changes_no_host, a_failed_test_returns_the_service, a_test_that_failed_before_counts_from_the_move,
          a_test_that_fails_after_a_host_stops_the_script, a_new_master_is_postponed, a_second_run_completes_a_killed_one, a_reboot_may_kill_its_own_step,
-         two_runs_take_one_machine_down, simultaneous_claims_are_withdrawn, a_failed_command_is_repeated_first, a_host_does_not_return,
+         two_runs_take_one_machine_down, a_claimed_host_keeps_others_from_their_turn, a_failed_command_is_repeated_first, a_host_does_not_return,
          no_reboot_after_the_loss_of_another_machine, other_maintenance_and_a_pause_are_respected, a_failed_successor_ends_the_maintenance,
          the_update_repairs_the_successors]
 

@@ -50,6 +50,8 @@ template <typename T> void fill(T &value)
         value = !value;
     else if constexpr (std::is_integral_v<T>)
         value = 7;
+    else if constexpr (std::is_enum_v<T>)
+        value = T(1);
     else if constexpr (std::is_same_v<T, QString>)
         value = QStringLiteral("said");
     else if constexpr (std::is_same_v<T, QStringList>)

@@ -143,6 +143,7 @@ control::DriverRow ManagedDriver::row() const
         toText(isUpPromoted ? Phase::Promoted : m_phase), m_isHealthy, m_statusDetail,
         m_failureOutput};
     row.isPending = config().runOn == RunOn::All && !isWorking() && !isExcused();
+    row.isMountBusy = m_isMountBusy;
     row.alarms = m_alarms;
     row.keys = config().written;
     const CheckResult &check = m_checkHistory.result();
@@ -176,6 +177,7 @@ bool ManagedDriver::isWorking() const
 void ManagedDriver::setPhase(Phase phase, const QString &detail, const QString &output)
 {
     m_phase = phase;
+    m_isMountBusy = m_isMountBusy && phase == Phase::Started;
     if (phase == Phase::Started)
         m_mountWatch.begin();
     else if (phase != Phase::Failed)
@@ -508,6 +510,7 @@ void ManagedDriver::reportStopObstacle(const QString &what)
 
 void ManagedDriver::setForeignMountUsers(const QString &text)
 {
+    m_isMountBusy = m_phase == Phase::Started && !text.isEmpty();
     if (m_phase == Phase::Started && m_isHealthy && text != m_statusDetail)
         setPhase(m_phase, text);
 }

@@ -243,6 +243,7 @@ private:
     QString m_knownMaster;
     Phase m_phase = Phase::Stopped;
     QString m_statusDetail;
+    bool m_isMountBusy = false;
     /// The output of the program that failed; empty unless the driver has failed.
     QString m_failureOutput;
     std::map<QString, control::AlarmMessage>

@@ -1,6 +1,8 @@
 #include "node/requests/request_router.h"
 
+#include "control/host_readiness.h"
 #include "control/row_codec.h"
+#include "control/successors.h"
 #include "drivers/contract/driver_type.h"
 #include "node/node_text.h"
 #include "util/log_categories.h"
@@ -53,13 +55,31 @@ void handleUnstatedRisksRequest(
         QCborArray::fromStringList(config::idsOf(parts.viewSources.self.unstatedRisks))}});
 }
 
+void handleSurveyRequest(
+    const Collaborators &parts, const serving::Asker & /*asker*/, const serving::Reply &reply)
+{
+    parts.turns.handleSurvey(reply);
+}
+
+/// H2: the holder of a turn counts on the other machines. Returns why it needs this one, if it
+/// does.
+QString whyNeededByTurn(const control::ClusterStatus &status)
+{
+    const bool isAnyPresent = std::ranges::any_of(status.nodes, [&](const control::NodeRow &node) {
+        return node.id != status.self && node.isReachable() && control::holdsTurn(node);
+    });
+    return isAnyPresent && status.set.voters.contains(status.self)
+        ? control::whyIndispensable(status, false)
+        : QString();
+}
+
 /// Returns the handlers of the requests that a machine carries out locally, by request name
 /// (docs/PROTOCOL.md).
 const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers()
 {
     static const QHash<QString, decltype(&handleResetFailedRequest)> handlers{
         {u"let_go"_s, &handleKeepServicesOnExitRequest},
-        {u"reset_failed"_s, &handleResetFailedRequest},
+        {u"reset_failed"_s, &handleResetFailedRequest}, {u"survey"_s, &handleSurveyRequest},
         {u"file_digests"_s, &handleFileDigestsRequest},
         {u"unstated_risks"_s, &handleUnstatedRisksRequest}};
     return handlers;
@@ -78,6 +98,18 @@ void RequestRouter::order(
     if (name == kProbePortsRequest)
         return m_portProbe.handleRequest(m_collaborators.viewSources.self.config.drivers, reply);
     localRequestHandlers().value(name)(m_collaborators, asker, reply);
+}
+
+void RequestRouter::leave(const serving::LeaveRequest &request, const serving::Reply &reply)
+{
+    const bool hasBegun = m_collaborators.viewSources.settings.current().maintenance.isDeparture;
+    if (const QString why
+        = hasBegun || request.isForced || !m_collaborators.viewSources.lookout.isOfQuorum()
+            ? QString()
+            : whyNeededByTurn(status());
+        !why.isEmpty())
+        return refuse(reply, u"refused"_s, why + u"; try again when that turn has ended"_s);
+    m_collaborators.membershipRequests.handleLeaveRequest(request, reply);
 }
 
 void RequestRouter::rebuild(
@@ -107,6 +139,8 @@ void RequestRouter::rebuild(
     if (acceptsDowntime || !situation.commitRule || !situation.master
         || situation.master == self.nodeId())
         return begin({});
+    if (const QString why = whyNeededByTurn(status()); !why.isEmpty())
+        return begin(why);
     m_collaborators.approvals.requestApprovalWithRetries(
         {serving::ApprovalRequest::Command::Rebuild, self.id()}, [begin](const auto &answer) {
             begin(answer ? QString()

@@ -7,6 +7,7 @@
 #include "node/health/port_probe.h"
 #include "node/requests/membership_requests.h"
 #include "node/requests/role_requests.h"
+#include "node/requests/turn_requests.h"
 #include "node/status/cluster_view.h"
 
 namespace clustd::node {
@@ -30,6 +31,7 @@ public:
         mastership::Services &services;
         MembershipApprovals &approvals;
         MembershipRequests &membershipRequests;
+        TurnRequests &turns;
         FailedStarts &failedStarts;
     };
     /// All references must outlive this object.
@@ -44,7 +46,9 @@ public:
     }
     [[nodiscard]] control::ClusterStatus status() const override
     {
-        return m_collaborators.clusterView.status();
+        control::ClusterStatus now = m_collaborators.clusterView.status();
+        m_collaborators.turns.showClaim(now);
+        return now;
     }
     [[nodiscard]] quint64 clusterNumber() const override
     {
@@ -77,12 +81,17 @@ public:
     }
     void maintenance(const serving::MaintenanceRequest &request, serving::Reply reply) override
     {
-        m_collaborators.membershipRequests.handleMaintenanceRequest(request, reply);
+        m_collaborators.turns.handleMaintenance(request, reply);
     }
-    void leave(const serving::LeaveRequest &request, const serving::Reply &reply) override
+    void claimTurn(const serving::TurnRequest &request, const serving::Reply &reply) override
     {
-        m_collaborators.membershipRequests.handleLeaveRequest(request, reply);
+        m_collaborators.turns.handleClaim(request, reply);
     }
+    [[nodiscard]] bool freeTurn(const QString &machine, const serving::Reply &reply) override
+    {
+        return m_collaborators.turns.freeTurn(machine, reply);
+    }
+    void leave(const serving::LeaveRequest &request, const serving::Reply &reply) override;
     void approve(const serving::ApprovalRequest &request, const serving::Reply &reply) override
     {
         m_collaborators.approvals.decideAsMaster(request, reply);

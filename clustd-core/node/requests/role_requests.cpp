@@ -4,7 +4,6 @@
 #include "control/move_consent.h"
 #include "control/request_limits.h"
 #include "drivers/contract/driver_type.h"
-#include "drivers/contract/mount_provider.h"
 #include "mastership/services.h"
 #include "node/node_text.h"
 #include "util/find_by.h"
@@ -63,18 +62,6 @@ serving::Reply withDnsTtl(serving::Reply reply, const config::Config &config)
     };
 }
 
-/// R6: the row of a working mount has a detail only while other programs use the mount.
-QString describeBusyMount(const config::Config &config, const std::vector<control::DriverRow> &rows)
-{
-    for (const drivers::DriverConfig &driver : config.drivers) {
-        const control::DriverRow *row = findBy(rows, &control::DriverRow::name, driver.name);
-        if (driver.runOn == drivers::RunOn::Master && !drivers::providedMount(driver).isEmpty()
-            && row != nullptr && row->isUp() && row->healthy && !row->detail.isEmpty())
-            return row->detail;
-    }
-    return {};
-}
-
 } // namespace
 
 RoleRequests::RoleRequests(const Collaborators &parts)
@@ -92,11 +79,11 @@ RoleRequests::RoleRequests(const Collaborators &parts)
     connect(&parts.election, &mastership::ElectionLoop::moveCancelled, this,
         &RoleRequests::handleCancelledMove);
     parts.policy.setFailbackCondition([this](const NodeId &) {
-        const QString busy
-            = describeBusyMount(m_collaborators.self.config, m_collaborators.services.drivers());
-        if (!busy.isEmpty())
-            qCInfo(lcElection).noquote() << busy + u" -> postpone the failback"_s;
-        return busy.isEmpty();
+        const std::vector<control::DriverRow> rows = m_collaborators.services.drivers();
+        const control::DriverRow *busy = findBy(rows, &control::DriverRow::isMountBusy, true);
+        if (busy != nullptr) // R6
+            qCInfo(lcElection).noquote() << busy->detail + u" -> postpone the failback"_s;
+        return busy == nullptr;
     });
     parts.policy.setLossCheck(
         [this](const mastership::HandOverWanted &wanted) { return lossCheckOf(wanted); });
@@ -493,8 +480,10 @@ void RoleRequests::setMaintenance(
 {
     const QDateTime until = request.on ? endOf(request.forMs) : QDateTime();
     m_collaborators.settings.modifyAndSave([&](storage::Settings &settings) {
-        settings.maintenance = {request.on, until, request.reason, request.asker,
-            request.on && (request.isDeparture || settings.maintenance.isDeparture)};
+        const bool isDeparture
+            = request.on && (request.isDeparture || settings.maintenance.isDeparture);
+        settings.maintenance = {request.on, until, request.reason, request.asker, isDeparture,
+            isDeparture ? election::MaintenanceKind::Leaving : request.kind};
     });
     m_wasInMaintenance = request.on;
     if (!request.on)

@@ -53,6 +53,8 @@ public:
     /// Returns the address at which the other machines reach this one.
     [[nodiscard]] QUrl advertisedAddress() const { return m_address; }
     [[nodiscard]] control::LinkRow link() const;
+    /// Call it only after connectTo().
+    [[nodiscard]] etcd::Servers &servers() { return m_register->servers(); }
     /// Forwards a client's request to another machine through that machine's client port. See
     /// ControlBackend::askElsewhere().
     [[nodiscard]] bool ask(const QString &machine, const wire::Request &request,

@@ -1,5 +1,6 @@
 #include "node/state/peer_detail.h"
 
+#include "control/maintenance_reasons.h"
 #include "control/row_codec.h"
 
 #include <QCborArray>
@@ -62,7 +63,8 @@ QCborMap toCbor(const PeerDetail &detail, const QDateTime &now)
     if (detail.isInMaintenance)
         map[u"maintenance_order"_s]
             = QCborMap{{u"by"_s, detail.maintenance.by}, {u"reason"_s, detail.maintenance.reason},
-                {u"left_ms"_s, leftMs(detail.maintenance.until, now)}};
+                {u"left_ms"_s, leftMs(detail.maintenance.until, now)},
+                {u"kind"_s, nameOfValue(detail.maintenance.kind)}};
     if (detail.notify != notify::Readiness::None)
         map[u"notify"_s] = notify::toText(detail.notify);
     // A span, since two wall clocks need not agree.
@@ -90,6 +92,8 @@ PeerDetail detailFromCbor(const QCborMap &map, const QString &sender, const QDat
     const QCborMap order = map[u"maintenance_order"_s].toMap();
     detail.maintenance = {detail.isInMaintenance, endOf(order, now),
         order[u"reason"_s].toString().left(kWordsMax), order[u"by"_s].toString().left(kWordsMax)};
+    detail.maintenance.kind = valueNamed<election::MaintenanceKind>(order[u"kind"_s].toString())
+                                  .value_or(control::kindOfReason(detail.maintenance.reason));
     detail.pause.term = Term{toUnsigned(pause[u"term"_s])};
     detail.pause.n = toUnsigned(pause[u"n"_s]);
     detail.notify = notify::readinessOf(map[u"notify"_s].toString());

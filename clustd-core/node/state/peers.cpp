@@ -163,12 +163,21 @@ void Peers::expire(const NodeId &machine)
     // R9: a machine that holds data is missed while it reboots, but not after `clustd leave`.
     const PeerDetail &detail = known->second.detail;
     const bool isMissed = std::ranges::any_of(detail.checks, &CheckReportRow::isRedundancy)
-        && detail.maintenance.reason != u"leaving";
+        && detail.maintenance.kind != election::MaintenanceKind::Leaving;
     if (detail.isShuttingDown && !isMissed)
         m_statusByMachine.erase(known);
     else
         known->second.expiredAt = m_self.clock.now();
     Q_EMIT changed(machine);
+}
+
+bool Peers::forgetTurnOf(const NodeId &machine)
+{
+    const auto known = m_statusByMachine.find(machine);
+    if (known == m_statusByMachine.end() || !isTurn(known->second.detail.maintenance.kind))
+        return false;
+    known->second.detail.maintenance.kind = election::MaintenanceKind::Plain;
+    return true;
 }
 
 void Peers::look()

@@ -52,6 +52,8 @@ public:
     void setEtcdReachable(bool isReachable) { m_isEtcdReachable = isReachable; }
     /// Records that the entry of @p machine in etcd has expired.
     void expire(const NodeId &machine);
+    /// Forgets the turn in the last status of an absent @p machine. Returns whether there was one.
+    bool forgetTurnOf(const NodeId &machine);
 
     /// Updates the alarms about peers. Call it about once a second.
     void look();

@@ -24,15 +24,15 @@ PersistentSettings::PersistentSettings(
         restoreLastAddresses(name, addresses);
     connect(&store, &storage::StateStore::fileFailed, this,
         [this, &alarms, code, machine](const QString &name, const QString &why) {
-            m_hasLastSaveFailed = true;
             alarms.set(true, code, machine, name + u": "_s + why);
+            finishSave(name + u": "_s + why);
         });
     connect(&store, &storage::StateStore::fileWritten, this, [this, &alarms, code, machine] {
-        m_hasLastSaveFailed = false;
         alarms.set(false, code, machine, {});
+        finishSave({});
     });
     connect(&store, &storage::StateStore::probed, this, [this](const QString &why) {
-        if (why.isEmpty() && m_hasLastSaveFailed)
+        if (why.isEmpty() && !m_saveFailure.isEmpty())
             save();
     });
 }
@@ -69,8 +69,25 @@ void PersistentSettings::shiftExpiriesAfterClockStep() const
         save();
 }
 
+void PersistentSettings::awaitSave(const std::function<void(const QString &)> &done)
+{
+    if (m_isSaving)
+        m_awaitingSave.push_back(done);
+    else
+        done(m_saveFailure);
+}
+
+void PersistentSettings::finishSave(const QString &failure)
+{
+    m_isSaving = false;
+    m_saveFailure = failure;
+    for (const auto &done : std::exchange(m_awaitingSave, {}))
+        done(failure);
+}
+
 void PersistentSettings::save() const
 {
+    m_isSaving = true;
     m_store.writeFile(QLatin1StringView(storage::kSettingsName), m_settings.toJson());
 }
 

@@ -6,6 +6,9 @@
 #include "storage/state_store.h"
 #include "util/clock.h"
 
+#include <functional>
+#include <vector>
+
 namespace clustd::node {
 
 /// The run-time settings that survive restarts: maintenance, the cluster's pause, and the record of
@@ -44,6 +47,10 @@ public:
         Q_EMIT changed();
     }
 
+    /// Calls @p done when the store has reported on the latest change, with why it has failed or an
+    /// empty string.
+    void awaitSave(const std::function<void(const QString &)> &done);
+
     /// Stores the addresses of the host names in @p machines, if they have changed. The next daemon
     /// then reaches its peers without a resolver.
     void storeAddressesOf(const std::vector<config::Machine> &machines);
@@ -53,6 +60,7 @@ Q_SIGNALS:
 
 private:
     void save() const;
+    void finishSave(const QString &failure);
     void shiftExpiriesAfterClockStep() const;
     [[nodiscard]] qint64 wallMinusMonotonicMs() const;
 
@@ -62,8 +70,9 @@ private:
     /// The wall clock minus the monotonic clock, as measured at the last check for a jump of the
     /// wall clock.
     mutable qint64 m_wallMinusMonotonicMs;
-    /// True if the last attempt to write the settings to disk failed.
-    bool m_hasLastSaveFailed = false;
+    QString m_saveFailure; ///< Why the last write has failed; empty if it has not.
+    mutable bool m_isSaving = false;
+    std::vector<std::function<void(const QString &)>> m_awaitingSave;
 };
 
 } // namespace clustd::node

@@ -93,9 +93,12 @@ void fillMaintenance(control::NodeRow &row, const PeerDetail &detail)
     row.maintenance = detail.isInMaintenance;
     row.fencing = detail.fencingMechanisms;
     const storage::Maintenance &maintenance = detail.maintenance;
-    if (row.maintenance)
-        row.maintenanceOrder
-            = {maintenance.by, maintenance.reason, toIsoUtcText(maintenance.until)};
+    if (!row.maintenance)
+        return;
+    row.maintenanceOrder = {maintenance.by, maintenance.reason, toIsoUtcText(maintenance.until)};
+    // The turn of a machine that cannot report its end still ends on time.
+    if (maintenance.holds(QDateTime::currentDateTimeUtc()) || row.link == u"up")
+        row.maintenanceKind = maintenance.kind;
 }
 
 QStringList driversWithFailedStart(const ViewSources &sources, drivers::OnFailure onFailure)

@@ -353,7 +353,7 @@ QString Explanations::whyNoSuccessor(const QStringList &down, const QStringList 
         const QString fact
             = u"%1 takes over only if %2, which is in maintenance, has no newer data"_s.arg(
                 successor, node.id);
-        return control::mayAdviseMaintenanceOff(node, status)
+        return control::mayAdviseMaintenanceOff(node, status) && !control::holdsTurn(node)
             ? u"%1; otherwise run 'clustd maintenance off %2'"_s.arg(fact, node.id)
             : fact;
     }

@@ -231,15 +231,14 @@ private Q_SLOTS:
 
     void aMaintenanceThatAScriptHasLeftBehindIsReported()
     {
-        const auto maintain = [this](const QString &reason) {
-            return m_cluster
-                ->command(m_master,
-                    {u"maintenance"_s, u"on"_s, m_cluster->id(3 - m_master), u"--reason"_s, reason})
-                .code;
+        const auto maintain = [this](const QString &kind) {
+            return m_cluster->command(3 - m_master, {u"maintenance"_s, u"on"_s, u"--kind"_s, kind});
         };
         const QString left = u"a rolling update has left %1"_s.arg(m_cluster->id(3 - m_master));
-        QCOMPARE(maintain(u"rolling-update (1)"_s), 0);
-        QCOMPARE(maintain(u"rolling-update (stopped)"_s), 0);
+        for (const QString &kind : {u"update"_s, u"stopped-update"_s}) {
+            const auto result = maintain(kind);
+            QVERIFY2(result.code == 0, result.err.constData());
+        }
         QTRY_COMPARE_WITH_TIMEOUT(heard(left).size(), 3, kWait);
     }
 };

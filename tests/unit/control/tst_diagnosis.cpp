@@ -98,6 +98,31 @@ class TestDiagnosis : public QObject
         return diagnose(status).problems.at(0).remedy;
     }
 
+    /// cm-2 is in a plain maintenance in @p status. Its turns get other remedies.
+    static void checkRemediesOfTurns(ClusterStatus status, bool isEndAdvised)
+    {
+        using clustd::election::MaintenanceKind;
+        const auto remediesFor = [&status](MaintenanceKind kind) {
+            status.nodes[1].maintenanceKind = kind;
+            QString remedies;
+            for (const Problem &problem : diagnose(status).problems)
+                remedies += problem.remedy;
+            return remedies;
+        };
+        const QString end = u"on cm-2, run 'clustd maintenance off --all' there"_s;
+        const bool endsPlain = remediesFor(MaintenanceKind::Plain).contains(u"off cm-2");
+        QVERIFY(isEndAdvised || !endsPlain);
+        status.instance = u"db"_s;
+        QCOMPARE(remediesFor(MaintenanceKind::Host).contains(end), endsPlain);
+        for (const MaintenanceKind kind :
+            {MaintenanceKind::Update, MaintenanceKind::StoppedUpdate}) {
+            const QString remedies = remediesFor(kind);
+            QVERIFY2(!remedies.contains(u"off cm-2"), qPrintable(remedies));
+            if (kind == MaintenanceKind::Update || verdictOf(status) <= Verdict::Degraded)
+                QVERIFY2(!remedies.contains(end), qPrintable(remedies));
+        }
+    }
+
 private Q_SLOTS:
     void namesComeFromTheTextOnlyIfAnEarlierReleaseSentNoFields()
     {
@@ -197,11 +222,12 @@ private Q_SLOTS:
             standby.nodes[1].role = u"standby"_s;
             QVERIFY(!isAdvised(standby));
             ClusterStatus stillVoting = ordinary;
-            stillVoting.nodes[1].maintenanceOrder = OrderRow{{}, u"reporting"_s, {}};
+            stillVoting.nodes[1].maintenanceKind = clustd::election::MaintenanceKind::Reporting;
             QVERIFY(!isAdvised(stillVoting));
             ClusterStatus departing = ordinary;
             departing.alarms.push_back({u"leave-unfinished"_s, u"cm-2"_s, u"it has begun"_s});
             QVERIFY(!isAdvised(departing));
+            checkRemediesOfTurns(ordinary, isAdvised(ordinary));
         }
         QVERIFY(advised > 100);
     }

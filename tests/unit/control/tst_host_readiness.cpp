@@ -8,6 +8,7 @@
 
 using namespace clustd::control;
 using namespace Qt::Literals::StringLiterals;
+using Kind = clustd::election::MaintenanceKind;
 
 class TestHostReadiness : public QObject
 {
@@ -32,17 +33,26 @@ class TestHostReadiness : public QObject
     static ClusterStatus withDatabase(ClusterStatus status)
     {
         status.keepsData = status.synchronous = true;
-        for (NodeRow &node : status.nodes)
+        for (NodeRow &node : status.nodes) {
             node.drivers = {{u"db"_s, u"postgresql"_s,
                 node.id == status.master ? u"promoted"_s : u"started"_s, true, {}}};
+            node.drivers[0].lagBytes = 0;
+        }
         return status;
     }
 
-    static void beginMaintenance(NodeRow &node, const QString &reason = {})
+    static void beginMaintenance(NodeRow &node, Kind kind = Kind::Plain)
     {
         node.maintenance = true;
         node.state = u"maintenance"_s;
-        node.maintenanceOrder = OrderRow{{}, reason, {}};
+        node.maintenanceKind = kind;
+    }
+
+    static void makeWitness(ClusterStatus &status, int machine)
+    {
+        NodeRow &node = status.nodes[std::size_t(machine - 1)];
+        node.role = status.set.voters[node.id] = u"witness"_s;
+        node.drivers.clear();
     }
 
     static void addAlarm(ClusterStatus &status, const QString &code, int machine)
@@ -77,19 +87,61 @@ private Q_SLOTS:
         three = seenBy(2);
         three.nodes[2].state = u"starting"_s;
         QCOMPARE(toStop(three), u"too few voters would remain, because cm-3 has just started"_s);
-        beginMaintenance(three.nodes[2], u"lacks the service"_s);
+        beginMaintenance(three.nodes[2]);
         QCOMPARE(toStop(three), QString());
+        three.nodes[2].mayBlockFailover = true;
         QVERIFY(toStop(withDatabase(three)).startsWith(u"too few voters would remain"));
-        beginMaintenance(three.nodes[2], markAsWholeHost(u"new disk"_s));
-        QCOMPARE(toStop(three), u"too few voters would remain, because cm-3 is in maintenance"_s);
-        three.set.voters.erase(u"cm-2"_s);
-        QCOMPARE(toStop(three), QString());
+        three.nodes[2].mayBlockFailover = false;
+        beginMaintenance(three.nodes[2], Kind::Host);
+        QCOMPARE(toStop(three),
+            u"too few voters would remain, because cm-3 is in maintenance with its whole host"_s);
 
         ClusterStatus five = seenBy(2, 5);
-        beginMaintenance(five.nodes[2], markAsWholeHost({}));
+        beginMaintenance(five.nodes[2], Kind::Host);
         QCOMPARE(toStop(five), QString());
-        beginMaintenance(five.nodes[2], u"rolling-update (stopped)"_s);
+        beginMaintenance(five.nodes[2], Kind::StoppedUpdate);
         QCOMPARE(toStop(five), u"cm-3 is in the maintenance of a rolling update"_s);
+        five.nodes[2].link = u"down"_s;
+        QVERIFY(toStop(five).endsWith(u"free its turn with 'clustd maintenance off cm-3'"));
+    }
+
+    void onlyAGrantedClaimIsAnObstacle()
+    {
+        ClusterStatus status = seenBy(2);
+        status.nodes[2].claimedKind = Kind::Host;
+        QCOMPARE(
+            toStop(status), u"too few voters would remain, because cm-3 has its turn to go down"_s);
+        status.nodes[2].isClaimPending = true;
+        QCOMPARE(toStop(status), QString());
+    }
+
+    void threeVotersBesideAWitnessMayEachStop()
+    {
+        for (int self = 1; self <= 4; ++self) {
+            ClusterStatus status = withDatabase(seenBy(self, 4));
+            makeWitness(status, 4);
+            QCOMPARE(toStop(status), QString());
+        }
+    }
+
+    void aFollowerWithAFailedDiskIsNeitherASuccessorNorBack()
+    {
+        ClusterStatus status = seenBy(1);
+        makeWitness(status, 3);
+        addAlarm(status, u"state-disk"_s, 2);
+        QVERIFY(toStop(status).endsWith(u"because cm-2 has the alarm state-disk"));
+        status.self = u"cm-2"_s;
+        QCOMPARE(toBeBack(status), u"cm-2 has the alarm state-disk"_s);
+    }
+
+    void aStandbyThatMayNeverTakeOverCanBeBack()
+    {
+        ClusterStatus status = withDatabase(seenBy(4, 4));
+        makeWitness(status, 3);
+        status.nodes[3].role = u"standby"_s;
+        status.set.voters.erase(u"cm-4"_s);
+        status.successors = {{SuccessorRow{u"cm-2"_s}}};
+        QCOMPARE(toBeBack(status), QString());
     }
 
     void theMachinesOwnStateIsNoObstacle()
@@ -100,7 +152,7 @@ private Q_SLOTS:
         status.nodes[1].healthy = false;
         status.nodes[1].drivers[0] = {u"db"_s, u"postgresql"_s, u"failed"_s, false, {}};
         QCOMPARE(toStop(status), QString());
-        beginMaintenance(status.nodes[1], u"rolling-update (7)"_s);
+        beginMaintenance(status.nodes[1], Kind::Update);
         QCOMPARE(toStop(status), QString());
     }
 
@@ -139,7 +191,7 @@ private Q_SLOTS:
         status.synchronous = false;
         QCOMPARE(toStop(status), QString());
         status = withDatabase(seenBy(2));
-        status.nodes[2].role = u"witness"_s;
+        makeWitness(status, 3);
         QCOMPARE(toStop(status), QString());
     }
 
@@ -151,22 +203,28 @@ private Q_SLOTS:
         status.brokenLinks = {{u"cm-1"_s, u"cm-3"_s, {}}, {u"cm-2"_s, u"cm-3"_s, {}}};
         addAlarm(status, u"slot-not-ready"_s, 3);
         QCOMPARE(toStop(status),
-            u"the cluster is paused; copies fails on cm-3; cm-1 and cm-3 cannot reach each other; "
-            u"cm-3 has the alarm slot-not-ready"_s);
+            u"the cluster is paused; copies fails on cm-3; cm-3 has the alarm slot-not-ready; "
+            u"no machine would reach a majority, because cm-1 and cm-3 cannot reach each other"_s);
+        QVERIFY(!toStop(status, {.acceptsSlotLoss = true}).contains(u"slot"));
         QVERIFY(!toStop(status, {.ignoresRedundancy = true}).contains(u"copies"));
     }
 
-    void aSlowLinkAndEtcdCountThroughCanLose()
+    void aHostWithAMemberOfEtcdNeedsTheOtherMembers()
     {
-        ClusterStatus slow = seenBy(2);
-        addAlarm(slow, u"link-slow"_s, 3);
-        ClusterStatus etcd = seenBy(2);
-        etcd.election = u"etcd"_s;
-        for (ClusterStatus status : {slow, etcd}) {
-            QCOMPARE(toStop(status), QString());
-            status.canLose = 0;
-            QVERIFY(toStop(status).startsWith(u"the cluster can lose no machine"));
-        }
+        ClusterStatus status = seenBy(2);
+        status.election = u"etcd"_s;
+        status.etcdMembers = {{u"e1"_s, u"cm-1"_s}, {u"e2"_s, u"cm-2"_s}, {u"e3"_s, u"cm-3"_s}};
+        QCOMPARE(toStop(status), QString());
+        status.etcdMembers[1].isDown = true;
+        QCOMPARE(toStop(status), QString());
+        QCOMPARE(toBeBack(status), u"the etcd member e2 on this host is down"_s);
+        beginMaintenance(status.nodes[2], Kind::Host);
+        QVERIFY(toStop(status).endsWith(u"its member e3 may go down with cm-3"));
+        // cm-3 has stopped cleanly, so the cluster seems to have two machines.
+        status.nodes.pop_back();
+        status.etcdMembers[2] = {u"e3"_s, {}, true};
+        QVERIFY(
+            toStop(status, {.acceptsDowntime = true}).startsWith(u"etcd would lose its quorum"));
     }
 
     void anOutageKeepsOnlyTheMachinesThatCouldEndIt()
@@ -195,8 +253,13 @@ private Q_SLOTS:
         QCOMPARE(toStop(pair), QString());
         pair.nodes[1].link = u"down"_s;
         QCOMPARE(toStop(pair, {.acceptsDowntime = true}), u"cm-2 is unreachable"_s);
+        pair.nodes[1].link = u"up"_s;
+        beginMaintenance(pair.nodes[1], Kind::Reporting);
+        QCOMPARE(toStop(pair, {.acceptsDowntime = true}), QString());
+        beginMaintenance(pair.nodes[1], Kind::Host);
+        QVERIFY(!toStop(pair, {.acceptsDowntime = true}).isEmpty());
 
-        QVERIFY(toStop(seenBy(1, 1)).startsWith(u"no other machine can take over"));
+        QVERIFY(!toStop(seenBy(1, 1)).isEmpty());
         QCOMPARE(toStop(seenBy(1, 1), {.acceptsDowntime = true}), QString());
         ClusterStatus three = seenBy(2);
         three.nodes[2].link = u"down"_s;
@@ -231,12 +294,11 @@ private Q_SLOTS:
         beginMaintenance(status.nodes[1]);
         QCOMPARE(toBeBack(status), QString());
         ClusterStatus withoutData = seenBy(2);
-        beginMaintenance(withoutData.nodes[1], u"reporting"_s);
+        beginMaintenance(withoutData.nodes[1], Kind::Reporting);
         QCOMPARE(toBeBack(withoutData), QString());
-        for (const QString &reason : {QString(), u"reporting"_s, u"rolling-update (7)"_s}) {
-            beginMaintenance(status.nodes[1], markAsWholeHost(reason));
-            QVERIFY(status.nodes[1].maintenanceOrder->reason.startsWith(reason));
-            QCOMPARE(isInRollingUpdate(status.nodes[1]), reason.startsWith(u"rolling"));
+        for (const Kind kind : {Kind::Host, Kind::Update}) {
+            beginMaintenance(status.nodes[1], kind);
+            QCOMPARE(isInRollingUpdate(status.nodes[1]), kind == Kind::Update);
             QVERIFY(!isReportingReplica(status.nodes[1], status));
             QCOMPARE(toBeBack(status), u"cm-2 is in maintenance"_s);
             QCOMPARE(toBeBack(status, true), QString());

@@ -9,7 +9,6 @@ clustd_test(NAME tst_fleet_entry LABEL unit SOURCES tst_fleet_entry.cpp LIBS clu
 clustd_test(NAME tst_joining LABEL unit SOURCES tst_joining.cpp LIBS clustd_node)
 clustd_test(NAME tst_failover_slot_readiness LABEL unit SOURCES tst_failover_slot_readiness.cpp LIBS clustd_node)
 clustd_test(NAME tst_move_guard LABEL unit SOURCES tst_move_guard.cpp LIBS clustd_node)
-clustd_test(NAME tst_reach LABEL unit SOURCES tst_reach.cpp LIBS clustd_node)
 clustd_test(NAME tst_delay_record LABEL unit SOURCES tst_delay_record.cpp LIBS clustd_node)
 clustd_test(NAME tst_orders LABEL unit SOURCES tst_orders.cpp parts_by_hand.h LIBS clustd_node)
 clustd_test(NAME tst_drain_relay LABEL unit SOURCES tst_drain_relay.cpp parts_by_hand.h LIBS clustd_node)

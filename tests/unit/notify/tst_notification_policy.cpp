@@ -1,5 +1,6 @@
 // Do people hear each thing once, from the right machine, and also when that one dies?
 
+#include "control/maintenance_reasons.h"
 #include "notify/notification_policy.h"
 #include "unit/control/sample_status.h"
 
@@ -52,6 +53,7 @@ public:
         pass(5s);
         status.nodes[2].maintenance = status.nodes[2].mayBlockFailover = true;
         status.nodes[2].maintenanceOrder = order;
+        status.nodes[2].maintenanceKind = control::kindOfReason(order.reason);
         status.canLose = 0;
     }
     void electAgain(const std::optional<QString> &master)

@@ -109,6 +109,8 @@ public:
         calls << u"maintenance %1 %2 by %3"_s.arg(request.on).arg(request.id, request.asker);
         finish(std::move(reply));
     }
+    void claimTurn(const TurnRequest &, const Reply &reply) override { finish(reply); }
+    [[nodiscard]] bool freeTurn(const QString &, const Reply &) override { return false; }
     void leave(const LeaveRequest &request, const Reply &reply) override
     {
         calls << u"leave %1 by %2"_s.arg(request.isDryRun).arg(request.asker);

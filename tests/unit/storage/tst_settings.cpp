@@ -31,6 +31,23 @@ private Q_SLOTS:
         QVERIFY(*read == settings);
     }
 
+    void theKindOfAMaintenanceIsStoredOrReadFromAnEarlierReason()
+    {
+        using Kind = election::MaintenanceKind;
+        const std::map<QByteArray, Kind> meanings{{"disk", Kind::Plain},
+            {"reporting", Kind::Reporting}, {"leaving", Kind::Leaving},
+            {"disk (whole host)", Kind::Host}, {"rolling-update (7)", Kind::Update},
+            {"rolling-update (stopped)", Kind::StoppedUpdate}};
+        for (const auto &[reason, kind] : meanings) {
+            const QByteArray stored
+                = R"({"schema": 1, "maintenance": {"on": true, "reason": "?"}})";
+            auto read = Settings::fromJson(QByteArray(stored).replace('?', reason));
+            QCOMPARE(read->maintenance.kind, kind);
+            read->maintenance.kind = Kind::Plain;
+            QCOMPARE(Settings::fromJson(read->toJson())->maintenance.kind, Kind::Plain);
+        }
+    }
+
     void nothingStoredIsTheDefaults() { QVERIFY(*Settings::fromJson({}) == Settings()); }
 
     void aDamagedFileIsAnErrorWithARemedy()
