@@ -3,7 +3,7 @@ add_library(clustd_sim STATIC administrator.cpp drifting_clock.h faults.cpp fami
     check_story.cpp doubt_story.cpp loss_story.cpp new_driver_story.cpp first_start_story.cpp crash_story.cpp data_safety_stories.cpp machine_storage.cpp family_sites.cpp family_suspension.cpp machine_suspension.cpp
     families.cpp family_sets.cpp family_failing.cpp family_register.cpp register_moves.cpp family_single.cpp going_on_stories.cpp judge.cpp lag_stories.cpp machine.cpp machine_host.cpp machine_policy.cpp mutations.cpp
     absent_data_stories.cpp broken_replica_stories.cpp network.cpp plan.cpp replicated_data.cpp runner.cpp scheduler.cpp service_stories.cpp shutdown_stories.cpp sim_cluster.cpp sim_register.cpp stranger.cpp
-    layout_stories.cpp single_copy_stories.cpp)
+    layout_stories.cpp machine_facts.cpp single_copy_stories.cpp survival_stories.cpp turn_stories.cpp)
 set_target_properties(clustd_sim PROPERTIES UNITY_BUILD ${CLUSTD_PCH} UNITY_BUILD_BATCH_SIZE 22)
 target_include_directories(clustd_sim PUBLIC ${CMAKE_SOURCE_DIR}/tests)
 target_link_libraries(clustd_sim PUBLIC clustd_policy_mutable clustd_guard Threads::Threads PRIVATE clustd_warnings clustd_crypto clustd_util clustd_qt_rules)
@@ -50,6 +50,8 @@ add_test(NAME sim_suspension COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --s
 set_tests_properties(sim_suspension PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 add_test(NAME sim_sites COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --sites --seeds ${sim_seeds})
 set_tests_properties(sim_sites PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
+add_test(NAME sim_hosts COMMAND chrt --idle 0 $<TARGET_FILE:clustd-sim> --hosts --seeds ${short_seeds})
+set_tests_properties(sim_hosts PROPERTIES LABELS sim TIMEOUT 1200 RESOURCE_LOCK idle COST 900)
 # Seeds that once broke a promise.
 foreach(seed 11359 18169 19069 456692594 2000001022 3000002676 3000013425 3000014017 3449404801
         3892105660 4200219634 5892106345)

@@ -35,6 +35,9 @@ public:
     void putBackOldFile(std::size_t host, std::size_t forgotten, bool keepsSynchronous);
     /// Gives every machine the current configuration.
     void applyAll();
+    /// Calls @p then once the master has approved, and gives up after a refusal or at @p deadline.
+    void obtain(const election::ApprovalAsked &asked, TrueTime deadline,
+        const std::function<void(bool isApproved)> &then);
 
     [[nodiscard]] const MachineFile &configuration() const { return m_configuration; }
     [[nodiscard]] bool isMember(std::size_t host) const;
@@ -49,9 +52,6 @@ private:
     void install(std::size_t host, std::optional<Term> broughtToken);
     void apply(std::size_t host);
     void distribute();
-    /// Calls @p then once the master has approved, and gives up after a refusal or at @p deadline.
-    void obtain(const election::ApprovalAsked &asked, TrueTime deadline,
-        const std::function<void(bool isApproved)> &then);
     [[nodiscard]] std::optional<election::Approval> askMaster(const election::ApprovalAsked &asked);
     void finishLeaving(std::size_t host);
     void judgeLastMachine(std::size_t host);

@@ -17,6 +17,8 @@ Family familyOf(std::uint64_t seed)
     static constexpr std::array kWithSuspension{Family::Suspension, Family::Chaos,
         Family::Suspension, Family::Data, Family::Suspension, Family::Single, Family::Sets,
         Family::Data, Family::Flapping, Family::Membership, Family::Failing};
+    if (seed >= kHostsSeeds)
+        return Family::Hosts;
     if (seed >= kSitesSeeds)
         return Family::Sites;
     if (seed >= kSuspensionSeeds)
@@ -56,6 +58,9 @@ Outcome runSeed(std::uint64_t seed, const std::function<void(const std::string &
         break;
     case Family::Register:
         runRegister(cluster);
+        break;
+    case Family::Hosts:
+        (seed % 2 == 0 ? runSurvivalStory : runTurnStory)(cluster, seed / 2);
         break;
     case Family::Sites:
         runSites(cluster);

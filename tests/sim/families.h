@@ -73,6 +73,11 @@ void runShutdownStory(SimCluster &cluster, std::uint64_t number);
 void runLayoutStory(SimCluster &cluster, std::uint64_t number);
 void runSingleCopyStory(SimCluster &cluster, std::uint64_t number);
 
+/// Removes machines whenever the rule for survival allows it (H1); any number will do.
+void runSurvivalStory(SimCluster &cluster, std::uint64_t number);
+/// All hosts ask for their turns, with and without faults (H2, H3); any number will do.
+void runTurnStory(SimCluster &cluster, std::uint64_t number);
+
 /// Starts a new cluster whose configuration has an unstated risk (R17).
 void runFirstStartStory(SimCluster &cluster);
 

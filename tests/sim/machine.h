@@ -4,6 +4,7 @@
 #include "election/move_losses.h"
 #include "election/planned_move.h"
 #include "election/probation.h"
+#include "election/survival.h"
 #include "guard/guard_rules.h"
 #include "mastership/mastership_policy.h"
 #include "mastership/rejected_check.h"
@@ -185,6 +186,7 @@ public:
     [[nodiscard]] bool isHelping() const { return m_service && m_isHelperUp; }
     [[nodiscard]] const election::NodeIncarnation &node() const { return m_node; }
     [[nodiscard]] election::View view() const;
+    [[nodiscard]] election::ClusterFacts facts() const;
     /// A majority has answered what it sent after @p time as master, and the guard knows.
     [[nodiscard]] bool hasRenewedSince(TrueTime time) const;
     /// How long before the guard would act another process last went on as this incarnation (G8);
@@ -222,6 +224,7 @@ private:
     void tellPolicy(mastership::PolicyEvent event);
     void carryOut(const mastership::Actions &actions);
     void schedulePolicy(Instant wakeAt);
+    void judgeOtherVoters();
     void noteUnhealthy();
     void findService();
     void restartService();
@@ -289,6 +292,7 @@ private:
     bool m_fileNamesRegister = false;
     bool m_usesRegister = false; ///< In force
     bool m_isHelperAble = true;
+    bool m_isDiskFailing = false;
     unsigned m_timesUnhealthy = 0;
     bool m_isPaused = false;
     std::optional<election::DurableState> m_file;

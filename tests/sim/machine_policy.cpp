@@ -467,14 +467,6 @@ void Machine::breakHelper(bool isAble)
         });
 }
 
-void Machine::setDiskFailing(bool isFailing)
-{
-    if (m_daemon)
-        callDaemon(m_cluster.random().upTo(6s), [this, isFailing] {
-            tellPolicy(mastership::StorageChanged{isFailing ? "read-only" : ""});
-        });
-}
-
 void Machine::setGuardSilent(bool isSilent)
 {
     if (m_daemon)

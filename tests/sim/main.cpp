@@ -100,6 +100,8 @@ std::uint64_t firstSeedOf(Family family)
         return kSuspensionSeeds;
     case Family::Sites:
         return kSitesSeeds;
+    case Family::Hosts:
+        return kHostsSeeds;
     case Family::Chaos:
     case Family::Sets:
     case Family::Single:
@@ -162,7 +164,7 @@ int main(int argc, char **argv)
     parser.setApplicationDescription(
         u"Runs the real election and the guard's rules in virtual time and checks the promises of "
         "docs/RULES.md.\nA seed names one run: its family (chaos, sets, single, flapping, "
-        "failing, register, data, membership, suspension, sites), its "
+        "failing, register, data, membership, suspension, sites, hosts), its "
         "machines and all that happens to them."_s);
     parser.addHelpOption();
     const QCommandLineOption seeds(u"seeds"_s,
@@ -178,6 +180,8 @@ int main(int argc, char **argv)
         u"Run seeds in which the service can be suspended: they begin at 4000000000."_s);
     const QCommandLineOption sites(
         u"sites"_s, u"Run seeds with slow links: they begin at 5000000000."_s);
+    const QCommandLineOption hosts(
+        u"hosts"_s, u"Run seeds in which hosts go down in turn: they begin at 6000000000."_s);
     const QCommandLineOption seed(u"seed"_s, u"Run this one."_s, u"N"_s);
     const QCommandLineOption trace(u"trace"_s, u"With --seed: print the transcript."_s);
     const QCommandLineOption mutations(
@@ -189,7 +193,7 @@ int main(int argc, char **argv)
         u"20000"_s);
     const QCommandLineOption jobs(u"jobs"_s, u"Threads (default: one per core)."_s, u"N"_s,
         QString::number(std::max(1U, std::thread::hardware_concurrency())));
-    parser.addOptions({seeds, from, fleet, data, membership, suspension, sites, seed, trace,
+    parser.addOptions({seeds, from, fleet, data, membership, suspension, sites, hosts, seed, trace,
         mutations, mutation, limit, jobs});
     parser.process(app);
 
@@ -202,7 +206,8 @@ int main(int argc, char **argv)
     };
     const std::uint64_t count = number(seeds);
     const std::uint64_t first = number(from)
-        + (parser.isSet(sites)             ? kSitesSeeds
+        + (parser.isSet(hosts)             ? kHostsSeeds
+                : parser.isSet(sites)      ? kSitesSeeds
                 : parser.isSet(suspension) ? kSuspensionSeeds
                 : parser.isSet(membership) ? kMembershipSeeds
                 : parser.isSet(data)       ? kDataSeeds

@@ -28,6 +28,8 @@ const char *toText(Family family)
         return "suspension";
     case Family::Sites:
         return "sites";
+    case Family::Hosts:
+        return "hosts";
     }
     return "?";
 }
@@ -143,10 +145,10 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
         for (std::size_t i = 0; i < count; ++i)
             plan.machines.push_back(machineNumber(number++, role));
     };
-    switch (family == Family::Sets         ? 8
-            : family == Family::Membership ? 3
-            : plan.hasData() ? (random.chance(1, 3) ? 0 : 2 + random.below(4)) // D4, D3
-                             : random.below(8)) {
+    switch (family == Family::Sets ? 8
+            : plan.isGrown()       ? 3
+            : plan.hasData()       ? (random.chance(1, 3) ? 0 : 2 + random.below(4)) // D4, D3
+                                   : random.below(8)) {
     case 8: // some of five, the rest waits to be let in
         add(2 + random.below(3), MachineRole::Voter);
         add(6 - number, MachineRole::Standby);
@@ -176,8 +178,8 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
         if (hasPriorities)
             machine.priority = 100 + std::int64_t(random.below(3)) * 50;
     }
-    const bool isTimed = family == Family::Single || family == Family::Flapping
-        || family == Family::Membership || family == Family::Suspension || family == Family::Sites
+    const bool isTimed = family == Family::Single || family == Family::Flapping || plan.isGrown()
+        || family == Family::Suspension || family == Family::Sites
         || family == Family::Failing; // What they ask is reckoned by one F.
     plan.hasMixedTimes = !isTimed && seed / kFamilies % 3 == 2;
     Random mixed(seed ^ 0x71ed71e5ULL);
@@ -188,7 +190,7 @@ Plan makePlan(Family family, std::uint64_t seed, Random &random)
     plan.weather = calmWeather(plan.timing);
     plan.serviceStartMax = plan.timing.heartbeat * 2;
     plan.serviceStopMax = plan.timing.heartbeat * 3;
-    plan.isFirstStart = random.chance(1, 5) || family == Family::Membership;
+    plan.isFirstStart = random.chance(1, 5) || plan.isGrown();
     plan.beginsWithVotes = family == Family::Register && seed % 8 == 5 && !plan.isFirstStart;
     if (family == Family::Sites)
         plan.weather.delayMax = plan.timing.rtt / 20; // This is the jitter.

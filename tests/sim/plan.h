@@ -23,7 +23,8 @@ enum class Family {
     Data, ///< Chaos, with a database: no confirmed write is lost (D1-D8)
     Membership, ///< Machines join, leave and are replaced among faults (J1-J6)
     Suspension, ///< Outages and stalls of every length, with a service that can be frozen (U1-U6)
-    Sites ///< Slow and uneven links: a master is elected and stays
+    Sites, ///< Slow and uneven links: a master is elected and stays
+    Hosts ///< Forecasts of survival come true, and hosts take turns (H1-H3)
 };
 /// Of those that share the seeds below kRegisterSeeds.
 inline constexpr int kFamilies = 5;
@@ -38,6 +39,8 @@ inline constexpr std::uint64_t kMembershipSeeds = 3'000'000'000;
 inline constexpr std::uint64_t kSuspensionSeeds = 4'000'000'000;
 /// From here on all seeds are of Family::Sites.
 inline constexpr std::uint64_t kSitesSeeds = 5'000'000'000;
+/// From here on all seeds are of Family::Hosts.
+inline constexpr std::uint64_t kHostsSeeds = 6'000'000'000;
 [[nodiscard]] const char *toText(Family family);
 
 /// How network, disks and daemons behave. Delays are one way.
@@ -94,6 +97,11 @@ struct Plan
     bool isTracing = false;
 
     /// Whether the machines begin with a synchronous database.
+    /// The cluster grows from one machine by `init` and `join`, with a database.
+    [[nodiscard]] bool isGrown() const
+    {
+        return family == Family::Membership || family == Family::Hosts;
+    }
     [[nodiscard]] bool hasData() const
     {
         return family == Family::Data || (family == Family::Sites && seed % 4 == 0);

@@ -70,6 +70,11 @@ public:
     {
         m_replicas[machine].isBlocked = isBlocked;
     }
+    [[nodiscard]] bool isBlocked(std::size_t machine) const
+    {
+        return m_replicas[machine].isBlocked;
+    }
+    [[nodiscard]] bool isBroken(std::size_t machine) const { return m_replicas[machine].isBroken; }
     /// Unmounts or mounts the volume of the machine's data (D10).
     void setAbsent(std::size_t machine, bool isAbsent) { m_replicas[machine].isAbsent = isAbsent; }
     /// Stops the replica's server and keeps it from starting, or starts it again (D15).

@@ -18,7 +18,7 @@ SimCluster::SimCluster(Plan plan)
         m_machines.push_back(std::make_unique<Machine>(*this, i, m_plan.machines[i]));
     if (m_plan.family == Family::Register)
         m_register = std::make_unique<SimRegister>(*this);
-    if (m_plan.hasData() || m_plan.family == Family::Membership) {
+    if (m_plan.hasData() || m_plan.isGrown()) {
         m_data = std::make_unique<ReplicatedData>(*this);
         m_data->begin();
     }
