@@ -6,11 +6,11 @@ set(system_test_program $<TARGET_FILE:clustd>)
 if(CLUSTD_PACKAGES)
     set(system_test_program ${CLUSTD_PACKAGES}/unpacked/usr/bin/clustd)
 endif()
-set(system_areas manual browser postgresql systemd services conformance clients chaos commands package views)
+set(system_areas manual browser postgresql systemd services conformance clients turns chaos commands package views)
 # The tests of each of these folders are one program, so that what they share is compiled once.
 set(joined unit/mesh unit/runner unit/node unit/files unit/util unit/election unit/etcd unit/guard unit/crypto unit/config unit/wire unit/link unit/drivers unit/storage unit/serving unit/notify
     unit/mastership unit/control unit/http unit/daemon unit/provisioning)
-foreach(area unit/util unit/election unit/etcd unit/guard unit/crypto unit/config unit/wire unit/link unit/drivers unit/mesh unit/storage unit/serving unit/notify unit/mastership unit/runner unit/node unit/files unit/control unit/http unit/daemon unit/provisioning manual sim scenarios integration browser postgresql systemd services conformance clients chaos commands model fuzz gui views lint package)
+foreach(area unit/util unit/election unit/etcd unit/guard unit/crypto unit/config unit/wire unit/link unit/drivers unit/mesh unit/storage unit/serving unit/notify unit/mastership unit/runner unit/node unit/files unit/control unit/http unit/daemon unit/provisioning manual sim scenarios integration browser postgresql systemd services conformance clients turns chaos commands model fuzz gui views lint package)
     if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${area}/CMakeLists.txt)
         set(CLUSTD_TEST_PROGRAM)
         if(area IN_LIST joined)

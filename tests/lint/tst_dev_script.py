@@ -136,7 +136,7 @@ class TestAreas(unittest.TestCase):
         everyday = {label for labels in tests if "everyday" in labels for label in labels if label.endswith("/")}
         registered = {label for labels in tests for label in labels if label.endswith("/")}
         # Some builds lack these tests: those without the monitor, without spin, or with a sanitizer.
-        optional = {"gui/", "model/", "clients/", "services/"} - registered
+        optional = {"gui/", "model/", "clients/", "turns/", "services/"} - registered
         tops = [*TOP.glob("clustd-*"), *(TOP / name for name in ("resources", "docs", "debian", "bench", "tests", ".dev", ".ci"))]
         directories = [os.path.relpath(path, TOP) for top in tops for path, _, _ in os.walk(top) if "__pycache__" not in path]
 

@@ -123,10 +123,10 @@ class WorkerCluster:
 
 @contextlib.contextmanager
 def open_workers(network: Network, program: str, service: str, failover_within: str = "2s",
-                 voters: int | None = None, suspend: bool = False) -> Iterator[WorkerCluster]:
+                 voters: int | None = None, suspend: bool = False, cluster_type: type[WorkerCluster] = WorkerCluster) -> Iterator[WorkerCluster]:
     """Boots all machines at once, and removes everything afterwards. After a Failure, it prints the logs."""
     with tempfile.TemporaryDirectory(prefix="clustd-workers-") as directory, contextlib.ExitStack() as stack:
-        cluster = WorkerCluster(network, pathlib.Path(directory), os.path.abspath(program), os.path.abspath(service), failover_within, voters, suspend)
+        cluster = cluster_type(network, pathlib.Path(directory), os.path.abspath(program), os.path.abspath(service), failover_within, voters, suspend)
         stack.callback(remove_cgroups, cluster.name)
         for machine in cluster.machines:
             stack.callback(cluster.power_off, machine)
