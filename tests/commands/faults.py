@@ -216,13 +216,17 @@ class Faults:
             cluster.bring_back(victim)
 
     def _reboot(self, host, attempts):
+        self.shut_down(host, attempts)
+        self._cluster.boot(host)
+
+    def shut_down(self, host, attempts=()):
+        """The first half of a reboot."""
         self.count("reboot", f"{host} reboots")
         for attempt in attempts:
             if attempt.job.host is host:
                 attempt.interrupt(signal.SIGHUP)
         host.start(f"systemctl stop clustd {DATABASE_UNIT} 2>/dev/null").wait(SETUP_TIMEOUT)
         self._cluster.power_off(host)
-        self._cluster.boot(host)
 
     def count(self, kind, text):
         self._cluster.faults[kind] += 1

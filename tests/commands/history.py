@@ -178,6 +178,21 @@ class PowerCut:
 
 
 @dataclasses.dataclass
+class TurnRace:
+    """All hosts without a turn asked for one at `begin`. Those that got one were off until the service worked, or until `deadline`.
+
+    Machines appear by name.
+    """
+
+    begin: float
+    voters: tuple
+    holders: tuple  # Also those that still had the turn of an earlier race.
+    must_succeed: bool  # Every host had said that it may stop, and no master lost its lease.
+    leases_end: float  # A lease from before the last shutdown has expired by then.
+    deadline: float
+
+
+@dataclasses.dataclass
 class History:
     is_replicated: bool = True  # Otherwise each host has its own rows.
     max_lag: int = 16 << 20  # Bytes.
@@ -197,4 +212,5 @@ class History:
     former_witnesses: list = dataclasses.field(default_factory=list)  # Spans from a witness's new role to the end of that round, by machine name.
     verdicts: list = dataclasses.field(default_factory=list)
     power_cuts: list = dataclasses.field(default_factory=list)
+    turn_races: list = dataclasses.field(default_factory=list)
     unsteady_states: int = 0  # How often no verdict could be judged.

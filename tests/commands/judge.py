@@ -265,9 +265,38 @@ def prediction_counts(history):
             f"{sum(cut.was_lease_lost for cut in history.power_cuts)} lost leases, {history.unsteady_states} unsteady states")
 
 
+def turns_are_limited(history):
+    """The hosts without a turn included a majority of the voters. This does not rely on the status's own `can_lose`."""
+    for race in history.turn_races:
+        away = [name for name in race.holders if name in race.voters]
+        if 2 * len(away) >= len(race.voters):
+            yield f"after the requests at {race.begin:.1f} s, {len(away)} of {len(race.voters)} voters had a turn: {', '.join(away)}"
+
+
+def one_host_gets_a_turn(history):
+    """If all hosts of a healthy cluster asked at once, one of them succeeded."""
+    for race in history.turn_races:
+        if race.must_succeed and not race.holders:
+            yield f"every host could stop at {race.begin:.1f} s, but none got a turn"
+
+
+def service_survives_turns(history):
+    """The service worked while the hosts with a turn were off."""
+    for race in history.turn_races:
+        if not is_served(history, race.leases_end, race.deadline):
+            yield (f"with the turns of {', '.join(race.holders) or 'no host'}, "
+                   f"nothing was committed from {race.leases_end:.1f} to {race.deadline:.1f} s")
+
+
+def turn_counts(history):
+    """Returns a line that says how often how many hosts had a turn."""
+    counts = collections.Counter((len(race.voters), len(race.holders)) for race in history.turn_races)
+    return ", ".join(f"{count} times {holders} with {voters} voters" for (voters, holders), count in sorted(counts.items())) or "none"
+
+
 CHECKS = (one_service, rising_tokens, no_lost_write, loss_is_bounded, refusals_change_nothing, can_lose_was_true, majority_serves,
           caught_up_replicas_count, service_returns, planned_moves_are_safe, mode_survives, no_forbidden_alarm,
-          verdict_was_true, client_survives, whatif_was_true)
+          verdict_was_true, client_survives, whatif_was_true, turns_are_limited, one_host_gets_a_turn, service_survives_turns)
 
 
 def violations(history):

@@ -27,6 +27,7 @@ LAG_THEMES = {"lagging replica": 12, "caught up": 3, "late mount": 4, "bulk load
 STATUS_THEME = "status"  # Its rounds consist of experiments, each of which begins with some of these disturbances.
 DISTURBANCES = {"failed_switchovers": 4, "failed_start": 3, "untried_start": 1, "failed_check": 4, "blocked_address": 2, "blocked_probe": 0.7,
                 "absent_machine": 1.5, "maintenance": 1, "switchover": 1, "stopped_replica": 4, "stalled_replica": 3, "held_replay": 3}
+TURNS_THEME = "turns"  # In its rounds, all hosts ask for their turn at once.
 INAPPLICABLE = {"postgresql": (), "exec": ("held_replay",), "unit": ("held_replay", "stopped_replica", "stalled_replica")}
 
 
@@ -69,9 +70,9 @@ def theme(rng, is_asynchronous):
     return pick(rng, weights | LAG_THEMES if is_asynchronous else weights)
 
 
-def is_status_round(number):
-    """These rounds are long, so they take about half of a run. A short run has none."""
-    return number % 8 == 7
+def scheduled_theme(number):
+    """Returns the theme that a round has because of its number, or None. These rounds are long, and a short run has none."""
+    return {7: STATUS_THEME, 0: TURNS_THEME}.get(number % 8)
 
 
 def disturbances(rng, driver):

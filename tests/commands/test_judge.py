@@ -8,7 +8,7 @@ sys.dont_write_bytecode = True
 
 import judge  # noqa: E402
 from history import (Alarm, Audit, Blackout, CatchUp, Command, Forecast, History, Majority, Outcome, PlannedMove, PowerCut, Recovery,  # noqa: E402
-                     Removal, Snapshot, Span, Tenure, Verdict, Write)
+                     Removal, Snapshot, Span, Tenure, TurnRace, Verdict, Write)
 
 FILE = ("a", "config.yml")
 
@@ -272,6 +272,28 @@ class PowerCuts(unittest.TestCase):
         self.assertEqual(self.whatif("b", "b", None), ["whatif_was_true"])
         self.assertEqual(self.whatif("b", "b", None, 6), [])
         self.assertEqual(self.whatif("b", "", None, 6), ["whatif_was_true"])
+
+
+class Turns(unittest.TestCase):
+    def race(self, voters, holders, must_succeed=True, committed=5):
+        return failed(turn_races=[TurnRace(0, tuple(voters), tuple(holders), must_succeed, 3, 9)], writes=[Write(1, "c", committed, committed)])
+
+    def test_a_majority_of_the_voters_must_remain(self):
+        self.assertEqual(self.race("abc", "a"), [])
+        self.assertEqual(self.race("abc", "ab"), ["turns_are_limited"])
+        self.assertEqual(self.race("abcd", "ab"), ["turns_are_limited"])
+        self.assertEqual(self.race("abcde", "ab"), [])
+
+    def test_a_standby_does_not_count(self):
+        self.assertEqual(self.race("abc", "as"), [])
+
+    def test_a_healthy_cluster_grants_a_turn(self):
+        self.assertEqual(self.race("abc", ""), ["one_host_gets_a_turn"])
+        self.assertEqual(self.race("abc", "", must_succeed=False), [])
+
+    def test_the_service_must_work_while_the_holders_are_off(self):
+        self.assertEqual(self.race("abc", "a", committed=2), ["service_survives_turns"])
+        self.assertEqual(self.race("abc", "a", committed=10), ["service_survives_turns"])
 
 
 if __name__ == "__main__":
