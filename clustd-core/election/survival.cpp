@@ -84,8 +84,9 @@ public:
         result.whyNoQuorum = whyNoQuorum();
         result.keepsMaster = result.whyNoQuorum.empty() && isMasterPresent()
             && reachesMajority(*m_facts.master, m_assume.needsElection ? m_voting : m_present);
+        const Machines voters = withoutBlockers(m_voting);
         for (Survival::Contender &one : contenders()) {
-            if (result.whyNoQuorum.empty() && reachesMajority(one.id, m_voting))
+            if (result.whyNoQuorum.empty() && reachesMajority(one.id, voters))
                 result.contenders.push_back(std::move(one));
         }
         if (!result.keepsMaster && !std::ranges::any_of(result.contenders, isSound))
@@ -149,6 +150,20 @@ private:
         return m_facts.method != Method::Quorum || isMajority(m_facts.set, [&](const NodeId &id) {
             return voters.contains(id) && isLinkUsable(candidate, id);
         });
+    }
+
+    /// A replica that cannot reach a majority may still have the newest data. It then refuses all
+    /// other candidates (D1).
+    [[nodiscard]] Machines withoutBlockers(Machines voters) const
+    {
+        for (const MachineFacts &machine : m_facts.machines) {
+            if (machine.keepsData && voters.contains(machine.id)
+                && !reachesMajority(machine.id, voters)) {
+                voters.erase(machine.id);
+                return withoutBlockers(std::move(voters));
+            }
+        }
+        return voters;
     }
 
     [[nodiscard]] int spareVoters(const Machines &voters) const
@@ -335,6 +350,9 @@ private:
                 cost.push_back(master == machine.id ? int(m_facts.machines.size()) + 1 : vote);
             }
         }
+        // Any replica may have the newest data, so each must keep its majority.
+        if (!spare.empty() && std::ranges::any_of(m_facts.machines, &MachineFacts::keepsData))
+            limit = std::min(limit, std::ranges::min(spare));
         int stepsLeft = 4000;
         const auto survives = [&](this const auto &self, int more, std::size_t first) -> bool {
             // A master with enough spare votes is lost only if it fails itself.

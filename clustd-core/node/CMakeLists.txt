@@ -43,7 +43,6 @@ add_library(clustd_node STATIC
     changes/config_reloader.cpp
     changes/driver_rollout.cpp
     changes/etcd_turns.cpp
-    changes/host_survey.cpp
     changes/move_guard.cpp
     changes/move_loss_text.cpp
     changes/join_coordinator.cpp
@@ -59,6 +58,7 @@ add_library(clustd_node STATIC
     status/report_schedule.cpp
     status/reporter.cpp
     status/verdict_recorder.cpp
+    requests/host_survey.cpp
     requests/membership_requests.cpp
     requests/request_router.cpp
     requests/role_requests.cpp

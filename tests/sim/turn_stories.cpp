@@ -39,8 +39,12 @@ public:
         for (int round = 0; round < 5 && !m_cluster.isBroken(); ++round) {
             const bool hasFaults = round % 2 == 1;
             const Duration spread = hasFaults ? 6 * failover() : m_cluster.plan().timing.rtt;
-            for (std::size_t host = 0; host < m_hosts.size(); ++host)
-                m_cluster.after(random().upTo(spread), [this, host] { ask(host); });
+            // In one round a single host asks, so that a leftover of the others would stop it.
+            const std::size_t only = random().below(m_hosts.size());
+            for (std::size_t host = 0; host < m_hosts.size(); ++host) {
+                if (round != 2 || host == only)
+                    m_cluster.after(random().upTo(spread), [this, host] { ask(host); });
+            }
             for (int count = hasFaults ? 4 : 0; count > 0; --count)
                 m_cluster.after(random().upTo(spread), [this] { disturb(); });
             m_grown.wait(20);
@@ -207,7 +211,8 @@ private:
     void rebootHolders(bool hadFaults)
     {
         if (!hadFaults && std::ranges::none_of(m_hosts, &Host::hasSucceeded))
-            m_cluster.judge().report(3, m_cluster.now(), "all have asked, and none has its turn");
+            m_cluster.judge().report(
+                3, m_cluster.now(), "none of the hosts that asked has its turn");
         // A host whose command was cut off keeps its maintenance. Its administrator ends that.
         for (std::size_t host = 0; host < m_hosts.size(); ++host) {
             if (!m_hosts[host].hasSucceeded && m_grown[host].isInMaintenance())

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "election/turn_claim.h"
-#include "node/changes/host_survey.h"
+#include "node/requests/host_survey.h"
 #include "node/requests/membership_requests.h"
 
 #include <memory>

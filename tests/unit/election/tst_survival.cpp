@@ -28,10 +28,18 @@ class TestSurvival : public QObject
                 facts.machines.push_back({id(letter), {{Impairment::Role, "a witness"}}});
         }
         for (const char letter : able)
-            facts.machines.push_back({id(letter), {}, true});
+            facts.machines.push_back({id(letter)});
         facts.set = VoterSet({}, members);
         for (std::size_t at = 0; at < cuts.size(); at += 3)
             facts.brokenLinks.emplace(id(cuts[at]), id(cuts[at + 1]));
+        return facts;
+    }
+
+    static ClusterFacts withDatabase(ClusterFacts facts)
+    {
+        facts.isSynchronous = true;
+        for (MachineFacts &machine : facts.machines)
+            machine.keepsData = machine.findings.empty();
         return facts;
     }
 
@@ -57,7 +65,8 @@ private Q_SLOTS:
         const std::string_view all = "abcdefgs";
         for (int round = 0; round < 100; ++round) {
             ClusterFacts facts = cluster("abcdefg", all.substr(random.below(6)));
-            facts.isSynchronous = random.chance(1, 3);
+            if (random.chance(1, 3))
+                facts = withDatabase(facts);
             for (auto cuts = random.below(16); cuts > 0; --cuts) {
                 if (const char other = all[random.below(8)]; other != all[cuts % 8])
                     facts.brokenLinks.emplace(id(all[cuts % 8]), id(other));
@@ -72,7 +81,7 @@ private Q_SLOTS:
                 if (!survivalWithout(facts, lost, {}).obstacle().empty())
                     expected = std::min(expected, int(lost.size()) - 1);
             }
-            // For commits, the tolerance assumes that the worst connected machine becomes master.
+            // With a database, the tolerance assumes that the worst connected replica is ahead.
             if (facts.isSynchronous)
                 QCOMPARE_LE(failures(facts), expected);
             else
@@ -82,11 +91,18 @@ private Q_SLOTS:
 
     void aSuccessorNeedsItsReplicasAsWellAsItsVoters()
     {
-        ClusterFacts facts = cluster("abcdw", "abcd", "bc");
-        facts.isSynchronous = true;
+        const ClusterFacts facts = withDatabase(cluster("abcdw", "abcd", "bc"));
         QCOMPARE(survivalWithout(facts, {id('a')}, {}).obstacle(),
             "commits would wait for a replica, because c cannot reach b");
         QCOMPARE(survivalWithout(facts, {id('d')}, {}).obstacle(), "");
+    }
+
+    void aReplicaWithoutAMajorityMayBlockTheOthers()
+    {
+        const ClusterFacts facts = cluster("abcw", "abcs", "bc");
+        QCOMPARE(survivalWithout(facts, {id('a')}, {}).obstacle(), "");
+        QCOMPARE(survivalWithout(withDatabase(facts), {id('a')}, {}).obstacle(),
+            "no machine would reach a majority, because b and c cannot reach each other");
     }
 
     void aSlowLinkCountsOnlyAgainstItsCandidate()

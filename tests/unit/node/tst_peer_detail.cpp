@@ -22,6 +22,7 @@ PeerDetail sample()
     detail.links = {test::filledRow<control::LinkRow>()};
     detail.pause = {true, kNow.addSecs(60), Term{3}, 4, u"admin/alice"_s, u"upgrade"_s};
     detail.maintenance = {true, kNow.addSecs(60), u"disk"_s, u"admin/bob"_s};
+    detail.maintenance.kind = election::MaintenanceKind::Host;
     detail.accessHash = "12345678";
     detail.notify = notify::Readiness::Ready;
     detail.masterSince = kNow.addSecs(-60);

@@ -167,9 +167,9 @@ private Q_SLOTS:
         row(
             "another machine has an alarm",
             [](auto &status) {
-                status.alarms = {{u"state-disk"_s, u"cm-2"_s, {}}};
+                status.alarms = {{u"slow-disk"_s, u"cm-2"_s, {}}};
             },
-            "alarm state-disk");
+            "alarm slow-disk");
         row(
             "the machine has a critical alarm",
             [](auto &status) {
@@ -197,6 +197,16 @@ private Q_SLOTS:
         fault(cluster.status);
         cluster.pass(80s);
         QCOMPARE(cluster.told, QStringList{told});
+    }
+
+    void aMaintenanceDoesNotExplainAnotherMachineThatCannotTakeOver()
+    {
+        Cluster cluster;
+        cluster.beginMaintenance({});
+        cluster.status.alarms = {{u"state-disk"_s, u"cm-2"_s, {}}};
+        cluster.pass(80s);
+        QVERIFY2(cluster.told.join(u';').contains(u"protection-lost"),
+            qPrintable(cluster.told.join(u';')));
     }
 
     void aMaintenanceThatIsOverdueIsReported_data()

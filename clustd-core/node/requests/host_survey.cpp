@@ -1,4 +1,4 @@
-#include "node/changes/host_survey.h"
+#include "node/requests/host_survey.h"
 
 #include "control/maintenance_reasons.h"
 
