@@ -4,6 +4,7 @@
 #include "control/diagnosis.h"
 #include "control/failover_slot_alarm.h"
 #include "control/successors.h"
+#include "util/find_by.h"
 
 #include <algorithm>
 
@@ -41,6 +42,32 @@ bool isOutageIndependentOf(const NodeRow &self, const ClusterStatus &status)
             || reportsServiceFault(self, status));
 }
 
+/// Returns the remedies for the obstacles that do not pass by themselves.
+QStringList adviceOnTurns(const ClusterStatus &status)
+{
+    const QString free = u"if %1 will not return, free its turn with 'clustd maintenance off %1'"_s;
+    QStringList advice;
+    for (const NodeRow &node : status.nodes) {
+        // With `quorum`, an absent machine counts as lost even without a turn.
+        if (!node.isReachable() && holdsTurn(node)
+            && (isInRollingUpdate(node) || status.election == u"etcd"))
+            advice << free.arg(node.id);
+        if (node.id == status.self || !isReportingReplica(node, status))
+            continue;
+        if (status.election == u"quorum" && status.set.voters.contains(node.id))
+            advice << u"give the reporting replica %1 the role standby"_s.arg(node.id);
+        else if (findBy(status.etcdMembers, &EtcdMemberRow::machine, node.id) != nullptr)
+            advice
+                << u"%1 takes no turns, so use a plain maintenance there instead of 'reporting'"_s
+                       .arg(node.id);
+    }
+    for (const EtcdMemberRow &member : status.etcdMembers) {
+        if (member.holder.contains(u'/') && member.machine != status.self)
+            advice << free.arg(member.holder);
+    }
+    return advice;
+}
+
 } // namespace
 
 QString whyIndispensable(const ClusterStatus &status, bool acceptsDowntime)
@@ -75,13 +102,8 @@ QStringList obstaclesToStop(const ClusterStatus &status, StopWaivers waivers)
     }
     obstacles << whyIndispensable(status, waivers.acceptsDowntime);
     obstacles.removeAll(QString());
-    for (const NodeRow &node : status.nodes) {
-        // With `quorum`, an absent machine counts as lost even without a turn.
-        if (!obstacles.isEmpty() && !node.isReachable() && holdsTurn(node)
-            && (isInRollingUpdate(node) || status.election == u"etcd"))
-            obstacles << u"if %1 will not return, free its turn with 'clustd maintenance off %1'"_s
-                             .arg(node.id);
-    }
+    if (!obstacles.isEmpty())
+        obstacles << adviceOnTurns(status);
     return obstacles;
 }
 

@@ -247,7 +247,11 @@ QString statusDetails(const ClusterStatus &status)
     for (const NodeRow &node : status.nodes) {
         const QString order = node.maintenanceOrder ? orderText(*node.maintenanceOrder) : QString();
         if (!order.isEmpty())
-            text += u"%1 is in maintenance %2\n"_s.arg(printable(node.id), order);
+            text += u"%1 is in maintenance %2%3\n"_s.arg(printable(node.id),
+                node.maintenanceKind == election::MaintenanceKind::Update ? u"for an update "_s
+                    : isOfUpdate(node.maintenanceKind) ? u"after a stopped update "_s
+                                                       : QString(),
+                order);
     }
     if (!status.why.isEmpty())
         text += u"why     "_s + printable(status.why) + u'\n';

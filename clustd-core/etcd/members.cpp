@@ -2,8 +2,10 @@
 
 #include "util/host_lookup.h"
 
+#include <QElapsedTimer>
 #include <QJsonArray>
 #include <QNetworkInterface>
+#include <QTimer>
 
 #include <algorithm>
 #include <memory>
@@ -13,6 +15,8 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace clustd::etcd {
 namespace {
+
+constexpr std::chrono::milliseconds kGraceMin{300};
 
 /// Such a host would mean a different machine to each reader.
 bool isRelative(const QString &host)
@@ -74,6 +78,7 @@ struct MemberSurvey : std::enable_shared_from_this<MemberSurvey>
         if (std::ranges::none_of(members, &ListedMember::isLocal))
             return done(members);
         pending = 1;
+        probing.start();
         QList<QUrl> endpoints = servers.endpoints();
         for (ListedMember &member : members) {
             member.isDown = true;
@@ -103,15 +108,26 @@ struct MemberSurvey : std::enable_shared_from_this<MemberSurvey>
         });
     }
 
+    /// Once a majority has answered, a silent member is not awaited for its whole timeout.
     void finishProbe()
     {
         if (--pending == 0)
-            done(members);
+            return finish();
+        if (2 * std::ranges::count(members, false, &ListedMember::isDown) > std::ssize(members))
+            QTimer::singleShot(kGraceMin + 3 * std::chrono::milliseconds(probing.elapsed()),
+                &servers, [self = shared_from_this()] { self->finish(); });
+    }
+
+    void finish()
+    {
+        if (const Done once = std::exchange(done, {}))
+            once(members);
     }
 
     Servers &servers;
     std::vector<ListedMember> members;
-    const Done done;
+    Done done;
+    QElapsedTimer probing;
     int pending = 0;
 };
 

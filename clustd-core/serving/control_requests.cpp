@@ -342,7 +342,11 @@ void ControlServer::maintenance(const Call &call)
         reader.fail(u"on"_s, u"is required"_s);
     asked.on = reader.boolean(u"on"_s);
     const bool needsRedundancy = !reader.boolean(u"ignore_redundancy"_s) && asked.on;
-    asked.id = readName(reader, u"id"_s);
+    // `off` may name the holder of a turn in another cluster, as CLUSTER/ID.
+    const QStringList path = call.request.params.value(u"id"_s).toString().split(u'/');
+    asked.id = !asked.on && path.size() == 2 && crypto::isName(path[1].toStdString())
+        ? reader.text(u"id"_s, control::kReasonLengthMax)
+        : readName(reader, u"id"_s);
     asked.to = readName(reader, u"to"_s);
     asked.acceptedLosses = readAcceptedLosses(reader);
     asked.forMs = readForMs(reader);

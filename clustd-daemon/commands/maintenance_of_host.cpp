@@ -123,9 +123,15 @@ public:
     }
 
     ExitCode begin(const std::vector<HostInstance> &instances);
-    ExitCode end(const std::vector<HostInstance> &instances);
+    /// Ends or renames the maintenance of each instance. One failure does not stop the others.
+    ExitCode changeEach(const std::vector<HostInstance> &instances);
 
 private:
+    [[nodiscard]] election::MaintenanceKind kind() const
+    {
+        return valueNamed<election::MaintenanceKind>(m_params.value(u"kind"_s).toString())
+            .value_or(election::MaintenanceKind::Host);
+    }
     [[nodiscard]] Result<void> prepare(const std::vector<HostInstance> &instances);
     [[nodiscard]] Result<void> obtainTurn();
     [[nodiscard]] Result<void> checkObstacles(std::chrono::milliseconds timeout) const;
@@ -146,13 +152,11 @@ private:
 
 Result<void> HostMaintenance::prepare(const std::vector<HostInstance> &instances)
 {
-    const bool isOfScript
-        = isOfUpdate(*valueNamed<election::MaintenanceKind>(m_params.value(u"kind"_s).toString()));
     for (const HostInstance &instance : instances) {
         Result<Step> step = readStep(instance);
         if (!step)
             return fail(step.error());
-        if (isOfScript && step->self.maintenance && !control::isInRollingUpdate(step->self)
+        if (isOfUpdate(kind()) && step->self.maintenance && !control::isInRollingUpdate(step->self)
             && !control::isReportingReplica(step->self, step->status))
             return fail(ErrorCode::Refused, {},
                 instance.label(u"%1 is in somebody else's maintenance"_s.arg(step->self.id)), {});
@@ -295,14 +299,17 @@ Result<void> HostMaintenance::confirmTurn() const
         if (!step.isSpared())
             instances.push_back(step.instance);
     }
-    const auto rule = [](const control::ClusterStatus &status) {
-        const control::NodeRow *self = status.find(status.self);
-        const QString why = self != nullptr && self->maintenance
-            ? control::whyIndispensable(status, true)
-            : u"the maintenance of %1 has ended"_s.arg(status.self);
+    QString endedId;
+    const auto rule = [&endedId](const control::ClusterStatus &status) {
+        if (const control::NodeRow *self = status.find(status.self); !self || !self->maintenance)
+            endedId = status.self;
+        const QString why = endedId.isEmpty() ? control::whyIndispensable(status, true) : QString();
         return why.isEmpty() ? QStringList() : QStringList{why};
     };
     const QStringList obstacles = awaitNoObstacle(instances, rule, kRecoveryTimeout);
+    if (!endedId.isEmpty())
+        return fail(ErrorCode::Refused, {},
+            u"the maintenance of %1 has ended during the command"_s.arg(endedId), {});
     return obstacles.isEmpty() ? Result<void>() : fail(neededError(obstacles));
 }
 
@@ -374,6 +381,14 @@ ExitCode HostMaintenance::printResults() const
 
 ExitCode HostMaintenance::begin(const std::vector<HostInstance> &instances)
 {
+    // The failure of an update is recorded whatever it has broken.
+    const auto lacksTurn = [](const HostInstance &instance) {
+        const Result<Step> step = readStep(instance);
+        return step && !step->isSpared() && !control::holdsTurn(step->self);
+    };
+    if (kind() == election::MaintenanceKind::StoppedUpdate
+        && std::ranges::none_of(instances, lacksTurn))
+        return changeEach(instances);
     if (Result<void> prepared = prepare(instances); !prepared) {
         prepared.error().what += u". Nothing was changed"_s;
         return report(prepared.error(), m_arguments);
@@ -385,8 +400,7 @@ ExitCode HostMaintenance::begin(const std::vector<HostInstance> &instances)
     return code;
 }
 
-/// One failure does not keep the other instances in maintenance.
-ExitCode HostMaintenance::end(const std::vector<HostInstance> &instances)
+ExitCode HostMaintenance::changeEach(const std::vector<HostInstance> &instances)
 {
     ExitCode failure = ExitCode::Done;
     for (const HostInstance &instance : instances) {
@@ -427,7 +441,7 @@ ExitCode setMaintenanceOfHost(const Arguments &arguments, const QCborMap &params
         return report(instances.error(), arguments);
     HostMaintenance maintenance(arguments, params);
     return params.value(u"on"_s).toBool() ? maintenance.begin(*instances)
-                                          : maintenance.end(*instances);
+                                          : maintenance.changeEach(*instances);
 }
 
 } // namespace clustd::daemon

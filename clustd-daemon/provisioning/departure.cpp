@@ -339,6 +339,13 @@ Result<Departure::Outcome> Departure::run(Plan plan)
 Result<void> Departure::endMembership(Plan &plan)
 {
     using config::ElectionMode;
+    // H4: etcd keeps a turn until the daemon removes it, which a new kind of maintenance does.
+    if (m_config.cluster.election == ElectionMode::Etcd) {
+        const control::ClusterStatus status = m_daemon.status().value_or(control::ClusterStatus());
+        if (const control::NodeRow *self = status.find(status.self);
+            self != nullptr && isTurn(self->maintenanceKind))
+            beginLeavingMaintenance();
+    }
     if (!plan.isLastMachine && plan.cannotNotifyPeersReason.isEmpty()
         && m_config.cluster.election != ElectionMode::Etcd) {
         if (Result<void> stored
@@ -446,12 +453,16 @@ Result<void> Departure::handOverIfMaster()
         if (!moved)
             return fail(moved.error());
     }
-    // Turn on maintenance mode, so that the service cannot move back here before clustd stops.
-    // The command has already decided about the redundancy.
+    beginLeavingMaintenance(); // The service must not move back here before clustd stops.
+    return {};
+}
+
+/// The command has already decided about the redundancy.
+void Departure::beginLeavingMaintenance()
+{
     const QCborMap params{{u"on"_s, true}, {u"kind"_s, u"leaving"_s}, {u"reason"_s, u"leaving"_s},
         {u"ignore_redundancy"_s, true}};
     static_cast<void>(m_daemon.request(u"maintenance"_s, params));
-    return {};
 }
 
 /// Asks the other machines to remove this one from their configuration files. A lost announcement

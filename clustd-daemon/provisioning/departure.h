@@ -96,6 +96,7 @@ private:
     [[nodiscard]] Result<void> endMembership(Plan &plan);
     [[nodiscard]] Result<void> awaitRemoval(Plan &plan);
     [[nodiscard]] Result<void> handOverIfMaster();
+    void beginLeavingMaintenance();
     void announceDeparture();
     [[nodiscard]] Result<void> stopAsLastMachine();
     [[nodiscard]] Result<void> stopClustd();

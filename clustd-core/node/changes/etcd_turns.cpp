@@ -38,7 +38,7 @@ EtcdTurns::EtcdTurns(const OwnMachine &self, etcd::Servers &servers)
 
 QString EtcdTurns::entryNameOf(const QString &machine) const
 {
-    return m_self.config.cluster.name + u'/' + machine;
+    return machine.contains(u'/') ? machine : m_self.config.cluster.name + u'/' + machine;
 }
 
 void EtcdTurns::read(etcd::Urgency urgency, const Read &done)
@@ -122,8 +122,11 @@ void EtcdTurns::addTo(control::ClusterStatus &status, const Snapshot &seen) cons
             continue;
         const QString id = it.key().section(u'/', -1);
         const bool isOfThisCluster = it.key() == entryNameOf(id);
-        for (const QJsonValue &member : entry[u"members"].toArray())
-            holderOfMember[member.toString()] = isOfThisCluster ? id : it.key();
+        for (const QJsonValue &member : entry[u"members"].toArray()) {
+            if (QString &holder = holderOfMember[member.toString()];
+                isOfThisCluster || holder.isEmpty())
+                holder = isOfThisCluster ? id : it.key();
+        }
         if (!isOfThisCluster || id == status.self)
             continue;
         const auto listed = std::ranges::find(status.nodes, id, &control::NodeRow::id);

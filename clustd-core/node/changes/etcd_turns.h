@@ -47,7 +47,7 @@ public:
     /// Reads the key, and then asks for the members. @p self is this machine's row in the status.
     void survey(const control::NodeRow &self, const Read &done);
     /// Records @p turn for this machine, or removes the turn of @p machine, unless the key has
-    /// changed since @p seen.
+    /// changed since @p seen. A machine of another cluster is named CLUSTER/ID.
     void record(const Snapshot &seen, const Turn &turn, const Written &done);
     void remove(const Snapshot &seen, const QString &machine, const Written &done);
 

@@ -25,6 +25,8 @@ constexpr Duration kRivalryTimeout = control::kStepDownWaitMax / 3;
 /// A client that was stopped, as by Ctrl-Z, does not keep the other hosts waiting for longer.
 constexpr Duration kClaimLifetime = 15min;
 constexpr Duration kEtcdRetryInterval = 10s;
+/// The end of a maintenance must also work without etcd.
+constexpr Duration kEtcdRemovalTimeout = 2s;
 
 } // namespace
 
@@ -141,6 +143,8 @@ void TurnRequests::obtainApproval(const SharedAttempt &attempt, const HostSurvey
             survey.etcd, {attempt->request.kind}, [this, attempt](const Result<bool> &hasWon) {
                 m_recordedUntil = Instant::min();
                 m_mayWriteArrive = m_mayWriteArrive || !hasWon;
+                if (hasWon.value_or(false))
+                    m_recorded = {attempt->request.kind};
                 if (hasWon && !*hasWon)
                     retry(attempt, u"other hosts keep changing their turns"_s);
                 else
@@ -202,8 +206,14 @@ void TurnRequests::handleMaintenance(
     const bool isTimedReport = request.kind == MaintenanceKind::Reporting && request.forMs;
     if (holdsTurn() && (request.kind == MaintenanceKind::Plain || isTimedReport))
         request.kind = control::turnKindOfReason(request.reason);
-    if (!request.on || !election::isTurn(request.kind))
-        return m_parts.membership.handleMaintenanceRequest(request, reply);
+    if (!request.on || !election::isTurn(request.kind)) {
+        // The client may stop this daemon next, so etcd should learn of the turn's end first.
+        const Instant deadline = m_parts.sources.self.clock.now() + kEtcdRemovalTimeout;
+        return m_parts.membership.handleMaintenanceRequest(
+            request, [this, reply, deadline](const auto &answer) {
+                awaitRemovalFromEtcd(deadline, [reply, answer] { reply(answer); });
+            });
+    }
     request.reason = control::markAsWholeHost(request.reason);
     if (!holdsTurn() && !isGranted())
         return refuse(reply, u"refused"_s,
@@ -227,7 +237,8 @@ void TurnRequests::handleMaintenance(
 bool TurnRequests::freeTurn(const QString &machine, const serving::Reply &reply)
 {
     const NodeId id{machine.toStdString()};
-    if (machine == m_parts.sources.self.id() || m_parts.peers.isUp(id))
+    const control::ClusterStatus status = m_parts.view.status();
+    if (const control::NodeRow *node = status.find(machine); node != nullptr && node->isReachable())
         return false;
     const auto confirm = [machine, reply] {
         qCInfo(lcCluster).noquote() << machine + u" is absent -> its turn is freed"_s;
@@ -291,6 +302,14 @@ void TurnRequests::updateEtcd()
     etcd()->survey(*status.find(status.self), correct);
 }
 
+void TurnRequests::awaitRemovalFromEtcd(Instant deadline, const std::function<void()> &then)
+{
+    if (!m_recorded || ownTurn() || m_parts.sources.self.clock.now() >= deadline)
+        return then();
+    QTimer::singleShot(
+        kSurveyInterval, this, [this, deadline, then] { awaitRemovalFromEtcd(deadline, then); });
+}
+
 void TurnRequests::correctEtcd(const EtcdTurns::Snapshot &seen)
 {
     const std::optional<EtcdTurns::Turn> turn = ownTurn();
@@ -304,8 +323,10 @@ void TurnRequests::correctEtcd(const EtcdTurns::Snapshot &seen)
         return finishEtcdUpdate(true);
     }
     m_recordedUntil = Instant::min(); // The next update reads the result.
-    const auto done = [this](const Result<bool> &hasWon) {
+    const auto done = [this, turn](const Result<bool> &hasWon) {
         m_mayWriteArrive = !hasWon;
+        if (hasWon.value_or(false))
+            m_recorded = turn;
         finishEtcdUpdate(hasWon);
     };
     if (turn)

@@ -66,6 +66,7 @@ private:
     void release();
     [[nodiscard]] std::optional<EtcdTurns::Turn> ownTurn() const;
     void updateEtcd();
+    void awaitRemovalFromEtcd(Instant deadline, const std::function<void()> &then);
     void correctEtcd(const EtcdTurns::Snapshot &seen);
     void finishEtcdUpdate(const Result<bool> &isCorrect);
 

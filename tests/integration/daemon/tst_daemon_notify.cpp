@@ -235,6 +235,9 @@ private Q_SLOTS:
             return m_cluster->command(3 - m_master, {u"maintenance"_s, u"on"_s, u"--kind"_s, kind});
         };
         const QString left = u"a rolling update has left %1"_s.arg(m_cluster->id(3 - m_master));
+        m_cluster->start(0); // A host gets its turn only beside a majority.
+        const QStringList mayStop{u"host"_s, u"may-stop"_s};
+        QTRY_COMPARE_WITH_TIMEOUT(m_cluster->command(3 - m_master, mayStop).code, 0, kWait);
         for (const QString &kind : {u"update"_s, u"stopped-update"_s}) {
             const auto result = maintain(kind);
             QVERIFY2(result.code == 0, result.err.constData());
