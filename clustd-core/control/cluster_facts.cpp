@@ -61,13 +61,15 @@ private:
     {
         const bool isHeardByOthers = std::ranges::any_of(m_status.brokenLinks,
             [this](const LinkRow &link) { return link.from == m_node.id || link.to == m_node.id; });
-        add(!m_node.isReachable(), isHeardByOthers ? Impairment::OutOfSight : Impairment::Absent,
-            u"%1 is unreachable");
+        add(!m_node.isReachable() || m_status.unheardVoters.contains(m_node.id),
+            isHeardByOthers ? Impairment::OutOfSight : Impairment::Absent, u"%1 is unreachable");
         add(holdsTurn(m_node), Impairment::Away,
             m_node.maintenance ? u"%1 is in maintenance with its whole host"_s
                                : u"%1 has its turn to go down"_s);
         add(m_node.maintenance && m_node.maintenanceKind == election::MaintenanceKind::Leaving,
             Impairment::Away, u"%1 is leaving the cluster");
+        add(m_node.claimedKind == election::MaintenanceKind::Leaving, Impairment::Away,
+            u"%1 is about to leave, or to rebuild its replica");
         add(isReportingReplica(m_node, m_status), Impairment::Reporting,
             u"%1 is a reporting replica, which needs no turn to go down");
         add(m_node.role == u"witness", Impairment::Role, u"%1 is a witness");

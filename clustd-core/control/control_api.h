@@ -264,7 +264,8 @@ struct NodeRow
     bool hasOlderData = false; ///< There is no master, and a reachable machine has newer data.
     bool isDatabaseOutdated = false; ///< D18: its new data directory lacks committed writes.
     election::MaintenanceKind maintenanceKind = {}; ///< It is Plain outside a maintenance.
-    /// H3: the kind of the turn that it has claimed, or Plain. Only a survey fills it in.
+    /// H3: the kind of the turn that it has claimed, or Plain. It is Leaving while a `leave` or a
+    /// `rebuild` begins there. Only a survey fills it in.
     election::MaintenanceKind claimedKind = {};
     bool isClaimPending = false; ///< That claim has not been granted yet.
 
@@ -469,6 +470,8 @@ struct ClusterStatus
     QString masterChangeCause = {}; ///< Why the active master was elected; empty if unknown.
     /// The eligible machines in election order; absent in the status of an earlier release.
     std::optional<std::vector<SuccessorRow>> successors = {};
+    /// The voters that the election does not hear, although their links may be up.
+    QStringList unheardVoters = {};
     std::vector<LinkRow> slowLinks = {}; ///< `to` answers `from` too late for an election.
     std::vector<EtcdMemberRow> etcdMembers = {};
     bool areEtcdMembersGuessed = false; ///< They are the endpoints, because etcd was not asked.
@@ -513,6 +516,7 @@ struct ClusterStatus
                 "redundancy_gap_machine", &ClusterStatus::redundancyGapMachine, Shown::ToMachines),
             Field("master_change_cause", &ClusterStatus::masterChangeCause, Shown::Here),
             Field("successors", &ClusterStatus::successors, Shown::ToMachines),
+            Field("unheard_voters", &ClusterStatus::unheardVoters, Shown::ToMachines),
             Field("slow_links", &ClusterStatus::slowLinks, Shown::ToMachines),
             Field("etcd_members", &ClusterStatus::etcdMembers, Shown::ToMachines),
             Field(

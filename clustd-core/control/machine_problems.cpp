@@ -215,9 +215,11 @@ void ProblemFinder::addLostRedundancy()
                "what it tests"));
         return;
     }
+    // These alarms name the cause, and a healthy machine would be blamed below.
+    const bool isExplained = findBy(m_status.alarms, &AlarmRow::code, u"etcd-member-down")
+        || findBy(m_status.alarms, &AlarmRow::code, u"state-disk");
     if (m_status.canLose > 0 || m_status.election == u"naive" || m_status.hearsay
-        || !m_status.brokenLinks.empty() || !hasSpareVoter(m_status)
-        || findBy(m_status.alarms, &AlarmRow::code, u"etcd-member-down"))
+        || !m_status.brokenLinks.empty() || !hasSpareVoter(m_status) || isExplained)
         return;
     const QStringList starting
         = machinesWhere([](const NodeRow &node) { return node.state == u"starting"; });

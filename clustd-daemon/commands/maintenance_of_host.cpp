@@ -45,11 +45,10 @@ struct Step
     {
         return self.maintenance && !control::mayAdviseMaintenanceOff(self, status);
     }
-    /// A reporting replica holds no turn, but its host must be dispensable too.
-    [[nodiscard]] bool needsClaim() const
+    /// Such a machine needs no claim. A reporting replica does, although it takes no turn.
+    [[nodiscard]] bool isLeaving() const
     {
-        return !control::holdsTurn(self)
-            && (!isSpared() || control::isReportingReplica(self, status));
+        return isSpared() && !control::isReportingReplica(self, status);
     }
     [[nodiscard]] bool isMaster() const { return status.master == self.id; }
 };
@@ -196,7 +195,7 @@ Result<void> HostMaintenance::checkObstacles(std::chrono::milliseconds timeout) 
 {
     std::vector<HostInstance> claiming;
     for (const Step &step : m_steps) {
-        if (step.needsClaim())
+        if (!step.isLeaving() && !control::holdsTurn(step.self))
             claiming.push_back(step.instance);
     }
     const control::StopWaivers waivers{.ignoresRedundancy = m_arguments.isSet(kIgnoreRedundancy),
@@ -224,10 +223,16 @@ Result<void> HostMaintenance::claimAll()
         if (!session)
             return fail(labelled(session.error(), step->instance));
         step->session = std::move(*session);
-        if (!step->needsClaim())
+        if (step->isLeaving())
             continue;
         if (const auto reply = requestUnlessInterrupted(*step->session, u"turn"_s, params); !reply)
             return fail(neededError({step->instance.label(printable(reply.error().message))}));
+        // Another command on this host may have begun or ended a maintenance meanwhile.
+        const Result<Step> now = readStep(step->instance);
+        if (!now)
+            return fail(now.error());
+        step->status = now->status;
+        step->self = now->self;
     }
     return {};
 }

@@ -115,7 +115,9 @@ def a_whole_host_leaves_and_returns(first):
         good(box, "clustd maintenance off --all")
 
     interrupted = run(first, "clustd maintenance on --all & until clustd host list | grep -q maintenance; do sleep 0.05; done; kill $!; wait $!")
-    check(f"an interrupted command is not undone: {interrupted}", interrupted.returncode != 0 and host_list(first) == idle)
+    check(f"an interrupted command is not undone: {interrupted}", interrupted.returncode != 0
+          and {state for _, state in host_list(first).values()} == {"active"})
+    until("a move that had begun is followed by the failback", lambda: host_list(first) == idle)
 
     good(first, "clustd maintenance on --all --prefer cm-9,cm-3")
     check(f"the list is {host_list(first)}", set(host_list(first).values()) == {("follower", "maintenance")})

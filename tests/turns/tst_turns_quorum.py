@@ -5,6 +5,7 @@
 
 Exit codes: 0 passed, 1 failed, 77 not possible here."""
 
+import signal
 import sys
 
 import turn_cluster
@@ -81,6 +82,30 @@ def the_end_of_the_turn_frees_the_others(cluster):
     cluster.await_all_may_stop()
 
 
+def an_unfinished_turn_is_not_shared(cluster):
+    """The first command may still undo its maintenance, so a second one on that host must not rely on it."""
+    master = cluster.serving().machine
+    with cluster.start(master, *TAKE_TURN) as first:
+        until("the maintenance begins", lambda: cluster.kind(master))
+        first.send_signal(signal.SIGSTOP)
+        try:
+            cluster.expect(master, *TAKE_TURN, code=NEEDED, text="another command on this host")
+        finally:
+            first.send_signal(signal.SIGCONT)
+    cluster.end_turns([master])
+
+
+def a_link_that_the_new_master_lacks_counts(cluster):
+    """The voter behind that link stays in the old term, and only its link to the third machine is up."""
+    cluster.await_all_may_stop()
+    third = cluster.serving().machine
+    successor, cut_off = cluster.others(third)
+    cluster.network.drop("link", [(successor, cut_off), (cut_off, successor)])
+    cluster.await_answer([third], "switchover", "--to", id_of(successor))
+    cluster.expect_refusals([third])
+    cluster.network.heal("link")
+
+
 def five_hosts_may_stop(cluster):
     cluster.await_all_may_stop()
 
@@ -106,7 +131,8 @@ def the_turn_of_a_dead_holder_is_freed(cluster):
 
 STORIES = {
     3: [three_hosts_may_stop, one_of_three_gets_the_turn, a_reason_makes_no_turn, a_follower_takes_a_turn, a_plain_maintenance_keeps_the_turn,
-        no_machine_leaves_beside_the_holder, the_turn_survives_power_cuts, the_end_of_the_turn_frees_the_others],
+        no_machine_leaves_beside_the_holder, the_turn_survives_power_cuts, the_end_of_the_turn_frees_the_others,
+        an_unfinished_turn_is_not_shared, a_link_that_the_new_master_lacks_counts],
     5: [five_hosts_may_stop, two_of_five_get_a_turn, the_turn_of_a_dead_holder_is_freed],
 }
 

@@ -37,10 +37,16 @@ def matches(done, code, text):
 class TurnCluster(WorkerCluster):
     """Use play()."""
 
-    def command(self, machine, *words):
+    def _invocation(self, machine, words):
         """`--all` excludes `--config`."""
-        done = subprocess.run([*self.network.enter(machine), self._program, *words], env=os.environ | {"CLUSTD_CONFIG": str(self.path(machine, "yml"))},
-                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=3 * PATIENCE, check=False)
+        return {"args": [*self.network.enter(machine), self._program, *words], "stdin": subprocess.DEVNULL,
+                "env": os.environ | {"CLUSTD_CONFIG": str(self.path(machine, "yml"))}}
+
+    def start(self, machine, *words):
+        return subprocess.Popen(**self._invocation(machine, words), stdout=subprocess.DEVNULL)
+
+    def command(self, machine, *words):
+        done = subprocess.run(**self._invocation(machine, words), capture_output=True, text=True, timeout=3 * PATIENCE, check=False)
         done.args = words
         return done
 

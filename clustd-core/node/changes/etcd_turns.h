@@ -42,6 +42,7 @@ public:
     /// All arguments must outlive this object.
     EtcdTurns(const OwnMachine &self, etcd::Servers &servers);
 
+    [[nodiscard]] QString key() const { return QString::fromUtf8(m_key); }
     /// Reads the key alone.
     void read(etcd::Urgency urgency, const Read &done);
     /// Reads the key, and then asks for the members. @p self is this machine's row in the status.

@@ -26,6 +26,8 @@ ClusterStatus withAnswers(ClusterStatus status, const Answers &answers)
             node.state = u"unreachable"_s;
             continue;
         }
+        if (node.isReachable())
+            node.drivers = own->drivers;
         node.maintenance = own->maintenance;
         node.maintenanceOrder = own->maintenanceOrder;
         node.maintenanceKind = own->maintenanceKind;
@@ -80,7 +82,9 @@ void surveyEtcd(const ClusterView &view, EtcdTurns &turns, const Surveyed &done)
         *before.find(before.self), [&view, &turns, done](const Result<EtcdTurns::Snapshot> &seen) {
             if (!seen)
                 return done(fail(ErrorCode::Unreachable, {},
-                    u"etcd does not answer (%1)"_s.arg(seen.error().what), {}));
+                    u"etcd does not answer a request for its members and the key %1 (%2)"_s.arg(
+                        turns.key(), seen.error().what),
+                    {}));
             HostSurvey survey{view.status(), *seen};
             turns.addTo(survey.status, *seen);
             done(survey);

@@ -1,8 +1,6 @@
 #include "node/requests/request_router.h"
 
-#include "control/host_readiness.h"
 #include "control/row_codec.h"
-#include "control/successors.h"
 #include "drivers/contract/driver_type.h"
 #include "node/node_text.h"
 #include "util/log_categories.h"
@@ -61,18 +59,6 @@ void handleSurveyRequest(
     parts.turns.handleSurvey(reply);
 }
 
-/// H2: the holder of a turn counts on the other machines. Returns why it needs this one, if it
-/// does.
-QString whyNeededByTurn(const control::ClusterStatus &status)
-{
-    const bool isAnyPresent = std::ranges::any_of(status.nodes, [&](const control::NodeRow &node) {
-        return node.id != status.self && node.isReachable() && control::holdsTurn(node);
-    });
-    return isAnyPresent && status.set.voters.contains(status.self)
-        ? control::whyIndispensable(status, false)
-        : QString();
-}
-
 /// Returns the handlers of the requests that a machine carries out locally, by request name
 /// (docs/PROTOCOL.md).
 const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers()
@@ -102,14 +88,17 @@ void RequestRouter::order(
 
 void RequestRouter::leave(const serving::LeaveRequest &request, const serving::Reply &reply)
 {
+    MembershipRequests &membership = m_collaborators.membershipRequests;
     const bool hasBegun = m_collaborators.viewSources.settings.current().maintenance.isDeparture;
-    if (const QString why
-        = hasBegun || request.isForced || !m_collaborators.viewSources.lookout.isOfQuorum()
-            ? QString()
-            : whyNeededByTurn(status());
-        !why.isEmpty())
-        return refuse(reply, u"refused"_s, why + u"; try again when that turn has ended"_s);
-    m_collaborators.membershipRequests.handleLeaveRequest(request, reply);
+    if (hasBegun || request.isForced || request.isDryRun)
+        return membership.handleLeaveRequest(request, reply);
+    m_collaborators.turns.guardAbsence(
+        reply, [&membership, request](const QString &objection, const serving::Reply &finish) {
+            if (objection.isEmpty())
+                membership.handleLeaveRequest(request, finish);
+            else
+                refuse(finish, u"refused"_s, objection + u"; try again when that turn has ended"_s);
+        });
 }
 
 void RequestRouter::rebuild(
@@ -120,34 +109,40 @@ void RequestRouter::rebuild(
     if (driver == nullptr || !driver->type->data(driver->own)->canRebuildReplica)
         return refuse(
             reply, u"refused"_s, u"%1 has no replica that clustd could rebuild"_s.arg(self.id()));
-    const auto begin = [this, id = self.id(), asker, reply](const QString &objection) {
+    const auto begin = [this, id = self.id(), asker](
+                           const QString &objection, const serving::Reply &finish) {
         const std::optional<QString> master = status().master;
         if (master == id)
-            return refuse(reply, u"refused"_s,
+            return refuse(finish, u"refused"_s,
                 u"%1 is master, and the others copy its data; run 'clustd switchover' first"_s.arg(
                     id));
         if (!master)
-            return refuse(reply, u"refused"_s, u"there is no master to copy the data from"_s);
+            return refuse(finish, u"refused"_s, u"there is no master to copy the data from"_s);
         if (!objection.isEmpty())
-            return refuse(reply, u"refused"_s,
+            return refuse(finish, u"refused"_s,
                 u"%1; try again when 'clustd status' is OK and the master is upgraded, or add --accept-downtime"_s
                     .arg(objection));
         m_collaborators.services.tell(drivers::RebuildCopy{});
-        reply(QCborMap{{u"id"_s, id}, {u"from"_s, *master}, {u"by"_s, asker}});
+        finish(QCborMap{{u"id"_s, id}, {u"from"_s, *master}, {u"by"_s, asker}});
     };
     const election::Situation situation = m_collaborators.viewSources.election.situation();
     if (acceptsDowntime || !situation.commitRule || !situation.master
         || situation.master == self.nodeId())
-        return begin({});
-    if (const QString why = whyNeededByTurn(status()); !why.isEmpty())
-        return begin(why);
-    m_collaborators.approvals.requestApprovalWithRetries(
-        {serving::ApprovalRequest::Command::Rebuild, self.id()}, [begin](const auto &answer) {
-            begin(answer ? QString()
-                    : answer.error().code == u"no-master"
-                    ? u"the master has not confirmed that commits can continue (%1)"_s.arg(
-                        answer.error().message)
-                    : answer.error().message);
+        return begin({}, reply);
+    m_collaborators.turns.guardAbsence(reply,
+        [this, begin, id = self.id()](const QString &objection, const serving::Reply &finish) {
+            if (!objection.isEmpty())
+                return begin(objection, finish);
+            m_collaborators.approvals.requestApprovalWithRetries(
+                {serving::ApprovalRequest::Command::Rebuild, id},
+                [begin, finish](const auto &answer) {
+                    begin(answer ? QString()
+                            : answer.error().code == u"no-master"
+                            ? u"the master has not confirmed that commits can continue (%1)"_s.arg(
+                                answer.error().message)
+                            : answer.error().message,
+                        finish);
+                });
         });
 }
 

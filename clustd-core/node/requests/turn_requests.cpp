@@ -4,6 +4,7 @@
 #include "control/host_readiness.h"
 #include "control/maintenance_reasons.h"
 #include "control/request_limits.h"
+#include "control/successors.h"
 #include "node/node_text.h"
 #include "util/log_categories.h"
 
@@ -24,9 +25,17 @@ constexpr auto kSurveyInterval = 50ms;
 constexpr Duration kRivalryTimeout = control::kStepDownWaitMax / 3;
 /// A client that was stopped, as by Ctrl-Z, does not keep the other hosts waiting for longer.
 constexpr Duration kClaimLifetime = 15min;
+/// After this time, the status shows that a machine is leaving, or that its replica has stopped.
+constexpr Duration kAbsenceNoticeTime = 5s;
 constexpr Duration kEtcdRetryInterval = 10s;
 /// The end of a maintenance must also work without etcd.
 constexpr Duration kEtcdRemovalTimeout = 2s;
+
+QString describeUnstoredTurn(const QString &cause)
+{
+    return u"the turn would not survive a restart (%1); repair the disk, or check with "
+           u"'clustd host may-stop' and use a plain maintenance"_s.arg(cause);
+}
 
 } // namespace
 
@@ -62,9 +71,13 @@ EtcdTurns *TurnRequests::etcd()
 
 void TurnRequests::showClaim(control::ClusterStatus &status) const
 {
+    control::NodeRow &self = *std::ranges::find(status.nodes, status.self, &control::NodeRow::id);
+    if (m_absenceCount > 0 || m_parts.sources.self.clock.now() < m_absentUntil) {
+        self.claimedKind = MaintenanceKind::Leaving;
+        return;
+    }
     if (m_claim.state() == TurnClaim::State::None || !isCurrent(m_attempt))
         return;
-    control::NodeRow &self = *std::ranges::find(status.nodes, status.self, &control::NodeRow::id);
     self.claimedKind = m_attempt->request.kind;
     self.isClaimPending = m_claim.state() == TurnClaim::State::Pending;
 }
@@ -90,10 +103,11 @@ void TurnRequests::handleSurvey(const serving::Reply &reply)
 
 void TurnRequests::handleClaim(const serving::TurnRequest &request, const serving::Reply &reply)
 {
-    if (holdsTurn())
-        return reply(QCborMap());
+    // That command may still undo the maintenance that it has begun.
     if (isCurrent(m_attempt))
         return refuse(reply, u"busy"_s, u"another command on this host is taking the turn"_s);
+    if (holdsTurn())
+        return reply(QCborMap());
     m_claim.release();
     m_attempt = std::make_shared<const Attempt>(request, reply, m_parts.sources.self.clock.now());
     beginSurvey(m_attempt);
@@ -117,6 +131,9 @@ void TurnRequests::judge(const SharedAttempt &attempt, const HostSurvey &survey)
     const QStringList obstacles = control::obstaclesToStop(survey.status, attempt->request.waivers);
     if (!obstacles.isEmpty())
         return finish(attempt, obstacles.join(u"; "_s));
+    const control::NodeRow &self = *survey.status.find(survey.status.self);
+    if (control::factsOf(self, survey.status).has(election::Impairment::StateDisk))
+        return finish(attempt, describeUnstoredTurn(u"the alarm state-disk is raised"_s));
     std::vector<NodeId> rivals;
     bool isExclusive = election::isOfUpdate(attempt->request.kind);
     for (const control::NodeRow &node : survey.status.nodes) {
@@ -195,6 +212,32 @@ void TurnRequests::poll()
     updateEtcd();
 }
 
+/// Such commands do not exclude each other here, because the master approves each of them (J4,
+/// D17).
+void TurnRequests::guardAbsence(const serving::Reply &reply, const Proceed &proceed)
+{
+    if (!m_parts.sources.lookout.isOfQuorum())
+        return proceed({}, reply);
+    ++m_absenceCount;
+    const serving::Reply finish = [this, reply](const auto &answer) {
+        --m_absenceCount;
+        if (answer)
+            m_absentUntil = m_parts.sources.self.clock.now() + kAbsenceNoticeTime;
+        reply(answer);
+    };
+    surveyMachines(m_parts.view, m_parts.control, [finish, proceed](Result<HostSurvey> survey) {
+        control::ClusterStatus &status = survey->status;
+        bool isAnyPresent = false;
+        for (control::NodeRow &node : status.nodes) {
+            node.isClaimPending = false;
+            isAnyPresent = isAnyPresent
+                || (node.id != status.self && node.isReachable() && control::holdsTurn(node));
+        }
+        const bool matters = isAnyPresent && status.set.voters.contains(status.self);
+        proceed(matters ? control::whyIndispensable(status, false) : QString(), finish);
+    });
+}
+
 // ---- the turn
 
 void TurnRequests::handleMaintenance(
@@ -227,9 +270,7 @@ void TurnRequests::handleMaintenance(
         m_parts.settings.awaitSave([reply, answer](const QString &failure) {
             if (failure.isEmpty())
                 return reply(answer);
-            refuse(reply, u"failed"_s,
-                u"the turn would not survive a restart (%1); repair the disk, or check with "
-                u"'clustd host may-stop' and use a plain maintenance"_s.arg(failure));
+            refuse(reply, u"failed"_s, describeUnstoredTurn(failure));
         });
     });
 }

@@ -34,6 +34,11 @@ public:
     void handleClaim(const serving::TurnRequest &request, const serving::Reply &reply);
     /// Passes the request on, but begins no turn without a claim.
     void handleMaintenance(serving::MaintenanceRequest request, const serving::Reply &reply);
+    /// Receives why a holder of a turn needs this machine, or an empty string, and the reply to
+    /// use.
+    using Proceed = std::function<void(const QString &, const serving::Reply &)>;
+    /// Announces that `leave` or `rebuild` takes this machine away, and then surveys the others.
+    void guardAbsence(const serving::Reply &reply, const Proceed &proceed);
     /// See serving::ControlBackend::freeTurn().
     [[nodiscard]] bool freeTurn(const QString &machine, const serving::Reply &reply);
 
@@ -73,6 +78,8 @@ private:
     Collaborators m_parts;
     election::TurnClaim m_claim;
     SharedAttempt m_attempt; ///< Null if there is no claim.
+    int m_absenceCount = 0; ///< The unanswered requests of guardAbsence().
+    Instant m_absentUntil = Instant::min();
     std::optional<EtcdTurns> m_etcd;
     std::optional<EtcdTurns::Turn> m_recorded; ///< What etcd has held for this machine.
     Instant m_recordedUntil = Instant::min(); ///< The key is read again after this time.

@@ -461,6 +461,10 @@ void ClusterView::fillFailureTolerance(
     }
     if (m_sources.lookout.isOfQuorum()) {
         status.brokenLinks = m_sources.lookout.brokenLinks(view);
+        for (const election::Member &member : view.set->members()) {
+            if (!std::ranges::contains(view.heardVoters, member.id))
+                status.unheardVoters << text(member.id);
+        }
         for (const control::LinkRow &link : m_sources.lookout.slowLinksOfCluster())
             status.slowLinks.push_back({link.from, link.to, link.state});
     } else if (m_sources.fleet) {

@@ -1,5 +1,6 @@
 // When may a machine go down, and when is it back?
 
+#include "control/diagnosis.h"
 #include "control/host_readiness.h"
 #include "control/successors.h"
 #include "unit/control/sample_status.h"
@@ -115,6 +116,16 @@ private Q_SLOTS:
         QCOMPARE(toStop(status), QString());
     }
 
+    void aMachineThatBeginsToLeaveOrIsNotHeardCountsAsLost()
+    {
+        ClusterStatus status = seenBy(2);
+        status.nodes[2].claimedKind = Kind::Leaving;
+        QVERIFY(toStop(status).endsWith(u"cm-3 is about to leave, or to rebuild its replica"));
+        status = seenBy(2);
+        status.unheardVoters = {u"cm-3"_s};
+        QCOMPARE(toStop(status), u"too few voters would remain, because cm-3 is unreachable"_s);
+    }
+
     void threeVotersBesideAWitnessMayEachStop()
     {
         for (int self = 1; self <= 4; ++self) {
@@ -132,6 +143,14 @@ private Q_SLOTS:
         QVERIFY(toStop(status).endsWith(u"because cm-2 has the alarm state-disk"));
         status.self = u"cm-2"_s;
         QCOMPARE(toBeBack(status), u"cm-2 has the alarm state-disk"_s);
+    }
+
+    void aFailedDiskOutranksTheMissingSuccessor()
+    {
+        ClusterStatus status = seenBy(1);
+        addAlarm(status, u"state-disk"_s, 2);
+        status.canLose = 0;
+        QCOMPARE(diagnose(status).worst()->code, u"state-disk"_s);
     }
 
     void aStandbyThatMayNeverTakeOverCanBeBack()
