@@ -12,15 +12,16 @@
 /// the hand-over of R15, the remedies and the notifications all ask it.
 namespace clustd::election {
 
-/// What a machine can contribute. The values combine as bits.
-enum Ability : unsigned {
-    kAcknowledges = 1U << 0U, ///< It acknowledges heartbeats, which keeps the master's lease.
-    kVotes = 1U << 1U,
-    kCampaigns = 1U << 2U,
-    kServes = 1U << 3U, ///< The service would work there.
-    kReplicates = 1U << 4U, ///< Its database has the master's writes, and confirms new ones.
-    kReplays = 1U << 5U ///< Its database applies them. A change of master restores that.
-};
+// The abilities of a machine, which combine as bits.
+/// It acknowledges heartbeats, which keeps the master's lease.
+inline constexpr unsigned kAcknowledges = 1U << 0U;
+inline constexpr unsigned kVotes = 1U << 1U;
+inline constexpr unsigned kCampaigns = 1U << 2U;
+inline constexpr unsigned kServes = 1U << 3U; ///< The service would work there.
+/// Its database has the master's writes, and confirms new ones.
+inline constexpr unsigned kReplicates = 1U << 4U;
+/// Its database applies them. A change of master restores that.
+inline constexpr unsigned kReplays = 1U << 5U;
 
 /// A condition that costs a machine some abilities. survival.cpp says which.
 enum class Impairment {

@@ -29,7 +29,7 @@ bool isRelative(const QString &host)
 QList<QUrl> urlsOf(const QJsonValue &list)
 {
     QList<QUrl> urls;
-    for (const QJsonValue &url : list.toArray())
+    for (const QJsonValue url : list.toArray())
         urls << QUrl(url.toString());
     return urls;
 }
@@ -91,8 +91,16 @@ struct MemberSurvey : std::enable_shared_from_this<MemberSurvey>
         }
         // A firewall or a certificate may allow only the configured way to a member.
         for (const QUrl &url : std::as_const(endpoints))
-            probe(url, {});
+            probe(url, soleMemberOn(url.host()));
         finishProbe();
+    }
+
+    [[nodiscard]] QString soleMemberOn(const QString &host) const
+    {
+        const auto isThere = [&host](const ListedMember &one) { return one.hosts.contains(host); };
+        return std::ranges::count_if(members, isThere) == 1
+            ? std::ranges::find_if(members, isThere)->id
+            : QString();
     }
 
     /// An answer names the member that has sent it, unless etcd requires a login.
@@ -136,7 +144,7 @@ struct MemberSurvey : std::enable_shared_from_this<MemberSurvey>
 std::vector<ListedMember> membersOf(const QJsonObject &answer)
 {
     std::vector<ListedMember> members;
-    for (const QJsonValue &entry : answer[u"members"].toArray()) {
+    for (const QJsonValue entry : answer[u"members"].toArray()) {
         if (entry[u"isLearner"].toBool())
             continue;
         const QString id = entry[u"ID"].toString();

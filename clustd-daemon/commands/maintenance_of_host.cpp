@@ -3,6 +3,7 @@
 #include "commands/loss_options.h"
 #include "commands/maintenance.h"
 #include "commands/measured_switchover.h"
+#include "commands/successor_watch.h"
 #include "control/host_readiness.h"
 #include "control/successors.h"
 #include "control/verdict.h"
@@ -103,8 +104,12 @@ QString moveBack(const Step &before, const Arguments &arguments)
     static_cast<void>(provisioning::waitUnlessInterrupted(hasMoved, kRecoveryTimeout));
     if (now && now->master == before.self.id && !control::isStopping(*now))
         return u"%1 is now out of maintenance"_s;
+    // The master learns only later that this machine could not store a term either.
+    const bool hasFailedDisk = now && std::ranges::any_of(now->alarms, [&](const auto &alarm) {
+        return alarm.node == before.self.id && alarm.code == u"settings-lost";
+    });
     const auto session = before.instance.connect();
-    if (session && !DeferredSignals::isInterrupted()
+    if (session && !hasFailedDisk && !DeferredSignals::isInterrupted()
         && moveMeasured(**session,
             withAcceptedLosses({{u"to"_s, before.self.id}, {u"reason"_s, undoReason()}}, arguments),
             kWaitDefault))
@@ -211,6 +216,7 @@ Result<void> HostMaintenance::checkObstacles(std::chrono::milliseconds timeout) 
 Result<void> HostMaintenance::claimAll()
 {
     std::vector<Step *> ordered;
+    ordered.reserve(m_steps.size());
     for (Step &step : m_steps)
         ordered.push_back(&step);
     std::ranges::sort(ordered, {},
@@ -304,17 +310,18 @@ Result<void> HostMaintenance::confirmTurn() const
         if (!step.isSpared())
             instances.push_back(step.instance);
     }
-    QString endedId;
-    const auto rule = [&endedId](const control::ClusterStatus &status) {
+    QString failure; // Waiting does not cure it.
+    const auto rule = [&failure](const control::ClusterStatus &status) {
         if (const control::NodeRow *self = status.find(status.self); !self || !self->maintenance)
-            endedId = status.self;
-        const QString why = endedId.isEmpty() ? control::whyIndispensable(status, true) : QString();
+            failure = u"the maintenance of %1 has ended during the command"_s.arg(status.self);
+        else if (status.nodes.size() > 2 && isLastCandidate(status.self, status))
+            failure = u"no machine other than %1 can be master any longer"_s.arg(status.self);
+        const QString why = failure.isEmpty() ? control::whyIndispensable(status, true) : QString();
         return why.isEmpty() ? QStringList() : QStringList{why};
     };
     const QStringList obstacles = awaitNoObstacle(instances, rule, kRecoveryTimeout);
-    if (!endedId.isEmpty())
-        return fail(ErrorCode::Refused, {},
-            u"the maintenance of %1 has ended during the command"_s.arg(endedId), {});
+    if (!failure.isEmpty())
+        return fail(ErrorCode::Refused, {}, failure, {});
     return obstacles.isEmpty() ? Result<void>() : fail(neededError(obstacles));
 }
 

@@ -6,6 +6,7 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/programs.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace clustd::daemon {
@@ -52,6 +53,15 @@ Error takeServiceBack(ControlSession &session, const QString &id, const QString 
 
 } // namespace
 
+bool isLastCandidate(const QString &id, const control::ClusterStatus &status)
+{
+    return !status.master && !status.hearsay && control::hasQuorum(status)
+        && std::ranges::all_of(status.nodes, [&id](const control::NodeRow &node) {
+               return node.id == id || !node.isReachable() || node.maintenance
+                   || node.role == u"witness";
+           });
+}
+
 SuccessorWatch::SuccessorWatch(ControlSession &session, QString id, qint64 since, bool isTimed)
     : m_session(session)
     , m_id(std::move(id))
@@ -76,12 +86,16 @@ bool SuccessorWatch::poll()
     else if (std::exchange(m_watchedTerm, m_status->term) != m_status->term || m_proof.isForever())
         m_proof.setRemainingTime(kSuccessorWatchTime);
     m_isProven = m_proof.hasExpired();
+    if (!isLastCandidate(m_id, *m_status))
+        m_vacancy = QDeadlineTimer(QDeadlineTimer::Forever);
+    else if (m_vacancy.isForever())
+        m_vacancy.setRemainingTime(kSuccessorWatchTime);
     const QCborMap events
         = m_session.request(u"events"_s, {{u"since"_s, m_since}}).value_or(QCborMap());
     m_since = events.value(u"next"_s).toInteger(m_since);
     if (!m_isTimed || m_watchedTerm == 0)
         m_endReason = provisioning::maintenanceEndReason(events, m_id);
-    m_isOver = m_endReason || isStranded() || m_isProven
+    m_isOver = m_endReason || isStranded() || m_isProven || m_vacancy.hasExpired()
         || (m_proof.isForever() && m_timeout.hasExpired());
     return m_isOver;
 }

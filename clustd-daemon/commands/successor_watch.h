@@ -8,6 +8,9 @@
 
 namespace clustd::daemon {
 
+/// Returns whether there is no master, and there can be none while @p id is in maintenance.
+[[nodiscard]] bool isLastCandidate(const QString &id, const control::ClusterStatus &status);
+
 /// Watches until a master that has accepted maintenance has a successor that keeps serving.
 /// Thread: main; the functions block.
 class SuccessorWatch
@@ -35,6 +38,7 @@ private:
     std::optional<QString> m_endReason;
     QDeadlineTimer m_timeout;
     QDeadlineTimer m_proof{QDeadlineTimer::Forever}; ///< It runs while a successor serves.
+    QDeadlineTimer m_vacancy{QDeadlineTimer::Forever}; ///< It runs while isLastCandidate() holds.
     std::uint64_t m_watchedTerm = 0;
     bool m_isProven = false;
     bool m_isOver = false;

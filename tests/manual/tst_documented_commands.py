@@ -31,6 +31,7 @@ ELSEWHERE = {
     "./dev demo --auto": "demo_auto",
     "clustd demo": "tst_demo",
     "clustd watch": "tst_terminal_views",
+    "clustd maintenance off NAME/ID": "tst_turns_etcd",
     "./dev publish ../site --key 'clustd packages'": "tst_publish",
     "apt upgrade": "tst_site",
     "./dev bench": "bench_link",

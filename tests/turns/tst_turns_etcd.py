@@ -126,6 +126,18 @@ def a_host_is_back_only_with_its_member(cluster):
     cluster.end_turns([holder])
 
 
+def the_turn_of_another_cluster_counts_until_it_is_freed(cluster):
+    entry = "/clustd/other/machines/cm-1"
+    member = json.loads(cluster.etcdctl(0, "endpoint", "status", "-w", "json"))[0]["Status"]["header"]["member_id"]
+    cluster.etcdctl(0, "put", entry, "{}")
+    cluster.etcdctl(0, "put", KEY, json.dumps({"other/cm-1": {"kind": "host", "members": [str(member)]}}))
+    cluster.await_answer([1], "host", "may-stop", code=NEEDED, text="clustd maintenance off other/cm-1")
+    cluster.expect(1, "maintenance", "off", "other/cm-1", code=1, text="other/cm-1 is running")
+    cluster.etcdctl(0, "del", entry)
+    cluster.expect(1, "maintenance", "off", "other/cm-1")
+    cluster.await_answer([1], "host", "may-stop")
+
+
 def stop_a_holder(cluster):
     """Returns the holder, once the others miss it. Its member goes on running, so only the turn is an obstacle."""
     holder = cluster.followers()[0]
@@ -154,7 +166,8 @@ def the_turn_of_an_absent_holder_is_freed(cluster):
 
 
 STORY = [three_hosts_may_stop, one_of_three_gets_the_turn, the_key_lists_the_holder_until_its_turn_ends, a_dead_member_stops_the_other_hosts_at_once,
-         a_host_is_back_only_with_its_member, the_turn_outlasts_the_holders_daemon, the_turn_of_an_absent_holder_is_freed]
+         a_host_is_back_only_with_its_member, the_turn_of_another_cluster_counts_until_it_is_freed, the_turn_outlasts_the_holders_daemon,
+         the_turn_of_an_absent_holder_is_freed]
 
 if __name__ == "__main__":
     sys.exit(turn_cluster.play(__doc__, {3: STORY}, failover_within="8s", cluster_type=EtcdCluster, programs=("etcd", "etcdctl")))

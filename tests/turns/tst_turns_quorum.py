@@ -9,11 +9,12 @@ import signal
 import sys
 
 import turn_cluster
-from rig import steps
+from rig import checks, steps
 from rig.checks import check
 from turn_cluster import NEEDED, TAKE_TURN, id_of, until
 
 ROUNDS = 3
+UNDONE_WITHIN = 28  # Seconds; less than the shortest of the command's timeouts for a recovery.
 
 
 def three_hosts_may_stop(cluster):
@@ -85,7 +86,7 @@ def the_end_of_the_turn_frees_the_others(cluster):
 def an_unfinished_turn_is_not_shared(cluster):
     """The first command may still undo its maintenance, so a second one on that host must not rely on it."""
     master = cluster.serving().machine
-    with cluster.start(master, *TAKE_TURN) as first:
+    with cluster.begin_command(master, *TAKE_TURN) as first:
         until("the maintenance begins", lambda: cluster.kind(master))
         first.send_signal(signal.SIGSTOP)
         try:
@@ -104,6 +105,22 @@ def a_link_that_the_new_master_lacks_counts(cluster):
     cluster.await_answer([third], "switchover", "--to", id_of(successor))
     cluster.expect_refusals([third])
     cluster.network.heal("link")
+
+
+def the_last_candidate_gives_its_turn_up(cluster):
+    """The successor loses power, and the third machine is in maintenance. The service must not stay down for a timeout."""
+    cluster.await_all_may_stop()
+    master = cluster.serving().machine
+    successor, voter = cluster.others(master)
+    cluster.await_answer([voter], "maintenance", "on")
+    until("the master sees the maintenance", lambda: cluster.row(voter, master).get("maintenance"))
+    with cluster.begin_command(master, *TAKE_TURN) as command:
+        until("the successor serves", lambda: cluster.status(master).get("master") == id_of(successor))
+        command.send_signal(signal.SIGSTOP)
+        cluster.power_off(successor)
+        command.send_signal(signal.SIGCONT)
+        checks.until("the maintenance is undone", lambda: cluster.kind(master) is None, UNDONE_WITHIN, 0.1)
+    check("the command has succeeded", command.returncode != 0)
 
 
 def five_hosts_may_stop(cluster):
@@ -132,7 +149,7 @@ def the_turn_of_a_dead_holder_is_freed(cluster):
 STORIES = {
     3: [three_hosts_may_stop, one_of_three_gets_the_turn, a_reason_makes_no_turn, a_follower_takes_a_turn, a_plain_maintenance_keeps_the_turn,
         no_machine_leaves_beside_the_holder, the_turn_survives_power_cuts, the_end_of_the_turn_frees_the_others,
-        an_unfinished_turn_is_not_shared, a_link_that_the_new_master_lacks_counts],
+        an_unfinished_turn_is_not_shared, a_link_that_the_new_master_lacks_counts, the_last_candidate_gives_its_turn_up],
     5: [five_hosts_may_stop, two_of_five_get_a_turn, the_turn_of_a_dead_holder_is_freed],
 }
 

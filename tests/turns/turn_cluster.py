@@ -42,7 +42,7 @@ class TurnCluster(WorkerCluster):
         return {"args": [*self.network.enter(machine), self._program, *words], "stdin": subprocess.DEVNULL,
                 "env": os.environ | {"CLUSTD_CONFIG": str(self.path(machine, "yml"))}}
 
-    def start(self, machine, *words):
+    def begin_command(self, machine, *words):
         return subprocess.Popen(**self._invocation(machine, words), stdout=subprocess.DEVNULL)
 
     def command(self, machine, *words):

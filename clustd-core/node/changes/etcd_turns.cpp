@@ -86,7 +86,21 @@ void EtcdTurns::remove(const Snapshot &seen, const QString &machine, const Writt
 {
     QJsonObject entries = entriesOf(seen);
     entries.remove(entryNameOf(machine));
-    write(seen, entries, done);
+    if (!machine.contains(u'/'))
+        return write(seen, entries, done);
+    // Only etcd knows whether a machine of another cluster is absent.
+    const QString entryKey = u"%1/%2/machines/%3"_s.arg(
+        m_self.config.cluster.etcd.prefix, machine.section(u'/', 0, -2), machine.section(u'/', -1));
+    m_servers.ask(u"/v3/kv/range"_s, etcd::rangeOf(entryKey.toUtf8()),
+        [=, this](const Result<QJsonObject> &answer) {
+            if (!answer)
+                return done(fail(answer.error()));
+            if (!etcd::keyValuesOf(*answer).isEmpty())
+                return done(fail(ErrorCode::Refused, {},
+                    u"%1 is running; end its turn there, when its work is done"_s.arg(machine),
+                    {}));
+            write(seen, entries, done);
+        });
 }
 
 void EtcdTurns::write(const Snapshot &seen, const QJsonObject &entries, const Written &done)
@@ -122,7 +136,7 @@ void EtcdTurns::addTo(control::ClusterStatus &status, const Snapshot &seen) cons
             continue;
         const QString id = it.key().section(u'/', -1);
         const bool isOfThisCluster = it.key() == entryNameOf(id);
-        for (const QJsonValue &member : entry[u"members"].toArray()) {
+        for (const QJsonValue member : entry[u"members"].toArray()) {
             if (QString &holder = holderOfMember[member.toString()];
                 isOfThisCluster || holder.isEmpty())
                 holder = isOfThisCluster ? id : it.key();

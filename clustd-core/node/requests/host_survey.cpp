@@ -39,6 +39,8 @@ ClusterStatus withAnswers(ClusterStatus status, const Answers &answers)
         const ClusterStatus &theirs = answer->second;
         if (node.id == status.master && theirs.master != node.id)
             status.active = false;
+        else if (status.master && theirs.master != status.master)
+            status.unheardVoters << node.id;
         if (node.id == status.master && (theirs.newSet || theirs.set.voters != status.set.voters))
             status.newSet = theirs.newSet.value_or(theirs.set);
     }

@@ -90,7 +90,7 @@ void RequestRouter::leave(const serving::LeaveRequest &request, const serving::R
 {
     MembershipRequests &membership = m_collaborators.membershipRequests;
     const bool hasBegun = m_collaborators.viewSources.settings.current().maintenance.isDeparture;
-    if (hasBegun || request.isForced || request.isDryRun)
+    if (hasBegun || request.isForced)
         return membership.handleLeaveRequest(request, reply);
     m_collaborators.turns.guardAbsence(
         reply, [&membership, request](const QString &objection, const serving::Reply &finish) {
