@@ -92,6 +92,7 @@ public:
         if (!result.keepsMaster && !std::ranges::any_of(result.contenders, isSound))
             result.whyNoMaster = whyNoMaster();
         std::vector<NodeId> masters;
+        masters.reserve(result.contenders.size());
         for (const Survival::Contender &one : result.contenders)
             masters.push_back(one.id);
         if (result.keepsMaster)
