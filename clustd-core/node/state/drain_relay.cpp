@@ -33,6 +33,15 @@ DrainRelay::DrainRelay(const OwnMachine &self, mesh::Mesh &mesh, const Peers &pe
     connect(&m_updateTimer, &QTimer::timeout, this, &DrainRelay::update);
     connect(&services, &mastership::Services::said, this, &DrainRelay::handleReport);
     connect(&mesh, &mesh::Mesh::peerContent, this, &DrainRelay::handleContent);
+    // The offer may have been lost with the old link, and the successor does not wait for the next.
+    const auto resendOffers = [this] {
+        for (const auto &[driver, drain] : m_drains) {
+            if (drain.last.kind == DrainMessage::Kind::Draining)
+                send(drain.last);
+        }
+    };
+    connect(&mesh, &mesh::Mesh::peerRelinked, this, resendOffers);
+    connect(&mesh, &mesh::Mesh::peerRecovered, this, resendOffers);
 }
 
 void DrainRelay::awaitEnd(Duration patience, const std::function<void()> &then)
