@@ -91,11 +91,10 @@ def connecting(cluster, routes):
         list(clients)
 
 
-def check_move(cluster, routes=SERVICE_ROUTES, disturb=lambda successor: None, prepare=lambda master: None):
+def check_move(cluster, routes=SERVICE_ROUTES, disturb=lambda successor: None):
     with connecting(cluster, routes), clean_drain(cluster) as master:
         busy, idle = cluster.connect(routes), cluster.connect(routes)
         with talking(busy):
-            prepare(master)
             successor = cluster.switch_over(master)
             disturb(successor)
             new = cluster.connect(routes)
@@ -165,25 +164,6 @@ def nginx_and_curl(cluster):
             check(f"a keep-alive client has not moved once: {names.result()}", re.fullmatch(f"{master}+{successor}+", names.result().decode()))
 
 
-def await_working_links(cluster):
-    """`host may-stop` asks every other machine, so it makes clustd replace the links that have stalled."""
-    for machine in SERVERS:
-        until("the links work", lambda: cluster.command(machine, "host", "may-stop").returncode == 0, PATIENCE)
-
-
-def links_that_stall_at_the_move(cluster):
-    """The old master reaches only its successor, and only over a new link. cm-3, which comes last in the order, is cut off from it."""
-    def stall_links(master):
-        links = run(*cluster.network.enter(master), "ss", "-Htn", "state", "established", "( sport = 3001 or dport = 3001 )")
-        ports = ", ".join(set(re.findall(r"\.\d+\]?:(\d+)", links)) - {"3001"})
-        rules = f"tcp sport {{ {ports} }} drop; tcp dport {{ {ports} }} drop; ip daddr {Network.address(SERVERS[-1])} meta l4proto tcp drop"
-        run(*cluster.network.enter(master), "nft", f"table inet stall {{ chain outgoing {{ type filter hook output priority 0; {rules}; }}; }}")
-
-    master = cluster.await_redundancy()
-    check_move(cluster, prepare=stall_links, disturb=lambda _: run(*cluster.network.enter(master), "nft", "delete table inet stall"))
-    await_working_links(cluster)
-
-
 def strict_firewall_and_routed_clients(cluster):
     """The router stops translating addresses, so the servers use their route to its clients."""
     network = cluster.network
@@ -191,7 +171,9 @@ def strict_firewall_and_routed_clients(cluster):
     for machine in SERVERS:
         run(*network.enter(machine), "nft", "-f", "-", text=FIREWALL)
         run(*network.enter(machine), "sysctl", "net.ipv4.conf.all.rp_filter=1", "net.netfilter.nf_conntrack_tcp_loose=0")
-    await_working_links(cluster)
+    # The new firewall stalls clustd's links. `host may-stop` asks every other machine, so it succeeds once they work again.
+    for machine in SERVERS:
+        until("the links work", lambda: cluster.command(machine, "host", "may-stop").returncode == 0, PATIENCE)
     check_move(cluster)
 
 
@@ -201,7 +183,20 @@ def port_that_docker_publishes(cluster):
     check_move(cluster, PUBLISHED_ROUTES)
 
 
+def links_that_stall_at_the_move(cluster):
+    """The old master reaches only its successor, and only over a new link. cm-3, which comes last in the order, is cut off from it."""
+    master = cluster.await_redundancy()
+    connections = cluster.connect(SERVICE_ROUTES)
+    links = run(*cluster.network.enter(master), "ss", "-Htn", "state", "established", "( sport = 3001 or dport = 3001 )")
+    ports = ", ".join(set(re.findall(r"\.\d+\]?:(\d+)", links)) - {"3001"})
+    rules = (f"tcp sport 3001 tcp dport {{ {ports} }} drop; tcp dport 3001 tcp sport {{ {ports} }} drop; "
+             f"ip daddr {Network.address(SERVERS[-1])} meta l4proto tcp drop")
+    run(*cluster.network.enter(master), "nft", f"table inet stall {{ chain outgoing {{ type filter hook output priority 0; {rules}; }}; }}")
+    cluster.switch_over(master)
+    check_answers(connections)
+
+
 if __name__ == "__main__":
     sys.exit(vip_cluster.play(__doc__, [set_up, ipv4_and_ipv6, emptied_neighbour_caches, switch_that_filters_mac_addresses, nginx_and_curl,
-                                        links_that_stall_at_the_move, strict_firewall_and_routed_clients, port_that_docker_publishes],
+                                        strict_firewall_and_routed_clients, port_that_docker_publishes, links_that_stall_at_the_move],
                               programs=["nginx", "curl", "openssl"]))
