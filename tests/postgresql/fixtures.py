@@ -60,6 +60,7 @@ class TestPostgresql(ThreeMachines):
             self.machines[2].role = "witness"
         self.start(self.keys)
         self.await_replicas(1 if self.has_witness else 2)
+        self.await_failover_promise()
         self.writer = Writer(self.machines)
         self.writer.start()
         self.addCleanup(self.writer.end)
@@ -80,6 +81,11 @@ class TestPostgresql(ThreeMachines):
 
     def await_replicas(self, count):
         until(f"{count} replicas", lambda: (machine := self.primary()) and machine.follower_count() == count)
+
+    def await_failover_promise(self):
+        """A new synchronous primary commits alone at first (D16). Its replicas stream before they can take over."""
+        if not self.is_asynchronous or "synchronous: true" in self.keys:
+            until("the promise of a failover", lambda: self.primary().status().get("can_lose"))
 
     def assert_nothing_is_lost(self):
         """On every machine, and the same on all."""
@@ -105,7 +111,12 @@ class TestDebian(ThreeMachines):
     def await_replicas(self):
         """Until then a switchover to them is refused."""
         def are_whole(primary):
-            return primary.follower_count() == 2 and "replica-not-whole" not in [alarm["code"] for alarm in primary.status()["alarms"]]
+            if primary.follower_count() != 2:
+                return False
+            status = primary.status()
+            roles = status["set"]["voters"]  # Replicas count as witnesses while the primary commits alone (D16).
+            return ("replica-not-whole" not in [alarm["code"] for alarm in status["alarms"]]
+                    and all(roles.get(machine.id) != "witness" for machine in self.machines if machine.role == "voter"))
         until("two replicas", lambda: (machine := self.primary()) and are_whole(machine))
 
     @staticmethod
