@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """How many HTTP requests does a planned move fail, and how long does a new connection wait?
 
-Three Debian hosts run nginx with `keepalive_time 5s`, and a backend. A fourth runs the clients of drain_clients.py, of which 16 nearly always
+Three Debian hosts run nginx with the manual's settings, and a backend. A fourth runs the clients of drain_clients.py, of which 16 nearly always
 have a slow request in flight. The downtime is the longest gap between the answers to a further client, which connects every 10 ms.
 A connection whose SYN is lost in that gap waits for a second, so the repeated SYNs are counted too.
 
@@ -42,7 +42,7 @@ FILES = {
     listen 443 ssl http2 default_server;
     ssl_certificate site.crt;
     ssl_certificate_key site.key;
-    keepalive_time 5s;
+    keepalive_time 5s; keepalive_timeout 5s;
     root /var/www/html;
     access_log off;
     client_max_body_size 10m;

@@ -419,7 +419,14 @@ void checkConfig(const Config &config, const yaml::LineMap &lines, yaml::Finding
     checkListedFiles(config, yaml::KeyReport(lines, findings));
     drivers::checkDrivers(
         config.drivers, {scopeOf(config), hostsOf(config), config.timing.fence}, lines, findings);
-    const drivers::Combination all{config.drivers, config.cluster.election == ElectionMode::Etcd};
+    checkCombinations(config, false, lines, findings);
+}
+
+void checkCombinations(
+    const Config &config, bool isProposed, const yaml::LineMap &lines, yaml::Findings &findings)
+{
+    const drivers::Combination all{
+        config.drivers, config.cluster.election == ElectionMode::Etcd, isProposed};
     for (std::size_t i = 0; i < config.drivers.size(); ++i) {
         const drivers::DriverConfig &driver = config.drivers[i];
         if (const auto *type = dynamic_cast<const drivers::ChecksCombination *>(driver.type))

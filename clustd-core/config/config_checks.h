@@ -30,5 +30,8 @@ struct Tolerance
 /// @param lines key path -> line of every key in the file; a machine with an empty URI was already
 ///              found faulty and is left out.
 void checkConfig(const Config &config, const yaml::LineMap &lines, yaml::Findings &findings);
+/// The part of checkConfig() that the driver types do. See drivers::Combination for @p isProposed.
+void checkCombinations(
+    const Config &config, bool isProposed, const yaml::LineMap &lines, yaml::Findings &findings);
 
 } // namespace clustd::config

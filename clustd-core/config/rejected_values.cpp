@@ -1,5 +1,6 @@
 #include "config/rejected_values.h"
 
+#include "config/config_checks.h"
 #include "drivers/chain/driver_changes.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/contract/service_validation.h"
@@ -11,8 +12,18 @@ namespace clustd::config {
 
 using namespace Qt::Literals::StringLiterals;
 
+void refuseExceededLimits(Loaded &loaded)
+{
+    if (loaded.config)
+        checkCombinations(*loaded.config, true, loaded.lines, loaded.findings);
+    if (!loaded.findings.faults.empty())
+        loaded.config.reset();
+}
+
 void refuseRejectedValues(Loaded &loaded, const std::vector<drivers::DriverConfig> &inUse)
 {
+    if (loaded.config && loaded.config->drivers != inUse)
+        refuseExceededLimits(loaded);
     if (!loaded.config || loaded.config->cluster.role == election::MachineRole::Witness)
         return;
     for (std::size_t i = 0; i < loaded.config->drivers.size(); ++i) {

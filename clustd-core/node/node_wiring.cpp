@@ -3,6 +3,7 @@
 #include "control/row_codec.h"
 #include "drivers/contract/crash_recovery_alarm.h"
 #include "drivers/contract/driver.h"
+#include "drivers/contract/driver_type.h"
 #include "node/components.h"
 #include "node/node.h"
 #include "node/node_text.h"
@@ -21,6 +22,22 @@ using mastership::PolicyLoop;
 using mastership::Services;
 
 namespace {
+
+/// Whether a client can use a new master as soon as that announces its virtual IPs. It cannot if a
+/// provider moves them, or if a part of the service starts after them.
+bool isServedOnceAnnounced(const std::vector<drivers::DriverConfig> &configs)
+{
+    bool isAfterAddress = false;
+    for (const drivers::DriverConfig &driver : configs) {
+        const bool isAddress = !driver.type->virtualIps(driver.own).isEmpty();
+        const bool isPartOfService
+            = !isAddress && driver.needsLease() && driver.onFailure != drivers::OnFailure::Ignore;
+        if (driver.type->directsClients(driver.own) || (isAfterAddress && isPartOfService))
+            return false;
+        isAfterAddress = isAfterAddress || isAddress;
+    }
+    return true;
+}
 
 mastership::CrashRecoveryReported crashRecoveryIn(
     const std::vector<control::DriverRow> &rows, const drivers::DriverConfig *database)
@@ -212,7 +229,10 @@ void Node::order(const election::ServiceCommand &command)
     // Only a shutdown can end a tenure during a pause, or without a successor.
     if (command.kind == election::ServiceCommand::Kind::Stop && !command.mayStayHere
         && !(m_isLeaving && (p.pause.isOn() || p.election.succession().empty())))
-        p.services->tell(drivers::AnnounceMove{command.token, p.drains.drainMaxFor(command)});
+        p.services->tell(drivers::AnnounceMove{command.token, p.drains.drainMaxFor(command),
+            isServedOnceAnnounced(p.self.config.drivers)
+                && std::ranges::any_of(p.election.succession(),
+                    [&p](const election::Successor &one) { return one.id != p.self.nodeId(); })});
     p.services->carryOut(command, {p.self.id(), m_previousMaster});
     if (command.kind == election::ServiceCommand::Kind::Start) {
         p.connections.beginTenure(command.token);

@@ -9,6 +9,6 @@ namespace clustd::runner {
 /// Raise the version whenever the encoding or the meaning of a message changes, unless a row only
 /// gains a field at its end. tst_runner_protocol detects only changes of the encoding. RECIPES.md
 /// describes the steps.
-inline constexpr const char *kProtocolVersion = "16";
+inline constexpr const char *kProtocolVersion = "17";
 
 } // namespace clustd::runner

@@ -5,6 +5,7 @@
 #include "commands/questions.h"
 #include "commands/stall_tolerance.h"
 #include "config/config_text.h"
+#include "config/rejected_values.h"
 #include "config/unstated_risks.h"
 #include "control/control_api.h"
 #include "output.h"
@@ -153,6 +154,7 @@ ExitCode executeApply(const Arguments &arguments)
     config::Loaded loaded = source.isEmpty() || read.yaml.isEmpty() || read.isOfOthers
         ? read
         : config::parseConfig(read.yaml, *file);
+    config::refuseExceededLimits(loaded);
     if (loaded.config && !config::unstatedRisks(*loaded.config).empty())
         config::refuseUnstatedRisks(loaded, existingRisks(*loaded.config));
     if (!loaded.config) {

@@ -7,8 +7,10 @@
 #include "commands/load_config.h"
 #include "commands/provisioning_support.h"
 #include "commands/stall_tolerance.h"
+#include "config/rejected_values.h"
 #include "control/control_api.h"
 #include "crypto/cluster_secret.h"
+#include "drivers/vip/drain/service_settings.h"
 #include "output.h"
 #include "provisioning/deferred_signals.h"
 #include "provisioning/departure.h"
@@ -434,11 +436,16 @@ ExitCode executeInit(const Arguments &arguments)
         cluster->instance = instance->name();
 
     config::Loaded loaded = config::parseConfig(configTextOf(*cluster), file->path());
+    config::refuseExceededLimits(loaded);
     // No such file exists yet, so a line number would lead nowhere.
     for (yaml::Finding &fault : loaded.findings.faults)
         fault.line = 0;
     if (!FirstStart::accept(loaded, arguments))
         return giveUp(ExitCode::Config);
+    if (cluster->drain > Duration::zero())
+        printNote(
+            u"a drain fails no request only if the service closes its connections in time:\n  "_s
+            + drivers::serviceSettingsFor(cluster->drain).join(u"\n  "_s));
     if (const Result<void> checked = checkFirstAddress(*cluster, loaded.config->server); !checked)
         return giveUp(report(checked.error(), arguments));
     if (!start.look(*loaded.config, questions.isAnybodyThere(), FirstStart::PortSource::InitOptions)

@@ -12,6 +12,8 @@ struct Combination
 {
     std::span<const DriverConfig> drivers;
     bool usesEtcd = false;
+    /// The file is about to be applied. One that is already in use may exceed a newer limit.
+    bool isProposed = false;
 };
 
 /// An optional second base class of a DriverType that has keys which exclude other drivers, or an

@@ -104,7 +104,9 @@ struct AnnounceMove
 {
     Term token;
     Duration drainMax = {}; ///< Limits the drain of this move. Zero forbids it.
-    [[nodiscard]] auto fields() { return std::tie(token, drainMax); }
+    /// A successor will serve as soon as it announces the addresses, so the resets wait for that.
+    bool awaitsAnnouncement = false;
+    [[nodiscard]] auto fields() { return std::tie(token, drainMax, awaitsAnnouncement); }
 };
 
 /// Asks for one PreflightFinished, as soon as all preflight checks have a result (rule R13).

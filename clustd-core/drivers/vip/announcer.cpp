@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <chrono>
 #include <cstring>
+#include <ranges>
 
 #include <arpa/inet.h>
 #include <linux/filter.h>
@@ -30,6 +31,7 @@ constexpr std::array kRepeatAfter{100ms, 900ms, 9000ms}; ///< Each from the one 
 constexpr std::chrono::milliseconds kDefendEvery = 10s; ///< RFC 5227, 2.4 c
 constexpr std::chrono::milliseconds kAskEvery = 60s;
 constexpr std::chrono::milliseconds kAskRivalEvery = 2s;
+constexpr std::chrono::milliseconds kAcceptPollInterval = 1ms;
 constexpr int kSilencesMax = 2; ///< A packet may get lost
 constexpr int kReadAtOnce = 64;
 /// Holds the three packets for each of 256 addresses until a slow interface has sent them.
@@ -63,6 +65,23 @@ bool isRouter(const NetworkInterface &interface)
     QFile file(u"/proc/sys/net/ipv6/conf/%1/forwarding"_s.arg(
         QString::fromLocal8Bit(interface.name.data())));
     return file.open(QIODevice::ReadOnly) && file.readAll().trimmed() != "0";
+}
+
+/// Linux reports a new IPv6 address before it has added the local route, so this asks for the
+/// route.
+bool acceptsPackets(const NetworkInterface &interface, const IpPrefix &address)
+{
+    rtmsg body{};
+    body.rtm_family = AF_INET6;
+    body.rtm_dst_len = 128;
+    RouteRequest request(RTM_GETROUTE, 0, body);
+    request.add(RTA_DST, address.bytes);
+    request.add(RTA_IIF, interface.index);
+    bool isLocal = false;
+    RouteSocket().ask(request, [&isLocal](const RouteReply &reply) {
+        isLocal = reply.body<rtmsg>().rtm_type == RTN_LOCAL;
+    });
+    return isLocal;
 }
 
 /// All who may have @p address listen to it (RFC 4291, 2.7.1).
@@ -118,7 +137,10 @@ Announcer::Announcer(QObject *parent)
     , m_repeat(this)
     , m_watch(this)
     , m_paceTimer(this)
+    , m_acceptTimer(this)
 {
+    m_acceptTimer.setInterval(kAcceptPollInterval);
+    connect(&m_acceptTimer, &QTimer::timeout, this, &Announcer::announceAccepted);
     m_paceTimer.setSingleShot(true);
     m_repeat.setSingleShot(true);
     m_watch.setSingleShot(true);
@@ -252,6 +274,7 @@ void Announcer::close()
     m_repeat.stop();
     m_watch.stop();
     m_paceTimer.stop();
+    m_acceptTimer.stop();
     setListening(true); // The other users of the ARP socket would wait for our timer.
     std::erase(m_arp->users, this);
     m_arp = std::make_shared<Ear>();
@@ -314,14 +337,32 @@ void Announcer::say()
     if (findInterface(routes, m_interface.name.data(), now) == 0 && now.index == m_interface.index
         && now.mac)
         m_interface = now;
-    const bool isAWayOut = m_discovery.socket.isOpen() && isRouter(m_interface);
-    for (const Held &held : m_held)
-        announceAddress(held.address, isAWayOut);
-    ask();
+    m_unannounced = std::ranges::to<std::vector>(std::views::transform(m_held, &Held::address));
     if (m_repeats < kRepeatAfter.size())
         m_repeat.start(kRepeatAfter[m_repeats++]);
     else if (hasRival())
         m_repeat.start(kDefendEvery);
+    announceAccepted();
+    ask();
+}
+
+/// The announcement after a second waits no longer, in case a routing rule hides the answer.
+void Announcer::announceAccepted()
+{
+    const bool isAWayOut = m_discovery.socket.isOpen() && isRouter(m_interface);
+    const bool mayWait = m_repeats < kRepeatAfter.size();
+    for (const IpPrefix &address : std::exchange(m_unannounced, {})) {
+        if (address.isV6 && mayWait && !acceptsPackets(m_interface, address))
+            m_unannounced.push_back(address);
+        else
+            announceAddress(address, isAWayOut);
+    }
+    if (!m_unannounced.empty()) {
+        m_acceptTimer.start();
+    } else if (isWaiting()) {
+        m_acceptTimer.stop();
+        Q_EMIT waitEnded();
+    }
 }
 
 bool Announcer::hasRival() const
@@ -438,8 +479,7 @@ void Announcer::hear(const Claim &claim)
     held->rival = claim.mac;
     tellConflict();
     // Whoever has just learned the other's learns ours again.
-    if (!m_repeat.isActive())
-        announce();
+    announce();
 }
 
 /// Linux answers for all of its addresses on each interface that the same link leads to.

@@ -35,10 +35,14 @@ public:
     /// forward yet, and nobody confirms.
     /// Routers drop most of a large burst, so many addresses are also announced one by one.
     void announce();
+    /// Whether an IPv6 address is still unannounced, because the kernel does not yet accept its
+    /// packets. That takes a few milliseconds, even without duplicate address detection.
+    [[nodiscard]] bool isWaiting() const { return m_acceptTimer.isActive(); }
     /// Announces again if the interface has got another MAC address, as a bridge or a bond may.
     void follow(const NetworkInterface &interface);
 
 Q_SIGNALS:
+    void waitEnded();
     /// Who else has which address, with the remedy; empty: nobody any more.
     void conflictChanged(const QString &what);
 
@@ -63,6 +67,7 @@ private:
     void listen(Ear &ear);
     void setListening(bool isListening);
     void say();
+    void announceAccepted();
     void announceAddress(const IpPrefix &address, bool isForwarding) const;
     void announceNextPaced();
     void ask();
@@ -86,6 +91,8 @@ private:
     QTimer m_repeat;
     QTimer m_watch;
     QTimer m_paceTimer;
+    std::vector<IpPrefix> m_unannounced;
+    QTimer m_acceptTimer;
     std::size_t m_pacedRemaining = 0;
     std::size_t m_pacedCount = 0; ///< Selects the next address. announce() does not reset it.
 };

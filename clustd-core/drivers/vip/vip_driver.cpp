@@ -49,6 +49,10 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
     });
     connect(&m_announcer, &Announcer::conflictChanged, this,
         [this](const QString &what) { Q_EMIT alarmed(u"address-conflict"_s, what); });
+    connect(&m_announcer, &Announcer::waitEnded, this, [this] {
+        if (m_isServiceRunning)
+            m_clients.wakeClients();
+    });
     connect(&m_ports, &PortWatch::alarmChanged, this, [this](const control::AlarmMessage &what) {
         Q_EMIT alarmed(control::kPortAlarmCode, what);
     });
@@ -57,6 +61,11 @@ VipDriver::VipDriver(DriverConfig config, ProcessScope scope, QObject *parent)
         [this](const QByteArray &piece) { Q_EMIT said(ConnectionsChanged{piece}); });
     connect(&m_clients, &ClientTracker::drainChanged, this, &Driver::rowChanged);
     connect(&m_clients, &ClientTracker::drainReported, this, &Driver::said);
+    // The old master may have answered for the addresses, if its firewall was reloaded.
+    connect(&m_clients, &ClientTracker::forwardingEnded, this, [this](const QString &driver) {
+        if (driver == this->config().name && m_isUp && m_clients.isHeld())
+            m_announcer.announce();
+    });
     connect(&m_clients, &ClientTracker::limitChanged, this, [this](bool isExceeded) {
         Q_EMIT alarmed(u"clients-not-covered"_s,
             isExceeded ? u"the virtual IPs have more than %1 connections, so some clients would "
@@ -81,7 +90,7 @@ void VipDriver::start(const Activation &activation, Done done)
     m_reloadFailure.clear();
     m_strays.end();
     m_token = activation.token;
-    m_isMoveAnnounced = false;
+    m_move.reset();
     m_isServiceRunning = false;
     m_isUp = false;
     if (const QString why = prepareStart(); !why.isEmpty())
@@ -163,6 +172,7 @@ void VipDriver::trackClients()
         held->addresses.emplace_back(std::span(prefix.bytes).first(prefix.isV6 ? 16 : 4));
     held->daemonPort = scope().port;
     held->isTracked = own().resetsConnections;
+    held->hasDrainKey = own().drain > 0ms;
     m_clients.hold(std::move(held));
 }
 
@@ -196,10 +206,8 @@ void VipDriver::refuseConnectionsDuringMove(std::uint16_t port)
 
 void VipDriver::take(const DriverOrder &order)
 {
-    if (const auto *move = std::get_if<AnnounceMove>(&order)) {
-        m_isMoveAnnounced = move->token == m_token;
-        m_drainMax = move->drainMax;
-    }
+    if (const auto *move = std::get_if<AnnounceMove>(&order))
+        m_move = move->token == m_token ? std::optional(*move) : std::nullopt;
     if (const auto *drain = std::get_if<DrainMessage>(&order);
         drain != nullptr && drain->driver == config().name && own().drain > 0ms)
         m_clients.recordOffer(*drain);
@@ -210,11 +218,12 @@ void VipDriver::stop(const Activation &activation, Done done)
 {
     if (!activation.isRoleEnding || !m_isUp || m_isLeft)
         return answer(std::move(done), takeDown());
-    const Duration drain = m_isMoveAnnounced && own().resetsConnections
-        ? std::min<Duration>(own().drain, m_drainMax)
+    const Duration drain = m_move && own().resetsConnections
+        ? std::min<Duration>(own().drain, m_move->drainMax)
         : Duration::zero();
     const auto resetTimeout = m_isServiceRunning ? kResetTimeoutWhileServing : kResetTimeout;
-    m_clients.beginMove({m_isMoveAnnounced, std::exchange(m_databasePorts, {}), drain},
+    m_clients.beginMove({m_move.has_value(), m_move && m_move->awaitsAnnouncement,
+                            std::exchange(m_databasePorts, {}), drain},
         drain > 0ms ? kDrainSetUpTimeout : resetTimeout,
         [this, done = std::move(done)] { answer(done, takeDown()); });
 }
@@ -329,7 +338,8 @@ void VipDriver::setServiceRunning(bool isRunning)
 {
     // Unlike reassert(), this also waits for the drivers with `on_failure: ignore`. They may move
     // the address at a provider, or restore the connections that a gateway forwards.
-    if (!std::exchange(m_isServiceRunning, isRunning) && isRunning && m_isUp)
+    if (!std::exchange(m_isServiceRunning, isRunning) && isRunning && m_isUp
+        && !m_announcer.isWaiting())
         m_clients.wakeClients();
     if (!isRunning)
         m_ports.restartGracePeriod();

@@ -23,8 +23,8 @@ namespace clustd::drivers {
 ///
 /// start: they are added, and the neighbours are told. Fails at once where the interface cannot
 /// serve, or where an address is the machine's own.
-/// stop, fence, sweep: they are gone at once. Only the stop of a planned move first resets the
-/// clients' connections, or begins to drain them (ClientTracker).
+/// stop, fence, sweep: they are gone at once. Only the stop of a planned move first prepares
+/// the resets of the clients' connections, or begins to drain them (ClientTracker).
 /// The kernel tells of each change: an interface that is removed, renamed or down is inDoubt(), as
 /// is one whose carrier stays lost for Activation::outageTolerance. A tracked interface may have
 /// any of these faults for that long. An address or a route that
@@ -103,8 +103,7 @@ private:
     ClientTracker m_clients;
     std::set<std::uint16_t> m_databasePorts; ///< The next stop refuses these ports.
     Term m_token; ///< The fencing token of the last start.
-    bool m_isMoveAnnounced = false; ///< Whether AnnounceMove has arrived for that token.
-    Duration m_drainMax{}; ///< See AnnounceMove.
+    std::optional<AnnounceMove> m_move; ///< If that command has arrived for that token.
     bool m_isStarting = false;
     PortWatch m_ports;
     StrayAddresses m_strays; ///< While it is down

@@ -2,6 +2,7 @@
 
 #include "drivers/vip/clients/client_worker.h"
 #include "drivers/vip/clients/nat_connections.h"
+#include "drivers/vip/drain/drain_key.h"
 #include "util/capability.h"
 #include "util/threads.h"
 
@@ -48,6 +49,10 @@ public:
                 for (ClientTracker *tracker : std::as_const(trackers))
                     Q_EMIT tracker->drainChanged();
             });
+        connect(&m_worker->drains(), &Drains::forwardingEnded, this, [this](const QString &driver) {
+            for (ClientTracker *tracker : std::as_const(trackers))
+                Q_EMIT tracker->forwardingEnded(driver);
+        });
         m_thread.setObjectName(u"clients"_s);
         startThread(m_thread);
     }
@@ -149,11 +154,15 @@ void ClientTracker::wakeClients()
 }
 
 void ClientTracker::beginMove(
-    const PlannedMove &move, std::chrono::milliseconds timeout, std::function<void()> then)
+    PlannedMove move, std::chrono::milliseconds timeout, std::function<void()> then)
 {
-    if (!m_held || m_held->state != AddressState::Held
-        || (!m_held->isTracked && move.databasePorts.empty()))
+    if (!isHeld() || (!m_held->isTracked && move.databasePorts.empty()))
         return then();
+    // Only a file that was in use before an upgrade can exceed the limit.
+    const auto hasDrainKey
+        = [](const ClientTracker *one) { return one->m_held && one->m_held->hasDrainKey; };
+    if (std::ranges::count_if(sharedThread().trackers, hasDrainKey) > kDrainingDriversMax)
+        move.drain = {};
     awaitWorker([held = m_held, move](ClientWorker &worker,
                     QDeadlineTimer deadline) { worker.beginMove(held, move, deadline); },
         timeout, std::move(then));

@@ -35,6 +35,10 @@ public:
     /// The driver is about to add the addresses, or a reload has changed them.
     void hold(std::shared_ptr<HeldAddresses> held);
     void setSuspended(bool isSuspended);
+    [[nodiscard]] bool isHeld() const
+    {
+        return m_held && m_held->state == HeldAddresses::State::Held;
+    }
     /// Records a message about this driver's addresses from a previous master.
     void recordOffer(const DrainMessage &message);
     /// Call it after hold(). If the previous master is draining, this begins to forward its
@@ -44,8 +48,7 @@ public:
     void wakeClients();
     /// Begins a planned move. Calls @p then once: when the connections are reset or their drain has
     /// begun, after @p timeout, or in endWait(). The caller must then call release().
-    void beginMove(
-        const PlannedMove &move, std::chrono::milliseconds timeout, std::function<void()> then);
+    void beginMove(PlannedMove move, std::chrono::milliseconds timeout, std::function<void()> then);
     void endWait();
     /// Calls @p remove, which removes the addresses, and then lets the worker finish the move.
     void release(const std::function<void()> &remove);
@@ -58,6 +61,7 @@ public:
 
 Q_SIGNALS:
     void drainChanged();
+    void forwardingEnded(const QString &driver);
     // Only one tracker of a thread emits these signals, for all of them.
     void connectionsChanged(const QByteArray &piece);
     void limitChanged(bool isExceeded);

@@ -1,12 +1,9 @@
 #include "drivers/vip/clients/client_waker.h"
 
 #include "drivers/vip/clients/nat_connections.h"
-#include "drivers/vip/clients/tcp_segment.h"
 #include "util/clock.h"
 
-#include <netinet/in.h>
 #include <netinet/tcp.h>
-#include <sys/socket.h>
 
 namespace clustd::drivers {
 
@@ -21,25 +18,6 @@ constexpr std::chrono::milliseconds kTickleBatchInterval = 10ms;
 constexpr int kTickleBatchMax = 250;
 /// Linux 5 chooses its limit for each second at random, and this is the lowest.
 constexpr int kChallengeAcksMin = 500;
-/// Packets to clients that have gone stay in the buffer until their ARP requests have timed out.
-constexpr int kTickleBufferBytes = 2 * 1024 * 1024;
-
-/// Calls @p use with the arguments for bind() or sendto(), and returns its result.
-template <typename Use> auto withSocketAddress(const IpAddress &address, int interface, Use use)
-{
-    sockaddr_in v4{};
-    sockaddr_in6 v6{};
-    if (!address.isV6()) {
-        v4.sin_family = AF_INET;
-        std::memcpy(&v4.sin_addr, address.bytes().data(), sizeof v4.sin_addr);
-        return use(reinterpret_cast<const sockaddr *>(&v4), socklen_t{sizeof v4});
-    }
-    v6.sin6_family = AF_INET6;
-    v6.sin6_scope_id
-        = std::uint32_t(interface); // The kernel uses it only for link-local addresses.
-    std::memcpy(&v6.sin6_addr, address.bytes().data(), sizeof v6.sin6_addr);
-    return use(reinterpret_cast<const sockaddr *>(&v6), socklen_t{sizeof v6});
-}
 
 /// Returns the index of the interface that has @p address at this moment, or 0.
 int interfaceHolding(const AddressesByDriver &held, const IpAddress &address)
@@ -91,7 +69,7 @@ void ClientWaker::end()
     m_added.clear();
     m_addedByClient.clear();
     m_rounds = {};
-    m_sockets.clear();
+    m_sender = {};
 }
 
 std::vector<TcpConnection> ClientWaker::waiting() const
@@ -161,27 +139,31 @@ bool ClientWaker::isDead(const TcpSocketState &state, Tickle &tickle, bool isLas
         && ++tickle.rejectedAnswers >= 2 && (!state.hasInput || isLastRound);
 }
 
-/// The socket is bound to the virtual IP, so that routing rules for that source apply. It lacks
-/// SO_BROADCAST, so the kernel refuses the broadcast address of a subnet.
 void ClientWaker::send(const TcpConnection &connection, int interface, bool isPlainAck)
 {
-    Descriptor &socket = m_sockets[connection.server];
-    if (!socket.isOpen()) {
-        socket.reset(::socket(connection.server.isV6() ? AF_INET6 : AF_INET,
-            SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_RAW));
-        const auto bind = [&socket](const sockaddr *address, socklen_t size) {
-            return ::bind(socket.get(), address, size);
-        };
-        if (withSocketAddress(connection.server, interface, bind) != 0)
-            return socket.reset();
-        ::setsockopt(socket.get(), SOL_SOCKET, SO_SNDBUFFORCE, &kTickleBufferBytes,
-            sizeof kTickleBufferBytes);
+    m_sender.sendToClient(
+        {connection, std::uint8_t(isPlainAck ? TH_ACK : TH_SYN | TH_ACK)}, interface);
+}
+
+void ClientWaker::wakeOwnClients()
+{
+    std::map<IpAddress, QHostAddress> addresses;
+    for (const auto &[driver, held] : m_held) {
+        for (const IpAddress &address : held->addresses)
+            addresses.emplace(address, address.toHostAddress());
     }
-    const std::vector<std::uint8_t> packet
-        = packetToClient({connection, std::uint8_t(isPlainAck ? TH_ACK : TH_SYN | TH_ACK)});
-    withSocketAddress(connection.client, interface, [&](const sockaddr *address, socklen_t size) {
-        return ::sendto(socket.get(), packet.data(), packet.size(), 0, address, size);
-    });
+    std::vector<TcpConnection> connections;
+    TcpSockets sockets;
+    sockets.list(addresses, TcpSockets::End::Remote,
+        [&](const TcpSocket &socket) { connections.push_back(socket.connection.reversed()); });
+    if (mayHaveNatConnections(m_held))
+        NatConnections().list(NatConnections::Kind::Source,
+            [&](const NatConnections::Entry &entry) { connections.push_back(entry.connection); });
+    for (const TcpConnection &connection : connections) {
+        const int interface = interfaceHolding(m_held, connection.server);
+        if (interface != 0 && !sockets.find(connection, interface))
+            send(connection, interface);
+    }
 }
 
 } // namespace clustd::drivers

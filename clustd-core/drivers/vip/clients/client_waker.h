@@ -1,8 +1,8 @@
 #pragma once
 
 #include "drivers/vip/clients/held_addresses.h"
+#include "drivers/vip/clients/segment_sender.h"
 #include "drivers/vip/clients/tcp_sockets.h"
-#include "util/descriptor.h"
 #include "util/instant.h"
 
 #include <QObject>
@@ -40,6 +40,9 @@ public:
     [[nodiscard]] std::vector<TcpConnection> waiting() const;
     /// Sends one tickle at once.
     void send(const TcpConnection &connection, int interface, bool isPlainAck = false);
+    /// Sends one tickle to each client on this machine or in its containers. The kernel drops what
+    /// the previous master sends them, because its source is now an address of this machine.
+    void wakeOwnClients();
 
 private:
     struct Tickle
@@ -62,7 +65,7 @@ private:
     std::set<TcpConnection> m_added;
     std::map<IpAddress, int> m_addedByClient;
     std::array<std::deque<Tickle>, kRoundCount> m_rounds; ///< Each is ordered by time.
-    std::map<IpAddress, Descriptor> m_sockets; ///< By virtual IP.
+    SegmentSender m_sender;
     Instant m_endsAt = kNever;
     QTimer m_batchTimer;
 };

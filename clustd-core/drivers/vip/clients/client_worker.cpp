@@ -30,7 +30,7 @@ std::vector<TcpSocket> socketsAt(const HeldAddresses &held, const std::vector<Tc
 ClientWorker::ClientWorker()
     : m_finishTimer(this)
     , m_refuser(this)
-    , m_drains(m_held, this)
+    , m_drains(m_held, m_refuser, this)
     , m_scanTimer(this)
 {
     m_finishTimer.setSingleShot(true);
@@ -80,7 +80,7 @@ void ClientWorker::beginMove(
         if (m_drains.beginOutgoing(held, m_tenure.scanner, move.drain, deadline))
             return;
     }
-    m_moves[held->driver] = {held, held->isTracked && move.isCertain};
+    m_moves[held->driver] = {held, held->isTracked && move.isCertain, move.awaitsAnnouncement};
     if (held->isTracked && m_movingSocketsExpiry.hasExpired()) {
         // The refuser comes first, so that it sees every connection that the scan misses.
         m_refuser.watch(m_held);
@@ -94,27 +94,35 @@ void ClientWorker::beginMove(
         return;
     // The successor tickles these clients too, in case a reset is lost.
     retainConnections(*held);
-    if (move.isCertain)
-        resetConnections(socketsAt(*held, m_movingSockets), *held, HeldAddresses::State::Held);
+    if (!move.isCertain)
+        return;
+    const std::vector<TcpSocket> sockets = socketsAt(*held, m_movingSockets);
+    if (move.awaitsAnnouncement)
+        m_refuser.record(connectionsOf(sockets), *held, deadline);
+    resetConnections(sockets, m_moves[held->driver], HeldAddresses::State::Held);
 }
 
-/// Destroys @p sockets as long as @p held has @p state. A service that is told of an error may drop
-/// the data that it has yet to process, so a socket with such data stays. Its client gets a tickle,
-/// whose answer lets the refuser reset the client alone.
+/// Destroys @p sockets as long as the addresses have @p state. A service that is told of an error
+/// may drop the data that it has yet to process, so a socket with such data stays. Its client gets
+/// a tickle, whose answer lets the refuser reset the client alone.
 void ClientWorker::resetConnections(
-    const std::vector<TcpSocket> &sockets, const HeldAddresses &held, HeldAddresses::State state)
+    const std::vector<TcpSocket> &sockets, const Move &move, HeldAddresses::State state)
 {
+    const bool isHeld = state == HeldAddresses::State::Held;
     TcpSockets kernel;
-    for (std::size_t i = 0; i < sockets.size() && held.state == state; ++i) {
-        const auto found = kernel.find(sockets[i].connection, int(sockets[i].boundInterface));
-        if (found && found->hasInput) {
-            if (state == HeldAddresses::State::Held)
-                m_tenure.waker->send(sockets[i].connection, held.interface.index);
-        } else if (kernel.destroy(sockets[i]) == EOPNOTSUPP) {
-            return;
-        }
+    for (std::size_t i = 0; i < sockets.size() && move.held->state == state; ++i) {
         if (i % kResetsBetweenReads == 0)
             m_refuser.readPackets();
+        const TcpConnection &connection = sockets[i].connection;
+        const auto found = kernel.find(connection, int(sockets[i].boundInterface));
+        const bool hasInput = found && found->hasInput;
+        if (isHeld && move.awaitsAnnouncement
+            && m_refuser.deferReset(connection, found && !hasInput))
+            continue;
+        if (hasInput && isHeld)
+            m_tenure.waker->send(connection, move.held->interface.index);
+        else if (!hasInput && kernel.destroy(sockets[i]) == EOPNOTSUPP)
+            return;
     }
 }
 
@@ -143,9 +151,9 @@ void ClientWorker::finishMoves()
     for (const auto &[driver, move] : std::exchange(m_removed, {})) {
         const auto remaining
             = move.resetsConnections ? socketsAt(*move.held, sockets) : std::vector<TcpSocket>();
-        m_refuser.finish(*move.held, remaining);
+        m_refuser.finish(*move.held, connectionsOf(remaining), move.awaitsAnnouncement);
         // The service would otherwise keep them open, and wait for them when it stops.
-        resetConnections(remaining, *move.held, HeldAddresses::State::Removed);
+        resetConnections(remaining, move, HeldAddresses::State::Removed);
         forget(*move.held);
     }
 }
@@ -164,7 +172,11 @@ void ClientWorker::forget(const HeldAddresses &held)
 void ClientWorker::quitAfterMove()
 {
     m_drains.abortOutgoing(QStringLiteral("clustd exits on the old master"));
-    QTimer::singleShot(int(m_quitDeadline.remainingTime()), this, [this] { thread()->quit(); });
+    QTimer::singleShot(int(m_quitDeadline.remainingTime()), this, [this] {
+        if (m_refuser.isWaiting())
+            m_quitDeadline.setRemainingTime(kScanSharingDuration);
+        m_quitDeadline.hasExpired() ? thread()->quit() : quitAfterMove();
+    });
 }
 
 void ClientWorker::addClientsToWake(Term token, const QByteArray &piece)
@@ -181,6 +193,7 @@ void ClientWorker::wakeClients()
     if (m_held.empty() || std::exchange(m_tenure.hasServed, true))
         return;
     beginWaking();
+    m_tenure.waker->wakeOwnClients();
     scan(); // The service may close its ports before the first regular scan.
 }
 
@@ -195,9 +208,7 @@ void ClientWorker::beginWaking()
 std::vector<TcpSocket> ClientWorker::scan()
 {
     ConnectionScanner::Scan found = m_tenure.scanner.scan(m_held);
-    m_tenure.listed = std::move(found.translated);
-    std::ranges::transform(
-        found.sockets, std::back_inserter(m_tenure.listed), &TcpSocket::connection);
+    m_tenure.listed = found.connections();
     if (!found.isComplete || m_tenure.listed.size() < kConnectionsEndingAlarm)
         setLimitExceeded(!found.isComplete);
     if (m_held.empty())

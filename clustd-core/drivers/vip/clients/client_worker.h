@@ -22,8 +22,8 @@ public:
 
     /// A driver has added its addresses, or a reload has changed them.
     void hold(const SharedAddresses &held);
-    /// Resets the connections to @p held, until the driver removes these addresses, or begins to
-    /// drain them. The driver waits until @p deadline at most.
+    /// Begins to drain the connections to @p held, or prepares their resets. Those that cannot wait
+    /// for the successor are reset now. The driver waits until @p deadline at most.
     void beginMove(const SharedAddresses &held, const PlannedMove &move, QDeadlineTimer deadline);
     /// A driver has removed its addresses. Their connections stay listed for the successor.
     void release(const SharedAddresses &held);
@@ -65,12 +65,13 @@ private:
     {
         SharedAddresses held;
         bool resetsConnections = false;
+        bool awaitsAnnouncement = false;
     };
 
     void enterTenure(Term token);
     void beginWaking();
-    void resetConnections(const std::vector<TcpSocket> &sockets, const HeldAddresses &held,
-        HeldAddresses::State state);
+    void resetConnections(
+        const std::vector<TcpSocket> &sockets, const Move &move, HeldAddresses::State state);
     void finishMoves();
     void forget(const HeldAddresses &held);
     std::vector<TcpSocket> scan();

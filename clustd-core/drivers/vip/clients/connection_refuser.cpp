@@ -1,13 +1,13 @@
 #include "drivers/vip/clients/connection_refuser.h"
 
-#include <QtEndian>
+#include "drivers/vip/clients/tcp_sockets.h"
+#include "util/clock.h"
 
 #include <chrono>
+#include <ranges>
 #include <utility>
 
-#include <netinet/if_ether.h>
 #include <netinet/tcp.h>
-#include <sys/socket.h>
 
 namespace clustd::drivers {
 
@@ -17,39 +17,66 @@ constexpr std::chrono::seconds kRefusalDuration{3};
 /// A machine that forwards packets may be the clients' route to the next master, so it must not
 /// refuse for long. It may also drop them, as Docker's firewall does, so it must refuse at first.
 constexpr std::chrono::milliseconds kRouterRefusalDuration{250};
-constexpr int kCaptureBufferBytes = 2 * 1024 * 1024;
-/// A flood must not keep the worker from its other jobs.
-constexpr int kPacketsPerReadMax = 4096;
+/// finish() comes up to 100 ms after the removal, so no client waits for more than a second.
+constexpr std::chrono::milliseconds kAnnouncementTimeout{850};
+/// A busy kernel answers a segment only after the call that has sent it.
+constexpr std::chrono::milliseconds kRecordTimeout{50};
+constexpr std::chrono::seconds kStuckDuration{1};
+constexpr std::size_t kSegmentsBetweenReads = 64;
+
+/// Returns the client's socket if the client runs on this machine.
+std::optional<TcpSocketState> findOwnClient(const TcpConnection &connection)
+{
+    return TcpSockets().find(connection.reversed(), 0);
+}
 
 } // namespace
 
 ConnectionRefuser::ConnectionRefuser(QObject *parent)
     : QObject(parent)
+    , m_tap(this)
+    , m_announcementTimer(this)
     , m_closeTimer(this)
 {
+    connect(&m_tap, &SegmentTap::captured, this, &ConnectionRefuser::handle);
+    connect(&m_tap, &SegmentTap::claimed, this, [this](const IpAddress &address, int interface) {
+        const auto watched = m_watched.find(address);
+        if (watched != m_watched.end()
+            && watched->second.held->interface.index
+                == interface && watched->second.held->state == HeldAddresses::State::Removed)
+            release(watched->second);
+    });
+    m_announcementTimer.setSingleShot(true);
+    m_announcementTimer.setTimerType(Qt::PreciseTimer);
+    connect(&m_announcementTimer, &QTimer::timeout, this, &ConnectionRefuser::releaseAll);
     m_closeTimer.setSingleShot(true);
     connect(&m_closeTimer, &QTimer::timeout, this, [this] {
-        m_listeners.clear();
+        m_tap.close();
+        m_sender = {};
         m_watched.clear();
-        m_recorded.clear();
-        m_remaining.clear();
+        m_records.clear();
     });
+}
+
+ConnectionRefuser::~ConnectionRefuser()
+{
+    releaseAll();
 }
 
 void ConnectionRefuser::watch(const AddressesByDriver &drivers)
 {
     m_closeTimer.start(kRefusalDuration);
-    std::set<bool> changedFamilies;
+    bool hasChanged = false;
     for (const auto &[driver, held] : drivers) {
         for (const IpAddress &address : held->addresses) {
             if (!held->interface.mac || m_watched[address].held == held)
                 continue;
             m_watched[address] = {held};
-            changedFamilies.insert(address.isV6());
+            hasChanged = true;
         }
     }
-    for (const bool isV6 : changedFamilies)
-        listen(isV6);
+    if (hasChanged)
+        m_tap.listen(std::ranges::to<std::vector>(std::views::keys(m_watched)));
 }
 
 void ConnectionRefuser::refuse(const HeldAddresses &held, const std::set<std::uint16_t> &ports)
@@ -60,102 +87,196 @@ void ConnectionRefuser::refuse(const HeldAddresses &held, const std::set<std::ui
     }
 }
 
-void ConnectionRefuser::listen(bool isV6)
+// ---- recording
+
+void ConnectionRefuser::handle(
+    const TcpSegment &segment, bool isFromClient, const SegmentTap::Path &path)
 {
-    std::vector<IpAddress> addresses;
-    for (const auto &[address, watched] : m_watched)
-        addresses.push_back(address);
-    std::vector<sock_filter> filter = segmentFilter(addresses, isV6);
-    const sock_fprog program{quint16(filter.size()), filter.data()};
-    if (const auto open = m_listeners.find(isV6); open != m_listeners.end()) {
-        ::setsockopt(
-            open->second.socket.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program);
+    const TcpConnection &connection = segment.connection;
+    const auto found = m_watched.find(connection.server);
+    if (found == m_watched.end() || path.interface != found->second.held->interface.index)
         return;
+    Watched &watched = found->second;
+    const int kind = segment.flags & (TH_SYN | TH_ACK | TH_RST);
+    if (isFromClient && kind == TH_SYN) {
+        // The client has reused its port, so its next segments belong to another connection.
+        m_records.erase(connection);
+        watched.remaining.erase(connection);
+        watched.lastSynAt = clusterNow();
+        if (watched.held->state == HeldAddresses::State::Removed
+            && watched.refusedPorts.contains(connection.serverPort)
+            && !watched.refusalDeadline.hasExpired())
+            m_tap.sendToClient({connection, TH_RST | TH_ACK, 0, segment.sequence + 1}, path);
+    } else if (kind == TH_ACK) {
+        update(segment, isFromClient, path);
     }
-    sockaddr_ll local{};
-    local.sll_family = AF_PACKET;
-    local.sll_protocol = qToBigEndian<quint16>(isV6 ? ETH_P_IPV6 : ETH_P_IP);
-    Descriptor socket(::socket(AF_PACKET, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-    const int number = socket.get();
-    if (!socket.isOpen()
-        || ::setsockopt(number, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) != 0
-        || ::bind(number, reinterpret_cast<const sockaddr *>(&local), sizeof local) != 0)
-        return;
-    ::setsockopt(
-        number, SOL_SOCKET, SO_RCVBUFFORCE, &kCaptureBufferBytes, sizeof kCaptureBufferBytes);
-    auto notifier = std::make_unique<QSocketNotifier>(number, QSocketNotifier::Read);
-    connect(notifier.get(), &QSocketNotifier::activated, this, &ConnectionRefuser::readPackets);
-    m_listeners[isV6] = {std::move(socket), std::move(notifier)};
 }
 
-void ConnectionRefuser::readPackets()
+void ConnectionRefuser::update(
+    const TcpSegment &segment, bool isFromClient, const SegmentTap::Path &path)
 {
-    for (const auto &[isV6, listener] : m_listeners) {
-        for (int count = 0; count < kPacketsPerReadMax; ++count) {
-            std::array<std::uint8_t, kSegmentHeadersMax> packet{};
-            Received received{.socket = listener.socket.get()};
-            socklen_t senderSize = sizeof received.sender;
-            const ssize_t size = ::recvfrom(received.socket, packet.data(), packet.size(), 0,
-                reinterpret_cast<sockaddr *>(&received.sender), &senderSize);
-            if (size <= 0)
-                break;
-            const auto segment = parseClientSegment({packet.data(), std::size_t(size)});
-            const auto watched
-                = segment ? m_watched.find(segment->connection.server) : m_watched.end();
-            if (watched == m_watched.end() || received.sender.sll_pkttype != PACKET_HOST
-                || received.sender.sll_ifindex != watched->second.held->interface.index)
-                continue;
-            received.acknowledgement = segment->acknowledgement;
-            handle(*segment, received, watched->second);
+    const TcpConnection &connection = segment.connection;
+    const bool isTickle = segment.sequence == 0 && segment.acknowledgement == 0;
+    if (isTickle || (m_records.size() >= kConnectionsMax && !m_records.contains(connection)))
+        return;
+    // During a drain, a client's later segments come from the new master, which is no way back.
+    Record &record
+        = m_records.try_emplace(connection, TcpSegment{connection, TH_ACK}, path).first->second;
+    if (!isFromClient) {
+        if (segment.sequence + 1 != record.next.sequence) // Otherwise, it is a keepalive.
+            record
+                = {{connection, TH_ACK, segment.sequence, segment.acknowledgement, segment.window},
+                    path, record.sentCount + 1, {}, 0, kNever, record.isReset};
+        return;
+    }
+    record.next.sequence = segment.acknowledgement;
+    if (record.sentCount == 0)
+        record.next.acknowledgement = segment.sequence;
+    if (record.isReset)
+        return reset(connection);
+    if (!segment.hasData)
+        return;
+    const auto previous = std::exchange(record.unansweredData, segment.sequence);
+    const bool isRepeated = previous && std::int32_t(segment.sequence - *previous) <= 0;
+    record.repetitions = isRepeated ? record.repetitions + 1 : 0;
+    record.firstRepetitionAt
+        = isRepeated ? std::min(record.firstRepetitionAt, clusterNow()) : kNever;
+}
+
+void ConnectionRefuser::record(const std::vector<TcpConnection> &connections,
+    const HeldAddresses &held, QDeadlineTimer deadline)
+{
+    if (!held.interface.mac)
+        return;
+    for (std::size_t i = 0; i < connections.size(); ++i) {
+        if (i % kSegmentsBetweenReads == 0)
+            readPackets();
+        if (held.state != HeldAddresses::State::Held || deadline.hasExpired())
+            return;
+        provokeService(connections[i], held.interface.index);
+    }
+    readPackets();
+    deadline = std::min(deadline, QDeadlineTimer(kRecordTimeout));
+    for (const TcpConnection &connection : connections) {
+        while (!m_records.contains(connection) && !findOwnClient(connection)) {
+            if (!m_tap.awaitPackets(deadline))
+                return;
         }
     }
 }
 
-void ConnectionRefuser::handle(
-    const TcpSegment &segment, const Received &received, const Watched &watched)
+/// A strict firewall would drop any other wrong segment, and a NAT would not translate it.
+void ConnectionRefuser::provokeService(const TcpConnection &connection, int interface)
 {
-    const TcpConnection &connection = segment.connection;
-    const bool isRemoved = watched.held->state == HeldAddresses::State::Removed;
-    const int kind = segment.flags & (TH_SYN | TH_ACK | TH_RST);
-    if (kind == TH_SYN) {
-        // The client has reused its port, so its next segments belong to another connection.
-        m_recorded.erase(connection);
-        m_remaining.erase(connection);
-        if (isRemoved && watched.refusedPorts.contains(connection.serverPort)
-            && !watched.refusalDeadline.hasExpired())
-            reply({connection, TH_RST | TH_ACK, 0, segment.sequence + 1}, received);
-    } else if (kind == TH_ACK && isRemoved && m_remaining.contains(connection)) {
-        reply({connection, TH_RST, received.acknowledgement, 0}, received);
-    } else if (kind == TH_ACK
-        && (m_recorded.size() < kConnectionsMax || m_recorded.contains(connection))) {
-        m_recorded[connection] = received;
+    m_sender.sendToService({connection, TH_SYN}, interface);
+}
+
+void ConnectionRefuser::provokeClient(const TcpConnection &connection, int interface)
+{
+    TcpSegment segment{connection, TH_SYN | TH_ACK};
+    if (const auto record = m_records.find(connection); record != m_records.end()) {
+        segment = record->second.next;
+        --segment.sequence;
+    }
+    m_sender.sendToClient(segment, interface);
+}
+
+std::uint64_t ConnectionRefuser::sentCount(const TcpConnection &connection) const
+{
+    const auto record = m_records.find(connection);
+    return record != m_records.end() ? record->second.sentCount : 0;
+}
+
+/// If this machine's answers were never seen, they may take another interface.
+bool ConnectionRefuser::isClientStuck(const TcpConnection &connection) const
+{
+    const auto record = m_records.find(connection);
+    return record != m_records.end() && record->second.sentCount > 0
+        && record->second.repetitions >= 2
+        && clusterNow() - record->second.firstRepetitionAt >= kStuckDuration;
+}
+
+Instant ConnectionRefuser::lastSynAt(const HeldAddresses &held) const
+{
+    Instant last{};
+    for (const auto &[address, watched] : m_watched) {
+        if (watched.held.get() == &held)
+            last = std::max(last, watched.lastSynAt);
+    }
+    return last;
+}
+
+// ---- resetting
+
+void ConnectionRefuser::reset(const TcpConnection &connection)
+{
+    if (const auto record = m_records.find(connection); record != m_records.end()) {
+        record->second.isReset = true;
+        m_tap.sendToClient({connection, TH_RST, record->second.next.sequence}, record->second.path);
+    } else if (const auto client = findOwnClient(connection)) {
+        TcpSockets().destroy(client->socket);
     }
 }
 
-void ConnectionRefuser::finish(const HeldAddresses &held, const std::vector<TcpSocket> &remaining)
+bool ConnectionRefuser::deferReset(const TcpConnection &connection, bool closesService)
+{
+    const auto watched = m_watched.find(connection.server);
+    const auto record = m_records.find(connection);
+    if (watched == m_watched.end() || (record == m_records.end() && !findOwnClient(connection)))
+        return false;
+    watched->second.remaining.insert(connection);
+    // An IPv4 socket falls silent with its address, but an IPv6 socket would still send its reset.
+    if (closesService && connection.server.isV6() && record != m_records.end())
+        m_sender.sendToService({connection, TH_RST, record->second.next.acknowledgement},
+            record->second.path.interface);
+    return true;
+}
+
+void ConnectionRefuser::finish(
+    const HeldAddresses &held, const std::vector<TcpConnection> &remaining, bool awaitsAnnouncement)
 {
     readPackets();
-    for (const TcpSocket &socket : remaining) {
-        m_remaining.insert(socket.connection);
-        const auto last = m_recorded.extract(socket.connection);
-        if (last && held.state == HeldAddresses::State::Removed)
-            reply({socket.connection, TH_RST, last.mapped().acknowledgement, 0}, last.mapped());
+    for (const TcpConnection &connection : remaining) {
+        if (const auto watched = m_watched.find(connection.server); watched != m_watched.end())
+            watched->second.remaining.insert(connection);
     }
-    for (const IpAddress &address : held.addresses) {
-        const auto watched = m_watched.find(address);
-        if (watched != m_watched.end() && !watched->second.refusedPorts.empty())
-            watched->second.refusalDeadline.setRemainingTime(
-                isForwarding(held.interface, address.isV6()) ? kRouterRefusalDuration
-                                                             : kRefusalDuration);
+    for (auto &[address, watched] : m_watched) {
+        if (watched.held.get() != &held || held.state != HeldAddresses::State::Removed)
+            continue;
+        if (!watched.refusedPorts.empty())
+            watched.refusalDeadline.setRemainingTime(isForwarding(held.interface, address.isV6())
+                    ? kRouterRefusalDuration
+                    : kRefusalDuration);
+        watched.isFinished = true;
+        if (std::exchange(watched.isReleased, false) || !awaitsAnnouncement)
+            release(watched);
     }
+    if (!m_announcementTimer.isActive())
+        m_announcementTimer.start(kAnnouncementTimeout);
     m_closeTimer.start(kRefusalDuration);
 }
 
-void ConnectionRefuser::reply(const TcpSegment &segment, const Received &to)
+bool ConnectionRefuser::isWaiting() const
 {
-    const std::vector<std::uint8_t> packet = packetToClient(segment);
-    ::sendto(to.socket, packet.data(), packet.size(), 0,
-        reinterpret_cast<const sockaddr *>(&to.sender), sizeof to.sender);
+    return std::ranges::any_of(std::views::values(m_watched), [](const Watched &watched) {
+        return watched.isFinished && !watched.isReleased && !watched.remaining.empty();
+    });
+}
+
+void ConnectionRefuser::release(Watched &watched)
+{
+    if (!std::exchange(watched.isReleased, true) && watched.isFinished) {
+        for (const TcpConnection &connection : watched.remaining)
+            reset(connection);
+    }
+}
+
+void ConnectionRefuser::releaseAll()
+{
+    for (auto &[address, watched] : m_watched) {
+        if (watched.isFinished)
+            release(watched);
+    }
 }
 
 } // namespace clustd::drivers

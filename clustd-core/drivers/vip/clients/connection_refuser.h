@@ -1,76 +1,102 @@
 #pragma once
 
 #include "drivers/vip/clients/held_addresses.h"
-#include "drivers/vip/clients/tcp_segment.h"
-#include "drivers/vip/clients/tcp_sockets.h"
-#include "util/descriptor.h"
+#include "drivers/vip/clients/segment_sender.h"
+#include "drivers/vip/clients/segment_tap.h"
 
-#include <QDeadlineTimer>
-#include <QObject>
-#include <QSocketNotifier>
 #include <QTimer>
 
 #include <set>
 
-#include <linux/if_packet.h>
-
 namespace clustd::drivers {
 
-/// Answers clients with resets (RFC 9293, 3.10.7.1) for a few seconds after the removal of a
-/// virtual IP. Until the next master announces the address, clients still send to this machine.
+/// Resets clients (RFC 9293, 3.10.7.1) during a drain, and for a few seconds after the removal of a
+/// virtual IP. Their sockets may be unable to send by then, so the refuser records their sequence
+/// numbers and next hops beforehand.
 ///
-/// It resets the connections that are left at the removal. Their sockets can no longer send, so the
-/// refuser records their sequence numbers beforehand.
+/// A client that is reset before the next master announces the address would send its SYN to this
+/// machine, and repeat it only after a second. The refuser therefore waits for that announcement.
 ///
 /// It refuses new connections only at the ports of a database, which has stopped before. The kernel
-/// drops any other SYN. The client repeats it after a second, and then reaches the next master.
+/// drops any other SYN.
 ///
 /// It never claims the address, and leaves no state in the kernel, so it needs no fencing. All
 /// drivers share it, because closing a packet socket blocks for about 10 ms.
-/// Thread: the ClientWorker's. Errors: ignored; clients then wait for that second, or for a tickle.
+/// Thread: the ClientWorker's. Errors: ignored; clients then wait for a tickle.
 class ConnectionRefuser : public QObject
 {
     Q_OBJECT
 public:
     explicit ConnectionRefuser(QObject *parent);
+    /// Sends the resets that are still waiting.
+    ~ConnectionRefuser() override;
 
-    /// Begins to record the segments that are sent to the addresses of @p drivers.
+    /// Records the segments of the addresses of @p drivers for the next few seconds.
     void watch(const AddressesByDriver &drivers);
     /// Refuses new connections to @p ports as soon as the watched addresses @p held are removed.
     void refuse(const HeldAddresses &held, const std::set<std::uint16_t> &ports);
     /// Handles the packets that are waiting. A long job must call this now and then.
-    void readPackets();
-    /// Resets @p remaining, and begins the last seconds. Call it after the removal of @p held.
-    void finish(const HeldAddresses &held, const std::vector<TcpSocket> &remaining);
+    void readPackets() { m_tap.readPackets(); }
+
+    /// Makes this machine's end of each connection speak, so that idle ones are recorded too. It
+    /// stops at @p deadline, or when the driver removes the addresses.
+    void record(const std::vector<TcpConnection> &connections, const HeldAddresses &held,
+        QDeadlineTimer deadline);
+    /// Makes this machine's end of one connection send an ACK (RFC 5961, 4.2).
+    void provokeService(const TcpConnection &connection, int interface);
+    /// Makes the client send an ACK, with a keepalive, or with a tickle if nothing is recorded.
+    void provokeClient(const TcpConnection &connection, int interface);
+    /// Counts the recorded segments of this machine.
+    [[nodiscard]] std::uint64_t sentCount(const TcpConnection &connection) const;
+    /// Whether the client has repeated its data for a second, and this machine has not answered.
+    [[nodiscard]] bool isClientStuck(const TcpConnection &connection) const;
+    /// Returns when a client has last asked this machine for a new connection to @p held.
+    [[nodiscard]] Instant lastSynAt(const HeldAddresses &held) const;
+
+    /// Resets the client's end at once, and again whenever the client speaks.
+    void reset(const TcpConnection &connection);
+    /// Leaves the reset of the client's end to finish(). Returns false if that is impossible.
+    /// @param closesService whether the service's end may be closed without telling the client
+    [[nodiscard]] bool deferReset(const TcpConnection &connection, bool closesService);
+    /// Resets @p remaining and the deferred connections, and begins the last seconds. Call it after
+    /// the removal of @p held.
+    /// @param awaitsAnnouncement whether the resets wait for a successor, for a second at most
+    void finish(const HeldAddresses &held, const std::vector<TcpConnection> &remaining,
+        bool awaitsAnnouncement);
+    [[nodiscard]] bool isWaiting() const;
 
 private:
-    struct Listener
-    {
-        Descriptor socket;
-        std::unique_ptr<QSocketNotifier> notifier;
-    };
     struct Watched
     {
         SharedAddresses held;
         std::set<std::uint16_t> refusedPorts = {};
         QDeadlineTimer refusalDeadline{QDeadlineTimer::Forever};
+        std::set<TcpConnection> remaining = {};
+        Instant lastSynAt{};
+        bool isFinished = false;
+        bool isReleased = false; ///< The resets no longer wait.
     };
-    /// The last segment of a client, and the way back to it.
-    struct Received
+    struct Record
     {
-        std::uint32_t acknowledgement = 0;
-        int socket = -1;
-        sockaddr_ll sender{};
+        TcpSegment next; ///< The ACK that the client expects from this machine.
+        SegmentTap::Path path;
+        std::uint64_t sentCount = 0;
+        std::optional<std::uint32_t> unansweredData = {}; ///< The client's last sequence number.
+        int repetitions = 0;
+        Instant firstRepetitionAt = kNever;
+        bool isReset = false;
     };
 
-    void listen(bool isV6);
-    void handle(const TcpSegment &segment, const Received &received, const Watched &watched);
-    static void reply(const TcpSegment &segment, const Received &to);
+    void handle(const TcpSegment &segment, bool isFromClient, const SegmentTap::Path &path);
+    void update(const TcpSegment &segment, bool isFromClient, const SegmentTap::Path &path);
+    void release(Watched &watched);
+    void releaseAll();
 
+    SegmentTap m_tap;
+    SegmentSender m_sender;
     std::map<IpAddress, Watched> m_watched;
-    std::map<bool, Listener> m_listeners; ///< By IpAddress::isV6().
-    std::map<TcpConnection, Received> m_recorded;
-    std::set<TcpConnection> m_remaining;
+    std::map<TcpConnection, Record> m_records;
+    QTimer m_announcementTimer;
     QTimer m_closeTimer;
 };
 

@@ -36,6 +36,13 @@ std::set<quint64> sshSocketInodes()
 
 } // namespace
 
+std::vector<TcpConnection> ConnectionScanner::Scan::connections() const
+{
+    std::vector<TcpConnection> all = connectionsOf(sockets);
+    all.append_range(translated);
+    return all;
+}
+
 ConnectionScanner::Scan ConnectionScanner::scan(const AddressesByDriver &held)
 {
     std::map<IpAddress, QHostAddress> addresses;
@@ -59,7 +66,7 @@ ConnectionScanner::Scan ConnectionScanner::scan(const AddressesByDriver &held)
                 accepting.emplace(address, listener.port);
         }
     }
-    kernel.list(addresses, [&](const TcpSocket &socket) {
+    kernel.list(addresses, TcpSockets::End::Local, [&](const TcpSocket &socket) {
         const Endpoint local{socket.connection.server, socket.connection.serverPort};
         if (!addresses.contains(local.first) || m_sshPorts.contains(local.second)
             || !(accepting.contains(local) || m_accepting.contains(local)))
@@ -72,11 +79,12 @@ ConnectionScanner::Scan ConnectionScanner::scan(const AddressesByDriver &held)
     spareSsh(scan, listeners);
 
     if (mayHaveNatConnections(held)) {
-        NatConnections().list([&](const NatConnections::Entry &entry) {
-            if (addresses.contains(entry.connection.server)
-                && !m_sshPorts.contains(entry.targetPort) && hasRoom())
-                scan.translated.push_back(entry.connection);
-        });
+        NatConnections().list(
+            NatConnections::Kind::Destination, [&](const NatConnections::Entry &entry) {
+                if (addresses.contains(entry.connection.server)
+                    && !m_sshPorts.contains(entry.targetPort) && hasRoom())
+                    scan.translated.push_back(entry.connection);
+            });
     }
     return scan;
 }

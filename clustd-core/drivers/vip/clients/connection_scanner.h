@@ -23,6 +23,8 @@ public:
         std::vector<TcpSocket> sockets;
         std::vector<TcpConnection> translated; ///< See NatConnections.
         bool isComplete = true;
+
+        [[nodiscard]] std::vector<TcpConnection> connections() const;
     };
 
     [[nodiscard]] Scan scan(const AddressesByDriver &held);

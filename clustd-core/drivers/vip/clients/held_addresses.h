@@ -32,6 +32,7 @@ struct HeldAddresses
     std::vector<IpAddress> addresses;
     std::uint16_t daemonPort = 0;
     bool isTracked = true; ///< The key `reset_connections`.
+    bool hasDrainKey = false;
     std::atomic<State> state = State::Held;
 
     [[nodiscard]] bool contains(const IpAddress &address) const
@@ -47,6 +48,7 @@ struct PlannedMove
 {
     /// False if this machine may remain master. Its connections are then left to a successor.
     bool isCertain = false;
+    bool awaitsAnnouncement = false; ///< See AnnounceMove.
     /// New connections to them are refused after the removal, even with `reset_connections: false`.
     std::set<std::uint16_t> databasePorts;
     Duration drain = {}; ///< If not zero, the connections may continue for this long.

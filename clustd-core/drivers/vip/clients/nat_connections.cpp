@@ -40,11 +40,11 @@ template <typename Number> Number numberIn(AttributeValue value)
     return value.size() == sizeof(Number) ? qFromBigEndian<Number>(value.data()) : Number{};
 }
 
-std::optional<NatConnections::Entry> natEntryIn(const RouteReply &reply)
+std::optional<NatConnections::Entry> natEntryIn(const RouteReply &reply, quint32 translation)
 {
     const AttributeValue original = reply.attribute<nfgenmsg>(CTA_TUPLE_ORIG);
     const auto status = numberIn<quint32>(reply.attribute<nfgenmsg>(CTA_STATUS));
-    if ((status & IPS_DST_NAT) == 0
+    if ((status & translation) == 0
         || numberIn<quint8>(nestedAttribute(original, {CTA_TUPLE_PROTO, CTA_PROTO_NUM}))
             != IPPROTO_TCP)
         return std::nullopt;
@@ -73,12 +73,13 @@ bool NatConnections::isTracking()
     return readFileOrEmpty(u"/proc/sys/net/netfilter/nf_conntrack_count"_s).trimmed().toLong() > 0;
 }
 
-void NatConnections::list(const std::function<void(const Entry &)> &onEntry)
+void NatConnections::list(Kind kind, const std::function<void(const Entry &)> &onEntry)
 {
+    const quint32 translation = kind == Kind::Source ? IPS_SRC_NAT : IPS_DST_NAT;
     RouteRequest request = conntrackRequest(IPCTNL_MSG_CT_GET, NLM_F_DUMP, AF_UNSPEC);
-    request.add(CTA_STATUS, qToBigEndian<quint32>(IPS_DST_NAT)); // Linux 5.15 filters by it.
-    m_kernel.ask(request, [&onEntry](const RouteReply &reply) {
-        const std::optional<Entry> entry = natEntryIn(reply);
+    request.add(CTA_STATUS, qToBigEndian(translation)); // Linux 5.15 filters by it.
+    m_kernel.ask(request, [&](const RouteReply &reply) {
+        const std::optional<Entry> entry = natEntryIn(reply, translation);
         if (entry && entry->isAssured && entry->state >= TCP_CONNTRACK_ESTABLISHED
             && entry->state <= TCP_CONNTRACK_CLOSE_WAIT)
             onEntry(*entry);
@@ -102,7 +103,7 @@ bool NatConnections::contains(const TcpConnection &connection, bool trustsEstabl
     request.end(tuple);
     bool isFound = false;
     m_kernel.ask(request, [&](const RouteReply &reply) {
-        const std::optional<Entry> entry = natEntryIn(reply);
+        const std::optional<Entry> entry = natEntryIn(reply, IPS_DST_NAT);
         isFound = entry
             && (entry->state < TCP_CONNTRACK_ESTABLISHED
                 || (entry->state == TCP_CONNTRACK_ESTABLISHED && entry->isAssured

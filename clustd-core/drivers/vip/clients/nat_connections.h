@@ -13,6 +13,8 @@ namespace clustd::drivers {
 class NatConnections
 {
 public:
+    /// What is translated. The source is, for the connections that a container opens.
+    enum class Kind { Destination, Source };
     struct Entry
     {
         TcpConnection connection; ///< As the client sees it.
@@ -26,7 +28,7 @@ public:
     [[nodiscard]] static bool isTracking();
 
     /// Reports every connection that its client may consider open.
-    void list(const std::function<void(const Entry &)> &onEntry);
+    void list(Kind kind, const std::function<void(const Entry &)> &onEntry);
     /// Whether a server behind this machine has @p connection, or is accepting it.
     /// @param trustsEstablished false if the entry may have outlived its server
     [[nodiscard]] bool contains(const TcpConnection &connection, bool trustsEstablished);

@@ -45,6 +45,11 @@ struct TcpConnection
     std::uint16_t serverPort = 0;
     std::uint16_t clientPort = 0;
 
+    [[nodiscard]] TcpConnection reversed() const
+    {
+        return {client, server, clientPort, serverPort};
+    }
+
     friend std::strong_ordering operator<=>(const TcpConnection &, const TcpConnection &) = default;
 };
 

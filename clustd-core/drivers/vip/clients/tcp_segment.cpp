@@ -23,7 +23,7 @@ constexpr IpHeaderLayout kIpv4Layout{0x45, 20, 4, 2, 9, 8};
 constexpr IpHeaderLayout kIpv6Layout{0x60, 40, 16, 4, 6, 7};
 constexpr std::size_t kIpv4FragmentAt = 6, kIpv4ChecksumAt = 10;
 constexpr std::size_t kTcpHeaderSize = 20, kTcpDestinationAt = 2, kTcpSequenceAt = 4, kTcpAckAt = 8,
-                      kTcpSizeAt = 12, kTcpFlagsAt = 13, kTcpChecksumAt = 16;
+                      kTcpSizeAt = 12, kTcpFlagsAt = 13, kTcpWindowAt = 14, kTcpChecksumAt = 16;
 
 /// Computes the checksum of RFC 1071 over an even number of bytes, beginning with @p sum.
 quint16 internetChecksum(std::span<const std::uint8_t> bytes, std::size_t sum)
@@ -53,8 +53,10 @@ std::optional<TcpSegment> parseClientSegment(std::span<const std::uint8_t> packe
         qFromBigEndian<quint16>(&tcp[kTcpDestinationAt]), qFromBigEndian<quint16>(tcp.data())};
     if (connection.server.isV6() != isV6 || connection.client.isV6() != isV6)
         return std::nullopt;
+    const std::size_t headersSize = (isV6 ? 0 : ip.size) + std::size_t{4} * (tcp[kTcpSizeAt] >> 4U);
     return TcpSegment{connection, tcp[kTcpFlagsAt], qFromBigEndian<quint32>(&tcp[kTcpSequenceAt]),
-        qFromBigEndian<quint32>(&tcp[kTcpAckAt])};
+        qFromBigEndian<quint32>(&tcp[kTcpAckAt]), qFromBigEndian<quint16>(&tcp[kTcpWindowAt]),
+        qFromBigEndian<quint16>(&packet[ip.lengthAt]) > headersSize};
 }
 
 std::vector<std::uint8_t> packetToClient(const TcpSegment &segment)
@@ -80,28 +82,11 @@ std::vector<std::uint8_t> packetToClient(const TcpSegment &segment)
     qToBigEndian(segment.acknowledgement, &tcp[kTcpAckAt]);
     tcp[kTcpSizeAt] = (kTcpHeaderSize / 4) << 4U;
     tcp[kTcpFlagsAt] = segment.flags;
+    qToBigEndian(segment.window, &tcp[kTcpWindowAt]);
     // The pseudo-header consists of the addresses, the protocol and the length.
     qToBigEndian(internetChecksum(packet.subspan(ip.sourceAt()), IPPROTO_TCP + kTcpHeaderSize),
         &tcp[kTcpChecksumAt]);
     return bytes;
-}
-
-std::vector<sock_filter> segmentFilter(const std::vector<IpAddress> &addresses, bool isV6)
-{
-    const IpHeaderLayout &ip = isV6 ? kIpv6Layout : kIpv4Layout;
-    constexpr sock_filter kDrop{BPF_RET, 0, 0, 0};
-    std::vector<sock_filter> filter{{BPF_LD | BPF_B | BPF_ABS, 0, 0, quint32(ip.protocolAt)},
-        {BPF_JMP | BPF_JEQ, 1, 0, IPPROTO_TCP}, kDrop,
-        {BPF_LD | BPF_W | BPF_ABS, 0, 0, quint32(ip.size - sizeof(quint32))}};
-    for (const IpAddress &address : addresses) {
-        if (address.isV6() != isV6)
-            continue;
-        const auto end = qFromBigEndian<quint32>(address.bytes().last(sizeof(quint32)).data());
-        filter.push_back({BPF_JMP | BPF_JEQ, 0, 1, end});
-        filter.push_back({BPF_RET, 0, 0, kSegmentHeadersMax});
-    }
-    filter.push_back(kDrop);
-    return filter;
 }
 
 } // namespace clustd::drivers

@@ -2,6 +2,8 @@
 
 #include <QtEndian>
 
+#include <ranges>
+
 #include <linux/inet_diag.h>
 #include <linux/sock_diag.h>
 #include <netinet/in.h>
@@ -13,9 +15,9 @@ namespace clustd::drivers {
 namespace {
 
 /// In the other states, the peer has acknowledged the end of the connection, or has not seen its
-/// beginning.
+/// beginning. In FIN-WAIT-2, a process that still has its socket can receive the rest of an upload.
 constexpr unsigned kOpenStates = 1U << TCP_SYN_RECV | 1U << TCP_ESTABLISHED | 1U << TCP_CLOSE_WAIT
-    | 1U << TCP_FIN_WAIT1 | 1U << TCP_CLOSING | 1U << TCP_LAST_ACK;
+    | 1U << TCP_FIN_WAIT1 | 1U << TCP_FIN_WAIT2 | 1U << TCP_CLOSING | 1U << TCP_LAST_ACK;
 constexpr unsigned kClosingStates = 1U << TCP_FIN_WAIT1 | 1U << TCP_FIN_WAIT2 | 1U << TCP_CLOSING
     | 1U << TCP_LAST_ACK | 1U << TCP_TIME_WAIT;
 constexpr std::chrono::seconds kTimeWaitDuration{60};
@@ -32,11 +34,13 @@ struct KernelTcpInfo
     std::array<std::uint32_t, 15> unused2;
     std::uint64_t bytesAcked, bytesReceived;
     std::uint32_t segmentsSent, segmentsReceived;
+    std::array<std::uint32_t, 2> unused3;
+    std::uint32_t dataSegmentsReceived;
 };
 
 /// Returns the bytecode that accepts the sockets at @p addresses. It widens the addresses to
 /// subnets until few are left.
-QByteArray localAddressFilter(const std::map<IpAddress, QHostAddress> &addresses)
+QByteArray addressFilter(const std::map<IpAddress, QHostAddress> &addresses, TcpSockets::End end)
 {
     QList<std::pair<IpAddress, int>> subnets;
     for (int hostBits = 0; subnets.isEmpty() || subnets.size() > kFilterSubnetsMax; ++hostBits) {
@@ -66,7 +70,9 @@ QByteArray localAddressFilter(const std::map<IpAddress, QHostAddress> &addresses
         condition.port = -1;
         prepend(condition);
         const auto size = quint8(kStep + sizeof condition + bytes.size());
-        prepend(inet_diag_bc_op{INET_DIAG_BC_S_COND, size, quint16(size + kStep)});
+        const quint8 test
+            = end == TcpSockets::End::Local ? INET_DIAG_BC_S_COND : INET_DIAG_BC_D_COND;
+        prepend(inet_diag_bc_op{test, size, quint16(size + kStep)});
     }
     return code;
 }
@@ -123,16 +129,25 @@ TcpSocketState socketStateIn(const RouteReply &reply)
     return {.socket = connectedSocketIn(body),
         .isOrphan = isOrphan,
         .hasOutput = body.idiag_wqueue > 1, // A FIN counts as one byte.
+        .awaitsAck = body.idiag_wqueue > 0,
         .hasInput = !isOrphan
             && (body.idiag_rqueue > 0 || body.idiag_state == TCP_CLOSE_WAIT || isUnansweredUpload),
         // Of a socket that only waits for its end, the kernel keeps nothing but a timer.
         .silentFor = isOrphan && attribute.empty()
             ? kTimeWaitDuration - milliseconds(body.idiag_expires)
             : milliseconds(std::min(info.lastAckReceived, info.lastDataReceived)),
-        .segmentsReceived = info.segmentsReceived};
+        .segmentsReceived = info.segmentsReceived,
+        .progress = attribute.empty() ? std::nullopt
+                                      : std::optional(info.bytesReceived + info.bytesAcked
+                                          + info.segmentsReceived - info.dataSegmentsReceived)};
 }
 
 } // namespace
+
+std::vector<TcpConnection> connectionsOf(const std::vector<TcpSocket> &sockets)
+{
+    return std::ranges::to<std::vector>(std::views::transform(sockets, &TcpSocket::connection));
+}
 
 std::vector<ListeningSocket> TcpSockets::listeners()
 {
@@ -142,16 +157,18 @@ std::vector<ListeningSocket> TcpSockets::listeners()
     return found;
 }
 
-void TcpSockets::list(const std::map<IpAddress, QHostAddress> &addresses,
+void TcpSockets::list(const std::map<IpAddress, QHostAddress> &addresses, End end,
     const std::function<void(const TcpSocket &)> &onConnection)
 {
     if (addresses.empty())
         return;
     RouteRequest request = socketListRequest(kOpenStates);
-    const QByteArray filter = localAddressFilter(addresses);
+    const QByteArray filter = addressFilter(addresses, end);
     request.add(INET_DIAG_REQ_BYTECODE, std::as_bytes(std::span(filter)));
     m_kernel.ask(request, [&](const RouteReply &reply) {
-        onConnection(connectedSocketIn(reply.body<inet_diag_msg>()));
+        const auto body = reply.body<inet_diag_msg>();
+        if (body.idiag_state != TCP_FIN_WAIT2 || body.idiag_inode != 0)
+            onConnection(connectedSocketIn(body));
     });
 }
 

@@ -33,7 +33,7 @@ QString drainObstacleOf(const DriverConfig &other)
         return u"which is replicated; during a drain, clients would use two machines at once"_s;
     if (other.runOn == RunOn::Master
         && std::ranges::none_of(other.type->owned(other.own), isTimerUnit))
-        return u"which runs only on the master; a drain needs the service on both machines"_s;
+        return u"which runs only on the master; a drain needs the service on both machines, and `notify.command` can replace a notify script"_s;
     return {};
 }
 
@@ -69,10 +69,26 @@ void checkDrain(
         refuse(u"`interface: lo`, because a drain forwards packets over Ethernet"_s);
     if (combination.usesEtcd)
         refuse(u"`election: etcd`, because the machines then have no links to each other"_s);
+    std::vector<const DriverConfig *> draining;
     for (const DriverConfig &other : combination.drivers) {
-        if (const QString why = drainObstacleOf(other); other.type != driver.type && !why.isEmpty())
-            refuse(u"the driver %1, %2"_s.arg(quoted(other.name), why));
+        if (other.type != driver.type) {
+            if (const QString why = drainObstacleOf(other); !why.isEmpty())
+                refuse(u"the driver %1, %2"_s.arg(quoted(other.name), why));
+        } else if (other.own.as<VipSettings>().drain > Duration::zero()) {
+            draining.push_back(&other);
+        }
     }
+    if (std::ssize(draining) <= kDrainingDriversMax || draining[kDrainingDriversMax] != &driver)
+        return;
+    const QString excess
+        = u"%1 drivers have this key, but a move can drain only %2, so none would be drained"_s
+              .arg(draining.size())
+              .arg(kDrainingDriversMax);
+    const QString remedy = u"list several addresses in one driver, or remove `drain`"_s;
+    if (combination.isProposed)
+        report.fault(kDrainKey, excess, remedy);
+    else
+        report.warn(kDrainKey, excess, remedy);
 }
 
 QList<Finding> examineDrain(const DriverConfig &driver)

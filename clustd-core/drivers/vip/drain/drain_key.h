@@ -9,6 +9,9 @@
 /// The key `drain` of `type: vip`. Thread: any.
 namespace clustd::drivers {
 
+/// Each driver runs `nft` in turn, so more drains than these would time out.
+inline constexpr int kDrainingDriversMax = 10;
+
 /// Returns zero if the key is absent, turned off or faulty.
 [[nodiscard]] Duration readDrain(const yaml::Section &section);
 

@@ -1,5 +1,6 @@
 #include "drivers/vip/drain/drains.h"
 
+#include "drivers/vip/drain/service_settings.h"
 #include "util/event_kind.h"
 
 namespace clustd::drivers {
@@ -28,9 +29,10 @@ template <typename Map> QStringList driverNamesIn(const Map &drains)
 
 } // namespace
 
-Drains::Drains(const AddressesByDriver &held, QObject *parent)
+Drains::Drains(const AddressesByDriver &held, ConnectionRefuser &refuser, QObject *parent)
     : QObject(parent)
     , m_held(held)
+    , m_refuser(refuser)
     , m_pollTimer(this)
 {
     m_pollTimer.setTimerType(Qt::PreciseTimer);
@@ -69,7 +71,8 @@ bool Drains::beginOutgoing(const SharedAddresses &held, const ConnectionScanner 
     Duration duration, QDeadlineTimer deadline)
 {
     const QString &driver = held->driver;
-    OutgoingDrain &drain = m_outgoing.try_emplace(driver, held, scanner, duration).first->second;
+    OutgoingDrain &drain
+        = m_outgoing.try_emplace(driver, held, scanner, m_refuser, duration).first->second;
     if (const QString why = drain.begin(deadline); !why.isEmpty()) {
         removeOutgoing(driver, drainEvent(EventKind::DrainFailed, driver, {{u"why"_s, why}}));
         return false;
@@ -99,11 +102,18 @@ void Drains::pollOutgoing(const QString &driver)
 void Drains::endOutgoing(const QString &driver, const QString &why)
 {
     OutgoingDrain &drain = m_outgoing.at(driver);
-    drain.resetConnections();
-    QCborMap detail{{u"reset"_s, drain.connectionCount()},
-        {u"duration_ms"_s, qint64(drain.elapsed() / std::chrono::milliseconds(1))}};
+    const Duration elapsed = drain.elapsed();
+    drain.end();
+    QCborMap detail{{u"reset"_s, drain.resetCount()},
+        {u"duration_ms"_s, qint64(elapsed / std::chrono::milliseconds(1))}};
     if (!why.isEmpty())
         detail[u"why"_s] = why;
+    if (drain.brokenCount() > 0)
+        detail[u"broken"_s] = drain.brokenCount();
+    if (why.isEmpty() && elapsed >= drain.duration() && drain.resetCount() > drain.brokenCount())
+        detail[u"remedy"_s]
+            = u"unless they are endless streams, let the service close them in time. "_s
+            + serviceSettingsFor(drain.duration()).join(u". "_s);
     removeOutgoing(driver,
         drainEvent(why.isEmpty() ? EventKind::DrainEnded : EventKind::DrainFailed, driver, detail));
 }
@@ -113,7 +123,8 @@ void Drains::cancelOutgoing(const QString &driver)
     if (m_outgoing.contains(driver))
         removeOutgoing(driver,
             drainEvent(EventKind::DrainEnded, driver,
-                {{u"reset"_s, 0}, {u"why"_s, u"this machine is master again"_s}}));
+                {{u"reset"_s, m_outgoing.at(driver).resetCount()},
+                    {u"why"_s, u"this machine is master again"_s}}));
 }
 
 void Drains::abortOutgoing(const QString &why)
@@ -166,14 +177,17 @@ void Drains::checkIncoming()
         const bool hasStopped = held == m_held.end()
             || held->second->state == HeldAddresses::State::Removed
             || held->second->state == HeldAddresses::State::Suspended;
-        const QString why
-            = hasStopped ? u"the new master has stopped"_s : m_incoming.at(driver).checkOldMaster();
-        if (!why.isEmpty())
-            endIncoming(driver, why);
+        const IncomingDrain &drain = m_incoming.at(driver);
+        if (hasStopped)
+            endIncoming(driver, u"the new master has stopped"_s);
+        else if (drain.isOverdue()) // The old master may be busy with its last resets.
+            endIncoming(driver, {});
+        else if (drain.isOldMasterSilent())
+            endIncoming(driver, u"the old master no longer answers"_s);
     }
 }
 
-/// @param why empty if the old master has ended the drain
+/// @param why empty if the old master or the deadline has ended the drain
 void Drains::endIncoming(const QString &driver, const QString &why)
 {
     const Term token = m_incoming.at(driver).token();
@@ -181,7 +195,7 @@ void Drains::endIncoming(const QString &driver, const QString &why)
     if (!why.isEmpty())
         Q_EMIT said(drainEvent(EventKind::DrainFailed, driver, {{u"why"_s, why}}));
     Q_EMIT said(DrainMessage{.driver = driver, .token = token, .why = why});
-    Q_EMIT forwardingEnded();
+    Q_EMIT forwardingEnded(driver);
 }
 
 } // namespace clustd::drivers

@@ -17,8 +17,9 @@ class Drains : public QObject
 {
     Q_OBJECT
 public:
-    /// @param held the addresses of this machine's drivers; outlives this object
-    Drains(const AddressesByDriver &held, QObject *parent);
+    /// The references must outlive this object.
+    /// @param held the addresses of this machine's drivers
+    Drains(const AddressesByDriver &held, ConnectionRefuser &refuser, QObject *parent);
 
     /// Begins to drain, as the old master. Returns false if that is impossible by @p deadline.
     [[nodiscard]] bool beginOutgoing(const SharedAddresses &held, const ConnectionScanner &scanner,
@@ -42,7 +43,7 @@ Q_SIGNALS:
     void connectionsCounted(const QString &driver, std::optional<qint64> count);
     /// The old master has accepted these connections after the drain began.
     void connectionsFound(const std::vector<clustd::drivers::TcpConnection> &connections);
-    void forwardingEnded();
+    void forwardingEnded(const QString &driver);
 
 private:
     void poll();
@@ -53,6 +54,7 @@ private:
     void endIncoming(const QString &driver, const QString &why);
 
     const AddressesByDriver &m_held;
+    ConnectionRefuser &m_refuser;
     std::map<QString, OutgoingDrain> m_outgoing; ///< By driver, as is the next.
     std::map<QString, IncomingDrain> m_incoming;
     QTimer m_pollTimer;

@@ -19,18 +19,21 @@ QString IncomingDrain::begin(
     std::ranges::copy(offer.mac, oldMaster.begin());
     if (oldMaster == held.interface.mac || (oldMaster.front() & 1U) != 0)
         return u"the old master has no MAC address of its own"_s;
-    const auto lifetime = std::chrono::ceil<std::chrono::seconds>(
-        std::clamp<Duration>(offer.remaining, {}, kDrainDurationMax) + kDrainSilenceTimeout);
+    const auto remaining = std::clamp<Duration>(offer.remaining, {}, kDrainDurationMax);
+    const auto lifetime = std::chrono::ceil<std::chrono::seconds>(remaining + kDrainSilenceTimeout);
+    m_endsAt = clusterNow() + remaining + kDrainSilenceTimeout / 2;
     const DrainTable table{m_footprint.tableName(), held.addresses, lifetime};
     QString why = m_footprint.load(forwardingRules(table, held.interface, oldMaster), deadline);
     m_heardAt = clusterNow();
-    m_endsAt = m_heardAt + lifetime;
     return why;
 }
 
 QString IncomingDrain::handleReport(const DrainMessage &report)
 {
     m_heardAt = clusterNow();
+    m_endsAt = std::min(m_endsAt,
+        m_heardAt + std::clamp<Duration>(report.remaining, {}, kDrainDurationMax)
+            + kDrainSilenceTimeout / 2);
     const std::optional<std::uint64_t> forwarded
         = m_footprint.readCounter(NFPROTO_NETDEV, "forwarded");
     if (!forwarded)
@@ -43,12 +46,14 @@ QString IncomingDrain::handleReport(const DrainMessage &report)
     return {};
 }
 
-QString IncomingDrain::checkOldMaster() const
+bool IncomingDrain::isOverdue() const
 {
-    const Instant now = clusterNow();
-    if (now - m_heardAt >= kDrainSilenceTimeout)
-        return u"the old master no longer answers"_s;
-    return now >= m_endsAt ? u"the old master has exceeded its deadline"_s : QString();
+    return clusterNow() >= m_endsAt;
+}
+
+bool IncomingDrain::isOldMasterSilent() const
+{
+    return clusterNow() - m_heardAt >= kDrainSilenceTimeout;
 }
 
 } // namespace clustd::drivers

@@ -19,7 +19,9 @@ public:
     [[nodiscard]] QString begin(
         const HeldAddresses &held, const DrainMessage &offer, QDeadlineTimer deadline);
     [[nodiscard]] QString handleReport(const DrainMessage &report);
-    [[nodiscard]] QString checkOldMaster() const;
+    /// Whether the deadline has passed, with a margin for the old master's own end.
+    [[nodiscard]] bool isOverdue() const;
+    [[nodiscard]] bool isOldMasterSilent() const;
 
     /// The fencing token of the old master's tenure.
     [[nodiscard]] Term token() const { return m_token; }

@@ -13,10 +13,10 @@ using namespace Qt::Literals::StringLiterals;
 
 namespace {
 
-/// By this reply the new master has announced the addresses, so clients no longer connect here.
-constexpr int kRepliesUntilAnnounced = 3;
-constexpr int kRepliesWithTicklesMax = 6;
-constexpr std::ptrdiff_t kSampledConnectionsMax = 8;
+/// By this reply the new master has announced the addresses.
+constexpr int kRepliesUntilAnnounced = 2;
+/// A later SYN shows that a router has missed the announcement, and more may follow in this time.
+constexpr std::chrono::seconds kSynQuietDuration{2};
 
 /// Returns another IPv4 address of the interface, if possible from the subnet of a virtual IP.
 QHostAddress ownAddressBeside(const HeldAddresses &held)
@@ -38,14 +38,15 @@ QHostAddress ownAddressBeside(const HeldAddresses &held)
 
 } // namespace
 
-OutgoingDrain::OutgoingDrain(
-    const SharedAddresses &held, ConnectionScanner scanner, Duration duration)
+OutgoingDrain::OutgoingDrain(const SharedAddresses &held, ConnectionScanner scanner,
+    ConnectionRefuser &refuser, Duration duration)
     : m_held(held)
     , m_addresses{{held->driver, held}}
     , m_duration(duration)
     , m_beganAt(clusterNow())
     , m_scanner(std::move(scanner))
-    , m_waker(m_addresses, false)
+    , m_refuser(refuser)
+    , m_judge(refuser, held->interface.index)
 {
 }
 
@@ -54,13 +55,15 @@ QString OutgoingDrain::begin(QDeadlineTimer deadline)
     if (!m_held->interface.mac)
         return u"the interface is not an Ethernet interface"_s;
     // The rules must outlast the last renewal of the addresses.
-    const DrainTable table{m_footprint.tableName(), m_held->addresses,
+    const DrainTable table{m_footprint->tableName(), m_held->addresses,
         std::chrono::ceil<std::chrono::seconds>(m_duration) + 2 * DrainFootprint::kKeptLifetime};
-    QString why = m_footprint.load(drainingRules(table, ownAddressBeside(*m_held)), deadline);
+    QString why = m_footprint->load(drainingRules(table, ownAddressBeside(*m_held)), deadline);
     if (why.isEmpty())
-        why = m_held->state == HeldAddresses::State::Held ? m_footprint.keep(m_held->addresses)
+        why = m_held->state == HeldAddresses::State::Held ? m_footprint->keep(m_held->addresses)
                                                           : u"the old master has been fenced"_s;
-    scan();
+    m_refuser.watch(m_addresses);
+    // The route to the clients may go with the addresses, so the refuser needs its records now.
+    m_refuser.record(scan().connections(), *m_held, deadline);
     m_heardAt = clusterNow();
     return why;
 }
@@ -76,83 +79,86 @@ QString OutgoingDrain::poll()
     if (NetworkInterface link; findInterface(routes, m_held->interface.name.data(), link) != 0
         || (link.flags & IFF_RUNNING) == 0)
         return u"the old master's interface has lost its link"_s;
-    const std::optional<std::uint64_t> arrived = m_footprint.readCounter(NFPROTO_INET, "forwarded");
+    const std::optional<std::uint64_t> arrived
+        = m_footprint->readCounter(NFPROTO_INET, "forwarded");
     if (!arrived)
         return u"another program has deleted the old master's nftables table"_s;
     m_arrived = *arrived;
-    provokePackets(scan());
-    QString why = elapsed() < m_duration ? m_footprint.keep(m_held->addresses) : QString();
-    if (why.isEmpty() && m_replyCount > 0 && !std::exchange(m_areRoutesChecked, true))
-        why = checkRoutes();
-    return why;
+    m_refuser.watch(m_addresses);
+    m_refuser.readPackets();
+    const ConnectionScanner::Scan found = scan();
+    if (m_replyCount > 0) {
+        const std::vector<TcpConnection> broken
+            = m_judge.findBroken(found.sockets, found.translated);
+        m_brokenCount += std::ssize(broken);
+        reset(broken);
+    }
+    if (m_brokenCount > 0 && m_brokenCount >= std::ssize(m_known) && m_connectionCount == 0)
+        return u"no connection has worked on the old master; it may have a firewall that drops the "
+               u"forwarded packets, "
+               u"or no route to its clients without the virtual IP"_s;
+    return elapsed() < m_duration ? m_footprint->keep(m_held->addresses) : QString();
 }
 
-/// Programs on this machine reach its own service during the drain. Their new connections do not
-/// count, because they would never let the drain end.
-std::vector<TcpSocket> OutgoingDrain::scan()
+ConnectionScanner::Scan OutgoingDrain::scan()
 {
     ConnectionScanner::Scan found = m_scanner.scan(m_addresses);
-    std::vector<TcpConnection> connections = std::move(found.translated);
-    std::ranges::transform(found.sockets, std::back_inserter(connections), &TcpSocket::connection);
-    const bool isFirst = m_heardAt == kNever;
-    std::erase_if(connections, [&](const TcpConnection &connection) {
-        return !isFirst && m_held->contains(connection.client) && !m_known.contains(connection);
-    });
+    // A client may use its port again, once the kernel has forgotten the connection that was reset.
+    std::set<TcpConnection> stillListed;
+    const auto isReset = [&](const TcpConnection &connection) {
+        return m_reset.contains(connection) && stillListed.insert(connection).second;
+    };
+    std::erase_if(
+        found.sockets, [&](const TcpSocket &socket) { return isReset(socket.connection); });
+    std::erase_if(found.translated, isReset);
+    m_reset = std::move(stillListed);
+
+    const std::vector<TcpConnection> connections = found.connections();
     for (const TcpConnection &connection : connections) {
-        if (m_known.size() < kConnectionsMax && m_known.insert(connection).second && !isFirst)
+        if (m_known.size() < kConnectionsMax && m_known.insert(connection).second
+            && m_heardAt != kNever)
             m_new.push_back(connection);
     }
     m_connectionCount = std::ssize(connections);
-    return std::move(found.sockets);
-}
-
-/// Idle clients would not reveal that the forwarding fails, so a few of them get a keepalive.
-void OutgoingDrain::provokePackets(const std::vector<TcpSocket> &sockets)
-{
-    if (m_arrived > 0 || m_replyCount == 0 || m_replyCount > kRepliesWithTicklesMax)
-        return;
-    for (std::ptrdiff_t i = 0; i < std::min(std::ssize(sockets), kSampledConnectionsMax); ++i)
-        m_waker.send(sockets[std::size_t(i)].connection, m_held->interface.index, true);
-}
-
-/// The route to the clients may have gone with the virtual IP.
-QString OutgoingDrain::checkRoutes() const
-{
-    RouteSocket routes;
-    auto connection = m_known.begin();
-    for (int i = 0; i < kSampledConnectionsMax && connection != m_known.end(); ++i, ++connection) {
-        rtmsg body{};
-        body.rtm_family = connection->client.isV6() ? AF_INET6 : AF_INET;
-        body.rtm_dst_len = body.rtm_src_len = std::uint8_t(8 * connection->client.bytes().size());
-        RouteRequest request(RTM_GETROUTE, 0, body);
-        request.add(RTA_DST, std::as_bytes(connection->client.bytes()));
-        request.add(RTA_SRC, std::as_bytes(connection->server.bytes()));
-        if (routes.ask(request) == ENETUNREACH)
-            return u"the old master has no route to its clients without the virtual IP"_s;
-    }
-    return {};
+    return found;
 }
 
 void OutgoingDrain::recordReply()
 {
     m_heardAt = clusterNow();
-    ++m_replyCount;
+    if (++m_replyCount == kRepliesUntilAnnounced)
+        m_announcedAt = m_heardAt;
 }
 
-void OutgoingDrain::resetConnections()
+/// A socket stays if the service has yet to read its data.
+void OutgoingDrain::reset(const std::vector<TcpConnection> &connections)
 {
     TcpSockets kernel;
-    for (const TcpSocket &socket : scan()) {
-        const auto found = kernel.find(socket.connection, int(socket.boundInterface));
-        if (found && !found->hasInput)
-            kernel.destroy(socket);
+    for (const TcpConnection &connection : connections) {
+        m_refuser.reset(connection);
+        m_reset.insert(connection);
+        if (const auto found = kernel.find(connection, m_held->interface.index);
+            found && !found->hasInput)
+            kernel.destroy(found->socket);
     }
+    m_resetCount += std::ssize(connections);
+    m_connectionCount -= std::ssize(connections);
+}
+
+/// Programs on this machine can open connections until the addresses have gone.
+void OutgoingDrain::end()
+{
+    reset(scan().connections());
+    m_footprint.reset();
+    reset(scan().connections());
 }
 
 bool OutgoingDrain::isOver() const
 {
+    const Instant lastSynAt = m_refuser.lastSynAt(*m_held);
+    const bool isAsked = lastSynAt > m_announcedAt && clusterNow() - lastSynAt < kSynQuietDuration;
     return elapsed() >= m_duration
-        || (m_connectionCount == 0 && m_replyCount >= kRepliesUntilAnnounced);
+        || (m_connectionCount == 0 && m_replyCount > kRepliesUntilAnnounced && !isAsked);
 }
 
 DrainMessage OutgoingDrain::message() const

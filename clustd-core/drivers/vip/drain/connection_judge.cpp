@@ -1,0 +1,75 @@
+#include "drivers/vip/drain/connection_judge.h"
+
+namespace clustd::drivers {
+
+namespace {
+
+/// Linux answers one probe in 500 ms, so these give a client three chances within 1.4 s.
+constexpr int kUnansweredProbesMax = 7;
+/// A round examines this many connections, beside those that are in doubt.
+constexpr std::size_t kBatchSize = 5000;
+
+} // namespace
+
+ConnectionJudge::ConnectionJudge(ConnectionRefuser &refuser, int interface)
+    : m_refuser(refuser)
+    , m_interface(interface)
+{
+}
+
+std::vector<TcpConnection> ConnectionJudge::findBroken(
+    const std::vector<TcpSocket> &sockets, const std::vector<TcpConnection> &translated)
+{
+    m_batchCount = (sockets.size() + translated.size()) / kBatchSize + 1;
+    std::vector<TcpConnection> broken;
+    const auto hasFailed = [this](const TcpConnection &connection) {
+        const auto trial = m_trials.find(connection);
+        return m_refuser.isClientStuck(connection)
+            || (trial != m_trials.end() && trial->second.probes > kUnansweredProbesMax);
+    };
+    TcpSockets kernel;
+    std::size_t index = 0;
+    for (const TcpSocket &socket : sockets) {
+        const TcpConnection &connection = socket.connection;
+        const auto state = isDue(connection, index++)
+            ? kernel.find(connection, int(socket.boundInterface))
+            : std::nullopt;
+        if (state && state->progress && needsProbe(connection, *state->progress, state->awaitsAck))
+            m_refuser.provokeClient(connection, m_interface);
+        if (hasFailed(connection))
+            broken.push_back(connection);
+    }
+    // A NAT would not translate a keepalive, so the test is whether the service's ACK gets out.
+    for (const TcpConnection &connection : translated) {
+        const std::uint64_t sent = m_refuser.sentCount(connection);
+        if (isDue(connection, index++) && sent > 0 && needsProbe(connection, sent, false))
+            m_refuser.provokeService(connection, m_interface);
+        if (hasFailed(connection))
+            broken.push_back(connection);
+    }
+    ++m_round;
+    return broken;
+}
+
+bool ConnectionJudge::isDue(const TcpConnection &connection, std::size_t index) const
+{
+    const auto trial = m_trials.find(connection);
+    return index / kBatchSize == m_round % m_batchCount
+        || (trial != m_trials.end() && trial->second.probes > 0);
+}
+
+bool ConnectionJudge::needsProbe(
+    const TcpConnection &connection, std::uint64_t progress, bool awaitsAck)
+{
+    if (m_trials.size() >= kConnectionsMax && !m_trials.contains(connection))
+        return false;
+    Trial &trial = m_trials.try_emplace(connection, progress).first->second;
+    if (trial.progress != progress) {
+        trial = {.progress = progress, .hasWorked = true};
+        return false;
+    }
+    trial.probes = awaitsAck || !trial.hasWorked ? trial.probes + 1 : 0;
+    return trial.probes > 0;
+}
+
+} // namespace clustd::drivers
