@@ -1,5 +1,7 @@
 """A TCP service that answers each byte with the first letter of its name, and otherwise sends nothing.
 
+After the byte `!`, it closes its sending side.
+
 Usage: name_service.py NAME LISTENER...   where a listener is ipv4:PORT, ipv6:PORT or dual:PORT."""
 
 import contextlib
@@ -18,7 +20,10 @@ def answer(connection, letter):
     """Returns whether the connection is still open."""
     with contextlib.suppress(OSError):
         if request := connection.recv(4096):
-            connection.sendall(letter * len(request))
+            if request == b"!":
+                connection.shutdown(socket.SHUT_WR)
+            else:
+                connection.sendall(letter * len(request))
             return True
     return False
 

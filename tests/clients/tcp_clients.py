@@ -31,6 +31,10 @@ def from_both_sides(*targets):
             for name, address, port in targets for side, machine in (("", CLIENT), (" behind NAT", HOME))]
 
 
+def routes_from(machine):
+    return [Route(f"{address} from machine {machine}", machine, address, DUAL_PORT) for address in (VIP4, VIP6)]
+
+
 SERVICE_ROUTES = from_both_sides(("IPv4", VIP4, IPV4_PORT), ("IPv6", VIP6, IPV6_PORT),
                                  ("IPv4 to a dual-stack listener", VIP4, DUAL_PORT), ("IPv6 to a dual-stack listener", VIP6, DUAL_PORT))
 PUBLISHED_ROUTES = from_both_sides(("IPv4 to a published port", VIP4, PUBLISHED_PORT), ("IPv6 to a published port", VIP6, PUBLISHED_PORT))
@@ -80,6 +84,14 @@ class Connection:
             raise ConnectionError("closed by the server")
         return int(letter)
 
+    def end_replies(self):
+        """The service closes its side, but keeps reading."""
+        self._socket.sendall(b"!")
+        check("the service still replies", not self._socket.recv(1))
+
+    def retransmissions(self):
+        return struct.unpack_from("I", self._socket.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 104), 100)[0]  # tcpi_total_retrans
+
     def has_ended(self, timeout=0):
         """Sends nothing. No request may be outstanding."""
         poll = select.poll()
@@ -88,7 +100,7 @@ class Connection:
 
     def is_reset(self):
         self._error = self._error or self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
-        return self._error == errno.ECONNRESET
+        return self._error in (errno.ECONNRESET, errno.EPIPE)  # The second follows a FIN.
 
 
 def names(clients):

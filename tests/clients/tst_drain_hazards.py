@@ -49,6 +49,7 @@ class DrainCluster(VipCluster):
 
     port, addresses = 3001, [f"{VIP4}/24", f"{VIP6}/64"]
     listeners = [f"ipv4:{IPV4_PORT}", f"ipv6:{IPV6_PORT}", f"dual:{DUAL_PORT}"]
+    foreign_rules = ()
     since = 0.0  # Events before this time of the boot clock belong to earlier steps.
 
     def write_config(self, machine, drain=LONG, driver="address", keys=""):
@@ -87,6 +88,9 @@ class DrainCluster(VipCluster):
     def nft(self, machine, *words, text=""):
         return run(*self.network.enter(machine), "nft", *words, text=text)
 
+    def record_foreign_rules(self):
+        self.foreign_rules = [self.nft(machine, "list", "ruleset") for machine in SERVERS]
+
     def drain_tables(self, machine):
         return re.findall(r"table (\w+ clustd_drain_\d+)", self.nft(machine, "list", "tables"))
 
@@ -111,7 +115,7 @@ class DrainCluster(VipCluster):
         super().finish_step()
         for machine in SERVERS:
             until(f"nothing of a drain is left on cm-{machine + 1}", lambda: not self.drain_tables(machine) and not self.kept_addresses(machine), 10)
-            check("the rules of others have changed", self.nft(machine, "list", "ruleset") == self.foreign_rules)
+            check("the rules of others have changed", self.nft(machine, "list", "ruleset") == self.foreign_rules[machine])
         self.since = time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
@@ -127,7 +131,7 @@ class SecondInstance(DrainCluster):
 def set_up(cluster):
     for machine in SERVERS:
         cluster.nft(machine, "-f", "-", text=FOREIGN_RULES)
-    cluster.foreign_rules = cluster.nft(0, "list", "ruleset")
+    cluster.record_foreign_rules()
     cluster.launch()
     cluster.await_redundancy()
 

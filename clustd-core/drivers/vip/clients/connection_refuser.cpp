@@ -24,6 +24,12 @@ constexpr std::chrono::milliseconds kRecordTimeout{50};
 constexpr std::chrono::seconds kStuckDuration{1};
 constexpr std::size_t kSegmentsBetweenReads = 64;
 
+/// Sequence numbers wrap around.
+bool isAfter(std::uint32_t one, std::uint32_t other)
+{
+    return std::int32_t(one - other) > 0;
+}
+
 /// Returns the client's socket if the client runs on this machine.
 std::optional<TcpSocketState> findOwnClient(const TcpConnection &connection)
 {
@@ -123,10 +129,16 @@ void ConnectionRefuser::update(
     Record &record
         = m_records.try_emplace(connection, TcpSegment{connection, TH_ACK}, path).first->second;
     if (!isFromClient) {
-        if (segment.sequence + 1 != record.next.sequence) // Otherwise, it is a keepalive.
-            record
-                = {{connection, TH_ACK, segment.sequence, segment.acknowledgement, segment.window},
-                    path, record.sentCount + 1, {}, 0, kNever, record.isReset};
+        if (segment.sequence + 1 == record.next.sequence)
+            return; // It is a keepalive.
+        record.next
+            = {connection, TH_ACK, segment.sequence, segment.acknowledgement, segment.window};
+        record.path = path;
+        ++record.sentCount;
+        if (record.unanswered
+            && (segment.window == 0
+                || isAfter(segment.acknowledgement, record.unanswered->sequence)))
+            record.unanswered.reset();
         return;
     }
     record.next.sequence = segment.acknowledgement;
@@ -136,11 +148,11 @@ void ConnectionRefuser::update(
         return reset(connection);
     if (!segment.hasData)
         return;
-    const auto previous = std::exchange(record.unansweredData, segment.sequence);
-    const bool isRepeated = previous && std::int32_t(segment.sequence - *previous) <= 0;
-    record.repetitions = isRepeated ? record.repetitions + 1 : 0;
-    record.firstRepetitionAt
-        = isRepeated ? std::min(record.firstRepetitionAt, clusterNow()) : kNever;
+    if (!record.unanswered || isAfter(segment.sequence, record.unanswered->sequence))
+        record.unanswered = {segment.sequence};
+    else
+        *record.unanswered = {segment.sequence, record.unanswered->repetitions + 1,
+            std::min(record.unanswered->firstRepetitionAt, clusterNow())};
 }
 
 void ConnectionRefuser::record(const std::vector<TcpConnection> &connections,
@@ -191,9 +203,11 @@ std::uint64_t ConnectionRefuser::sentCount(const TcpConnection &connection) cons
 bool ConnectionRefuser::isClientStuck(const TcpConnection &connection) const
 {
     const auto record = m_records.find(connection);
-    return record != m_records.end() && record->second.sentCount > 0
-        && record->second.repetitions >= 2
-        && clusterNow() - record->second.firstRepetitionAt >= kStuckDuration;
+    if (record == m_records.end() || record->second.sentCount == 0)
+        return false;
+    const std::optional<Unanswered> &data = record->second.unanswered;
+    return data && data->repetitions >= 2
+        && clusterNow() - data->firstRepetitionAt >= kStuckDuration;
 }
 
 Instant ConnectionRefuser::lastSynAt(const HeldAddresses &held) const

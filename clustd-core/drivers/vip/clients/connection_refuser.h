@@ -76,14 +76,19 @@ private:
         bool isFinished = false;
         bool isReleased = false; ///< The resets no longer wait.
     };
+    /// The client's last data, until this machine acknowledges them or closes its window.
+    struct Unanswered
+    {
+        std::uint32_t sequence = 0;
+        int repetitions = 0;
+        Instant firstRepetitionAt = kNever;
+    };
     struct Record
     {
         TcpSegment next; ///< The ACK that the client expects from this machine.
         SegmentTap::Path path;
         std::uint64_t sentCount = 0;
-        std::optional<std::uint32_t> unansweredData = {}; ///< The client's last sequence number.
-        int repetitions = 0;
-        Instant firstRepetitionAt = kNever;
+        std::optional<Unanswered> unanswered = {};
         bool isReset = false;
     };
 

@@ -1,6 +1,7 @@
 // Is the key `drain` read, and refused wherever two serving machines would be unsafe?
 
 #include "config/config_loader.h"
+#include "config/rejected_values.h"
 #include "drivers/contract/driver_type.h"
 #include "drivers/vip/vip_settings.h"
 #include "unit/config/sample_config.h"
@@ -31,6 +32,24 @@ private:
     }
 
 private Q_SLOTS:
+    void aProposedFileMayDrainTenDrivers()
+    {
+        QByteArrayList others;
+        for (int i = 1; i <= 10; ++i) {
+            others += u"{name: b%1, type: vip, address: 10.0.0.%2/24, drain: 5s}"_s.arg(i)
+                          .arg(100 + i)
+                          .toUtf8();
+            config::Loaded loaded = read("drain: 15s", others.join(", "));
+            QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
+            config::refuseRejectedValues(loaded, loaded.asFarAsRead.drivers);
+            QVERIFY(loaded.config);
+            config::refuseRejectedValues(loaded);
+            QCOMPARE(loaded.config.has_value(), i < 10);
+            QCOMPARE(loaded.faultText().count(u"drivers[10].drain: 11 drivers have this key"_s),
+                i < 10 ? 0 : 1);
+        }
+    }
+
     void isOffByDefaultAndAtMostAMinute()
     {
         QCOMPARE(vip("probe: true").own.as<VipSettings>().drain, 0s);
