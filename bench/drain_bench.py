@@ -42,7 +42,7 @@ FILES = {
     listen 443 ssl http2 default_server;
     ssl_certificate site.crt;
     ssl_certificate_key site.key;
-    keepalive_time 5s; keepalive_timeout 5s;
+    keepalive_time 2s; keepalive_timeout 5s; client_header_timeout 5s;
     root /var/www/html;
     access_log off;
     client_max_body_size 10m;

@@ -10,7 +10,7 @@ import vip_cluster
 from rig.checks import check, run
 from rig.network import Network
 from tcp_clients import PATIENCE, PUBLISHED_ROUTES, SERVICE_ROUTES, await_arrival, await_resets, check_settled, routes_from
-from topology import ETCD, SERVERS, set_forwarding
+from topology import CONTAINERS, ETCD, SERVERS, set_forwarding
 from vip_cluster import ETCD_URL, set_up
 
 
@@ -44,7 +44,7 @@ def reconnection_without_tickles(cluster):
         check(f"the client {connection.route.name} has reached the old master again", again.server != master)
         check(f"the client {connection.route.name} has repeated its SYN", not (is_early and again.retransmissions()))
 
-    connections, began = cluster.connect(SERVICE_ROUTES + routes_from(master)), time.monotonic()
+    connections, began = cluster.connect(SERVICE_ROUTES + routes_from(master) + routes_from(CONTAINERS[master])), time.monotonic()
     with ThreadPoolExecutor(len(connections)) as pool:
         reconnections = pool.map(reconnect, connections)
         cluster.switch_over(master)
@@ -79,5 +79,5 @@ def switchover_with_etcd(cluster):
 
 
 if __name__ == "__main__":
-    sys.exit(vip_cluster.play(__doc__, [set_up, switchover, reconnection_without_tickles, stop_of_clustd, switchover_with_published_port,
-                                        switchover_with_etcd], programs=["etcd"]))
+    sys.exit(vip_cluster.play(__doc__, [set_up, switchover, stop_of_clustd, switchover_with_published_port,
+                                        reconnection_without_tickles, switchover_with_etcd], programs=["etcd"]))

@@ -10,7 +10,7 @@ from rig.checks import check, run, until
 from rig.network import Network
 from rig.switch import mac_of
 from tcp_clients import PATIENCE, PUBLISHED_ROUTES, SERVICE_ROUTES, Route, check_answers, open_socket, routes_from
-from topology import CLIENT, ETCD, HOME, ROUTER, SERVERS, VIP4, VIP6, address6, ip
+from topology import CLIENT, ETCD, HOME, ROUTER, SERVERS, VIP4, VIP6, address6, inner_addresses, ip
 from tst_drain_hazards import SHORT, DrainCluster, begin_drain, check_reset_in_time, check_served_by, close, roles, set_up
 
 
@@ -136,6 +136,18 @@ def ipv6_address_that_is_not_yet_accepted(cluster):
     check_served_by(cluster, new)
 
 
+def link_that_drops_a_burst(cluster):
+    """The old master's keepalives get through at 80 a second, so the last client answers after 2.5 s."""
+    old, new, _ = roles(cluster)
+    connections = cluster.connect(200 * routes_from(CLIENT)[:1])
+    with firewall(cluster, CLIENT, "input", "tcp flags == ack limit rate over 80/second burst 16 packets drop"):
+        cluster.move(old, new)
+        check("a connection was reset", not connections[-1].has_ended(3))
+    check_answers(connections)
+    close(connections)
+    check_counts(cluster, old, 0, 0)
+
+
 def published_ports_and_containers(cluster):
     """A firewall drops some of the packets for the old master's container. The new master's container is a client too."""
     cluster.add_containers()
@@ -152,6 +164,38 @@ def published_ports_and_containers(cluster):
     check_answers(working)
     close(working)
     check_counts(cluster, old, len(inside + broken), len(inside + broken))
+
+
+def guests_and_a_download(cluster):
+    """The guests have no NAT. The old master's container keeps repeating a reply, because a firewall drops the ACKs."""
+    old, new, _ = roles(cluster)
+    guest_of_new = len(SERVERS) + new
+    for machine in SERVERS:
+        cluster.nft(machine, "flush chain inet docker outgoing")
+    cluster.record_foreign_rules()
+    ip(cluster.network, old, f"route add {inner_addresses(new)[0]} via {Network.address(new)}")
+    behind_new, [download], working = cluster.connect(routes_from(guest_of_new)[:1]), cluster.connect(PUBLISHED_ROUTES[:1]), cluster.connect(SERVICE_ROUTES)
+    cluster.move(old, new)
+    check_reset_in_time(behind_new)
+    with firewall(cluster, old, "forward", f"ip saddr {Network.address(CLIENT)} tcp flags == ack drop"):
+        download.send()
+        download.receive()
+        check_reset_in_time([download])
+    check_answers(working)
+    close(working)
+    check_counts(cluster, old, 2, 2)
+
+
+def client_that_has_gone(cluster):
+    """The only other client drops segments without timestamps, as RFC 7323 advises."""
+    old, new, _ = roles(cluster)
+    gone, strict = cluster.connect(routes_from(HOME)[:1]), cluster.connect(routes_from(CLIENT))
+    with firewall(cluster, HOME, "input", "drop"), firewall(cluster, CLIENT, "input", "tcp flags ack tcp option timestamp missing drop"):
+        cluster.move(old, new)
+        until("the first client is given up", lambda: "draining, 2 connections left" in cluster.command(old, "status").stdout, 10)
+        check_answers(strict)
+        close(strict)
+        check("the event gives no reason", "may have gone" in check_counts(cluster, old, len(gone), len(gone))["why"])
 
 
 def too_many_drivers(cluster):
@@ -171,7 +215,8 @@ def too_many_drivers(cluster):
 
 
 STORY = [set_up, clients_on_both_masters, idle_clients_behind_a_firewall, route_that_is_lost_later, half_closed_upload_at_the_deadline,
-         ipv6_address_that_is_not_yet_accepted, late_router_and_a_rival, published_ports_and_containers, too_many_drivers]
+         ipv6_address_that_is_not_yet_accepted, late_router_and_a_rival, client_that_has_gone, link_that_drops_a_burst,
+         published_ports_and_containers, guests_and_a_download, too_many_drivers]
 
 if __name__ == "__main__":
     sys.exit(vip_cluster.play(__doc__, STORY, cluster_type=DrainCluster))

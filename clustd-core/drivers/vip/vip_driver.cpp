@@ -222,8 +222,8 @@ void VipDriver::stop(const Activation &activation, Done done)
         ? std::min<Duration>(own().drain, m_move->drainMax)
         : Duration::zero();
     const auto resetTimeout = m_isServiceRunning ? kResetTimeoutWhileServing : kResetTimeout;
-    m_clients.beginMove({m_move.has_value(), m_move && m_move->awaitsAnnouncement,
-                            std::exchange(m_databasePorts, {}), drain},
+    m_clients.beginMove({m_move.has_value(), std::exchange(m_databasePorts, {}), drain,
+                            m_move && m_move->awaitsAnnouncement},
         drain > 0ms ? kDrainSetUpTimeout : resetTimeout,
         [this, done = std::move(done)] { answer(done, takeDown()); });
 }

@@ -3,7 +3,10 @@
 #include "drivers/vip/clients/nat_connections.h"
 #include "util/clock.h"
 
+#include <QtEndian>
+
 #include <netinet/tcp.h>
+#include <sys/socket.h>
 
 namespace clustd::drivers {
 
@@ -27,6 +30,23 @@ int interfaceHolding(const AddressesByDriver &held, const IpAddress &address)
             return one->interface.index;
     }
     return 0;
+}
+
+/// Returns the index of the interface through which the replies to the client leave, or 0.
+int interfaceTowardsClient(const TcpConnection &connection)
+{
+    rtmsg body{};
+    body.rtm_family = connection.client.isV6() ? AF_INET6 : AF_INET;
+    body.rtm_dst_len = body.rtm_src_len = std::uint8_t(8 * connection.client.bytes().size());
+    RouteRequest request(RTM_GETROUTE, 0, body);
+    request.add(RTA_DST, std::as_bytes(connection.client.bytes()));
+    request.add(RTA_SRC, std::as_bytes(connection.server.bytes()));
+    int interface = 0;
+    RouteSocket().ask(request, [&interface](const RouteReply &reply) {
+        if (const auto value = reply.attribute<rtmsg>(RTA_OIF); value.size() == sizeof interface)
+            interface = qFromUnaligned<int>(value.data());
+    });
+    return interface;
 }
 
 } // namespace
@@ -159,6 +179,16 @@ void ClientWaker::wakeOwnClients()
     if (mayHaveNatConnections(m_held))
         NatConnections().list(NatConnections::Kind::Source,
             [&](const NatConnections::Entry &entry) { connections.push_back(entry.connection); });
+    // Only the previous master's list names the guests that this machine routes without NAT.
+    std::map<IpAddress, int> routes;
+    for (const TcpConnection &connection :
+        m_endsAt == kNever ? waiting() : std::vector<TcpConnection>()) {
+        const auto [route, isNew] = routes.try_emplace(connection.client);
+        if (isNew)
+            route->second = interfaceTowardsClient(connection);
+        if (route->second != interfaceHolding(m_held, connection.server))
+            connections.push_back(connection);
+    }
     for (const TcpConnection &connection : connections) {
         const int interface = interfaceHolding(m_held, connection.server);
         if (interface != 0 && !sockets.find(connection, interface))

@@ -40,8 +40,8 @@ public:
     [[nodiscard]] std::vector<TcpConnection> waiting() const;
     /// Sends one tickle at once.
     void send(const TcpConnection &connection, int interface, bool isPlainAck = false);
-    /// Sends one tickle to each client on this machine or in its containers. The kernel drops what
-    /// the previous master sends them, because its source is now an address of this machine.
+    /// Sends one tickle to each client on this machine or behind it. The kernel drops what the
+    /// previous master sends them, because its source is now an address of this machine.
     void wakeOwnClients();
 
 private:

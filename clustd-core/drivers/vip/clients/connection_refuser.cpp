@@ -61,6 +61,7 @@ ConnectionRefuser::ConnectionRefuser(QObject *parent)
         m_sender = {};
         m_watched.clear();
         m_records.clear();
+        m_hasWaitedInVain = false;
     });
 }
 
@@ -100,9 +101,16 @@ void ConnectionRefuser::handle(
 {
     const TcpConnection &connection = segment.connection;
     const auto found = m_watched.find(connection.server);
-    if (found == m_watched.end() || path.interface != found->second.held->interface.index)
+    if (found == m_watched.end())
         return;
     Watched &watched = found->second;
+    // A packet passes each layer of a bond or a VLAN, and an outgoing one passes the top first. A
+    // record keeps its interface, because a later route may lead nowhere.
+    const auto record = m_records.find(connection);
+    const bool isOnRecordedPath
+        = record != m_records.end() ? record->second.path.interface == path.interface : !isFromClient;
+    if (!isOnRecordedPath && !(isFromClient && path.interface == watched.held->interface.index))
+        return;
     const int kind = segment.flags & (TH_SYN | TH_ACK | TH_RST);
     if (isFromClient && kind == TH_SYN) {
         // The client has reused its port, so its next segments belong to another connection.
@@ -126,33 +134,43 @@ void ConnectionRefuser::update(
     if (isTickle || (m_records.size() >= kConnectionsMax && !m_records.contains(connection)))
         return;
     // During a drain, a client's later segments come from the new master, which is no way back.
+    const std::uint32_t ownSequence = isFromClient ? segment.acknowledgement : segment.sequence;
     Record &record
-        = m_records.try_emplace(connection, TcpSegment{connection, TH_ACK}, path).first->second;
-    if (!isFromClient) {
-        if (segment.sequence + 1 == record.next.sequence)
-            return; // It is a keepalive.
-        record.next
-            = {connection, TH_ACK, segment.sequence, segment.acknowledgement, segment.window};
-        record.path = path;
-        ++record.sentCount;
-        if (record.unanswered
-            && (segment.window == 0
-                || isAfter(segment.acknowledgement, record.unanswered->sequence)))
-            record.unanswered.reset();
+        = m_records
+              .try_emplace(connection,
+                  TcpSegment{connection, TH_ACK, ownSequence, segment.sequence}, path, ownSequence)
+              .first->second;
+    const auto advance = [](std::uint32_t &number, std::uint32_t to) {
+        number = isAfter(to, number) ? to : number;
+    };
+    if (isFromClient) {
+        advance(record.next.sequence, ownSequence);
+        advance(record.sentEnd, ownSequence);
+        record.ofClient.note(segment);
+        if (record.isReset)
+            reset(connection);
         return;
     }
-    record.next.sequence = segment.acknowledgement;
-    if (record.sentCount == 0)
-        record.next.acknowledgement = segment.sequence;
-    if (record.isReset)
-        return reset(connection);
-    if (!segment.hasData)
+    record.next = {connection, TH_ACK, record.next.sequence, segment.acknowledgement,
+        segment.window, segment.timestamps};
+    advance(record.sentEnd, segment.sequence + segment.length + (segment.flags & TH_FIN));
+    record.path = path;
+    ++record.sentCount;
+    record.ofService.note(segment);
+    if (segment.window == 0
+        || isAfter(segment.acknowledgement, record.ofClient.sequence.value_or(0)))
+        record.ofClient = {};
+}
+
+void ConnectionRefuser::SentData::note(const TcpSegment &segment)
+{
+    if (segment.length == 0)
         return;
-    if (!record.unanswered || isAfter(segment.sequence, record.unanswered->sequence))
-        record.unanswered = {segment.sequence};
-    else
-        *record.unanswered = {segment.sequence, record.unanswered->repetitions + 1,
-            std::min(record.unanswered->firstRepetitionAt, clusterNow())};
+    const auto previous = std::exchange(sequence, segment.sequence);
+    repetitions = previous && !isAfter(segment.sequence, *previous) ? repetitions + 1 : 0;
+    lastRepetitionAt = clusterNow();
+    if (repetitions <= 1)
+        firstRepetitionAt = lastRepetitionAt;
 }
 
 void ConnectionRefuser::record(const std::vector<TcpConnection> &connections,
@@ -171,7 +189,8 @@ void ConnectionRefuser::record(const std::vector<TcpConnection> &connections,
     deadline = std::min(deadline, QDeadlineTimer(kRecordTimeout));
     for (const TcpConnection &connection : connections) {
         while (!m_records.contains(connection) && !findOwnClient(connection)) {
-            if (!m_tap.awaitPackets(deadline))
+            m_hasWaitedInVain = m_hasWaitedInVain || !m_tap.awaitPackets(deadline);
+            if (m_hasWaitedInVain)
                 return;
         }
     }
@@ -205,9 +224,17 @@ bool ConnectionRefuser::isClientStuck(const TcpConnection &connection) const
     const auto record = m_records.find(connection);
     if (record == m_records.end() || record->second.sentCount == 0)
         return false;
-    const std::optional<Unanswered> &data = record->second.unanswered;
-    return data && data->repetitions >= 2
-        && clusterNow() - data->firstRepetitionAt >= kStuckDuration;
+    const SentData &data = record->second.ofClient;
+    return data.repetitions >= 2 && clusterNow() - data.firstRepetitionAt >= kStuckDuration;
+}
+
+/// A captured ACK may never reach the service, so only a further repetition proves the fault.
+bool ConnectionRefuser::isServiceStuck(const TcpConnection &connection) const
+{
+    const auto record = m_records.find(connection);
+    const SentData data = record != m_records.end() ? record->second.ofService : SentData();
+    return data.repetitions >= 3
+        && data.lastRepetitionAt - data.firstRepetitionAt >= kStuckDuration;
 }
 
 Instant ConnectionRefuser::lastSynAt(const HeldAddresses &held) const
@@ -226,7 +253,10 @@ void ConnectionRefuser::reset(const TcpConnection &connection)
 {
     if (const auto record = m_records.find(connection); record != m_records.end()) {
         record->second.isReset = true;
-        m_tap.sendToClient({connection, TH_RST, record->second.next.sequence}, record->second.path);
+        // The number must be exact, and the data in flight may or may not have arrived.
+        for (const std::uint32_t sequence :
+            std::set{record->second.sentEnd, record->second.next.sequence})
+            m_tap.sendToClient({connection, TH_RST, sequence}, record->second.path);
     } else if (const auto client = findOwnClient(connection)) {
         TcpSockets().destroy(client->socket);
     }

@@ -50,6 +50,8 @@ public:
     [[nodiscard]] std::uint64_t sentCount(const TcpConnection &connection) const;
     /// Whether the client has repeated its data for a second, and this machine has not answered.
     [[nodiscard]] bool isClientStuck(const TcpConnection &connection) const;
+    /// Whether this machine has sent nothing but the same data for a second.
+    [[nodiscard]] bool isServiceStuck(const TcpConnection &connection) const;
     /// Returns when a client has last asked this machine for a new connection to @p held.
     [[nodiscard]] Instant lastSynAt(const HeldAddresses &held) const;
 
@@ -76,19 +78,24 @@ private:
         bool isFinished = false;
         bool isReleased = false; ///< The resets no longer wait.
     };
-    /// The client's last data, until this machine acknowledges them or closes its window.
-    struct Unanswered
+    /// Follows the data that one end sends, and notices if it only repeats them.
+    struct SentData
     {
-        std::uint32_t sequence = 0;
+        std::optional<std::uint32_t> sequence;
         int repetitions = 0;
-        Instant firstRepetitionAt = kNever;
+        Instant firstRepetitionAt{};
+        Instant lastRepetitionAt{};
+
+        void note(const TcpSegment &segment);
     };
     struct Record
     {
-        TcpSegment next; ///< The ACK that the client expects from this machine.
+        TcpSegment next; ///< An ACK with the highest sequence number that the client has confirmed.
         SegmentTap::Path path;
+        std::uint32_t sentEnd = 0; ///< The sequence number after all that this machine has sent.
         std::uint64_t sentCount = 0;
-        std::optional<Unanswered> unanswered = {};
+        SentData ofClient = {}; ///< Until this machine acknowledges them, or closes its window.
+        SentData ofService = {};
         bool isReset = false;
     };
 
@@ -101,6 +108,7 @@ private:
     SegmentSender m_sender;
     std::map<IpAddress, Watched> m_watched;
     std::map<TcpConnection, Record> m_records;
+    bool m_hasWaitedInVain = false; ///< The other drivers of this move then wait for no record.
     QTimer m_announcementTimer;
     QTimer m_closeTimer;
 };

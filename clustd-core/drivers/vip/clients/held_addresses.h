@@ -48,10 +48,10 @@ struct PlannedMove
 {
     /// False if this machine may remain master. Its connections are then left to a successor.
     bool isCertain = false;
-    bool awaitsAnnouncement = false; ///< See AnnounceMove.
     /// New connections to them are refused after the removal, even with `reset_connections: false`.
     std::set<std::uint16_t> databasePorts;
     Duration drain = {}; ///< If not zero, the connections may continue for this long.
+    bool awaitsAnnouncement = false; ///< See AnnounceMove.
 };
 
 /// Whether packets of this address family that arrive on @p interface are routed on.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 
 namespace clustd::drivers {
 
@@ -53,10 +54,18 @@ std::optional<TcpSegment> parseClientSegment(std::span<const std::uint8_t> packe
         qFromBigEndian<quint16>(&tcp[kTcpDestinationAt]), qFromBigEndian<quint16>(tcp.data())};
     if (connection.server.isV6() != isV6 || connection.client.isV6() != isV6)
         return std::nullopt;
-    const std::size_t headersSize = (isV6 ? 0 : ip.size) + std::size_t{4} * (tcp[kTcpSizeAt] >> 4U);
-    return TcpSegment{connection, tcp[kTcpFlagsAt], qFromBigEndian<quint32>(&tcp[kTcpSequenceAt]),
-        qFromBigEndian<quint32>(&tcp[kTcpAckAt]), qFromBigEndian<quint16>(&tcp[kTcpWindowAt]),
-        qFromBigEndian<quint16>(&packet[ip.lengthAt]) > headersSize};
+    TcpSegment segment{connection, tcp[kTcpFlagsAt], qFromBigEndian<quint32>(&tcp[kTcpSequenceAt]),
+        qFromBigEndian<quint32>(&tcp[kTcpAckAt]), qFromBigEndian<quint16>(&tcp[kTcpWindowAt])};
+    const std::size_t tcpSize = std::size_t{4} * (tcp[kTcpSizeAt] >> 4U);
+    const std::size_t headersSize = (isV6 ? 0 : ip.size) + tcpSize;
+    segment.length = std::uint32_t(
+        std::max<std::size_t>(qFromBigEndian<quint16>(&packet[ip.lengthAt]), headersSize)
+        - headersSize);
+    if (std::min(tcpSize, tcp.size()) >= kTcpHeaderSize + TCPOLEN_TSTAMP_APPA
+        && qFromBigEndian<quint32>(&tcp[kTcpHeaderSize]) == TCPOPT_TSTAMP_HDR)
+        std::ranges::copy(
+            tcp.subspan(kTcpHeaderSize, TCPOLEN_TSTAMP_APPA), segment.timestamps.emplace().begin());
+    return segment;
 }
 
 std::vector<std::uint8_t> packetToClient(const TcpSegment &segment)
@@ -65,9 +74,12 @@ std::vector<std::uint8_t> packetToClient(const TcpSegment &segment)
     const bool isV6 = connection.server.isV6();
     const IpHeaderLayout &ip = isV6 ? kIpv6Layout : kIpv4Layout;
     std::vector<std::uint8_t> bytes(ip.size + kTcpHeaderSize);
+    if (segment.timestamps)
+        bytes.append_range(*segment.timestamps);
+    const std::size_t tcpSize = bytes.size() - ip.size;
     const std::span<std::uint8_t> packet(bytes);
     packet[0] = ip.firstByte;
-    qToBigEndian(quint16(isV6 ? kTcpHeaderSize : packet.size()), &packet[ip.lengthAt]);
+    qToBigEndian(quint16(isV6 ? tcpSize : packet.size()), &packet[ip.lengthAt]);
     packet[ip.protocolAt] = IPPROTO_TCP;
     packet[ip.hopLimitAt] = 64;
     std::ranges::copy(connection.server.bytes(), &packet[ip.sourceAt()]);
@@ -80,11 +92,11 @@ std::vector<std::uint8_t> packetToClient(const TcpSegment &segment)
     qToBigEndian(connection.clientPort, &tcp[kTcpDestinationAt]);
     qToBigEndian(segment.sequence, &tcp[kTcpSequenceAt]);
     qToBigEndian(segment.acknowledgement, &tcp[kTcpAckAt]);
-    tcp[kTcpSizeAt] = (kTcpHeaderSize / 4) << 4U;
+    tcp[kTcpSizeAt] = std::uint8_t(tcpSize / 4 << 4U);
     tcp[kTcpFlagsAt] = segment.flags;
     qToBigEndian(segment.window, &tcp[kTcpWindowAt]);
     // The pseudo-header consists of the addresses, the protocol and the length.
-    qToBigEndian(internetChecksum(packet.subspan(ip.sourceAt()), IPPROTO_TCP + kTcpHeaderSize),
+    qToBigEndian(internetChecksum(packet.subspan(ip.sourceAt()), IPPROTO_TCP + tcpSize),
         &tcp[kTcpChecksumAt]);
     return bytes;
 }

@@ -6,8 +6,8 @@
 
 namespace clustd::drivers {
 
-/// The IP and TCP headers of a segment, without options.
-inline constexpr std::size_t kSegmentHeadersMax = 60;
+/// The IP and TCP headers of a segment, with the timestamps as their only option.
+inline constexpr std::size_t kSegmentHeadersMax = 72;
 
 struct TcpSegment
 {
@@ -16,7 +16,9 @@ struct TcpSegment
     std::uint32_t sequence = 0;
     std::uint32_t acknowledgement = 0;
     std::uint16_t window = 0;
-    bool hasData = false;
+    /// The option as Linux sends it. A client may drop a segment that lacks it (RFC 7323, 3.2).
+    std::optional<std::array<std::uint8_t, 12>> timestamps = {};
+    std::uint32_t length = 0; ///< Of the data.
 };
 
 /// Parses an IP packet from a client. Returns nothing unless it is TCP, and has no IP options,

@@ -1,5 +1,7 @@
 #include "drivers/vip/drain/connection_judge.h"
 
+#include <utility>
+
 namespace clustd::drivers {
 
 namespace {
@@ -8,6 +10,9 @@ namespace {
 constexpr int kUnansweredProbesMax = 7;
 /// A round examines this many connections, beside those that are in doubt.
 constexpr std::size_t kBatchSize = 5000;
+/// So many probes at once may exceed a router's queue, or a kernel's limit for one second.
+constexpr std::size_t kBurstProbesMin = 50;
+constexpr std::size_t kRoundsPerSecond = 5;
 
 } // namespace
 
@@ -21,11 +26,13 @@ std::vector<TcpConnection> ConnectionJudge::findBroken(
     const std::vector<TcpSocket> &sockets, const std::vector<TcpConnection> &translated)
 {
     m_batchCount = (sockets.size() + translated.size()) / kBatchSize + 1;
+    m_wasBurst = std::exchange(m_probeCount, 0) >= kBurstProbesMin;
     std::vector<TcpConnection> broken;
     const auto hasFailed = [this](const TcpConnection &connection) {
         const auto trial = m_trials.find(connection);
         return m_refuser.isClientStuck(connection)
-            || (trial != m_trials.end() && trial->second.probes > kUnansweredProbesMax);
+            || (trial != m_trials.end() && trial->second.probes > kUnansweredProbesMax
+                && m_round > m_patientUntil);
     };
     TcpSockets kernel;
     std::size_t index = 0;
@@ -44,7 +51,7 @@ std::vector<TcpConnection> ConnectionJudge::findBroken(
         const std::uint64_t sent = m_refuser.sentCount(connection);
         if (isDue(connection, index++) && sent > 0 && needsProbe(connection, sent, false))
             m_refuser.provokeService(connection, m_interface);
-        if (hasFailed(connection))
+        if (hasFailed(connection) || m_refuser.isServiceStuck(connection))
             broken.push_back(connection);
     }
     ++m_round;
@@ -65,10 +72,14 @@ bool ConnectionJudge::needsProbe(
         return false;
     Trial &trial = m_trials.try_emplace(connection, progress).first->second;
     if (trial.progress != progress) {
+        // Probes are being lost while the path works, so the silence of others proves nothing yet.
+        if (m_wasBurst && !trial.hasWorked && trial.probes > 1)
+            m_patientUntil = m_round + kRoundsPerSecond;
         trial = {.progress = progress, .hasWorked = true};
         return false;
     }
     trial.probes = awaitsAck || !trial.hasWorked ? trial.probes + 1 : 0;
+    m_probeCount += trial.probes > 0 ? 1 : 0;
     return trial.probes > 0;
 }
 

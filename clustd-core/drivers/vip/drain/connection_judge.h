@@ -40,6 +40,9 @@ private:
     std::map<TcpConnection, Trial> m_trials;
     std::size_t m_round = 0;
     std::size_t m_batchCount = 1;
+    std::size_t m_probeCount = 0; ///< In this round.
+    bool m_wasBurst = false; ///< In the previous round.
+    std::size_t m_patientUntil = 0; ///< No connection fails by silence until after this round.
 };
 
 } // namespace clustd::drivers

@@ -106,8 +106,8 @@ void Drains::endOutgoing(const QString &driver, const QString &why)
     drain.end();
     QCborMap detail{{u"reset"_s, drain.resetCount()},
         {u"duration_ms"_s, qint64(elapsed / std::chrono::milliseconds(1))}};
-    if (!why.isEmpty())
-        detail[u"why"_s] = why;
+    if (!why.isEmpty() || drain.brokenCount() > 0)
+        detail[u"why"_s] = why.isEmpty() ? kWhyBroken.toString() : why;
     if (drain.brokenCount() > 0)
         detail[u"broken"_s] = drain.brokenCount();
     if (why.isEmpty() && elapsed >= drain.duration() && drain.resetCount() > drain.brokenCount())

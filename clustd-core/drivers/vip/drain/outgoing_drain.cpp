@@ -93,10 +93,9 @@ QString OutgoingDrain::poll()
         m_brokenCount += std::ssize(broken);
         reset(broken);
     }
-    if (m_brokenCount > 0 && m_brokenCount >= std::ssize(m_known) && m_connectionCount == 0)
-        return u"no connection has worked on the old master; it may have a firewall that drops the "
-               u"forwarded packets, "
-               u"or no route to its clients without the virtual IP"_s;
+    // A single client may simply have gone.
+    if (m_brokenCount > 1 && m_brokenCount >= std::ssize(m_known) && m_connectionCount == 0)
+        return kWhyBroken.toString();
     return elapsed() < m_duration ? m_footprint->keep(m_held->addresses) : QString();
 }
 

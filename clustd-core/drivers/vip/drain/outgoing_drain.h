@@ -7,6 +7,10 @@
 
 namespace clustd::drivers {
 
+inline constexpr QStringView kWhyBroken
+    = u"clients no longer answered; they may have gone or run on the new master, or a firewall or "
+      u"a lost route on the old master may block them";
+
 /// The old master's side of a drain. It keeps one driver's addresses on `lo`, so that their
 /// connections continue, and watches these connections.
 ///

@@ -151,6 +151,23 @@ private Q_SLOTS:
         QVERIFY(isReset(*late));
     }
 
+    /// A distant client acknowledges the last reply only after the address has moved.
+    void aDeferredResetFollowsTheLastReply()
+    {
+        ClientWorker worker;
+        worker.hold(m_held);
+        const auto client = connectClient();
+        const Descriptor service = acceptClient();
+        worker.beginMove(m_held, {true, {}, {}, true}, QDeadlineTimer(QDeadlineTimer::Forever));
+        QVERIFY(runOn(kClient, u"ip route add blackhole %1"_s.arg(m_address)));
+        QCOMPARE(::write(service.get(), "reply", 5), 5);
+        QVERIFY(client->waitForReadyRead());
+        QCOMPARE(client->state(), QAbstractSocket::ConnectedState);
+        removeAddress(*m_held);
+        worker.release(m_held);
+        QVERIFY(isReset(*client));
+    }
+
     void onlyADatabasePortIsRefused()
     {
         constexpr quint16 kDatabasePort = 5432;

@@ -40,6 +40,21 @@ private Q_SLOTS:
             "1538c000000000000000000050140000e0290000");
     }
 
+    void readsTheLengthAndRepeatsTheTimestamps()
+    {
+        // The packet has 100 bytes of data, which the capture has cut off.
+        const QByteArray bytes = QByteArray::fromHex(QByteArray(m_ipv4).replace("0028", "0098")
+            + "c000153800000001000000028010012300000000"
+              "0101080a0000000300000004");
+        const auto segment
+            = parseClientSegment(std::vector<std::uint8_t>(bytes.begin(), bytes.end())).value();
+        QCOMPARE(segment.length, 100U);
+        const auto reply = parseClientSegment(packetToClient(segment)).value();
+        QCOMPARE(reply.length, 0U);
+        QCOMPARE(reply.window, 0x123);
+        QCOMPARE(QByteArrayView(reply.timestamps.value()).toByteArray(), bytes.last(12));
+    }
+
     void ignoresEverythingElse()
     {
         const QByteArray packet = m_ipv4 + m_syn;
