@@ -123,6 +123,11 @@ void ConnectionRefuser::handle(
             m_tap.sendToClient({connection, TH_RST | TH_ACK, 0, segment.sequence + 1}, path);
     } else if (kind == TH_ACK) {
         update(segment, isFromClient, path);
+        const auto updated = m_records.find(connection);
+        const bool isDue
+            = watched.isFinished && watched.isReleased && watched.remaining.contains(connection);
+        if (isFromClient && updated != m_records.end() && (isDue || updated->second.isReset))
+            reset(connection);
     }
 }
 
@@ -147,8 +152,6 @@ void ConnectionRefuser::update(
         advance(record.next.sequence, ownSequence);
         advance(record.sentEnd, ownSequence);
         record.ofClient.note(segment);
-        if (record.isReset)
-            reset(connection);
         return;
     }
     record.next = {connection, TH_ACK, record.next.sequence, segment.acknowledgement,

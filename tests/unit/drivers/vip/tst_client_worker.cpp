@@ -168,6 +168,23 @@ private Q_SLOTS:
         QVERIFY(isReset(*client));
     }
 
+    /// The client misses the old master's tickle, so nothing is recorded at the removal.
+    void aClientThatSpeaksOnlyAfterTheRemovalIsReset()
+    {
+        ClientWorker worker;
+        worker.hold(m_held);
+        const auto client = connectClient();
+        client->write("unread");
+        QVERIFY(client->waitForBytesWritten());
+        QVERIFY(runOn(kClient, u"ip route add blackhole %1"_s.arg(m_address)));
+        worker.beginMove(m_held, {true, {}}, {});
+        removeAddress(*m_held);
+        worker.release(m_held);
+        QVERIFY(runOn(kClient, u"ip route delete blackhole %1"_s.arg(m_address)));
+        client->write("late");
+        QVERIFY(isReset(*client));
+    }
+
     void onlyADatabasePortIsRefused()
     {
         constexpr quint16 kDatabasePort = 5432;
