@@ -9,7 +9,7 @@ import vip_cluster
 from rig.checks import check, run, until
 from rig.network import Network
 from rig.switch import mac_of
-from tcp_clients import PATIENCE, PUBLISHED_ROUTES, SERVICE_ROUTES, Route, check_answers, open_socket, routes_from
+from tcp_clients import PATIENCE, PUBLISHED_ROUTES, SERVICE_ROUTES, Connection, Route, check_answers, open_socket, routes_from
 from topology import CLIENT, ETCD, HOME, ROUTER, SERVERS, VIP4, VIP6, address6, inner_addresses, ip
 from tst_drain_hazards import SHORT, DrainCluster, begin_drain, check_reset_in_time, check_served_by, close, roles, set_up
 
@@ -91,6 +91,26 @@ def half_closed_upload_at_the_deadline(cluster):
         ended = check_counts(cluster, old, len(uploads), 0)
         check(f"the event does not name the settings: {ended}", "keepalive_timeout 1s" in ended["remedy"] and "http-keep-alive 1s" in ended["remedy"])
         until("the resets", lambda: all(upload.is_reset() for upload in uploads), PATIENCE)
+
+
+def ports_that_return_with_the_address(cluster):
+    """The first master has reset connections with these ports a moment before it gets the address back."""
+    old, new, _ = roles(cluster)
+
+    def connect():
+        return [Connection(cluster.network, route, 21000 + i) for i, route in enumerate(routes_from(CLIENT))]
+
+    with cluster.configured(old, drain=1):
+        earlier = connect()
+        cluster.move(old, new)
+        check_reset_in_time(earlier)
+        close(earlier)
+        later = connect()
+        cluster.move(new, old)
+        for _ in range(2):
+            check_answers(later)
+        close(later)
+        check_counts(cluster, new, 0, 0)
 
 
 def late_router_and_a_rival(cluster):
@@ -216,7 +236,7 @@ def too_many_drivers(cluster):
 
 STORY = [set_up, clients_on_both_masters, idle_clients_behind_a_firewall, route_that_is_lost_later, half_closed_upload_at_the_deadline,
          ipv6_address_that_is_not_yet_accepted, late_router_and_a_rival, client_that_has_gone, link_that_drops_a_burst,
-         published_ports_and_containers, guests_and_a_download, too_many_drivers]
+         ports_that_return_with_the_address, published_ports_and_containers, guests_and_a_download, too_many_drivers]
 
 if __name__ == "__main__":
     sys.exit(vip_cluster.play(__doc__, STORY, cluster_type=DrainCluster))

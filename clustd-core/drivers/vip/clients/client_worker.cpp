@@ -58,6 +58,7 @@ void ClientWorker::hold(const SharedAddresses &held)
 {
     finishMoves();
     m_drains.cancelOutgoing(held->driver);
+    m_refuser.forget(*held);
     m_movingSocketsExpiry = {};
     enterTenure(held->token);
     m_tenure.isOwn = true;

@@ -21,14 +21,11 @@ constexpr std::chrono::milliseconds kRouterRefusalDuration{250};
 constexpr std::chrono::milliseconds kAnnouncementTimeout{850};
 /// A busy kernel answers a segment only after the call that has sent it.
 constexpr std::chrono::milliseconds kRecordTimeout{50};
-constexpr std::chrono::seconds kStuckDuration{1};
+/// A slow link drops much of a burst of resets, so they are repeated at 5,000 a second.
+constexpr std::chrono::milliseconds kRepeatDelay{200};
+constexpr std::chrono::milliseconds kRepeatInterval{10};
+constexpr int kRepeatBatchMax = 50;
 constexpr std::size_t kSegmentsBetweenReads = 64;
-
-/// Sequence numbers wrap around.
-bool isAfter(std::uint32_t one, std::uint32_t other)
-{
-    return std::int32_t(one - other) > 0;
-}
 
 /// Returns the client's socket if the client runs on this machine.
 std::optional<TcpSocketState> findOwnClient(const TcpConnection &connection)
@@ -41,17 +38,18 @@ std::optional<TcpSocketState> findOwnClient(const TcpConnection &connection)
 ConnectionRefuser::ConnectionRefuser(QObject *parent)
     : QObject(parent)
     , m_tap(this)
+    , m_repeatTimer(this)
     , m_announcementTimer(this)
     , m_closeTimer(this)
 {
     connect(&m_tap, &SegmentTap::captured, this, &ConnectionRefuser::handle);
-    connect(&m_tap, &SegmentTap::claimed, this, [this](const IpAddress &address, int interface) {
+    connect(&m_tap, &SegmentTap::claimed, this, [this](const IpAddress &address, int index) {
         const auto watched = m_watched.find(address);
-        if (watched != m_watched.end()
-            && watched->second.held->interface.index
-                == interface && watched->second.held->state == HeldAddresses::State::Removed)
+        if (watched != m_watched.end() && watched->second.held->interface.index == index
+            && watched->second.held->state == HeldAddresses::State::Removed)
             release(watched->second);
     });
+    connect(&m_repeatTimer, &QTimer::timeout, this, &ConnectionRefuser::repeatResets);
     m_announcementTimer.setSingleShot(true);
     m_announcementTimer.setTimerType(Qt::PreciseTimer);
     connect(&m_announcementTimer, &QTimer::timeout, this, &ConnectionRefuser::releaseAll);
@@ -61,6 +59,7 @@ ConnectionRefuser::ConnectionRefuser(QObject *parent)
         m_sender = {};
         m_watched.clear();
         m_records.clear();
+        m_unrepeated.clear();
         m_hasWaitedInVain = false;
     });
 }
@@ -86,6 +85,19 @@ void ConnectionRefuser::watch(const AddressesByDriver &drivers)
         m_tap.listen(std::ranges::to<std::vector>(std::views::keys(m_watched)));
 }
 
+void ConnectionRefuser::forget(const HeldAddresses &held)
+{
+    for (const IpAddress &address : held.addresses) {
+        const auto watched = m_watched.find(address);
+        if (watched == m_watched.end())
+            continue;
+        release(watched->second);
+        m_watched.erase(watched);
+        std::erase_if(
+            m_records, [&address](const auto &one) { return one.first.server == address; });
+    }
+}
+
 void ConnectionRefuser::refuse(const HeldAddresses &held, const std::set<std::uint16_t> &ports)
 {
     for (const IpAddress &address : held.addresses) {
@@ -104,12 +116,13 @@ void ConnectionRefuser::handle(
     if (found == m_watched.end())
         return;
     Watched &watched = found->second;
-    // A packet passes each layer of a bond or a VLAN, and an outgoing one passes the top first. A
-    // record keeps its interface, because a later route may lead nowhere.
-    const auto record = m_records.find(connection);
-    const bool isOnRecordedPath
-        = record != m_records.end() ? record->second.path.interface == path.interface : !isFromClient;
-    if (!isOnRecordedPath && !(isFromClient && path.interface == watched.held->interface.index))
+    // A packet passes each layer of a bond or a VLAN, and only an outgoing one passes the top
+    // first.
+    auto recorded = m_records.find(connection);
+    const bool isNew = recorded == m_records.end();
+    const int expected = isNew ? 0 : recorded->second.path.interface;
+    if (path.interface != expected
+        && (isFromClient ? path.interface != watched.held->interface.index : !isNew))
         return;
     const int kind = segment.flags & (TH_SYN | TH_ACK | TH_RST);
     if (isFromClient && kind == TH_SYN) {
@@ -121,59 +134,19 @@ void ConnectionRefuser::handle(
             && watched.refusedPorts.contains(connection.serverPort)
             && !watched.refusalDeadline.hasExpired())
             m_tap.sendToClient({connection, TH_RST | TH_ACK, 0, segment.sequence + 1}, path);
-    } else if (kind == TH_ACK) {
-        update(segment, isFromClient, path);
-        const auto updated = m_records.find(connection);
-        const bool isDue
-            = watched.isFinished && watched.isReleased && watched.remaining.contains(connection);
-        if (isFromClient && updated != m_records.end() && (isDue || updated->second.isReset))
-            reset(connection);
     }
-}
-
-void ConnectionRefuser::update(
-    const TcpSegment &segment, bool isFromClient, const SegmentTap::Path &path)
-{
-    const TcpConnection &connection = segment.connection;
     const bool isTickle = segment.sequence == 0 && segment.acknowledgement == 0;
-    if (isTickle || (m_records.size() >= kConnectionsMax && !m_records.contains(connection)))
+    if (kind != TH_ACK || isTickle || (isNew && m_records.size() >= kConnectionsMax))
         return;
-    // During a drain, a client's later segments come from the new master, which is no way back.
-    const std::uint32_t ownSequence = isFromClient ? segment.acknowledgement : segment.sequence;
-    Record &record
-        = m_records
-              .try_emplace(connection,
-                  TcpSegment{connection, TH_ACK, ownSequence, segment.sequence}, path, ownSequence)
-              .first->second;
-    const auto advance = [](std::uint32_t &number, std::uint32_t to) {
-        number = isAfter(to, number) ? to : number;
-    };
-    if (isFromClient) {
-        advance(record.next.sequence, ownSequence);
-        advance(record.sentEnd, ownSequence);
-        record.ofClient.note(segment);
-        return;
-    }
-    record.next = {connection, TH_ACK, record.next.sequence, segment.acknowledgement,
-        segment.window, segment.timestamps};
-    advance(record.sentEnd, segment.sequence + segment.length + (segment.flags & TH_FIN));
-    record.path = path;
-    ++record.sentCount;
-    record.ofService.note(segment);
-    if (segment.window == 0
-        || isAfter(segment.acknowledgement, record.ofClient.sequence.value_or(0)))
-        record.ofClient = {};
-}
-
-void ConnectionRefuser::SentData::note(const TcpSegment &segment)
-{
-    if (segment.length == 0)
-        return;
-    const auto previous = std::exchange(sequence, segment.sequence);
-    repetitions = previous && !isAfter(segment.sequence, *previous) ? repetitions + 1 : 0;
-    lastRepetitionAt = clusterNow();
-    if (repetitions <= 1)
-        firstRepetitionAt = lastRepetitionAt;
+    recorded = m_records.try_emplace(
+        recorded, connection, ConnectionRecord(segment, isFromClient), path);
+    recorded->second.record.note(segment, isFromClient, clusterNow());
+    // During a drain, a client's segments come from the new master, which is no way back.
+    if (!isFromClient)
+        recorded->second.path = path;
+    else if (recorded->second.isReset
+        || (watched.isFinished && watched.isReleased && watched.remaining.contains(connection)))
+        reset(connection);
 }
 
 void ConnectionRefuser::record(const std::vector<TcpConnection> &connections,
@@ -207,37 +180,16 @@ void ConnectionRefuser::provokeService(const TcpConnection &connection, int inte
 
 void ConnectionRefuser::provokeClient(const TcpConnection &connection, int interface)
 {
-    TcpSegment segment{connection, TH_SYN | TH_ACK};
-    if (const auto record = m_records.find(connection); record != m_records.end()) {
-        segment = record->second.next;
-        --segment.sequence;
-    }
-    m_sender.sendToClient(segment, interface);
+    const ConnectionRecord *record = find(connection);
+    m_sender.sendToClient(
+        record != nullptr ? record->keepalive() : TcpSegment{connection, TH_SYN | TH_ACK},
+        interface);
 }
 
-std::uint64_t ConnectionRefuser::sentCount(const TcpConnection &connection) const
+const ConnectionRecord *ConnectionRefuser::find(const TcpConnection &connection) const
 {
-    const auto record = m_records.find(connection);
-    return record != m_records.end() ? record->second.sentCount : 0;
-}
-
-/// If this machine's answers were never seen, they may take another interface.
-bool ConnectionRefuser::isClientStuck(const TcpConnection &connection) const
-{
-    const auto record = m_records.find(connection);
-    if (record == m_records.end() || record->second.sentCount == 0)
-        return false;
-    const SentData &data = record->second.ofClient;
-    return data.repetitions >= 2 && clusterNow() - data.firstRepetitionAt >= kStuckDuration;
-}
-
-/// A captured ACK may never reach the service, so only a further repetition proves the fault.
-bool ConnectionRefuser::isServiceStuck(const TcpConnection &connection) const
-{
-    const auto record = m_records.find(connection);
-    const SentData data = record != m_records.end() ? record->second.ofService : SentData();
-    return data.repetitions >= 3
-        && data.lastRepetitionAt - data.firstRepetitionAt >= kStuckDuration;
+    const auto recorded = m_records.find(connection);
+    return recorded != m_records.end() ? &recorded->second.record : nullptr;
 }
 
 Instant ConnectionRefuser::lastSynAt(const HeldAddresses &held) const
@@ -254,28 +206,41 @@ Instant ConnectionRefuser::lastSynAt(const HeldAddresses &held) const
 
 void ConnectionRefuser::reset(const TcpConnection &connection)
 {
-    if (const auto record = m_records.find(connection); record != m_records.end()) {
-        record->second.isReset = true;
-        // The number must be exact, and the data in flight may or may not have arrived.
-        for (const std::uint32_t sequence :
-            std::set{record->second.sentEnd, record->second.next.sequence})
-            m_tap.sendToClient({connection, TH_RST, sequence}, record->second.path);
+    if (const auto recorded = m_records.find(connection); recorded != m_records.end()) {
+        if (!std::exchange(recorded->second.isReset, true))
+            m_unrepeated.push_back(connection);
+        if (!m_unrepeated.empty() && !m_repeatTimer.isActive())
+            m_repeatTimer.start(kRepeatDelay);
+        for (const TcpSegment &segment : recorded->second.record.resetsForClient())
+            m_tap.sendToClient(segment, recorded->second.path);
     } else if (const auto client = findOwnClient(connection)) {
         TcpSockets().destroy(client->socket);
     }
 }
 
+void ConnectionRefuser::repeatResets()
+{
+    for (int i = 0; i < kRepeatBatchMax && !m_unrepeated.empty(); ++i, m_unrepeated.pop_front()) {
+        const auto recorded = m_records.find(m_unrepeated.front());
+        if (recorded != m_records.end() && recorded->second.isReset)
+            reset(recorded->first);
+    }
+    if (m_unrepeated.empty())
+        m_repeatTimer.stop();
+    else
+        m_repeatTimer.start(kRepeatInterval);
+}
+
 bool ConnectionRefuser::deferReset(const TcpConnection &connection, bool closesService)
 {
     const auto watched = m_watched.find(connection.server);
-    const auto record = m_records.find(connection);
-    if (watched == m_watched.end() || (record == m_records.end() && !findOwnClient(connection)))
+    const ConnectionRecord *record = find(connection);
+    if (watched == m_watched.end() || (record == nullptr && !findOwnClient(connection)))
         return false;
     watched->second.remaining.insert(connection);
     // An IPv4 socket falls silent with its address, but an IPv6 socket would still send its reset.
-    if (closesService && connection.server.isV6() && record != m_records.end())
-        m_sender.sendToService({connection, TH_RST, record->second.next.acknowledgement},
-            record->second.path.interface);
+    if (closesService && connection.server.isV6() && record != nullptr)
+        m_sender.sendToService(record->resetForService(), watched->second.held->interface.index);
     return true;
 }
 

@@ -1,11 +1,13 @@
 #pragma once
 
+#include "drivers/vip/clients/connection_record.h"
 #include "drivers/vip/clients/held_addresses.h"
 #include "drivers/vip/clients/segment_sender.h"
 #include "drivers/vip/clients/segment_tap.h"
 
 #include <QTimer>
 
+#include <deque>
 #include <set>
 
 namespace clustd::drivers {
@@ -33,6 +35,8 @@ public:
 
     /// Records the segments of the addresses of @p drivers for the next few seconds.
     void watch(const AddressesByDriver &drivers);
+    /// This machine has the addresses @p held again. Its records of them may be outdated.
+    void forget(const HeldAddresses &held);
     /// Refuses new connections to @p ports as soon as the watched addresses @p held are removed.
     void refuse(const HeldAddresses &held, const std::set<std::uint16_t> &ports);
     /// Handles the packets that are waiting. A long job must call this now and then.
@@ -46,16 +50,12 @@ public:
     void provokeService(const TcpConnection &connection, int interface);
     /// Makes the client send an ACK, with a keepalive, or with a tickle if nothing is recorded.
     void provokeClient(const TcpConnection &connection, int interface);
-    /// Counts the recorded segments of this machine.
-    [[nodiscard]] std::uint64_t sentCount(const TcpConnection &connection) const;
-    /// Whether the client has repeated its data for a second, and this machine has not answered.
-    [[nodiscard]] bool isClientStuck(const TcpConnection &connection) const;
-    /// Whether this machine has sent nothing but the same data for a second.
-    [[nodiscard]] bool isServiceStuck(const TcpConnection &connection) const;
+    /// Returns null if no segment of @p connection has been captured.
+    [[nodiscard]] const ConnectionRecord *find(const TcpConnection &connection) const;
     /// Returns when a client has last asked this machine for a new connection to @p held.
     [[nodiscard]] Instant lastSynAt(const HeldAddresses &held) const;
 
-    /// Resets the client's end at once, and again whenever the client speaks.
+    /// Resets the client's end at once, again a little later, and whenever the client speaks.
     void reset(const TcpConnection &connection);
     /// Leaves the reset of the client's end to finish(). Returns false if that is impossible.
     /// @param closesService whether the service's end may be closed without telling the client
@@ -78,37 +78,26 @@ private:
         bool isFinished = false;
         bool isReleased = false; ///< The resets no longer wait.
     };
-    /// Follows the data that one end sends, and notices if it only repeats them.
-    struct SentData
+    struct Recorded
     {
-        std::optional<std::uint32_t> sequence;
-        int repetitions = 0;
-        Instant firstRepetitionAt{};
-        Instant lastRepetitionAt{};
-
-        void note(const TcpSegment &segment);
-    };
-    struct Record
-    {
-        TcpSegment next; ///< An ACK with the highest sequence number that the client has confirmed.
+        ConnectionRecord record;
+        /// It never changes to another interface, because a later route may lead nowhere.
         SegmentTap::Path path;
-        std::uint32_t sentEnd = 0; ///< The sequence number after all that this machine has sent.
-        std::uint64_t sentCount = 0;
-        SentData ofClient = {}; ///< Until this machine acknowledges them, or closes its window.
-        SentData ofService = {};
         bool isReset = false;
     };
 
     void handle(const TcpSegment &segment, bool isFromClient, const SegmentTap::Path &path);
-    void update(const TcpSegment &segment, bool isFromClient, const SegmentTap::Path &path);
     void release(Watched &watched);
     void releaseAll();
+    void repeatResets();
 
     SegmentTap m_tap;
     SegmentSender m_sender;
     std::map<IpAddress, Watched> m_watched;
-    std::map<TcpConnection, Record> m_records;
+    std::map<TcpConnection, Recorded> m_records;
     bool m_hasWaitedInVain = false; ///< The other drivers of this move then wait for no record.
+    std::deque<TcpConnection> m_unrepeated; ///< Their clients have had only one reset.
+    QTimer m_repeatTimer;
     QTimer m_announcementTimer;
     QTimer m_closeTimer;
 };

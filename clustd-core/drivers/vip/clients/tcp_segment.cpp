@@ -25,6 +25,7 @@ constexpr IpHeaderLayout kIpv6Layout{0x60, 40, 16, 4, 6, 7};
 constexpr std::size_t kIpv4FragmentAt = 6, kIpv4ChecksumAt = 10;
 constexpr std::size_t kTcpHeaderSize = 20, kTcpDestinationAt = 2, kTcpSequenceAt = 4, kTcpAckAt = 8,
                       kTcpSizeAt = 12, kTcpFlagsAt = 13, kTcpWindowAt = 14, kTcpChecksumAt = 16;
+constexpr std::uint8_t kTcpMd5Option = 19, kTcpAoOption = 29;
 
 /// Computes the checksum of RFC 1071 over an even number of bytes, beginning with @p sum.
 quint16 internetChecksum(std::span<const std::uint8_t> bytes, std::size_t sum)
@@ -57,14 +58,19 @@ std::optional<TcpSegment> parseClientSegment(std::span<const std::uint8_t> packe
     TcpSegment segment{connection, tcp[kTcpFlagsAt], qFromBigEndian<quint32>(&tcp[kTcpSequenceAt]),
         qFromBigEndian<quint32>(&tcp[kTcpAckAt]), qFromBigEndian<quint16>(&tcp[kTcpWindowAt])};
     const std::size_t tcpSize = std::size_t{4} * (tcp[kTcpSizeAt] >> 4U);
+    const auto options
+        = tcp.first(std::clamp(tcpSize, kTcpHeaderSize, tcp.size())).subspan(kTcpHeaderSize);
+    const auto option
+        = std::ranges::find_if(options, [](std::uint8_t kind) { return kind != TCPOPT_NOP; });
+    if (option != options.end() && (*option == kTcpMd5Option || *option == kTcpAoOption))
+        return std::nullopt;
     const std::size_t headersSize = (isV6 ? 0 : ip.size) + tcpSize;
     segment.length = std::uint32_t(
         std::max<std::size_t>(qFromBigEndian<quint16>(&packet[ip.lengthAt]), headersSize)
         - headersSize);
-    if (std::min(tcpSize, tcp.size()) >= kTcpHeaderSize + TCPOLEN_TSTAMP_APPA
-        && qFromBigEndian<quint32>(&tcp[kTcpHeaderSize]) == TCPOPT_TSTAMP_HDR)
-        std::ranges::copy(
-            tcp.subspan(kTcpHeaderSize, TCPOLEN_TSTAMP_APPA), segment.timestamps.emplace().begin());
+    if (options.size() >= TCPOLEN_TSTAMP_APPA
+        && qFromBigEndian<quint32>(options.data()) == TCPOPT_TSTAMP_HDR)
+        std::ranges::copy(options.first(TCPOLEN_TSTAMP_APPA), segment.timestamps.emplace().begin());
     return segment;
 }
 

@@ -22,7 +22,8 @@ struct TcpSegment
 };
 
 /// Parses an IP packet from a client. Returns nothing unless it is TCP, and has no IP options,
-/// extension headers or fragments.
+/// extension headers or fragments. A signed segment is ignored too, because clustd cannot answer
+/// it.
 [[nodiscard]] std::optional<TcpSegment> parseClientSegment(std::span<const std::uint8_t> packet);
 /// Returns the IP packet that carries @p segment, without data, from the server to the client.
 [[nodiscard]] std::vector<std::uint8_t> packetToClient(const TcpSegment &segment);

@@ -1,5 +1,7 @@
 #include "drivers/vip/drain/connection_judge.h"
 
+#include "util/clock.h"
+
 #include <utility>
 
 namespace clustd::drivers {
@@ -30,7 +32,8 @@ std::vector<TcpConnection> ConnectionJudge::findBroken(
     std::vector<TcpConnection> broken;
     const auto hasFailed = [this](const TcpConnection &connection) {
         const auto trial = m_trials.find(connection);
-        return m_refuser.isClientStuck(connection)
+        const ConnectionRecord *record = m_refuser.find(connection);
+        return (record != nullptr && record->isClientStuck(clusterNow()))
             || (trial != m_trials.end() && trial->second.probes > kUnansweredProbesMax
                 && m_round > m_patientUntil);
     };
@@ -48,10 +51,12 @@ std::vector<TcpConnection> ConnectionJudge::findBroken(
     }
     // A NAT would not translate a keepalive, so the test is whether the service's ACK gets out.
     for (const TcpConnection &connection : translated) {
-        const std::uint64_t sent = m_refuser.sentCount(connection);
-        if (isDue(connection, index++) && sent > 0 && needsProbe(connection, sent, false))
+        const ConnectionRecord *record = m_refuser.find(connection);
+        if (record == nullptr || record->sentCount() == 0)
+            continue;
+        if (isDue(connection, index++) && needsProbe(connection, record->sentCount(), false))
             m_refuser.provokeService(connection, m_interface);
-        if (hasFailed(connection) || m_refuser.isServiceStuck(connection))
+        if (hasFailed(connection) || record->isServiceStuck())
             broken.push_back(connection);
     }
     ++m_round;

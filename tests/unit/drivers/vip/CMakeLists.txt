@@ -2,6 +2,7 @@ clustd_test(NAME tst_vip_type LABEL unit SOURCES tst_vip_type.cpp LIBS clustd_co
 clustd_test(NAME tst_drain_key LABEL unit SOURCES tst_drain_key.cpp LIBS clustd_config)
 clustd_test(NAME tst_neighbour_packets LABEL unit SOURCES tst_neighbour_packets.cpp LIBS clustd_driver_vip)
 clustd_test(NAME tst_tcp_segment LABEL unit SOURCES tst_tcp_segment.cpp LIBS clustd_driver_vip)
+clustd_test(NAME tst_connection_record LABEL unit SOURCES tst_connection_record.cpp LIBS clustd_driver_vip)
 clustd_test(NAME tst_drain_rules LABEL unit SOURCES tst_drain_rules.cpp LIBS clustd_driver_vip)
 clustd_test(NAME tst_loss_detector LABEL unit SOURCES tst_loss_detector.cpp LIBS clustd_driver_vip)
 clustd_test(NAME tst_port_watch LABEL unit SOURCES tst_port_watch.cpp LIBS clustd_driver_vip)

@@ -185,6 +185,19 @@ private Q_SLOTS:
         QVERIFY(isReset(*client));
     }
 
+    void aLostResetIsRepeated()
+    {
+        ClientWorker worker;
+        worker.hold(m_held);
+        const auto client = connectClient();
+        worker.beginMove(m_held, {true, {}, {}, true}, QDeadlineTimer(QDeadlineTimer::Forever));
+        QVERIFY(runOn(kClient,
+            u"nft table ip t { chain c { type filter hook input priority 0; tcp flags rst limit rate 1/hour burst 1 packets drop; }; }"_s));
+        removeAddress(*m_held);
+        worker.release(m_held);
+        QVERIFY(isReset(*client));
+    }
+
     void onlyADatabasePortIsRefused()
     {
         constexpr quint16 kDatabasePort = 5432;

@@ -63,6 +63,8 @@ private Q_SLOTS:
             const QByteArrayList words = QByteArray(edit).split(' ');
             QVERIFY2(refusalOf(QByteArray(packet).replace(words[0], words[1])).isEmpty(), edit);
         }
+        const QByteArray signedSyn = QByteArray(m_syn).replace("5002", "a002") + "01011312";
+        QVERIFY(refusalOf(m_ipv4 + signedSyn).isEmpty());
         const QByteArray fromMappedAddress = QByteArray(m_ipv6).replace(
             "fd000000000000000000000000000009", "00000000000000000000ffff0a000009");
         QVERIFY(refusalOf(fromMappedAddress + m_syn).isEmpty());
