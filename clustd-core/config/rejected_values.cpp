@@ -16,6 +16,8 @@ void refuseExceededLimits(Loaded &loaded)
 {
     if (loaded.config)
         checkCombinations(*loaded.config, true, loaded.lines, loaded.findings);
+    loaded.findings.warnings.removeIf(
+        [&loaded](const yaml::Finding &one) { return loaded.findings.faults.contains(one); });
     if (!loaded.findings.faults.empty())
         loaded.config.reset();
 }

@@ -15,6 +15,8 @@ constexpr std::size_t kBatchSize = 5000;
 /// So many probes at once may exceed a router's queue, or a kernel's limit for one second.
 constexpr std::size_t kBurstProbesMin = 50;
 constexpr std::size_t kRoundsPerSecond = 5;
+/// That is for the first probe and for one reply. A client that is always late must not count.
+constexpr int kLateAnswersMax = 2;
 
 } // namespace
 
@@ -78,9 +80,9 @@ bool ConnectionJudge::needsProbe(
     Trial &trial = m_trials.try_emplace(connection, progress).first->second;
     if (trial.progress != progress) {
         // Probes are being lost while the path works, so the silence of others proves nothing yet.
-        if (m_wasBurst && !trial.hasWorked && trial.probes > 1)
+        if (m_wasBurst && trial.probes > 1 && ++trial.lateAnswers <= kLateAnswersMax)
             m_patientUntil = m_round + kRoundsPerSecond;
-        trial = {.progress = progress, .hasWorked = true};
+        trial = {progress, 0, true, trial.lateAnswers};
         return false;
     }
     trial.probes = awaitsAck || !trial.hasWorked ? trial.probes + 1 : 0;

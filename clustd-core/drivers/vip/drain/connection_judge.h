@@ -29,6 +29,7 @@ private:
         std::uint64_t progress = 0; ///< It changes whenever the connection has worked.
         int probes = 0; ///< Since the last change.
         bool hasWorked = false;
+        int lateAnswers = 0;
     };
 
     [[nodiscard]] bool isDue(const TcpConnection &connection, std::size_t index) const;

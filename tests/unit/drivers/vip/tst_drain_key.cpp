@@ -43,7 +43,9 @@ private Q_SLOTS:
             QVERIFY2(loaded.config, qPrintable(loaded.faultText()));
             config::refuseRejectedValues(loaded, loaded.asFarAsRead.drivers);
             QVERIFY(loaded.config);
+            const qsizetype warningCount = loaded.findings.warnings.size();
             config::refuseRejectedValues(loaded);
+            QCOMPARE(loaded.findings.warnings.size(), warningCount - loaded.findings.faults.size());
             QCOMPARE(loaded.config.has_value(), i < 10);
             QCOMPARE(loaded.faultText().count(u"drivers[10].drain: 11 drivers have this key"_s),
                 i < 10 ? 0 : 1);
