@@ -571,13 +571,13 @@ private Q_SLOTS:
         QFETCH(qulonglong, limit);
         QFETCH(bool, isOk);
         make([isGiven](DriverConfig &config, SystemdSettings &own) {
-            config.timeouts.start = 300ms;
+            config.timeouts.start = 1s; // The driver must read the unit's limit within this time.
             own.isStartTimeGiven = isGiven;
         });
         m_systemd->unit(m_unit) = {{u"Type"_s, type}, {u"TimeoutStartUSec"_s, limit}};
         m_systemd->onStart = [this](const QString &name) {
             m_systemd->become(name, u"activating"_s, u"start"_s);
-            QTimer::singleShot(600ms, m_systemd.get(), [this, name] {
+            QTimer::singleShot(2s, m_systemd.get(), [this, name] {
                 m_systemd->become(name, u"active"_s, u"running"_s);
                 m_systemd->endJob(name, u"done"_s);
             });
