@@ -18,7 +18,7 @@ struct TcpSegment
     std::uint16_t window = 0;
     /// The option as Linux sends it. A client may drop a segment that lacks it (RFC 7323, 3.2).
     std::optional<std::array<std::uint8_t, 12>> timestamps = {};
-    std::uint32_t length = 0; ///< Of the data.
+    std::uint32_t length = 0; ///< The size of the payload in bytes.
 };
 
 /// Parses an IP packet from a client. Returns nothing unless it is TCP, and has no IP options,
