@@ -1,3 +1,4 @@
-add_library(clustd_driver_pgbouncer STATIC admin_console.cpp pgbouncer_driver.cpp pgbouncer_provisioning.cpp pgbouncer_type.cpp pooler_config.cpp)
+add_library(clustd_driver_pgbouncer STATIC admin_console.cpp pgbouncer_driver.cpp pgbouncer_provisioning.cpp pgbouncer_type.cpp pooler_config.cpp
+    pooler_resume.cpp)
 target_link_libraries(clustd_driver_pgbouncer PUBLIC clustd_driver_checks PRIVATE clustd_driver_network Qt6::Network)
 clustd_qt_target(clustd_driver_pgbouncer)

@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The timeout for a PAUSE or RESUME command. It equals the default of PgBouncer's
+/// The timeout for a PAUSE command. It equals the default of PgBouncer's
 /// query_wait_timeout, after which PgBouncer disconnects the clients that a pause keeps waiting.
 constexpr Duration kPoolerCommandTimeout = 2min;
 constexpr std::chrono::milliseconds kSettingsPollInterval = 10s;
@@ -159,37 +159,61 @@ void PgbouncerDriver::updateAlarms()
         Q_EMIT alarmed(kCannotServeAlarm, ofFollower);
 }
 
-void PgbouncerDriver::sendCommand(PauseCommandConnection &pooler, const QString &command)
+void PgbouncerDriver::sendPause(PauseCommandConnection &pooler)
 {
-    const ChildSpec spec = adminConsoleCommand(
-        pgbouncerSettings(), pooler.connectionString, {command + pooler.argument});
-    // Assume that the database is paused until PgBouncer has confirmed a RESUME.
+    const bool isOfAll = pooler.argument.isEmpty();
+    const auto send
+        = [this, &pooler](const QStringList &commands, const ToolRun::ResultCallback &then) {
+              pooler.psql->start(
+                  adminConsoleCommand(pgbouncerSettings(), pooler.connectionString, commands),
+                  u"psql"_s, kPoolerCommandTimeout, then);
+          };
     pooler.isPossiblyPaused = true;
+    pooler.resume.reset();
     // Replacing the ToolRun ends the previous psql process, if it is still running.
     pooler.psql = std::make_unique<ToolRun>();
-    const bool isResume = command == u"RESUME"_s;
-    pooler.psql->start(spec, u"psql"_s, kPoolerCommandTimeout,
-        [this, &pooler, isResume](const Result<QStringList> &answer) {
-            const bool isReached = answer
-                || (isResume ? meansNotPaused(answer.error().text())
-                             : answer.error().text().contains(u"paused"_s));
-            pooler.isPossiblyPaused = !isResume || !isReached;
-            pooler.lastCommandError = isReached ? QString() : answer.error().text();
-            if (!isReached)
-                qCWarning(lcDrivers).noquote() << u"%1: the pooler at %2 failed to %3: %4"_s.arg(
-                    config().name, poolerHostAndPort(pooler.connectionString),
-                    isResume ? u"resume"_s : u"pause"_s, pooler.lastCommandError);
-            finishActionIfAllReplied();
+    QStringList commands{u"PAUSE"_s + pooler.argument};
+    if (isOfAll)
+        commands.prepend(pauseMarkCommand(true));
+    send(commands, [this, &pooler, isOfAll, send](const Result<QStringList> &answer) {
+        const bool wasPaused = !answer && answer.error().text().contains(u"paused"_s);
+        if (wasPaused && isOfAll) // That pause may be a shutdown.
+            send({pauseMarkCommand(false)}, [this](const auto &) { finishActionIfAllReplied(); });
+        noteReply(pooler, u"pause"_s, answer || wasPaused ? QString() : answer.error().text());
+    });
+}
+
+void PgbouncerDriver::sendResume(PauseCommandConnection &pooler)
+{
+    // Assume that the database is paused until PgBouncer has confirmed a RESUME.
+    pooler.isPossiblyPaused = true;
+    pooler.psql.reset();
+    pooler.resume = std::make_unique<PoolerResume>(
+        pgbouncerSettings(), pooler.connectionString, pooler.argument, [this, &pooler] {
+            pooler.isPossiblyPaused
+                = pooler.resume->isRunning() || !pooler.resume->error().isEmpty();
+            noteReply(pooler, u"resume"_s, pooler.resume->error());
         });
+}
+
+void PgbouncerDriver::noteReply(
+    PauseCommandConnection &pooler, const QString &action, const QString &error)
+{
+    pooler.lastCommandError = error;
+    if (!error.isEmpty())
+        qCWarning(lcDrivers).noquote() << u"%1: the pooler at %2 failed to %3: %4"_s.arg(
+            config().name, poolerHostAndPort(pooler.connectionString), action, error);
+    finishActionIfAllReplied();
 }
 
 /// Reports the result of stop() or check() to its caller. Does nothing while a PAUSE or RESUME
 /// command is still running.
 void PgbouncerDriver::finishActionIfAllReplied()
 {
-    const bool isBusy
-        = std::any_of(m_pauseCommandConnections.begin(), m_pauseCommandConnections.end(),
-            [](const auto &pooler) { return pooler->psql && pooler->psql->isRunning(); });
+    const bool isBusy = std::ranges::any_of(m_pauseCommandConnections, [](const auto &pooler) {
+        return (pooler->psql && pooler->psql->isRunning())
+            || (pooler->resume && pooler->resume->isRunning() && !pooler->resume->isWaiting());
+    });
     if (isBusy)
         return;
     QStringList errors;
@@ -206,8 +230,8 @@ void PgbouncerDriver::finishActionIfAllReplied()
 void PgbouncerDriver::resumePausedDatabases()
 {
     for (const auto &pooler : m_pauseCommandConnections) {
-        if (pooler->isPossiblyPaused && !(pooler->psql && pooler->psql->isRunning()))
-            sendCommand(*pooler, u"RESUME"_s);
+        if (pooler->isPossiblyPaused && !(pooler->resume && pooler->resume->isRunning()))
+            sendResume(*pooler);
     }
 }
 
@@ -217,7 +241,7 @@ void PgbouncerDriver::start(const Activation & /*activation*/, Done done)
     m_isLatestActionHealthCheck = false;
     m_mustResumeAtNextCheck = true;
     for (const auto &pooler : m_pauseCommandConnections)
-        sendCommand(*pooler, u"RESUME"_s);
+        sendResume(*pooler);
     m_settingsPollTimer.stop(); // The new master polls at once.
     updatePolling();
     m_pendingAction.begin(std::move(done));
@@ -241,7 +265,7 @@ void PgbouncerDriver::stop(const Activation &activation, Done done)
         // first would stay paused.
         if (!isLocalToThisMachine(pooler->connectionString)
             && !m_adminConsoles[pooler->connectionString].config.mayShareItsPort())
-            sendCommand(*pooler, u"PAUSE"_s);
+            sendPause(*pooler);
     }
     updatePolling();
     finishActionIfAllReplied();
@@ -280,8 +304,10 @@ void PgbouncerDriver::check(const Activation & /*activation*/, Done done)
 
 void PgbouncerDriver::cutShort()
 {
-    for (const auto &pooler : m_pauseCommandConnections)
+    for (const auto &pooler : m_pauseCommandConnections) {
         pooler->psql.reset();
+        pooler->resume.reset();
+    }
     m_pendingAction.answerLater(Outcome::failed(u"was interrupted"_s));
 }
 

@@ -4,6 +4,7 @@
 #include "drivers/contract/pending_action.h"
 #include "drivers/pgbouncer/admin_console.h"
 #include "drivers/pgbouncer/pooler_config.h"
+#include "drivers/pgbouncer/pooler_resume.h"
 #include "drivers/processes/tool_run.h"
 
 #include <QTimer>
@@ -63,6 +64,7 @@ private:
         /// True if the database may be paused, because PgBouncer has not confirmed a RESUME yet.
         bool isPossiblyPaused = false;
         QString lastCommandError;
+        std::unique_ptr<PoolerResume> resume = {};
     };
     [[nodiscard]] const PgbouncerSettings &pgbouncerSettings() const
     {
@@ -73,7 +75,9 @@ private:
     void pollPoolerSettings();
     void onPoolerSettingsRead(const QString &address, const Result<QStringList> &lines);
     void updateAlarms();
-    void sendCommand(PauseCommandConnection &pooler, const QString &command);
+    void sendPause(PauseCommandConnection &pooler);
+    void sendResume(PauseCommandConnection &pooler);
+    void noteReply(PauseCommandConnection &pooler, const QString &action, const QString &error);
     void resumePausedDatabases();
     void finishActionIfAllReplied();
     void onPauseTimeout();

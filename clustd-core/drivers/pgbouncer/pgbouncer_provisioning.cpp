@@ -1,36 +1,25 @@
 #include "drivers/pgbouncer/pgbouncer_provisioning.h"
 
 #include "drivers/contract/type_provisioning.h"
-#include "drivers/pgbouncer/admin_console.h"
-#include "drivers/processes/tool_run.h"
+#include "drivers/pgbouncer/pooler_resume.h"
 
 #include <QEventLoop>
-
-#include <chrono>
 
 namespace clustd::drivers {
 namespace {
 
 using namespace Qt::Literals::StringLiterals;
 
-constexpr Duration kFinalResumeTimeout = std::chrono::seconds(10);
-
 /// Returns the first error, or an empty string if the PgBouncer at @p connection serves clients.
 QString resumeAndWait(const PgbouncerSettings &settings, const QString &connection)
 {
     for (const QString &argument : pauseArguments(settings)) {
-        QString error;
         QEventLoop loop;
-        ToolRun psql;
-        psql.start(adminConsoleCommand(settings, connection, {u"RESUME"_s + argument}), u"psql"_s,
-            kFinalResumeTimeout, [&](const Result<QStringList> &reply) {
-                if (!reply)
-                    error = reply.error().text();
-                loop.quit();
-            });
-        loop.exec();
-        if (!error.isEmpty() && !meansNotPaused(error))
-            return error;
+        const PoolerResume resume(settings, connection, argument, [&loop] { loop.quit(); });
+        while (resume.isRunning())
+            loop.exec();
+        if (!resume.error().isEmpty())
+            return resume.error();
     }
     return {};
 }
