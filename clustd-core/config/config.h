@@ -115,6 +115,7 @@ struct Http
     std::optional<HttpBind> bind; ///< Nothing: off
     std::optional<HttpBind> agent; ///< HAProxy's agent-check; nothing: off
     QByteArray token; ///< What token_file holds; empty: none is asked for. Never printed
+    std::optional<HttpBind> hostAgent = {}; ///< The agent-check for the host; nothing: off
 
     friend bool operator==(const Http &, const Http &) = default;
 };

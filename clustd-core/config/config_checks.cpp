@@ -366,8 +366,13 @@ private:
         };
         compare(u"http.bind"_s, http.bind, links, u"server.bind_port"_s);
         compare(u"http.agent"_s, http.agent, links, u"server.bind_port"_s);
-        if (http.bind)
+        compare(u"http.host_agent"_s, http.hostAgent, links, u"server.bind_port"_s);
+        if (http.bind) {
             compare(u"http.agent"_s, http.agent, *http.bind, u"http.bind"_s);
+            compare(u"http.host_agent"_s, http.hostAgent, *http.bind, u"http.bind"_s);
+        }
+        if (http.agent)
+            compare(u"http.host_agent"_s, http.hostAgent, *http.agent, u"http.agent"_s);
         const bool isOpen = http.bind && !QHostAddress(http.bind->address).isLoopback();
         if (isOpen && http.token.isEmpty())
             warn(u"http.bind"_s,

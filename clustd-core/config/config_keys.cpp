@@ -283,6 +283,10 @@ const QList<KeyRow> &keyTable()
         {u"`http.agent`"_s, Live, u"off"_s,
             u"the address and port for HAProxy's agent-check, such as `10.0.0.1:3081`"_s,
             {settingWithChangeReport<&Config::http, &Http::agent>()}},
+        {u"`http.host_agent`"_s, Live, u"off"_s,
+            u"the address and port for the agent-check that says whether this host is in service, "
+            u"such as `10.0.0.1:3082`"_s,
+            {settingWithChangeReport<&Config::http, &Http::hostAgent>()}},
         {u"`http.token_file`"_s, Live, u"none"_s,
             u"a file with the token that protects `/cluster`, `/events` and `/metrics`: at "
             u"least 16 characters, from `clustd keygen`"_s,

@@ -67,10 +67,11 @@ QByteArray readToken(const Section &http, Reading &reading)
 
 void readHttp(const Section &top, Config &config, Reading &reading)
 {
-    const Section http
-        = subsection(top, u"http"_s, {u"bind"_s, u"agent"_s, u"token_file"_s}, reading);
+    const Section http = subsection(
+        top, u"http"_s, {u"bind"_s, u"agent"_s, u"host_agent"_s, u"token_file"_s}, reading);
     config.http.bind = readBind(http, u"bind"_s, u"3080"_s);
     config.http.agent = readBind(http, u"agent"_s, u"3081"_s);
+    config.http.hostAgent = readBind(http, u"host_agent"_s, u"3082"_s);
     config.http.token = readToken(http, reading);
 }
 

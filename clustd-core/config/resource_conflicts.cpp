@@ -31,6 +31,8 @@ std::vector<ListeningPort> listeningPortsOf(const Config &config)
         ports.push_back({u"http.bind"_s, *config.http.bind});
     if (config.http.agent)
         ports.push_back({u"http.agent"_s, *config.http.agent});
+    if (config.http.hostAgent)
+        ports.push_back({u"http.host_agent"_s, *config.http.hostAgent});
     std::erase_if(ports, [](const ListeningPort &one) { return one.endpoint.port == 0; });
     return ports;
 }

@@ -426,7 +426,8 @@ QList<AlarmText> machineAlarms()
             u"value. A higher value also makes failovers slower."_s,
             {.rank = AlarmRank::Advice}},
         {u"http-failed"_s,
-            u"clustd cannot listen on the address in `http.bind` or `http.agent`. Load "
+            u"clustd cannot listen on the address in `http.bind`, `http.agent` or "
+            u"`http.host_agent`. Load "
             u"balancers that check this address consider the machine down."_s,
             u"Check that the address exists on {machine} and that no other program uses the "
             u"port, or configure a different address. clustd tries again every 5 s."_s},

@@ -4,6 +4,7 @@
 #include "control/output.h"
 #include "control/row_fields.h"
 #include "election/maintenance_kind.h"
+#include "election/update_stage.h"
 #include "util/result.h"
 
 #include <QCborMap>
@@ -268,6 +269,8 @@ struct NodeRow
     /// `rebuild` begins there. Only a survey fills it in.
     election::MaintenanceKind claimedKind = {};
     bool isClaimPending = false; ///< That claim has not been granted yet.
+    election::UpdateStage updateStage = {};
+    bool supportsUpdates = false; ///< Its release has `clustd host update`.
 
     [[nodiscard]] const QString &name() const { return id.isEmpty() ? uri : id; }
     [[nodiscard]] bool isReachable() const
@@ -304,7 +307,9 @@ struct NodeRow
             Field("database_outdated", &NodeRow::isDatabaseOutdated, Shown::IfSet),
             Field("maintenance_kind", &NodeRow::maintenanceKind, Shown::IfSet),
             Field("claimed_kind", &NodeRow::claimedKind, Shown::ToMachines),
-            Field("claim_pending", &NodeRow::isClaimPending, Shown::ToMachines));
+            Field("claim_pending", &NodeRow::isClaimPending, Shown::ToMachines),
+            Field("update", &NodeRow::updateStage, Shown::IfSet),
+            Field("supports_updates", &NodeRow::supportsUpdates, Shown::ToMachines));
     }
     friend bool operator==(const NodeRow &, const NodeRow &) = default;
 };

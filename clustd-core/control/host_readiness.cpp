@@ -24,16 +24,6 @@ QString describeAlarm(const NodeRow &node, const ClusterStatus &status, const QS
     return {};
 }
 
-/// Returns the worst problem unless this machine sees a master that serves.
-QString whyNotServed(const ClusterStatus &status)
-{
-    const Diagnosis diagnosis = diagnose(status);
-    if (diagnosis.verdict <= Verdict::Paused && status.master)
-        return {};
-    const Problem *worst = diagnosis.worst();
-    return worst != nullptr ? u"%1: %2"_s.arg(diagnosis.word, worst->cause) : diagnosis.word;
-}
-
 /// If the service has failed on all candidates, a machine that cannot run it either is not missed.
 bool isOutageIndependentOf(const NodeRow &self, const ClusterStatus &status)
 {
@@ -70,6 +60,15 @@ QStringList adviceOnTurns(const ClusterStatus &status)
 
 } // namespace
 
+QString whyNotServed(const ClusterStatus &status)
+{
+    const Diagnosis diagnosis = diagnose(status);
+    if (diagnosis.verdict <= Verdict::Paused && status.master)
+        return {};
+    const Problem *worst = diagnosis.worst();
+    return worst != nullptr ? u"%1: %2"_s.arg(diagnosis.word, worst->cause) : diagnosis.word;
+}
+
 QString whyIndispensable(const ClusterStatus &status, bool acceptsDowntime)
 {
     return QString::fromStdString(election::obstacleToStop(
@@ -105,6 +104,45 @@ QStringList obstaclesToStop(const ClusterStatus &status, StopWaivers waivers)
     if (!obstacles.isEmpty())
         obstacles << adviceOnTurns(status);
     return obstacles;
+}
+
+QStringList unfinishedUpdatesOfOthers(const ClusterStatus &status)
+{
+    QStringList obstacles;
+    for (const NodeRow &node : status.nodes) {
+        if (node.updateStage != election::UpdateStage::None && node.id == status.self)
+            return {};
+        if (node.updateStage != election::UpdateStage::None)
+            obstacles << (node.updateStage == election::UpdateStage::Stopped
+                    ? u"the update of %1 has stopped"_s
+                    : u"the update of %1 has not finished"_s)
+                             .arg(node.id);
+    }
+    return obstacles;
+}
+
+QStringList obstaclesToUpdate(const ClusterStatus &status)
+{
+    QStringList obstacles = unfinishedUpdatesOfOthers(status);
+    for (const NodeRow &node : status.nodes) {
+        if (node.id == status.self)
+            continue;
+        if (!node.isReachable())
+            obstacles << u"%1 is unreachable"_s.arg(node.name());
+        else if (!node.supportsUpdates)
+            obstacles << u"%1 runs a version of clustd without 'host update'"_s.arg(node.id);
+        else if (holdsTurn(node) && !isInRollingUpdate(node))
+            obstacles << u"%1 has its turn"_s.arg(node.id);
+    }
+    return obstacles;
+}
+
+bool isUpdatedHostNeeded(const ClusterStatus &status)
+{
+    const NodeRow *self = status.find(status.self);
+    return self != nullptr && isOfUpdate(self->maintenanceKind) && self->role != u"witness"
+        && !status.paused && !status.hearsay && hasQuorum(status)
+        && !whyNotServed(status).isEmpty();
 }
 
 QStringList obstaclesToBeingBack(const ClusterStatus &status, bool ignoresMaintenance)

@@ -22,6 +22,22 @@ struct StopWaivers
 /// Returns the part of those obstacles that H1 finds, or an empty string.
 [[nodiscard]] QString whyIndispensable(const ClusterStatus &status, bool acceptsDowntime);
 
+/// H5: returns a clause for each other machine whose update has not proved itself. Those do not
+/// block a machine that repairs its own, because two such machines would wait for each other.
+[[nodiscard]] QStringList unfinishedUpdatesOfOthers(const ClusterStatus &status);
+
+/// Returns what keeps `clustd host update` from beginning on `status.self`, beside
+/// obstaclesToStop(). Nobody watches such an update, so it also needs the machines that the cluster
+/// could spare.
+[[nodiscard]] QStringList obstaclesToUpdate(const ClusterStatus &status);
+
+/// Returns whether the service is down, and the end of the update's maintenance on `status.self`
+/// could change that.
+[[nodiscard]] bool isUpdatedHostNeeded(const ClusterStatus &status);
+
+/// Returns the worst problem unless `status.self` sees a master that serves.
+[[nodiscard]] QString whyNotServed(const ClusterStatus &status);
+
 /// Returns why `status.self` is not fully back in service; empty if it is. A failed start is no
 /// obstacle, because only the next start can prove a repair.
 [[nodiscard]] QStringList obstaclesToBeingBack(

@@ -252,6 +252,10 @@ QString statusDetails(const ClusterStatus &status)
                     : isOfUpdate(node.maintenanceKind) ? u"after a stopped update "_s
                                                        : QString(),
                 order);
+        if (!isOfUpdate(node.maintenanceKind) && node.updateStage != election::UpdateStage::None)
+            text += u"the update of %1 has %2, and no other host is updated meanwhile\n"_s.arg(
+                printable(node.id),
+                node.updateStage == election::UpdateStage::Stopped ? u"stopped" : u"not finished");
     }
     if (!status.why.isEmpty())
         text += u"why     "_s + printable(status.why) + u'\n';

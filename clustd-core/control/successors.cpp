@@ -38,12 +38,19 @@ bool isInRollingUpdate(const NodeRow &node)
         || (isOfUpdate(node.claimedKind) && !node.isClaimPending);
 }
 
+bool isReporting(MaintenanceKind kind, bool isTimed, bool isStandbyWithData)
+{
+    return !isTimed
+        && (kind == MaintenanceKind::Reporting
+            || (kind == MaintenanceKind::Plain && isStandbyWithData));
+}
+
 bool isReportingReplica(const NodeRow &node, const ClusterStatus &status)
 {
-    return node.maintenance && node.maintenanceOrder.value_or(OrderRow()).until.isEmpty()
-        && (node.maintenanceKind == MaintenanceKind::Reporting
-            || (node.maintenanceKind == MaintenanceKind::Plain && status.keepsData
-                && node.role == u"standby"));
+    return node.maintenance
+        && isReporting(node.maintenanceKind,
+            !node.maintenanceOrder.value_or(OrderRow()).until.isEmpty(),
+            status.keepsData && node.role == u"standby");
 }
 
 bool mayAdviseMaintenanceOff(const NodeRow &node, const ClusterStatus &status)

@@ -14,6 +14,9 @@ namespace clustd::control {
 /// docs/POSTGRESQL-REPLICAS.md describes. Its kind identifies it until it has the role standby.
 /// The role identifies it afterwards, because a repeated `maintenance on` replaces the kind.
 [[nodiscard]] bool isReportingReplica(const NodeRow &node, const ClusterStatus &status);
+/// Applies that rule to a machine in maintenance, without a status.
+[[nodiscard]] bool isReporting(
+    election::MaintenanceKind kind, bool isTimed, bool isStandbyWithData);
 
 /// Returns whether @p node is expected to return from its maintenance. That excludes a reporting
 /// replica, and a departing machine, whose `clustd leave` would be cancelled.

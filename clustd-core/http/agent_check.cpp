@@ -1,7 +1,5 @@
 #include "http/agent_check.h"
 
-#include "http/role_verdict.h"
-
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -11,9 +9,11 @@
 
 namespace clustd::http {
 
-AgentCheck::AgentCheck(Poller &poller, Dispatcher &dispatcher, Descriptor listening)
+AgentCheck::AgentCheck(
+    Poller &poller, Dispatcher &dispatcher, Descriptor listening, ChooseLine chooseLine)
     : m_poller(poller)
     , m_dispatcher(dispatcher)
+    , m_chooseLine(chooseLine)
     , m_acceptor(poller, dispatcher, std::move(listening),
           [this](Incoming incoming) { take(std::move(incoming)); })
 {
@@ -37,7 +37,7 @@ void AgentCheck::answer(link::Admission::Number number)
         if (connection == m_connections.end())
             return true;
         std::optional<const char *> line
-            = agentLine(m_dispatcher.role(), m_dispatcher.now(), m_dispatcher.heartbeat());
+            = m_chooseLine(m_dispatcher.role(), m_dispatcher.now(), m_dispatcher.heartbeat());
         if (!line && isOver)
             line = kAgentStalled;
         if (!line)

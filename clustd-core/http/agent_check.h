@@ -1,6 +1,7 @@
 #pragma once
 
 #include "http/acceptor.h"
+#include "http/role_verdict.h"
 #include "link/admission.h"
 
 #include <map>
@@ -12,7 +13,8 @@ namespace clustd::http {
 class AgentCheck
 {
 public:
-    AgentCheck(Poller &poller, Dispatcher &dispatcher, Descriptor listening);
+    using ChooseLine = decltype(&agentLine);
+    AgentCheck(Poller &poller, Dispatcher &dispatcher, Descriptor listening, ChooseLine chooseLine);
 
     /// With each turn of the loop.
     void work();
@@ -35,6 +37,7 @@ private:
 
     Poller &m_poller;
     Dispatcher &m_dispatcher;
+    const ChooseLine m_chooseLine;
     Acceptor m_acceptor;
     link::Admission m_admission;
     std::map<link::Admission::Number, Connection> m_connections;

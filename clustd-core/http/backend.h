@@ -7,6 +7,14 @@
 
 namespace clustd::http {
 
+/// What notify::PlannedWork has found.
+struct PlannedWorkSummary
+{
+    QStringList machines; ///< Their maintenance goes as planned.
+    QStringList unfinished; ///< Their update has stopped, or is overdue.
+    bool explainsAll = false; ///< There is planned work, and nobody has to act on anything else.
+};
+
 /// What HTTP asks of the machine that it speaks for. Thread: the cluster thread.
 class Backend
 {
@@ -22,6 +30,8 @@ public:
     [[nodiscard]] virtual control::ClusterStatus clusterStatus() const = 0;
     /// The links as this machine and the others see them.
     [[nodiscard]] virtual std::vector<control::LinkRow> clusterLinks() const = 0;
+    [[nodiscard]] virtual PlannedWorkSummary plannedWork(
+        const control::ClusterStatus &status) const = 0;
     /// The oldest events after number @p since, at most @p most; nothing: none of the past.
     [[nodiscard]] virtual Events eventsAfter(
         std::optional<quint64> since, std::size_t most) const = 0;

@@ -170,8 +170,24 @@ void addIdentity(const control::ClusterStatus &status, Snapshot &shot)
     if (!status.clusterId.isEmpty())
         shot.ofMachine("clustd_cluster_info", "Always 1; absent until the cluster has formed", 1,
             {{"cluster_id", status.clusterId.toStdString()}});
+    shot.ofMachine("clustd_machine_info", "Always 1; the label is the id of this machine", 1,
+        {{"machine", status.self.toStdString()}});
     shot.ofMachine(
         "clustd_machines", "Known machines, reachable or not", double(status.nodes.size()));
+}
+
+void addPlannedWork(const PlannedWorkSummary &work, Snapshot &shot)
+{
+    for (const QString &id : work.machines)
+        shot.ofMachine("clustd_planned_work",
+            "1 for each machine whose maintenance goes as planned", 1,
+            {{"machine", id.toStdString()}});
+    for (const QString &id : work.unfinished)
+        shot.ofMachine("clustd_update_unfinished",
+            "1 for each machine whose update has stopped or is overdue", 1,
+            {{"machine", id.toStdString()}});
+    shot.ofMachine("clustd_only_planned_work",
+        "1 while there is planned work, and it explains every problem, else 0", work.explainsAll);
 }
 
 void addLinks(const QString &self, const std::vector<control::LinkRow> &links, Snapshot &shot)
@@ -292,13 +308,14 @@ void Tally::count(const control::EventEntry &entry)
 }
 
 std::string metricsText(const control::ClusterStatus &status,
-    const std::vector<control::LinkRow> &links, const Tally &tally)
+    const std::vector<control::LinkRow> &links, const Tally &tally, const PlannedWorkSummary &work)
 {
     Snapshot shot(tally.cluster());
     shot.ofMachine(kUpName, kUpHelp, 1);
     addStatus(status, shot);
     addDiagnosis(control::diagnose(status), shot);
     addIdentity(status, shot);
+    addPlannedWork(work, shot);
     addLinks(status.self, links, shot);
     std::vector<prometheus::MetricFamily> all = shot.collect();
     std::vector<prometheus::MetricFamily> counted = tally.families().registry.Collect();

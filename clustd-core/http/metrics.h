@@ -1,6 +1,6 @@
 #pragma once
 
-#include "control/control_api.h"
+#include "http/backend.h"
 
 #include <memory>
 #include <string>
@@ -41,7 +41,8 @@ private:
 
 /// Everything, in the text format of Prometheus.
 [[nodiscard]] std::string metricsText(const control::ClusterStatus &status,
-    const std::vector<control::LinkRow> &links, const Tally &tally);
+    const std::vector<control::LinkRow> &links, const Tally &tally,
+    const PlannedWorkSummary &work = {});
 /// What is known while the thread that decides stands still. Thread: any.
 [[nodiscard]] std::string stalledMetricsText(const Tally &tally);
 

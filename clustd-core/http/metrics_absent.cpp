@@ -30,7 +30,8 @@ void Tally::countRefused(const QString & /*reason*/, int /*count*/)
 }
 
 std::string metricsText(const control::ClusterStatus & /*status*/,
-    const std::vector<control::LinkRow> & /*links*/, const Tally & /*tally*/)
+    const std::vector<control::LinkRow> & /*links*/, const Tally & /*tally*/,
+    const PlannedWorkSummary & /*work*/)
 {
     return {};
 }

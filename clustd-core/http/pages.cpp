@@ -22,7 +22,7 @@ constexpr std::ptrdiff_t kStreamsPerAddressMax = 8;
 constexpr std::string_view kGroup = "/groups/main";
 constexpr const char *kJson = "application/json";
 
-enum class Page { Health, Master, Replica, Browser, Summary, Cluster, Events, Metrics };
+enum class Page { Health, Master, Replica, InService, Browser, Summary, Cluster, Events, Metrics };
 
 struct Place
 {
@@ -36,6 +36,7 @@ constexpr std::array kPlaces{
     Place{"/primary", Page::Master},
     Place{"/replica", Page::Replica},
     Place{"/backup", Page::Replica},
+    Place{"/in-service", Page::InService},
     Place{"/summary", Page::Summary},
     Place{"/cluster", Page::Cluster},
     Place{"/events", Page::Events},
@@ -135,6 +136,8 @@ void Pages::serve(const Request &request, Take take)
             return take(refusal(400, "The lag parameter must be a size such as 1MB.\n"));
         return answer(Question::Replica, std::move(take), lagMost);
     }
+    case Page::InService:
+        return take(toReply(hostVerdict(m_dispatcher.role())));
     case Page::Browser:
     case Page::Summary:
     case Page::Cluster:
@@ -246,9 +249,9 @@ void Pages::showMetrics(Take take)
             "This clustd was built without prometheus-cpp, so it has no metrics. "
             "Install that library and build clustd again.\n"));
     const auto make = [this] {
-        return [text = metricsText(m_backend.clusterStatus(), m_backend.clusterLinks(), m_tally)] {
-            return text;
-        };
+        const control::ClusterStatus status = m_backend.clusterStatus();
+        return [text = metricsText(status, m_backend.clusterLinks(), m_tally,
+                    m_backend.plannedWork(status))] { return text; };
     };
     Reply shape;
     shape.type = kMetricsType;

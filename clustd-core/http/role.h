@@ -30,6 +30,7 @@ struct Role
     Instant activeUntil{};
     Instant saidAt{}; ///< When that thread was last at work
     std::int64_t lagBytes = -1; ///< Of a replica of data: how far it is behind; -1: not known
+    bool isLeaving = false; ///< The host is in maintenance or shuts down, whatever its role.
 };
 
 /// Where the thread that decides leaves the role for the one that answers. Nobody waits for
@@ -42,6 +43,7 @@ public:
         // The time first: whoever reads in between finds a machine that is not active.
         m_activeUntil.store(role.activeUntil.time_since_epoch().count());
         m_lagBytes.store(role.lagBytes);
+        m_isLeaving.store(role.isLeaving);
         m_standing.store(role.standing);
         noteWork(role.saidAt);
     }
@@ -52,7 +54,8 @@ public:
     {
         const Instant saidAt{Duration(m_saidAt.load())};
         const Standing standing = m_standing.load();
-        return {standing, Instant(Duration(m_activeUntil.load())), saidAt, m_lagBytes.load()};
+        return {standing, Instant(Duration(m_activeUntil.load())), saidAt, m_lagBytes.load(),
+            m_isLeaving.load()};
     }
 
 private:
@@ -60,6 +63,7 @@ private:
     std::atomic<std::int64_t> m_activeUntil{0};
     std::atomic<std::int64_t> m_saidAt{0};
     std::atomic<std::int64_t> m_lagBytes{-1};
+    std::atomic<bool> m_isLeaving{false};
     static_assert(std::atomic<std::int64_t>::is_always_lock_free
         && std::atomic<Standing>::is_always_lock_free);
 };

@@ -61,6 +61,16 @@ std::optional<Verdict> verdict(Question question, const Role &role, Instant now,
     return Verdict{true, toText(role.standing)};
 }
 
+Verdict hostVerdict(const Role &role)
+{
+    return {!role.isLeaving, role.isLeaving ? "leaving" : "in service"};
+}
+
+std::optional<const char *> hostAgentLine(const Role &role, Instant /*now*/, Duration /*heartbeat*/)
+{
+    return hostVerdict(role).isYes ? "ready\n" : "drain\n";
+}
+
 std::optional<const char *> agentLine(const Role &role, Instant now, Duration heartbeat)
 {
     // `ready` takes back a `maint` or `drain` of before, which `up` alone does not.

@@ -29,6 +29,13 @@ struct Verdict
 /// Where it was asked and said nothing.
 inline constexpr Verdict kStalled{false, "stalled"};
 
+/// Returns whether the host is in service. A stalled daemon cannot change that, so the last word
+/// counts.
+[[nodiscard]] Verdict hostVerdict(const Role &role);
+/// Returns that verdict as a line of HAProxy's agent-check. It has the signature of agentLine().
+[[nodiscard]] std::optional<const char *> hostAgentLine(
+    const Role &role, Instant now, Duration heartbeat);
+
 /// One line of HAProxy's agent-check (configuration manual, `agent-check`) for a backend whose
 /// servers are the machines. Nothing: as above.
 [[nodiscard]] std::optional<const char *> agentLine(

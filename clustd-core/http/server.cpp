@@ -18,6 +18,12 @@ using namespace Qt::Literals::StringLiterals;
 /// All that lives from one start to the next stop, in the order of who needs whom.
 struct Server::Run
 {
+    struct Agent
+    {
+        std::uint16_t port = 0; ///< Of the cluster thread; 0 if it does not listen.
+        std::optional<AgentCheck> check; ///< Of the thread that serves.
+    };
+
     Run(Server &server, const Settings &wanted)
         : settings(wanted)
         , dispatcher(poller, server.m_board, server.m_clock, settings.heartbeat,
@@ -67,14 +73,17 @@ struct Server::Run
         return {};
     }
 
-    Result<void> openAgent(const OpenPorts &ports)
+    Result<void> openAgent(const OpenPorts &ports, const std::optional<Endpoint> &endpoint,
+        const QString &key, AgentCheck::ChooseLine chooseLine, Agent &into)
     {
-        Result<Descriptor> socket = ports.listenOn(*settings.agent, u"http.agent"_s);
+        if (!endpoint || into.port != 0)
+            return {};
+        Result<Descriptor> socket = ports.listenOn(*endpoint, key);
         if (!socket)
             return fail(socket.error());
-        agentPort = portOf(*socket);
-        dispatcher.post([this, number = socket->release()] {
-            agent.emplace(poller, dispatcher, Descriptor(number));
+        into.port = portOf(*socket);
+        dispatcher.post([this, &into, chooseLine, number = socket->release()] {
+            into.check.emplace(poller, dispatcher, Descriptor(number), chooseLine);
         });
         return {};
     }
@@ -85,24 +94,26 @@ struct Server::Run
             Instant due = dispatcher.dueAt();
             if (web)
                 due = std::min(due, web->dueAt());
-            if (agent)
-                due = std::min(due, agent->dueAt());
+            for (const Agent *one : {&agent, &hostAgent})
+                due = std::min(due, one->check ? one->check->dueAt() : kNever);
             poller.wait(due - dispatcher.now());
             dispatcher.work();
             if (web)
                 web->work();
-            if (agent)
-                agent->work();
+            for (Agent *one : {&agent, &hostAgent}) {
+                if (one->check)
+                    one->check->work();
+            }
         }
         dispatcher.close();
         web.reset();
-        agent.reset();
+        agent.check.reset();
+        hostAgent.check.reset();
     }
 
     // Of the cluster thread
     const Settings settings;
     std::uint16_t webPort = 0; ///< 0: does not listen
-    std::uint16_t agentPort = 0; ///< The same
     QObject context; ///< Of questions
 
     std::atomic<bool> isGrowthTold{false};
@@ -112,7 +123,8 @@ struct Server::Run
     Dispatcher dispatcher;
     Pages pages;
     std::optional<WebServer> web;
-    std::optional<AgentCheck> agent;
+    Agent agent;
+    Agent hostAgent;
     bool isEnding = false;
     std::thread thread;
 };
@@ -131,7 +143,8 @@ Result<void> Server::start(const Settings &settings)
 {
     stop();
     std::vector<Endpoint> wanted;
-    for (const std::optional<Endpoint> &endpoint : {settings.web, settings.agent}) {
+    for (const std::optional<Endpoint> &endpoint :
+        {settings.web, settings.agent, settings.hostAgent}) {
         if (endpoint)
             wanted.push_back(*endpoint);
     }
@@ -156,10 +169,11 @@ Result<void> Server::retry()
     Result<void> web;
     if (wanted.web && m_run->webPort == 0)
         web = m_run->openWeb(m_ports);
-    Result<void> agent;
-    if (wanted.agent && m_run->agentPort == 0)
-        agent = m_run->openAgent(m_ports);
-    return web ? agent : web;
+    const Result<void> agent
+        = m_run->openAgent(m_ports, wanted.agent, u"http.agent"_s, agentLine, m_run->agent);
+    const Result<void> hostAgent = m_run->openAgent(
+        m_ports, wanted.hostAgent, u"http.host_agent"_s, hostAgentLine, m_run->hostAgent);
+    return !web ? web : !agent ? agent : hostAgent;
 }
 
 void Server::stop()
@@ -197,7 +211,12 @@ std::uint16_t Server::webPort() const
 
 std::uint16_t Server::agentPort() const
 {
-    return m_run ? m_run->agentPort : 0;
+    return m_run ? m_run->agent.port : 0;
+}
+
+std::uint16_t Server::hostAgentPort() const
+{
+    return m_run ? m_run->hostAgent.port : 0;
 }
 
 } // namespace clustd::http

@@ -33,6 +33,7 @@ public:
         Duration heartbeat{};
         QString cluster;
         QString self;
+        std::optional<Endpoint> hostAgent = {}; ///< Nothing: off
 
         friend bool operator==(const Settings &, const Settings &) = default;
     };
@@ -63,6 +64,7 @@ public:
     /// Where it listens; of interest where any port was asked for. 0: it doesn't.
     [[nodiscard]] std::uint16_t webPort() const;
     [[nodiscard]] std::uint16_t agentPort() const;
+    [[nodiscard]] std::uint16_t hostAgentPort() const;
 
 private:
     struct Run;

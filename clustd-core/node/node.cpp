@@ -3,6 +3,7 @@
 #include "config/config_keys.h"
 #include "config/instance.h"
 #include "control/cluster_facts.h"
+#include "drivers/vip/drain/drain_key.h"
 #include "node/components.h"
 #include "node/health/check_tolerance.h"
 #include "node/health/held_back_drivers.h"
@@ -25,6 +26,8 @@ using election::HandOverReason;
 using election::Phase;
 
 namespace {
+
+constexpr auto kShutdownTimeout = 10min;
 
 /// R15: whether the cluster would serve and commit without this machine.
 bool isDispensable(const Components &p)
@@ -453,8 +456,29 @@ void Node::setAdmissions(const QStringList &lines, bool hasKey)
 
 // ---- the end
 
-/// A master that still forwards the connections of its predecessor first lets them end.
 void Node::leave(const QString &why)
+{
+    m_mayExit = true;
+    withdraw(why);
+    continueLeaving();
+}
+
+/// With a drain, the hand-over begins now, so that it overlaps the wait for the host's requests.
+void Node::announceShutdown()
+{
+    Components &p = *m_parts;
+    if (std::exchange(p.self.isHostShuttingDown, true))
+        return;
+    p.http.publish();
+    if (drivers::longestDrain(p.self.config.drivers) > Duration::zero())
+        withdraw(u"the host is shutting down"_s);
+    // The daemon that replaces this one is in service again.
+    QTimer::singleShot(kShutdownTimeout, this,
+        [this] { Q_EMIT failed(u"the announced shutdown of the host has not happened"_s); });
+}
+
+/// A master that still forwards the connections of its predecessor first lets them end.
+void Node::withdraw(const QString &why)
 {
     DrainRelay &drains = m_parts->drains;
     drains.beginShutdown();
@@ -492,6 +516,7 @@ void Node::onGuardLost()
 {
     qCCritical(lcCluster, "the guard is gone -> stopping everything by force, then exiting");
     m_isLeaving = true;
+    m_mayExit = true;
     m_parts->reporter.noteLeaving();
     m_parts->events.record(EventKind::Stopping, {{u"reason"_s, kGuardLostReason}});
     m_parts->policy.tell(mastership::GuardLost{});
@@ -503,7 +528,7 @@ void Node::onGuardLost()
 void Node::continueLeaving()
 {
     Components &p = *m_parts;
-    if (!m_isLeaving || m_hasLeft || p.services->isActive() || p.drains.isActive())
+    if (!m_isLeaving || !m_mayExit || m_hasLeft || p.services->isActive() || p.drains.isActive())
         return;
     const election::Situation situation = p.election.situation();
     if (situation.phase != Phase::None)

@@ -91,6 +91,8 @@ private:
     void tick();
     void updateMissedDeadlineAlarm();
     void updateFileAlarms();
+    void announceShutdown();
+    void withdraw(const QString &why);
     void handOverAndLeave(const QString &why);
     void continueLeaving();
 
@@ -110,6 +112,7 @@ private:
     bool m_awaitsElection = false; ///< See drivers::AwaitElection
     Instant m_electionAwaitedSince{};
     bool m_isLeaving = false;
+    bool m_mayExit = false; ///< After announceShutdown(), the daemon stays until it is stopped.
     bool m_hasLeft = false;
 };
 

@@ -427,6 +427,13 @@ void Node::onReport(const mastership::ServiceReport &report)
 void Node::connectPeople()
 {
     Components &p = *m_parts;
+    p.requests.onShutdown([this] { announceShutdown(); });
+    connect(&p.persistentSettings, &PersistentSettings::changed, this,
+        [&p, told = p.persistentSettings.current().updateStage]() mutable {
+            const election::UpdateStage stage = p.persistentSettings.current().updateStage;
+            if (std::exchange(told, stage) != stage)
+                p.reporter.noteFact();
+        });
     connect(&p.alarms, &Alarms::raised, &p.reporter, &Reporter::noteAlarm);
     connect(&p.alarms, &Alarms::cleared, &p.reporter, &Reporter::noteAlarm);
     connect(&p.probe, &AddressProbe::resultChanged, &p.reporter, &Reporter::noteFact);

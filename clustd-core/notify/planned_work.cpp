@@ -36,11 +36,17 @@ bool contains(const auto &codes, const QString &code)
     return std::ranges::find(codes, QStringView(code)) != codes.end();
 }
 
-control::AlarmRow unfinishedUpdateOf(const QString &id)
+control::AlarmRow unfinishedUpdateOf(const NodeRow &node)
 {
-    return {PlannedWork::kUnfinishedCode.toString(), id,
-        u"a rolling update has left %1 in maintenance; unless it is still running, correct the "
-        u"cause and run it again"_s.arg(id)};
+    const QString fact = control::isInRollingUpdate(node)
+        ? u"a rolling update has left %1 in maintenance"_s
+        : u"the update of %1 has not proved that the service works, and blocks other updates"_s;
+    const QString log = node.updateStage == election::UpdateStage::None
+        ? QString()
+        : u"see 'clustd host update --follow' there, "_s;
+    return {PlannedWork::kUnfinishedCode.toString(), node.id,
+        u"%1; unless it is still running, %2correct the cause and run it again"_s.arg(
+            fact.arg(node.id), log)};
 }
 
 } // namespace
@@ -53,7 +59,8 @@ void PlannedWork::observe(const ClusterStatus &status, Instant now, const QDateT
     for (const NodeRow &node : status.nodes) {
         const auto known = m_maintenances.find(node.id);
         const bool isKnown = known != m_maintenances.end();
-        if (!control::mayAdviseMaintenanceOff(node, status)) {
+        const bool hasUpdate = node.updateStage != election::UpdateStage::None;
+        if (!hasUpdate && !control::mayAdviseMaintenanceOff(node, status)) {
             if (isKnown && node.isReachable() && now - known->second.plannedAt < kCatchUpMax) {
                 current[node.id] = {.reason = {},
                     .begunAt = now,
@@ -66,19 +73,26 @@ void PlannedWork::observe(const ClusterStatus &status, Instant now, const QDateT
         const control::OrderRow order = node.maintenanceOrder.value_or(control::OrderRow());
         Maintenance &maintenance = current[node.id];
         maintenance = isKnown && known->second.reason == order.reason
+                && known->second.stage == node.updateStage
             ? known->second
-            : Maintenance{.reason = order.reason, .begunAt = now, .reachableAt = now};
+            : Maintenance{.reason = order.reason,
+                .stage = node.updateStage,
+                .begunAt = now,
+                .reachableAt = now};
         if (node.isReachable())
             maintenance.reachableAt = now;
         const bool isOverdue = order.until.isEmpty()
             ? now - maintenance.begunAt > kMaintenanceMax
                 || now - maintenance.reachableAt > kDowntimeMax
             : QDateTime::fromString(order.until, Qt::ISODateWithMs) < utc;
-        if (!isOverdue && node.maintenanceKind != election::MaintenanceKind::StoppedUpdate) {
+        const bool hasStopped = hasUpdate
+            ? node.updateStage == election::UpdateStage::Stopped
+            : node.maintenanceKind == election::MaintenanceKind::StoppedUpdate;
+        if (!isOverdue && !hasStopped) {
             maintenance.plannedAt = now;
             m_planned += node.id;
-        } else if (control::isInRollingUpdate(node)) {
-            m_unfinished.push_back(unfinishedUpdateOf(node.id));
+        } else if (hasUpdate || control::isInRollingUpdate(node)) {
+            m_unfinished.push_back(unfinishedUpdateOf(node));
         }
     }
     m_maintenances = std::move(current);

@@ -15,21 +15,22 @@ namespace clustd::notify {
 class PlannedWork
 {
 public:
-    /// The alarm code of a notification about a rolling update that has not come to its end.
+    /// The alarm code of a notification about an update that has not come to its end.
     static constexpr QStringView kUnfinishedCode = u"update-unfinished";
 
-    /// Call it about once a second. @p utc is compared with the end that `--for` has set.
+    /// Call it regularly. @p utc is compared with the end that `--for` has set.
     void observe(const control::ClusterStatus &status, Instant now, const QDateTime &utc);
 
     /// Returns the machines whose maintenance goes as planned, or has just ended.
     [[nodiscard]] const QStringList &machines() const { return m_planned; }
-    /// Returns an alarm for each machine that a rolling update has left in maintenance.
+    /// Returns an alarm for each machine whose update has stopped, or is overdue.
     [[nodiscard]] const std::vector<control::AlarmRow> &unfinished() const { return m_unfinished; }
 
 private:
     struct Maintenance
     {
         QString reason;
+        election::UpdateStage stage = {};
         Instant begunAt{};
         Instant reachableAt{};
         Instant plannedAt{}; ///< When it was last seen to go as planned.

@@ -92,6 +92,8 @@ QByteArray Settings::toJson() const
         hosts[name] = known;
     if (!hosts.isEmpty())
         object[u"addresses"_s] = hosts;
+    if (updateStage != election::UpdateStage::None)
+        object[u"update"_s] = nameOfValue(updateStage);
     return QJsonDocument(object).toJson();
 }
 
@@ -137,6 +139,8 @@ Result<Settings> Settings::fromJson(const QByteArray &json)
     const QJsonObject hosts = document[u"addresses"_s].toObject();
     for (auto it = hosts.begin(); it != hosts.end(); ++it)
         settings.addresses[it.key()] = it.value().toString();
+    settings.updateStage = valueNamed<election::UpdateStage>(document[u"update"_s].toString())
+                               .value_or(election::UpdateStage::None);
     return settings;
 }
 

@@ -2,6 +2,7 @@
 
 #include "election/clean_stop.h"
 #include "election/maintenance_kind.h"
+#include "election/update_stage.h"
 #include "storage/failure_span.h"
 #include "util/instant.h"
 #include "util/result.h"
@@ -117,6 +118,7 @@ struct Settings
     std::map<QString, FailedStart> failedStarts = {}; ///< By the name of the driver.
     /// The last addresses of the host names in `machines`; see lastAddressesOf().
     std::map<QString, QString> addresses = {};
+    election::UpdateStage updateStage = {};
 
     /// Returns false if no setting has an expiry time.
     bool shiftExpiryTimes(qint64 ms);

@@ -104,7 +104,8 @@ std::vector<Command> makeCommandTable()
              u"clustd maintenance on cm-2 --for 2h --reason \"kernel upgrade\""_s},
             {u"Allow this machine to be master again."_s, u"clustd maintenance off"_s}});
     add(hostCommand(),
-        {{u"Check that this host may be rebooted."_s, u"clustd host may-stop --reboot"_s},
+        {{u"Reboot this host in its turn."_s, u"clustd host update --reboot"_s},
+            {u"Check that this host may be rebooted."_s, u"clustd host may-stop --reboot"_s},
             {u"Wait until it could take over again."_s, u"clustd host is-back --wait 5m"_s}});
     add(pauseCommand(), {{u"Suspend failover for an hour."_s, u"clustd pause --for 1h"_s}});
     add(resumeCommand(), {{u"End the pause."_s, u"clustd resume"_s}});

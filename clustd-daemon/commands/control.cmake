@@ -13,6 +13,7 @@ target_sources(clustd_daemon PRIVATE
     commands/doctor_notify.cpp
     commands/doctor_priority.cpp
     commands/doctor_timing.cpp
+    commands/doctor_upgrades.cpp
     commands/stall_tolerance.cpp
     commands/drain_wait.cpp
     commands/drill.cpp
@@ -27,6 +28,8 @@ target_sources(clustd_daemon PRIVATE
     commands/first_start.cpp
     commands/host.cpp
     commands/host_instances.cpp
+    commands/host_shutdown.cpp
+    commands/host_update.cpp
     commands/if_needed.cpp
     commands/init.cpp
     commands/init_answers.cpp
@@ -57,6 +60,9 @@ target_sources(clustd_daemon PRIVATE
     commands/status_wait.cpp
     commands/switchover.cpp
     commands/sync.cpp
+    commands/update_job.cpp
+    commands/update_test.cpp
+    commands/update_worker.cpp
     commands/upgrade.cpp
     commands/watch.cpp
     commands/whatif.cpp

@@ -169,7 +169,7 @@ ExitCode executeDoctor(const Arguments &arguments)
         return report(file.error(), arguments);
     config::Loaded loaded = loadFile(*file, Uses::State);
     loaded.findings.warnings += conflictsWithOtherInstances(loaded);
-    QList<Finding> list = examineFile(loaded);
+    QList<Finding> list = examineFile(loaded) + examineUnattendedUpgrades();
     // From here: a relative path means nothing where the daemon stands.
     const auto [isUp, told, status]
         = loaded.config ? askDaemon(arguments, *loaded.config) : DaemonExamination();

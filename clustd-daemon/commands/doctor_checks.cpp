@@ -282,6 +282,8 @@ QList<Finding> examineNetwork(const config::Config &config, bool isDaemonUp,
         list.push_back(examineHttp(u"http.bind"_s, *config.http.bind));
     if (config.http.agent && !isDaemonUp)
         list.push_back(examineHttp(u"http.agent"_s, *config.http.agent));
+    if (config.http.hostAgent && !isDaemonUp)
+        list.push_back(examineHttp(u"http.host_agent"_s, *config.http.hostAgent));
     for (const QUrl &endpoint : config.cluster.etcd.endpoints)
         list += examineServer(u"etcd"_s, u"etcd"_s, endpoint, config);
     if (config.cluster.election == config::ElectionMode::Etcd)

@@ -17,6 +17,8 @@ using provisioning::examineDrivers;
 using provisioning::factOf;
 
 [[nodiscard]] QList<Finding> examineClock();
+/// Whether Debian's unattended upgrades take this host down without a turn.
+[[nodiscard]] QList<Finding> examineUnattendedUpgrades();
 /// Rights that the guard wants: locked memory and real-time priority.
 [[nodiscard]] QList<Finding> examineRights();
 /// The priority and the locked memory that the running processes really have.

@@ -1,16 +1,14 @@
 #include "commands/command_table.h"
 #include "commands/host_instances.h"
+#include "commands/host_update.h"
 #include "commands/ignore_redundancy.h"
-#include "commands/load_config.h"
 #include "commands/loss_options.h"
 #include "commands/measured_switchover.h"
 #include "control/host_readiness.h"
 #include "control/move_consent.h"
 #include "control/successors.h"
-#include "drivers/contract/driver_type.h"
-#include "drivers/postgresql/monitors/replaced_files.h"
 #include "output.h"
-#include "runner/instance_conflicts.h"
+#include "util/enum_names.h"
 #include "util/escaped_text.h"
 #include "util/words.h"
 
@@ -23,25 +21,6 @@ namespace {
 
 using namespace Qt::Literals::StringLiterals;
 using Instances = std::vector<HostInstance>;
-
-/// Returns why the instances would not run again after a reboot.
-QStringList obstaclesToBoot(const Instances &instances)
-{
-    QStringList obstacles;
-    for (const HostInstance &instance : instances) {
-        const config::Loaded loaded = loadFile(instance.config.file, Uses::State);
-        QString why;
-        if (!loaded.config)
-            why = loaded.faultText().section(u'\n', 0, 0);
-        else if (const auto conflict = harmfulConflict(loaded, Against::Running))
-            why = conflict->text(loaded.file);
-        else if (instance.isDisabled())
-            why = u"%1 is disabled; run 'systemctl enable %1'"_s.arg(instance.unit);
-        if (!why.isEmpty())
-            obstacles << instance.label(u"clustd could not start after a reboot: "_s + why);
-    }
-    return obstacles;
-}
 
 /// Returns what the masters here would lose by handing over (M10). The status explains the other
 /// refusals of a move.
@@ -67,17 +46,6 @@ QStringList obstaclesToHandOver(const Instances &instances, const Arguments &arg
     return obstacles;
 }
 
-bool runsReplacedDatabase(const config::Config &config)
-{
-    return std::ranges::any_of(config.drivers, [](const drivers::DriverConfig &driver) {
-        if (driver.type == nullptr || driver.type->name() != u"postgresql")
-            return false;
-        const auto &settings = driver.own.as<drivers::PostgresqlSettings>();
-        return drivers::findReplacedFiles(settings.dataDirectory, settings.ownerAccount)
-            != drivers::ReplacedFiles::None;
-    });
-}
-
 /// Returns the keys and values of one line of `host list`, in the order of its fields.
 QList<std::pair<QString, QString>> describeInstance(
     const HostInstance &instance, const control::ClusterStatus &status)
@@ -99,9 +67,18 @@ QList<std::pair<QString, QString>> describeInstance(
     return {{u"instance"_s, instance.name}, {u"cluster_id"_s, status.clusterId},
         {u"id"_s, status.self}, {u"role"_s, role}, {u"state"_s, state},
         {u"voters"_s, voters.join(u',')},
-        {u"program"_s, runsReplacedDatabase(instance.config) ? u"stale"_s : u"current"_s},
+        {u"program"_s, instance.runsReplacedDatabase() ? u"stale"_s : u"current"_s},
         {u"virtual_ips"_s, status.virtualIps.join(u',')},
         {u"reason"_s, self.maintenanceOrder.value_or(control::OrderRow()).reason}};
+}
+
+/// A script that takes the turn itself has only the kind of its maintenance.
+election::UpdateStage updateStageOf(const control::NodeRow &node)
+{
+    using enum election::UpdateStage;
+    if (node.updateStage != None || !isOfUpdate(node.maintenanceKind))
+        return node.updateStage;
+    return node.maintenanceKind == election::MaintenanceKind::Update ? Running : Stopped;
 }
 
 ExitCode listInstances(const Instances &instances, const Arguments &arguments)
@@ -120,6 +97,8 @@ ExitCode listInstances(const Instances &instances, const Arguments &arguments)
             fields << (field.isEmpty() ? u"-"_s : field);
             object.insert(key, value);
         }
+        if (const control::NodeRow *self = status->find(status->self))
+            object.insert(u"update"_s, nameOfValue(updateStageOf(*self)));
         lines += fields.join(u'\t') + u'\n';
         objects += object;
     }
@@ -146,16 +125,25 @@ ExitCode reportObstacles(const QStringList &obstacles, ExitCode failure, const A
 
 Result<void> checkUsage(const Arguments &arguments)
 {
+    const QStringList ofStop{u"wait"_s, u"reboot"_s, u"accept-downtime"_s, kAcceptUnloggedLoss,
+        kAcceptSlotLoss, kIgnoreRedundancy};
+    const QMap<QString, QStringList> validOptions{{u"may-stop"_s, ofStop},
+        {u"is-back"_s, {u"wait"_s, u"ignore-maintenance"_s}}, {u"list"_s, {}},
+        {u"update"_s,
+            ofStop
+                + QStringList{u"reboot-if-required"_s, u"verify"_s, u"timeout"_s, u"prefer"_s,
+                    u"reason"_s, u"follow"_s, u"in-unit"_s}},
+        {u"announce-shutdown"_s, {}}};
     const QString word = arguments.positional(0);
-    if (word != u"may-stop" && word != u"is-back" && word != u"list")
+    if (!validOptions.contains(word))
         return fail(ErrorCode::Usage, u"host"_s, quoted(word) + u" is unknown"_s,
-            u"use may-stop, is-back or list"_s);
+            u"use update, may-stop, is-back or list"_s);
+    if (word != u"update" && arguments.positional().size() > 1)
+        return fail(ErrorCode::Usage, u"host "_s + word, u"takes no command"_s,
+            u"remove "_s + quoted(arguments.positional(1)));
     for (const QCommandLineOption &option : arguments.command().options) {
         const QString name = option.names().constFirst();
-        const bool isValid = name == u"wait"
-            ? word != u"list"
-            : word == (name == u"ignore-maintenance" ? u"is-back"_s : u"may-stop"_s);
-        if (arguments.isSet(name) && !isValid)
+        if (arguments.isSet(name) && !validOptions[word].contains(name))
             return fail(ErrorCode::Usage, u"--"_s + name, u"is not valid with '%1'"_s.arg(word),
                 u"remove it"_s);
     }
@@ -166,6 +154,10 @@ ExitCode executeHost(const Arguments &arguments)
 {
     if (const Result<void> usage = checkUsage(arguments); !usage)
         return report(usage.error(), arguments);
+    if (arguments.positional(0) == u"update")
+        return arguments.isSet(u"in-unit"_s) ? continueUpdate() : updateHost(arguments);
+    if (arguments.positional(0) == u"announce-shutdown")
+        return announceShutdown(arguments);
     const Result<std::optional<Duration>> wait = arguments.duration(u"wait"_s);
     if (!wait)
         return report(wait.error(), arguments);
@@ -175,12 +167,9 @@ ExitCode executeHost(const Arguments &arguments)
     if (arguments.positional(0) == u"list")
         return listInstances(*instances, arguments);
 
-    const control::StopWaivers waivers{.ignoresRedundancy = arguments.isSet(kIgnoreRedundancy),
-        .acceptsDowntime = arguments.isSet(u"accept-downtime"_s),
-        .acceptsSlotLoss = arguments.isSet(kAcceptSlotLoss)};
     const auto rule = [&](const control::ClusterStatus &status) {
         return arguments.positional(0) == u"may-stop"
-            ? control::obstaclesToStop(status, waivers)
+            ? control::obstaclesToStop(status, stopWaiversOf(arguments))
             : control::obstaclesToBeingBack(status, arguments.isSet(u"ignore-maintenance"_s));
     };
     QStringList obstacles = awaitNoObstacle(*instances, rule,
@@ -194,12 +183,27 @@ ExitCode executeHost(const Arguments &arguments)
 
 } // namespace
 
+control::StopWaivers stopWaiversOf(const Arguments &arguments)
+{
+    return {.ignoresRedundancy = arguments.isSet(kIgnoreRedundancy),
+        .acceptsDowntime = arguments.isSet(u"accept-downtime"_s),
+        .acceptsSlotLoss = arguments.isSet(kAcceptSlotLoss)};
+}
+
 Command hostCommand()
 {
+    QCommandLineOption inUnit(u"in-unit"_s);
+    inUnit.setFlags(QCommandLineOption::HiddenFromHelp);
     return {.name = u"host"_s,
-        .summary = u"Check whether this host may go down, or whether it is back"_s,
+        .summary = u"Update this host in its turn, or check whether it may go down"_s,
         .details
-        = u"The command covers all instances, unless --instance or --config names one. "
+        = u"'update' waits for this host's turn, takes the host out of service, runs COMMAND with "
+          u"bash, reboots if asked to, and returns the host to service. It runs as root in "
+          u"clustd-update.service, so it survives the terminal; Ctrl-C before COMMAND cancels it. "
+          u"It exits with 0 when it is done or the reboot begins, with 6 or 7 if nothing was "
+          u"changed, and with 1 if the update has stopped. That host then blocks all other updates "
+          u"until you run the command there again. "
+          u"The other forms cover all instances, unless --instance or --config names one. "
           u"'may-stop' checks that each cluster survives the loss of this host, once a master has "
           u"handed over. 'is-back' checks that each service works, and that this host is healthy "
           u"and could take over again. Both print one line per obstacle, and then exit with 6. "
@@ -208,14 +212,33 @@ Command hostCommand()
           u"maintenance, reporting or paused), voters, 'stale' if PostgreSQL runs a replaced "
           u"program or else 'current', virtual IPs, and the reason of the maintenance. An empty "
           u"field is '-'."_s,
-        .argumentsSyntax = u"may-stop|is-back|list"_s,
+        .argumentsSyntax = u"update [COMMAND], may-stop|is-back|list"_s,
         .argumentsMin = 1,
-        .argumentsMax = 1,
-        .options
-        = {{u"wait"_s,
-               u"Wait up to this time until no obstacle remains. On timeout, exit with 7."_s,
-               u"TIME"_s},
-            {u"reboot"_s, u"Also check that clustd would start after a reboot."_s},
+        .argumentsMax = 2,
+        .options = {{u"wait"_s,
+                        u"Wait up to this time until no obstacle remains. On timeout, exit with 7. "
+                        u"'update' waits 1h for its turn by default."_s,
+                        u"TIME"_s},
+            {u"reboot"_s,
+                u"With 'update', reboot after COMMAND. With 'may-stop', also check that clustd "
+                u"would start after a reboot."_s},
+            {u"reboot-if-required"_s, u"Reboot only if /run/reboot-required exists."_s},
+            {u"verify"_s,
+                u"Test the service with this command, which finds the host's name in "
+                u"$CLUSTD_HOST. It must pass at least ten times in a row, after the service has "
+                u"moved away and after the host has returned."_s,
+                u"COMMAND"_s},
+            {u"timeout"_s,
+                u"After COMMAND, wait this long for the permission to reboot, and for the host to "
+                u"be healthy (default: 10m)."_s,
+                u"TIME"_s},
+            {u"prefer"_s, u"Move the service to the first of these machines that can take over."_s,
+                u"ID,..."_s},
+            {u"reason"_s, u"Record this reason for the update's maintenance."_s, u"TEXT"_s},
+            {u"follow"_s,
+                u"Begin no update, but wait for the latest one and exit with its result. With "
+                u"--reason, exit with 6 if that update has another reason."_s},
+            inUnit,
             {u"accept-downtime"_s,
                 u"With fewer than three machines, accept that the service stops with this host."_s},
             acceptUnloggedLossOption(), acceptSlotLossOption(), ignoreRedundancyOption(),

@@ -6,12 +6,17 @@
 #include "config/instance.h"
 #include "control/remedy.h"
 #include "control/request_limits.h"
+#include "drivers/contract/driver_type.h"
+#include "drivers/postgresql/monitors/replaced_files.h"
+#include "drivers/vip/drain/drain_key.h"
 #include "output.h"
 #include "provisioning/programs.h"
+#include "runner/instance_conflicts.h"
 #include "util/escaped_text.h"
 
 #include <QFile>
 
+#include <algorithm>
 #include <cerrno>
 
 #include <unistd.h>
@@ -83,6 +88,28 @@ bool HostInstance::isDisabled() const
     return state == u"disabled" || state == u"masked";
 }
 
+Result<void> HostInstance::send(const QString &method, const QCborMap &params) const
+{
+    const auto session = connect();
+    if (!session)
+        return fail(session.error().code, {}, label(session.error().text()), {});
+    const ControlSession::Answer answer = (*session)->request(method, params);
+    if (!answer)
+        return fail(ErrorCode::Refused, {}, label(printable(answer.error().message)), {});
+    return {};
+}
+
+bool HostInstance::runsReplacedDatabase() const
+{
+    return std::ranges::any_of(config.drivers, [](const drivers::DriverConfig &driver) {
+        if (driver.type == nullptr || driver.type->name() != u"postgresql")
+            return false;
+        const auto &settings = driver.own.as<drivers::PostgresqlSettings>();
+        return drivers::findReplacedFiles(settings.dataDirectory, settings.ownerAccount)
+            != drivers::ReplacedFiles::None;
+    });
+}
+
 Result<std::vector<HostInstance>> findHostInstances(const Arguments &arguments)
 {
     const bool isNamed = !arguments.config().isEmpty();
@@ -114,6 +141,32 @@ Result<std::vector<HostInstance>> findHostInstances(const Arguments &arguments)
     if (instances.empty())
         return fail(ErrorCode::Config, {}, u"all instances of this machine are disabled"_s, {});
     return instances;
+}
+
+std::chrono::milliseconds longestDrainOf(const std::vector<HostInstance> &instances)
+{
+    Duration longest{};
+    for (const HostInstance &instance : instances)
+        longest = std::max(longest, drivers::longestDrain(instance.config.drivers));
+    return std::chrono::ceil<std::chrono::milliseconds>(longest);
+}
+
+QStringList obstaclesToBoot(const std::vector<HostInstance> &instances)
+{
+    QStringList obstacles;
+    for (const HostInstance &instance : instances) {
+        const config::Loaded loaded = loadFile(instance.config.file, Uses::State);
+        QString why;
+        if (!loaded.config)
+            why = loaded.faultText().section(u'\n', 0, 0);
+        else if (const auto conflict = harmfulConflict(loaded, Against::Running))
+            why = conflict->text(loaded.file);
+        else if (instance.isDisabled())
+            why = u"%1 is disabled; run 'systemctl enable %1'"_s.arg(instance.unit);
+        if (!why.isEmpty())
+            obstacles << instance.label(u"clustd could not start after a reboot: "_s + why);
+    }
+    return obstacles;
 }
 
 QStringList awaitNoObstacle(const std::vector<HostInstance> &instances, const HostRule &rule,

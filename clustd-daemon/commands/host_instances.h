@@ -22,11 +22,21 @@ struct HostInstance
     [[nodiscard]] QString label(const QString &text) const;
     /// Returns whether systemd knows the unit, and would not start it at boot.
     [[nodiscard]] bool isDisabled() const;
+    /// Sends one request over a connection of its own. The error has a label.
+    [[nodiscard]] Result<void> send(const QString &method, const QCborMap &params = {}) const;
+    /// Returns whether the program of a running PostgreSQL server has been replaced on disk.
+    [[nodiscard]] bool runsReplacedDatabase() const;
 };
 
 /// Returns the instance that --instance or --config names, or else all. Those that neither run nor
 /// start at boot are then left out, with a note. Errors: Config, Forbidden.
 [[nodiscard]] Result<std::vector<HostInstance>> findHostInstances(const Arguments &arguments);
+
+/// Returns how long the requests of this host may take to end once it is out of service.
+[[nodiscard]] std::chrono::milliseconds longestDrainOf(const std::vector<HostInstance> &instances);
+
+/// Returns why @p instances would not run again after a reboot.
+[[nodiscard]] QStringList obstaclesToBoot(const std::vector<HostInstance> &instances);
 
 using HostRule = std::function<QStringList(const control::ClusterStatus &)>;
 

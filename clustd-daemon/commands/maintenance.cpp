@@ -131,6 +131,12 @@ ExitCode executeMaintenance(const Arguments &arguments)
 
 } // namespace
 
+MaintenanceKind kindOf(const QCborMap &params)
+{
+    return valueNamed<MaintenanceKind>(params.value(u"kind"_s).toString())
+        .value_or(MaintenanceKind::Plain);
+}
+
 QString findPreferredSuccessor(
     ControlSession &session, const control::ClusterStatus &status, const Arguments &arguments)
 {
@@ -185,7 +191,7 @@ std::expected<BegunMaintenance, ExitCode> beginMaintenance(
     };
     if (before)
         static_cast<void>(provisioning::waitUnlessInterrupted(
-            isAnswered, isOn && arguments.isSet(u"all"_s) ? kBusyTimeout : 0s));
+            isAnswered, isTurn(kindOf(params)) ? kBusyTimeout : 0s));
     if (!reply) {
         if (isOn && reply.error().code == u"refused" && DeferredSignals::isInterrupted())
             reply.error().message += u"; no maintenance has begun, and the service has not moved"_s;

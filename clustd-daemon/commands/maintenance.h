@@ -1,6 +1,6 @@
 #pragma once
 
-#include "commands/control_session.h"
+#include "commands/host_instances.h"
 #include "commands/successor_watch.h"
 
 #include <functional>
@@ -9,6 +9,9 @@
 
 /// The steps of `clustd maintenance`. Thread: main; the functions block.
 namespace clustd::daemon {
+
+/// Returns the kind that the parameters of a request `maintenance` name.
+[[nodiscard]] election::MaintenanceKind kindOf(const QCborMap &params);
 
 /// Returns the first machine of --prefer that could take over now, or an empty string.
 [[nodiscard]] QString findPreferredSuccessor(
@@ -39,6 +42,10 @@ using ReportFailure = std::function<ExitCode(std::size_t, const Error &)>;
 /// stops at the first failure.
 [[nodiscard]] ExitCode awaitMaintenances(
     const std::vector<BegunMaintenance *> &all, const ReportFailure &fail);
+
+/// Takes the turn of this host for @p instances, or changes nothing. Prints the result.
+[[nodiscard]] ExitCode takeTurn(
+    const std::vector<HostInstance> &instances, const Arguments &arguments, const QCborMap &params);
 
 /// Carries out `clustd maintenance` with --all or `--kind update`, with @p params for each
 /// instance.

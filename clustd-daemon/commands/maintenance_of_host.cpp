@@ -11,7 +11,6 @@
 #include "provisioning/deferred_signals.h"
 #include "provisioning/programs.h"
 #include "selected_instance.h"
-#include "util/enum_names.h"
 #include "util/escaped_text.h"
 
 #include <QCborArray>
@@ -131,11 +130,7 @@ public:
     ExitCode changeEach(const std::vector<HostInstance> &instances);
 
 private:
-    [[nodiscard]] election::MaintenanceKind kind() const
-    {
-        return valueNamed<election::MaintenanceKind>(m_params.value(u"kind"_s).toString())
-            .value_or(election::MaintenanceKind::Host);
-    }
+    [[nodiscard]] election::MaintenanceKind kind() const { return kindOf(m_params); }
     [[nodiscard]] Result<void> prepare(const std::vector<HostInstance> &instances);
     [[nodiscard]] Result<void> obtainTurn();
     [[nodiscard]] Result<void> checkObstacles(std::chrono::milliseconds timeout) const;
@@ -144,6 +139,7 @@ private:
     [[nodiscard]] ExitCode beginAll();
     [[nodiscard]] ExitCode requestAll(bool ofExisting);
     [[nodiscard]] ExitCode request(Step &step);
+    [[nodiscard]] bool awaitRequests() const;
     [[nodiscard]] Result<void> confirmTurn() const;
     void undo() const;
     [[nodiscard]] QStringList describeResults() const;
@@ -152,6 +148,8 @@ private:
     const Arguments &m_arguments;
     const QCborMap m_params;
     std::vector<Step> m_steps;
+    std::chrono::milliseconds m_drain{};
+    QDeadlineTimer m_requestsEnd; ///< It expires one drain after the last instance has left.
 };
 
 Result<void> HostMaintenance::prepare(const std::vector<HostInstance> &instances)
@@ -261,8 +259,12 @@ ExitCode HostMaintenance::request(Step &step)
     const bool isOn = m_params.value(u"on"_s).toBool();
     // For a follower that is not in maintenance, the request `off` would only reset the back-off
     // that delays a failback (R6).
-    if (step.isSpared() || (!isOn && !step.self.maintenance && !step.isMaster()))
-        return ExitCode::Done;
+    if (step.isSpared() || (!isOn && !step.self.maintenance && !step.isMaster())) {
+        const bool endsUpdate = !isOn && step.self.updateStage == election::UpdateStage::Stopped;
+        const Result<void> ended
+            = endsUpdate ? step.instance.send(u"update_none"_s) : Result<void>();
+        return ended ? ExitCode::Done : report(ended.error(), m_arguments);
+    }
     QCborMap params = m_params;
     if (isOn && step.self.maintenance)
         params[u"ignore_redundancy"_s] = true;
@@ -274,6 +276,7 @@ ExitCode HostMaintenance::request(Step &step)
         return begun.error();
     }
     step.begun = std::move(*begun);
+    m_requestsEnd.setRemainingTime(m_drain);
     return ExitCode::Done;
 }
 
@@ -300,6 +303,15 @@ ExitCode HostMaintenance::requestAll(bool ofExisting)
         printNote(instances[index]->label(u"the command has failed for this instance"_s));
         return code;
     });
+}
+
+/// A load balancer has only now learnt that the host is leaving. Returns false after a signal.
+bool HostMaintenance::awaitRequests() const
+{
+    if (m_requestsEnd.remainingTimeAsDuration() > 1s)
+        printNote(u"waiting until the requests on this host have ended"_s);
+    return provisioning::waitUnlessInterrupted(
+        [this] { return m_requestsEnd.hasExpired(); }, 2 * m_drain);
 }
 
 /// The moves may have taken long, and a machine may have failed meanwhile.
@@ -331,6 +343,8 @@ ExitCode HostMaintenance::beginAll()
 {
     if (const ExitCode code = requestAll(false); code != ExitCode::Done)
         return code;
+    if (!awaitRequests())
+        return report({ErrorCode::Timeout, {}, u"interrupted"_s, {}}, m_arguments);
     if (const Result<void> confirmed = confirmTurn(); !confirmed)
         return report(confirmed.error(), m_arguments);
     return requestAll(true);
@@ -405,6 +419,8 @@ ExitCode HostMaintenance::begin(const std::vector<HostInstance> &instances)
         prepared.error().what += u". Nothing was changed"_s;
         return report(prepared.error(), m_arguments);
     }
+    m_drain = longestDrainOf(instances);
+    m_requestsEnd.setRemainingTime(m_drain);
     const ExitCode code = beginAll();
     if (code == ExitCode::Done)
         return printResults();
@@ -437,6 +453,12 @@ ExitCode HostMaintenance::changeEach(const std::vector<HostInstance> &instances)
 }
 
 } // namespace
+
+ExitCode takeTurn(
+    const std::vector<HostInstance> &instances, const Arguments &arguments, const QCborMap &params)
+{
+    return HostMaintenance(arguments, params).begin(instances);
+}
 
 ExitCode setMaintenanceOfHost(const Arguments &arguments, const QCborMap &params)
 {

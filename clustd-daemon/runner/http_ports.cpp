@@ -8,7 +8,8 @@ namespace {
 std::vector<http::Endpoint> endpointsOf(const config::Config &config)
 {
     std::vector<http::Endpoint> endpoints;
-    for (const std::optional<config::HttpBind> &bind : {config.http.bind, config.http.agent}) {
+    for (const std::optional<config::HttpBind> &bind :
+        {config.http.bind, config.http.agent, config.http.hostAgent}) {
         if (bind)
             endpoints.push_back({bind->address, bind->port});
     }

@@ -460,7 +460,8 @@ DaemonProcess::Rights Runner::rights() const
     const auto isLow = [](quint16 port) { return port != 0 && port < 1024; };
     rights.bindsLowPorts = isLow(config.server.bindPort)
         || (config.http.bind && isLow(config.http.bind->port))
-        || (config.http.agent && isLow(config.http.agent->port));
+        || (config.http.agent && isLow(config.http.agent->port))
+        || (config.http.hostAgent && isLow(config.http.hostAgent->port));
     return rights;
 }
 

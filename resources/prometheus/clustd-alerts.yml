@@ -34,6 +34,17 @@ groups:
         expr: |
           group by (cluster, cluster_id) (clustd:member unless (clustd:member{cluster_id=""} and on (cluster) clustd:joining))
           unless on (cluster, cluster_id) clustd:verdict{verdict=~"OK|DEGRADED|PAUSED"}
+      # Planned work, as the reporter sees it. It ends when the work is overdue. Any other failure ends clustd:only_planned_work.
+      - record: clustd:planned_work
+        expr: group by (cluster, cluster_id, machine) (clustd_planned_work * on (job, instance, cluster) group_left (cluster_id) clustd:reporter)
+      - record: clustd:only_planned_work
+        expr: group by (cluster, cluster_id) ((clustd_only_planned_work == 1) * on (job, instance, cluster) group_left (cluster_id) clustd:reporter)
+      # Maps each target to its machine, and remembers that while the target is stalled or silent.
+      - record: clustd:machine
+        expr: |
+          group by (job, instance, cluster, cluster_id, machine) (
+            clustd_machine_info * on (job, instance, cluster) group_left (cluster_id) clustd:member
+            or on (job, instance) (clustd:machine and on (job, instance) (up == 0 or clustd_up == 0)))
 
       # The verdict is not a label, because each change of it would restart the delay. The second line covers a job that has never answered.
       - alert: ClustdNoMaster
@@ -53,7 +64,9 @@ groups:
           summary: "{{ $value }} active masters in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }}"
           description: "Stop the service by hand on all machines but one, then look for restored state files and paused virtual machines."
       - alert: ClustdDown
-        expr: up{job="clustd"} == 0 or clustd_up == 0
+        expr: |
+          (up{job="clustd"} == 0 or clustd_up == 0)
+          unless on (job, instance) (clustd:machine and on (cluster, cluster_id, machine) clustd:planned_work)
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -63,6 +76,7 @@ groups:
         expr: |
           group by (cluster, cluster_id) (
             clustd:reporter and on (job, instance, cluster) clustd_verdict{verdict="DEGRADED"} and on (job, instance, cluster) clustd_can_lose == 0)
+          unless on (cluster, cluster_id) clustd:only_planned_work
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -72,6 +86,7 @@ groups:
         expr: |
           group by (cluster, cluster_id) (clustd:verdict{verdict=~"DEGRADED|PAUSED"})
           unless on (cluster, cluster_id) ALERTS{alertname="ClustdNoRedundancy", alertstate="firing"}
+          unless on (cluster, cluster_id) clustd:only_planned_work
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -91,11 +106,19 @@ groups:
         expr: |
           max by (cluster, cluster_id, code) (clustd_alarms{code!="slot-not-ready"} * on (job, instance, cluster) group_left (cluster_id) clustd:member
             unless on (job, instance, cluster, code) clustd_problem_rank{severity="advice"}) > 0
+          unless on (cluster, cluster_id) clustd:only_planned_work
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "Alarm {{ $labels.code }} in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }}"
           description: "'clustd status' shows the alarm and what to do."
+      - alert: ClustdUpdateUnfinished
+        expr: group by (cluster, cluster_id, machine) (clustd_update_unfinished * on (job, instance, cluster) group_left (cluster_id) clustd:reporter)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The update of {{ $labels.machine }} in {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }} has stopped or is overdue"
+          description: "No other host is updated meanwhile. 'clustd host update --follow' on that host says why."
       - alert: ClustdFailover
         expr: sum by (cluster, cluster_id, group) (increase(clustd_failovers_total{cause!="released"}[10m]) * on (job, instance, cluster) group_left (cluster_id) clustd:member) > 0
         labels: {severity: info}
@@ -109,7 +132,10 @@ groups:
           summary: "The master of {{ $labels.cluster }}{{ with $labels.cluster_id }} ({{ . }}){{ end }} keeps changing"
           description: "Likely causes: a service that fails on every machine, an unstable network, or a lack of CPU time."
       - alert: ClustdLinkDown
-        expr: clustd_link_up == 0
+        expr: |
+          clustd_link_up == 0 unless on (job, instance, cluster, peer) (
+            clustd_link_up * on (job, instance, cluster) group_left (cluster_id) clustd:member
+            and on (cluster, cluster_id, peer) label_replace(clustd:planned_work, "peer", "$1", "machine", "(.*)"))
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -46,16 +46,21 @@ void releaseShutdownOrder(SystemdBus &bus, const QString &slice)
 
 void unblockStopAtShutdown(SystemdBus &bus, const QStringList &units)
 {
-    bus.call(u"/org/freedesktop/systemd1/unit/self"_s, u"org.freedesktop.DBus.Properties"_s,
-        u"Get"_s, {u"org.freedesktop.systemd1.Unit"_s, u"ActiveState"_s}, kShutdownOrderDbusTimeout,
-        [&bus, units](const QDBusMessage &reply) {
-            if (reply.arguments().value(0).value<QDBusVariant>().variant().toString()
-                != u"deactivating")
-                return;
-            for (const QString &unit : units)
-                bus.callManager(
-                    u"StopUnit"_s, {unit, u"ignore-dependencies"_s}, kShutdownOrderDbusTimeout);
-        });
+    const auto unblockIf = [&bus, units](const QString &path, const QString &interface,
+                               const QString &property, const QString &value) {
+        bus.call(path, u"org.freedesktop.DBus.Properties"_s, u"Get"_s, {interface, property},
+            kShutdownOrderDbusTimeout, [&bus, units, value](const QDBusMessage &reply) {
+                if (reply.arguments().value(0).value<QDBusVariant>().variant().toString() != value)
+                    return;
+                for (const QString &unit : units)
+                    bus.callManager(
+                        u"StopUnit"_s, {unit, u"ignore-dependencies"_s}, kShutdownOrderDbusTimeout);
+            });
+    };
+    unblockIf(u"/org/freedesktop/systemd1/unit/self"_s, u"org.freedesktop.systemd1.Unit"_s,
+        u"ActiveState"_s, u"deactivating"_s);
+    unblockIf(u"/org/freedesktop/systemd1"_s, u"org.freedesktop.systemd1.Manager"_s,
+        u"SystemState"_s, u"stopping"_s);
 }
 
 } // namespace clustd::drivers

@@ -27,9 +27,9 @@ void findShutdownOrder(SystemdBus &bus, const QString &slice, const QStringList 
 /// Removes the slice that orders the shutdown (see findShutdownOrder()), if the slice exists.
 void releaseShutdownOrder(SystemdBus &bus, const QString &slice);
 
-/// If clustd's own unit is stopping, lets the stop jobs of @p units run without waiting for other
-/// jobs. A unit that is ordered before clustd, as every local mount is, would wait for clustd's
-/// exit, while clustd waits for that unit.
+/// If the host or clustd's unit is stopping, lets the stop jobs of @p units run without waiting for
+/// other jobs. A unit that is ordered before clustd, as every local mount is, would wait for
+/// clustd's exit, while clustd waits for that unit.
 void unblockStopAtShutdown(SystemdBus &bus, const QStringList &units);
 
 } // namespace clustd::drivers

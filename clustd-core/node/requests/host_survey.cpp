@@ -33,6 +33,7 @@ ClusterStatus withAnswers(ClusterStatus status, const Answers &answers)
         node.maintenanceKind = own->maintenanceKind;
         if (own->maintenance && own->maintenanceOrder && !answer->second.successors)
             node.maintenanceKind = control::kindOfReason(own->maintenanceOrder->reason);
+        node.updateStage = own->updateStage;
         node.claimedKind = own->claimedKind;
         node.isClaimPending = own->isClaimPending;
         // The forecast holds only for the master and the voters that the master itself names.

@@ -19,6 +19,7 @@ namespace {
 using Collaborators = RequestRouter::Collaborators;
 
 constexpr QLatin1StringView kProbePortsRequest("probe_ports");
+constexpr QLatin1StringView kShutDownRequest("shut_down");
 
 void handleKeepServicesOnExitRequest(
     const Collaborators &parts, const serving::Asker &asker, const serving::Reply &reply)
@@ -59,6 +60,13 @@ void handleSurveyRequest(
     parts.turns.handleSurvey(reply);
 }
 
+template <election::UpdateStage Stage>
+void handleUpdateStageRequest(
+    const Collaborators &parts, const serving::Asker & /*asker*/, const serving::Reply &reply)
+{
+    parts.turns.setUpdateStage(Stage, reply);
+}
+
 /// Returns the handlers of the requests that a machine carries out locally, by request name
 /// (docs/PROTOCOL.md).
 const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers()
@@ -66,6 +74,9 @@ const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers(
     static const QHash<QString, decltype(&handleResetFailedRequest)> handlers{
         {u"let_go"_s, &handleKeepServicesOnExitRequest},
         {u"reset_failed"_s, &handleResetFailedRequest}, {u"survey"_s, &handleSurveyRequest},
+        {u"update_running"_s, &handleUpdateStageRequest<election::UpdateStage::Running>},
+        {u"update_stopped"_s, &handleUpdateStageRequest<election::UpdateStage::Stopped>},
+        {u"update_none"_s, &handleUpdateStageRequest<election::UpdateStage::None>},
         {u"file_digests"_s, &handleFileDigestsRequest},
         {u"unstated_risks"_s, &handleUnstatedRisksRequest}};
     return handlers;
@@ -75,7 +86,8 @@ const QHash<QString, decltype(&handleResetFailedRequest)> &localRequestHandlers(
 
 bool RequestRouter::takesOrder(const QString &name) const
 {
-    return name == kProbePortsRequest || localRequestHandlers().contains(name);
+    return name == kProbePortsRequest || name == kShutDownRequest
+        || localRequestHandlers().contains(name);
 }
 
 void RequestRouter::order(
@@ -83,6 +95,10 @@ void RequestRouter::order(
 {
     if (name == kProbePortsRequest)
         return m_portProbe.handleRequest(m_collaborators.viewSources.self.config.drivers, reply);
+    if (name == kShutDownRequest) {
+        m_announceShutdown();
+        return reply(QCborMap());
+    }
     localRequestHandlers().value(name)(m_collaborators, asker, reply);
 }
 

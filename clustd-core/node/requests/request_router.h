@@ -40,6 +40,9 @@ public:
     {
     }
 
+    /// The request `shut_down` calls @p announce.
+    void onShutdown(std::function<void()> announce) { m_announceShutdown = std::move(announce); }
+
     [[nodiscard]] bool counts(const election::NodeIncarnation &machine) const override
     {
         return m_collaborators.viewSources.peers.counts(machine);
@@ -129,6 +132,7 @@ public:
 private:
     Collaborators m_collaborators;
     PortProbe m_portProbe;
+    std::function<void()> m_announceShutdown;
 };
 
 } // namespace clustd::node

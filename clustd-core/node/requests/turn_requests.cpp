@@ -16,6 +16,7 @@ using namespace Qt::Literals::StringLiterals;
 using namespace std::chrono_literals;
 using election::MaintenanceKind;
 using election::TurnClaim;
+using election::UpdateStage;
 
 namespace {
 
@@ -128,7 +129,9 @@ void TurnRequests::beginSurvey(const SharedAttempt &attempt)
 
 void TurnRequests::judge(const SharedAttempt &attempt, const HostSurvey &survey)
 {
-    const QStringList obstacles = control::obstaclesToStop(survey.status, attempt->request.waivers);
+    QStringList obstacles = control::obstaclesToStop(survey.status, attempt->request.waivers);
+    if (election::isOfUpdate(attempt->request.kind))
+        obstacles += control::unfinishedUpdatesOfOthers(survey.status);
     if (!obstacles.isEmpty())
         return finish(attempt, obstacles.join(u"; "_s));
     const control::NodeRow &self = *survey.status.find(survey.status.self);
@@ -243,8 +246,11 @@ void TurnRequests::guardAbsence(const serving::Reply &reply, const Proceed &proc
 void TurnRequests::handleMaintenance(
     serving::MaintenanceRequest request, const serving::Reply &reply)
 {
-    if (!request.on)
+    if (!request.on) {
         release();
+        if (m_parts.settings.current().updateStage == UpdateStage::Stopped)
+            setUpdateStage(UpdateStage::None, [](const auto &) {});
+    }
     // A new reason or end does not give the turn away, because the host may still go down.
     const bool isTimedReport = request.kind == MaintenanceKind::Reporting && request.forMs;
     if (holdsTurn() && (request.kind == MaintenanceKind::Plain || isTimedReport))
@@ -272,6 +278,16 @@ void TurnRequests::handleMaintenance(
                 return reply(answer);
             refuse(reply, u"failed"_s, describeUnstoredTurn(failure));
         });
+    });
+}
+
+void TurnRequests::setUpdateStage(UpdateStage stage, const serving::Reply &reply)
+{
+    m_parts.settings.modifyAndSave([stage](auto &settings) { settings.updateStage = stage; });
+    m_parts.settings.awaitSave([reply](const QString &failure) {
+        if (failure.isEmpty())
+            return reply(QCborMap());
+        refuse(reply, u"failed"_s, u"the stage of the update was not stored: "_s + failure);
     });
 }
 

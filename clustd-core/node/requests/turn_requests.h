@@ -34,6 +34,8 @@ public:
     void handleClaim(const serving::TurnRequest &request, const serving::Reply &reply);
     /// Passes the request on, but begins no turn without a claim.
     void handleMaintenance(serving::MaintenanceRequest request, const serving::Reply &reply);
+    /// H5: answers once @p stage is on disk.
+    void setUpdateStage(election::UpdateStage stage, const serving::Reply &reply);
     /// Receives why a holder of a turn needs this machine, or an empty string, and the reply to
     /// use.
     using Proceed = std::function<void(const QString &, const serving::Reply &)>;

@@ -45,6 +45,7 @@ struct OwnMachine
     std::vector<files::DigestRow> fileDigests = {};
     /// Those of the last accepted configuration, whose drivers may not be in effect yet.
     std::vector<config::DriverRisk> unstatedRisks = {};
+    bool isHostShuttingDown = false; ///< The request `shut_down` has announced that.
 
     [[nodiscard]] std::optional<Revision> currentConfigRevision() const
     {

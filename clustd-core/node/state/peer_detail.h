@@ -146,6 +146,8 @@ struct PeerDetail
     bool isUpgradePending = false; ///< See control::NodeRow::isUpgradePending.
     std::vector<PortRow> ports; ///< The service's ports; empty unless the sender is master.
     std::vector<files::DigestRow> fileDigests;
+    election::UpdateStage updateStage = {};
+    bool supportsUpdates = false; ///< See control::NodeRow::supportsUpdates.
 
     /// Lists the members that are serialized automatically. toCbor() and detailFromCbor() handle
     /// the other members explicitly.
@@ -184,6 +186,8 @@ struct PeerDetail
             Field("images", &PeerDetail::images, Shown::IfSet),
             Field("upgrade_pending", &PeerDetail::isUpgradePending, Shown::IfSet),
             Field("files", &PeerDetail::fileDigests, Shown::IfSet),
+            Field("update", &PeerDetail::updateStage, Shown::IfSet),
+            Field("supports_updates", &PeerDetail::supportsUpdates, Shown::IfSet),
             Field("ports", &PeerDetail::ports, Shown::IfSet),
             Field("lagging", &PeerDetail::isLagging, Shown::IfSet),
             Field("failed_starts", &PeerDetail::failedStarts, Shown::IfSet),

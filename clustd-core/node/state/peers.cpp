@@ -160,9 +160,11 @@ void Peers::expire(const NodeId &machine)
     if (known == m_statusByMachine.end())
         return;
     known->second.lastSeenAt = QDateTime::currentDateTimeUtc();
-    // R9: a machine that holds data is missed while it reboots, but not after `clustd leave`.
+    // R9, H5: a machine that holds data or is being updated is missed while it reboots, but not
+    // after `clustd leave`.
     const PeerDetail &detail = known->second.detail;
-    const bool isMissed = std::ranges::any_of(detail.checks, &CheckReportRow::isRedundancy)
+    const bool isMissed = (std::ranges::any_of(detail.checks, &CheckReportRow::isRedundancy)
+                              || detail.updateStage != election::UpdateStage::None)
         && detail.maintenance.kind != election::MaintenanceKind::Leaving;
     if (detail.isShuttingDown && !isMissed)
         m_statusByMachine.erase(known);

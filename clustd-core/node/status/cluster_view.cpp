@@ -92,6 +92,8 @@ void fillMaintenance(control::NodeRow &row, const PeerDetail &detail)
 {
     row.maintenance = detail.isInMaintenance;
     row.fencing = detail.fencingMechanisms;
+    row.updateStage = detail.updateStage;
+    row.supportsUpdates = detail.supportsUpdates;
     const storage::Maintenance &maintenance = detail.maintenance;
     if (!row.maintenance)
         return;
@@ -235,6 +237,8 @@ PeerDetail ClusterView::ownDetail() const
     detail.isHealthy = !m_sources.policy.policy().service().isFailing();
     detail.isInMaintenance = m_sources.settings.isInMaintenance();
     detail.maintenance = m_sources.settings.current().maintenance;
+    detail.updateStage = m_sources.settings.current().updateStage;
+    detail.supportsUpdates = true;
     detail.fencingMechanisms = activeFencingMechanisms(self);
     detail.version = self.version;
     detail.commit = QString::fromLatin1(buildCommit());

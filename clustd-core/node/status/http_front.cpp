@@ -1,5 +1,6 @@
 #include "node/status/http_front.h"
 
+#include "control/successors.h"
 #include "drivers/contract/driver_type.h"
 
 #include <algorithm>
@@ -41,9 +42,9 @@ void HttpFront::serve()
     const config::Config &c = m_facts.self.config;
     // First: on ports that the daemon before has left, requests wait already.
     m_server.publish(role());
-    note(m_server.start(
-        {endpointOf(c.http.bind), endpointOf(c.http.agent), c.http.token.toStdString(),
-            c.timing.uncappedHeartbeat, c.cluster.name, m_facts.self.id()}));
+    note(m_server.start({endpointOf(c.http.bind), endpointOf(c.http.agent),
+        c.http.token.toStdString(), c.timing.uncappedHeartbeat, c.cluster.name, m_facts.self.id(),
+        endpointOf(c.http.hostAgent)}));
 }
 
 void HttpFront::publish()
@@ -73,6 +74,7 @@ http::Role HttpFront::role()
 {
     http::Role role;
     role.saidAt = m_facts.self.clock.now();
+    role.isLeaving = isOutOfService();
     for (const control::DriverRow &driver : m_facts.services.drivers()) {
         if (driver.lagBytes)
             role.lagBytes = *driver.lagBytes;
@@ -100,6 +102,17 @@ http::Role HttpFront::role()
         break;
     }
     return role;
+}
+
+/// A reporting replica is always in maintenance, but its host works.
+bool HttpFront::isOutOfService() const
+{
+    if (m_facts.self.isHostShuttingDown || !m_facts.settings.isInMaintenance())
+        return m_facts.self.isHostShuttingDown;
+    const storage::Maintenance &maintenance = m_facts.settings.current().maintenance;
+    return !control::isReporting(maintenance.kind, maintenance.until.isValid(),
+        m_facts.self.dataDriver() != nullptr
+            && m_facts.self.config.cluster.role == election::MachineRole::Standby);
 }
 
 http::Standing HttpFront::standingAsReplica()
@@ -135,6 +148,18 @@ control::ClusterStatus HttpFront::clusterStatus() const
 std::vector<control::LinkRow> HttpFront::clusterLinks() const
 {
     return m_clusterView.links();
+}
+
+http::PlannedWorkSummary HttpFront::plannedWork(const control::ClusterStatus &status) const
+{
+    m_plannedWork.observe(status, m_facts.self.clock.now(), QDateTime::currentDateTimeUtc());
+    const QStringList &planned = m_plannedWork.machines();
+    QStringList unfinished;
+    for (const control::AlarmRow &alarm : m_plannedWork.unfinished())
+        unfinished << alarm.node;
+    return {planned, unfinished,
+        notify::isOnlyPlannedWork(status, planned)
+            && notify::problemsToActOn(status, planned).empty()};
 }
 
 http::Backend::Events HttpFront::eventsAfter(std::optional<quint64> since, std::size_t most) const

@@ -4,6 +4,7 @@
 #include "http/server.h"
 #include "node/status/cluster_view.h"
 #include "node/status/view_sources.h"
+#include "notify/planned_work.h"
 #include "serving/control_server.h"
 
 #include <optional>
@@ -34,12 +35,15 @@ public:
 
     [[nodiscard]] control::ClusterStatus clusterStatus() const override;
     [[nodiscard]] std::vector<control::LinkRow> clusterLinks() const override;
+    [[nodiscard]] http::PlannedWorkSummary plannedWork(
+        const control::ClusterStatus &status) const override;
     [[nodiscard]] Events eventsAfter(
         std::optional<quint64> since, std::size_t countMax) const override;
 
 private:
     void note(const Result<void> &listening);
     [[nodiscard]] http::Role role();
+    [[nodiscard]] bool isOutOfService() const;
     [[nodiscard]] http::Standing standingAsReplica();
 
     const ViewSources &m_facts;
@@ -47,6 +51,8 @@ private:
     const serving::ControlServer &m_control;
     Alarms &m_alarms;
     http::Server m_server;
+    /// Only readers of the metrics update it, so that a machine without any computes no status.
+    mutable notify::PlannedWork m_plannedWork;
     std::optional<Instant> m_dueAt; ///< When to retry listening on a port that was in use.
     /// Caches whether this machine is still recovering lost election state (rule V4), because
     /// `election.view()` is expensive. A machine recovers only once, so false is final.

@@ -47,6 +47,11 @@ public:
         return status;
     }
     [[nodiscard]] std::vector<control::LinkRow> clusterLinks() const override { return {}; }
+    [[nodiscard]] PlannedWorkSummary plannedWork(
+        const control::ClusterStatus & /*status*/) const override
+    {
+        return {};
+    }
     [[nodiscard]] Events eventsAfter(std::optional<quint64> since, std::size_t most) const override
     {
         Events found{{}, events.size()};

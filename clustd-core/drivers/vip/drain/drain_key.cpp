@@ -52,6 +52,16 @@ Duration readDrain(const yaml::Section &section)
     return {};
 }
 
+Duration longestDrain(const std::vector<DriverConfig> &drivers)
+{
+    Duration longest{};
+    for (const DriverConfig &driver : drivers) {
+        if (driver.type != nullptr && driver.type->name() == u"vip")
+            longest = std::max(longest, driver.own.as<VipSettings>().drain);
+    }
+    return longest;
+}
+
 void checkDrain(
     const DriverConfig &driver, const Combination &combination, const yaml::KeyReport &report)
 {

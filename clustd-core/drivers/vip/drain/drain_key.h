@@ -15,6 +15,9 @@ inline constexpr int kDrainingDriversMax = 10;
 /// Returns zero if the key is absent, turned off or faulty.
 [[nodiscard]] Duration readDrain(const yaml::Section &section);
 
+/// Returns zero if none of @p drivers has a drain.
+[[nodiscard]] Duration longestDrain(const std::vector<DriverConfig> &drivers);
+
 /// Refuses a drain that would be unsafe, or that could never work.
 void checkDrain(
     const DriverConfig &driver, const Combination &combination, const yaml::KeyReport &report);
