@@ -68,7 +68,7 @@ function(clustd_adapt_installed_files)
         cmake_path(GET path FILENAME name)
         set(installed "$ENV{DESTDIR}${path}")
         # With CMAKE_INSTALL_MODE, an installed file can be a link into the sources.
-        if(NOT name MATCHES "\\.(md|service|metainfo\\.xml|[157])$|^upgrade-units$" OR IS_SYMLINK "${installed}")
+        if(NOT name MATCHES "\\.(md|service|timer|metainfo\\.xml|[157])$|^(patch-host|upgrade-units)$" OR IS_SYMLINK "${installed}")
             continue()
         endif()
         file(READ "${installed}" original)

@@ -60,7 +60,8 @@ if [ "$1" -eq 1 ] && systemctl --quiet is-active firewalld; then firewall-cmd --
 %preun
 # Hands over, then stops the services in order. Enabled units that run on all machines are started again.
 if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
-    systemctl stop clustd.service 'clustd@*.service'
+    rm -f /etc/needrestart/restart.d/clustd@*.service
+    systemctl stop clustd-update.service clustd-host.service clustd.service 'clustd@*.service'
     for file in /etc/clustd/*.yml; do
         [ ! -e "$file" ] || /usr/bin/clustd stop --config "$file" --keep-units 2>/dev/null || true
     done
